@@ -2,14 +2,23 @@
 import { concat, utf8 } from '../bytes.js'
 import { crc32 } from '../zip.js'
 
-/** What the exports have, and no record may. */
+/** Private texts that occur in the exports, and must not appear in any record. */
 export const secrets = ['Rosenweg', '198.51.100', 'Lullaby', 'Cartoon', '4111', '3704', '0532', '87654321']
 
-/** Returns a function that gives numbers below its argument, the same for each seed. */
-export const seeded = (seed) => (n) => (seed = (seed * 48271) % 2147483647) % n
+/** Returns a seeded random generator (MINSTD). Called with n, it gives an integer from 0 to n - 1. */
+export function seeded(seed) {
+  let state = seed
+  return (n) => {
+    state = (state * 48271) % 2147483647
+    return state % n
+  }
+}
 
-export const csv = (rows, delimiter = ',', end = '\r\n') =>
-  rows.map((row) => row.map((cell) => `"${String(cell).replaceAll('"', '""')}"`).join(delimiter) + end).join('')
+/** Writes rows as CSV, with every cell quoted. */
+export function csv(rows, delimiter = ',', lineEnd = '\r\n') {
+  const quote = (cell) => `"${String(cell).replaceAll('"', '""')}"`
+  return rows.map((row) => row.map(quote).join(delimiter) + lineEnd).join('')
+}
 
 export const bankRows = [
   ['Auftragskonto', 'Buchungstag', 'Valutadatum', 'Empfänger', 'Verwendungszweck', 'Adresse', 'Betrag', 'Währung', 'Status'],
@@ -48,11 +57,15 @@ export function camt(version) {
     <NtryDtls>${payments.join('')}</NtryDtls></Ntry>`
   const statement = (...entries) => `<Stmt><Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>
     <Bal><Amt Ccy="EUR">99</Amt><CdtDbtInd>CRDT</CdtDbtInd></Bal>${entries.join('\n')}</Stmt>`
-  return `<?xml version="1.0" encoding="UTF-8"?>\n<!-- <Ntry> -->
+
+const bread = payment('B&#228;ckerei', 'Ana', '<![CDATA[<Brot>]]> de89370400440532013000')
+const debit = entry('1.250', 'DBIT', 'BOOK', bread)
+const pending = entry('5', 'DBIT', 'PDNG')
+const batch = entry('30', 'CRDT', 'BOOK', payment('Ana', 'Ben', 'Kino'), payment('Ana', 'Cem', 'Essen'))
+return `<?xml version="1.0" encoding="UTF-8"?>\n<!-- <Ntry> -->
 <Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.0${version}"><BkToCstmrStmt>
-${statement(entry('1.250', 'DBIT', 'BOOK', payment('B&#228;ckerei', 'Ana', '<![CDATA[<Brot>]]> de89370400440532013000')),
-    entry('5', 'DBIT', 'PDNG'))}
-${statement(entry('30', 'CRDT', 'BOOK', payment('Ana', 'Ben', 'Kino'), payment('Ana', 'Cem', 'Essen')))}
+${statement(debit, pending)}
+${statement(batch)}
 </BkToCstmrStmt></Document>\n`
 }
 
@@ -85,7 +98,7 @@ export const plays = [
 
 export const spotify = (all = plays) => JSON.stringify(all.map(([ts, artist, track, ms, more]) => ({
   ts, platform: 'Android OS 14 API 34 (Example, Phone 8)', ms_played: ms, conn_country: 'DE', ip_addr: '198.51.100.7',
-  master_metadata_track_name: track, master_metadata_album_artist_name: artist, master_metadata_album_album_name: track && 'Live',
+  master_metadata_track_name: track, master_metadata_album_artist_name: artist, master_metadata_album_album_name: track ? 'Live' : track,
   spotify_track_uri: 'spotify:track:0000000000000000000000', episode_name: null, episode_show_name: null,
     spotify_episode_uri: null,
   audiobook_title: null, audiobook_uri: null, audiobook_chapter_uri: null, audiobook_chapter_title: null,
@@ -112,25 +125,41 @@ export const netflix = (all = viewings) =>
 
 export const netflixShort = 'Title,Date\n"Tides: Season 1: Ebb","3/14/26"\n"North, by night","2/2/26"\n'
 
-/** A ZIP of texts or bytes by name. lie replaces fields of each entry. @returns {Promise<Uint8Array>} */
-export async function zip(files, lie = {}) {
-  const u16 = (...all) => all.flatMap((n) => [n & 255, (n >> 8) & 255]), u32 = (...all) => all.flatMap((n) => u16(n, n >>> 16))
-  const bodies = [], directory = []
+/** These return numbers as little-endian bytes. */
+const u16 = (...numbers) => numbers.flatMap((n) => [n & 255, (n >> 8) & 255])
+const u32 = (...numbers) => numbers.flatMap((n) => u16(n, n >>> 16))
+
+const signatures = { localHeader: u32(0x04034b50), directoryEntry: u32(0x02014b50), end: u32(0x06054b50) }
+const zipVersion = 20
+const utf8NamesFlag = 0x800
+const deflateMethod = 8
+const timestamp = u16(0, 33) // 1980-01-01 00:00
+
+/** Builds a ZIP of texts or bytes by name. `overrides` replaces fields of each entry, to make a faulty ZIP. @returns {Promise<Uint8Array>} */
+export async function zip(files, overrides = {}) {
+  const bodies = []
+  const entries = []
   let offset = 0
   for (const [path, content] of Object.entries(files)) {
-    const name = utf8(path), bytes = typeof content === 'string' ? utf8(content) : content
+    const name = utf8(path)
+    const bytes = typeof content === 'string' ? utf8(content) : content
     const deflated = new Blob([bytes]).stream().pipeThrough(new CompressionStream('deflate-raw'))
     const packed = new Uint8Array(await new Response(deflated).arrayBuffer())
-    const { flags, method, crc, size } = { flags: 0x800, method: 8, crc: crc32(bytes), size: bytes.length, ...lie }
-    const common = [...u16(20, flags, method, 0, 33), ...u32(crc, packed.length, size), ...u16(name.length, 0)]
-    directory.push(concat(u32(0x02014b50), u16(20), common, u16(0, 0, 0), u32(0, offset), name))
-    offset += bodies[bodies.push(concat(u32(0x04034b50), common, name, packed)) - 1].length
+
+    // The zeros are unused fields: extra data, comments, disk numbers and attributes.
+    const { flags = utf8NamesFlag, method = deflateMethod, crc = crc32(bytes), size = bytes.length } = overrides
+    const header = concat(u16(zipVersion, flags, method), timestamp, u32(crc, packed.length, size), u16(name.length, 0))
+    entries.push(concat(signatures.directoryEntry, u16(zipVersion), header, u16(0, 0, 0), u32(0, offset), name))
+    const body = concat(signatures.localHeader, header, name, packed)
+    bodies.push(body)
+    offset += body.length
   }
-  const all = concat(...directory)
-  return concat(...bodies, all, u32(0x06054b50), u16(0, 0, directory.length, directory.length), u32(all.length, offset), u16(0))
+  const directory = concat(...entries)
+  const end = concat(signatures.end, u16(0, 0, entries.length, entries.length), u32(directory.length, offset), u16(0))
+  return concat(...bodies, directory, end)
 }
 
-/** One of each layout, by a name that says nothing to the import. */
+/** One export in each layout. */
 export const samples = {
   bank: csv(bankRows, ';'), ofx1, camt2: camt(2), camt8: camt(8), amazon: amazon(), amazonNewer: amazon(orders, { newer: true }),
   spotify: spotify(), spotifyShort: spotifyShort(), netflix: netflix(), netflixShort,

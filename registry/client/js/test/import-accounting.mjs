@@ -1,13 +1,16 @@
-// Each amount gets its own currency, each row is accounted for, and the table is found.
+// Tests how the import of a bank's table pairs amounts with currencies, tells balances from payments, and finds the header.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readExport } from '../import/index.js'
 import { camtFile, xlsxFile } from './formats.js'
+import { forEveryLayout } from './import-answers.js'
 
+/** Imports a file, which may be given as lines, and requires that every row is read. In the result, `amounts` lists the amounts, such as "-5 -20USD" (EUR is omitted), and `doubtKinds` the kinds of the doubts. */
 async function read(content, given = {}) {
   const answers = { sign: 'received', currency: 'EUR', ...given }
   const file = new Blob([Array.isArray(content) ? content.join('\n') : await content])
-  const { parts: [part] } = await readExport([file], { answers: new Proxy({}, { get: () => answers }) })
+  const { parts } = await readExport([file], { answers: forEveryLayout(answers) })
+  const [part] = parts
   const records = [...part.months.values()].flat()
   const doubts = part.questions.doubts ?? []
 
@@ -21,7 +24,8 @@ async function read(content, given = {}) {
 
 /** Reads a file with one choice for its last doubt. */
 async function answered(content, choice) {
-  const { id } = (await read(content)).doubts.at(-1)
+  const { doubts } = await read(content)
+  const { id } = doubts.at(-1)
   return read(content, { settled: { [id]: choice } })
 }
 
@@ -29,32 +33,36 @@ async function answered(content, choice) {
 const table = (header, ...rows) => [`Date,Text,${header}`, ...rows.map((row, i) => `2026-03-0${i + 1},Shop ${'ABCD'[i]},${row}`)]
 
 test('headings or balances pair an amount with its currency', async () => {
-  for (const [want, ...lines] of [
-    ['-5 -18', 'Currency amount,Rate,Currency,Amount', '-5,1,EUR,-5', '-20,0.90,USD,-18'],
-    ['-5 -18', 'Amount,Currency,Foreign amount', '-5,,', '-18,USD,-20.00'],
-    ['-18', 'Amount,Currency,Foreign amount', '-18,USD,-20.00'],
-    ['-5 -18', 'Amount (EUR),Currency', '-5,EUR', '-18,USD'],
-    ['-5 -18', 'Amount,Currency', '-5,', '-18,20.00 USD'],
-    ['5 -18', 'Sum,Currency,Debit,Credit', '5,EUR,,5', '20,USD,18,'],
-    ['-5 -18 -1', 'Amount,Currency,Balance', '-5,EUR,95', '-18,USD,77', '-1,EUR,76'],
-    ['-5 -18 -1', 'Amount,Currency,Other,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77', '-1,EUR,-1.00,76'],
-    ['-5 -18', 'Transaction amount,Transaction currency,Billing amount EUR,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77'],
-    ['-5 -18', 'Amount,Currency,Billed', '-5,EUR,-5', '-20,USD,-18'],
-    ['-5 -18CHF', 'Amount,Currency,Local amount,Local currency', '-5,EUR,-5,EUR', '-18,CHF,-20,USD'],
-    ['-5 -20USD', 'Amount,Currency,Receipt', '-5,EUR,4711', '-20,USD,4712'],
-    ['-5 -20USD -1 -2USD', 'Amount,Currency,Balance', '-5,EUR,95', '-20,USD,30', '-1,EUR,94', '-2,USD,28'],
-  ]) {
+  const cases = [
+    { want: '-5 -18', lines: ['Currency amount,Rate,Currency,Amount', '-5,1,EUR,-5', '-20,0.90,USD,-18'] },
+    { want: '-5 -18', lines: ['Amount,Currency,Foreign amount', '-5,,', '-18,USD,-20.00'] },
+    { want: '-18', lines: ['Amount,Currency,Foreign amount', '-18,USD,-20.00'] },
+    { want: '-5 -18', lines: ['Amount (EUR),Currency', '-5,EUR', '-18,USD'] },
+    { want: '-5 -18', lines: ['Amount,Currency', '-5,', '-18,20.00 USD'] },
+    { want: '5 -18', lines: ['Sum,Currency,Debit,Credit', '5,EUR,,5', '20,USD,18,'] },
+    { want: '-5 -18 -1', lines: ['Amount,Currency,Balance', '-5,EUR,95', '-18,USD,77', '-1,EUR,76'] },
+    { want: '-5 -18 -1', lines: ['Amount,Currency,Other,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77', '-1,EUR,-1.00,76'] },
+    { want: '-5 -18', lines: ['Transaction amount,Transaction currency,Billing amount EUR,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77'] },
+    { want: '-5 -18', lines: ['Amount,Currency,Billed', '-5,EUR,-5', '-20,USD,-18'] },
+    { want: '-5 -18CHF', lines: ['Amount,Currency,Local amount,Local currency', '-5,EUR,-5,EUR', '-18,CHF,-20,USD'] },
+    { want: '-5 -20USD', lines: ['Amount,Currency,Receipt', '-5,EUR,4711', '-20,USD,4712'] },
+    { want: '-5 -20USD -1 -2USD', lines: ['Amount,Currency,Balance', '-5,EUR,95', '-20,USD,30', '-1,EUR,94', '-2,USD,28'] },
+  ];
+  for (const { want, lines } of cases) {
     const { money, kinds } = await read(table(...lines))
-    assert.deepEqual([money, kinds], [want, ''], lines[0])
+    assert.deepEqual(money, want, lines[0]);
+    assert.equal(kinds, '', lines[0]);
   }
 })
 
-test('a currency that nothing decides is asked with an example, and nothing is stored before', async () => {
-  for (const file of [table('Amount,Currency,Other', '-5,EUR,-5', '-18,USD,-20'), table('Amount,Currency,Rate', '-5,EUR,', '-18,USD,0.90'),
-    table('Amount,Currency,Rate', '-5,EUR,', '-18,USD,1 USD = 0.90 EUR'), table('Amount,Pénznem', '-5,EUR', '-18,USD')]) {
+test('an ambiguous currency is asked about with an example, and gives no records until it is answered', async () => {
+  const files = [table('Amount,Currency,Other', '-5,EUR,-5', '-18,USD,-20'), table('Amount,Currency,Rate', '-5,EUR,', '-18,USD,0.90'),
+    table('Amount,Currency,Rate', '-5,EUR,', '-18,USD,1 USD = 0.90 EUR'), table('Amount,Pénznem', '-5,EUR', '-18,USD')];
+  for (const file of files) {
     const { count, doubts } = await read(file)
     assert.deepEqual([count, ...doubts.map(({ currency, text }) => `${currency} ${text}`)], [0, 'USD 2026-03-02 · Shop B · -18'], file[0])
-    assert.deepEqual([(await answered(file, 'no')).money, (await answered(file, 'yes')).money], ['-5 -18', '-5 -18USD'], file[0])
+    assert.equal((await answered(file, 'no')).money, '-5 -18', file[0]);
+    assert.equal((await answered(file, 'yes')).money, '-5 -18USD', file[0]);
   }
 })
 
@@ -62,40 +70,48 @@ test('a currency whose rows are converted only in part may be that of the accoun
   assert.equal((await read(table('Amount,Currency,Original amount', '-5,EUR,', '-18,USD,-310', '-7,USD,'))).kinds, 'currency')
 })
 
-test('a file that overrules her currency says so', async () => {
-  for (const file of [table('Amount,Currency', '-5,EUR'), table('Amount', '-5 €'), camtFile([{ entries: [{ day: 1, amount: -5 }] }])]) {
+test('a file that overrules the given currency says so', async () => {
+  const files = [table('Amount,Currency', '-5,EUR'), table('Amount', '-5 €'), camtFile([{ entries: [{ day: 1, amount: -5 }] }])];
+  for (const file of files) {
     const { notes } = await read(file, { currency: 'SEK' })
     assert.deepEqual(notes.map(({ kind, text }) => `${kind} ${text}`), ['currency EUR'])
   }
 })
 
 const payments = ['2026-03-02,Tea,-5', '2026-03-02,Rent,-70', '2026-03-04,Wages,200']
+/** A table with the three payments, and further lines above and below them. */
 const around = (above, below) => ['Date,Text,Amount', ...above, ...payments, ...below]
 
 test('a balance or a total that the arithmetic proves needs no warning', async () => {
-  for (const file of [around(['2026-03-01,Opening balance,100'], ['2026-03-31,Closing balance,225']), around([], ['Total,,125']),
-    around([], ['2026-03-31,Total,125']), around([], [',Yhteensä,-75']), around([], ['Printed on,2026-04-01', '0800 123 456'])]) {
+  const files = [around(['2026-03-01,Opening balance,100'], ['2026-03-31,Closing balance,225']), around([], ['Total,,125']),
+    around([], ['2026-03-31,Total,125']), around([], [',Yhteensä,-75']), around([], ['Printed on,2026-04-01', '0800 123 456'])];
+  for (const file of files) {
     const { money, kinds } = await read(file)
-    assert.deepEqual([money, kinds], ['-5 -70 200', ''], file.at(-1))
+    assert.equal(money, '-5 -70 200', file.at(-1));
+    assert.equal(kinds, '', file.at(-1));
   }
 })
 
-test('a row that only its words leave out is shown, and can be kept', async () => {
-  for (const [above, below, want] of [
-    [[], ['2026-03-31,Closing balance,-125'], '-5 -70 200 -125'],
-    [['2026-03-01,Amount owed from last statement,-200'], [], '-200 -5 -70 200'],
-    [[], [',Total,-40'], '-5 -70 200 -40'],
-    [[], ['Limit,,900'], '-5 -70 200 900'],
-    [[], Array(7).fill('2026-03-31,Closing balance,-1'), `-5 -70 200${' -1'.repeat(7)}`],
-  ]) {
+test('a row that is left out only for its label is shown, and can be kept', async () => {
+  const cases = [
+    { above: [], below: ['2026-03-31,Closing balance,-125'], want: '-5 -70 200 -125' },
+    { above: ['2026-03-01,Amount owed from last statement,-200'], below: [], want: '-200 -5 -70 200' },
+    { above: [], below: [',Total,-40'], want: '-5 -70 200 -40' },
+    { above: [], below: ['Limit,,900'], want: '-5 -70 200 900' },
+    { above: [], below: Array(7).fill('2026-03-31,Closing balance,-1'), want: `-5 -70 200${' -1'.repeat(7)}` },
+  ];
+  for (const { above, below, want } of cases) {
     const { money, kinds } = await read(around(above, below))
-    assert.deepEqual([money, kinds, (await answered(around(above, below), 'payment')).money], ['-5 -70 200', 'row', want])
+    assert.equal(money, '-5 -70 200');
+    assert.equal(kinds, 'row');
+    assert.deepEqual((await answered(around(above, below), 'payment')).money, want);
   }
 })
 
 test('a payment that is called a balance counts if it moves the running balance', async () => {
   const { money, kinds } = await read([...table('Amount,Balance', '-5,95', '-15,80'), '2026-03-09,Closing balance,-80,0'])
-  assert.deepEqual([money, kinds], ['-5 -15 -80', ''])
+  assert.equal(money, '-5 -15 -80');
+  assert.equal(kinds, '');
 })
 
 test('a debt that is carried forward under unknown words is shown', async () => {
@@ -103,25 +119,27 @@ test('a debt that is carried forward under unknown words is shown', async () => 
 })
 
 test('a row without a booking date is pending, unless balances include it or dates are printed once a day', async () => {
-  for (const [file, days, doubts] of [
-    [around([',Kiosk,-4'], []), '2 2 4', ''],
-    [table('Amount,BookDate', '-5,2026-03-02', '-4,'), '1', ''],
-    [[...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,76'], '1 2 2', ''],
-    [[...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,11'], '1 2', ''],
-    [['Opening balance,100.00', 'Closing balance,221.00', ...around([], [',Kiosk,-4'])], '2 2 4 4', ''],
-    [['Date,Text,Amount', '2026-03-02,Tea,-5', ',Rent,-70', '2026-03-04,Wages,200', ',Kiosk,-4'], '2 2 4 4', 'undated undated'],
-    [around(['2026-03-01,Gym,-9', ',Bus,-2'], [',Kiosk,-4']), '1 2 2 4', 'undated undated'],
-    [[...table('Amount', '-5', '-15'), ',Kiosk,-4'], '1 2', 'undated'],
-  ]) {
+  const cases = [
+    { file: around([',Kiosk,-4'], []), days: '2 2 4', doubts: '' },
+    { file: table('Amount,BookDate', '-5,2026-03-02', '-4,'), days: '1', doubts: '' },
+    { file: [...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,76'], days: '1 2 2', doubts: '' },
+    { file: [...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,11'], days: '1 2', doubts: '' },
+    { file: ['Opening balance,100.00', 'Closing balance,221.00', ...around([], [',Kiosk,-4'])], days: '2 2 4 4', doubts: '' },
+    { file: ['Date,Text,Amount', '2026-03-02,Tea,-5', ',Rent,-70', '2026-03-04,Wages,200', ',Kiosk,-4'], days: '2 2 4 4', doubts: 'undated undated' },
+    { file: around(['2026-03-01,Gym,-9', ',Bus,-2'], [',Kiosk,-4']), days: '1 2 2 4', doubts: 'undated undated' },
+    { file: [...table('Amount', '-5', '-15'), ',Kiosk,-4'], days: '1 2', doubts: 'undated' },
+  ];
+  for (const { file, days, doubts } of cases) {
     const { records, kinds } = await read(file)
-    assert.deepEqual([records.map(({ bookingDate }) => bookingDate.at(-1)).join(' '), kinds], [days, doubts], file.join('\n'))
+    assert.deepEqual(records.map(({ bookingDate }) => bookingDate.at(-1)).join(' '), days, file.join('\n'));
+    assert.deepEqual(kinds, doubts, file.join('\n'));
   }
 })
 
 test('the table is found below a title, under two rows of headings, and above a footer', async () => {
   const prose = Array(80).fill('Small print')
   const split = ['2026-03-02,Tea,5,', '2026-03-02,Rent,70,', '2026-03-04,Wages,,200']
-  for (const file of [
+  const files = [
     [...prose, ...around([], prose)],
     ['Due date,Amount due', '2026-04-15,33.00', ...around([], [])],
     ['Date,Text,Amount,', ',,Debit,Credit', ...split],
@@ -129,19 +147,22 @@ test('the table is found below a title, under two rows of headings, and above a 
     ['Date,Text,,', ',,Debit,Credit', ...split],
     [...prose, 'Jääk,2026-03-01,33.00', 'Päev,Selgitus,Välja,Sisse', ...split, ...prose],
     ['Date,Text,Amount,', ',,Debit,Credit', split[0], 'Date,Text,Amount,', ',,Debit,Credit', ...split.slice(1)],
-  ]) {
+  ];
+  for (const file of files) {
     for (const content of [file, xlsxFile({ sheet: file.map((line) => line.split(',')) })])
-      assert.equal((await read(content)).money, '-5 -70 200', [...new Set(file)].join('\n'))
+      { assert.equal((await read(content)).money, '-5 -70 200', [...new Set(file)].join('\n')) }
   }
 })
 
-test('a workbook whose table is not found is not said to have no transactions', async () => {
+test('a workbook whose table is not found is refused with no_table', async () => {
   await assert.rejects(read(xlsxFile({ sheet: [[46_083, 'Tea', -5]] })), { reason: 'no_table' })
 })
 
 test('the text tells payments apart, and shops that repeat stay', async () => {
-  const texts = async (header, ...rows) => (await read([`Date,Amount,${header}`, ...rows.map((row) => `2026-03-02,-5,${row}`)]))
-    .records.map((record) => record.remittanceInformationUnstructured).join()
+  const texts = async (header, ...rows) => {
+    const { records } = await read([`Date,Amount,${header}`, ...rows.map((row) => `2026-03-02,-5,${row}`)])
+    return records.map((record) => record.remittanceInformationUnstructured).join()
+  }
   assert.equal(await texts('Description,Details', 'Card payment,Bakery', 'Direct debit,Gym'), 'Bakery,Gym')
   assert.equal(await texts('Description,Full description', 'Osto,Bakery', 'Osto,Inn', 'Siirto,Gym'), 'Bakery,Inn,Gym')
   assert.equal(await texts('Description,Reference', 'Inn,Bill 1', 'Inn,Bill 2', 'Gym,Bill 3', 'Gym,Bill 4'), 'Inn,Inn,Gym,Gym')
@@ -161,7 +182,10 @@ test('totals of debits and credits are proved, with or without a date or a pendi
       const file = newestFirst(above, [`${date},Total debits,26.00,,`, `${date},Total credits,,900.00,`])
       const { count, kinds, sums, leftOut } = await read(file)
       const totals = leftOut.find(({ reason }) => reason === 'no_transaction')?.count
-      assert.deepEqual([count, kinds, sums[0].confirmed, totals], [3, '', true, 2], file.join('\n'))
+      assert.equal(count, 3, file.join('\n'));
+      assert.equal(kinds, '', file.join('\n'));
+      assert.equal(sums[0].confirmed, true, file.join('\n'));
+      assert.equal(totals, 2, file.join('\n'));
     }
   }
 
@@ -171,10 +195,13 @@ test('totals of debits and credits are proved, with or without a date or a pendi
 test('a row outside the balances is shown, and is not confirmed', async () => {
   const file = newestFirst([], ['2026-03-14,Total Wine,31.00,,'])
   const { count, doubts, sums } = await read(file)
-  assert.deepEqual([count, doubts.map(({ row, optional }) => [row, optional]), sums[0].confirmed], [4, [[5, true]], false])
+  assert.equal(count, 4);
+  assert.deepEqual(doubts.map(({ row, optional }) => [row, optional]), [[5, true]]);
+  assert.equal(sums[0].confirmed, false);
 
   const without = await answered(file, 'balance')
-  assert.deepEqual([without.count, without.sums[0].confirmed], [3, true])
+  assert.equal(without.count, 3);
+  assert.equal(without.sums[0].confirmed, true);
 })
 
 test('the balances of one account do not confirm another', async () => {
@@ -189,32 +216,37 @@ test('a title that speaks of dates and amounts is no header', async () => {
     for (const gap of [['Small print'], []]) {
       const file = ['Statement of all transactions, by date, amount and description', ...gap, ...header, ...rows]
       for (const columns of [undefined, { date: 0, text: 2, debit: 3, credit: 4 }])
-        assert.equal((await read(file, { columns })).money, '-5 200', file.join('\n'))
+        { assert.equal((await read(file, { columns })).money, '-5 200', file.join('\n')) }
     }
   }
 })
 
-test('of two amounts, that of the account is taken, unless she chooses the other', async () => {
+test('of two amounts, that of the account is taken, unless the holder chooses the other', async () => {
   const rows = ['-5.00,EUR,1,-5.00,EUR', '-20.00,USD,0.90,-18.00,EUR']
   const twins = table('Amount,Currency,Rate,Amount,Currency', ...rows)
-  for (const file of [table('Amount,Currency,Rate,Billing Amount,Billing Currency', ...rows), twins, [',,Foreign,,,Account,', ...twins],
-    table('Amount,Currency,Rate,Amount in EUR', ...rows.map((row) => row.slice(0, -4)))]) {
+  const files = [table('Amount,Currency,Rate,Billing Amount,Billing Currency', ...rows), twins, [',,Foreign,,,Account,', ...twins],
+    table('Amount,Currency,Rate,Amount in EUR', ...rows.map((row) => row.slice(0, -4)))];
+  for (const file of files) {
     const { money, kinds, records, questions } = await read(file, { currency: undefined })
-    assert.deepEqual([money, kinds], ['-5 -18', ''], file[0])
+    assert.equal(money, '-5 -18', file[0]);
+    assert.equal(kinds, '', file[0]);
     assert.deepEqual((await read(file, questions.answers)).records, records, file[0])
 
     const shops = await read(file, { columns: { date: 0, text: 1, amount: 2, currency: 3 } })
-    assert.deepEqual([shops.money, shops.records[0].id], ['-5 -20USD', records[0].id], file[0])
+    assert.equal(shops.money, '-5 -20USD', file[0]);
+    assert.deepEqual(shops.records[0].id, records[0].id, file[0]);
   }
 })
 
 test('a carried balance is proved, although it lacks the amount of a shop', async () => {
   const { money, kinds, sums } = await read(['Date,Text,Currency,Amount,Amount in EUR', '2026-03-01,Saldovortrag,,,-300.00',
     '2026-03-02,Inn,USD,-20.00,-18.00', '2026-03-03,Ausgleich,EUR,300.00,300.00', ',Neuer Saldo,,,-18.00'])
-  assert.deepEqual([money, kinds, sums[0].confirmed], ['-18 300', '', true])
+  assert.equal(money, '-18 300');
+  assert.equal(kinds, '');
+  assert.equal(sums[0].confirmed, true);
 })
 
-test('a doubt marks what it cuts, and tells columns of one name apart', async () => {
+test('a doubt marks shortened text, and numbers columns with the same heading', async () => {
   const cut = await read(around(['2026-03-01,Balance from previous statement,500'], []))
   assert.equal(cut.doubts[0].text, '2026-03-01 · Balance from previous… · 500')
   assert.equal((await read(table('Amount,Amount', '-5.00,-1.00'))).doubts[0].text, 'Amount (4)')

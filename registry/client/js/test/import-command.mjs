@@ -15,6 +15,7 @@ after(() => rmSync(dir, { recursive: true }))
 const write = (name, content) => writeFileSync(join(dir, name), content)
 const list = (name) => readdirSync(join(dir, name), { recursive: true }).sort()
 
+/** Runs the command with these arguments, checks its exit status and its output, and returns stdout. */
 function run(line, status, output) {
   const done = spawnSync(process.execPath, [command, ...line.split(' ')], { cwd: dir, encoding: 'utf8' })
   assert.match(done.stdout + done.stderr, output)
@@ -54,12 +55,13 @@ test('a second import adds what is new, and keeps every line', () => {
   assert.match(readFileSync(january, 'utf8').replace(before, ''), /^\n\{.*novel.*\}\n$/)
 })
 
-test('a file that is read in another way is not added twice, unless she says so', () => {
+test('a file that is read in another way is not added twice, except with --allow-doubles', () => {
   write('card', 'Date,Description,Amount\n03/04/2026,Tea,3.50\n')
   const card = (order, sign, more = '') => `card --out twice --currency GBP --date-order ${order} --sign ${sign}${more}`
   run(card('dmy', 'spent'), 0, /added 1 /)
-  for (const [order, sign] of [['dmy', 'received'], ['mdy', 'spent'], ['mdy', 'received']])
-    run(card(order, sign), 2, /1 of the new transactions may count twice[^]*Nothing was written.*--allow-doubles/)
+  const cases = [{ order: 'dmy', sign: 'received' }, { order: 'mdy', sign: 'spent' }, { order: 'mdy', sign: 'received' }];
+  for (const { order, sign } of cases)
+    { run(card(order, sign), 2, /1 of the new transactions may count twice[^]*Nothing was written.*--allow-doubles/) }
   assert.deepEqual(list('twice'), ['transaction', 'transaction/2026-04.bank.ndjson'])
   run(card('dmy', 'spent'), 0, /added 0 /)
   run(card('dmy', 'received', ' --allow-doubles'), 0, /added 1 /)

@@ -1,14 +1,17 @@
-// The checks that every bank format gets, the words of a record, and XLSX.
+// Tests the import of OFX, CAMT and XLSX, and the choice of status, names and text in a bank's table.
 import assert from 'node:assert/strict'
 import { File } from 'node:buffer'
 import { test } from 'node:test'
 import { limits, readExport } from '../import/index.js'
 import { zip } from './exports.js'
 import { camtFile, march, ofxFile, xlsxFile, xlsxParts } from './formats.js'
+import { forEveryLayout } from './import-answers.js'
 
+/** Imports a file, which may be given as lines, and adds summaries to its part: `words` has "party/text" for each record, `findings` the kinds of the notes and doubts, and `failed` has "line reason" for each unread row. */
 async function read(content, answers = {}) {
   const file = new File([Array.isArray(content) ? content.join('\n') : await content], 'file')
-  const { parts: [part], ignored } = await readExport([file], { answers: new Proxy({}, { get: () => answers }) })
+  const { parts, ignored } = await readExport([file], { answers: forEveryLayout(answers) })
+  const [part] = parts
   const records = [...part.months.values()].flat()
   const doubts = part.questions.doubts ?? []
 
@@ -25,29 +28,35 @@ async function read(content, answers = {}) {
 test('OFX balances are no transactions, and check the sums', async () => {
   const rows = [['CREDIT', 1, 100, 'Saldo Anterior', ''], ['DEBIT', 2, -30, 'Closing balance of loan'], ['DEBIT', 3, -5, 'Tea']]
   const right = await read(ofxFile(rows, { ledger: 65 }))
-  assert.deepEqual([right.amounts, right.confirmed, right.findings], ['-30.00 -5.00', true, []])
+  assert.equal(right.amounts, '-30.00 -5.00');
+  assert.equal(right.confirmed, true);
+  assert.deepEqual(right.findings, []);
 
   const short = [rows[0], rows[2]]
   assert.deepEqual((await read(ofxFile(short, { ledger: 65 }))).findings, ['row', 'balance'])
 
   const later = await read(ofxFile(short, { ledger: 65, asOf: '20260420' }))
-  assert.deepEqual([later.confirmed, later.findings], [false, ['row']])
+  assert.equal(later.confirmed, false);
+  assert.deepEqual(later.findings, ['row']);
 })
 
 test('OFX of one day may begin with its closing balance', async () => {
   const rows = [['CREDIT', 1, 95, 'Lopussa'], ['DEBIT', 1, -5, 'Tea'], ['CREDIT', 1, 100, 'Alussa']]
   const { amounts, findings } = await read(ofxFile(rows, { ledger: 95 }))
-  assert.deepEqual([amounts, findings], ['-5.00', ['row']])
+  assert.equal(amounts, '-5.00');
+  assert.deepEqual(findings, ['row']);
 })
 
 test('OFX with nothing but negative credits may have its signs reversed', async () => {
   const file = ofxFile([['CREDIT', 1, -9, 'Refund']])
-  assert.deepEqual([(await read(file)).findings, (await read(file, { sign: 'spent' })).amounts], [['card'], '9.00'])
+  assert.deepEqual((await read(file)).findings, ['card']);
+  assert.equal((await read(file, { sign: 'spent' })).amounts, '9.00');
 })
 
 test('OFX payments that equal the balance stay', async () => {
   const saved = await read(ofxFile([1, 2, 3].map((day) => ['CREDIT', day, 50, 'Savings']), { ledger: 150 }))
-  assert.deepEqual([saved.count, saved.findings], [3, []])
+  assert.equal(saved.count, 3);
+  assert.deepEqual(saved.findings, []);
 
   const toppedUp = [1, 2, 3, 4, 5, 6, 7].map((day) => (day % 3 === 2 ? ['POS', day, -50, 'Fuel'] : ['CREDIT', day, 50, 'Top-up']))
   assert.equal((await read(ofxFile(toppedUp, { ledger: 150 }))).count, 7)
@@ -59,13 +68,15 @@ test('OFX payments that equal the balance stay', async () => {
 test('OFX without signs goes by its types, and asks about a transfer', async () => {
   const rows = [['PAYMENT', 1, 7, 'Gas'], ['REPEATPMT', 2, 8, 'Rent'], ['DIRECTDEP', 3, 90, 'Wages']]
   const typed = await read(ofxFile(rows))
-  assert.deepEqual([typed.amounts, typed.findings], ['-7.00 -8.00 90.00', ['types']])
+  assert.equal(typed.amounts, '-7.00 -8.00 90.00');
+  assert.deepEqual(typed.findings, ['types']);
   assert.equal((await read(ofxFile(rows.slice(0, 1), { isCard: true }))).amounts, '7.00')
 
   const file = ofxFile([...rows, ['XFER', 4, 1, 'Savings'], ['XFER', 5, 2, 'Savings']])
   const { count, doubts } = await read(file)
   const settled = { [doubts[0].id]: 'received', [doubts[1].id]: 'spent' }
-  assert.deepEqual([count, (await read(file, { settled })).amounts], [0, '-7.00 -8.00 90.00 1.00 -2.00'])
+  assert.equal(count, 0);
+  assert.equal((await read(file, { settled })).amounts, '-7.00 -8.00 90.00 1.00 -2.00');
 })
 
 test('CAMT balances check the sums, and a report has the ids of the statement', async () => {
@@ -73,7 +84,10 @@ test('CAMT balances check the sums, and a report has the ids of the statement', 
   const right = await read(camtFile(statements(-20)))
   const wrong = await read(camtFile(statements(20)))
 
-  assert.deepEqual([right.confirmed, right.findings, wrong.confirmed, wrong.findings], [true, [], false, ['balance']])
+  assert.equal(right.confirmed, true);
+  assert.deepEqual(right.findings, []);
+  assert.equal(wrong.confirmed, false);
+  assert.deepEqual(wrong.findings, ['balance']);
   assert.deepEqual((await read(camtFile(statements(-20), { isReport: true }))).records, right.records)
 })
 
@@ -81,7 +95,8 @@ test('a status is found by its values', async () => {
   const table = (name, ...words) =>
     [`Date,Text,Amount EUR,${name}`, ...words.map((word, i) => `${march(i + 1)},Shop ${i},-${2 ** i}.00,${word}`)]
   const known = await read(table('Xyz', 'Исполнено', 'В обработке', 'Отклонено'))
-  assert.deepEqual([known.amounts, known.findings], ['-1.00', []])
+  assert.equal(known.amounts, '-1.00');
+  assert.deepEqual(known.findings, []);
 
   const unknown = table('Tila', 'Kirjattu', 'Kirjattu', 'Odottaa')
   assert.deepEqual((await read(unknown)).doubts.map(({ text }) => text), ['Kirjattu', 'Odottaa'])
@@ -90,7 +105,8 @@ test('a status is found by its values', async () => {
   assert.deepEqual((await read(table('Buchungsstatus', 'Verbucht', 'Disponiert'))).findings, ['status', 'status'])
 
   const sparse = await read(table('Xyz', '', '', 'Pending'))
-  assert.deepEqual([sparse.amounts, sparse.findings], ['-1.00 -2.00', ['status']])
+  assert.equal(sparse.amounts, '-1.00 -2.00');
+  assert.deepEqual(sparse.findings, ['status']);
 
   assert.deepEqual((await read(table('Category', 'Food', 'Food', 'Travel'))).findings, [])
   assert.equal((await read(table('Category', 'Food', 'Food', 'Reservations'))).count, 3)
@@ -99,16 +115,18 @@ test('a status is found by its values', async () => {
 
 test('text beyond the header is kept, and a shifted value is not misread', async () => {
   const part = await read(['Date,Amount EUR,Text', '2026-03-01,-4.20,Bread,rolls,12', '2026-03-02,-1,250.00,Rent'])
-  assert.deepEqual([part.words, part.failed], [['/Bread rolls 12'], ['3 columns']])
+  assert.deepEqual(part.words, ['/Bread rolls 12']);
+  assert.deepEqual(part.failed, ['3 columns']);
 
-  for (const table of [
+  const tables = [
     ['Date,Text,Amount EUR,Note', '2026-03-01,Gate,12,-4.20,Tea'],
     ['Date,Amount EUR,Text,Status', '2026-03-01,-4.20,Shop,Inc,Pending'],
     ['Date,Text,Amount EUR', '2026-03-01,Tea,4.20,CR'],
     ['Date,Text,Ref,Debit EUR,Credit EUR,Note', '2026-03-01,Shop,Inc,,4.20,,Card'],
     ['Date,Text,Amount EUR,Balance,Note', '2026-03-01,Gate,12,-4.20,,Card'],
     ['Date,Amount EUR,Text,Ref,Xyz', '2026-03-01,-4.20,Shop,Inc,,Pending'],
-  ]) assert.deepEqual((await read(table)).failed, ['2 columns'], table[1])
+  ];
+  for (const table of tables) { assert.deepEqual((await read(table)).failed, ['2 columns'], table[1]) }
 })
 
 test('an old currency code loses no row', async () => {
@@ -118,12 +136,13 @@ test('an old currency code loses no row', async () => {
 })
 
 test('the holder is not her own payer', async () => {
-  for (const [header, out, incoming] of [
-    ['Auftraggebername,Empfängername', 'Ana,Inn', 'Werft,Ana'],
-    ['Payer,Recipient', 'Ana,Inn', 'Werft,Ana'],
-    ['Naam opdrachtgever,Beneficiary', 'Ana,Inn', 'Werft,Ana'],
-    ['Naam,Naam tegenpartij', 'Ana,Inn', 'Ana,Werft'],
-  ]) {
+  const cases = [
+    { header: 'Auftraggebername,Empfängername', out: 'Ana,Inn', incoming: 'Werft,Ana' },
+    { header: 'Payer,Recipient', out: 'Ana,Inn', incoming: 'Werft,Ana' },
+    { header: 'Naam opdrachtgever,Beneficiary', out: 'Ana,Inn', incoming: 'Werft,Ana' },
+    { header: 'Naam,Naam tegenpartij', out: 'Ana,Inn', incoming: 'Ana,Werft' },
+  ];
+  for (const { header, out, incoming } of cases) {
     const { words } = await read([`Date,Amount EUR,${header}`, `2026-03-01,-4,${out}`, `2026-03-02,9,${incoming}`],
       { sign: 'received' })
     assert.deepEqual(words, ['Inn/', 'Werft/'], header)
@@ -140,13 +159,15 @@ test('the holder is not her own payer', async () => {
 test('one name on all rows stays, unless the file shows that it is the holder', async () => {
   const rows = ['2026-03-01,-4,Kim,Tea', '2026-03-02,-5,Kim,Cake', '2026-03-03,4,Kim,Refund']
   const ids = new Set()
-  for (const [title, column, name, findings] of [
-    ['', 'Merchant', 'Kim', []], ['', 'Payee', 'Kim', []], ['', 'Counterparty', 'Kim', []], ['', 'Name', 'Kim', ['name']],
-    ['', 'Auftraggeber/Empfänger', 'Kim', []], ['', 'Payer', '', []],
-    ['Account holder,Ana', 'Name', 'Kim', []], ['Account holder,KIM', 'Name', '', []],
-  ]) {
+  const cases = [
+    { title: '', column: 'Merchant', name: 'Kim', findings: [] }, { title: '', column: 'Payee', name: 'Kim', findings: [] }, { title: '', column: 'Counterparty', name: 'Kim', findings: [] }, { title: '', column: 'Name', name: 'Kim', findings: ['name'] },
+    { title: '', column: 'Auftraggeber/Empfänger', name: 'Kim', findings: [] }, { title: '', column: 'Payer', name: '', findings: [] },
+    { title: 'Account holder,Ana', column: 'Name', name: 'Kim', findings: [] }, { title: 'Account holder,KIM', column: 'Name', name: '', findings: [] },
+  ];
+  for (const { title, column, name, findings } of cases) {
     const part = await read([title, `Date,Amount EUR,${column},Text`, ...rows])
-    assert.deepEqual([part.words, part.findings], [[`${name}/Tea`, `${name}/Cake`, `${name}/Refund`], findings], title + column)
+    assert.deepEqual(part.words, [`${name}/Tea`, `${name}/Cake`, `${name}/Refund`], title + column);
+    assert.deepEqual(part.findings, findings, title + column);
     for (const { id } of part.records) ids.add(id)
   }
   assert.equal(ids.size, 3)
@@ -155,7 +176,7 @@ test('one name on all rows stays, unless the file shows that it is the holder', 
   assert.deepEqual(shared.words, ['Inn/', 'Inn/'])
 })
 
-test('a filled column beats a constant or empty one, changes no id, and yields to her choice', async () => {
+test('a filled column beats a constant or empty one, changes no id, and yields to chosen columns', async () => {
   for (const poor of ['', 'Payment']) {
     const table = ['Date,Amount EUR,Description,Memo', `2026-03-01,-4,${poor},Tea`, `2026-03-02,-5,${poor},Rent`]
     const part = await read(table)
@@ -170,16 +191,22 @@ test('a filled column beats a constant or empty one, changes no id, and yields t
 
 test('an encoding that fits badly gives a warning', async () => {
   const findings = async (encoding, text) => {
-    const letters = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, i) => i), { stream: true })
-    return (await read(Uint8Array.from(`Date,Amount EUR,Text\n2026-03-01,-4,${text}`, (c) => letters.indexOf(c)))).findings
+    // TextEncoder writes only UTF-8, so look each character up in the encoding's table.
+    const allBytes = Uint8Array.from({ length: 256 }, (_, i) => i)
+    const characters = new TextDecoder(encoding).decode(allBytes, { stream: true })
+    const encoded = Uint8Array.from(`Date,Amount EUR,Text\n2026-03-01,-4,${text}`, (char) => characters.indexOf(char))
+    const part = await read(encoded)
+    return part.findings
   }
 
-  for (const [encoding, text] of [['windows-1252', 'Café Größe 3 €'], ['windows-1250', 'Opłata żółć'],
-    ['windows-1251', 'Оплата услуг']])
-    assert.deepEqual(await findings(encoding, text), [], text)
-  for (const [encoding, text] of [['windows-1253', 'Αγορά με κάρτα'], ['windows-1254', 'Alışveriş'], ['koi8-r', 'Оплата услуг'],
-    ['ibm866', 'Оплата услуг'], ['windows-1255', 'כרטיס אשראי'], ['windows-1257', 'Mokėjimas už šildymą']])
-    assert.deepEqual(await findings(encoding, text), ['encoding'], encoding)
+  const cases = [{ encoding: 'windows-1252', text: 'Café Größe 3 €' }, { encoding: 'windows-1250', text: 'Opłata żółć' },
+    { encoding: 'windows-1251', text: 'Оплата услуг' }];
+  for (const { encoding, text } of cases)
+    { assert.deepEqual(await findings(encoding, text), [], text) }
+  const moreCases = [{ encoding: 'windows-1253', text: 'Αγορά με κάρτα' }, { encoding: 'windows-1254', text: 'Alışveriş' }, { encoding: 'koi8-r', text: 'Оплата услуг' },
+    { encoding: 'ibm866', text: 'Оплата услуг' }, { encoding: 'windows-1255', text: 'כרטיס אשראי' }, { encoding: 'windows-1257', text: 'Mokėjimas už šildymą' }];
+  for (const { encoding, text } of moreCases)
+    { assert.deepEqual(await findings(encoding, text), ['encoding'], encoding) }
 
   const { notes } = await read(['Date,Amount EUR,Text', '2026-03-01,-4,Zum BÃ¤cker'])
   assert.equal(notes[0].text, 'BÃ¤cker')
@@ -192,8 +219,9 @@ test('XLSX gives the records of the same CSV, with no question about dates or de
   const { records } = await read([header, '2026-03-02,"Tea & ""cake""",-4.20', '2026-03-02,Fuel,-1.234'])
   const rows = [['Statement'], [], header, [day, 'Tea &\n"cake"', -4.1 - 0.1], [new Date('2026-03-02T23:59:59.7Z'), 'Fuel', -1.234]]
 
-  for (const options of [{}, { inline: true, date1904: true }, { dateFormat: '[$-407]d\\. mmm yy h:mm', numberFormat: '[Red]0.0 "d"' }])
-    assert.deepEqual((await read(xlsxFile({ rows }, options))).records, records)
+  const optionss = [{}, { inline: true, date1904: true }, { dateFormat: '[$-407]d\\. mmm yy h:mm', numberFormat: '[Red]0.0 "d"' }];
+  for (const options of optionss)
+    { assert.deepEqual((await read(xlsxFile({ rows }, options))).records, records) }
   assert.equal((await read(xlsxFile({ rows: [header, rows[4]] }))).amounts, '-1.234')
 })
 
@@ -202,7 +230,10 @@ test('XLSX: rich text, formulas, a currency in the format, and the number of an 
   const rows = [header, [day, rich, { xml: '<c s="2"><f>1-3</f><v>-2</v></c>' }], [], [day, 'a', { xml: '<c><f>1</f></c>' }]]
   const part = await read(xlsxFile({ rows }, { numberFormat: '[$£-809]0.00' }))
 
-  assert.deepEqual([part.words, part.amounts, part.sums[0].currency, part.failed], [['/Tea'], '-2.00', 'GBP', ['4 amount']])
+  assert.deepEqual(part.words, ['/Tea']);
+  assert.equal(part.amounts, '-2.00');
+  assert.equal(part.sums[0].currency, 'GBP');
+  assert.deepEqual(part.failed, ['4 amount']);
 })
 
 test('XLSX: each sheet is read or named', async () => {
@@ -211,7 +242,8 @@ test('XLSX: each sheet is read or named', async () => {
   parts['xl/workbook.xml'] = parts['xl/workbook.xml'].replace('"Old"', '"Old" state="hidden"')
 
   const { amounts, ignored } = await read(zip(parts))
-  assert.deepEqual([amounts, ignored], ['-1.00 -2.00', ['file [Cover]', 'file [Old]', 'file [Pending]']])
+  assert.equal(amounts, '-1.00 -2.00');
+  assert.deepEqual(ignored, ['file [Cover]', 'file [Old]', 'file [Pending]']);
 })
 
 test('XLSX: only text cells show the decimal mark of a text cell', async () => {
@@ -230,7 +262,8 @@ test('XLSX: only text cells show the decimal mark of a text cell', async () => {
 test('XLSX: equal payments on two sheets stay two, with a warning, and a second copy of the file adds none', async () => {
   const row = [day, 'Tea', -1]
   const oneSheet = await read(xlsxFile({ A: [header, row, row] }))
-  assert.deepEqual([oneSheet.count, oneSheet.findings], [2, []])
+  assert.equal(oneSheet.count, 2);
+  assert.deepEqual(oneSheet.findings, []);
 
   for (const second of [header, header.with(1, 'Description')]) {
     const file = new File([await xlsxFile({ A: [header, row], B: [second, row] })], 'file')
@@ -245,15 +278,17 @@ test('XLSX: sheets of totals and balances neither add records nor hold up the im
   const { amounts, ignored } = await read(xlsxFile({
     Cover: [['Start', day, 100], ['End', day, 99]], Rows: [header, [day, 'Tea', -1]], Days: [['Date', 'Balance'], [day, 99]],
   }))
-  assert.deepEqual([amounts, ignored], ['-1.00', ['file [Cover]', 'file [Days]']])
+  assert.equal(amounts, '-1.00');
+  assert.deepEqual(ignored, ['file [Cover]', 'file [Days]']);
   assert.equal((await read(xlsxFile({ Rows: [[day, 'Tea', -1]] }), { currency: 'EUR' })).amounts, '-1.00')
 })
 
 test('XLSX: a direction that only the format shows counts', async () => {
-  for (const [numberFormat, sign, expected] of [
-    ['""0.00" Dr"', 'received', '-5.00'], ['0.00\\ \\C\\r', 'spent', '5.00'], ['[Red]\\-0.00', 'received', '-5.00'],
-    ['_-* 0.00_-', 'received', '5.00'], ['0.00;-0.00" Dr"', 'received', '5.00'], ['[$-407]0.00', 'received', '5.00'],
-  ]) {
+  const cases = [
+    { numberFormat: '""0.00" Dr"', sign: 'received', expected: '-5.00' }, { numberFormat: '0.00\\ \\C\\r', sign: 'spent', expected: '5.00' }, { numberFormat: '[Red]\\-0.00', sign: 'received', expected: '-5.00' },
+    { numberFormat: '_-* 0.00_-', sign: 'received', expected: '5.00' }, { numberFormat: '0.00;-0.00" Dr"', sign: 'received', expected: '5.00' }, { numberFormat: '[$-407]0.00', sign: 'received', expected: '5.00' },
+  ];
+  for (const { numberFormat, sign, expected } of cases) {
     const file = xlsxFile({ rows: [header, [day, 'Tea', 5]] }, { numberFormat })
     assert.equal((await read(file, { sign })).amounts, expected, numberFormat)
   }
@@ -266,25 +301,27 @@ test('XLSX keeps to the limits', async (t) => {
 
   const parts = xlsxParts({ rows: [['x'.repeat(1000)]] })
   const cell = '<c t="s"><v>0</v></c>'
-  for (const [reason, rows] of [
-    ['too_large', `<row>${cell.repeat(11)}</row>`],
-    ['too_large', ' '.repeat(100_000)],
-    ['zip_ratio', ' '.repeat(1 << 22)],
-    ['too_long', '<row><c r="XFD1"><v>1</v></c></row>'],
-    ['too_many_rows', `<row r="99999999999">${cell}</row>`],
-    ['too_deep', '<a>'.repeat(99)],
-    ['doctype', '<!DOCTYPE a>'],
-    ['damaged', '<row>'],
-    ['damaged', '<row><c t="s"><v>7</v></c></row>'],
-  ]) await assert.rejects(read(zip({ ...parts, 'xl/sheet0.xml': `<sheetData>${rows}</sheetData>` })), { reason })
+  const cases = [
+    { reason: 'too_large', rows: `<row>${cell.repeat(11)}</row>` },
+    { reason: 'too_large', rows: ' '.repeat(100_000) },
+    { reason: 'zip_ratio', rows: ' '.repeat(1 << 22) },
+    { reason: 'too_long', rows: '<row><c r="XFD1"><v>1</v></c></row>' },
+    { reason: 'too_many_rows', rows: `<row r="99999999999">${cell}</row>` },
+    { reason: 'too_deep', rows: '<a>'.repeat(99) },
+    { reason: 'doctype', rows: '<!DOCTYPE a>' },
+    { reason: 'damaged', rows: '<row>' },
+    { reason: 'damaged', rows: '<row><c t="s"><v>7</v></c></row>' },
+  ];
+  for (const { reason, rows } of cases) { await assert.rejects(read(zip({ ...parts, 'xl/sheet0.xml': `<sheetData>${rows}</sheetData>` })), { reason }) }
 })
 
 test('other formats are named, with what to download', async () => {
-  for (const [format, content] of Object.entries({
+  const files = {
     XLS: Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), PDF: '%PDF-1.7', QIF: '!Type:CCard\nD1/2/26\nT-1\n^',
     MT940: '{1:F01}{4:\r\n:20:1\r\n:25:2\r\n:60F:C260101EUR1,00', 'CAMT.054': '<Document><BkToCstmrDbtCdtNtfctn>',
-  })) {
+  }
+for (const [format, content] of Object.entries(files)) {
     for (const file of [content, zip({ content })])
-      await assert.rejects(read(file), { format, message: new RegExp(`${format}.*download.*CSV`) })
+      { await assert.rejects(read(file), { format, message: new RegExp(`${format}.*download.*CSV`) }) }
   }
 })

@@ -1,4 +1,4 @@
-// Damages each sample at random. Run: node import-fuzz.mjs [ROUNDS [SEED]].
+// Fuzzes the importers and their parsers with randomly damaged samples. Run: node import-fuzz.mjs [ROUNDS [SEED]].
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CsvReader } from '../import/csv.js'
@@ -8,24 +8,34 @@ import { Tokenizer } from '../import/markup.js'
 import { checkRecord } from '../shapes.js'
 import { samples, seeded, zip } from './exports.js'
 import { xlsxParts } from './formats.js'
+import { forEveryLayout } from './import-answers.js'
 
-const rounds = Number(process.argv[2] ?? 60), below = seeded(Number(process.argv[3] ?? 1))
+const rounds = Number(process.argv[2] ?? 60)
+const below = seeded(Number(process.argv[3] ?? 1))
+/** Texts that have a meaning in CSV, XML or JSON. */
 const pieces = [...'"\',;<>/&[]{}\\\r\n\0-.:09ä', '""', '<!--', '<![CDATA[', '&#xd800;', '&#9999999;', 'null', '1e99',
   '__proto__', '<Ntry>']
 
+/** Applies one to three random edits. */
 function damage(content) {
   let bytes = Buffer.from(content)
   for (let n = 1 + below(3); n > 0; n--) {
-    const at = below(bytes.length + 1), other = below(bytes.length + 1), kind = below(4)
-    const put = [Buffer.from([below(256)]), Buffer.from(pieces[below(pieces.length)]), bytes.subarray(other, other + 40),
-      Buffer.alloc(0)][kind]
-    bytes = Buffer.concat([bytes.subarray(0, at), put, bytes.subarray(at + [1, below(2), 0, below(20)][kind])])
+    const at = below(bytes.length + 1)
+    const other = below(bytes.length + 1)
+    const kind = below(4)
+    const edits = [
+      { insert: Buffer.from([below(256)]), remove: 1 },
+      { insert: Buffer.from(pieces[below(pieces.length)]), remove: below(2) },
+      { insert: bytes.subarray(other, other + 40), remove: 0 },
+      { insert: Buffer.alloc(0), remove: below(20) },
+    ]
+    const { insert, remove } = edits[kind]
+    bytes = Buffer.concat([bytes.subarray(0, at), insert, bytes.subarray(at + remove)])
   }
   return bytes
 }
 
-const answers = new Proxy({},
-  { get: () => ({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' }) })
+const answers = forEveryLayout(({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' }))
 
 const xlsx = xlsxParts({ rows: [['Date', 'Text', 'Amount'], [new Date('2026-03-02'), 'Tea', -4.2]] })
 
@@ -36,7 +46,8 @@ function damageWorkbook() {
   return zip({ ...xlsx, [name]: damage(xlsx[name]) })
 }
 
-for (const [name, content] of Object.entries({ ...samples, xlsx, zip: await zip({ a: samples.bank, b: samples.ofx1 }) })) {
+const archive = await zip({ a: samples.bank, b: samples.ofx1 })
+for (const [name, content] of Object.entries({ ...samples, xlsx, zip: archive })) {
   test(`${name} gives valid records or a refusal`, async () => {
     for (let i = 0; i < rounds; i++) {
       const bytes = content === xlsx ? Buffer.from(await damageWorkbook()) : damage(content)
@@ -54,6 +65,7 @@ for (const [name, content] of Object.entries({ ...samples, xlsx, zip: await zip(
   })
 }
 
+/** The streaming parsers, by the name of the sample that each reads. */
 const parsers = {
   bank(texts) {
     const reader = new CsvReader(';')
@@ -72,10 +84,17 @@ const parsers = {
 
 for (const [name, parse] of Object.entries(parsers)) {
   test(`the parser of ${name} gives the same wherever its input is cut`, async () => {
-    const outcome = (texts) => Promise.resolve(texts).then(parse).catch((err) => err.reason ?? Promise.reject(err))
+    const outcome = async (texts) => {
+      try { return await parse(texts) } catch (err) {
+        if (!err.reason) throw err
+        return err.reason
+      }
+    }
     for (let i = 0; i < rounds; i++) {
       const text = damage(samples[name]).toString()
-      assert.deepEqual(await outcome(text.match(new RegExp(`[^]{1,${1 + below(30)}}`, 'g'))), await outcome([text]), text)
+      const chunkSize = 1 + below(30)
+      const chunks = text.match(new RegExp(`[^]{1,${chunkSize}}`, 'g'))
+      assert.deepEqual(await outcome(chunks), await outcome([text]), text)
     }
   })
 }

@@ -1,5 +1,7 @@
-// An import is right, or says that it is not sure. Run: node import-law.mjs [LAYOUTS [SEED]].
-// EARLIER_CLIENT may name the client's folder of an earlier release. What that imports rightly must keep its ids, and get no new question.
+// A property test on random bank files: an import is correct, or else it reports a problem.
+// Run: node import-law.mjs [LAYOUTS [SEED]].
+//
+// EARLIER_CLIENT may name the client's folder of an earlier release. A file that it imports correctly must keep its ids, and get no new question.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -7,23 +9,36 @@ import { readExport } from '../import/index.js'
 import { seeded } from './exports.js'
 import { drawLayout } from './layouts.js'
 import { drawCAMT, drawOFX } from './statements.js'
+import { forEveryLayout } from './import-answers.js'
 
-const count = Number(process.argv[2] ?? 2000), below = seeded(Number(process.argv[3] ?? 1))
+const count = Number(process.argv[2] ?? 2000)
+const below = seeded(Number(process.argv[3] ?? 1))
 const maxCompared = 500
-const earlier = process.env.EARLIER_CLIENT && await import(pathToFileURL(`${process.env.EARLIER_CLIENT}/import/index.js`))
+const earlierDir = process.env.EARLIER_CLIENT
+const earlier = earlierDir ? await import(pathToFileURL(`${earlierDir}/import/index.js`)) : undefined
 
-/** Imports a layout, and answers truly what is asked. She turns the sign round only if the summary names it as a guess. */
+/** Imports a file, and answers each question correctly until none is left. It sets the sign only if that is asked, or reported as a guess. */
 async function play({ text, file = text, truth, settle }, read = readExport) {
-  const answers = { settled: {} }, asked = new Set()
+  const answers = { settled: {} }
+  const asked = new Set()
   for (let round = 0; round < 8; round++) {
-    const { parts: [part] } = await read([new Blob([file])], { answers: new Proxy({}, { get: () => answers }) })
-    const { open, unsure, doubts = [] } = part.questions, unanswered = doubts.filter(({ answer }) => !answer)
+    const { parts } = await read([new Blob([file])], { answers: forEveryLayout(answers) })
+  const [part] = parts
+    const { open, unsure, doubts = [] } = part.questions
+    const unanswered = doubts.filter(({ answer }) => !answer)
     const guessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
-    const questions = [...open.filter((name) => name !== 'settled'), ...unsure ? ['columns'] : [], ...guessed ? ['sign'] : []]
+    const questions = open.filter((name) => name !== 'settled')
+    if (unsure) questions.push('columns')
+    if (guessed) questions.push('sign')
     if (questions.length + unanswered.length === 0) return { part, asked }
-    for (const name of questions) answers[name] = truth[name]
-    for (const doubt of unanswered) answers.settled[doubt.id] = settle(doubt)
-    for (const name of [...questions, ...unanswered.filter(({ optional }) => !optional).map(({ kind }) => `doubt ${kind}`)]) asked.add(name)
+    for (const name of questions) {
+      answers[name] = truth[name]
+      asked.add(name)
+    }
+    for (const doubt of unanswered) {
+      answers.settled[doubt.id] = settle(doubt)
+      if (!doubt.optional) asked.add(`doubt ${doubt.kind}`)
+    }
   }
   assert.fail(`the questions do not end:\n${text}`)
 }
@@ -32,9 +47,11 @@ const withoutZeros = (days) => Object.entries(days).filter(([, sum]) => sum !== 
 
 const recordsOf = (part) => [...part.months.values()].flat()
 
+/** Returns the cents of each day of March. A record with another month or currency gets a key that no ledger has. */
 function daysOf(part) {
   const days = {}
-  for (const { bookingDate, transactionAmount: { amount, currency } } of recordsOf(part)) {
+  for (const { bookingDate, transactionAmount } of recordsOf(part)) {
+const { amount, currency } = transactionAmount
     const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
     days[day] = (days[day] ?? 0) + Math.round(amount * 100)
   }
@@ -43,11 +60,12 @@ function daysOf(part) {
 
 const isRight = (part, layout) => String(withoutZeros(daysOf(part))) === String(withoutZeros(layout.days))
 
-/** Says what has changed for a layout that the earlier release has imported rightly, with no question about columns or rows. */
+/** Says what has changed for a layout that the earlier release has imported correctly, with no question about columns or rows. */
 async function changeSinceEarlier(layout, part, asked) {
   const before = await play(layout, earlier.readExport).catch(() => undefined)
-  const isPlain = before && ![...before.asked].some((name) => /^(columns|doubt)/.test(name))
-  if (!isPlain || before.part.unread.length > 0 || !isRight(before.part, layout)) return undefined
+  if (!before) return undefined
+  const neededHelp = [...before.asked].some((name) => /^(columns|doubt)/.test(name))
+  if (neededHelp || before.part.unread.length > 0 || !isRight(before.part, layout)) return undefined
 
   // With the amount and the fee swapped, the sums are right and the records are not.
   const fee = before.part.questions.answers.columns?.fee
@@ -61,7 +79,9 @@ async function changeSinceEarlier(layout, part, asked) {
 }
 
 async function playAll(draw, count) {
-  let refused = 0, askedForColumns = 0, confirmed = 0
+  let refused = 0
+  let askedForColumns = 0
+  let confirmed = 0
   const wrong = []
   for (let i = 0; i < count; i++) {
     const layout = await draw(below)
@@ -70,16 +90,18 @@ async function playAll(draw, count) {
     const isExact = isRight(part, layout)
     const isConfirmed = part.sums[0]?.confirmed
 
-    const change = earlier && i < maxCompared && await changeSinceEarlier(layout, part, asked)
-    if (change) wrong.push(`layout ${i}\n${layout.text}${change}`)
+    if (earlier && i < maxCompared) {
+      const change = await changeSinceEarlier(layout, part, asked)
+      if (change) wrong.push(`layout ${i}\n${layout.text}${change}`)
+    }
 
-    // An unread row, and a balance that differs, are named with their row. She need not go on after them.
-    if (part.unread.length > 0 || (!isExact && asked.has('doubt balance'))) refused++
+    // An unread row and a balance that differs are reported to the holder, so they count as refusals.
+    if (part.unread.length > 0 || (!isExact && asked.has('doubt balance'))) { refused++ }
     else if (!isExact) {
       wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
     }
-    askedForColumns += Number(asked.has('columns') || asked.has('doubt column'))
-    confirmed += Number(Boolean(isConfirmed))
+    if (asked.has('columns') || asked.has('doubt column')) askedForColumns++
+    if (isConfirmed) confirmed++
   }
   return { count, refused, askedForColumns, confirmed, wrong }
 }
@@ -93,9 +115,12 @@ const results = {
 }
 
 for (const [format, { count, refused, askedForColumns, confirmed, wrong }] of Object.entries(results)) {
-  test(`of ${count} layouts in ${format}, none is wrong in silence`, (t) => {
+  test(`of ${count} layouts in ${format}, none is silently wrong`, (t) => {
     t.diagnostic(`${refused} refused, ${askedForColumns} with a question about columns, ${confirmed} confirmed by a balance`)
-    assert.equal(wrong.length, 0, `${wrong.length} are wrong:\n${wrong.sort((a, b) => a.length - b.length).slice(0, 12).join('\n\n')}`)
-    assert.ok(refused <= count * 0.05 && askedForColumns <= count * 0.3 && confirmed >= count * 0.4)
+    const shortest = wrong.sort((a, b) => a.length - b.length).slice(0, 12)
+    assert.equal(wrong.length, 0, `${wrong.length} are wrong:\n${shortest.join('\n\n')}`)
+    assert.ok(refused <= count * 0.05, `${refused} were refused, want at most 5%`)
+    assert.ok(askedForColumns <= count * 0.3, `${askedForColumns} asked about columns, want at most 30%`)
+    assert.ok(confirmed >= count * 0.4, `${confirmed} were confirmed, want at least 40%`)
   })
 }

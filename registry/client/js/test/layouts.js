@@ -1,139 +1,247 @@
-// Draws a ledger and the layout of a bank's CSV or XLSX at random. Amounts are in cents.
+// Generates a random ledger for March 2026, and writes it as a bank's CSV or XLSX in a random layout. Amounts are in cents.
 import { csv } from './exports.js'
 import { march, xlsxFile } from './formats.js'
+import { languages } from './layout-languages.js'
+import { randomChoices } from './random.js'
 
-/** The import knows some of these words, and none of the last language but its date and amount. */
-const languages = [
-  ['Date|Description|Amount|Debit|Credit|Debit/Credit|Fee|Balance|Currency|Status|Billed', 'DR|CR', 'Posted|Pending|Declined',
-    'Opening balance|Closing balance|Turnover'],
-  ['Buchungstag|Verwendungszweck|Betrag|Soll|Haben|S/H|Gebühr|Saldo|Währung|Status|Verrechnet', 'S|H', 'Gebucht|Vorgemerkt|Platzte',
-    'Anfangssaldo|Endsaldo|Umsätze'],
-  ['Date|Libellé|Montant|Débit|Crédit|Sens|Frais|Solde|Devise|Statut|Contre-valeur', 'D|C', 'Exécuté|En attente|Refusé',
-    'Ancien solde|Nouveau solde|Mouvements'],
-  ['Datum|Omschrijving|Bedrag|Debet|Credit|Af Bij|Kosten|Saldo|Munt|Status|Tegenwaarde', 'Af|Bij', 'Geboekt|Wachtend|Geweigerd',
-    'Beginsaldo|Eindsaldo|Omzet'],
-  ['Fecha|Concepto|Importe|Cargo|Abono|D/C|Comisión|Saldo|Divisa|Estado|Contravalor', 'Cargo|Abono', 'Completado|Pendiente|Devuelto',
-    'Saldo anterior|S A L D O|Movimientos'],
-  ['Päivä|Viesti|Määrä|||D/C|Kulut|Jäljellä|Currency|Status|Veloitus', 'Otto|Pano', 'Kirjattu|Odottaa|Hylätty', 'Alussa|Lopussa|Vaihto'],
-].map((lists) => {
-  const [names, marks, states, labels] = lists.map((list) => list.split('|'))
-  const roles = ['date', 'text', 'amount', 'debit', 'credit', 'direction', 'fee', 'balance', 'currency', 'status', 'billed']
-  return { names: Object.fromEntries(roles.map((role, i) => [role, names[i]])), marks, states, labels }
-})
+/**
+ * @typedef {object} GeneratedFile
+ * @property {string} text
+ * @property {Uint8Array} [file] the workbook, which is imported in place of the text
+ * @property {Record<number, number>} days the correct sum of each day of March
+ * @property {object} truth the correct answers to the import's questions
+ * @property {(doubt: object) => string} settle returns the correct choice for a doubt
+ */
 
-/** The headings of the shop's amount and of the account's. @param {Record<string, string>} names */
-const foreignHeadings = ({ amount, billed }, unknown) =>
-  [[amount, billed], ['Original amount', amount], ['Currency Amount', amount], ['Local amount', amount], [unknown, amount]]
+/** @param {(n: number) => number} below a seeded source of random integers @returns {Promise<GeneratedFile>} */
+export async function drawLayout(below, asWorkbook = false) {
+  const random = randomChoices(below)
+  const style = drawStyle(random)
+  const ledger = drawLedger(random, style)
+  const rows = drawRows(random, style, ledger)
+
+  const groupsThousands = random.oneIn(2)
+  const hasTypedCells = asWorkbook && !random.oneIn(4) // some banks write every cell as text
+  const format = { ...style, groupsThousands, hasTypedCells }
+  const roles = drawColumnRoles(random, style)
+  const writers = cellWriters(format)
+
+  const top = drawTitleAndHeader(random, format, ledger, roles)
+  const body = rows.map((row) => roles.map((role) => writers[role](row)))
+  const footer = random.oneIn(4) ? [['End of statement']] : []
+  const lines = [...top, ...body, ...footer, ...drawSmallPrint(random)]
+
+  return {
+    file: asWorkbook ? await drawWorkbook(random, lines) : undefined,
+    text: csv(lines, random.pick(',', ';', '\t', '|')),
+    days: sumsByDay(ledger.booked),
+    settle: (doubt) => correctChoice(doubt, rows[doubt.row - top.length - 1], style, roles),
+    truth: correctAnswers(style, roles, rows),
+  }
+}
+
+/** Chooses the bank's conventions: its words, formats and optional columns. */
+function drawStyle({ pick, oneIn, nonsenseWord }) {
+  const language = pick(...languages)
+  const headings = { ...language.headings, status: pick(language.headings.status, nonsenseWord()) }
+  const unknownStatuses = { booked: nonsenseWord(), pending: nonsenseWord(), declined: nonsenseWord() }
+  const statuses = pick(language.statuses, language.statuses, unknownStatuses, { ...language.statuses, booked: '' })
+  const decimal = pick('.', ',')
+  const dateOrder = pick('dmy', 'mdy', 'ymd')
+
+  // A card reverses the signs, a flag is a column for the direction, and the split styles have debit and credit columns.
+  const splitStyles = headings.debit ? ['split', 'split minus', 'credit minus'] : []
+  const signs = pick('signed', 'signed', 'card', 'flag', ...splitStyles)
+  const isSplit = splitStyles.includes(signs)
+  const signFactor = signs === 'card' ? -1 : 1
+
+  const has = { fee: oneIn(4), status: oneIn(3), balance: oneIn(2), foreign: oneIn(4) }
+  const onlyAbroad = oneIn(3) // other rows have neither the shop's amount nor its currency
+  if (has.foreign) {
+    const variants = ['Original amount', 'Currency Amount', 'Local amount', nonsenseWord()].map((shop) => ({ shop }))
+    if (!onlyAbroad && !isSplit) variants.unshift({ shop: headings.amount, amount: headings.billed })
+    Object.assign(headings, pick(...variants))
+  }
+  headings.rate = pick('Exchange rate', 'Kurs')
+
+  // The summary says where the opening and closing balances appear. A filtered export lacks one row.
+  const summary = pick('', '', 'titles', 'rows', 'rows and turnovers', 'carried')
+  const isFiltered = has.balance && !summary && oneIn(5)
+  return { ...language, headings, statuses, decimal, dateOrder, signs, isSplit, signFactor, has, onlyAbroad, summary, isFiltered }
+}
+
+/** Generates the payments, the oldest first. A few have a text that looks like a balance. */
+function drawLedger({ below, pick, oneIn }, { has, labels, isFiltered }) {
+  const opening = below(300_000) - 50_000
+  const count = 4 + below(12)
+  const payments = []
+  let balance = opening
+  let day = 1
+  for (let i = 0; i < count; i++) {
+    const status = has.status && i > 1 && oneIn(5) ? 'declined' : 'booked'
+    const sign = oneIn(4) ? 1 : -1
+    const value = sign * (100 + below(pick(5000, 200_000)))
+    const fee = has.fee && oneIn(3) ? 10 + below(300) : 0
+    if (status === 'booked') balance += value - fee
+    day += below(3)
+    const text = i === 2 && oneIn(8) ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKLMNOP'[i]}`
+    const foreign = has.foreign && oneIn(3) ? Math.round(value * 1.17) : undefined
+    payments.push({ day, text, value, fee, status, foreign, balance: status === 'booked' ? balance : undefined })
+  }
+  if (oneIn(8)) pick(payments[0], payments.at(-1)).text = labels.closing
+  if (isFiltered) payments.splice(1 + below(payments.length - 2), 1)
+  const booked = payments.filter(({ status }) => status === 'booked')
+  return { payments, booked, opening, closing: balance, lastDay: day }
+}
+
+/** Returns the rows of the table: the payments, and perhaps a pending row, balances and totals. */
+function drawRows({ pick, oneIn, nonsenseWord }, { has, labels, summary, isFiltered }, ledger) {
+  const { opening, closing, lastDay } = ledger
+  const rows = [...ledger.payments]
+  // Without a status, only the missing balance tells that a row is pending.
+  const canShowPending = has.status || (has.balance && !isFiltered)
+  if (canShowPending && oneIn(3)) rows.push({ day: lastDay, text: 'Kiosk', value: -450, status: 'pending' })
+
+  const netValues = ledger.booked.map(({ value, fee }) => value - fee)
+  const spent = netValues.reduce((sum, value) => sum + Math.min(value, 0), 0)
+  const received = netValues.reduce((sum, value) => sum + Math.max(value, 0), 0)
+  const totalRow = (day, text, value) => ({ day, text, value, isSummary: true })
+  const balanceRow = (day, text, value) => ({ ...totalRow(day, text, value), balance: value })
+  if (summary.startsWith('rows')) {
+    rows.unshift(balanceRow(1, labels.opening, opening))
+    if (summary === 'rows and turnovers') { rows.push(totalRow(lastDay, labels.turnover, spent), totalRow(lastDay, labels.turnover, received)) }
+    rows.push(balanceRow(lastDay, labels.closing, closing))
+  }
+  if (summary === 'carried') {
+    const texts = ['Balance from last statement', 'Saldo fra forrige faktura']
+    if (has.balance) texts.push(nonsenseWord())
+    rows.unshift(balanceRow(1, pick(...texts), opening))
+  }
+  if (oneIn(2)) rows.reverse()
+  if (!summary && !isFiltered && oneIn(3)) {
+    const texts = [['Total debits', 'Total credits'], ['Summe Soll', 'Summe Haben']]
+    if (has.balance) texts.push([nonsenseWord(), nonsenseWord()])
+    const [debitText, creditText] = pick(...texts)
+    rows.push(totalRow(31, debitText, spent), totalRow(31, creditText, received))
+  }
+  return rows
+}
+
+/** Returns the role of each column, in random order. Debit and credit stay together. */
+function drawColumnRoles({ below, oneIn }, { has, signs, isSplit }) {
+  const roles = ['date', 'text', isSplit ? ['debit', 'credit'] : 'amount']
+  if (has.foreign) roles.push('shop')
+  if (has.foreign && oneIn(2)) roles.push('rate')
+  if (signs === 'flag') roles.push('direction')
+  if (has.fee) roles.push('fee')
+  if (has.balance) roles.push('balance')
+  if (has.status) roles.push('status')
+  if (has.foreign || oneIn(2)) roles.push('currency')
+  const ranked = roles.map((role) => ({ role, rank: below(100) }))
+  return ranked.sort((a, b) => a.rank - b.rank).flatMap(({ role }) => role)
+}
+
+function numberCell(cents, { decimal, groupsThousands, hasTypedCells }) {
+  if (hasTypedCells) return cents / 100
+  const text = (cents / 100).toFixed(2).replace('.', decimal)
+  const separator = decimal === '.' ? ',' : '.'
+  return groupsThousands ? text.replace(/\B(?=\d{3}[.,])/, separator) : text
+}
+
+function dateCell(day, { dateOrder, hasTypedCells }) {
+  if (hasTypedCells) return new Date(march(day))
+  const dd = String(day).padStart(2, '0')
+  const formats = { dmy: `${dd}.03.2026`, mdy: `03/${dd}/2026`, ymd: `2026-03-${dd}` }
+  return formats[dateOrder]
+}
+
+/** Returns, for each role of a column, the function that writes a row's cell. */
+function cellWriters(format) {
+  const { signs, signFactor, directions, statuses, has, onlyAbroad } = format
+  const number = (cents) => numberCell(cents, format)
+  const signed = (value) => number(signs === 'flag' ? Math.abs(value) : signFactor * value)
+  const debitFactor = signs === 'split minus' ? 1 : -1
+  const creditFactor = signs === 'credit minus' ? -1 : 1
+  const homeCurrency = has.foreign && onlyAbroad ? '' : 'EUR'
+  return {
+    date: ({ day }) => dateCell(day, format),
+    text: ({ text }) => text,
+    amount: ({ value }) => signed(value),
+    debit: ({ value }) => (value < 0 ? number(debitFactor * value) : ''),
+    credit: ({ value }) => (value >= 0 ? number(creditFactor * value) : ''),
+    direction: ({ value }) => (value < 0 ? directions.debit : directions.credit),
+    fee: ({ fee = 0 }) => number(fee),
+    balance: ({ balance }) => (balance === undefined ? '' : number(signFactor * balance)),
+    currency: ({ foreign }) => (foreign ? 'USD' : homeCurrency),
+    shop: ({ value, foreign }) => (onlyAbroad && !foreign ? '' : signed(foreign ?? value)),
+    rate: ({ foreign }) => (foreign ? number(117) : ''),
+    status: ({ status }) => statuses[status] ?? '',
+  }
+}
+
+/** Sentences that look like a header once they are split at their commas. */
+const misleadingTitles = [['Statement of all transactions', 'by date', 'amount and description'], ['Sorted by date', 'then by amount']]
+
+function drawTitleAndHeader(random, format, { opening, closing }, roles) {
+  const { pick, oneIn } = random
+  const { headings, labels, signFactor, summary } = format
+  const header = oneIn(5) ? twoRowHeader(roles, headings, oneIn(2)) : [roles.map((role) => headings[role])]
+
+  const title = oneIn(8) ? [pick(...misleadingTitles)] : []
+  title.push(...drawSmallPrint(random))
+  if (summary === 'titles') {
+    title.push([labels.opening, numberCell(signFactor * opening, format)])
+    title.push([labels.closing, numberCell(signFactor * closing, format)])
+  }
+  return [...title, ...header]
+}
 
 /** Splits a header into two rows, as a bank does that merges cells. */
-function doubleHeader(roles, names, isTopHeavy) {
-  const isLower = (role) => role === 'debit' || role === 'credit' || (!isTopHeavy && (role === 'date' || role === 'text'))
-  const upper = roles.map((role) => (role === 'debit' ? names.amount : isLower(role) ? '' : names[role]))
-  const lower = roles.map((role) => (isLower(role) ? names[role] : ''))
+function twoRowHeader(roles, headings, keepsDateOnTop) {
+  const lowerRoles = keepsDateOnTop ? ['debit', 'credit'] : ['debit', 'credit', 'date', 'text']
+  const upper = roles.map((role) => {
+    if (role === 'debit') return headings.amount
+    return lowerRoles.includes(role) ? '' : headings[role]
+  })
+  const lower = roles.map((role) => (lowerRoles.includes(role) ? headings[role] : ''))
   return lower.some(Boolean) ? [upper, lower] : [upper]
 }
 
-/**
- * Returns the file, the true sum of each day, and her true answers.
- * @param {(n: number) => number} below
- */
-export async function drawLayout(below, asWorkbook = false) {
-  const pick = (...all) => all[below(all.length)], oneIn = (n) => below(n) === 0
-  const language = pick(...languages)
-  const { marks, labels } = language
-  const invented = () => Array.from({ length: 4 }, () => pick(...'kmnvz') + pick(...'aeiou')).join('')
-  const names = { ...language.names, status: pick(language.names.status, invented()) }
-  const states = pick(language.states, language.states, [invented(), invented(), invented()], language.states.with(0, ''))
-  const decimal = pick('.', ','), dateOrder = pick('dmy', 'mdy', 'ymd')
-  const signs = pick('signed', 'signed', 'card', 'flag', ...names.debit ? ['split', 'split minus', 'credit minus'] : [])
-  const [hasFee, hasStatus, running] = [oneIn(4), oneIn(3), oneIn(2)]
-  const isSplit = /split|credit/.test(signs)
-  const hasForeign = oneIn(4)
-  const onlyAbroad = oneIn(3) // other rows have neither the shop's amount nor its currency
-  if (hasForeign) [names.shop, names.amount] = pick(...foreignHeadings(names, invented()).slice(Number(onlyAbroad || isSplit)))
-  names.rate = pick('Exchange rate', 'Kurs')
+function drawSmallPrint({ below, oneIn, nonsenseWord }) {
+  const length = oneIn(8) ? 30 + below(50) : 0
+  return Array.from({ length }, () => [nonsenseWord()])
+}
 
-  const ends = pick('', '', 'titles', 'rows', 'rows and turnovers', 'carried'), isFiltered = running && !ends && oneIn(5)
-  const debt = signs === 'card' ? -1 : 1, opening = below(300_000) - 50_000
+function drawWorkbook({ pick, oneIn }, lines) {
+  const options = { inline: oneIn(2), date1904: oneIn(4),
+    dateFormat: pick(undefined, 'dd/mm/yyyy', 'm/d/yy h:mm'), numberFormat: pick('General', '#,##0.00;[Red]\\-#,##0.00') }
+  return xlsxFile({ lines }, options)
+}
 
-  let balance = opening, day = 1
-  const rows = Array.from({ length: 4 + below(12) }, (_, i) => {
-    const state = hasStatus && i > 1 && oneIn(5) ? 2 : 0, value = (oneIn(4) ? 1 : -1) * (100 + below(pick(5000, 200_000)))
-    const fee = hasFee && oneIn(3) ? 10 + below(300) : 0
-    if (state === 0) balance += value - fee
-    return { day: day += below(3), text: i === 2 && oneIn(8) ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKLMNOP'[i]}`, value, fee,
-      state, balance: state === 0 ? balance : undefined, foreign: hasForeign && oneIn(3) ? Math.round(value * 1.17) : undefined }
-  })
-  if (oneIn(8)) pick(rows[0], rows.at(-1)).text = labels[1]
-  if (isFiltered) rows.splice(1 + below(rows.length - 2), 1)
-  const booked = rows.filter(({ state }) => state === 0), days = {}
-  for (const row of booked) days[row.day] = (days[row.day] ?? 0) + row.value - row.fee
-  // Without a status, only the missing balance tells that a row is pending.
-  if ((hasStatus || (running && !isFiltered)) && oneIn(3)) rows.push({ day, text: 'Kiosk', value: -450, state: 1 })
-  const sumOf = (test) => booked.map(({ value, fee }) => value - fee).filter(test).reduce((a, b) => a + b, 0)
-  if (ends.startsWith('rows')) {
-    rows.unshift({ day: 1, text: labels[0], value: opening, balance: opening, sums: true })
-    for (const value of ends === 'rows' ? [] : [sumOf((v) => v < 0), sumOf((v) => v > 0)]) rows.push({ day, text: labels[2], value, sums: true })
-    rows.push({ day, text: labels[1], value: balance, balance, sums: true })
+function sumsByDay(payments) {
+  const days = {}
+  for (const { day, value, fee } of payments) days[day] = (days[day] ?? 0) + value - fee
+  return days
+}
+
+function correctAnswers({ signs, has, dateOrder, decimal }, roles, rows) {
+  const columns = {}
+  for (const [i, role] of roles.entries()) { if (!['balance', 'shop', 'rate'].includes(role)) columns[role] = i }
+  if (has.foreign) delete columns.currency
+  const unsignedIsSpent = signs === 'card' || (signs === 'flag' && rows.every(({ value }) => value < 0))
+  return { columns, dateOrder, decimal, sign: unsignedIsSpent ? 'spent' : 'received', currency: 'EUR' }
+}
+
+/** Answers a doubt of the import. `row` is the generated row that it points to, if any. */
+function correctChoice({ id, kind, text }, row, { headings, statuses, directions }, roles) {
+  switch (kind) {
+    case 'status': return text === statuses.booked ? 'booked' : 'unbooked'
+    case 'direction': return text === directions.debit ? 'spent' : 'received'
+    case 'column':
+      if (text === headings.amount) return 'amount'
+      return text === headings.fee ? 'fee' : 'ignore'
+    case 'currency': return id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no'
+    case 'row': return row && (row.isSummary || row.status !== 'booked') ? 'balance' : 'payment'
+    case 'balance': return 'ignore'
   }
-  if (ends === 'carried') {
-    const text = pick('Balance from last statement', 'Saldo fra forrige faktura', ...running ? [invented()] : [])
-    rows.unshift({ day: 1, text, value: opening, balance: opening, sums: true })
-  }
-  if (oneIn(2)) rows.reverse()
-  if (!ends && !isFiltered && oneIn(3)) {
-    const [spent, received] = pick(['Total debits', 'Total credits'], ['Summe Soll', 'Summe Haben'], ...running ? [[invented(), invented()]] : [])
-    rows.push({ day: 31, text: spent, value: sumOf((v) => v < 0), sums: true })
-    rows.push({ day: 31, text: received, value: sumOf((v) => v > 0), sums: true })
-  }
-
-  const grouped = oneIn(2)
-  const typed = asWorkbook && !oneIn(4) // some banks write every cell as text
-  const written = (cents) => (cents === undefined ? '' : (cents / 100).toFixed(2).replace('.', decimal)
-    .replace(/\B(?=\d{3}[.,])/, grouped ? { '.': ',', ',': '.' }[decimal] : ''))
-  const number = (cents) => (typed && cents !== undefined ? cents / 100 : written(cents))
-  const signed = (value) => number(signs === 'flag' ? Math.abs(value) : debt * value)
-  const cells = {
-    date: ({ day }) => ({ dmy: '_.03.2026', mdy: '03/_/2026', ymd: '2026-03-_' })[dateOrder].replace('_', String(day).padStart(2, '0')),
-    text: ({ text }) => text,
-    amount: ({ value }) => signed(value),
-    debit: ({ value }) => (value < 0 ? number(signs === 'split minus' ? value : -value) : ''),
-    credit: ({ value }) => (value >= 0 ? number(signs === 'credit minus' ? -value : value) : ''),
-    direction: ({ value }) => marks[Number(value >= 0)],
-    fee: ({ fee = 0 }) => number(fee),
-    balance: (row) => number(row.balance === undefined ? undefined : debt * row.balance),
-    currency: ({ foreign }) => (foreign ? 'USD' : hasForeign && onlyAbroad ? '' : 'EUR'),
-    shop: ({ value, foreign }) => (onlyAbroad && !foreign ? '' : signed(foreign ?? value)),
-    rate: ({ foreign }) => (foreign ? number(117) : ''),
-    status: ({ state }) => states[state] ?? '',
-  }
-  if (typed) cells.date = ({ day }) => new Date(march(day))
-  const groups = [['date'], ['text'], isSplit ? ['debit', 'credit'] : ['amount'], hasForeign && ['shop'], hasForeign && oneIn(2) && ['rate'],
-    signs === 'flag' && ['direction'], hasFee && ['fee'], running && ['balance'], hasStatus && ['status'], (hasForeign || oneIn(2)) && ['currency']]
-  const roles = groups.filter(Boolean).map((group) => [below(100), group]).sort(([a], [b]) => a - b).flatMap(([, group]) => group)
-  const titles = ends === 'titles' ? [[labels[0], number(debt * opening)], [labels[1], number(debt * balance)]] : []
-  const prose = () => Array.from({ length: oneIn(8) ? 30 + below(50) : 0 }, () => [invented()])
-  const header = oneIn(5) ? doubleHeader(roles, names, oneIn(2)) : [roles.map((role) => names[role])]
-  const sentence = oneIn(8) ? [pick(['Statement of all transactions', 'by date', 'amount and description'], ['Sorted by date', 'then by amount'])] : []
-  const above = [...sentence, ...prose(), ...titles, ...header]
-  const lines = [...above, ...rows.map((row) => roles.map((role) => cells[role](row))), ...oneIn(4) ? [['End of statement']] : [], ...prose()]
-  const sign = signs === 'card' || (signs === 'flag' && rows.every(({ value }) => value < 0)) ? 'spent' : 'received'
-
-  const isNoPayment = (row) => row?.sums || row?.state > 0
-
-  /** Her true answer to a doubt. */
-  const settle = ({ id, kind, row, text }) => ({
-    status: text === states[0] ? 'booked' : 'unbooked',
-    direction: text === marks[0] ? 'spent' : 'received',
-    column: { [names.fee]: 'fee', [names.amount]: 'amount' }[text] ?? 'ignore',
-    currency: id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no',
-    row: isNoPayment(rows[row - above.length - 1]) ? 'balance' : 'payment',
-    balance: 'ignore',
-  })[kind]
-  const columns = Object.fromEntries(roles.map((role, i) => [role, i]).filter(([role]) => !['balance', 'shop', 'rate'].includes(role)))
-  if (hasForeign) delete columns.currency
-  const file = asWorkbook ? await xlsxFile({ lines }, { inline: oneIn(2), date1904: oneIn(4),
-    dateFormat: pick(undefined, 'dd/mm/yyyy', 'm/d/yy h:mm'), numberFormat: pick('General', '#,##0.00;[Red]\\-#,##0.00') }) : undefined
-  return { file, text: csv(lines, pick(',', ';', '\t', '|')), days, settle,
-    truth: { columns, dateOrder, decimal, sign, currency: 'EUR' } }
 }

@@ -1,5 +1,7 @@
-// Draws a ledger at random, and writes it as OFX or CAMT. The results have the form of drawLayout's. Amounts are in cents.
+// Generates a random ledger, and writes it as OFX or CAMT. Each result is a GeneratedFile (see layouts.js).
+// Amounts are in cents, and `below(n)` returns a seeded random integer from 0 to n - 1.
 import { camtFile, ofxFile } from './formats.js'
+import { randomChoices } from './random.js'
 
 function drawLedger(below) {
   const opening = below(300_000) - 50_000
@@ -18,47 +20,53 @@ function drawLedger(below) {
 }
 
 export function drawOFX(below) {
-  const pick = (...all) => all[below(all.length)]
+  const { pick, oneIn } = randomChoices(below)
   const { rows, opening, closing, days } = drawLedger(below)
   const signs = pick('signed', 'signed', 'none', 'reversed')
-  const listed = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
-  const labels = pick(['Saldo Anterior', 'Saldo do dia'], ['Opening balance', 'Closing balance'], ['Alussa', 'Lopussa'])
+// Some banks list balances as transactions: at both ends, or after each day.
+const listed = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
+  const [openingLabel, closingLabel] = pick(['Saldo Anterior', 'Saldo do dia'], ['Opening balance', 'Closing balance'], ['Alussa', 'Lopussa'])
   const balanceId = pick('', undefined)
   const balanceLine = (day, value, text) => ({ day, value, text, type: value < 0 ? 'DEBIT' : 'CREDIT', id: balanceId, sums: true })
 
-  const lines = listed === 'none' ? [] : [balanceLine(1, opening, labels[0])]
+  const lines = listed === 'none' ? [] : [balanceLine(1, opening, openingLabel)]
   for (const [i, row] of rows.entries()) {
     const types = row.value < 0 ? ['DEBIT', 'POS', 'ATM', 'CHECK', 'FEE', 'REPEATPMT'] : ['CREDIT', 'DEP', 'DIRECTDEP', 'DIV']
     const others = signs === 'reversed' ? [] : ['XFER', 'OTHER', row.value < 0 ? 'PAYMENT' : 'INT']
     lines.push({ ...row, type: pick(...types, ...others) })
 
     const next = rows[i + 1]
-    if (listed === 'days' ? next?.day !== row.day : listed === 'ends' && !next) lines.push(balanceLine(row.day, row.balance, labels[1]))
+    const endsDay = next?.day !== row.day
+    const hasBalance = (listed === 'days' && endsDay) || (listed === 'ends' && !next)
+    if (hasBalance) lines.push(balanceLine(row.day, row.balance, closingLabel))
   }
-  if (below(2) === 0) lines.reverse()
+  if (oneIn(2)) lines.reverse()
 
   const mark = pick('.', ',')
   const number = (cents) => (cents / 100).toFixed(2).replace('.', mark)
-  const written = (value) => number({ signed: value, none: Math.abs(value), reversed: -value }[signs])
   const ledger = pick({}, { ledger: number(closing) }, { ledger: number(closing - 999), asOf: '20260420' })
-  const text = ofxFile(lines.map(({ type, day, value, text, id }) => [type, day, written(value), text, id]),
-    { ...ledger, isXML: below(2) === 0, isCard: signs === 'reversed' })
+  const transactions = lines.map(({ type, day, value, text, id }) => {
+    const bySigns = { signed: value, none: Math.abs(value), reversed: -value }
+    return [type, day, number(bySigns[signs]), text, id]
+  })
+  const text = ofxFile(transactions, { ...ledger, isXML: oneIn(2), isCard: signs === 'reversed' })
 
-  const settle = ({ kind, row }) => ({
-    direction: lines[row - 1].value < 0 ? 'spent' : 'received',
-    row: lines[row - 1].sums ? 'balance' : 'payment',
-    balance: 'ignore',
-  })[kind]
+  const settle = ({ kind, row }) => {
+    const line = lines[row - 1]
+    if (kind === 'direction') return line.value < 0 ? 'spent' : 'received'
+    if (kind === 'row') return line.sums ? 'balance' : 'payment'
+    if (kind === 'balance') return 'ignore'
+  }
   return { text, days, settle, truth: { sign: signs === 'signed' ? 'received' : 'spent' } }
 }
 
 export function drawCAMT(below) {
-  const pick = (...all) => all[below(all.length)]
+  const { pick, oneIn } = randomChoices(below)
   const { rows, opening, closing, days } = drawLedger(below)
   const booked = pick('BOOK', 'BOOK', 'Kirjattu')
   const entries = rows.map(({ day, value, text }) =>
     ({ day, amount: value / 100, status: booked, debtor: value < 0 ? 'Ana' : text, creditor: value < 0 ? text : 'Ana' }))
-  if (below(3) === 0) entries.push({ day: 30, amount: -4.5, status: pick('PDNG', 'INFO', 'Odottaa') })
+  if (oneIn(3)) entries.push({ day: 30, amount: -4.5, status: pick('PDNG', 'INFO', 'Odottaa') })
 
   const first = [pick('OPBD', 'PRCD'), opening / 100]
   const interim = ['ITBD', rows[1].balance / 100]
@@ -66,8 +74,11 @@ export function drawCAMT(below) {
   const whole = [{ balances: [first, ['CLAV', 7777], last], entries }]
   const pages = [{ balances: [first, interim], entries: entries.slice(0, 2) }, { balances: [interim, last], entries: entries.slice(2) }]
   const incomplete = [{ balances: [first, last], entries: entries.slice(1) }]
-  const statements = below(40) === 0 ? incomplete : pick(whole, pages, [{ entries }])
+  const statements = oneIn(40) ? incomplete : pick(whole, pages, [{ entries }])
 
-  const settle = ({ kind, text }) => ({ status: text === booked ? 'booked' : 'unbooked', balance: 'ignore' })[kind]
-  return { text: camtFile(statements, { isReport: below(2) === 0, version: pick(2, 8) }), days, settle, truth: {} }
+  const settle = ({ kind, text }) => {
+    if (kind === 'status') return text === booked ? 'booked' : 'unbooked'
+    if (kind === 'balance') return 'ignore'
+  }
+  return { text: camtFile(statements, { isReport: oneIn(2), version: pick(2, 8) }), days, settle, truth: {} }
 }
