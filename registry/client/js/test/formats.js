@@ -21,13 +21,13 @@ export function ofxFile(rows, { ledger, asOf = '20260331', isCard = false, isXML
 /** Writes a CAMT file. Each statement has balances as pairs of type and amount, and entries. The account is Ana's. */
 export function camtFile(statements, { isReport = false, version = 8 } = {}) {
   const money = (amount) => `<Amt Ccy="EUR">${Math.abs(amount).toFixed(2)}</Amt>${tag('CdtDbtInd', amount < 0 ? 'DBIT' : 'CRDT')}`
-  const since8 = (name, content) => (version >= 8 ? tag(name, content) : content)
+  const wrapSinceV8 = (name, content) => (version >= 8 ? tag(name, content) : content)
   const balance = ([type, amount]) => tag('Bal', tag('Tp', tag('CdOrPrtry', tag('Cd', type))), money(amount))
-  const party = (role, name) => tag(role, since8('Pty', tag('Nm', name)))
+  const party = (role, name) => tag(role, wrapSinceV8('Pty', tag('Nm', name)))
   const entry = ({ day, amount, status = 'BOOK', debtor = '', creditor = '', isReversal = false }) => {
     const isStandardStatus = /^[A-Z]{4}$/.test(status)
     const parties = tag('RltdPties', party('Dbtr', debtor), party('Cdtr', creditor))
-    return tag('Ntry', money(amount), tag('RvslInd', isReversal), tag('Sts', since8(isStandardStatus ? 'Cd' : 'Prtry', status)),
+    return tag('Ntry', money(amount), tag('RvslInd', isReversal), tag('Sts', wrapSinceV8(isStandardStatus ? 'Cd' : 'Prtry', status)),
       tag('BookgDt', tag('Dt', march(day))), tag('NtryDtls', tag('TxDtls', parties)))
   }
 
@@ -57,15 +57,15 @@ function styleSheet(numberFormat, dateFormat) {
 /** The parts of a workbook with these sheets. A cell is a text, a number, a Date, or {xml}. */
 export function xlsxParts(sheets, { inline = false, date1904 = false, dateFormat, numberFormat = '#,##0.00' } = {}) {
   const strings = []
-  const cell = (value, place) => {
+  const cell = (value, reference) => {
     if (value === '') return ''
     if (value.xml) return value.xml
-    if (value instanceof Date) return `<c r="${place}" s="1">${tag('v', serialDay(value, date1904))}</c>`
-    if (typeof value === 'number') return `<c r="${place}" s="2">${tag('v', value.toPrecision(17))}</c>`
-    if (inline) return `<c r="${place}" t="inlineStr">${tag('is', tag('t', escaped(value)))}</c>`
+    if (value instanceof Date) return `<c r="${reference}" s="1">${tag('v', serialDay(value, date1904))}</c>`
+    if (typeof value === 'number') return `<c r="${reference}" s="2">${tag('v', value.toPrecision(17))}</c>`
+    if (inline) return `<c r="${reference}" t="inlineStr">${tag('is', tag('t', escaped(value)))}</c>`
 
     if (!strings.includes(value)) strings.push(value)
-    return `<c r="${place}" t="s">${tag('v', strings.indexOf(value))}</c>`
+    return `<c r="${reference}" t="s">${tag('v', strings.indexOf(value))}</c>`
   }
   const row = (values, index) => {
     const rowNumber = index + 1

@@ -6,8 +6,8 @@ import { camtFile, xlsxFile } from './formats.js'
 import { forEveryLayout } from './import-answers.js'
 
 /** Imports a file, which may be given as lines, and requires that every row is read. In the result, `amounts` lists the amounts, such as "-5 -20USD" (EUR is omitted), and `doubtKinds` the kinds of the doubts. */
-async function read(content, given = {}) {
-  const answers = { sign: 'received', currency: 'EUR', ...given }
+async function read(content, overrides = {}) {
+  const answers = { sign: 'received', currency: 'EUR', ...overrides }
   const file = new Blob([Array.isArray(content) ? content.join('\n') : await content])
   const { parts } = await readExport([file], { answers: forEveryLayout(answers) })
   const [part] = parts
@@ -17,13 +17,13 @@ async function read(content, given = {}) {
   assert.deepEqual(part.unread, [])
   return {
     ...part, records, doubts,
-    money: records.map(({ transactionAmount: { amount, currency } }) => Number(amount) + currency.replace('EUR', '')).join(' '),
-    kinds: doubts.map(({ kind }) => kind).join(' '),
+    amounts: records.map(({ transactionAmount: { amount, currency } }) => Number(amount) + currency.replace('EUR', '')).join(' '),
+    doubtKinds: doubts.map(({ kind }) => kind).join(' '),
   }
 }
 
 /** Reads a file with one choice for its last doubt. */
-async function answered(content, choice) {
+async function readWithChoice(content, choice) {
   const { doubts } = await read(content)
   const { id } = doubts.at(-1)
   return read(content, { settled: { [id]: choice } })
@@ -49,9 +49,9 @@ test('headings or balances pair an amount with its currency', async () => {
     { want: '-5 -20USD -1 -2USD', lines: ['Amount,Currency,Balance', '-5,EUR,95', '-20,USD,30', '-1,EUR,94', '-2,USD,28'] },
   ];
   for (const { want, lines } of cases) {
-    const { money, kinds } = await read(table(...lines))
-    assert.deepEqual(money, want, lines[0]);
-    assert.equal(kinds, '', lines[0]);
+    const { amounts, doubtKinds } = await read(table(...lines))
+    assert.deepEqual(amounts, want, lines[0]);
+    assert.equal(doubtKinds, '', lines[0]);
   }
 })
 
@@ -61,13 +61,13 @@ test('an ambiguous currency is asked about with an example, and gives no records
   for (const file of files) {
     const { count, doubts } = await read(file)
     assert.deepEqual([count, ...doubts.map(({ currency, text }) => `${currency} ${text}`)], [0, 'USD 2026-03-02 · Shop B · -18'], file[0])
-    assert.equal((await answered(file, 'no')).money, '-5 -18', file[0]);
-    assert.equal((await answered(file, 'yes')).money, '-5 -18USD', file[0]);
+    assert.equal((await readWithChoice(file, 'no')).amounts, '-5 -18', file[0]);
+    assert.equal((await readWithChoice(file, 'yes')).amounts, '-5 -18USD', file[0]);
   }
 })
 
 test('a currency whose rows are converted only in part may be that of the account', async () => {
-  assert.equal((await read(table('Amount,Currency,Original amount', '-5,EUR,', '-18,USD,-310', '-7,USD,'))).kinds, 'currency')
+  assert.equal((await read(table('Amount,Currency,Original amount', '-5,EUR,', '-18,USD,-310', '-7,USD,'))).doubtKinds, 'currency')
 })
 
 test('a file that overrules the given currency says so', async () => {
@@ -80,15 +80,15 @@ test('a file that overrules the given currency says so', async () => {
 
 const payments = ['2026-03-02,Tea,-5', '2026-03-02,Rent,-70', '2026-03-04,Wages,200']
 /** A table with the three payments, and further lines above and below them. */
-const around = (above, below) => ['Date,Text,Amount', ...above, ...payments, ...below]
+const paymentsBetween = (above, below) => ['Date,Text,Amount', ...above, ...payments, ...below]
 
 test('a balance or a total that the arithmetic proves needs no warning', async () => {
-  const files = [around(['2026-03-01,Opening balance,100'], ['2026-03-31,Closing balance,225']), around([], ['Total,,125']),
-    around([], ['2026-03-31,Total,125']), around([], [',Yhteensä,-75']), around([], ['Printed on,2026-04-01', '0800 123 456'])];
+  const files = [paymentsBetween(['2026-03-01,Opening balance,100'], ['2026-03-31,Closing balance,225']), paymentsBetween([], ['Total,,125']),
+    paymentsBetween([], ['2026-03-31,Total,125']), paymentsBetween([], [',Yhteensä,-75']), paymentsBetween([], ['Printed on,2026-04-01', '0800 123 456'])];
   for (const file of files) {
-    const { money, kinds } = await read(file)
-    assert.equal(money, '-5 -70 200', file.at(-1));
-    assert.equal(kinds, '', file.at(-1));
+    const { amounts, doubtKinds } = await read(file)
+    assert.equal(amounts, '-5 -70 200', file.at(-1));
+    assert.equal(doubtKinds, '', file.at(-1));
   }
 })
 
@@ -101,38 +101,38 @@ test('a row that is left out only for its label is shown, and can be kept', asyn
     { above: [], below: Array(7).fill('2026-03-31,Closing balance,-1'), want: `-5 -70 200${' -1'.repeat(7)}` },
   ];
   for (const { above, below, want } of cases) {
-    const { money, kinds } = await read(around(above, below))
-    assert.equal(money, '-5 -70 200');
-    assert.equal(kinds, 'row');
-    assert.deepEqual((await answered(around(above, below), 'payment')).money, want);
+    const { amounts, doubtKinds } = await read(paymentsBetween(above, below))
+    assert.equal(amounts, '-5 -70 200');
+    assert.equal(doubtKinds, 'row');
+    assert.deepEqual((await readWithChoice(paymentsBetween(above, below), 'payment')).amounts, want);
   }
 })
 
 test('a payment that is called a balance counts if it moves the running balance', async () => {
-  const { money, kinds } = await read([...table('Amount,Balance', '-5,95', '-15,80'), '2026-03-09,Closing balance,-80,0'])
-  assert.equal(money, '-5 -15 -80');
-  assert.equal(kinds, '');
+  const { amounts, doubtKinds } = await read([...table('Amount,Balance', '-5,95', '-15,80'), '2026-03-09,Closing balance,-80,0'])
+  assert.equal(amounts, '-5 -15 -80');
+  assert.equal(doubtKinds, '');
 })
 
 test('a debt that is carried forward under unknown words is shown', async () => {
-  assert.equal((await answered(around(['2026-03-01,Edellinen lasku,-200'], []), 'balance')).money, '-5 -70 200')
+  assert.equal((await readWithChoice(paymentsBetween(['2026-03-01,Edellinen lasku,-200'], []), 'balance')).amounts, '-5 -70 200')
 })
 
 test('a row without a booking date is pending, unless balances include it or dates are printed once a day', async () => {
   const cases = [
-    { file: around([',Kiosk,-4'], []), days: '2 2 4', doubts: '' },
+    { file: paymentsBetween([',Kiosk,-4'], []), days: '2 2 4', doubts: '' },
     { file: table('Amount,BookDate', '-5,2026-03-02', '-4,'), days: '1', doubts: '' },
     { file: [...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,76'], days: '1 2 2', doubts: '' },
     { file: [...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,11'], days: '1 2', doubts: '' },
-    { file: ['Opening balance,100.00', 'Closing balance,221.00', ...around([], [',Kiosk,-4'])], days: '2 2 4 4', doubts: '' },
+    { file: ['Opening balance,100.00', 'Closing balance,221.00', ...paymentsBetween([], [',Kiosk,-4'])], days: '2 2 4 4', doubts: '' },
     { file: ['Date,Text,Amount', '2026-03-02,Tea,-5', ',Rent,-70', '2026-03-04,Wages,200', ',Kiosk,-4'], days: '2 2 4 4', doubts: 'undated undated' },
-    { file: around(['2026-03-01,Gym,-9', ',Bus,-2'], [',Kiosk,-4']), days: '1 2 2 4', doubts: 'undated undated' },
+    { file: paymentsBetween(['2026-03-01,Gym,-9', ',Bus,-2'], [',Kiosk,-4']), days: '1 2 2 4', doubts: 'undated undated' },
     { file: [...table('Amount', '-5', '-15'), ',Kiosk,-4'], days: '1 2', doubts: 'undated' },
   ];
   for (const { file, days, doubts } of cases) {
-    const { records, kinds } = await read(file)
+    const { records, doubtKinds } = await read(file)
     assert.deepEqual(records.map(({ bookingDate }) => bookingDate.at(-1)).join(' '), days, file.join('\n'));
-    assert.deepEqual(kinds, doubts, file.join('\n'));
+    assert.deepEqual(doubtKinds, doubts, file.join('\n'));
   }
 })
 
@@ -140,8 +140,8 @@ test('the table is found below a title, under two rows of headings, and above a 
   const prose = Array(80).fill('Small print')
   const split = ['2026-03-02,Tea,5,', '2026-03-02,Rent,70,', '2026-03-04,Wages,,200']
   const files = [
-    [...prose, ...around([], prose)],
-    ['Due date,Amount due', '2026-04-15,33.00', ...around([], [])],
+    [...prose, ...paymentsBetween([], prose)],
+    ['Due date,Amount due', '2026-04-15,33.00', ...paymentsBetween([], [])],
     ['Date,Text,Amount,', ',,Debit,Credit', ...split],
     ['Booking,Payment,Money,Money', 'date,details,out,in', ...split],
     ['Date,Text,,', ',,Debit,Credit', ...split],
@@ -150,7 +150,7 @@ test('the table is found below a title, under two rows of headings, and above a 
   ];
   for (const file of files) {
     for (const content of [file, xlsxFile({ sheet: file.map((line) => line.split(',')) })])
-      { assert.equal((await read(content)).money, '-5 -70 200', [...new Set(file)].join('\n')) }
+      { assert.equal((await read(content)).amounts, '-5 -70 200', [...new Set(file)].join('\n')) }
   }
 })
 
@@ -180,16 +180,16 @@ test('totals of debits and credits are proved, with or without a date or a pendi
   for (const date of ['2026-03-31', '']) {
     for (const above of [[], ['2026-03-19,Taxi,9.00,,']]) {
       const file = newestFirst(above, [`${date},Total debits,26.00,,`, `${date},Total credits,,900.00,`])
-      const { count, kinds, sums, leftOut } = await read(file)
+      const { count, doubtKinds, sums, leftOut } = await read(file)
       const totals = leftOut.find(({ reason }) => reason === 'no_transaction')?.count
       assert.equal(count, 3, file.join('\n'));
-      assert.equal(kinds, '', file.join('\n'));
+      assert.equal(doubtKinds, '', file.join('\n'));
       assert.equal(sums[0].confirmed, true, file.join('\n'));
       assert.equal(totals, 2, file.join('\n'));
     }
   }
 
-  assert.equal((await answered(newestFirst([], ['2026-03-31,Total debits,27.00,,']), 'payment')).count, 4)
+  assert.equal((await readWithChoice(newestFirst([], ['2026-03-31,Total debits,27.00,,']), 'payment')).count, 4)
 })
 
 test('a row outside the balances is shown, and is not confirmed', async () => {
@@ -199,7 +199,7 @@ test('a row outside the balances is shown, and is not confirmed', async () => {
   assert.deepEqual(doubts.map(({ row, optional }) => [row, optional]), [[5, true]]);
   assert.equal(sums[0].confirmed, false);
 
-  const without = await answered(file, 'balance')
+  const without = await readWithChoice(file, 'balance')
   assert.equal(without.count, 3);
   assert.equal(without.sums[0].confirmed, true);
 })
@@ -216,38 +216,38 @@ test('a title that speaks of dates and amounts is no header', async () => {
     for (const gap of [['Small print'], []]) {
       const file = ['Statement of all transactions, by date, amount and description', ...gap, ...header, ...rows]
       for (const columns of [undefined, { date: 0, text: 2, debit: 3, credit: 4 }])
-        { assert.equal((await read(file, { columns })).money, '-5 200', file.join('\n')) }
+        { assert.equal((await read(file, { columns })).amounts, '-5 200', file.join('\n')) }
     }
   }
 })
 
 test('of two amounts, that of the account is taken, unless the holder chooses the other', async () => {
   const rows = ['-5.00,EUR,1,-5.00,EUR', '-20.00,USD,0.90,-18.00,EUR']
-  const twins = table('Amount,Currency,Rate,Amount,Currency', ...rows)
-  const files = [table('Amount,Currency,Rate,Billing Amount,Billing Currency', ...rows), twins, [',,Foreign,,,Account,', ...twins],
+  const sameHeadings = table('Amount,Currency,Rate,Amount,Currency', ...rows)
+  const files = [table('Amount,Currency,Rate,Billing Amount,Billing Currency', ...rows), sameHeadings, [',,Foreign,,,Account,', ...sameHeadings],
     table('Amount,Currency,Rate,Amount in EUR', ...rows.map((row) => row.slice(0, -4)))];
   for (const file of files) {
-    const { money, kinds, records, questions } = await read(file, { currency: undefined })
-    assert.equal(money, '-5 -18', file[0]);
-    assert.equal(kinds, '', file[0]);
+    const { amounts, doubtKinds, records, questions } = await read(file, { currency: undefined })
+    assert.equal(amounts, '-5 -18', file[0]);
+    assert.equal(doubtKinds, '', file[0]);
     assert.deepEqual((await read(file, questions.answers)).records, records, file[0])
 
     const shops = await read(file, { columns: { date: 0, text: 1, amount: 2, currency: 3 } })
-    assert.equal(shops.money, '-5 -20USD', file[0]);
+    assert.equal(shops.amounts, '-5 -20USD', file[0]);
     assert.deepEqual(shops.records[0].id, records[0].id, file[0]);
   }
 })
 
 test('a carried balance is proved, although it lacks the amount of a shop', async () => {
-  const { money, kinds, sums } = await read(['Date,Text,Currency,Amount,Amount in EUR', '2026-03-01,Saldovortrag,,,-300.00',
+  const { amounts, doubtKinds, sums } = await read(['Date,Text,Currency,Amount,Amount in EUR', '2026-03-01,Saldovortrag,,,-300.00',
     '2026-03-02,Inn,USD,-20.00,-18.00', '2026-03-03,Ausgleich,EUR,300.00,300.00', ',Neuer Saldo,,,-18.00'])
-  assert.equal(money, '-18 300');
-  assert.equal(kinds, '');
+  assert.equal(amounts, '-18 300');
+  assert.equal(doubtKinds, '');
   assert.equal(sums[0].confirmed, true);
 })
 
 test('a doubt marks shortened text, and numbers columns with the same heading', async () => {
-  const cut = await read(around(['2026-03-01,Balance from previous statement,500'], []))
+  const cut = await read(paymentsBetween(['2026-03-01,Balance from previous statement,500'], []))
   assert.equal(cut.doubts[0].text, '2026-03-01 · Balance from previous… · 500')
   assert.equal((await read(table('Amount,Amount', '-5.00,-1.00'))).doubts[0].text, 'Amount (4)')
 })

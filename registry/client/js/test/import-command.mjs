@@ -17,10 +17,10 @@ const list = (name) => readdirSync(join(dir, name), { recursive: true }).sort()
 
 /** Runs the command with these arguments, checks its exit status and its output, and returns stdout. */
 function run(line, status, output) {
-  const done = spawnSync(process.execPath, [command, ...line.split(' ')], { cwd: dir, encoding: 'utf8' })
-  assert.match(done.stdout + done.stderr, output)
-  assert.equal(done.status, status, done.stdout + done.stderr)
-  return done.stdout
+  const result = spawnSync(process.execPath, [command, ...line.split(' ')], { cwd: dir, encoding: 'utf8' })
+  assert.match(result.stdout + result.stderr, output)
+  assert.equal(result.status, status, result.stdout + result.stderr)
+  return result.stdout
 }
 
 test('an export and a bank file go into one folder', async () => {
@@ -90,8 +90,8 @@ test('an unread row is named without its control characters', () => {
 
 test('the command shows the sums, warns of what it has assumed, and takes the answer', () => {
   write('fees', 'Date,Text,Amount EUR,Charge,Status\n2026-03-02,Rent,-700.00,1.50,Booked\n2026-03-03,Gym,-30.00,,Bounced\n')
-  const said = run('fees', 0, /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/)
-  assert.match(said, /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/)
+  const output = run('fees', 0, /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/)
+  assert.match(output, /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/)
   run('fees --answer column:4=fee --answer status:bounced=unbooked', 0, /money out 701.50(?![^]*WARNING)/)
 })
 
@@ -106,10 +106,10 @@ test('a file that was read from the wrong column is not added twice, and the off
   run("Ana's --out abroad", 0, /added 2 /)
   const march = join(dir, 'abroad/transaction/2026-03.bank.ndjson')
   appendFileSync(march, 'her own note\n')
-  const said = run("Ana's --out abroad --answer column:4=amount --take-back 0", 2,
+  const output = run("Ana's --out abroad --answer column:4=amount --take-back 0", 2,
     /may count twice[^]*2026-03.bank.ndjson: 2026-03-03 -90.00 EUR Hotel[^]*Nothing was written: the code/)
-  const done = spawnSync(/run:\n(.*)/.exec(said)[1], { cwd: dir, encoding: 'utf8', shell: true })
-  assert.match(`${done.stdout}${done.stderr}exit ${done.status}`, /added 1 [^]*Took back 1 .*\nexit 0$/)
+  const result = spawnSync(/run:\n(.*)/.exec(output)[1], { cwd: dir, encoding: 'utf8', shell: true })
+  assert.match(`${result.stdout}${result.stderr}exit ${result.status}`, /added 1 [^]*Took back 1 .*\nexit 0$/)
   assert.deepEqual(readFileSync(march, 'utf8').match(/-\d+\.00|her own note/g), ['-700.00', 'her own note', '-81.00'])
 })
 
@@ -119,7 +119,7 @@ test('a currency is asked for, and a record with the wrong one can be taken back
   run(line, 2, /QUESTION: .*Is USD the currency of the amount in the row "2026-03-02 · Inn · -18.00".* currency:4-3=yes or no/)
   run(`${line} --answer currency:4-3=yes`, 0, /WARNING: inn:2: the file names the currency USD/)
 
-  const said = run(`${line} --answer currency:4-3=no`, 2, /wrong currency.*\n.*-18.00 USD Inn/)
-  run(`${line} --answer currency:4-3=no ${/--take-back \w+/.exec(said)[0]}`, 0, /Took back 1 /)
+  const output = run(`${line} --answer currency:4-3=no`, 2, /wrong currency.*\n.*-18.00 USD Inn/)
+  run(`${line} --answer currency:4-3=no ${/--take-back \w+/.exec(output)[0]}`, 0, /Took back 1 /)
   assert.deepEqual(readFileSync(join(dir, 'trip/transaction/2026-03.bank.ndjson'), 'utf8').match(/EUR|USD/g), ['EUR'])
 })

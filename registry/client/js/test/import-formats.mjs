@@ -18,7 +18,7 @@ async function read(content, answers = {}) {
   return {
     ...part, ignored, records, doubts,
     amounts: records.map((record) => record.transactionAmount.amount).join(' '),
-    words: records.map((r) => `${r.creditorName ?? r.debtorName ?? ''}/${r.remittanceInformationUnstructured ?? ''}`),
+    words: records.map((record) => `${record.creditorName ?? record.debtorName ?? ''}/${record.remittanceInformationUnstructured ?? ''}`),
     findings: [...part.notes, ...doubts].map(({ kind }) => kind).filter((kind) => kind !== 'sign'),
     confirmed: part.sums[0]?.confirmed,
     failed: part.unread.map(({ row, reason }) => `${row} ${reason}`),
@@ -177,8 +177,8 @@ test('one name on all rows stays, unless the file shows that it is the holder', 
 })
 
 test('a filled column beats a constant or empty one, changes no id, and yields to chosen columns', async () => {
-  for (const poor of ['', 'Payment']) {
-    const table = ['Date,Amount EUR,Description,Memo', `2026-03-01,-4,${poor},Tea`, `2026-03-02,-5,${poor},Rent`]
+  for (const description of ['', 'Payment']) {
+    const table = ['Date,Amount EUR,Description,Memo', `2026-03-01,-4,${description},Tea`, `2026-03-02,-5,${description},Rent`]
     const part = await read(table)
     const without = await read(table.map((line) => line.replace(/,\w+$/, '')))
 

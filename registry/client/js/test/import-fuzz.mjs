@@ -13,7 +13,7 @@ import { forEveryLayout } from './import-answers.js'
 const rounds = Number(process.argv[2] ?? 60)
 const below = seeded(Number(process.argv[3] ?? 1))
 /** Texts that have a meaning in CSV, XML or JSON. */
-const pieces = [...'"\',;<>/&[]{}\\\r\n\0-.:09ä', '""', '<!--', '<![CDATA[', '&#xd800;', '&#9999999;', 'null', '1e99',
+const specialTexts = [...'"\',;<>/&[]{}\\\r\n\0-.:09ä', '""', '<!--', '<![CDATA[', '&#xd800;', '&#9999999;', 'null', '1e99',
   '__proto__', '<Ntry>']
 
 /** Applies one to three random edits. */
@@ -21,12 +21,12 @@ function damage(content) {
   let bytes = Buffer.from(content)
   for (let n = 1 + below(3); n > 0; n--) {
     const at = below(bytes.length + 1)
-    const other = below(bytes.length + 1)
+    const copyFrom = below(bytes.length + 1)
     const kind = below(4)
     const edits = [
       { insert: Buffer.from([below(256)]), remove: 1 },
-      { insert: Buffer.from(pieces[below(pieces.length)]), remove: below(2) },
-      { insert: bytes.subarray(other, other + 40), remove: 0 },
+      { insert: Buffer.from(specialTexts[below(specialTexts.length)]), remove: below(2) },
+      { insert: bytes.subarray(copyFrom, copyFrom + 40), remove: 0 },
       { insert: Buffer.alloc(0), remove: below(20) },
     ]
     const { insert, remove } = edits[kind]

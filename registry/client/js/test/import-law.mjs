@@ -18,7 +18,7 @@ const earlierDir = process.env.EARLIER_CLIENT
 const earlier = earlierDir ? await import(pathToFileURL(`${earlierDir}/import/index.js`)) : undefined
 
 /** Imports a file, and answers each question correctly until none is left. It sets the sign only if that is asked, or reported as a guess. */
-async function play({ text, file = text, truth, settle }, read = readExport) {
+async function importWithAnswers({ text, file = text, truth, settle }, read = readExport) {
   const answers = { settled: {} }
   const asked = new Set()
   for (let round = 0; round < 8; round++) {
@@ -26,10 +26,10 @@ async function play({ text, file = text, truth, settle }, read = readExport) {
   const [part] = parts
     const { open, unsure, doubts = [] } = part.questions
     const unanswered = doubts.filter(({ answer }) => !answer)
-    const guessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
+    const isSignGuessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
     const questions = open.filter((name) => name !== 'settled')
     if (unsure) questions.push('columns')
-    if (guessed) questions.push('sign')
+    if (isSignGuessed) questions.push('sign')
     if (questions.length + unanswered.length === 0) return { part, asked }
     for (const name of questions) {
       answers[name] = truth[name]
@@ -48,7 +48,7 @@ const withoutZeros = (days) => Object.entries(days).filter(([, sum]) => sum !== 
 const recordsOf = (part) => [...part.months.values()].flat()
 
 /** Returns the cents of each day of March. A record with another month or currency gets a key that no ledger has. */
-function daysOf(part) {
+function sumsByDay(part) {
   const days = {}
   for (const { bookingDate, transactionAmount } of recordsOf(part)) {
 const { amount, currency } = transactionAmount
@@ -58,14 +58,14 @@ const { amount, currency } = transactionAmount
   return days
 }
 
-const isRight = (part, layout) => String(withoutZeros(daysOf(part))) === String(withoutZeros(layout.days))
+const hasCorrectSums = (part, layout) => String(withoutZeros(sumsByDay(part))) === String(withoutZeros(layout.days))
 
 /** Says what has changed for a layout that the earlier release has imported correctly, with no question about columns or rows. */
 async function changeSinceEarlier(layout, part, asked) {
-  const before = await play(layout, earlier.readExport).catch(() => undefined)
+  const before = await importWithAnswers(layout, earlier.readExport).catch(() => undefined)
   if (!before) return undefined
   const neededHelp = [...before.asked].some((name) => /^(columns|doubt)/.test(name))
-  if (neededHelp || before.part.unread.length > 0 || !isRight(before.part, layout)) return undefined
+  if (neededHelp || before.part.unread.length > 0 || !hasCorrectSums(before.part, layout)) return undefined
 
   // With the amount and the fee swapped, the sums are right and the records are not.
   const fee = before.part.questions.answers.columns?.fee
@@ -78,16 +78,16 @@ async function changeSinceEarlier(layout, part, asked) {
   return added.length > 0 ? `it has new questions: ${added}` : undefined
 }
 
-async function playAll(draw, count) {
+async function importRandomFiles(draw, count) {
   let refused = 0
   let askedForColumns = 0
   let confirmed = 0
   const wrong = []
   for (let i = 0; i < count; i++) {
     const layout = await draw(below)
-    const { part, asked } = await play(layout)
-    const days = daysOf(part)
-    const isExact = isRight(part, layout)
+    const { part, asked } = await importWithAnswers(layout)
+    const days = sumsByDay(part)
+    const isExact = hasCorrectSums(part, layout)
     const isConfirmed = part.sums[0]?.confirmed
 
     if (earlier && i < maxCompared) {
@@ -108,10 +108,10 @@ async function playAll(draw, count) {
 
 // This runs before the tests, whose tracking of promises would slow it down.
 const results = {
-  CSV: await playAll(drawLayout, count),
-  XLSX: await playAll((below) => drawLayout(below, true), Math.ceil(count / 20)),
-  OFX: await playAll(drawOFX, Math.ceil(count / 2)),
-  CAMT: await playAll(drawCAMT, Math.ceil(count / 8)),
+  CSV: await importRandomFiles(drawLayout, count),
+  XLSX: await importRandomFiles((below) => drawLayout(below, true), Math.ceil(count / 20)),
+  OFX: await importRandomFiles(drawOFX, Math.ceil(count / 2)),
+  CAMT: await importRandomFiles(drawCAMT, Math.ceil(count / 8)),
 }
 
 for (const [format, { count, refused, askedForColumns, confirmed, wrong }] of Object.entries(results)) {

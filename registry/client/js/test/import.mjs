@@ -16,7 +16,7 @@ function lineOf(record) {
   return values.flatMap((value) => (value.amount ? [value.amount, value.currency] : value)).join('|')
 }
 
-/** Imports files that make one part, validates its records, and adds summaries: `open` has the unanswered questions, `left` counts the left-out rows by reason, and `failed` has "line reason" for each unread row. The file name is misleading on purpose, since only the content may count. */
+/** Imports files that make one part, validates its records, and adds summaries: `open` has the unanswered questions, `leftOutCounts` counts the left-out rows by reason, and `failed` has "line reason" for each unread row. The file name is misleading on purpose, since only the content may count. */
 async function read(contents, answers = {}, remembered = {}) {
   const files = [contents].flat().map((content) => new File([content], 'export.pdf'))
   const { parts, ignored } = await readExport(files, { answers: forEveryLayout(answers), remembered: forEveryLayout(remembered) })
@@ -26,7 +26,7 @@ async function read(contents, answers = {}, remembered = {}) {
   for (const record of records) assert.equal(checkRecord(part.shape, record), undefined)
   assert.equal(part.count, records.length)
   return { ...part, ignored, records, open: part.questions?.open, ids: records.map(({ id }) => id),
-    left: Object.fromEntries(part.leftOut.map(({ reason, count }) => [reason, count])),
+    leftOutCounts: Object.fromEntries(part.leftOut.map(({ reason, count }) => [reason, count])),
     failed: part.unread.map(({ row, reason }) => `${row} ${reason}`),
     lines: records.map(lineOf) }
 }
@@ -35,39 +35,39 @@ const ana = { profile: 'Ana' }
 
 /** What each sample must give. A line has the values of one record, without its id. */
 const expected = {
-  bank: { left: { pending: 1 }, lines: ['2026-02-28|2026-03-02|-1250.00|EUR|Müller & Söhne|Miete; IBAN …',
+  bank: { leftOutCounts: { pending: 1 }, lines: ['2026-02-28|2026-03-02|-1250.00|EUR|Müller & Söhne|Miete; IBAN …',
     '2026-03-14|2026-03-14|-3.20|EUR|Café "Größe"|Karte …, 3 €', '2026-03-14|2026-03-14|-3.20|EUR|Café "Größe"|Karte …, 3 €',
     '2026-03-30|2026-03-30|2400.50|EUR|Werft AG|Gehalt März'] },
-  ofx1: { left: {}, lines: ['2026-03-14|-12.50|USD|Salt & Vine|to acct …', '2026-04-01|1025.53|USD|B&B < Inn', '2026-04-02|-8.00|CHF|Tram'] },
-  camt2: { left: { pending: 1 }, lines: ['2026-03-31|-1.25|EUR|Bäckerei|<Brot> …', '2026-03-31|30.00|EUR|Kino Essen'] },
-  amazon: { left: { cancelled: 1 }, lines: ['2026-01-31|Amazon.de|Coffee, 1 kg|2|25.80|EUR|302-1-1|B000000001',
+  ofx1: { leftOutCounts: {}, lines: ['2026-03-14|-12.50|USD|Salt & Vine|to acct …', '2026-04-01|1025.53|USD|B&B < Inn', '2026-04-02|-8.00|CHF|Tram'] },
+  camt2: { leftOutCounts: { pending: 1 }, lines: ['2026-03-31|-1.25|EUR|Bäckerei|<Brot> …', '2026-03-31|30.00|EUR|Kino Essen'] },
+  amazon: { leftOutCounts: { cancelled: 1 }, lines: ['2026-01-31|Amazon.de|Coffee, 1 kg|2|25.80|EUR|302-1-1|B000000001',
     '2026-01-31|Amazon.de|A "long" novel|1|9.00|EUR|302-1-1|0140449132',
       '2026-02-14|Amazon.de|Télévision|1|1199.00|EUR|302-1-2|B000000003'] },
-  spotify: { left: { private_session: 1, podcast: 1 }, lines: ['2026-02-28T23:59:41Z|Rain }, {"|Björk Trio|Live|PT215S',
+  spotify: { leftOutCounts: { private_session: 1, podcast: 1 }, lines: ['2026-02-28T23:59:41Z|Rain }, {"|Björk Trio|Live|PT215S',
     '2026-03-14T20:15:02Z|Skipped \\|Nola|Live|PT0S', '2026-03-14T20:15:09Z|Skipped \\|Nola|Live|PT0S'] },
-  spotifyShort: { left: {}, lines: ['2026-02-28T23:59:00Z|Rain }, {"|Björk Trio|PT215S', '2026-03-14T20:15:00Z|Skipped \\|Nola|PT0S',
+  spotifyShort: { leftOutCounts: {}, lines: ['2026-02-28T23:59:00Z|Rain }, {"|Björk Trio|PT215S', '2026-03-14T20:15:00Z|Skipped \\|Nola|PT0S',
     '2026-03-14T20:15:00Z|Skipped \\|Nola|PT0S'] },
-  netflix: { left: { trailer: 1, other_profile: 1 }, lines: ['2026-02-03T01:10:00Z|North, by night|PT6000S',
+  netflix: { leftOutCounts: { trailer: 1, other_profile: 1 }, lines: ['2026-02-03T01:10:00Z|North, by night|PT6000S',
     '2026-03-14T19:25:10Z|Tides: Season 1: Ebb|PT1510S', '2026-03-14T21:20:00Z|Tides: Season 1: Ebb|PT1200S'] },
-  netflixShort: { left: {}, lines: ['2026-02-02|North, by night', '2026-03-14|Tides: Season 1: Ebb'] },
+  netflixShort: { leftOutCounts: {}, lines: ['2026-02-02|North, by night', '2026-03-14|Tides: Season 1: Ebb'] },
 }
 expected.camt8 = expected.camt2
 expected.amazonNewer = expected.amazon
 
 for (const [name, text] of Object.entries(samples)) {
   test(`${name} gives its records: loose, in a ZIP, twice, and as other programs save it`, async () => {
-    const { left, lines } = expected[name]
+    const { leftOutCounts, lines } = expected[name]
     const clean = await read(text, ana)
     assert.deepEqual(clean.lines, lines);
-    assert.deepEqual(clean.left, left);
+    assert.deepEqual(clean.leftOutCounts, leftOutCounts);
     assert.deepEqual(clean.failed, []);
     for (const secret of secrets) assert.ok(!JSON.stringify(clean.records).includes(secret), secret)
-    const bare = text.replace('\ufeff', '')
-    const others = [await zip({ 'a/b': text, 'read me': '%PDF-1.4' }), [text, text], '\ufeff' + bare,
-      bare.replace(/\r?\n/g, '\r'),
-      bare.trim(), `\n\n${bare}\n\n`, Buffer.from(`\ufeff${bare}`, 'utf16le'), Buffer.from(bare, 'utf16le').swap16(),
-      Buffer.from(bare.replaceAll('€', '\x80'), 'latin1')];
-    for (const other of others) { assert.deepEqual((await read(other, ana)).records, clean.records) }
+    const withoutBOM = text.replace('\ufeff', '')
+    const variants = [await zip({ 'a/b': text, 'read me': '%PDF-1.4' }), [text, text], '\ufeff' + withoutBOM,
+      withoutBOM.replace(/\r?\n/g, '\r'),
+      withoutBOM.trim(), `\n\n${withoutBOM}\n\n`, Buffer.from(`\ufeff${withoutBOM}`, 'utf16le'), Buffer.from(withoutBOM, 'utf16le').swap16(),
+      Buffer.from(withoutBOM.replaceAll('€', '\x80'), 'latin1')];
+    for (const variant of variants) { assert.deepEqual((await read(variant, ana)).records, clean.records) }
   })
 }
 
@@ -143,8 +143,8 @@ test('the preview skips pending rows', async () => {
 
 test('what is ambiguous is asked at once, and gives no record until it is answered', async () => {
   const text = 'Date,Description,Amount,Balance\n03/04/2026,Rent,"1,250",7\n'
-  for (const none of [{}, { currency: 'XYZ', sign: '', dateOrder: 'yes', decimal: ';' }]) {
-    const { open, count, questions } = await read(text, none)
+  for (const invalidAnswers of [{}, { currency: 'XYZ', sign: '', dateOrder: 'yes', decimal: ';' }]) {
+    const { open, count, questions } = await read(text, invalidAnswers)
     assert.deepEqual(open.sort(), ['currency', 'dateOrder', 'decimal', 'sign']);
     assert.equal(count, 0);
     assert.equal(questions.date, '03/04/2026');
@@ -168,7 +168,7 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
 })
 
 test('dates and amounts are read in their common formats', async () => {
-  const one = async (date, amount) => {
+  const readRow = async (date, amount) => {
     const file = csv([['Date', 'Amount'], [date, amount]])
     const { lines } = await read(file, { currency: 'EUR', sign: 'received' })
     return lines[0]
@@ -177,32 +177,32 @@ test('dates and amounts are read in their common formats', async () => {
     '20260314',
     'Saturday, March 14th, 2026', '2026/3/14', '14/03/2026 23:59', '2026-03-14T23:00:00-05:00', '3/14/26 1:05 PM'];
   for (const date of dates)
-    { assert.equal(await one(date, '1'), '2026-03-14|1.00|EUR', date) }
+    { assert.equal(await readRow(date, '1'), '2026-03-14|1.00|EUR', date) }
   const amounts = ['-1234.5', '-1,234.50', '-1.234,50', '−1 234,50', "-1'234.50", '(1,234.50)', '1234.50-', '-€1,234.50',
     '€ -1234,5',
     '1.234,50 S', '1234.50 DR', '-1\u00a0234,50\u00a0EUR', "'-1234.5", '-$1,234.50', '-001234.5000'];
   for (const amount of amounts)
-    { assert.equal(await one('2026-03-14', amount), '2026-03-14|-1234.50|EUR', amount) }
+    { assert.equal(await readRow('2026-03-14', amount), '2026-03-14|-1234.50|EUR', amount) }
   const unreadable = ['1.2.3', '1E+11', '12,34,5', '--1', '5 apples', '####',
     '1'.repeat(20)]
-for (const amount of unreadable) assert.equal(await one('2026-03-14', amount), undefined, amount)
+for (const amount of unreadable) assert.equal(await readRow('2026-03-14', amount), undefined, amount)
 })
 
 test('common layouts and encodings of banks are read', async () => {
   const cases = [
-    { text: 'Statement;\nFrom;01.03.2026\n\nDatum;Text;Soll;Haben\n14.03.2026;a;5,00;\n15.03.2026;b;0,00;7,00\nSumme;;5,00;7,00', answers: {}, amounts: '-5.00 7.00', left: { no_transaction: 3 } },
-    { text: 'Date,Details,Money Out,Money In\n2026-03-14,New Balance,-5,\n2026-03-15,Closing balance,,7\nDate,Details,Money Out,Money In', answers: {}, amounts: '-5.00', left: { no_transaction: 2 } },
+    { text: 'Statement;\nFrom;01.03.2026\n\nDatum;Text;Soll;Haben\n14.03.2026;a;5,00;\n15.03.2026;b;0,00;7,00\nSumme;;5,00;7,00', answers: {}, amounts: '-5.00 7.00', leftOutCounts: { no_transaction: 3 } },
+    { text: 'Date,Details,Money Out,Money In\n2026-03-14,New Balance,-5,\n2026-03-15,Closing balance,,7\nDate,Details,Money Out,Money In', answers: {}, amounts: '-5.00', leftOutCounts: { no_transaction: 2 } },
     { text: 'Datum|Naam|Af Bij|Bedrag (EUR)\n20260314|a|Af|5,00\n20260315|b|Bij|7,00', answers: { currency: undefined }, amounts: '-5.00 7.00' },
     { text: 'Date,Type,Amount\n2026-03-14,Debit,-5\n2026-03-14,Debit,-6\n2026-03-15,Debit,7', answers: {}, amounts: '-5.00 -6.00 7.00' },
-    { text: 'Date,Amount,\nPending,1,\n2026-03-14,5,\n2026-03-15,-7,\n2026-03-15,+8,\n2026-03-15,9,CR', answers: { sign: 'spent' }, amounts: '-5.00 7.00 8.00 9.00', left: { pending: 1 } },
-    { text: 'Date,Amount,Info\n2026-03-14,-5,Hotel reservation\n2026-03-14,-6,Pre-authorized debit\n2026-03-15,-7,Reserved', answers: {}, amounts: '-5.00 -6.00', left: { pending: 1 } },
+    { text: 'Date,Amount,\nPending,1,\n2026-03-14,5,\n2026-03-15,-7,\n2026-03-15,+8,\n2026-03-15,9,CR', answers: { sign: 'spent' }, amounts: '-5.00 7.00 8.00 9.00', leftOutCounts: { pending: 1 } },
+    { text: 'Date,Amount,Info\n2026-03-14,-5,Hotel reservation\n2026-03-14,-6,Pre-authorized debit\n2026-03-15,-7,Reserved', answers: {}, amounts: '-5.00 -6.00', leftOutCounts: { pending: 1 } },
     { text: '03/14/2026,-5.00,*,,Shop\n03/15/2026,-7.00,*,,Bar', answers: {}, amounts: '-5.00 -7.00' },
-    { text: 'sep=;\nPäev;Selgitus;Kokku\n14.03.2026;a, b, c;-5,00', answers: {}, amounts: '-5.00', left: { no_transaction: 1 } },
+    { text: 'sep=;\nPäev;Selgitus;Kokku\n14.03.2026;a, b, c;-5,00', answers: {}, amounts: '-5.00', leftOutCounts: { no_transaction: 1 } },
   ];
-  for (const { text, answers, amounts, left = {} } of cases) {
+  for (const { text, answers, amounts, leftOutCounts = {} } of cases) {
     const part = await read(text, { currency: 'EUR', ...answers })
     assert.deepEqual(part.records.map((r) => r.transactionAmount.amount).join(' '), amounts, text);
-    assert.deepEqual(part.left, left, text);
+    assert.deepEqual(part.leftOutCounts, leftOutCounts, text);
     assert.deepEqual(part.failed, [], text);
   }
   const moreCases = [{ bytes: 'P\xf8\xedjem \xe8aj', name: 'Příjem čaj' }, { bytes: 'Op\xb3ata', name: 'Opłata' },
@@ -215,15 +215,15 @@ test('common layouts and encodings of banks are read', async () => {
 })
 
 test('a balance confirms a reading, has gaps, or differs', async () => {
-  const checked = async (...balances) => {
+  const checkBalances = async (...balances) => {
     const rows = balances.map((balance, i) => `2026-03-0${i + 1},-${i + 1}.00,${balance}`)
     const { sums, notes, questions } = await read(['Date,Amount EUR,Balance', ...rows].join('\n'), { sign: 'received' })
     return [sums[0].confirmed, ...[...notes, ...questions.doubts ?? []].map(({ kind, row }) => `${kind} ${row}`)]
   }
-  assert.deepEqual(await checked(99, 97, 94, 90), [true])
-  assert.deepEqual(await checked(99, 97, 84, 80), [false, 'gap 4'])
-  assert.deepEqual(await checked(99, 50, 20, 70), [false, 'balance 3'])
-  assert.deepEqual(await checked(99, 99, 99, 99), [false])
+  assert.deepEqual(await checkBalances(99, 97, 94, 90), [true])
+  assert.deepEqual(await checkBalances(99, 97, 84, 80), [false, 'gap 4'])
+  assert.deepEqual(await checkBalances(99, 50, 20, 70), [false, 'balance 3'])
+  assert.deepEqual(await checkBalances(99, 99, 99, 99), [false])
 })
 
 test("a guessed sign gets a note, which says if the file looks like a card's", async () => {
@@ -255,14 +255,14 @@ test('a further table may be pending, or have a currency and a status', async ()
 })
 
 test('payments that happen to equal the turnovers, a whole fee and a symbol for a status are doubts', async () => {
-  const doubted = async (...rows) => {
+  const countAndDoubts = async (...rows) => {
     const { count, questions } = await read(rows.join('\n'), { sign: 'received' })
     return [count, ...questions.doubts?.map(({ kind }) => kind) ?? []]
   }
-  assert.deepEqual(await doubted('Date,Text,Amount EUR', '2026-03-01,Pay,100.00', '2026-03-02,a,-11.10', '2026-03-03,b,-22.25',
+  assert.deepEqual(await countAndDoubts('Date,Text,Amount EUR', '2026-03-01,Pay,100.00', '2026-03-02,a,-11.10', '2026-03-03,b,-22.25',
     '2026-03-28,Expenses,33.35', '2026-04-01,Pay,100.00'), [5, 'row'])
-  assert.deepEqual(await doubted('Date,Amount EUR,Charge', '2026-03-02,-10.00,2'), [1, 'column'])
-  assert.deepEqual(await doubted('Date,Amount EUR,Status', '2026-03-02,-1.00,✗', '2026-03-03,-2.00,-'), [2, 'status'])
+  assert.deepEqual(await countAndDoubts('Date,Amount EUR,Charge', '2026-03-02,-10.00,2'), [1, 'column'])
+  assert.deepEqual(await countAndDoubts('Date,Amount EUR,Status', '2026-03-02,-1.00,✗', '2026-03-03,-2.00,-'), [2, 'status'])
 })
 
 test('a footer with a date confirms the sums, unless a row is unread', async () => {
@@ -309,7 +309,7 @@ test('comparing with stored records finds likely duplicates and missing transact
 test("Amazon's free rows are no error, and its digital items are not a bank's", async () => {
   const part = await read(amazon([orders[0], ['302-1-4', orders[0][1], 'B000000005', 'Sample', 0, '0']]))
   assert.equal(part.count, 1);
-  assert.deepEqual(part.left, { free: 1 });
+  assert.deepEqual(part.leftOutCounts, { free: 1 });
   assert.deepEqual(part.failed, []);
   await assert.rejects(read('ASIN,Title,Order Date,Tax Amount\nB000000006,Novel,2026-03-02,4.99\n'), { reason: 'unknown_kind' })
 })
@@ -355,9 +355,9 @@ test('entities are not expanded', async () => {
 test('refusals name their reason and the file', async () => {
   const { bank, camt8 } = samples
   const archive = await zip({ bank })
-  const crowded = archive.slice()
-const entryCountOffset = crowded.length - 12
-new DataView(crowded.buffer).setUint16(entryCountOffset, limits.zip.entries + 1, true)
+  const tooManyEntries = archive.slice()
+const entryCountOffset = tooManyEntries.length - 12
+new DataView(tooManyEntries.buffer).setUint16(entryCountOffset, limits.zip.entries + 1, true)
   const cases = {
     empty: ['', '\ufeff\n', '[]'],
     unknown_kind: ['%PDF-1.7', '<html>Log in</html>', 'a,b\n1,2', '{"ts":1}', new Uint8Array(99).fill(0xff),
@@ -376,8 +376,8 @@ new DataView(crowded.buffer).setUint16(entryCountOffset, limits.zip.entries + 1,
     zip_encrypted: [await zip({ bank }, { flags: 1 })],
     zip_method: [await zip({ bank }, { method: 14 })],
     zip_damaged: [archive.slice(0, -30),
-      ...await Promise.all([{ crc: 1 }, { size: 9 }, { size: 9999 }].map((lie) => zip({ bank }, lie)))],
-    zip_entries: [crowded],
+      ...await Promise.all([{ crc: 1 }, { size: 9 }, { size: 9999 }].map((overrides) => zip({ bank }, overrides)))],
+    zip_entries: [tooManyEntries],
     zip_size: [await zip({ bank }, { size: 2 ** 31 })],
     zip_ratio: [await zip({ bank: bank + '\n'.repeat(1 << 22) })],
   }

@@ -24,20 +24,20 @@ export function drawOFX(below) {
   const { rows, opening, closing, days } = drawLedger(below)
   const signs = pick('signed', 'signed', 'none', 'reversed')
 // Some banks list balances as transactions: at both ends, or after each day.
-const listed = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
+const listedBalances = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
   const [openingLabel, closingLabel] = pick(['Saldo Anterior', 'Saldo do dia'], ['Opening balance', 'Closing balance'], ['Alussa', 'Lopussa'])
   const balanceId = pick('', undefined)
-  const balanceLine = (day, value, text) => ({ day, value, text, type: value < 0 ? 'DEBIT' : 'CREDIT', id: balanceId, sums: true })
+  const balanceLine = (day, value, text) => ({ day, value, text, type: value < 0 ? 'DEBIT' : 'CREDIT', id: balanceId, isBalance: true })
 
-  const lines = listed === 'none' ? [] : [balanceLine(1, opening, openingLabel)]
+  const lines = listedBalances === 'none' ? [] : [balanceLine(1, opening, openingLabel)]
   for (const [i, row] of rows.entries()) {
     const types = row.value < 0 ? ['DEBIT', 'POS', 'ATM', 'CHECK', 'FEE', 'REPEATPMT'] : ['CREDIT', 'DEP', 'DIRECTDEP', 'DIV']
-    const others = signs === 'reversed' ? [] : ['XFER', 'OTHER', row.value < 0 ? 'PAYMENT' : 'INT']
-    lines.push({ ...row, type: pick(...types, ...others) })
+    const ambiguousTypes = signs === 'reversed' ? [] : ['XFER', 'OTHER', row.value < 0 ? 'PAYMENT' : 'INT']
+    lines.push({ ...row, type: pick(...types, ...ambiguousTypes) })
 
     const next = rows[i + 1]
     const endsDay = next?.day !== row.day
-    const hasBalance = (listed === 'days' && endsDay) || (listed === 'ends' && !next)
+    const hasBalance = (listedBalances === 'days' && endsDay) || (listedBalances === 'ends' && !next)
     if (hasBalance) lines.push(balanceLine(row.day, row.balance, closingLabel))
   }
   if (oneIn(2)) lines.reverse()
@@ -54,7 +54,7 @@ const listed = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
   const settle = ({ kind, row }) => {
     const line = lines[row - 1]
     if (kind === 'direction') return line.value < 0 ? 'spent' : 'received'
-    if (kind === 'row') return line.sums ? 'balance' : 'payment'
+    if (kind === 'row') return line.isBalance ? 'balance' : 'payment'
     if (kind === 'balance') return 'ignore'
   }
   return { text, days, settle, truth: { sign: signs === 'signed' ? 'received' : 'spent' } }
