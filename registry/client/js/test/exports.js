@@ -1,4 +1,5 @@
-// Made-up exports in the layouts of banks and services, for tests in Node.js and in browsers. Each has something private.
+// Made-up exports in the layouts of banks and services, for tests in Node.js and in browsers. Each has something
+// private.
 import { concat, utf8 } from '../bytes.js'
 import { crc32 } from '../zip.js'
 
@@ -21,10 +22,28 @@ export function csv(rows, delimiter = ',', lineEnd = '\r\n') {
 }
 
 export const bankRows = [
-  ['Auftragskonto', 'Buchungstag', 'Valutadatum', 'Empfänger', 'Verwendungszweck', 'Adresse', 'Betrag', 'Währung', 'Status'],
+  [
+    'Auftragskonto',
+    'Buchungstag',
+    'Valutadatum',
+    'Empfänger',
+    'Verwendungszweck',
+    'Adresse',
+    'Betrag',
+    'Währung',
+    'Status',
+  ],
   ...[
-    ['28.02.2026', '02.03.2026', 'Müller & Söhne', 'Miete; IBAN DE89 3704 0044 0532 0130 00', 'Rosenweg 4', '-1.250,00', 'EUR',
-      'gebucht'],
+    [
+      '28.02.2026',
+      '02.03.2026',
+      'Müller & Söhne',
+      'Miete; IBAN DE89 3704 0044 0532 0130 00',
+      'Rosenweg 4',
+      '-1.250,00',
+      'EUR',
+      'gebucht',
+    ],
     ['14.03.2026', '14.03.2026', 'Café "Größe"', 'Karte 4111 1111 1111 1111, 3 €', '', '-3,20', 'EUR', 'gebucht'],
     ['14.03.2026', '14.03.2026', 'Café "Größe"', 'Karte 4111 1111 1111 1111, 3 €', '', '-3,20', 'EUR', 'gebucht'],
     ['30.03.2026', '30.03.2026', 'Werft AG', 'Gehalt März', '', '2.400,50', 'EUR', 'gebucht'],
@@ -58,11 +77,12 @@ export function camt(version) {
   const statement = (...entries) => `<Stmt><Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>
     <Bal><Amt Ccy="EUR">99</Amt><CdtDbtInd>CRDT</CdtDbtInd></Bal>${entries.join('\n')}</Stmt>`
 
-const bread = payment('B&#228;ckerei', 'Ana', '<![CDATA[<Brot>]]> de89370400440532013000')
-const debit = entry('1.250', 'DBIT', 'BOOK', bread)
-const pending = entry('5', 'DBIT', 'PDNG')
-const batch = entry('30', 'CRDT', 'BOOK', payment('Ana', 'Ben', 'Kino'), payment('Ana', 'Cem', 'Essen'))
-return `<?xml version="1.0" encoding="UTF-8"?>\n<!-- <Ntry> -->
+  const bread = payment('B&#228;ckerei', 'Ana', '<![CDATA[<Brot>]]> de89370400440532013000')
+  const debit = entry('1.250', 'DBIT', 'BOOK', bread)
+  const pending = entry('5', 'DBIT', 'PDNG')
+  const batch = entry('30', 'CRDT', 'BOOK', payment('Ana', 'Ben', 'Kino'), payment('Ana', 'Cem', 'Essen'))
+
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<!-- <Ntry> -->
 <Document xmlns="urn:iso:std:iso:20022:tech:xsd:camt.053.001.0${version}"><BkToCstmrStmt>
 ${statement(debit, pending)}
 ${statement(batch)}
@@ -79,9 +99,19 @@ export const orders = [
 
 export function amazon(items = orders, { newer = false } = {}) {
   const rows = items.map(([order, time, asin, name, quantity, total, status = 'Closed']) => ({
-    Website: 'Amazon.de', 'Order ID': order, 'Order Date': time, Currency: 'EUR', 'Unit Price': '1', 'Total Discounts': "'-18'",
-    [newer ? 'Total Amount' : 'Total Owed']: total, ASIN: asin, [newer ? 'Original Quantity' : 'Quantity']: quantity,
-    'Payment Instrument Type': 'Visa - 4111', 'Order Status': status, 'Shipping Address': 'Ana\nRosenweg 4', 'Product Name': name,
+    Website: 'Amazon.de',
+    'Order ID': order,
+    'Order Date': time,
+    Currency: 'EUR',
+    'Unit Price': '1',
+    'Total Discounts': "'-18'",
+    [newer ? 'Total Amount' : 'Total Owed']: total,
+    ASIN: asin,
+    [newer ? 'Original Quantity' : 'Quantity']: quantity,
+    'Payment Instrument Type': 'Visa - 4111',
+    'Order Status': status,
+    'Shipping Address': 'Ana\nRosenweg 4',
+    'Product Name': name,
   }))
   const header = newer ? Object.keys(rows[0]).sort() : Object.keys(rows[0])
   return '\ufeff' + csv([header, ...rows.map((row) => header.map((name) => row[name]))])
@@ -96,19 +126,49 @@ export const plays = [
   ['2026-03-15T07:00:00Z', null, null, 600_000, { episode_name: 'News' }],
 ]
 
-export const spotify = (all = plays) => JSON.stringify(all.map(([ts, artist, track, ms, more]) => ({
-  ts, platform: 'Android OS 14 API 34 (Example, Phone 8)', ms_played: ms, conn_country: 'DE', ip_addr: '198.51.100.7',
-  master_metadata_track_name: track, master_metadata_album_artist_name: artist, master_metadata_album_album_name: track ? 'Live' : track,
-  spotify_track_uri: 'spotify:track:0000000000000000000000', episode_name: null, episode_show_name: null,
-    spotify_episode_uri: null,
-  audiobook_title: null, audiobook_uri: null, audiobook_chapter_uri: null, audiobook_chapter_title: null,
-    reason_start: 'trackdone',
-  reason_end: 'trackdone', shuffle: false, skipped: false, offline: false, offline_timestamp: null, incognito_mode: false,
-    ...more,
-})), null, 2)
+export const spotify = (all = plays) =>
+  JSON.stringify(
+    all.map(([ts, artist, track, ms, more]) => ({
+      ts,
+      platform: 'Android OS 14 API 34 (Example, Phone 8)',
+      ms_played: ms,
+      conn_country: 'DE',
+      ip_addr: '198.51.100.7',
+      master_metadata_track_name: track,
+      master_metadata_album_artist_name: artist,
+      master_metadata_album_album_name: track ? 'Live' : track,
+      spotify_track_uri: 'spotify:track:0000000000000000000000',
+      episode_name: null,
+      episode_show_name: null,
+      spotify_episode_uri: null,
+      audiobook_title: null,
+      audiobook_uri: null,
+      audiobook_chapter_uri: null,
+      audiobook_chapter_title: null,
+      reason_start: 'trackdone',
+      reason_end: 'trackdone',
+      shuffle: false,
+      skipped: false,
+      offline: false,
+      offline_timestamp: null,
+      incognito_mode: false,
+      ...more,
+    })),
+    null,
+    2,
+  )
 
-export const spotifyShort = (all = plays.slice(0, 3)) => JSON.stringify(all.map(([ts, artistName, trackName, msPlayed]) =>
-  ({ endTime: ts.slice(0, 16).replace('T', ' '), artistName, trackName, msPlayed })), null, 2)
+export const spotifyShort = (all = plays.slice(0, 3)) =>
+  JSON.stringify(
+    all.map(([ts, artistName, trackName, msPlayed]) => ({
+      endTime: ts.slice(0, 16).replace('T', ' '),
+      artistName,
+      trackName,
+      msPlayed,
+    })),
+    null,
+    2,
+  )
 
 /** Profile, start, duration, title, supplemental type; the newest first. */
 export const viewings = [
@@ -120,8 +180,10 @@ export const viewings = [
 ]
 
 export const netflix = (all = viewings) =>
-  csv([['Profile Name', 'Start Time', 'Duration', 'Title', 'Supplemental Video Type', 'Country'],
-  ...all.map((row) => [...row, 'DE (Germany)'])])
+  csv([
+    ['Profile Name', 'Start Time', 'Duration', 'Title', 'Supplemental Video Type', 'Country'],
+    ...all.map((row) => [...row, 'DE (Germany)']),
+  ])
 
 export const netflixShort = 'Title,Date\n"Tides: Season 1: Ebb","3/14/26"\n"North, by night","2/2/26"\n'
 
@@ -135,7 +197,10 @@ const utf8NamesFlag = 0x800
 const deflateMethod = 8
 const timestamp = u16(0, 33) // 1980-01-01 00:00
 
-/** Builds a ZIP of texts or bytes by name. `overrides` replaces fields of each entry, to make a faulty ZIP. @returns {Promise<Uint8Array>} */
+/**
+ * Builds a ZIP of texts or bytes by name. `overrides` replaces fields of each entry, to make a faulty ZIP.
+ * @returns {Promise<Uint8Array>}
+ */
 export async function zip(files, overrides = {}) {
   const bodies = []
   const entries = []
@@ -150,10 +215,12 @@ export async function zip(files, overrides = {}) {
     const { flags = utf8NamesFlag, method = deflateMethod, crc = crc32(bytes), size = bytes.length } = overrides
     const header = concat(u16(zipVersion, flags, method), timestamp, u32(crc, packed.length, size), u16(name.length, 0))
     entries.push(concat(signatures.directoryEntry, u16(zipVersion), header, u16(0, 0, 0), u32(0, offset), name))
+
     const body = concat(signatures.localHeader, header, name, packed)
     bodies.push(body)
     offset += body.length
   }
+
   const directory = concat(...entries)
   const end = concat(signatures.end, u16(0, 0, entries.length, entries.length), u32(directory.length, offset), u16(0))
   return concat(...bodies, directory, end)
@@ -161,6 +228,14 @@ export async function zip(files, overrides = {}) {
 
 /** One export in each layout. */
 export const samples = {
-  bank: csv(bankRows, ';'), ofx1, camt2: camt(2), camt8: camt(8), amazon: amazon(), amazonNewer: amazon(orders, { newer: true }),
-  spotify: spotify(), spotifyShort: spotifyShort(), netflix: netflix(), netflixShort,
+  bank: csv(bankRows, ';'),
+  ofx1,
+  camt2: camt(2),
+  camt8: camt(8),
+  amazon: amazon(),
+  amazonNewer: amazon(orders, { newer: true }),
+  spotify: spotify(),
+  spotifyShort: spotifyShort(),
+  netflix: netflix(),
+  netflixShort,
 }

@@ -28,14 +28,20 @@ test('an export and a bank file go into one folder', async () => {
   write('card.csv', 'Date,Description,Amount\n03/04/2026,Tea,3.50\n')
   run('Orders.zip --out records', 0, /added \d/)
   run('card.csv --out records --account visa --date-order dmy --currency GBP --sign spent', 0, /added \d/)
-  assert.deepEqual(list('records'), ['purchase', 'purchase/2026-01.amazon.ndjson', 'purchase/2026-02.amazon.ndjson',
-    'transaction', 'transaction/2026-04.bank-visa.ndjson'])
+  assert.deepEqual(list('records'), [
+    'purchase',
+    'purchase/2026-01.amazon.ndjson',
+    'purchase/2026-02.amazon.ndjson',
+    'transaction',
+    'transaction/2026-04.bank-visa.ndjson',
+  ])
 })
 
 test('an import that cannot write leaves the folder as it was', () => {
   write('few', amazon(orders.slice(0, 1)))
   write('more', samples.amazonNewer)
   run('few --out full', 0, /added 1 /)
+
   const state = () => [list('full'), readFileSync(join(dir, 'full/purchase/2026-01.amazon.ndjson'), 'utf8')]
   const before = state()
   const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, command, 'more', '--out', 'full']
@@ -47,6 +53,7 @@ test('a second import adds what is new, and keeps every line', () => {
   write('first', amazon(orders.slice(0, 1)))
   write('second', samples.amazonNewer)
   run('first --out both', 0, /added 1 /)
+
   const january = join(dir, 'both/purchase/2026-01.amazon.ndjson')
   appendFileSync(january, 'her own note')
   const before = readFileSync(january, 'utf8')
@@ -59,9 +66,16 @@ test('a file that is read in another way is not added twice, except with --allow
   write('card', 'Date,Description,Amount\n03/04/2026,Tea,3.50\n')
   const card = (order, sign, more = '') => `card --out twice --currency GBP --date-order ${order} --sign ${sign}${more}`
   run(card('dmy', 'spent'), 0, /added 1 /)
-  const cases = [{ order: 'dmy', sign: 'received' }, { order: 'mdy', sign: 'spent' }, { order: 'mdy', sign: 'received' }];
-  for (const { order, sign } of cases)
-    { run(card(order, sign), 2, /1 of the new transactions may count twice[^]*Nothing was written.*--allow-doubles/) }
+
+  const cases = [
+    { order: 'dmy', sign: 'received' },
+    { order: 'mdy', sign: 'spent' },
+    { order: 'mdy', sign: 'received' },
+  ]
+  for (const { order, sign } of cases) {
+    run(card(order, sign), 2, /1 of the new transactions may count twice[^]*Nothing was written.*--allow-doubles/)
+  }
+
   assert.deepEqual(list('twice'), ['transaction', 'transaction/2026-04.bank.ndjson'])
   run(card('dmy', 'spent'), 0, /added 0 /)
   run(card('dmy', 'received', ' --allow-doubles'), 0, /added 1 /)
@@ -84,20 +98,37 @@ test('questions, refusals and mistakes write nothing', () => {
 
 test('an unread row is named without its control characters', () => {
   write('rows', '2026-03-04,Tea,-3.50\n2026-03-05,Tea,\x1b[2J\n')
-  run('rows --columns date=1,amount=3 --currency EUR --out some', 1,
-    /sums lack the rows that were not read: an unknown amount in row 2\n.*rows:2: cannot read the amount "\[2J"\n.*added 1 /)
+  run(
+    'rows --columns date=1,amount=3 --currency EUR --out some',
+    1,
+    /sums lack the rows that were not read: an unknown amount in row 2\n.*rows:2: cannot read the amount "\[2J"\n.*added 1 /,
+  )
 })
 
 test('the command shows the sums, warns of what it has assumed, and takes the answer', () => {
-  write('fees', 'Date,Text,Amount EUR,Charge,Status\n2026-03-02,Rent,-700.00,1.50,Booked\n2026-03-03,Gym,-30.00,,Bounced\n')
-  const output = run('fees', 0, /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/)
-  assert.match(output, /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/)
+  write(
+    'fees',
+    'Date,Text,Amount EUR,Charge,Status\n2026-03-02,Rent,-700.00,1.50,Booked\n2026-03-03,Gym,-30.00,,Bounced\n',
+  )
+
+  const output = run(
+    'fees',
+    0,
+    /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/,
+  )
+  assert.match(
+    output,
+    /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/,
+  )
   run('fees --answer column:4=fee --answer status:bounced=unbooked', 0, /money out 701.50(?![^]*WARNING)/)
 })
 
 test('amounts whose balance shows that they lack their direction are not stored', () => {
-  write('unsigned', 'Date,Text,Amount EUR,Balance\n2026-03-02,a,5.00,95.00\n2026-03-03,b,7.00,88.00\n2026-03-04,c,20.00,108.00\n' +
-    '2026-03-05,d,1.00,107.00\n')
+  write(
+    'unsigned',
+    'Date,Text,Amount EUR,Balance\n2026-03-02,a,5.00,95.00\n2026-03-03,b,7.00,88.00\n2026-03-04,c,20.00,108.00\n' +
+      '2026-03-05,d,1.00,107.00\n',
+  )
   run('unsigned --sign spent --out unsigned-out', 2, /QUESTION: unsigned:4: The balance differs[^]*Nothing was written/)
 })
 
@@ -106,8 +137,12 @@ test('a file that was read from the wrong column is not added twice, and the off
   run("Ana's --out abroad", 0, /added 2 /)
   const march = join(dir, 'abroad/transaction/2026-03.bank.ndjson')
   appendFileSync(march, 'her own note\n')
-  const output = run("Ana's --out abroad --answer column:4=amount --take-back 0", 2,
-    /may count twice[^]*2026-03.bank.ndjson: 2026-03-03 -90.00 EUR Hotel[^]*Nothing was written: the code/)
+
+  const output = run(
+    "Ana's --out abroad --answer column:4=amount --take-back 0",
+    2,
+    /may count twice[^]*2026-03.bank.ndjson: 2026-03-03 -90.00 EUR Hotel[^]*Nothing was written: the code/,
+  )
   const result = spawnSync(/run:\n(.*)/.exec(output)[1], { cwd: dir, encoding: 'utf8', shell: true })
   assert.match(`${result.stdout}${result.stderr}exit ${result.status}`, /added 1 [^]*Took back 1 .*\nexit 0$/)
   assert.deepEqual(readFileSync(march, 'utf8').match(/-\d+\.00|her own note/g), ['-700.00', 'her own note', '-81.00'])
@@ -116,7 +151,11 @@ test('a file that was read from the wrong column is not added twice, and the off
 test('a currency is asked for, and a record with the wrong one can be taken back', () => {
   write('inn', 'Date,Text,Amount,Currency,Rate\n2026-03-02,Inn,-18.00,USD,0.90\n')
   const line = 'inn --out trip --currency EUR'
-  run(line, 2, /QUESTION: .*Is USD the currency of the amount in the row "2026-03-02 · Inn · -18.00".* currency:4-3=yes or no/)
+  run(
+    line,
+    2,
+    /QUESTION: .*Is USD the currency of the amount in the row "2026-03-02 · Inn · -18.00".* currency:4-3=yes or no/,
+  )
   run(`${line} --answer currency:4-3=yes`, 0, /WARNING: inn:2: the file names the currency USD/)
 
   const output = run(`${line} --answer currency:4-3=no`, 2, /wrong currency.*\n.*-18.00 USD Inn/)

@@ -7,7 +7,10 @@ import { zip } from './exports.js'
 import { camtFile, march, ofxFile, xlsxFile, xlsxParts } from './formats.js'
 import { forEveryLayout } from './import-answers.js'
 
-/** Imports a file, which may be given as lines, and adds summaries to its part: `words` has "party/text" for each record, `findings` the kinds of the notes and doubts, and `failed` has "line reason" for each unread row. */
+/**
+ * Imports a file, which may be given as lines, and adds summaries to its part: `words` has "party/text" for each
+ * record, `findings` the kinds of the notes and doubts, and `failed` has "line reason" for each unread row.
+ */
 async function read(content, answers = {}) {
   const file = new File([Array.isArray(content) ? content.join('\n') : await content], 'file')
   const { parts, ignored } = await readExport([file], { answers: forEveryLayout(answers) })
@@ -16,9 +19,14 @@ async function read(content, answers = {}) {
   const doubts = part.questions.doubts ?? []
 
   return {
-    ...part, ignored, records, doubts,
+    ...part,
+    ignored,
+    records,
+    doubts,
     amounts: records.map((record) => record.transactionAmount.amount).join(' '),
-    words: records.map((record) => `${record.creditorName ?? record.debtorName ?? ''}/${record.remittanceInformationUnstructured ?? ''}`),
+    words: records.map(
+      (record) => `${record.creditorName ?? record.debtorName ?? ''}/${record.remittanceInformationUnstructured ?? ''}`,
+    ),
     findings: [...part.notes, ...doubts].map(({ kind }) => kind).filter((kind) => kind !== 'sign'),
     confirmed: part.sums[0]?.confirmed,
     failed: part.unread.map(({ row, reason }) => `${row} ${reason}`),
@@ -26,39 +34,54 @@ async function read(content, answers = {}) {
 }
 
 test('OFX balances are no transactions, and check the sums', async () => {
-  const rows = [['CREDIT', 1, 100, 'Saldo Anterior', ''], ['DEBIT', 2, -30, 'Closing balance of loan'], ['DEBIT', 3, -5, 'Tea']]
+  const rows = [
+    ['CREDIT', 1, 100, 'Saldo Anterior', ''],
+    ['DEBIT', 2, -30, 'Closing balance of loan'],
+    ['DEBIT', 3, -5, 'Tea'],
+  ]
   const right = await read(ofxFile(rows, { ledger: 65 }))
-  assert.equal(right.amounts, '-30.00 -5.00');
-  assert.equal(right.confirmed, true);
-  assert.deepEqual(right.findings, []);
+  assert.equal(right.amounts, '-30.00 -5.00')
+  assert.equal(right.confirmed, true)
+  assert.deepEqual(right.findings, [])
 
   const short = [rows[0], rows[2]]
   assert.deepEqual((await read(ofxFile(short, { ledger: 65 }))).findings, ['row', 'balance'])
 
   const later = await read(ofxFile(short, { ledger: 65, asOf: '20260420' }))
-  assert.equal(later.confirmed, false);
-  assert.deepEqual(later.findings, ['row']);
+  assert.equal(later.confirmed, false)
+  assert.deepEqual(later.findings, ['row'])
 })
 
 test('OFX of one day may begin with its closing balance', async () => {
-  const rows = [['CREDIT', 1, 95, 'Lopussa'], ['DEBIT', 1, -5, 'Tea'], ['CREDIT', 1, 100, 'Alussa']]
+  const rows = [
+    ['CREDIT', 1, 95, 'Lopussa'],
+    ['DEBIT', 1, -5, 'Tea'],
+    ['CREDIT', 1, 100, 'Alussa'],
+  ]
   const { amounts, findings } = await read(ofxFile(rows, { ledger: 95 }))
-  assert.equal(amounts, '-5.00');
-  assert.deepEqual(findings, ['row']);
+  assert.equal(amounts, '-5.00')
+  assert.deepEqual(findings, ['row'])
 })
 
 test('OFX with nothing but negative credits may have its signs reversed', async () => {
   const file = ofxFile([['CREDIT', 1, -9, 'Refund']])
-  assert.deepEqual((await read(file)).findings, ['card']);
-  assert.equal((await read(file, { sign: 'spent' })).amounts, '9.00');
+  assert.deepEqual((await read(file)).findings, ['card'])
+  assert.equal((await read(file, { sign: 'spent' })).amounts, '9.00')
 })
 
 test('OFX payments that equal the balance stay', async () => {
-  const saved = await read(ofxFile([1, 2, 3].map((day) => ['CREDIT', day, 50, 'Savings']), { ledger: 150 }))
-  assert.equal(saved.count, 3);
-  assert.deepEqual(saved.findings, []);
+  const saved = await read(
+    ofxFile(
+      [1, 2, 3].map((day) => ['CREDIT', day, 50, 'Savings']),
+      { ledger: 150 },
+    ),
+  )
+  assert.equal(saved.count, 3)
+  assert.deepEqual(saved.findings, [])
 
-  const toppedUp = [1, 2, 3, 4, 5, 6, 7].map((day) => (day % 3 === 2 ? ['POS', day, -50, 'Fuel'] : ['CREDIT', day, 50, 'Top-up']))
+  const toppedUp = [1, 2, 3, 4, 5, 6, 7].map((day) =>
+    day % 3 === 2 ? ['POS', day, -50, 'Fuel'] : ['CREDIT', day, 50, 'Top-up'],
+  )
   assert.equal((await read(ofxFile(toppedUp, { ledger: 150 }))).count, 7)
 
   const byChance = [-10, -10, -5, -15].map((amount, i) => ['POS', i + 1, amount, 'Shop'])
@@ -66,47 +89,64 @@ test('OFX payments that equal the balance stay', async () => {
 })
 
 test('OFX without signs goes by its types, and asks about a transfer', async () => {
-  const rows = [['PAYMENT', 1, 7, 'Gas'], ['REPEATPMT', 2, 8, 'Rent'], ['DIRECTDEP', 3, 90, 'Wages']]
+  const rows = [
+    ['PAYMENT', 1, 7, 'Gas'],
+    ['REPEATPMT', 2, 8, 'Rent'],
+    ['DIRECTDEP', 3, 90, 'Wages'],
+  ]
   const typed = await read(ofxFile(rows))
-  assert.equal(typed.amounts, '-7.00 -8.00 90.00');
-  assert.deepEqual(typed.findings, ['types']);
+  assert.equal(typed.amounts, '-7.00 -8.00 90.00')
+  assert.deepEqual(typed.findings, ['types'])
   assert.equal((await read(ofxFile(rows.slice(0, 1), { isCard: true }))).amounts, '7.00')
 
   const file = ofxFile([...rows, ['XFER', 4, 1, 'Savings'], ['XFER', 5, 2, 'Savings']])
   const { count, doubts } = await read(file)
   const settled = { [doubts[0].id]: 'received', [doubts[1].id]: 'spent' }
-  assert.equal(count, 0);
-  assert.equal((await read(file, { settled })).amounts, '-7.00 -8.00 90.00 1.00 -2.00');
+  assert.equal(count, 0)
+  assert.equal((await read(file, { settled })).amounts, '-7.00 -8.00 90.00 1.00 -2.00')
 })
 
 test('CAMT balances check the sums, and a report has the ids of the statement', async () => {
-  const statements = (closing) => [{ balances: [['OPBD', 10], ['CLBD', closing]], entries: [{ day: 2, amount: -30 }] }]
+  const statements = (closing) => [
+    {
+      balances: [
+        ['OPBD', 10],
+        ['CLBD', closing],
+      ],
+      entries: [{ day: 2, amount: -30 }],
+    },
+  ]
   const right = await read(camtFile(statements(-20)))
   const wrong = await read(camtFile(statements(20)))
 
-  assert.equal(right.confirmed, true);
-  assert.deepEqual(right.findings, []);
-  assert.equal(wrong.confirmed, false);
-  assert.deepEqual(wrong.findings, ['balance']);
+  assert.equal(right.confirmed, true)
+  assert.deepEqual(right.findings, [])
+  assert.equal(wrong.confirmed, false)
+  assert.deepEqual(wrong.findings, ['balance'])
   assert.deepEqual((await read(camtFile(statements(-20), { isReport: true }))).records, right.records)
 })
 
 test('a status is found by its values', async () => {
-  const table = (name, ...words) =>
-    [`Date,Text,Amount EUR,${name}`, ...words.map((word, i) => `${march(i + 1)},Shop ${i},-${2 ** i}.00,${word}`)]
+  const table = (name, ...words) => [
+    `Date,Text,Amount EUR,${name}`,
+    ...words.map((word, i) => `${march(i + 1)},Shop ${i},-${2 ** i}.00,${word}`),
+  ]
   const known = await read(table('Xyz', 'Исполнено', 'В обработке', 'Отклонено'))
-  assert.equal(known.amounts, '-1.00');
-  assert.deepEqual(known.findings, []);
+  assert.equal(known.amounts, '-1.00')
+  assert.deepEqual(known.findings, [])
 
   const unknown = table('Tila', 'Kirjattu', 'Kirjattu', 'Odottaa')
-  assert.deepEqual((await read(unknown)).doubts.map(({ text }) => text), ['Kirjattu', 'Odottaa'])
+  assert.deepEqual(
+    (await read(unknown)).doubts.map(({ text }) => text),
+    ['Kirjattu', 'Odottaa'],
+  )
   assert.equal((await read(unknown, { settled: { 'status:odottaa': 'unbooked' } })).amounts, '-1.00 -2.00')
 
   assert.deepEqual((await read(table('Buchungsstatus', 'Verbucht', 'Disponiert'))).findings, ['status', 'status'])
 
   const sparse = await read(table('Xyz', '', '', 'Pending'))
-  assert.equal(sparse.amounts, '-1.00 -2.00');
-  assert.deepEqual(sparse.findings, ['status']);
+  assert.equal(sparse.amounts, '-1.00 -2.00')
+  assert.deepEqual(sparse.findings, ['status'])
 
   assert.deepEqual((await read(table('Category', 'Food', 'Food', 'Travel'))).findings, [])
   assert.equal((await read(table('Category', 'Food', 'Food', 'Reservations'))).count, 3)
@@ -115,8 +155,8 @@ test('a status is found by its values', async () => {
 
 test('text beyond the header is kept, and a shifted value is not misread', async () => {
   const part = await read(['Date,Amount EUR,Text', '2026-03-01,-4.20,Bread,rolls,12', '2026-03-02,-1,250.00,Rent'])
-  assert.deepEqual(part.words, ['/Bread rolls 12']);
-  assert.deepEqual(part.failed, ['3 columns']);
+  assert.deepEqual(part.words, ['/Bread rolls 12'])
+  assert.deepEqual(part.failed, ['3 columns'])
 
   const tables = [
     ['Date,Text,Amount EUR,Note', '2026-03-01,Gate,12,-4.20,Tea'],
@@ -125,13 +165,18 @@ test('text beyond the header is kept, and a shifted value is not misread', async
     ['Date,Text,Ref,Debit EUR,Credit EUR,Note', '2026-03-01,Shop,Inc,,4.20,,Card'],
     ['Date,Text,Amount EUR,Balance,Note', '2026-03-01,Gate,12,-4.20,,Card'],
     ['Date,Amount EUR,Text,Ref,Xyz', '2026-03-01,-4.20,Shop,Inc,,Pending'],
-  ];
-  for (const table of tables) { assert.deepEqual((await read(table)).failed, ['2 columns'], table[1]) }
+  ]
+  for (const table of tables) {
+    assert.deepEqual((await read(table)).failed, ['2 columns'], table[1])
+  }
 })
 
 test('an old currency code loses no row', async () => {
   const { sums, records } = await read(['Date,Amount,Currency', '2026-03-01,-1,RUR', '2001-03-01,-2,DEM'])
-  assert.deepEqual(sums.map(({ currency }) => currency), ['DEM', 'RUB'])
+  assert.deepEqual(
+    sums.map(({ currency }) => currency),
+    ['DEM', 'RUB'],
+  )
   assert.equal(records.find(({ bookingDate }) => bookingDate === march(1)).id, 'D1ESP8ChmASu') // as stored with RUR
 })
 
@@ -141,14 +186,18 @@ test('the holder is not her own payer', async () => {
     { header: 'Payer,Recipient', out: 'Ana,Inn', incoming: 'Werft,Ana' },
     { header: 'Naam opdrachtgever,Beneficiary', out: 'Ana,Inn', incoming: 'Werft,Ana' },
     { header: 'Naam,Naam tegenpartij', out: 'Ana,Inn', incoming: 'Ana,Werft' },
-  ];
+  ]
+
   for (const { header, out, incoming } of cases) {
-    const { words } = await read([`Date,Amount EUR,${header}`, `2026-03-01,-4,${out}`, `2026-03-02,9,${incoming}`],
-      { sign: 'received' })
+    const { words } = await read([`Date,Amount EUR,${header}`, `2026-03-01,-4,${out}`, `2026-03-02,9,${incoming}`], {
+      sign: 'received',
+    })
     assert.deepEqual(words, ['Inn/', 'Werft/'], header)
   }
 
-  const titled = await read(['Account holder,Ana', 'Date,Amount EUR,Payee,Text', '2026-03-02,9,ANA,Wages'], { sign: 'received' })
+  const titled = await read(['Account holder,Ana', 'Date,Amount EUR,Payee,Text', '2026-03-02,9,ANA,Wages'], {
+    sign: 'received',
+  })
   assert.deepEqual(titled.words, ['/Wages'])
 
   const entries = [{ day: 2, amount: 4, isReversal: true, debtor: 'Inn', creditor: 'Ana' }]
@@ -160,14 +209,20 @@ test('one name on all rows stays, unless the file shows that it is the holder', 
   const rows = ['2026-03-01,-4,Kim,Tea', '2026-03-02,-5,Kim,Cake', '2026-03-03,4,Kim,Refund']
   const ids = new Set()
   const cases = [
-    { title: '', column: 'Merchant', name: 'Kim', findings: [] }, { title: '', column: 'Payee', name: 'Kim', findings: [] }, { title: '', column: 'Counterparty', name: 'Kim', findings: [] }, { title: '', column: 'Name', name: 'Kim', findings: ['name'] },
-    { title: '', column: 'Auftraggeber/Empfänger', name: 'Kim', findings: [] }, { title: '', column: 'Payer', name: '', findings: [] },
-    { title: 'Account holder,Ana', column: 'Name', name: 'Kim', findings: [] }, { title: 'Account holder,KIM', column: 'Name', name: '', findings: [] },
-  ];
+    { title: '', column: 'Merchant', name: 'Kim', findings: [] },
+    { title: '', column: 'Payee', name: 'Kim', findings: [] },
+    { title: '', column: 'Counterparty', name: 'Kim', findings: [] },
+    { title: '', column: 'Name', name: 'Kim', findings: ['name'] },
+    { title: '', column: 'Auftraggeber/Empfänger', name: 'Kim', findings: [] },
+    { title: '', column: 'Payer', name: '', findings: [] },
+    { title: 'Account holder,Ana', column: 'Name', name: 'Kim', findings: [] },
+    { title: 'Account holder,KIM', column: 'Name', name: '', findings: [] },
+  ]
+
   for (const { title, column, name, findings } of cases) {
     const part = await read([title, `Date,Amount EUR,${column},Text`, ...rows])
-    assert.deepEqual(part.words, [`${name}/Tea`, `${name}/Cake`, `${name}/Refund`], title + column);
-    assert.deepEqual(part.findings, findings, title + column);
+    assert.deepEqual(part.words, [`${name}/Tea`, `${name}/Cake`, `${name}/Refund`], title + column)
+    assert.deepEqual(part.findings, findings, title + column)
     for (const { id } of part.records) ids.add(id)
   }
   assert.equal(ids.size, 3)
@@ -178,12 +233,19 @@ test('one name on all rows stays, unless the file shows that it is the holder', 
 
 test('a filled column beats a constant or empty one, changes no id, and yields to chosen columns', async () => {
   for (const description of ['', 'Payment']) {
-    const table = ['Date,Amount EUR,Description,Memo', `2026-03-01,-4,${description},Tea`, `2026-03-02,-5,${description},Rent`]
+    const table = [
+      'Date,Amount EUR,Description,Memo',
+      `2026-03-01,-4,${description},Tea`,
+      `2026-03-02,-5,${description},Rent`,
+    ]
     const part = await read(table)
     const without = await read(table.map((line) => line.replace(/,\w+$/, '')))
 
     assert.deepEqual(part.words, ['/Tea', '/Rent'])
-    assert.deepEqual(part.records.map(({ id }) => id), without.records.map(({ id }) => id))
+    assert.deepEqual(
+      part.records.map(({ id }) => id),
+      without.records.map(({ id }) => id),
+    )
     assert.deepEqual((await read(table, { columns: { date: 0, amount: 1 } })).words, ['/', '/'])
     assert.deepEqual((await read(table.with(0, 'Date,Amount EUR,Description,Anschrift'))).words, without.words)
   }
@@ -199,14 +261,26 @@ test('an encoding that fits badly gives a warning', async () => {
     return part.findings
   }
 
-  const cases = [{ encoding: 'windows-1252', text: 'Café Größe 3 €' }, { encoding: 'windows-1250', text: 'Opłata żółć' },
-    { encoding: 'windows-1251', text: 'Оплата услуг' }];
-  for (const { encoding, text } of cases)
-    { assert.deepEqual(await findings(encoding, text), [], text) }
-  const moreCases = [{ encoding: 'windows-1253', text: 'Αγορά με κάρτα' }, { encoding: 'windows-1254', text: 'Alışveriş' }, { encoding: 'koi8-r', text: 'Оплата услуг' },
-    { encoding: 'ibm866', text: 'Оплата услуг' }, { encoding: 'windows-1255', text: 'כרטיס אשראי' }, { encoding: 'windows-1257', text: 'Mokėjimas už šildymą' }];
-  for (const { encoding, text } of moreCases)
-    { assert.deepEqual(await findings(encoding, text), ['encoding'], encoding) }
+  const cases = [
+    { encoding: 'windows-1252', text: 'Café Größe 3 €' },
+    { encoding: 'windows-1250', text: 'Opłata żółć' },
+    { encoding: 'windows-1251', text: 'Оплата услуг' },
+  ]
+  for (const { encoding, text } of cases) {
+    assert.deepEqual(await findings(encoding, text), [], text)
+  }
+
+  const moreCases = [
+    { encoding: 'windows-1253', text: 'Αγορά με κάρτα' },
+    { encoding: 'windows-1254', text: 'Alışveriş' },
+    { encoding: 'koi8-r', text: 'Оплата услуг' },
+    { encoding: 'ibm866', text: 'Оплата услуг' },
+    { encoding: 'windows-1255', text: 'כרטיס אשראי' },
+    { encoding: 'windows-1257', text: 'Mokėjimas už šildymą' },
+  ]
+  for (const { encoding, text } of moreCases) {
+    assert.deepEqual(await findings(encoding, text), ['encoding'], encoding)
+  }
 
   const { notes } = await read(['Date,Amount EUR,Text', '2026-03-01,-4,Zum BÃ¤cker'])
   assert.equal(notes[0].text, 'BÃ¤cker')
@@ -217,33 +291,56 @@ const day = new Date(march(2))
 
 test('XLSX gives the records of the same CSV, with no question about dates or decimals', async () => {
   const { records } = await read([header, '2026-03-02,"Tea & ""cake""",-4.20', '2026-03-02,Fuel,-1.234'])
-  const rows = [['Statement'], [], header, [day, 'Tea &\n"cake"', -4.1 - 0.1], [new Date('2026-03-02T23:59:59.7Z'), 'Fuel', -1.234]]
+  const rows = [
+    ['Statement'],
+    [],
+    header,
+    [day, 'Tea &\n"cake"', -4.1 - 0.1],
+    [new Date('2026-03-02T23:59:59.7Z'), 'Fuel', -1.234],
+  ]
 
-  const optionss = [{}, { inline: true, date1904: true }, { dateFormat: '[$-407]d\\. mmm yy h:mm', numberFormat: '[Red]0.0 "d"' }];
-  for (const options of optionss)
-    { assert.deepEqual((await read(xlsxFile({ rows }, options))).records, records) }
+  const optionss = [
+    {},
+    { inline: true, date1904: true },
+    { dateFormat: '[$-407]d\\. mmm yy h:mm', numberFormat: '[Red]0.0 "d"' },
+  ]
+  for (const options of optionss) {
+    assert.deepEqual((await read(xlsxFile({ rows }, options))).records, records)
+  }
   assert.equal((await read(xlsxFile({ rows: [header, rows[4]] }))).amounts, '-1.234')
 })
 
 test('XLSX: rich text, formulas, a currency in the format, and the number of an unread row', async () => {
   const rich = { xml: '<x:c t="inlineStr"><is><r><t>Te</t></r><r><t>a_x000D_</t></r><rPh><t>ti</t></rPh></is></x:c>' }
-  const rows = [header, [day, rich, { xml: '<c s="2"><f>1-3</f><v>-2</v></c>' }], [], [day, 'a', { xml: '<c><f>1</f></c>' }]]
+  const rows = [
+    header,
+    [day, rich, { xml: '<c s="2"><f>1-3</f><v>-2</v></c>' }],
+    [],
+    [day, 'a', { xml: '<c><f>1</f></c>' }],
+  ]
   const part = await read(xlsxFile({ rows }, { numberFormat: '[$£-809]0.00' }))
 
-  assert.deepEqual(part.words, ['/Tea']);
-  assert.equal(part.amounts, '-2.00');
-  assert.equal(part.sums[0].currency, 'GBP');
-  assert.deepEqual(part.failed, ['4 amount']);
+  assert.deepEqual(part.words, ['/Tea'])
+  assert.equal(part.amounts, '-2.00')
+  assert.equal(part.sums[0].currency, 'GBP')
+  assert.deepEqual(part.failed, ['4 amount'])
 })
 
 test('XLSX: each sheet is read or named', async () => {
   const table = (amount) => [header, [day, 'Tea', amount]]
-  const parts = xlsxParts({ Cover: [['Bank']], A: table(-1), B: table(-2), Old: table(-3), Pending: table(-4), Blank: [] })
+  const parts = xlsxParts({
+    Cover: [['Bank']],
+    A: table(-1),
+    B: table(-2),
+    Old: table(-3),
+    Pending: table(-4),
+    Blank: [],
+  })
   parts['xl/workbook.xml'] = parts['xl/workbook.xml'].replace('"Old"', '"Old" state="hidden"')
 
   const { amounts, ignored } = await read(zip(parts))
-  assert.equal(amounts, '-1.00 -2.00');
-  assert.deepEqual(ignored, ['file [Cover]', 'file [Old]', 'file [Pending]']);
+  assert.equal(amounts, '-1.00 -2.00')
+  assert.deepEqual(ignored, ['file [Cover]', 'file [Old]', 'file [Pending]'])
 })
 
 test('XLSX: only text cells show the decimal mark of a text cell', async () => {
@@ -254,40 +351,59 @@ test('XLSX: only text cells show the decimal mark of a text cell', async () => {
   assert.equal((await read(file(-4.2, '-3,50', '-1.250'))).amounts, '-4.20 -3.50 -1250.00')
   assert.equal((await read(file(-4.2, '-3.50', '-1.250'))).amounts, '-4.20 -3.50 -1.25')
 
-  const orders = [['Order ID', 'Order Date', 'ASIN', 'Product Name', 'Currency', 'Quantity', 'Total Owed'],
-    ...[4.2, '1.250'].map((total) => ['A1', day, 'B1', 'Tea', 'EUR', 1, total])]
+  const orders = [
+    ['Order ID', 'Order Date', 'ASIN', 'Product Name', 'Currency', 'Quantity', 'Total Owed'],
+    ...[4.2, '1.250'].map((total) => ['A1', day, 'B1', 'Tea', 'EUR', 1, total]),
+  ]
   assert.deepEqual((await read(xlsxFile({ orders }))).questions.open, ['decimal'])
 })
 
 test('XLSX: equal payments on two sheets stay two, with a warning, and a second copy of the file adds none', async () => {
   const row = [day, 'Tea', -1]
   const oneSheet = await read(xlsxFile({ A: [header, row, row] }))
-  assert.equal(oneSheet.count, 2);
-  assert.deepEqual(oneSheet.findings, []);
+  assert.equal(oneSheet.count, 2)
+  assert.deepEqual(oneSheet.findings, [])
 
   for (const second of [header, header.with(1, 'Description')]) {
     const file = new File([await xlsxFile({ A: [header, row], B: [second, row] })], 'file')
     const { parts } = await readExport([file, file])
 
-    assert.deepEqual(parts.flatMap(({ months }) => [...months.values()].flat()), oneSheet.records)
+    assert.deepEqual(
+      parts.flatMap(({ months }) => [...months.values()].flat()),
+      oneSheet.records,
+    )
     assert.deepEqual(parts.at(-1).notes.at(-1), { kind: 'sheets', file: 'file [B]', row: 2 })
   }
 })
 
 test('XLSX: sheets of totals and balances neither add records nor hold up the import', async () => {
-  const { amounts, ignored } = await read(xlsxFile({
-    Cover: [['Start', day, 100], ['End', day, 99]], Rows: [header, [day, 'Tea', -1]], Days: [['Date', 'Balance'], [day, 99]],
-  }))
-  assert.equal(amounts, '-1.00');
-  assert.deepEqual(ignored, ['file [Cover]', 'file [Days]']);
+  const { amounts, ignored } = await read(
+    xlsxFile({
+      Cover: [
+        ['Start', day, 100],
+        ['End', day, 99],
+      ],
+      Rows: [header, [day, 'Tea', -1]],
+      Days: [
+        ['Date', 'Balance'],
+        [day, 99],
+      ],
+    }),
+  )
+  assert.equal(amounts, '-1.00')
+  assert.deepEqual(ignored, ['file [Cover]', 'file [Days]'])
   assert.equal((await read(xlsxFile({ Rows: [[day, 'Tea', -1]] }), { currency: 'EUR' })).amounts, '-1.00')
 })
 
 test('XLSX: a direction that only the format shows counts', async () => {
   const cases = [
-    { numberFormat: '""0.00" Dr"', sign: 'received', expected: '-5.00' }, { numberFormat: '0.00\\ \\C\\r', sign: 'spent', expected: '5.00' }, { numberFormat: '[Red]\\-0.00', sign: 'received', expected: '-5.00' },
-    { numberFormat: '_-* 0.00_-', sign: 'received', expected: '5.00' }, { numberFormat: '0.00;-0.00" Dr"', sign: 'received', expected: '5.00' }, { numberFormat: '[$-407]0.00', sign: 'received', expected: '5.00' },
-  ];
+    { numberFormat: '""0.00" Dr"', sign: 'received', expected: '-5.00' },
+    { numberFormat: '0.00\\ \\C\\r', sign: 'spent', expected: '5.00' },
+    { numberFormat: '[Red]\\-0.00', sign: 'received', expected: '-5.00' },
+    { numberFormat: '_-* 0.00_-', sign: 'received', expected: '5.00' },
+    { numberFormat: '0.00;-0.00" Dr"', sign: 'received', expected: '5.00' },
+    { numberFormat: '[$-407]0.00', sign: 'received', expected: '5.00' },
+  ]
   for (const { numberFormat, sign, expected } of cases) {
     const file = xlsxFile({ rows: [header, [day, 'Tea', 5]] }, { numberFormat })
     assert.equal((await read(file, { sign })).amounts, expected, numberFormat)
@@ -311,17 +427,24 @@ test('XLSX keeps to the limits', async (t) => {
     { reason: 'doctype', rows: '<!DOCTYPE a>' },
     { reason: 'damaged', rows: '<row>' },
     { reason: 'damaged', rows: '<row><c t="s"><v>7</v></c></row>' },
-  ];
-  for (const { reason, rows } of cases) { await assert.rejects(read(zip({ ...parts, 'xl/sheet0.xml': `<sheetData>${rows}</sheetData>` })), { reason }) }
+  ]
+  for (const { reason, rows } of cases) {
+    await assert.rejects(read(zip({ ...parts, 'xl/sheet0.xml': `<sheetData>${rows}</sheetData>` })), { reason })
+  }
 })
 
 test('other formats are named, with what to download', async () => {
   const files = {
-    XLS: Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), PDF: '%PDF-1.7', QIF: '!Type:CCard\nD1/2/26\nT-1\n^',
-    MT940: '{1:F01}{4:\r\n:20:1\r\n:25:2\r\n:60F:C260101EUR1,00', 'CAMT.054': '<Document><BkToCstmrDbtCdtNtfctn>',
+    XLS: Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0),
+    PDF: '%PDF-1.7',
+    QIF: '!Type:CCard\nD1/2/26\nT-1\n^',
+    MT940: '{1:F01}{4:\r\n:20:1\r\n:25:2\r\n:60F:C260101EUR1,00',
+    'CAMT.054': '<Document><BkToCstmrDbtCdtNtfctn>',
   }
-for (const [format, content] of Object.entries(files)) {
-    for (const file of [content, zip({ content })])
-      { await assert.rejects(read(file), { format, message: new RegExp(`${format}.*download.*CSV`) }) }
+
+  for (const [format, content] of Object.entries(files)) {
+    for (const file of [content, zip({ content })]) {
+      await assert.rejects(read(file), { format, message: new RegExp(`${format}.*download.*CSV`) })
+    }
   }
 })

@@ -12,9 +12,20 @@ import { forEveryLayout } from './import-answers.js'
 
 const rounds = Number(process.argv[2] ?? 60)
 const below = seeded(Number(process.argv[3] ?? 1))
+
 /** Texts that have a meaning in CSV, XML or JSON. */
-const specialTexts = [...'"\',;<>/&[]{}\\\r\n\0-.:09ä', '""', '<!--', '<![CDATA[', '&#xd800;', '&#9999999;', 'null', '1e99',
-  '__proto__', '<Ntry>']
+const specialTexts = [
+  ...'"\',;<>/&[]{}\\\r\n\0-.:09ä',
+  '""',
+  '<!--',
+  '<![CDATA[',
+  '&#xd800;',
+  '&#9999999;',
+  'null',
+  '1e99',
+  '__proto__',
+  '<Ntry>',
+]
 
 /** Applies one to three random edits. */
 function damage(content) {
@@ -32,12 +43,18 @@ function damage(content) {
     const { insert, remove } = edits[kind]
     bytes = Buffer.concat([bytes.subarray(0, at), insert, bytes.subarray(at + remove)])
   }
+
   return bytes
 }
 
-const answers = forEveryLayout(({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' }))
+const answers = forEveryLayout({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' })
 
-const xlsx = xlsxParts({ rows: [['Date', 'Text', 'Amount'], [new Date('2026-03-02'), 'Tea', -4.2]] })
+const xlsx = xlsxParts({
+  rows: [
+    ['Date', 'Text', 'Amount'],
+    [new Date('2026-03-02'), 'Tea', -4.2],
+  ],
+})
 
 /** Damages one part before it is packed, since the ZIP's checksum would find any later damage. */
 function damageWorkbook() {
@@ -47,6 +64,7 @@ function damageWorkbook() {
 }
 
 const archive = await zip({ a: samples.bank, b: samples.ofx1 })
+
 for (const [name, content] of Object.entries({ ...samples, xlsx, zip: archive })) {
   test(`${name} gives valid records or a refusal`, async () => {
     for (let i = 0; i < rounds; i++) {
@@ -55,6 +73,7 @@ for (const [name, content] of Object.entries({ ...samples, xlsx, zip: archive })
         assert.equal(err.name, 'Refusal', `${err.stack}\n${bytes.toString('base64')}`)
         return {}
       })
+
       for (const { shape, months } of parts) {
         for (const record of [...months.values()].flat()) {
           assert.equal(checkRecord(shape, record), undefined, JSON.stringify(record))
@@ -85,11 +104,14 @@ const parsers = {
 for (const [name, parse] of Object.entries(parsers)) {
   test(`the parser of ${name} gives the same wherever its input is cut`, async () => {
     const outcome = async (texts) => {
-      try { return await parse(texts) } catch (err) {
+      try {
+        return await parse(texts)
+      } catch (err) {
         if (!err.reason) throw err
         return err.reason
       }
     }
+
     for (let i = 0; i < rounds; i++) {
       const text = damage(samples[name]).toString()
       const chunkSize = 1 + below(30)

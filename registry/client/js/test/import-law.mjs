@@ -1,7 +1,8 @@
 // A property test on random bank files: an import is correct, or else it reports a problem.
 // Run: node import-law.mjs [LAYOUTS [SEED]].
 //
-// EARLIER_CLIENT may name the client's folder of an earlier release. A file that it imports correctly must keep its ids, and get no new question.
+// EARLIER_CLIENT may name the client's folder of an earlier release. A file that it imports correctly must keep its
+// ids, and get no new question.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -17,13 +18,16 @@ const maxCompared = 500
 const earlierDir = process.env.EARLIER_CLIENT
 const earlier = earlierDir ? await import(pathToFileURL(`${earlierDir}/import/index.js`)) : undefined
 
-/** Imports a file, and answers each question correctly until none is left. It sets the sign only if that is asked, or reported as a guess. */
+/**
+ * Imports a file, and answers each question correctly until none is left. It sets the sign only if that is asked, or
+ * reported as a guess.
+ */
 async function importWithAnswers({ text, file = text, truth, settle }, read = readExport) {
   const answers = { settled: {} }
   const asked = new Set()
   for (let round = 0; round < 8; round++) {
     const { parts } = await read([new Blob([file])], { answers: forEveryLayout(answers) })
-  const [part] = parts
+    const [part] = parts
     const { open, unsure, doubts = [] } = part.questions
     const unanswered = doubts.filter(({ answer }) => !answer)
     const isSignGuessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
@@ -31,19 +35,26 @@ async function importWithAnswers({ text, file = text, truth, settle }, read = re
     if (unsure) questions.push('columns')
     if (isSignGuessed) questions.push('sign')
     if (questions.length + unanswered.length === 0) return { part, asked }
+
     for (const name of questions) {
       answers[name] = truth[name]
       asked.add(name)
     }
+
     for (const doubt of unanswered) {
       answers.settled[doubt.id] = settle(doubt)
       if (!doubt.optional) asked.add(`doubt ${doubt.kind}`)
     }
   }
+
   assert.fail(`the questions do not end:\n${text}`)
 }
 
-const withoutZeros = (days) => Object.entries(days).filter(([, sum]) => sum !== 0).map(([day, sum]) => `${day} ${sum}`).sort()
+const withoutZeros = (days) =>
+  Object.entries(days)
+    .filter(([, sum]) => sum !== 0)
+    .map(([day, sum]) => `${day} ${sum}`)
+    .sort()
 
 const recordsOf = (part) => [...part.months.values()].flat()
 
@@ -51,8 +62,9 @@ const recordsOf = (part) => [...part.months.values()].flat()
 function sumsByDay(part) {
   const days = {}
   for (const { bookingDate, transactionAmount } of recordsOf(part)) {
-const { amount, currency } = transactionAmount
-    const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
+    const { amount, currency } = transactionAmount
+    const day =
+      currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
     days[day] = (days[day] ?? 0) + Math.round(amount * 100)
   }
   return days
@@ -60,10 +72,14 @@ const { amount, currency } = transactionAmount
 
 const hasCorrectSums = (part, layout) => String(withoutZeros(sumsByDay(part))) === String(withoutZeros(layout.days))
 
-/** Says what has changed for a layout that the earlier release has imported correctly, with no question about columns or rows. */
+/**
+ * Says what has changed for a layout that the earlier release has imported correctly, with no question about columns or
+ * rows.
+ */
 async function changeSinceEarlier(layout, part, asked) {
   const before = await importWithAnswers(layout, earlier.readExport).catch(() => undefined)
   if (!before) return undefined
+
   const neededHelp = [...before.asked].some((name) => /^(columns|doubt)/.test(name))
   if (neededHelp || before.part.unread.length > 0 || !hasCorrectSums(before.part, layout)) return undefined
 
@@ -83,6 +99,7 @@ async function importRandomFiles(draw, count) {
   let askedForColumns = 0
   let confirmed = 0
   const wrong = []
+
   for (let i = 0; i < count; i++) {
     const layout = await draw(below)
     const { part, asked } = await importWithAnswers(layout)
@@ -96,13 +113,18 @@ async function importRandomFiles(draw, count) {
     }
 
     // An unread row and a balance that differs are reported to the holder, so they count as refusals.
-    if (part.unread.length > 0 || (!isExact && asked.has('doubt balance'))) { refused++ }
-    else if (!isExact) {
-      wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
+    if (part.unread.length > 0 || (!isExact && asked.has('doubt balance'))) {
+      refused++
+    } else if (!isExact) {
+      wrong.push(
+        `layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`,
+      )
     }
+
     if (asked.has('columns') || asked.has('doubt column')) askedForColumns++
     if (isConfirmed) confirmed++
   }
+
   return { count, refused, askedForColumns, confirmed, wrong }
 }
 
@@ -116,7 +138,10 @@ const results = {
 
 for (const [format, { count, refused, askedForColumns, confirmed, wrong }] of Object.entries(results)) {
   test(`of ${count} layouts in ${format}, none is silently wrong`, (t) => {
-    t.diagnostic(`${refused} refused, ${askedForColumns} with a question about columns, ${confirmed} confirmed by a balance`)
+    t.diagnostic(
+      `${refused} refused, ${askedForColumns} with a question about columns, ${confirmed} confirmed by a balance`,
+    )
+
     const shortest = wrong.sort((a, b) => a.length - b.length).slice(0, 12)
     assert.equal(wrong.length, 0, `${wrong.length} are wrong:\n${shortest.join('\n\n')}`)
     assert.ok(refused <= count * 0.05, `${refused} were refused, want at most 5%`)

@@ -1,4 +1,5 @@
-// Generates a random ledger for March 2026, and writes it as a bank's CSV or XLSX in a random layout. Amounts are in cents.
+// Generates a random ledger for March 2026, and writes it as a bank's CSV or XLSX in a random layout. Amounts are in
+// cents.
 import { csv } from './exports.js'
 import { march, xlsxFile } from './formats.js'
 import { languages } from './layout-languages.js'
@@ -13,7 +14,10 @@ import { randomChoices } from './random.js'
  * @property {(doubt: object) => string} settle returns the correct choice for a doubt
  */
 
-/** @param {(n: number) => number} below a seeded source of random integers @returns {Promise<GeneratedFile>} */
+/**
+ * @param {(n: number) => number} below a seeded source of random integers
+ * @returns {Promise<GeneratedFile>}
+ */
 export async function drawLayout(below, asWorkbook = false) {
   const random = randomChoices(below)
   const style = drawStyle(random)
@@ -49,7 +53,8 @@ function drawStyle({ pick, oneIn, nonsenseWord }) {
   const decimal = pick('.', ',')
   const dateOrder = pick('dmy', 'mdy', 'ymd')
 
-  // A card reverses the signs, a flag is a column for the direction, and the split styles have debit and credit columns.
+  // A card reverses the signs, a flag is a column for the direction, and the split styles have debit and credit
+  // columns.
   const splitStyles = headings.debit ? ['split', 'split minus', 'credit minus'] : []
   const signs = pick('signed', 'signed', 'card', 'flag', ...splitStyles)
   const isSplit = splitStyles.includes(signs)
@@ -67,7 +72,20 @@ function drawStyle({ pick, oneIn, nonsenseWord }) {
   // The summary says where the opening and closing balances appear. A filtered export lacks one row.
   const summary = pick('', '', 'titles', 'rows', 'rows and turnovers', 'carried')
   const isFiltered = has.balance && !summary && oneIn(5)
-  return { ...language, headings, statuses, decimal, dateOrder, signs, isSplit, signFactor, has, onlyAbroad, summary, isFiltered }
+  return {
+    ...language,
+    headings,
+    statuses,
+    decimal,
+    dateOrder,
+    signs,
+    isSplit,
+    signFactor,
+    has,
+    onlyAbroad,
+    summary,
+    isFiltered,
+  }
 }
 
 /** Generates the payments, the oldest first. A few have a text that looks like a balance. */
@@ -77,6 +95,7 @@ function drawLedger({ below, pick, oneIn }, { has, labels, isFiltered }) {
   const payments = []
   let balance = opening
   let day = 1
+
   for (let i = 0; i < count; i++) {
     const status = has.status && i > 1 && oneIn(5) ? 'declined' : 'booked'
     const sign = oneIn(4) ? 1 : -1
@@ -84,10 +103,12 @@ function drawLedger({ below, pick, oneIn }, { has, labels, isFiltered }) {
     const fee = has.fee && oneIn(3) ? 10 + below(300) : 0
     if (status === 'booked') balance += value - fee
     day += below(3)
+
     const text = i === 2 && oneIn(8) ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKLMNOP'[i]}`
     const foreign = has.foreign && oneIn(3) ? Math.round(value * 1.17) : undefined
     payments.push({ day, text, value, fee, status, foreign, balance: status === 'booked' ? balance : undefined })
   }
+
   if (oneIn(8)) pick(payments[0], payments.at(-1)).text = labels.closing
   if (isFiltered) payments.splice(1 + below(payments.length - 2), 1)
   const booked = payments.filter(({ status }) => status === 'booked')
@@ -98,6 +119,7 @@ function drawLedger({ below, pick, oneIn }, { has, labels, isFiltered }) {
 function drawRows({ pick, oneIn, nonsenseWord }, { has, labels, summary, isFiltered }, ledger) {
   const { opening, closing, lastDay } = ledger
   const rows = [...ledger.payments]
+
   // Without a status, only the missing balance tells that a row is pending.
   const canShowPending = has.status || (has.balance && !isFiltered)
   if (canShowPending && oneIn(3)) rows.push({ day: lastDay, text: 'Kiosk', value: -450, status: 'pending' })
@@ -107,23 +129,33 @@ function drawRows({ pick, oneIn, nonsenseWord }, { has, labels, summary, isFilte
   const received = netValues.reduce((sum, value) => sum + Math.max(value, 0), 0)
   const totalRow = (day, text, value) => ({ day, text, value, isSummary: true })
   const balanceRow = (day, text, value) => ({ ...totalRow(day, text, value), balance: value })
+
   if (summary.startsWith('rows')) {
     rows.unshift(balanceRow(1, labels.opening, opening))
-    if (summary === 'rows and turnovers') { rows.push(totalRow(lastDay, labels.turnover, spent), totalRow(lastDay, labels.turnover, received)) }
+    if (summary === 'rows and turnovers') {
+      rows.push(totalRow(lastDay, labels.turnover, spent), totalRow(lastDay, labels.turnover, received))
+    }
     rows.push(balanceRow(lastDay, labels.closing, closing))
   }
+
   if (summary === 'carried') {
     const texts = ['Balance from last statement', 'Saldo fra forrige faktura']
     if (has.balance) texts.push(nonsenseWord())
     rows.unshift(balanceRow(1, pick(...texts), opening))
   }
+
   if (oneIn(2)) rows.reverse()
   if (!summary && !isFiltered && oneIn(3)) {
-    const texts = [['Total debits', 'Total credits'], ['Summe Soll', 'Summe Haben']]
+    const texts = [
+      ['Total debits', 'Total credits'],
+      ['Summe Soll', 'Summe Haben'],
+    ]
     if (has.balance) texts.push([nonsenseWord(), nonsenseWord()])
+
     const [debitText, creditText] = pick(...texts)
     rows.push(totalRow(31, debitText, spent), totalRow(31, creditText, received))
   }
+
   return rows
 }
 
@@ -137,6 +169,7 @@ function drawColumnRoles({ below, oneIn }, { has, signs, isSplit }) {
   if (has.balance) roles.push('balance')
   if (has.status) roles.push('status')
   if (has.foreign || oneIn(2)) roles.push('currency')
+
   const ranked = roles.map((role) => ({ role, rank: below(100) }))
   return ranked.sort((a, b) => a.rank - b.rank).flatMap(({ role }) => role)
 }
@@ -163,6 +196,7 @@ function cellWriters(format) {
   const debitFactor = signs === 'split minus' ? 1 : -1
   const creditFactor = signs === 'credit minus' ? -1 : 1
   const homeCurrency = has.foreign && onlyAbroad ? '' : 'EUR'
+
   return {
     date: ({ day }) => dateCell(day, format),
     text: ({ text }) => text,
@@ -180,7 +214,10 @@ function cellWriters(format) {
 }
 
 /** Sentences that look like a header once they are split at their commas. */
-const misleadingTitles = [['Statement of all transactions', 'by date', 'amount and description'], ['Sorted by date', 'then by amount']]
+const misleadingTitles = [
+  ['Statement of all transactions', 'by date', 'amount and description'],
+  ['Sorted by date', 'then by amount'],
+]
 
 function drawTitleAndHeader(random, format, { opening, closing }, roles) {
   const { pick, oneIn } = random
@@ -203,6 +240,7 @@ function twoRowHeader(roles, headings, keepsDateOnTop) {
     if (role === 'debit') return headings.amount
     return lowerRoles.includes(role) ? '' : headings[role]
   })
+
   const lower = roles.map((role) => (lowerRoles.includes(role) ? headings[role] : ''))
   return lower.some(Boolean) ? [upper, lower] : [upper]
 }
@@ -213,8 +251,12 @@ function drawSmallPrint({ below, oneIn, nonsenseWord }) {
 }
 
 function drawWorkbook({ pick, oneIn }, lines) {
-  const options = { inline: oneIn(2), date1904: oneIn(4),
-    dateFormat: pick(undefined, 'dd/mm/yyyy', 'm/d/yy h:mm'), numberFormat: pick('General', '#,##0.00;[Red]\\-#,##0.00') }
+  const options = {
+    inline: oneIn(2),
+    date1904: oneIn(4),
+    dateFormat: pick(undefined, 'dd/mm/yyyy', 'm/d/yy h:mm'),
+    numberFormat: pick('General', '#,##0.00;[Red]\\-#,##0.00'),
+  }
   return xlsxFile({ lines }, options)
 }
 
@@ -226,7 +268,10 @@ function sumsByDay(payments) {
 
 function correctAnswers({ signs, has, dateOrder, decimal }, roles, rows) {
   const columns = {}
-  for (const [i, role] of roles.entries()) { if (!['balance', 'shop', 'rate'].includes(role)) columns[role] = i }
+  for (const [i, role] of roles.entries()) {
+    if (!['balance', 'shop', 'rate'].includes(role)) columns[role] = i
+  }
+
   if (has.foreign) delete columns.currency
   const unsignedIsSpent = signs === 'card' || (signs === 'flag' && rows.every(({ value }) => value < 0))
   return { columns, dateOrder, decimal, sign: unsignedIsSpent ? 'spent' : 'received', currency: 'EUR' }
@@ -235,13 +280,18 @@ function correctAnswers({ signs, has, dateOrder, decimal }, roles, rows) {
 /** Answers a doubt of the import. `row` is the generated row that it points to, if any. */
 function correctChoice({ id, kind, text }, row, { headings, statuses, directions }, roles) {
   switch (kind) {
-    case 'status': return text === statuses.booked ? 'booked' : 'unbooked'
-    case 'direction': return text === directions.debit ? 'spent' : 'received'
+    case 'status':
+      return text === statuses.booked ? 'booked' : 'unbooked'
+    case 'direction':
+      return text === directions.debit ? 'spent' : 'received'
     case 'column':
       if (text === headings.amount) return 'amount'
       return text === headings.fee ? 'fee' : 'ignore'
-    case 'currency': return id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no'
-    case 'row': return row && (row.isSummary || row.status !== 'booked') ? 'balance' : 'payment'
-    case 'balance': return 'ignore'
+    case 'currency':
+      return id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no'
+    case 'row':
+      return row && (row.isSummary || row.status !== 'booked') ? 'balance' : 'payment'
+    case 'balance':
+      return 'ignore'
   }
 }

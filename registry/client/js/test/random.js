@@ -1,6 +1,9 @@
 // Random choices for the generators of test files.
 
-/** Builds the choices on a seeded source. @param {(n: number) => number} below returns a random integer from 0 to n - 1 */
+/**
+ * Builds the choices on a seeded source.
+ * @param {(n: number) => number} below returns a random integer from 0 to n - 1
+ */
 export function randomChoices(below) {
   const pick = (...options) => options[below(options.length)]
   const oneIn = (n) => below(n) === 0

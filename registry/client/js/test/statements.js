@@ -11,7 +11,13 @@ function drawLedger(below) {
     const value = (below(4) === 0 ? 1 : -1) * (100 + below(200_000))
     balance += value
     day += below(3)
-    return { day, value, balance, text: i === 1 && below(6) === 0 ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKL'[i]}` }
+
+    return {
+      day,
+      value,
+      balance,
+      text: i === 1 && below(6) === 0 ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKL'[i]}`,
+    }
   })
 
   const days = {}
@@ -23,15 +29,28 @@ export function drawOFX(below) {
   const { pick, oneIn } = randomChoices(below)
   const { rows, opening, closing, days } = drawLedger(below)
   const signs = pick('signed', 'signed', 'none', 'reversed')
-// Some banks list balances as transactions: at both ends, or after each day.
-const listedBalances = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
-  const [openingLabel, closingLabel] = pick(['Saldo Anterior', 'Saldo do dia'], ['Opening balance', 'Closing balance'], ['Alussa', 'Lopussa'])
+
+  // Some banks list balances as transactions: at both ends, or after each day.
+  const listedBalances = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
+  const [openingLabel, closingLabel] = pick(
+    ['Saldo Anterior', 'Saldo do dia'],
+    ['Opening balance', 'Closing balance'],
+    ['Alussa', 'Lopussa'],
+  )
   const balanceId = pick('', undefined)
-  const balanceLine = (day, value, text) => ({ day, value, text, type: value < 0 ? 'DEBIT' : 'CREDIT', id: balanceId, isBalance: true })
+  const balanceLine = (day, value, text) => ({
+    day,
+    value,
+    text,
+    type: value < 0 ? 'DEBIT' : 'CREDIT',
+    id: balanceId,
+    isBalance: true,
+  })
 
   const lines = listedBalances === 'none' ? [] : [balanceLine(1, opening, openingLabel)]
   for (const [i, row] of rows.entries()) {
-    const types = row.value < 0 ? ['DEBIT', 'POS', 'ATM', 'CHECK', 'FEE', 'REPEATPMT'] : ['CREDIT', 'DEP', 'DIRECTDEP', 'DIV']
+    const types =
+      row.value < 0 ? ['DEBIT', 'POS', 'ATM', 'CHECK', 'FEE', 'REPEATPMT'] : ['CREDIT', 'DEP', 'DIRECTDEP', 'DIV']
     const ambiguousTypes = signs === 'reversed' ? [] : ['XFER', 'OTHER', row.value < 0 ? 'PAYMENT' : 'INT']
     lines.push({ ...row, type: pick(...types, ...ambiguousTypes) })
 
@@ -40,6 +59,7 @@ const listedBalances = signs === 'reversed' ? 'none' : pick('none', 'ends', 'day
     const hasBalance = (listedBalances === 'days' && endsDay) || (listedBalances === 'ends' && !next)
     if (hasBalance) lines.push(balanceLine(row.day, row.balance, closingLabel))
   }
+
   if (oneIn(2)) lines.reverse()
 
   const mark = pick('.', ',')
@@ -64,15 +84,23 @@ export function drawCAMT(below) {
   const { pick, oneIn } = randomChoices(below)
   const { rows, opening, closing, days } = drawLedger(below)
   const booked = pick('BOOK', 'BOOK', 'Kirjattu')
-  const entries = rows.map(({ day, value, text }) =>
-    ({ day, amount: value / 100, status: booked, debtor: value < 0 ? 'Ana' : text, creditor: value < 0 ? text : 'Ana' }))
+  const entries = rows.map(({ day, value, text }) => ({
+    day,
+    amount: value / 100,
+    status: booked,
+    debtor: value < 0 ? 'Ana' : text,
+    creditor: value < 0 ? text : 'Ana',
+  }))
   if (oneIn(3)) entries.push({ day: 30, amount: -4.5, status: pick('PDNG', 'INFO', 'Odottaa') })
 
   const first = [pick('OPBD', 'PRCD'), opening / 100]
   const interim = ['ITBD', rows[1].balance / 100]
   const last = [pick('CLBD', 'ITBD'), closing / 100]
   const whole = [{ balances: [first, ['CLAV', 7777], last], entries }]
-  const pages = [{ balances: [first, interim], entries: entries.slice(0, 2) }, { balances: [interim, last], entries: entries.slice(2) }]
+  const pages = [
+    { balances: [first, interim], entries: entries.slice(0, 2) },
+    { balances: [interim, last], entries: entries.slice(2) },
+  ]
   const incomplete = [{ balances: [first, last], entries: entries.slice(1) }]
   const statements = oneIn(40) ? incomplete : pick(whole, pages, [{ entries }])
 
