@@ -1,4 +1,4 @@
-// A newcomer says yes to a company's link, for the suite recipes. It writes her sheet and her answer into DIR.
+// Approves a company's request link with a new passport, for the test suite "recipes". It writes the recovery sheet and the URL of the answer into DIR.
 //
 //   node approve.mjs LINK DIR
 import { writeFileSync } from 'node:fs';

@@ -9,16 +9,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { seeded, spotify, zip } from '../../../registry/client/js/test/exports.js';
 import { phone, test } from './lib/index.mjs';
+import { summarise, withProcessorTime } from './lib/measure.mjs';
 
-const count = Number(process.argv[2] ?? 200_000), rounds = Number(process.argv[3] ?? 3);
+const count = Number(process.argv[2] ?? 200_000)
+const rounds = Number(process.argv[3] ?? 3);
 const policy = "default-src 'none'; script-src 'self'; require-trusted-types-for 'script'; trusted-types 'none'";
 
 /** Writes a ZIP with files of 16,000 plays, as Spotify cuts them. */
 async function writeHistory(path, plays) {
-  const below = seeded(1), files = {};
+  const below = seeded(1)
+  const files = {};
   for (let at = 0; at < plays; at += 16_000) {
     files[`Streaming_History_Audio_${at}.json`] = spotify(Array.from({ length: Math.min(16_000, plays - at) }, (_, i) => {
-      const track = below(20_000), time = new Date(1.5e12 + (at + i) * 1.3e6).toISOString().replace('.000', '');
+      const track = below(20_000)
+      const time = new Date(1.5e12 + (at + i) * 1.3e6).toISOString().replace('.000', '');
       return [time, `${track % 9 ? 'Band' : 'Größe'} ${track >> 4}`, `Track ${track}`, below(300_000)];
     }));
   }
@@ -26,24 +30,27 @@ async function writeHistory(path, plays) {
   return Object.values(files).reduce((sum, text) => sum + Buffer.byteLength(text), 0);
 }
 
+/** Runs in the page. It unpacks the chosen ZIP, to prepare the reference. */
 async function unpack() {
   const { readZip } = await import('/registry/client/js/zip.js');
   window.texts = [];
   for (const entry of await readZip(document.querySelector('input').files[0]))
-    window.texts.push(await new Response(entry.stream()).text());
+    { window.texts.push(await new Response(entry.stream()).text()); }
 }
 
-/** The reference: only JSON.parse, of texts that are unpacked and decoded before. */
+/** Runs in the page. It measures the reference: only JSON.parse, of texts that are unpacked and decoded before. */
 function parse() {
-  const start = performance.now(), kept = window.texts.map((text) => JSON.parse(text));
+  const start = performance.now()
+  const kept = window.texts.map((text) => JSON.parse(text));
   return { ms: performance.now() - start, count: kept.reduce((sum, plays) => sum + plays.length, 0) };
 }
 
-/** stall is the longest time for which a timer had to wait. */
+/** Runs in the page. It measures the import; `stall` is the longest time for which a timer had to wait. */
 async function read() {
   const { readExport } = await import('/registry/client/js/import/index.js');
   const start = performance.now();
-  let last = start, stall = 0;
+  let last = start
+  let stall = 0;
   const tick = () => {
     stall = Math.max(stall, performance.now() - last);
     last = performance.now();
@@ -54,50 +61,67 @@ async function read() {
   return { ms: last - start, count: parts[0].count, stall };
 }
 
+/** What is printed. Each `value` takes the three measurements of one round. */
+const figures = [
+  { name: 'JSON.parse (the reference), ms', value: ({ reference }) => reference.ms },
+  { name: 'import, ms', value: ({ large }) => large.ms },
+  { name: 'import / JSON.parse', value: ({ large, reference }) => large.ms / reference.ms, target: 5 },
+  { name: 'import / import of a tenth', value: ({ large, small }) => large.ms / small.ms, target: 12 },
+  { name: 'peak memory, MiB', value: ({ large }) => large.peak, target: 300 },
+  { name: 'longest wait of a timer, ms', value: ({ large }) => large.stall, target: 200 },
+  { name: 'JSON.parse, processor ms', value: ({ reference }) => reference.cpuMs },
+  { name: 'import, processor ms', value: ({ large }) => large.cpuMs },
+];
+
+function peakMiB(pid) {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  const [, peakKiB, sharedKiB] = /VmHWM:\s*(\d+)[^]*RssFile:\s*(\d+)/.exec(status);
+  return (peakKiB - sharedKiB) / 1024;
+}
+
 async function measure(url, work, path, plays) {
-  const { page, cdp } = await phone(), browser = await page.context().browser().newBrowserCDPSession();
+  const { page, cdp } = await phone()
+  const browser = await page.context().browser().newBrowserCDPSession();
   await page.goto(url);
   await page.setInputFiles('input', path);
   if (work === parse) await page.evaluate(unpack);
-  await cdp.send('Performance.enable', { timeDomain: 'threadTicks' });
-  const used = async () => (await cdp.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'ThreadTime').value;
-  const before = await used(), result = await page.evaluate(work), busy = 1000 * (await used() - before);
+  const result = await withProcessorTime(cdp, () => page.evaluate(work));
   assert.equal(result.count, plays);
-  const peaks = (await browser.send('SystemInfo.getProcessInfo')).processInfo.filter(({ type }) => type === 'renderer')
-    .map(({ id }) => /VmHWM:\s*(\d+)[^]*RssFile:\s*(\d+)/.exec(readFileSync(`/proc/${id}/status`, 'utf8')))
-    .map(([, most, shared]) => (most - shared) / 1024);
+  const { processInfo } = await browser.send('SystemInfo.getProcessInfo');
+  const peaks = processInfo.filter(({ type }) => type === 'renderer').map(({ id }) => peakMiB(id));
   await page.close();
-  return { ...result, busy, peak: Math.max(...peaks) };
+  return { ...result, peak: Math.max(...peaks) };
 }
 
 test(`${count} plays`, async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), 'bench-import-')), whole = join(dir, 'whole.zip'), tenth = join(dir, 'tenth.zip');
+  const dir = mkdtempSync(join(tmpdir(), 'bench-import-'))
+  const whole = join(dir, 'whole.zip')
+  const tenth = join(dir, 'tenth.zip');
   t.after(() => rmSync(dir, { recursive: true }));
-  const bytes = await writeHistory(whole, count), few = Math.ceil(count / 10);
+  const bytes = await writeHistory(whole, count)
+  const few = Math.ceil(count / 10);
   await writeHistory(tenth, few);
   const server = createServer(({ url }, answer) => {
     if (!/^\/registry\/client\/js\/(import\/)?[\w-]+\.js$/.test(url))
-      return answer.writeHead(200, { 'content-type': 'text/html', 'content-security-policy': policy }).end('<input type=file>');
+      { return answer.writeHead(200, { 'content-type': 'text/html', 'content-security-policy': policy }).end('<input type=file>'); }
     return answer.setHeader('content-type', 'text/javascript').end(readFileSync(new URL(`../../..${url}`, import.meta.url)));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
-  const url = `http://localhost:${server.address().port}/`, results = [];
+  const url = `http://localhost:${server.address().port}/`
+  const results = [];
   for (let i = 0; i < rounds; i++) {
-    const small = await measure(url, read, tenth, few), large = await measure(url, read, whole, count);
+    const small = await measure(url, read, tenth, few)
+    const large = await measure(url, read, whole, count);
     const reference = await measure(url, parse, whole, count);
-    results.push([reference.ms, large.ms, large.ms / reference.ms, large.ms / small.ms, large.peak, large.stall,
-      reference.busy, large.busy]);
+    results.push({ small, large, reference });
   }
   console.log(`${(bytes / 1e6).toFixed(0)} MB of JSON; least, median and most of ${rounds} rounds`);
-  const missed = [['JSON.parse (the reference), ms'], ['import, ms'], ['import / JSON.parse', 5],
-    ['import / import of a tenth', 12],
-    ['peak memory, MiB', 300], ['longest wait of a timer, ms', 200], ['JSON.parse, processor ms'], ['import, processor ms'],
-  ].filter(([name, target], i) => {
-    const values = results.map((result) => result[i]).sort((a, b) => a - b), median = values[rounds >> 1];
-    console.log(name.padEnd(32), ...[values[0], median, values.at(-1)].map((n) => n.toFixed(1)),
-      target ? `(at most ${target})` : '');
-    return median > target;
-  });
+  const missed = [];
+  for (const { name, value, target } of figures) {
+    const { min, median, max } = summarise(results.map(value));
+    console.log(name.padEnd(32), min.toFixed(1), median.toFixed(1), max.toFixed(1), target ? `(at most ${target})` : '');
+    if (median > target) missed.push(name);
+  }
   if (count === 200_000) assert.deepEqual(missed, []);
 }, { world: false });

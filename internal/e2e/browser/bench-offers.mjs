@@ -7,13 +7,14 @@ import { createServer } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { generateKey } from '../../../registry/client/js/index.js';
 import { signText } from '../../../registry/client/js/jws.js';
+import { seeded } from '../../../registry/client/js/test/exports.js';
 import { phone, test } from './lib/index.mjs';
+import { summarise, withProcessorTime } from './lib/measure.mjs';
 
 const count = Number(process.argv[2] ?? 10_000);
 const rounds = 5;
 
-let seed = 1;
-const below = (n) => (seed = (seed * 48271) % 2147483647) % n;
+const below = seeded(1);
 const word = () => `thing${below(2000)}`;
 
 /** What a host serves: companies of 20 signed offers. Every fifth title has letters beyond ASCII. */
@@ -26,7 +27,7 @@ async function makeList() {
       const iat = Math.floor(Date.now() / 1000);
       const consideration = i % 4 === 0 ? { kind: 'discount', percent: 1 + below(50) }
         : { kind: 'money', amount: `${below(20)}.50`, currency: i % 7 ? 'EUR' : 'CHF', per: ['once', 'access', 'P30D'][i % 3] };
-      return (await signText(key, 'dcann-offer+jwt', {
+      const { jws } = await signText(key, 'dcann-offer+jwt', {
         v: 1, iss: id, id: `offer-${i}`, iat, exp: iat + 86400, tags: [word(), word(), word(), word()],
         title: `${i % 5 ? 'Save on a' : 'Günstig für'} ${word()} and get a ${word()} this spring`,
         redirect_uri: `https://shop${at}.example/accepted`,
@@ -35,30 +36,34 @@ async function makeList() {
           purpose: 'https://w3id.org/dpv#ServicePersonalisation', frequency: '4/P30D', retention: 'P90D', onward: 'none',
           consideration, life: 'P90D',
         }],
-      }, `${id}#sign-1`)).jws;
+      }, `${id}#sign-1`);
+return jws;
     }));
     companies.push({ id, record: { name: `Shop ${at}` }, organisation: { status: 'active', epoch: 1 }, offers });
   }
   return JSON.stringify({ v: 1, companies });
 }
 
+/** Runs in the page. It loads the module and the list before the measurement. */
 async function load() {
   window.matching = await import('/registry/client/js/matching.js');
-  window.text = await (await fetch('/v1/offers')).text();
+  const response = await fetch('/v1/offers');
+  window.text = await response.text();
 }
 
+/** Runs in the page. It times each step from the list's text to the ranked offers. */
 function measure(hers) {
   const { readOffers, rankOffers } = window.matching;
-  const times = [performance.now()];
+  const start = performance.now();
   const list = JSON.parse(window.text);
-  times.push(performance.now());
+  const parsedAt = performance.now();
   const offers = readOffers(list);
-  times.push(performance.now());
+  const decodedAt = performance.now();
   const ranked = rankOffers(offers, hers);
-  times.push(performance.now());
+  const end = performance.now();
+
   const matched = ranked.filter(({ wishes, tags }) => wishes.length + tags.length > 0).length;
-  const ms = [times[1] - times[0], times[2] - times[1], times[3] - times[2], times[3] - times[0]];
-  return { offers: ranked.length, matched, ms };
+  return { offers: ranked.length, matched, parseMs: parsedAt - start, decodeMs: decodedAt - parsedAt, rankMs: end - decodedAt, totalMs: end - start };
 }
 
 test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
@@ -76,11 +81,8 @@ test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
     const { page, cdp } = await phone();
     await page.goto(`http://localhost:${server.address().port}/`);
     await page.evaluate(load);
-    await cdp.send('Performance.enable', { timeDomain: 'threadTicks' });
-    const used = async () => (await cdp.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'ThreadTime').value;
-    const before = await used();
-    results.push(await page.evaluate(measure, hers));
-    results[i].ms.push(1000 * (await used() - before));
+    const result = await withProcessorTime(cdp, () => page.evaluate(measure, hers));
+    results.push(result);
     await page.close();
   }
   const [{ offers, matched }] = results;
@@ -88,12 +90,12 @@ test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
   const megabytes = (bytes) => (bytes / 1e6).toFixed(1);
   console.log(`the list has ${megabytes(list.length)} MB, ${megabytes(gzipSync(list).length)} compressed; ${matched} match`);
   console.log(`ms: least, median and most of ${rounds} pages`);
-  const steps = ['JSON.parse of the list (the reference)', 'decoding the offers', 'matching and ranking', 'all',
-    'all, as processor time of the page'];
-  const medians = steps.map((name, i) => {
-    const ms = results.map((result) => Math.round(result.ms[i])).sort((a, b) => a - b);
-    console.log(name.padEnd(40), ms[0], ms[rounds >> 1], ms.at(-1));
-    return ms[rounds >> 1];
-  });
-  assert.ok(count !== 10_000 || medians[3] <= 200, 'expected at most 200 ms');
+  const labels = { parseMs: 'JSON.parse of the list (the reference)', decodeMs: 'decoding the offers', rankMs: 'matching and ranking', totalMs: 'all', cpuMs: 'all, as processor time of the page' };
+  const medians = {};
+  for (const [step, label] of Object.entries(labels)) {
+    const { min, median, max } = summarise(results.map((result) => Math.round(result[step])));
+    console.log(label.padEnd(40), min, median, max);
+    medians[step] = median;
+  }
+  if (count === 10_000) assert.ok(medians.totalMs <= 200, `took ${medians.totalMs} ms, want at most 200`);
 }, { world: false });

@@ -2,18 +2,23 @@
 // Run: node bench.mjs [GRANTS [RECEIPTS [ROUNDS]]]. Each grant names all strands, and gets RECEIPTS receipts from a real gate.
 import assert from 'node:assert/strict';
 import * as client from '../../../registry/client/js/index.js';
+import { fetchJSON, hostURL } from './lib/http.mjs';
 import { phone, test, until, world } from './lib/index.mjs';
+import { summarise } from './lib/measure.mjs';
 import { personalisation, purchases, requestLink, says, signerOf } from './test/steps-grants.mjs';
 import { begin } from './test/steps-passport.mjs';
 
 const grants = Number(process.argv[2] ?? 1000);
-const [strands, receiptsOfGrant, rounds] = [64, Number(process.argv[3] ?? 100), Number(process.argv[4] ?? 5)];
+const strands = 64
+const receiptsOfGrant = Number(process.argv[3] ?? 100)
+const rounds = Number(process.argv[4] ?? 5);
 
-/** Fills her passport and her vault, as another device of hers and the shop would. It returns the name of a grant. */
+/** Fills the passport and the vault, as a second device and the shop would. It returns the name of a grant. */
 async function fill({ id, words }) {
-  const list = await (await fetch(`${world.wallet.url.replace('dcann-wallet.', '')}/words.json`)).json();
+  const list = await fetchJSON(hostURL('/words.json'));
   const registry = new client.Registry(world.xz.url);
-  const owner = await client.sheetKey({ id, words }, (await registry.verified(id)).record.rotation, list);
+  const passport = await registry.verified(id);
+  const owner = await client.sheetKey({ id, words }, passport.record.rotation, list);
   const by = { id, keyId: 'bench', key: await client.generateKey() };
   const change = async (edit, disclosures) => {
     const now = await registry.verified(id, { consistency: 'linearizable' });
@@ -35,10 +40,15 @@ async function fill({ id, words }) {
     await new client.Files(holder, strand.path).put('a.txt', new Blob(['hello']));
   }
 
-  const [shop, paths, iat] = [await signerOf(world.shop), disclosures.map((d) => d.strand.path), Math.floor(gate.now())];
-  let [begun, last] = [0, ''];
+  const shop = await signerOf(world.shop)
+  const paths = disclosures.map((d) => d.strand.path)
+  const iat = Math.floor(gate.now());
+  // 32 workers deposit the grants, and use each until it has its receipts.
+let begun = 0
+let last = '';
   await Promise.all(Array.from({ length: 32 }, async () => {
-    while (begun++ < grants) {
+    while (begun < grants) {
+begun++;
       const grant = await client.signGrant(by, {
         aud: gate.provider, grantee: { id: shop.id, epoch: 1 }, nonce: `n${begun}`, iat, exp: iat + 90 * 86400, paths,
         actions: ['read', 'append'], class: [purchases], purpose: personalisation,
@@ -49,7 +59,8 @@ async function fill({ id, words }) {
       const session = new client.GateSession(gate, shop, `grant:${grant.name}`);
       for (let i = 0; i < receiptsOfGrant - 1; i++) {
         const files = new client.Files(session, paths[i % strands]);
-        await (i < strands ? files.etag('a.txt') : files.append(new Blob(['x'])));
+        if (i < strands) { await files.etag('a.txt'); }
+else { await files.append(new Blob(['x'])); }
       }
     }
   }));
@@ -65,6 +76,7 @@ async function measure(p, hash, title) {
   return Math.round(shown);
 }
 
+/** Runs in the page. It unlocks the wallet at once, and resolves window.measured when rows or an error appear. */
 function watch() {
   window.measured = new Promise((done) => {
     let pressed = false;
@@ -73,7 +85,8 @@ function watch() {
       const open = [...main?.querySelectorAll('button') ?? []].find((button) => button.textContent === 'Open my passport');
       if (open && !pressed) open.click();
       pressed ||= Boolean(open);
-      if (main?.querySelector('[role=alert]') || (pressed && !open && main?.querySelector('.row, .facts, .points'))) {
+      const hasRows = pressed && !open && main?.querySelector('.row, .facts, .points');
+      if (hasRows || main?.querySelector('[role=alert]')) {
         requestAnimationFrame(() => done({ shown: performance.now(), heading: main.querySelector('h1').textContent }));
       }
     }).observe(document, { childList: true, subtree: true });
@@ -101,16 +114,17 @@ test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts
   const grant = await fill(await begin(p));
   await p.page.addInitScript(watch);
   console.log(`ms from the navigation to the first rows, with signing in: least, median and most of ${rounds} loads`);
-  for (const [name, hash, title = name] of [
-    ['Link to question', await requestLink(), 'Corner Shop asks for your data'], ['My data', '#/data'],
-    ['A folder', '#/data/folder-1', 'Folder 1'], ['Permissions', '#/permissions'], ['Who looked', '#/looked'],
-    ['A permission', `#/permissions/${grant}`, 'Corner Shop'], ['Benefits', '#/benefits'], ['Safety', '#/safety'],
-    ['History', '#/history'],
-  ]) {
+  const cases = [
+    { name: 'Link to question', hash: await requestLink(), title: 'Corner Shop asks for your data' }, { name: 'My data', hash: '#/data' },
+    { name: 'A folder', hash: '#/data/folder-1', title: 'Folder 1' }, { name: 'Permissions', hash: '#/permissions' }, { name: 'Who looked', hash: '#/looked' },
+    { name: 'A permission', hash: `#/permissions/${grant}`, title: 'Corner Shop' }, { name: 'Benefits', hash: '#/benefits' }, { name: 'Safety', hash: '#/safety' },
+    { name: 'History', hash: '#/history' },
+  ];
+  for (const { name, hash, title = name } of cases) {
     const times = [];
     for (let i = 0; i < rounds; i++) times.push(await measure(p, hash, title));
-    times.sort((a, b) => a - b);
-    console.log(name.padEnd(17), times[0], times[rounds >> 1], times.at(-1));
+    const { min, median, max } = summarise(times);
+    console.log(name.padEnd(17), min, median, max);
   }
   await measure(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await says(p, `Current (${grants.toLocaleString('en')})`);

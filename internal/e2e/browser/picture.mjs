@@ -14,10 +14,12 @@ test('the picture of the README', async () => {
   await followDemo(async (page, name) => {
     if (!captions[name]) return;
     await page.mouse.move(0, 0);
-    const shot = (await page.screenshot()).toString('base64');
+    const screenshot = await page.screenshot();
+    const shot = screenshot.toString('base64');
     figures += `<figure><img src="data:image/png;base64,${shot}"><figcaption>${captions[name]}</figcaption></figure>`;
   }, ['--no-story']);
   const { page } = await phone({ viewport: { width: 1400, height: 900 } });
   await page.setContent(`<style>${style}</style>${figures}`);
-  await page.locator('body').screenshot({ path: fileURLToPath(new URL('../../../docs/wallet.jpg', import.meta.url)), quality: 75 });
+  const path = fileURLToPath(new URL('../../../docs/wallet.jpg', import.meta.url));
+  await page.locator('body').screenshot({ path, quality: 75 });
 }, { world: false });

@@ -1,4 +1,4 @@
-// What every screen must pass.
+// Checks the accessibility and the layout of the screen that a page shows.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import axe from 'axe-core';
@@ -12,9 +12,11 @@ import { phoneSize } from './phone.mjs';
 const deskSize = { width: 1280, height: 800 };
 
 // The rules that can find something serious. The others take time, and their findings would be dropped.
-const grave = axe.getRules().map(({ ruleId }) => axe._audit.rules.find(({ id }) => id === ruleId))
-  .filter((rule) => rule.enabled && ['serious', 'critical'].includes(rule.impact)
-    && !rule.tags.some((tag) => ['experimental', 'deprecated'].includes(tag))).map(({ id }) => id);
+const grave = axe.getRules().map(({ ruleId }) => ruleId).filter((ruleId) => {
+  const rule = axe._audit.rules.find(({ id }) => id === ruleId);
+  if (!rule.enabled || !['serious', 'critical'].includes(rule.impact)) return false;
+  return !rule.tags.some((tag) => ['experimental', 'deprecated'].includes(tag));
+});
 
 // The rules whose findings depend on colours, sizes or words.
 const ofLooks = ['color-contrast', 'link-in-text-block', 'scrollable-region-focusable', 'button-name', 'link-name'];
@@ -25,7 +27,9 @@ const ofLooks = ['color-contrast', 'link-in-text-block', 'scrollable-region-focu
  * @param {string[]} rules
  */
 async function violations(page, rules) {
-  if (!await page.evaluate('"axe" in window')) await page.evaluate(axe.source); // the page's policy forbids a script element
+  const hasAxe = await page.evaluate('"axe" in window');
+  if (!hasAxe) await page.evaluate(axe.source); // the page's policy forbids a script element
+
   const checks = { 'color-contrast': { options: { contrastRatio: { normal: { expected: 4.5 }, large: { expected: 4.5 } } } } };
   /** @type {import('axe-core').Result[]} */
   const all = await page.evaluate((options) => window.axe.run(options).then((r) => r.violations),
@@ -36,7 +40,8 @@ async function violations(page, rules) {
 /** Saves STEM-phone.png, -dark, -desk, and for a language -de and -de-large.
  * @param {Page} page @param {string} stem @param {string[]} languages */
 async function saveShots(page, stem, languages) {
-  const shoot = (/** @type {string} */ sort, fullPage = true) => page.screenshot({ path: `${stem}-${sort}.png`, fullPage });
+  /** @param {string} sort */
+  const shoot = (sort, fullPage = true) => page.screenshot({ path: `${stem}-${sort}.png`, fullPage });
   await shoot('phone');
   await page.emulateMedia({ colorScheme: 'dark' });
   await shoot('dark');
@@ -79,7 +84,8 @@ async function screenOf(page, name) {
  */
 async function accessibilityFaults(page, name, ownSize) {
   const found = [];
-  const note = (/** @type {string} */ when, /** @type {string[]} */ faults) => found.push(...faults.map((text) => when + text));
+  /** @param {string} when @param {string[]} faults */
+  const note = (when, faults) => found.push(...faults.map((text) => when + text));
   note('', [...await violations(page, grave), ...await layoutFaults(page)]);
 
   const inDark = async (/** @type {string} */ when) => {

@@ -1,4 +1,4 @@
-// A company with a connector, in the journeys' world.
+// Starts a company with its connector (dcann connector) in the world.
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,15 +24,16 @@ export async function startConnector(name, { scopes, applications, actions = ['r
   const secrets = Object.fromEntries(applications.map(({ id }) => [id, randomBytes(24).toString('hex')]));
   const webhookSecret = `whsec_${randomBytes(32).toString('base64')}`;
   const file = join(world.dir, `connector-${port}.yaml`);
-  writeFileSync(file, JSON.stringify({
+  const config = {
     company: company.id, 'sign-key': company.key, url: issuer, http: `127.0.0.1:${port}`, api: `127.0.0.1:${apiPort}`,
     data: `connector-${port}`, refresh: '1s', wallets: { 'Test Wallet': `${wallet}/` },
     'scope-defaults': { purpose: 'ServiceProvision', life: 'P90D', retention: 'P30D', action: actions },
     scopes: Object.fromEntries(scopes.map((scope) => [scope, scope === 'purchases' ? { shape: 'purchase', months: 12 } : {}])),
     applications: Object.fromEntries(applications.map(({ id, redirectURIs, webhook }) => [id, {
-      secret: secrets[id], 'redirect-uris': redirectURIs, scopes, ...(webhook && { webhook, 'webhook-secret': webhookSecret }),
+      secret: secrets[id], 'redirect-uris': redirectURIs, scopes, ...(webhook ? { webhook, 'webhook-secret': webhookSecret } : {}),
     }])),
-  }, null, 2));
+  };
+writeFileSync(file, JSON.stringify(config, null, 2)); // JSON is valid YAML
   const server = dcannServer(`connector-${port}`, ['connector', '--config', file]);
   await server.start();
   return { ...company, server, file, issuer, api: `http://127.0.0.1:${apiPort}`, secrets, webhookSecret, stop: () => server.remove() };

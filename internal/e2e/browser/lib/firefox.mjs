@@ -5,7 +5,8 @@ import { createServer } from 'node:net';
 import { freePorts, Server, until } from './world.mjs';
 
 const find = (name) => spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim();
-const [binary, driver] = [find('firefox-esr') || find('firefox'), find('geckodriver')];
+const binary = find('firefox-esr') || find('firefox')
+const driver = find('geckodriver');
 
 /** Returns a browser that ends with the test. @param {import('node:test').TestContext} t */
 export async function firefox(t) {
@@ -13,11 +14,14 @@ export async function firefox(t) {
   const [port, socketPort] = await freePorts(2);
   const server = new Server('geckodriver', [driver, '--port', `${port}`, '--websocket-port', `${socketPort}`],
     () => fetch(`http://127.0.0.1:${port}/status`));
-  const nowhere = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1'); // the proxy for all but localhost
+  // Firefox sends everything but localhost to this proxy, which drops it.
+  const nowhere = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+
   let base = `http://127.0.0.1:${port}/session`;
   const call = async (path, body, method = body ? 'POST' : 'GET') => {
     const headers = { 'content-type': 'application/json' };
-    const { value } = await (await fetch(base + path, { method, headers, body: JSON.stringify(body) })).json();
+    const response = await fetch(base + path, { method, headers, body: JSON.stringify(body) });
+    const { value } = await response.json();
     if (value?.error) throw new Error(`${path}: ${value.error}: ${value.message}`);
     return value;
   };
@@ -34,7 +38,7 @@ export async function firefox(t) {
       'security.webauth.webauthn_enable_softtoken': true, 'security.webauth.webauthn_enable_usbtoken': false,
       'network.proxy.failover_direct': false, 'network.proxy.allow_bypass': false, 'network.trr.mode': 5,
       'network.dns.disablePrefetch': true, 'intl.accept_languages': 'en-GB',
-    }, ...(!binary.endsWith('/firefox') && { binary }) },
+    }, ...(binary.endsWith('/firefox') ? {} : { binary }) },
   } } });
   base += `/${sessionId}`;
   await call('/window/rect', { width: 500, height: 850 });
@@ -42,16 +46,31 @@ export async function firefox(t) {
     hasUserVerification: true, isUserVerified: true, isUserConsenting: true, extensions: ['prf'],
     defaultBackupEligibility: true, defaultBackupState: true });
   const run = (script) => call('/execute/sync', { script, args: [] });
-  const element = (xpath) => until(xpath, async () => Object.values(await call('/element', { using: 'xpath', value: xpath }))[0])
-    .catch(async (cause) => { throw new Error(`Firefox shows:\n${await run('return document.body.innerText')}`, { cause }); });
+  /** Waits for an element, and returns its WebDriver id. */
+  const element = async (xpath) => {
+    try {
+      return await until(xpath, async () => {
+        const reference = await call('/element', { using: 'xpath', value: xpath });
+        return Object.values(reference)[0];
+      });
+    } catch (cause) {
+      const text = await run('return document.body.innerText');
+      throw new Error(`Firefox shows:\n${text}`, { cause });
+    }
+  };
   return {
     run,
     goto: (url) => call('/url', { url }),
     /** Waits for a text. */
     says: (text) => element(`//body[contains(., "${text}")]`),
     /** Presses the button or link that begins with a text. */
-    press: async (text) =>
-      call(`/element/${await element(`(//button | //a)[starts-with(normalize-space(), "${text}")]`)}/click`, {}),
-    fill: async (name, text) => call(`/element/${await element(`//*[@name="${name}"]`)}/value`, { text }),
+    async press(text) {
+      const id = await element(`(//button | //a)[starts-with(normalize-space(), "${text}")]`);
+      return call(`/element/${id}/click`, {});
+    },
+    async fill(name, text) {
+      const id = await element(`//*[@name="${name}"]`);
+      return call(`/element/${id}/value`, { text });
+    },
   };
 }

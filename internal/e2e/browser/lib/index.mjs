@@ -1,4 +1,4 @@
-// What a journey imports. internal/e2e/README.md says how to run one.
+// The entry point for journeys: tests that drive a browser against real servers. internal/e2e/README.md says how to run one.
 import { after, beforeEach, test as nodeTest } from 'node:test';
 import { avoidMonthEnd } from './calendar.mjs';
 import { serveWorkTree } from './live.mjs';
@@ -32,9 +32,15 @@ after(() => Promise.all([closeBrowser(), stopWorld()]));
 export function test(name, journey, { world = true } = {}) {
   if (!chosen.some((start) => name.startsWith(start))) return;
   nodeTest(name, { timeout }, async (t) => {
-    if (world) await (started ??= startWorld(process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port));
+    if (world) {
+      const front = process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port;
+      started ??= startWorld(front);
+      await started;
+    }
     await restoreWorld();
-    const failure = await journey(t).then(() => undefined, (error) => error);
+
+    let failure;
+    try { await journey(t); } catch (error) { failure = error; }
     const found = await closePhones(failure !== undefined);
     if (found.length > 0) throw new Error([failure?.stack, ...found].filter(Boolean).join('\n'));
     if (failure) throw failure;

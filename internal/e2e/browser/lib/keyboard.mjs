@@ -1,13 +1,18 @@
-// What a person needs who has only a keyboard. Enter and Space are the browser's, so all controls must be native ones.
+// Checks that a screen works with the keyboard alone. The browser itself handles Enter and Space, so all controls must be native ones.
 
 /** Runs in the page. It notes the controls, and then how each looks when it gets the focus. */
 function watchFocus() {
   const native = 'a[href], button, input, select, textarea, summary';
   const root = document.querySelector('dialog:modal') ?? document.body;
-  const name = (e) => `<${e.localName}> ${(e.ariaLabel || e.labels?.[0]?.textContent || e.textContent).trim().slice(0, 40)}`;
-  const stop = (e) => (e.type === 'radio' ? e.name : e); // arrow keys lead through a group
+  const name = (e) => {
+    const label = e.ariaLabel || e.labels?.[0]?.textContent || e.textContent;
+    return `<${e.localName}> ${label.trim().slice(0, 40)}`;
+  };
+  const stop = (e) => (e.type === 'radio' ? e.name : e); // a radio group is one stop
   const usable = () => [...root.querySelectorAll(native)].filter((e) => e.checkVisibility() && !e.disabled);
-  const [controls, before, { scrollX, scrollY }] = [usable(), document.activeElement, window];
+  const controls = usable()
+  const before = document.activeElement
+  const { scrollX, scrollY } = window;
   const faults = [...root.querySelectorAll('*')]
     .filter((e) => getComputedStyle(e).cursor === 'pointer' && !e.closest(`${native}, label`))
     .map((e) => `${name(e)} looks like a control, and is none`);
@@ -16,7 +21,7 @@ function watchFocus() {
   const note = () => {
     const e = document.activeElement;
     const { outlineStyle, boxShadow } = getComputedStyle(e);
-    if (e !== document.body && outlineStyle === 'none' && boxShadow === 'none') faults.push(`${name(e)} does not show the focus`);
+    if (e !== document.body && outlineStyle === 'none' && boxShadow === 'none') { faults.push(`${name(e)} does not show the focus`); }
     reached.add(stop(e));
   };
   addEventListener('keyup', note);
@@ -27,8 +32,8 @@ function watchFocus() {
     done: () => !controls.length || reached.has(stop(controls.at(-1))),
     finish() {
       removeEventListener('keyup', note);
-      if (before === document.body) document.activeElement.blur();
-      else before.focus({ preventScroll: true });
+      if (before === document.body) { document.activeElement.blur(); }
+      else { before.focus({ preventScroll: true }); }
       scrollTo(scrollX, scrollY);
       const missed = usable().filter((e) => controls.includes(e) && !reached.has(stop(e)));
       return [...faults, ...missed.map((e) => `the key Tab does not reach ${name(e)}`)];
@@ -44,6 +49,10 @@ export async function keyboardFaults(page) {
   const watch = await page.evaluateHandle(watchFocus);
   const stops = await watch.evaluate((w) => w.stops);
   // The last control is at least stops - 1 presses away. A date takes four.
-  for (let i = 1; i <= 4 * stops && (i < stops || !await watch.evaluate((w) => w.done())); i++) await page.keyboard.press('Tab');
+  for (let i = 1; i <= 4 * stops; i++) {
+    const isDone = i >= stops && await watch.evaluate((w) => w.done());
+    if (isDone) break;
+    await page.keyboard.press('Tab');
+  }
   return watch.evaluate((w) => w.finish());
 }

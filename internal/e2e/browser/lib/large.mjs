@@ -3,33 +3,67 @@ import { languages } from '../../../../internal/apps/webwallet/page/ui/text.js';
 
 /** @import { Page } from 'playwright-core' */
 
-const load = async (/** @type {string} */ code) => Object.assign({}, ...await Promise.all(['', 'more/'].map(async (folder) =>
-  (await import(`../../../../internal/apps/webwallet/page/texts/${folder}${code}.js`)).default)));
-const texts = Object.fromEntries(await Promise.all(Object.keys(languages).map(async (code) => [code, await load(code)])));
+/** The wallet's texts, by language and key. */
+const texts = {};
+for (const code of Object.keys(languages)) {
+  const main = await import(`../../../../internal/apps/webwallet/page/texts/${code}.js`);
+  const more = await import(`../../../../internal/apps/webwallet/page/texts/more/${code}.js`);
+  texts[code] = { ...main.default, ...more.default };
+}
 
 /** The languages beside the one in which Chromium shows the wallet. Other pages and browsers have none. @param {Page} page */
 export async function otherLanguages(page) {
-  const shown = page.context().browser()?.browserType().name() === 'chromium'
-    && await page.evaluate(() => document.querySelector('script[src$="/page/main.js"]') && document.documentElement.lang);
+  if (page.context().browser()?.browserType().name() !== 'chromium') return [];
+  const shown = await page.evaluate(() => {
+    const isWallet = document.querySelector('script[src$="/page/main.js"]') !== null;
+    return isWallet ? document.documentElement.lang : '';
+  });
   return shown ? Object.keys(languages).filter((code) => code !== shown) : [];
 }
 
 /** @type {Map<string, {pattern: RegExp, to: string, letters: number}[]>} */
 const dictionaries = new Map();
 
-/** The texts of one language as patterns, each with its translation. The one with the most letters comes first. */
-function dictionary(/** @type {string} */ from, /** @type {string} */ to) {
-  const forms = (/** @type {any} */ text) => (typeof text === 'string' ? [text] : [text.one, text.other]);
-  if (!dictionaries.has(from + to)) {
-    dictionaries.set(from + to, Object.keys(texts[from]).flatMap((key) => forms(texts[from][key]).map((text, i) => {
-      const names = new Set();
-      const source = text.replace(/[.*+?^$()|[\]\\]/g, '\\$&')
-        .replace(/\{(\w+)\}/g, (_, name) => (names.has(name) ? '.+' : names.add(name) && `(?<${name}>.+)`));
+/** Turns a text with {placeholders} into a pattern with named groups. @param {string} text */
+function patternOf(text) {
+  const names = new Set();
+  const escaped = text.replace(/[.*+?^$()|[\]\\]/g, '\\$&');
+  const source = escaped.replace(/\{(\w+)\}/g, (_, name) => {
+    if (names.has(name)) return '.+';
+    names.add(name);
+    return `(?<${name}>.+)`;
+  });
+  return new RegExp(`^${source}$`);
+}
+
+const pluralForms = (text) => (typeof text === 'string' ? [text] : [text.one, text.other]);
+
+/** Returns the texts of one language as patterns, each with its translation. The one with the most letters comes first. @param {string} from @param {string} to */
+function dictionary(from, to) {
+  const cached = dictionaries.get(from + to);
+  if (cached) return cached;
+  const entries = [];
+  for (const key of Object.keys(texts[from])) {
+    const translations = pluralForms(texts[to][key]);
+    for (const [i, text] of pluralForms(texts[from][key]).entries()) {
       const letters = text.replace(/\{\w+\}|\P{L}/gu, '').length;
-      return { pattern: new RegExp(`^${source}$`), to: forms(texts[to][key])[i], letters };
-    })).filter(({ letters }) => letters > 2).sort((a, b) => b.letters - a.letters));
+      if (letters > 2) entries.push({ pattern: patternOf(text), to: translations[i], letters });
+    }
   }
-  return dictionaries.get(from + to) ?? [];
+  entries.sort((a, b) => b.letters - a.letters);
+  dictionaries.set(from + to, entries);
+  return entries;
+}
+
+/** Translates a text as the page shows it, including the values of its placeholders. Unknown parts stay as they are. @param {string} text @param {ReturnType<typeof dictionary>} entries @returns {string} */
+function translateText(text, entries) {
+  const parts = text.split(' · ').map((part) => {
+    const entry = entries.find(({ pattern }) => pattern.test(part));
+    if (entry?.to === undefined) return part;
+    const values = entry.pattern.exec(part).groups ?? {};
+    return entry.to.replace(/\{(\w+)\}/g, (_, name) => translateText(values[name] ?? '1', entries));
+  });
+  return parts.join(' · ');
 }
 
 /**
@@ -39,21 +73,20 @@ function dictionary(/** @type {string} */ from, /** @type {string} */ to) {
  */
 export async function translate(page, code, task) {
   const shown = await page.evaluateHandle(() => {
-    const [walker, nodes] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), []];
-    while (walker.nextNode()) if (walker.currentNode.parentElement?.localName !== 'option') nodes.push(walker.currentNode);
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+    const nodes = [];
+    while (walker.nextNode()) { if (walker.currentNode.parentElement?.localName !== 'option') { nodes.push(walker.currentNode); } }
     return nodes;
   });
   const [lang, ...before] = await shown.evaluate((nodes) => [document.documentElement.lang, ...nodes.map((node) => node.data)]);
-  /** @type {(text: string) => string} */
-  const inWords = (text) => text.split(' · ').map((part) => {
-    const { pattern, to } = dictionary(lang, code).find(({ pattern }) => pattern.test(part)) ?? {};
-    return to?.replace(/\{(\w+)\}/g, (_, name) => inWords(pattern?.exec(part)?.groups?.[name] ?? '1')) ?? part;
-  }).join(' · ');
-  const put = (/** @type {string[]} */ all) => shown.evaluate((nodes, [tag, ...words]) => {
+  const translated = before.map((text) => translateText(text, dictionary(lang, code)));
+
+  /** @param {string[]} all */
+  const put = (all) => shown.evaluate((nodes, [tag, ...words]) => {
     document.documentElement.lang = tag;
     nodes.forEach((node, i) => { node.data = words[i]; });
   }, all);
-  await put([code, ...before.map(inWords)]);
+  await put([code, ...translated]);
   await task();
   await put([lang, ...before]);
 }
@@ -65,7 +98,8 @@ const sessions = new WeakMap(); // by page; closing one would also remove the pa
 export async function textSize(page, percent, task) {
   const cdp = sessions.get(page) ?? await page.context().newCDPSession(page);
   sessions.set(page, cdp);
-  const set = (/** @type {number} */ standard) => cdp.send('Page.setFontSizes', { fontSizes: { standard } });
+  /** @param {number} standard */
+  const set = (standard) => cdp.send('Page.setFontSizes', { fontSizes: { standard } });
   await set(16 * percent / 100);
   await task();
   await set(16);
@@ -79,8 +113,12 @@ export const layoutFaults = (page) => page.evaluate(() => {
   for (const tab of document.querySelectorAll('nav a')) {
     if (tab.getBoundingClientRect().right > clientWidth) faults.push(`the tab ${tab.textContent} is out of reach`);
   }
-  const [walker, range] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range()];
-  for (let node; document.querySelector('script[src$="/page/main.js"]') && (node = walker.nextNode());) {
+  const isWallet = document.querySelector('script[src$="/page/main.js"]') !== null;
+  if (!isWallet) return faults;
+  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+  const range = new Range();
+  while (walker.nextNode()) {
+    const node = walker.currentNode;
     range.selectNode(node);
     if (range.getClientRects().length < 2 || node.parentElement?.closest('code, .code, .hidden-visually')) continue;
     for (const { 0: word, index } of node.data.matchAll(/(?<=^|\s)\p{L}{2,12}(?=[.,:;?!]?(\s|$))/gu)) {

@@ -24,14 +24,26 @@ function fileOf(path) {
 export async function serveWorkTree(port) {
   const proxy = createServer(async (asked, answer) => {
     const file = fileOf(new URL(asked.url ?? '', 'http://localhost').pathname);
-    const text = file && await readFile(file).catch(() => undefined);
-    if (file && !text) return void answer.writeHead(404).end();
-    const path = file ? '/livez' : asked.url; // all answers have the page's policy
-    asked.pipe(request({ host: '127.0.0.1', port, path, method: asked.method, headers: asked.headers }, (real) => {
-      if (!file) return void real.pipe(answer.writeHead(real.statusCode ?? 502, real.headers));
-      delete real.resume().headers['content-length'];
-      answer.writeHead(200, { ...real.headers, 'content-type': mediaTypes[extname(file)] ?? 'application/json' }).end(text);
-    }).on('error', () => answer.destroy()));
+    const text = file ? await readFile(file).catch(() => undefined) : undefined;
+    if (file && !text) {
+      answer.writeHead(404).end();
+      return;
+    }
+    // For a local file, the host only supplies the headers. All its responses have the page's security policy.
+    const path = file ? '/livez' : asked.url;
+    const forwarded = request({ host: '127.0.0.1', port, path, method: asked.method, headers: asked.headers }, (real) => {
+      if (!file) {
+        answer.writeHead(real.statusCode ?? 502, real.headers);
+        real.pipe(answer);
+        return;
+      }
+      real.resume();
+      const headers = { ...real.headers, 'content-type': mediaTypes[extname(file)] ?? 'application/json' };
+      delete headers['content-length'];
+      answer.writeHead(200, headers).end(text);
+    });
+    forwarded.on('error', () => answer.destroy());
+    asked.pipe(forwarded);
   });
   await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
   return /** @type {import('node:net').AddressInfo} */ (proxy.address()).port;

@@ -1,4 +1,4 @@
-// The login that an attestor has already: npm's oidc-provider, with a page on which a customer types her name.
+// An OpenID Connect provider (npm's oidc-provider) that stands for an attestor's existing login. It asks only for a name.
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -22,7 +22,10 @@ export async function startLogin(port, client, customers) {
     claims: { phone: ['phone_number', 'phone_number_verified'], profile: ['name'], email: ['email'] },
     features: { devInteractions: { enabled: false } },
     ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
-    findAccount: (_, sub) => customers[sub] && { accountId: sub, claims: () => ({ sub, ...customers[sub] }) },
+    findAccount: (_, sub) => {
+if (!customers[sub]) return undefined;
+return { accountId: sub, claims: () => ({ sub, ...customers[sub] }) };
+},
   });
   const serve = provider.callback();
   const server = createServer(async (asked, answer) => {
@@ -32,8 +35,10 @@ export async function startLogin(port, client, customers) {
     if (typed.has('cancel')) return provider.interactionFinished(asked, answer, { error: 'access_denied' });
     const accountId = typed.get('name') ?? '';
     const grant = new provider.Grant({ accountId, clientId: client.client_id });
-    grant.addOIDCScope((await provider.interactionDetails(asked, answer)).params.scope);
-    return provider.interactionFinished(asked, answer, { login: { accountId }, consent: { grantId: await grant.save() } });
+    const { params } = await provider.interactionDetails(asked, answer);
+    grant.addOIDCScope(params.scope);
+    const grantId = await grant.save();
+    return provider.interactionFinished(asked, answer, { login: { accountId }, consent: { grantId } });
   });
   await once(server.listen(port, '127.0.0.1'), 'listening');
   return () => server.close().closeAllConnections();

@@ -1,7 +1,7 @@
 // Counts what a task costs a person: taps, screens, passkey ceremonies, words and waiting.
 import assert from 'node:assert/strict';
 
-/** Runs in each page. It reports her taps, and each visible text once, with the title of its screen. */
+/** Runs in each page. It reports each tap, and each visible text once, with the title of its screen. */
 function watch() {
   const seen = new WeakMap();
   const look = () => {
@@ -9,8 +9,10 @@ function watch() {
     const title = document.querySelector('main:not([inert]) h1')?.textContent;
     if (!title) return;
     const texts = [];
-    for (const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT); walker.nextNode();) {
-      const node = walker.currentNode, parent = node.parentElement;
+    const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+while (walker.nextNode()) {
+      const node = walker.currentNode
+      const parent = node.parentElement;
       const visible = parent.localName === 'option' ? parent.selected && parent.closest('select').checkVisibility()
         : parent.checkVisibility();
       if (!visible || seen.get(node) === title) continue;
@@ -23,20 +25,28 @@ function watch() {
   addEventListener('click', () => { look(); window.metered({ tap: Date.now() }); }, true);
 }
 
-/** @param {import('./phone.mjs').Phone} p */
+/** Installs the counters on a phone's page. @param {import('./phone.mjs').Phone} p */
 export async function meter({ page, cdp }) {
-  let now, tapped, lastChange;
+  let now
+  let tapped
+  let lastChange;
   await page.exposeFunction('metered', ({ tap, changed, screen, texts }) => {
     tapped = tap ?? tapped;
     lastChange = changed ?? lastChange;
-    if (tap && now) now.taps++;
-    else if (screen) now?.screens.set(screen, [...now.screens.get(screen) ?? [], ...texts]);
+    if (!now) return;
+    if (tap) { now.taps++; }
+    else if (screen) {
+      const earlier = now.screens.get(screen) ?? [];
+      now.screens.set(screen, [...earlier, ...texts]);
+    }
   });
   await page.addInitScript(watch);
-  for (const event of ['credentialAdded', 'credentialAsserted']) cdp.on(`WebAuthn.${event}`, () => now && now.ceremonies++);
+  for (const event of ['credentialAdded', 'credentialAsserted']) { cdp.on(`WebAuthn.${event}`, () => {
+if (now) now.ceremonies++;
+}); }
   return {
     /**
-     * Taps a control, which must be in view without scrolling. Waiting lasts until the last change of a page before next has
+     * Taps a control, which must be in view without scrolling. Waiting lasts until the last change of a page before `next` has
      * settled. The page's own times count, since Playwright looks only every half second after a while.
      */
     async tap(control, next) {

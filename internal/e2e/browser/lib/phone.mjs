@@ -1,4 +1,4 @@
-// A phone is a browser context of its own, with a virtual authenticator. It notes what must never happen in a journey.
+// A phone is a browser context of its own, with a virtual authenticator. It records console errors and requests, so that a journey fails for an error or a leak.
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { chromium } from 'playwright-core';
@@ -23,7 +23,10 @@ function launch(program) {
 }
 
 export async function closeBrowser() {
-  for (const browser of Object.values(browsers)) await (await browser).close();
+  for (const launching of Object.values(browsers)) {
+const browser = await launching;
+await browser.close();
+}
   browsers = {};
 }
 
@@ -46,6 +49,7 @@ const did = 'did(:|%3A)dcann(:|%3A)[a-z]{2}(:|%3A)[a-z2-7]+';
 const toHost = new RegExp(`^(/|/v1/offers|/[a-z]+\\.(json|ico)|/(page|files)/[a-z0-9/.-]+|/keyrings/${did}(\\?fresh=true)?`
   + `|/v1/records/${did}(/bundle)?(\\?((consistency|sealed|hint|from|version)=[a-z0-9]+&?)+)?)$`);
 
+
 export class Phone {
   /** @type {string[]} */
   faults = [];
@@ -64,9 +68,11 @@ export class Phone {
     this.context = context;
     this.page = page;
     this.cdp = cdp;
-    context.on('console', (message) => void (message.type() === 'error' && this.faults.push(message.text())));
-    context.on('weberror', (error) => void this.faults.push(`uncaught: ${error.error().stack}`));
-    context.on('request', (request) => void this.requests.push(request));
+    context.on('console', (message) => {
+if (message.type() === 'error') this.faults.push(message.text());
+});
+    context.on('weberror', (error) => this.faults.push(`uncaught: ${error.error().stack}`));
+    context.on('request', (request) => this.requests.push(request));
   }
 
   /**
@@ -91,14 +97,28 @@ export class Phone {
    */
   allow(pattern) { this.allowed.push(pattern); }
 
-  /** Returns the errors on the console, which include violations of the policy, and what the host should not have got. */
+  /** Returns the passkeys in the virtual authenticator. */
+  async passkeys() {
+    const { credentials } = await this.cdp.send('WebAuthn.getCredentials', { authenticatorId: this.authenticatorId });
+    return credentials;
+  }
+
+  /** Returns how often the first passkey has been used. */
+  async passkeyUses() {
+    const [passkey] = await this.passkeys();
+    return passkey.signCount;
+  }
+
+  /** Returns the errors on the console, which include violations of the policy, and the requests that the host must not get. */
   findings() {
     const found = this.faults.filter((fault) => !this.allowed.some((pattern) => pattern.test(fault)));
-    for (const request of this.requests.filter((r) => world.wallet && r.url().startsWith(`${world.wallet.url}/`))) {
+    const hostRequests = this.requests.filter((r) => world.wallet && r.url().startsWith(`${world.wallet.url}/`));
+    for (const request of hostRequests) {
       const { pathname, search } = new URL(request.url());
       const sent = decodeURIComponent(pathname + search) + JSON.stringify(request.headers());
-      if (request.method() !== 'GET' || !(toHost.test(pathname + search) || pathname === '/livez')
-        || 'authorization' in request.headers() || [...secrets].some((text) => sent.includes(text))) {
+      const isAllowedPath = toHost.test(pathname + search) || pathname === '/livez';
+      const leaks = 'authorization' in request.headers() || [...secrets].some((text) => sent.includes(text));
+      if (request.method() !== 'GET' || !isAllowedPath || leaks) {
         found.push(`the host must not get ${request.method()} ${pathname}${search}`);
       }
     }
@@ -112,7 +132,8 @@ export class Phone {
  *   derive secrets; synced: whether they say that they are backed up; program: 'chromium' for what its shell lacks
  */
 export async function phone({ prf = true, synced = false, program = 'chromium-headless-shell', ...options } = {}) {
-  const browser = await (browsers[program] ??= launch(program));
+  browsers[program] ??= launch(program);
+  const browser = await browsers[program];
   const context = await browser.newContext(
     { viewport: phoneSize, locale: 'en-GB', timezoneId: 'UTC', reducedMotion: 'reduce', ...options });
   context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || patience);
@@ -120,11 +141,12 @@ export async function phone({ prf = true, synced = false, program = 'chromium-he
   const made = new Phone(context, page, await context.newCDPSession(page));
   phones.push(made);
   await made.cdp.send('WebAuthn.enable');
-  ({ authenticatorId: made.authenticatorId } = await made.cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
+  const { authenticatorId } = await made.cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
     protocol: 'ctap2', ctap2Version: 'ctap2_1', transport: 'internal', hasResidentKey: true, hasUserVerification: true,
     isUserVerified: true, automaticPresenceSimulation: true, hasPrf: prf,
     defaultBackupEligibility: synced, defaultBackupState: synced,
-  } }));
+  } });
+made.authenticatorId = authenticatorId;
   return made;
 }
 
@@ -136,11 +158,11 @@ export async function closePhones(failed) {
   const found = [];
   for (const p of phones.splice(0)) {
     found.push(...p.findings());
-    const shown = failed && await p.page.locator('body').innerText({ timeout: 2000 }).catch(() => '');
+    const shown = failed ? await p.page.locator('body').innerText({ timeout: 2000 }).catch(() => '') : '';
     if (shown) found.push(`${p.page.url().slice(0, 100)} shows:\n${shown.slice(0, 1500)}`);
     await p.context.close();
   }
   const log = world.wallet?.log() ?? '';
-  if (['did:dcann:', ...secrets].some((text) => log.includes(text))) found.push(`the host's log tells too much:\n${log}`);
+  if (['did:dcann:', ...secrets].some((text) => log.includes(text))) { found.push(`the host's log tells too much:\n${log}`); }
   return found;
 }

@@ -17,7 +17,9 @@ const dir = mkdtempSync(join(tmpdir(), 'dcann-journeys-'));
 export const bin = process.env.JOURNEY_BIN ?? dir;
 const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('DCANN_'));
 const env = { ...Object.fromEntries(inherited), XDG_DATA_HOME: dir };
-const zone = ['--zone', join(dir, 'zone'), '--zone-root', join(dir, 'zone', '1.root.json')];
+const zoneDir = join(dir, 'zone');
+const zoneRoot = join(zoneDir, '1.root.json');
+const zone = ['--zone', zoneDir, '--zone-root', zoneRoot];
 
 /** @type {Set<Server>} */
 const servers = new Set();
@@ -29,7 +31,7 @@ process.on('exit', () => {
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
 /**
- * Asks until the answer is truthy, and returns it. An error counts as not yet.
+ * Polls until the result is truthy, and returns it. An error is retried.
  * @template T
  * @param {string} what
  * @param {() => T | Promise<T>} ask
@@ -37,13 +39,15 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
  */
 export async function until(what, ask) {
   let cause;
-  for (const end = Date.now() + patience; Date.now() < end; await pause(100)) {
+  const deadline = Date.now() + patience;
+while (Date.now() < deadline) {
     try {
       const answer = await ask();
       if (answer) return answer;
     } catch (error) {
       cause = error;
     }
+    await pause(100);
   }
   throw new Error(`waited in vain for ${what}`, { cause });
 }
@@ -75,7 +79,10 @@ export class Server {
 
   /** Starts it unless it runs, and waits until it answers. */
   async start() {
-    if (this.process) return void this.process.kill('SIGCONT');
+    if (this.process) {
+this.process.kill('SIGCONT');
+return;
+}
     rmSync(readyFile(this.label), { force: true });
     const log = openSync(this.file, 'a');
     const child = spawn(resolve(bin, this.command[0]), this.command.slice(1), { env, stdio: ['ignore', log, log] });
@@ -114,9 +121,11 @@ const readyFile = (name) => join(dir, `${name}.ready`);
  * @param {string} name
  * @param {string[]} args of a server of dcann
  */
-export const dcannServer = (name, args) => new Server(name,
-  ['dcann', ...args, ...zone, '--ready-file', readyFile(name),
-    ...(['serve', 'gate', 'wallet'].includes(args[0]) ? ['--min-free', '32MiB'] : [])], () => existsSync(readyFile(name)));
+export function dcannServer(name, args) {
+  const command = ['dcann', ...args, ...zone, '--ready-file', readyFile(name)];
+  if (['serve', 'gate', 'wallet'].includes(args[0])) command.push('--min-free', '32MiB');
+  return new Server(name, command, () => existsSync(readyFile(name)));
+}
 
 /**
  * Runs dcann, and returns its output without the last newline. A failure has the members code and stderr.
@@ -127,7 +136,8 @@ async function run(args, options = {}) {
   const running = promisify(execFile)(join(bin, 'dcann'), args,
     { cwd: dir, env: { ...env, ...options.env }, maxBuffer: 1 << 28 });
   running.child.stdin?.on('error', () => {}).end(options.input); // a command need not read its input
-  return (await running).stdout.trimEnd();
+  const { stdout } = await running;
+return stdout.trimEnd();
 }
 
 let demos = 0;
@@ -137,7 +147,8 @@ let demos = 0;
  * @param {string[]} [flags]
  */
 export async function startDemo(flags = []) {
-  const name = `demo${++demos}`;
+  demos++;
+const name = `demo${demos}`;
   await build();
   const link = /^ {3}(shop|wallet|explorer) +(http\S+)/gm;
   /** @returns {Record<string, string>} */
@@ -156,7 +167,7 @@ export async function startDemo(flags = []) {
  */
 export function dcann(command, { country = 'xz', wallet = 'nobody', input } = {}) {
   return run(typeof command === 'string' ? command.split(' ') : command, { input, env: {
-    DCANN_REGISTRY: world[country].url, DCANN_WALLET: join(dir, 'wallets', wallet), DCANN_ZONE: zone[1], DCANN_ZONE_ROOT: zone[3],
+    DCANN_REGISTRY: world[country].url, DCANN_WALLET: join(dir, 'wallets', wallet), DCANN_ZONE: zoneDir, DCANN_ZONE_ROOT: zoneRoot,
     DCANN_TIMEOUT: '2m', DCANN_RETRY: '2m', DCANN_PROOF_WAIT: '2m',
   } });
 }
@@ -173,12 +184,13 @@ let registered = 0;
  * @returns {Promise<Organisation>}
  */
 export async function register(name, flags, { country = 'xz', accredited = true } = {}) {
-  const rotation = join(dir, `org${++registered}.pem`);
+  registered++;
+const rotation = join(dir, `org${registered}.pem`);
   const key = rotation.replace(/\.pem$/, '-sign.pem');
   await Promise.all([rotation, key].map((file) => run(['key', 'new', '--out', file])));
   const id = await dcann(['org', 'create', '--rotation', rotation, '--sign-key', key, '--name', name, ...flags.split(' ')],
     { country });
-  if (accredited) await dcann(`org status --accreditation-key ${country}/accreditation.pem --status active ${id}`, { country });
+  if (accredited) { await dcann(`org status --accreditation-key ${country}/accreditation.pem --status active ${id}`, { country }); }
   await dcann(['prove', id], { country });
   return { id, name, key, rotation };
 }
@@ -207,15 +219,21 @@ export async function freePorts(count) {
     if (drawn.has(port)) continue;
     drawn.add(port);
     const server = createServer().listen(port, '127.0.0.1');
-    await once(server, 'listening').then(() => held.set(port, server), () => {});
+    try {
+      await once(server, 'listening');
+      held.set(port, server);
+    } catch {
+      // The port is in use, so try another.
+    }
   }
   await Promise.all([...held.values()].map((server) => once(server.close(), 'close')));
   return [...held.keys()];
 }
 
-/** @param {number[]} ports four */
+/** Founds two countries and the root zone that lists them, and starts their nodes. @param {number[]} ports two for each country */
 async function startCountries(ports) {
-  const line = (/** @type {string} */ text) => run(text.split(' '));
+  /** @param {string} text */
+  const line = (text) => run(text.split(' '));
   const codes = /** @type {const} */ (['xz', 'xy']);
   await Promise.all(codes.map(async (code, i) => {
     const [peer, http] = ports.slice(2 * i).map((port) => `127.0.0.1:${port}`);

@@ -8,15 +8,26 @@ import { begin, comeBack, complains, visit } from './steps-passport.mjs';
 test('she reaches her files at a provider that has closed its record, and stores no more there', async () => {
   const p = await phone();
   const vault = await startVault('closing', 'Closing Vault', 'xz', ...await freePorts(1));
-  const host = (path) => p.page.evaluate((to) => fetch(to).then(async (r) => `${r.status} ${await r.text()}`), path);
+  const host = (path) => p.page.evaluate(async (url) => {
+    const response = await fetch(url);
+    return `${response.status} ${await response.text()}`;
+  }, path);
+  const isListed = async () => {
+    const providers = await host('/providers.json');
+    return providers.includes(vault.id);
+  };
   await p.open();
-  await until('the host to list the vault', async () => (await host('/providers.json')).includes(vault.id));
+  await until('the host to list the vault', isListed);
   await begin(p, { vault: 'Closing Vault' });
   await addFolder(p, 'Purchases');
   await upload(p, ['a.txt', 'hello']);
-  await dcann(`org deactivate --key ${vault.rotation} ${vault.id}`);
-  await until('the host to drop the vault', async () => !(await host('/providers.json')).includes(vault.id)
-    && (await host(`/v1/records/${vault.id}`)).includes('"deactivated"'));
+
+await dcann(`org deactivate --key ${vault.rotation} ${vault.id}`);
+  await until('the host to drop the vault', async () => {
+    if (await isListed()) return false;
+    const record = await host(`/v1/records/${vault.id}`);
+    return record.includes('"deactivated"');
+  });
   await p.open();
   await comeBack(p);
   await visit(p, '#/data/purchases', 'Purchases');

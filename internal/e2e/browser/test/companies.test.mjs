@@ -1,9 +1,9 @@
-// One row for each company, the link that leads to it, pictures that are not shown, and the wallet on a home screen.
+// Tests the list of permissions by company, pictures that cannot be shown, and installing the wallet on a home screen.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { check, phone, test, world } from '../lib/index.mjs';
-import { addFolder, filesUnder, requestLink, says, sentBack, upload } from './steps-grants.mjs';
+import { addFolder, filesUnder, requestLink, says, upload, waitForGrant } from './steps-grants.mjs';
 import { grantOne } from './steps-move.mjs';
 import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
 
@@ -12,11 +12,12 @@ const question = 'Corner Shop asks for your data';
 test('a company has one row; a narrower yes ends the first; she is told what remains, and one button ends all', async () => {
   const p = await phone();
   const revoked = (name, vault) => assert.rejects(filesUnder(name, vault), { reason: 'revoked' });
-  async function yes(folder, told, detail, days) {
+  /** Approves a request of the shop for one folder, and returns the grant's name. `notice` must appear on the consent screen, `detail` changes the request, and `days` shortens the grant. */
+  async function yes(folder, { notice, detail, days } = {}) {
     await visit(p, await requestLink({ detail }), question);
-    if (told) await says(p, told);
-    if (told && !detail) await check(p.page, 'request-already');
-    for (const box of await p.page.locator('input[name=folder]').all()) await box.setChecked(await box.inputValue() === folder);
+    if (notice) await says(p, notice);
+    if (notice && !detail) await check(p.page, 'request-already');
+    for (const box of await p.page.locator('input[name=folder]').all()) { await box.setChecked(await box.inputValue() === folder); }
     if (days) await p.page.getByLabel('Allow it for').selectOption(days);
     await press(p, 'Yes, allow');
     if (days) {
@@ -24,7 +25,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
       await check(p.page, 'request-narrower');
       await answer(p, 'End it, and allow less');
     }
-    const name = (await sentBack(p)).get('grant');
+    const name = await waitForGrant(p);
     await p.open();
     await comeBack(p);
     return name;
@@ -32,17 +33,19 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await begin(p);
   await addFolder(p, 'Purchases');
   await says(p, /^Private$/);
-  const first = await yes('purchases');
+// An equal grant leaves the first one live. A narrower one ends both.
+const first = await yes('purchases');
   const equal = await yes('purchases');
   await filesUnder(first);
-  const second = await yes('purchases', 'yes to Corner Shop before', undefined, '7');
+  const second = await yes('purchases', { notice: 'yes to Corner Shop before', days: '7' });
   await revoked(first);
   await revoked(equal);
   await filesUnder(second);
   await says(p, 'Shared with 1 company');
   assert.doesNotMatch(await p.page.locator('main').innerText(), /Private/);
 
-  const other = await grantOne(p, { detail: { actions: ['append'] } });
+// The shop gets more grants, at two vaults, and still has one row.
+const other = await grantOne(p, { detail: { actions: ['append'] } });
   await p.page.goto(world.shop.url);
   await follow(p, 'Connect your passport');
   await comeBack(p);
@@ -53,13 +56,14 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await says(p, 'Current (3)');
   await addFolder(p, 'Returns', { vault: 'Vault Two' });
   const pays = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } };
-  const paid = await yes('returns', 'May add to: Purchases', pays);
-  await yes('returns', 'May read: Returns', pays);
+  const paid = await yes('returns', { notice: 'May add to: Purchases', detail: pays });
+  await yes('returns', { notice: 'May read: Returns', detail: pays });
   await filesUnder(paid, world.vault2);
 
   await visit(p, '#/permissions', 'Permissions');
   await says(p, 'Current (1)');
-  for (const text of ['May read: Purchases', 'May read and add to: Purchases', 'May read: Returns', 'Paid: €0.25 once']) {
+  const texts = ['May read: Purchases', 'May read and add to: Purchases', 'May read: Returns', 'Paid: €0.25 once'];
+  for (const text of texts) {
     await says(p, text);
   }
   await check(p.page, 'companies');
@@ -73,7 +77,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await check(p.page, 'company-remains');
   await revoked(other);
 
-  // One vault is silent. The grants of the other end all the same.
+  // One vault is unreachable. The grants of the other end all the same.
   await p.page.route(`${world.vault2.url}/**`, (route) => route.abort());
   await answer(p, 'Take all back');
   await complains(p, /At Vault Two, this is not taken back yet: “May read: Returns”\. Anything/);

@@ -1,7 +1,8 @@
-// A comparison with peers: a real coalition, whose other members are made up.
+// Tests comparing one's answers with those of peers, at a real coalition, whose other members are made up.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fetchText, hostURL } from '../lib/http.mjs';
 import { check, dcann, phone, register, test, until, world } from '../lib/index.mjs';
 import { dcannServer, freePorts } from '../lib/world.mjs';
 import { says } from './steps-grants.mjs';
@@ -26,13 +27,15 @@ async function startCoalition() {
 test('she answers a coalition, sees her place in a group that nobody learns, and withdraws', async () => {
   const club = await startCoalition();
   const joined = dcann(`bench members ${club.id} --provider ${world.vault.id},${world.vault2.id} -n 300`);
-  const members = async () => Object.values(JSON.parse(await dcann('coalition status --data club -o json')).gates)
-    .reduce((sum, gate) => sum + gate.members, 0);
+  const members = async () => {
+    const { gates } = JSON.parse(await dcann('coalition status --data club -o json'));
+    return Object.values(gates).reduce((sum, gate) => sum + gate.members, 0);
+  };
   const p = await phone();
   const { page } = p;
   await begin(p);
   await until('the host to find the offer', async () =>
-    (await (await fetch(`${world.wallet.url.replace('dcann-wallet.', '')}/v1/offers`)).text()).includes(club.id));
+    (await fetchText(hostURL('/v1/offers'))).includes(club.id));
   await visit(p, '#/benefits', 'Benefits');
   await follow(p, /^Compare/);
   await shows(p, 'Compare');
@@ -60,7 +63,7 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await visit(p, '#/data', 'My data');
   await says(p, /^Comparison: Savings$/);
 
-  // Her browser never went to the coalition with a grant: the vault's receipts tell of her.
+  // The browser never sent the grant to the coalition, which learns of it from the vault's receipts.
   await joined;
   assert.match(await dcann('coalition publish --data club'), /: 301 counted$/);
   await visit(p, '#/compare', 'Compare');
@@ -69,7 +72,8 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   assert.match(await page.locator('tr.own').innerText(), /^20,000 to under 100,000\s+You/);
   await check(page, 'compare-chart');
 
-  const asked = p.requests.length;
+// Choosing a group sends no request to the coalition.
+const asked = p.requests.length;
   await page.getByLabel('From').selectOption('30');
   await dcann('wallet init --sheet comparer.txt', { wallet: 'comparer' });
   const expected = JSON.parse(await dcann(`compare show ${club.id} age=30..99 -o json`, { wallet: 'comparer' }));
@@ -87,7 +91,7 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
     ['benchmarks', 'offers', 'questions'].map((name) => `${club.url}/.well-known/dcann-${name}`));
 
   // A table that somebody has changed on its way is not drawn.
-  const [header, payload, signature] = (await (await fetch(`${club.url}/.well-known/dcann-benchmarks`)).text()).split('.');
+  const [header, payload, signature] = (await fetchText(`${club.url}/.well-known/dcann-benchmarks`)).split('.');
   const altered = JSON.parse(Buffer.from(payload, 'base64url'));
   altered.counts[0][0]++;
   await page.route('**/dcann-benchmarks', (route) => route.fulfill({ headers: { 'access-control-allow-origin': '*' },

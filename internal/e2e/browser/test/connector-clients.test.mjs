@@ -47,10 +47,11 @@ async function startOpenIDClient(t, app) {
     if (url.pathname === '/') {
       checks = { pkceCodeVerifier: client.randomPKCECodeVerifier(), expectedState: client.randomState(),
         expectedNonce: client.randomNonce() };
-      return response.writeHead(302, { location: client.buildAuthorizationUrl(config, {
+const loginURL = client.buildAuthorizationUrl(config, {
         redirect_uri: `${app.url}/callback`, scope: 'openid profile email address', code_challenge_method: 'S256',
         code_challenge: await client.calculatePKCECodeChallenge(checks.pkceCodeVerifier),
-        state: checks.expectedState, nonce: checks.expectedNonce }).href }).end();
+        state: checks.expectedState, nonce: checks.expectedNonce });
+return response.writeHead(302, { location: loginURL.href }).end();
     }
     if (url.pathname !== '/callback') return response.writeHead(404).end();
     const tokens = await client.authorizationCodeGrant(config, url, checks);
@@ -109,7 +110,11 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   const connector = await startConnector('Tea Shop', { scopes: ['profile', 'email', 'address'],
     applications: apps.map(({ id, url, callback }) => ({ id, redirectURIs: [url + callback] })) });
   t.after(() => connector.stop());
-  for (const app of apps) await app.start(t, Object.assign(app, { issuer: connector.issuer, secret: connector.secrets[app.id] }));
+  for (const app of apps) {
+    app.issuer = connector.issuer;
+    app.secret = connector.secrets[app.id];
+    await app.start(t, app);
+  }
 
   const p = await phone({ synced: true });
   const arrives = async (app, text) => {
@@ -140,14 +145,17 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   const [id] = (await p.page.locator('body').innerText()).match(/did:\S+/) ?? [];
   await arrives(node, `${id} ada@example.org false Ada Example Bonn`);
 
-  for (const [app, text] of [[proxy, `${id} ada@example.org`], [apache, `${id} ada@example.org Ada Example`],
-    [python, `${id} ada@example.org`]]) {
+  const cases = [{ app: proxy, text: `${id} ada@example.org` }, { app: apache, text: `${id} ada@example.org Ada Example` },
+    { app: python, text: `${id} ada@example.org` }];
+  for (const { app, text } of cases) {
     await toWallet(app);
     await press(p, 'Sign in');
     await arrives(app, text);
   }
 
-  await p.page.goto(p.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`)).url());
+  // An answer cannot be replayed.
+  const lastAnswer = p.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`));
+  await p.page.goto(lastAnswer.url());
   await shows(p, 'This sign-in cannot go on');
   await check(p.page, 'connector-stopped');
   await toWallet(node);

@@ -1,4 +1,4 @@
-// A customer's life with two companies that run a connector, and the applications of docs/companies.md on the demo.
+// Tests a customer's grants, from the first sign-in to the revocation, at two companies that run a connector, and the applications of docs/companies.md on the demo.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,12 +10,13 @@ import { promisify } from 'node:util';
 import * as oidc from 'openid-client';
 import { Webhook } from 'standardwebhooks';
 import { startConnector } from '../lib/connector.mjs';
+import { fetchJSON } from '../lib/http.mjs';
 import { dcann, phone, startDemo, test, until, world } from '../lib/index.mjs';
 import { bin, freePorts, repository, Server, startVault } from '../lib/world.mjs';
 import { saved } from './steps-grants.mjs';
 import { begin, comeBack, follow, press, shows, visit } from './steps-passport.mjs';
 
-/** Starts a company's connector, and its application. That shows her town after a login, and keeps the events that verify. */
+/** Starts a company's connector, and its application. That shows the holder's town after a login, and keeps the events that verify. */
 async function startCompany(t, name) {
   const [port] = await freePorts(1);
   const url = `http://localhost:${port}`;
@@ -24,24 +25,28 @@ async function startCompany(t, name) {
   t.after(() => connector.stop());
   const config = await oidc.discovery(new URL(connector.issuer), 'web', connector.secrets.web, undefined,
     { execute: [oidc.allowInsecureRequests] });
-  const [events, pkceCodeVerifier] = [[], oidc.randomPKCECodeVerifier()];
+  const events = []
+  const pkceCodeVerifier = oidc.randomPKCECodeVerifier();
   const answer = async (request, response) => {
     const asked = new URL(request.url, url);
     if (asked.pathname === '/webhook') {
-      events.push({ ...new Webhook(connector.webhookSecret).verify(await text(request), request.headers), came: Date.now() });
+      const event = new Webhook(connector.webhookSecret).verify(await text(request), request.headers);
+      events.push({ ...event, came: Date.now() });
     } else if (asked.pathname === '/callback') {
-      response.write((await oidc.authorizationCodeGrant(config, asked, { pkceCodeVerifier })).claims().address.locality);
+      const tokens = await oidc.authorizationCodeGrant(config, asked, { pkceCodeVerifier });
+      response.write(tokens.claims().address.locality);
     } else if (asked.pathname === '/') {
-      response.writeHead(302, { location: oidc.buildAuthorizationUrl(config, { redirect_uri: `${url}/callback`, scope: 'openid address',
-        code_challenge: await oidc.calculatePKCECodeChallenge(pkceCodeVerifier), code_challenge_method: 'S256' }).href });
+      const loginURL = oidc.buildAuthorizationUrl(config, { redirect_uri: `${url}/callback`, scope: 'openid address',
+        code_challenge: await oidc.calculatePKCECodeChallenge(pkceCodeVerifier), code_challenge_method: 'S256' });
+response.writeHead(302, { location: loginURL.href });
     }
     response.end();
   };
   const server = createServer((request, response) => answer(request, response).catch((e) => response.writeHead(400).end(e.stack)));
   t.after(() => server.close().closeAllConnections());
   await once(server.listen(port, '127.0.0.1'), 'listening');
-  const api = async (path) =>
-    (await fetch(`${connector.api}/v1/customers/${path}`, { headers: { authorization: `Bearer ${connector.secrets.web}` } })).json();
+  const api = (path) =>
+    fetchJSON(`${connector.api}/v1/customers/${path}`, { headers: { authorization: `Bearer ${connector.secrets.web}` } });
   return { name, url, events, api, connector,
     told: (type) => until(`${name} to be told ${type}`, () => events.find((event) => event.type === `permission.${type}`)) };
 }
@@ -83,7 +88,7 @@ test('two companies follow her address through a change and a dead vault, until 
   for (const company of both) assert.equal((await company.told('granted')).data.customer, id);
   const town = async (company) => (await company.api(`${id}/records/address`)).record?.address.locality;
 
-  await p.clearStorage(); // all that her other device has is the passkey
+  await p.clearStorage(); // all that the holder's other device has is the passkey
   await arrive(flowers);
   await finish(flowers, 'Sign in');
   assert.equal((await flowers.api(id)).permissions.length, 1);
@@ -98,7 +103,8 @@ test('two companies follow her address through a change and a dead vault, until 
     assert.equal(await town(company), 'Newtown');
   }
 
-  await visit(p, '#/safety', 'Safety');
+// The vault dies, and the holder moves with a downloaded copy.
+await visit(p, '#/safety', 'Safety');
   const copy = await saved(p, 'Download everything');
   await vault.remove();
   await visit(p, '#/move-vault/copy', 'Move with my copy');
@@ -114,7 +120,8 @@ test('two companies follow her address through a change and a dead vault, until 
     await until(`${company.name} to read on`, async () => (await town(company)) === 'Newtown');
   }
 
-  await dcann(`connector backup --config ${flowers.connector.file} --to flowers.backup`);
+// Revoking one company's grant does not affect the other.
+await dcann(`connector backup --config ${flowers.connector.file} --to flowers.backup`);
   await follow(p, 'Permissions');
   const revoke = p.page.getByRole('button', { name: /: Flower Post$/ });
   await revoke.waitFor();
@@ -123,7 +130,8 @@ test('two companies follow her address through a change and a dead vault, until 
   const ending = await flowers.told('revoked');
   t.diagnostic(`from her press to the verified webhook: ${ending.came - pressed} ms`);
   assert.equal(ending.data.permission, flowers.events[0].data.permission);
-  assert.ok(Date.parse(ending.data.deleteBy) - Date.parse(ending.timestamp) > 29 * 864e5);
+  const daysToDelete = (Date.parse(ending.data.deleteBy) - Date.parse(ending.timestamp)) / 86_400_000;
+  assert.ok(daysToDelete > 29, `the data must be deleted in ${daysToDelete} days, want more than 29`);
   assert.equal((await flowers.api(`${id}/records/address`)).temporary, false);
   assert.equal(await town(paper), 'Newtown');
   assert.ok(!paper.events.some((event) => event.type === ending.type));
@@ -155,7 +163,8 @@ test("the manual's applications sign her in on the demo, show her purchases, and
     + `echo "$1" | dcann vault put purchases/purchase/${today.slice(0, 7)}.me.ndjson -`,
   JSON.stringify({ id: '1', orderDate: today, seller: 'Market', name: 'Plums', orderQuantity: 1, price: '2.50', priceCurrency: 'EUR' }));
 
-  for (const [language, file, program] of [['js', 'app.mjs', process.execPath], ['python', 'app.py', '/usr/bin/python3']]) {
+  const cases = [{ language: 'js', file: 'app.mjs', program: process.execPath }, { language: 'python', file: 'app.py', program: '/usr/bin/python3' }];
+  for (const { language, file, program } of cases) {
     assert.ok(block(language).split('\n').filter(Boolean).length < 40, `${file} has 40 lines or more`);
     writeFileSync(join(dir, file), block(language));
     const app = new Server(file, ['/bin/bash', ...inDemo(`exec '${program}' ${file}`)], () => fetch(url));
@@ -167,7 +176,7 @@ test("the manual's applications sign her in on the demo, show her purchases, and
     await follow(p, 'Sign in with your passport');
     await p.page.getByRole('button', { name: new URL(demo.links.wallet).host }).click();
     await p.page.waitForURL(`${demo.links.wallet}#*`);
-    await p.page.goto(await shell('dcann grant approve --yes "$1"', p.page.url())); // her wallet is the command line
+    await p.page.goto(await shell('dcann grant approve --yes "$1"', p.page.url())); // the holder's wallet is the command line
     assert.match(await p.page.locator('body').innerText(), new RegExp(`^${id}\n[^]*Plums`));
     const endings = () => app.log().match(new RegExp(`^permission.revoked ${id} \\d{4}-`, 'gm'))?.length ?? 0;
     await until('the grant', () => app.log().includes(`permission.granted ${id}`));

@@ -1,4 +1,4 @@
-// Her copy, and a move from it away from a dead vault.
+// Tests downloading a copy of all data, and moving with that copy away from a dead vault.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync } from 'node:fs';
@@ -32,9 +32,11 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   const p = await phone();
   const { id, terminal, put, files } = await withTerminal(p, 'dead');
   const hers = { 'a:b.txt': 'colon', 'A:b.txt': 'capital', '2026/nul.txt': 'device', 'z.txt': 'last' };
-  for (const [name, text] of Object.entries({ ...hers, 'damaged.txt': 'damaged before the copy' })) await put(name, text);
+  for (const [name, text] of Object.entries({ ...hers, 'damaged.txt': 'damaged before the copy' })) { await put(name, text); }
   damage('vault', 'damaged before the copy');
-  const [kept, unticked, revoked] = [await grantOne(p), await grantOne(p), await grantOne(p)];
+  const kept = await grantOne(p)
+  const unticked = await grantOne(p)
+  const revoked = await grantOne(p);
 
   await visit(p, '#/safety', 'Safety');
   await says(p, 'You have not downloaded a copy');
@@ -44,35 +46,38 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   const index = JSON.parse(execFileSync('unzip', ['-p', path, indexName]));
   assert.deepEqual(index.strands[0].files.map((file) => file.entry).sort(),
     ['purchases/2026/_nul.txt', 'purchases/A_b.txt', 'purchases/z.txt', 'purchases~2/a_b.txt']);
-  assert.deepEqual([index.passport, index.strands[0].missing, index.grants.length], [id, ['damaged.txt'], 3]);
+  assert.deepEqual(index.passport, id);
+  assert.deepEqual(index.strands[0].missing, ['damaged.txt']);
+  assert.equal(index.grants.length, 3);
   await visit(p, '#/data', 'My data');
   await visit(p, '#/safety', 'Safety');
   await says(p, 'Age of your last copy');
   await check(p.page, 'safety-copy');
 
-  // After the copy, she gives one more permission here, and revokes one on her other device.
+  // After the copy, the holder gives one more permission here, and revokes one on her other device.
   const later = await grantOne(p);
-  await says(p, 'Shared with 1 company'); // the screen has read her grants
+  await says(p, 'Shared with 1 company'); // the screen has read the holder's grants
   await p.page.route(`${world.vault.url}/**`, (route) => route.abort()); // so that this browser does not hear of the end
   await terminal(`grant revoke ${revoked}`);
   await world.vault.stop();
 
-  const sent = p.requests.length;
-  for (const [bad, complaint] of [
-    [Buffer.from('no ZIP'), 'not a copy of your data'],
-    [zip.subarray(0, -30), 'it is incomplete'],
-    [await edited(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })), '“purchases/z.txt” is damaged'],
-    [await edited(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })), 'an entry that no copy has'],
-    [await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, world.shop.id) })), 'another passport'],
-    [await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })),
-      'index.json” is damaged'],
-  ]) {
+// A bad copy is refused before anything reaches the new vault.
+const sent = p.requests.length;
+  const cases = [
+    { bad: Buffer.from('no ZIP'), complaint: 'not a copy of your data' },
+    { bad: zip.subarray(0, -30), complaint: 'it is incomplete' },
+    { bad: await edited(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })), complaint: '“purchases/z.txt” is damaged' },
+    { bad: await edited(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })), complaint: 'an entry that no copy has' },
+    { bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, world.shop.id) })), complaint: 'another passport' },
+    { bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })), complaint: 'index.json” is damaged' },
+  ];
+  for (const { bad, complaint } of cases) {
     await chooseCopy(p, bad);
     await complains(p, complaint);
   }
   assert.ok(!p.requests.slice(sent).some((r) => r.url().startsWith(world.vault2.url)), 'a bad copy has reached the new vault');
 
-  // She has unpacked the copy, and packed its folder again.
+  // The holder has unpacked the copy, and packed its folder again.
   const inFolder = (all) => Object.fromEntries(Object.entries(all).map(([name, text]) => [`x/${name}`, text]));
   await chooseCopy(p, await edited(zip, inFolder));
   await p.page.getByLabel('Vault Two').check();
@@ -88,16 +93,19 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   await check(p.page, 'move-copy-done');
   assert.deepEqual(await files(), hers);
   const successors = await p.page.locator('main li .code').allInnerTexts();
-  const reads = async () => (await Promise.allSettled(successors.map((name) => filesUnder(name, world.vault2))))
-    .filter(({ status }) => status === 'fulfilled').length;
+  const reads = async () => {
+    const results = await Promise.allSettled(successors.map((name) => filesUnder(name, world.vault2)));
+    return results.filter(({ status }) => status === 'fulfilled').length;
+  };
   assert.equal(await reads(), 3);
 
   await world.vault.start();
   await p.page.unrouteAll({ behavior: 'wait' });
   await visit(p, '#/data', 'My data');
   await until('the successor of the revoked grant to end', async () => (await reads()) === 2);
-  for (const [name, reason] of [[kept, 'replaced'], [later, 'replaced'], [unticked, 'revoked']])
-    await until(`an old grant to be ${reason}`, () => filesUnder(name).then(() => false, (error) => error.reason === reason));
+  const moreCases = [{ name: kept, reason: 'replaced' }, { name: later, reason: 'replaced' }, { name: unticked, reason: 'revoked' }];
+  for (const { name, reason } of moreCases)
+    { await until(`an old grant to be ${reason}`, () => filesUnder(name).then(() => false, (error) => error.reason === reason)); }
   await visit(p, '#/move-vault', 'Move to another vault');
   await says(p, 'Vault One still has folders that have moved to Vault Two');
 });
@@ -129,5 +137,7 @@ test('the browser and the command line each take the copy of the other', async (
   await shows(p, 'You have moved to Vault One');
   assert.deepEqual(await files(), hers);
   const successor = await p.page.locator('main li .code').innerText();
-  assert.equal(await (await (await filesUnder(successor)).get('a:b.txt')).content.text(), 'colon');
+  const shared = await filesUnder(successor);
+  const { content } = await shared.get('a:b.txt');
+  assert.equal(await content.text(), 'colon');
 });

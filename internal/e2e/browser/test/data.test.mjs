@@ -1,4 +1,4 @@
-// My data: folders and files.
+// Tests the screen "My data": adding, viewing, deleting and publishing folders and files.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -25,7 +25,8 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await shows(p, /^My cafe$/);
   await says(p, '#img-src-x-onerror-alert-1');
 
-  const picture = await p.page.screenshot({ clip: { x: 0, y: 0, width: 360, height: 200 } });
+// Hostile names and contents are shown as text.
+const picture = await p.page.screenshot({ clip: { x: 0, y: 0, width: 360, height: 200 } });
   await upload(p, [`${markup}.html`, `<script>alert(1)</script>`, 'text/html'], ['a%20b\u202e.txt', 'first'],
     ['photo.png', picture, 'image/png'], ['drawing.svg', '<svg onload="alert(1)"/>', 'image/svg+xml'],
     ['export.csv', Buffer.from('\ufeffBrötchen;0,45\r\n', 'utf16le'), 'text/csv'], ['backup.bin', Buffer.alloc(200_000)]);
@@ -34,8 +35,9 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await p.page.getByText('The file is in your vault').waitFor();
   await shows(p, /^My cafe$/); // the message comes before the new screen
   await check(p.page, 'folder');
-  for (const [name, text] of [[`${markup}.html`, '<script>alert(1)</script>'], ['drawing.svg', '<svg onload'],
-    ['export.csv', 'Brötchen;0,45'], ['backup.bin', 'only text and pictures'], ['a%20b_.txt', 'second']]) {
+  const cases = [{ name: `${markup}.html`, text: '<script>alert(1)</script>' }, { name: 'drawing.svg', text: '<svg onload' },
+    { name: 'export.csv', text: 'Brötchen;0,45' }, { name: 'backup.bin', text: 'only text and pictures' }, { name: 'a%20b_.txt', text: 'second' }];
+  for (const { name, text } of cases) {
     await follow(p, name);
     await shows(p, name);
     await says(p, text);
@@ -77,8 +79,8 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await press(p, 'Open it to everyone');
   await says(p, 'Who has permission');
   const open = await fetch(`${address}a%2520b_.txt`);
-  assert.deepEqual([await open.text(), open.headers.get('link')],
-    ['second', '<https://creativecommons.org/licenses/by/4.0/>; rel="license"']);
+  assert.equal(await open.text(), 'second');
+  assert.equal(open.headers.get('link'), '<https://creativecommons.org/licenses/by/4.0/>; rel="license"');
 
   // A new licence replaces the old one.
   await visit(p, '#/data/my-cafe/publish', 'Open to everyone');
@@ -101,7 +103,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await shows(p, /^My cafe$/);
   assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false);
 
-  // To list it in public opens no files.
+  // Listing a folder in public does not make its files readable.
   await visit(p, '#/data/my-cafe/edit', 'Edit “My cafe”');
   await p.page.getByLabel('Listed in public').check();
   await press(p, 'Save');

@@ -1,4 +1,4 @@
-// What she signs is what she saw and chose, whatever has come between.
+// Tests that a signed grant has exactly what the holder chose on the consent screen, also after a reload or another screen.
 import assert from 'node:assert/strict';
 import { readGrant } from '../../../../registry/client/js/index.js';
 import { shapes } from '../../../../registry/client/js/shapes.js';
@@ -9,7 +9,7 @@ import { begin, comeBack, follow, press, readSheet, shows, typeWordsBack, visit 
 
 const question = 'Wine Shop asks for your data';
 
-/** Registers the company. ask returns a link for some shapes; yes presses a button, and returns the grant that it has signed. */
+/** Registers the company. `ask` returns its request link for some shapes. `yes` presses a button, and returns the new grant, or undefined if none was signed. */
 async function setUp(p) {
   const [port] = await freePorts(1);
   const site = `http://localhost:${port}/`;
@@ -43,7 +43,7 @@ test('each choice on the consent screen is signed as she made it, after each det
   const p = await phone({ synced: true });
   const [{ ask, yes }, office] = await Promise.all([setUp(p), register('City Hall', '--role attestor --domain city.example')]);
 
-  // Before she has a passport, she can choose only the days.
+  // Before the holder has a passport, she can choose only the days.
   await p.open(await ask(['name']));
   await shows(p, question);
   await unfold(p);
@@ -67,7 +67,8 @@ test('each choice on the consent screen is signed as she made it, after each det
   await press(p, 'Add it');
   await shows(p, 'Identity document');
 
-  const choices = {
+// For each choice: how to make it, how the screen shows it, and how the grant reflects it.
+const choices = {
     days: {
       make: () => p.page.getByLabel('Allow it for').selectOption('7'),
       seen: () => says(p, '7 days, or until'),
@@ -91,7 +92,8 @@ test('each choice on the consent screen is signed as she made it, after each det
   };
   const csv = 'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n'
     + 'Amazon.de,302-1,2025-03-01T12:00:00Z,EUR,10,10,B01,1,Closed,Coffee\n';
-  const detours = {
+// Each detour leaves the consent screen, and returns to it.
+const detours = {
     async import() {
       await follow(p, 'Import an export');
       await p.page.getByLabel('Files', { exact: true }).setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
@@ -174,7 +176,8 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
     await p.page.goto('about:blank');
     await p.open(await ask(['purchase', 'email'], [{ type: 'urn:dcann:signin' }], { since, shapes: ['purchase'] }));
   };
-  const askedAgain = async (since, choose) => {
+/** Requires that a sign-in asks for consent, and that the next one does not. Returns the grant's first month. */
+const askedAgain = async (since, choose) => {
     await login(since);
     await press(p, 'Sign in');
     await shows(p, question);
@@ -241,7 +244,8 @@ test('the main terms say that later data goes out too, and mark what a company d
   await begin(p);
   const term = (name) => p.page.locator('.main-terms .facts > div', { hasText: name });
 
-  for (const [onward, words, marks] of [['none', 'To nobody', 0], [undefined, 'They do not say', 1]]) {
+  const cases = [{ onward: 'none', words: 'To nobody', marks: 0 }, { onward: undefined, words: 'They do not say', marks: 1 }];
+  for (const { onward, words, marks } of cases) {
     await openLink(p, await requestLink({ detail: { shapes: ['purchase'], onward } }), 'Corner Shop asks for your data');
     await term('They pass it on').getByText(words).waitFor();
     assert.equal(await term('They pass it on').locator('.warning svg').count(), marks, words);

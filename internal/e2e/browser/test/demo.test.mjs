@@ -1,3 +1,4 @@
+// Tests dcann demo in a browser, and checks its main screens.
 import { check, test } from '../lib/index.mjs';
 import { followDemo } from './steps-demo.mjs';
 

@@ -1,3 +1,4 @@
+// Tests dcann org desk, the web interface in which a registry's clerk decides applications for accreditation.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +18,8 @@ const imitators = ['Firm l GmbH', 'Sparkase Nord'];
 test('a clerk decides 20 applications, and one offline run signs them', async (t) => {
   await build();
   const [node, port, site, closed] = await freePorts(4);
-  const [registry, data] = [`http://127.0.0.1:${node}`, join(world.dir, 'desk')];
+  const registry = `http://127.0.0.1:${node}`
+  const data = join(world.dir, 'desk');
   const dcann = (args, url = registry) => promisify(execFile)(join(bin, 'dcann'), [...args, '--registry', url],
     { cwd: world.dir, env: { XDG_DATA_HOME: world.dir, DCANN_PROOF_WAIT: '0' } });
   const link = () => readFileSync(join(data, 'link.txt'), 'utf8').trim();
@@ -27,7 +29,8 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
     async () => (await fetch(link())).ok);
   /** @type {Record<string, string>} */
   const ids = {};
-  const domain = createServer((asked, answer) => {
+// This server is the applicants' domain. Its home page tries a cross-site request to the desk.
+const domain = createServer((asked, answer) => {
     if (asked.url === '/') {
       return answer.setHeader('content-type', 'text/html').end(`<form method="post"
         action="${link()}application?id=${ids.Bergbahn}">
@@ -40,8 +43,9 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
   await country.start();
   await dcann(['key', 'new', '--out', 'applicant.pem']);
   for (const name of [...honest, ...imitators]) {
-    ids[name] = (await dcann(['org', 'create', '--rotation', 'applicant.pem', '--name', name, '--role', 'recipient', '--domain',
-      `localhost:${site}`, '--use', name === 'Nova Health' ? 'Marketing:Health' : 'Marketing:Interest,life=P30D'])).stdout.trim();
+    const use = name === 'Nova Health' ? 'Marketing:Health' : 'Marketing:Interest,life=P30D';
+    const { stdout } = await dcann(['org', 'create', '--rotation', 'applicant.pem', '--name', name, '--role', 'recipient', '--domain', `localhost:${site}`, '--use', use]);
+    ids[name] = stdout.trim();
   }
   await desk.start();
 
@@ -82,7 +86,8 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
     await page.getByRole('status').waitFor();
   }
 
-  await desk.stop();
+// The decisions survive a restart.
+await desk.stop();
   await desk.start();
   await page.goto(link());
   await click('link', 'Declined (1)');
@@ -91,7 +96,8 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
   assert.match(readFileSync(await download('Save all as a spreadsheet'), 'utf8'), /,"'=HYPERLINK.*,declined,'=1\+1 <b>/s);
   const decisions = await download('Save the decisions');
 
-  await dcann(['org', 'update', '--key', 'applicant.pem', '--name', 'Central Bank', ids['Kino Central']]);
+// One applicant changes its name after the approval. Signing works offline, and submitting twice is harmless.
+await dcann(['org', 'update', '--key', 'applicant.pem', '--name', 'Central Bank', ids['Kino Central']]);
   const signed = await dcann(['sign', '--key', 'clerks/accreditation.pem', '--out', 'decided.json', decisions],
     `http://127.0.0.1:${closed}`);
   assert.match(signed.stderr, /18 approvals to sign, 3 with warnings; 1 declined, 1 asked for papers/);

@@ -1,3 +1,4 @@
+// Tests the explorer, a registry's public web pages.
 import assert from 'node:assert/strict';
 import { check, dcann, phone, register, test, until, world } from '../lib/index.mjs';
 

@@ -1,4 +1,4 @@
-// The first yes of a person without a passport: what it costs her, its faults, and Firefox.
+// Tests the "first yes", in which a person without a passport approves a request: its effort, its recovery from faults, and Firefox.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { firefox } from '../lib/firefox.mjs';
 import { check, dcann, phone, register, test, until, world } from '../lib/index.mjs';
 import { meter } from '../lib/meter.mjs';
 import { freePorts, repository, Server } from '../lib/world.mjs';
-import { filesUnder, requestLink, says, sentBack } from './steps-grants.mjs';
+import { filesUnder, requestLink, says, sentBack, waitForGrant } from './steps-grants.mjs';
 import { answer, comeBack, complains, press, shows } from './steps-passport.mjs';
 
 /** Restarts a server with more settings, until the journey ends. */
@@ -25,17 +25,20 @@ async function configure(t, server, ...flags) {
 
 const suggest = (t) => configure(t, world.wallet, '--suggest-vault', world.vault.id);
 
-/** Starts the manual's Node.js application behind a connector. It asks for her name and email address, and shows the latter. */
+/** Starts the manual's Node.js application behind a connector. It asks for the holder's name and email address, and shows the latter. */
 async function startApplication(t, name, wallet = world.wallet.url) {
   const [port] = await freePorts(1);
-  const [url, dir] = [`http://localhost:${port}`, join(world.dir, `app-${port}`)];
+  const url = `http://localhost:${port}`
+  const dir = join(world.dir, `app-${port}`);
   const connector = await startConnector(name,
     { wallet, scopes: ['profile', 'email'], applications: [{ id: 'app', redirectURIs: [`${url}/callback`] }] });
   t.after(() => connector.stop());
   mkdirSync(dir);
   symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'));
-  writeFileSync(join(dir, 'app.mjs'), readFileSync(join(repository, 'docs/companies.md'), 'utf8').match(/^```js\n([^]*?)^```/m)[1]
-    .replace('openid purchases', 'openid profile email').replace('purchase?format=csv', 'email'));
+  const manual = readFileSync(join(repository, 'docs/companies.md'), 'utf8');
+  const [, example] = manual.match(/^```js\n([^]*?)^```/m);
+  const source = example.replace('openid purchases', 'openid profile email').replace('purchase?format=csv', 'email');
+  writeFileSync(join(dir, 'app.mjs'), source);
   const app = new Server(`app-${port}`, ['/usr/bin/env', `APP_URL=${url}`, `CONNECTOR_ISSUER=${connector.issuer}`,
     `CONNECTOR_API=${connector.api}`, `CONNECTOR_SECRET=${connector.secrets.app}`,
     `CONNECTOR_WEBHOOK_SECRET=${connector.webhookSecret}`, process.execPath, join(dir, 'app.mjs')], () => fetch(url));
@@ -47,18 +50,19 @@ async function startApplication(t, name, wallet = world.wallet.url) {
 const firstYes = 'Yes, with a new passport';
 const button = (p, name) => p.page.getByRole('button', { name });
 const passkeys = async (p) =>
-  (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials.length;
+  (await p.passkeys()).length;
 const nouns = /\b(passport|wallet|vault|folder|permission|grant|strand|record|registry|sheet|gate|receipt|host|provider)/gi;
 
 test('a first yes, a sign-in and a second company stay within their taps, screens, ceremonies and words', async (t) => {
   await suggest(t);
-  const wallet = world.wallet.url.replace('dcann-wallet.', ''); // as a public wallet, it has no warning of her own computer
+  const wallet = world.wallet.url.replace('dcann-wallet.', ''); // as a public wallet, it has no warning of the holder's own computer
   const [shop, club] = await Promise.all([startApplication(t, 'Bike Shop', wallet), startApplication(t, 'Film Club', wallet)]);
   const p = await phone({ synced: true });
   const { tap, count } = await meter(p);
   const start = p.page.getByRole('link', { name: 'Sign in with your passport' });
   const arrived = () => p.page.getByText('ada@example.org"').waitFor();
-  const within = async (name, url, limits, task) => {
+/** Runs a task, checks its counts against the limits, and returns all text that was shown. */
+const within = async (name, url, limits, task) => {
     await p.context.clearCookies({ name: url === club ? /./ : 'sid' }); // on localhost, all ports share their cookies
     await p.page.goto(url);
     const { text, waiting, ...counts } = await count(task);
@@ -125,9 +129,10 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await form();
   await p.page.goBack();
   await arrive();
-  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt. After her second no
+  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt. After the holder's second no
   // to the same passkey, the wallet takes that for gone.
-  for (const [prompt, left] of [['create', 0], ['get', 1], ['get'], ['create']]) {
+  const cases = [{ prompt: 'create', left: 0 }, { prompt: 'get', left: 1 }, { prompt: 'get' }, { prompt: 'create' }];
+  for (const { prompt, left } of cases) {
     await p.page.evaluate((name) => {
       navigator.credentials[name] = () => Promise.reject(new DOMException('', 'NotAllowedError'));
     }, prompt);
@@ -140,7 +145,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     await form();
   }
 
-  // Each write is lost, and she tries again. Then its answer is lost, and she reloads.
+  // Each write is lost, and the holder tries again. Then its answer is lost, and she reloads.
   const writes = (url) => [world.xz, world.xy, world.vault].some((server) => url.href.startsWith(server.url));
   let fault;
   await p.page.route(writes, async (route) => {
@@ -153,8 +158,9 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   const operation = (seq) => (request) => request.method() === 'POST' && seqOf(request) === seq;
   const put = (path, body = '') => (request) =>
     request.method() === 'PUT' && request.url().includes(path) && (request.postData() ?? '').includes(body);
-  for (const [step, matches] of [[1, operation(0)], [1, operation(1)], [2, put('/places/records-email')],
-    [2, put('/places/', 'disclosure')], [2, operation(2)], [3, put('name/current')], [3, put('email/current')]]) {
+  const moreCases = [{ step: 1, matches: operation(0) }, { step: 1, matches: operation(1) }, { step: 2, matches: put('/places/records-email') },
+    { step: 2, matches: put('/places/', 'disclosure') }, { step: 2, matches: operation(2) }, { step: 3, matches: put('name/current') }, { step: 3, matches: put('email/current') }];
+  for (const { step, matches } of moreCases) {
     for (const arrives of [false, true]) {
       fault = { matches, arrives };
       await press(p, firstYes);
@@ -178,7 +184,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   assert.equal(grants.length, 1);
   assert.equal(new Set(p.requests.filter((request) => seqOf(request) === 0).map((request) => request.postData())).size, 1);
 
-  // She closes the tab between her passport and her data, and begins again at the shop.
+  // The holder closes the tab between her passport and her data, and begins again at the shop.
   const q = await phone({ synced: true });
   await q.page.route('**/dcann/places/*', (route) => route.abort());
   await q.page.goto(`${app}/login`);
@@ -200,7 +206,9 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
 /** The number of the operation that a request sends to a registry, if it sends one. */
 function seqOf(request) {
   const payload = request.postData()?.match(/eyJ[\w-]+\.(eyJ[\w-]+)\./)?.[1];
-  return request.url().includes('/v1/operations') && payload ? JSON.parse(Buffer.from(payload, 'base64url')).seq ?? 0 : undefined;
+  if (!request.url().includes('/v1/operations') || !payload) return undefined;
+  const operation = JSON.parse(Buffer.from(payload, 'base64url'));
+  return operation.seq ?? 0;
 }
 
 test('a newcomer is refused a bad request, compares vaults, and gives her bank statement', async (t) => {
@@ -214,7 +222,8 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`));
   const p = await phone({ synced: true });
   const now = Math.floor(Date.now() / 1000);
-  for (const [changes, sentence] of [[{ by: stranger, iss: world.shop.id }, 'is forged'], [{ by: stranger }, 'not accredited']]) {
+  const cases = [{ changes: { by: stranger, iss: world.shop.id }, sentence: 'is forged' }, { changes: { by: stranger }, sentence: 'not accredited' }];
+  for (const { changes, sentence } of cases) {
     await p.open(await requestLink(changes));
     await complains(p, sentence);
     assert.deepEqual(await p.page.locator('main :is(button, input)').allInnerTexts(), ['Go to my data']);
@@ -251,7 +260,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   await complains(p, /invitation/);
   await p.page.getByLabel('Invitation code').fill(await dcann(`gate invite --admin ${socket}`));
   await press(p, firstYes);
-  const files = await filesUnder((await sentBack(p)).get('grant'), world.vault2, by);
+  const files = await filesUnder(await waitForGrant(p), world.vault2, by);
   assert.deepEqual((await files.list('transaction/')).files.map(({ name }) => name.slice(12, 19)), ['2026-02', '2026-03']);
   await p.open('#/records/transaction');
   await comeBack(p);

@@ -1,4 +1,4 @@
-// The key that signs her grants: P-256 for a new passkey, and Ed25519 for one that a74ec59 has listed.
+// Tests the key that signs grants: P-256 for a new passkey, and Ed25519 for a passkey of the release a74ec59.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { Gate, GateSession } from '../../../../registry/client/js/index.js';
 import { firefox } from '../lib/firefox.mjs';
 import { phone, test, world } from '../lib/index.mjs';
 import { repository } from '../lib/world.mjs';
-import { addFolder, filesUnder, openLink, requestLink, sentBack, signerOf } from './steps-grants.mjs';
+import { addFolder, filesUnder, openLink, requestLink, signerOf, waitForGrant } from './steps-grants.mjs';
 import { begin, comeBack, visit } from './steps-passport.mjs';
 
 /** Makes a passport with the modules of a release in place of the host's, and opens it with the host's. */
@@ -35,7 +35,7 @@ async function grantAndRevoke(p) {
   await addFolder(p, 'Receipts');
   await openLink(p, await requestLink(), 'Corner Shop asks for your data');
   await p.page.getByRole('button', { name: /^Yes/ }).click();
-  const name = (await sentBack(p)).get('grant');
+  const name = await waitForGrant(p);
 
   const gate = await Gate.discover({ id: world.vault.id, record: { endpoints: [{ url: `${world.vault.url}/` }] } });
   const { grant } = await new GateSession(gate, await signerOf(world.shop), `grant:${name}`).token();

@@ -1,18 +1,14 @@
-// A request, permissions, and who looked.
+// Tests answering a company's request, and the screens "Permissions" and "Who looked".
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { dropResponse } from '../lib/http.mjs';
 import { check, phone, register, test, world } from '../lib/index.mjs';
-import { addFolder, filesUnder, openLink, requestLink, saved, says, sentBack, upload } from './steps-grants.mjs';
-import { answer, begin, closeTab, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
+import { addFolder, filesUnder, openLink, requestLink, saved, says, sentBack, upload, waitForGrant } from './steps-grants.mjs';
+import { answer, begin, closeTab, comeBack, complains, follow, press, reopen, shows, visit } from './steps-passport.mjs';
 
 const question = 'Corner Shop asks for your data';
 const markup = '"><img src=x onerror=alert(1)>';
 
-async function reopen(p, hash) {
-  await p.page.goto('about:blank');
-  await p.open(hash);
-  await comeBack(p);
-}
 
 async function connect(p) {
   await p.page.goto(world.shop.url);
@@ -52,12 +48,10 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await connect(p);
   await comeBack(p);
   await p.page.getByLabel('Allow it for').selectOption('7 days');
-  const uses = async () =>
-    (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials[0].signCount;
-  const before = await uses();
+  const before = await p.passkeyUses();
   await byKeyboard(p, 'Yes, allow');
   await press(p, 'Buy Coffee beans');
-  assert.equal(await uses(), before, 'the passkey that has opened the wallet for this request signs the yes');
+  assert.equal(await p.passkeyUses(), before, 'the passkey that has opened the wallet for this request signs the yes');
   await p.page.getByText('You have spent €52.50').waitFor();
   const shop = p.page.url();
 
@@ -119,7 +113,7 @@ test('the empty folder of a yes is not one that she has taken out of her passpor
   await openLink(p, await requestLink(), question);
   await says(p, 'the wallet starts an empty one');
   await press(p, 'Yes, allow');
-  const files = await filesUnder((await sentBack(p)).get('grant'));
+  const files = await filesUnder(await waitForGrant(p));
   await assert.rejects(files.get('old.txt'), { status: 404 });
 });
 
@@ -131,16 +125,17 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await upload(p, ['a.txt', 'hello']);
   const now = Math.floor(Date.now() / 1000);
   const terms = (uri) => ({ uri, s256: 'A'.repeat(43) });
-  for (const [changes, sentence] of [
-    [{ by: stranger, iss: world.shop.id }, 'is forged'],
-    [{ by: stranger, redirect_uri: 'http://localhost:1/' }, 'not accredited to ask'],
-    [{ iss: world.shop.id.replace(/.{8}$/, 'aaaaaaaa') }, 'not accredited to ask'],
-    [{ detail: { class: ['https://w3id.org/dpv/pd#Health'] } }, 'more than it is accredited for'],
-    [{ redirect_uri: `${world.vault.url}/` }, 'not the company’s'],
-    [{ redirect_uri: 'javascript:alert(1)' }, 'breaks the rules'],
-    [{ detail: { terms: terms('javascript:alert(1)') } }, 'breaks the rules'],
-    [{ detail: { consideration: { kind: 'money', amount: markup, currency: 'EUR', per: 'once' } } }, 'breaks the rules'],
-  ]) {
+  const cases = [
+    { changes: { by: stranger, iss: world.shop.id }, sentence: 'is forged' },
+    { changes: { by: stranger, redirect_uri: 'http://localhost:1/' }, sentence: 'not accredited to ask' },
+    { changes: { iss: world.shop.id.replace(/.{8}$/, 'aaaaaaaa') }, sentence: 'not accredited to ask' },
+    { changes: { detail: { class: ['https://w3id.org/dpv/pd#Health'] } }, sentence: 'more than it is accredited for' },
+    { changes: { redirect_uri: `${world.vault.url}/` }, sentence: 'not the company’s' },
+    { changes: { redirect_uri: 'javascript:alert(1)' }, sentence: 'breaks the rules' },
+    { changes: { detail: { terms: terms('javascript:alert(1)') } }, sentence: 'breaks the rules' },
+    { changes: { detail: { consideration: { kind: 'money', amount: markup, currency: 'EUR', per: 'once' } } }, sentence: 'breaks the rules' },
+  ];
+  for (const { changes, sentence } of cases) {
     await visit(p, '#/data', 'My data');
     await visit(p, await requestLink(changes), 'This request cannot be answered');
     await complains(p, sentence);
@@ -158,7 +153,8 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await complains(p, 'cut off');
   await check(p.page, 'paste');
   await openLink(p, link, question);
-  for (const text of ['At most 4 times in 30 days', '€0.25 for each access', 'For at most 30 days', 'terms at shop.example']) {
+  const texts = ['At most 4 times in 30 days', '€0.25 for each access', 'For at most 30 days', 'terms at shop.example'];
+  for (const text of texts) {
     await says(p, text);
   }
   assert.doesNotMatch(await p.page.locator('body').innerText(), /Your Bank|onerror/);
@@ -175,7 +171,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await closeTab(p, tab);
 
   // The vault takes the grant, and its answer is lost. A reload must not then say that there is no grant.
-  await p.page.route('**/dcann/grants', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await p.page.route('**/dcann/grants', dropResponse, { times: 1 });
   await press(p, 'Yes, allow');
   await complains(p, 'The vault does not answer');
   await p.page.reload();
@@ -197,14 +193,20 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   const table = readFileSync(await saved(p, 'Save as a table'), 'utf8');
   assert.match(table, /^\ufeff"Time \(UTC\)",.*\r\n"20[^"]+Z","file added","Corner Shop","Purchases",.*\r\n.*"read".*\r\n.*\r\n$/);
   assert.match(readFileSync(await saved(p, 'Save signed receipts'), 'utf8'), /^(ey[\w.-]+\n){4}$/);
-  assert.equal(await p.page.evaluate(async () =>
-    (await import(new URL('model/export.js', document.scripts[0].src))).csvLine(['=1+1', ' @a', 'b;-c"', 'd-e'])),
-    `"'=1+1","' @a","b;'-c""","d-e"\r\n`);
+  // Cells that a spreadsheet would run as formulas are escaped.
+  const escaped = await p.page.evaluate(async () => {
+    const { csvLine } = await import(new URL('model/export.js', document.scripts[0].src));
+    return csvLine(['=1+1', ' @a', 'b;-c"', 'd-e']);
+  });
+  assert.equal(escaped, `"'=1+1","' @a","b;'-c""","d-e"\r\n`);
 
-  // The vault's unsigned word counts for nothing.
-  const lie = async (route, change, hash, title, sentence) => {
-    await p.page.route(route, (r) =>
-      r.fetch().then(async (response) => r.fulfill({ response, body: change(await response.text()) })));
+  // The wallet trusts only what the vault has signed. This alters its responses, opens a screen, and waits for a sentence.
+  const lie = async (pattern, change, hash, title, sentence) => {
+    await p.page.route(pattern, async (route) => {
+      const response = await route.fetch();
+      const body = change(await response.text());
+      await route.fulfill({ response, body });
+    });
     await visit(p, '#/data', 'My data');
     await visit(p, hash, title);
     await says(p, sentence);
@@ -215,7 +217,8 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await lie(receipts, (text) => text.split('\n').toSpliced(1, 1).join('\n'), '#/looked', 'Who looked', 'has left out receipts');
   await lie(receipts, forge, '#/looked', 'Who looked', 'without a valid signature');
   await check(p.page, 'looked-fault');
-  const [holder, page] = [/dcann\/holder/, `#/permissions/${query.get('grant')}`];
+  const holder = /dcann\/holder/
+  const page = `#/permissions/${query.get('grant')}`;
   await lie(holder, (text) => text.replace('"live"', '"revoked"'), page, 'Corner Shop', 'shows no signed receipt');
   await lie(holder, forge, '#/permissions', 'Permissions', 'No company has');
   await visit(p, page, 'Corner Shop');

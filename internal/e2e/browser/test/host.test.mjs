@@ -1,4 +1,4 @@
-// What the wallet's host gives a real browser, and that the checks of all journeys can fail.
+// Tests what the wallet's host serves to a real browser, and that the checks of all journeys can fail.
 import assert from 'node:assert/strict';
 import { check, phone, register, test, until, world } from '../lib/index.mjs';
 
@@ -45,7 +45,8 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
   await p.open();
   await p.page.getByRole('heading', { level: 1 }).waitFor();
   await p.page.evaluate(() => { // each fits in English at 100%
-    for (const [text, style] of [['Back', 'width: 3rem'], ['Vault', 'width: 60px'], ['x', 'width: 12rem']]) {
+    const cases = [{ text: 'Back', style: 'width: 3rem' }, { text: 'Vault', style: 'width: 60px' }, { text: 'x', style: 'width: 12rem' }];
+    for (const { text, style } of cases) {
       document.querySelector('main').append(Object.assign(document.createElement('p'), { textContent: text, style }));
     }
   });
@@ -58,5 +59,7 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
     await fetch('/wallet.json?request=eyJhbGci');
   });
   assert.deepEqual(p.findings(), ['an error', 'the host must not get GET /wallet.json?request=eyJhbGci']);
-  p.faults.length = p.requests.length = 0;
+  // These were provoked, and must not fail this journey.
+p.faults.length = 0;
+p.requests.length = 0;
 });

@@ -1,17 +1,17 @@
-// Import and consent: she fills her vault from her exports, and gives a shop one year of it.
+// Tests importing exports in the wallet, and sharing the imported records with a shop.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { checkRecord, shapes } from '../../../../registry/client/js/shapes.js';
 import { xlsxFile } from '../../../../registry/client/js/test/formats.js';
 import { check, month, monthName, phone, register, test, world } from '../lib/index.mjs';
-import { choose, filesUnder, openLink, requestLink, says, sentBack } from './steps-grants.mjs';
-import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
+import { choose, filesUnder, openLink, requestLink, says, waitForGrant } from './steps-grants.mjs';
+import { answer, begin, comeBack, complains, follow, press, reopen, shows, visit } from './steps-passport.mjs';
 
 const markup = '<img src=x onerror=alert(1)>';
 const asks = 'Corner Shop asks for your data';
 
-/** What her exports hold beside the members of a shape. */
+/** Private values in the exports, which must never leave the browser. */
 const hidden = {
   street: '12 Quiet Lane', card: 'Visa-4711', gift: 'For-you-Ida', iban: 'DE02120300000000202051', file: 'my-own-file',
 };
@@ -41,6 +41,7 @@ async function store(p, count) {
   await shows(p, `${count} records are imported`);
 }
 
+/** Returns the value that the screen lists under a label. */
 const fact = (p, name) =>
   p.page.locator('.facts div', { has: p.page.getByText(name, { exact: true }) }).locator('dd').innerText();
 
@@ -56,10 +57,13 @@ async function preview(p, content) {
 async function watch(p) {
   const sent = [];
   await p.cdp.send('Network.enable');
-  p.cdp.on('Network.requestWillBeSent', ({ requestId, request }) => sent.push((async () => ({
-    ...request,
-    body: request.hasPostData ? request.postData ?? (await p.cdp.send('Network.getRequestPostData', { requestId })).postData : '',
-  }))()));
+  const withBody = async ({ requestId, request }) => {
+    if (!request.hasPostData) return { ...request, body: '' };
+    if (request.postData !== undefined) return { ...request, body: request.postData };
+    const { postData } = await p.cdp.send('Network.getRequestPostData', { requestId });
+    return { ...request, body: postData };
+  };
+  p.cdp.on('Network.requestWillBeSent', (event) => sent.push(withBody(event)));
   p.page.on('websocket', (socket) => assert.fail(`the page opened ${socket.url()}`));
   return () => Promise.all(sent);
 }
@@ -87,16 +91,15 @@ function assertOnlyRecords(requests) {
   return count;
 }
 
-async function reopen(p, hash) {
-  await p.page.goto('about:blank');
-  await p.open(hash);
-  await comeBack(p);
-}
 
 /** The names of the purchases that the shop gets under a grant. */
 async function purchasesUnder(grant) {
   const files = await filesUnder(grant);
-  const texts = await Promise.all((await files.list()).files.map(async ({ name }) => (await files.get(name)).content.text()));
+  const listing = await files.list();
+  const texts = await Promise.all(listing.files.map(async ({ name }) => {
+    const { content } = await files.get(name);
+    return content.text();
+  }));
   return texts.join('').split('\n').filter(Boolean).map((line) => JSON.parse(line).name).sort();
 }
 
@@ -147,7 +150,8 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await p.page.getByText(`We have read 10 purchases since ${month(11)}.`).waitFor();
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 2));
   const note = (await sent()).find(({ method, url }) => method === 'PUT' && url.includes('/imports/')).url;
-  for (const name of [`purchase/${month(12)}.amazon.ndjson`, 'diary.txt', note.slice(note.indexOf('imports/'))]) {
+  const names = [`purchase/${month(12)}.amazon.ndjson`, 'diary.txt', note.slice(note.indexOf('imports/'))];
+  for (const name of names) {
     await assert.rejects((await filesUnder(grant)).get(name), { reason: 'not-found' }, name);
   }
 
@@ -296,14 +300,15 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   const p = await phone();
   await begin(p, { vault: 'Vault Two' });
   await visit(p, '#/first-vault', 'Choose your vault');
-  await p.page.getByLabel('Vault One').check(); // her tick counts without the button
+  await p.page.getByLabel('Vault One').check(); // the holder's tick counts without the button
   const details = await requestLink({ detail: { shapes: ['purchase'], since: month(20) } });
   await openLink(p, details, asks);
   await says(p, `You have nothing to give yet from ${monthName(20)} on.`);
   await follow(p, 'Import an export');
   await read(p, amazon(range(11, 0)));
 
-  const { promise: stopped, resolve } = Promise.withResolvers();
+// The uploads are held back until Stop is pressed.
+const { promise: stopped, resolve } = Promise.withResolvers();
   const records = /\.amazon\.ndjson$/;
   await p.page.route(records, (route) => stopped.then(() => route.continue()));
   const asked = p.page.waitForRequest(records);
@@ -314,7 +319,8 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await says(p, 'You stopped after 4 of 12 records.');
   await p.page.unroute(records);
 
-  const { command } = world.vault;
+// The vault reaches its limit during the import.
+const { command } = world.vault;
   const restart = async (...flags) => {
     await world.vault.stop();
     world.vault.command = [...command, ...flags];
@@ -326,7 +332,7 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await complains(p, /You have reached a limit of your vault.* So far 6 of 12 records are stored/);
   await restart();
 
-  // She comes back another day, and repeats it.
+  // The holder comes back another day, and repeats it.
   await reopen(p, details);
   await p.page.getByText('Your import is not finished.').waitFor();
   await says(p, `6 purchases since ${monthName(20)}`);
@@ -343,14 +349,14 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await p.page.getByLabel('First month to share').selectOption(month(2));
   await says(p, `3 purchases since ${monthName(2)}`);
   await press(p, 'Yes, allow');
-  assert.deepEqual(await purchasesUnder((await sentBack(p)).get('grant')), coffees(2, 0));
+  assert.deepEqual(await purchasesUnder(await waitForGrant(p)), coffees(2, 0));
 
-  // The second import had all twelve, so they stay until she takes that back too.
+  // The second import had all twelve, so they stay until the holder takes that back too.
   await reopen(p, '#/import');
   const imports = p.page.getByRole('button', { name: /^Take back: Purchases/ });
   await imports.nth(1).waitFor();
   assert.equal(await p.page.getByText(/not finish/i).count(), 0);
-  for (const [at, count] of [[1, 0], [0, 12]]) {
+  for (const { at, count } of [{ at: 1, count: 0 }, { at: 0, count: 12 }]) {
     await imports.nth(at).click();
     await answer(p, 'Take back');
     await p.page.getByText(`${count} records are deleted`).waitFor();

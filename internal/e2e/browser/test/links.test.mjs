@@ -1,8 +1,9 @@
-// Identity links: from an attestor's login and from a desk, to a company.
+// Tests identity links (attestations): getting one at an attestor's login or as a file, and showing it to a company.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Gate, GateSession, readGrant } from '../../../../registry/client/js/index.js';
+import { fetchText, hostURL } from '../lib/http.mjs';
 import { check, dcann, phone, register, secret, test, until, world } from '../lib/index.mjs';
 import { startLogin } from '../lib/login.mjs';
 import { dcannServer, freePorts } from '../lib/world.mjs';
@@ -23,7 +24,7 @@ const nameIn = (p) => new URL(p.page.url()).hash.split('/').at(-1);
 
 /** Waits until the wallet's host lists an attestor. */
 const listed = ({ id }) => until('the attestor to be listed', async () =>
-  (await (await fetch(`${world.wallet.url.replace('dcann-wallet.', '')}/attestors.json`)).text()).includes(id));
+  (await fetchText(hostURL('/attestors.json'))).includes(id));
 
 async function startAttestor(t) {
   const [port, loginPort] = await freePorts(2);
@@ -65,7 +66,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await complains(p, 'You did not log in');
   await follow(p, 'Start again');
 
-  // The code is used up when her vault fails. A reload goes on from there.
+  // The code is used up when the holder's vault fails. A reload goes on from there.
   await p.page.route(`${world.vault.url}/s/*/mobile-*`, (route) => route.abort(), { times: 1 });
   await logIn(p);
   await complains(p, 'The vault does not answer');
@@ -88,14 +89,15 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await says(p, number);
   await check(p.page, 'permission-link');
   const [first, ...others] = await shownTo(world.shop, nameIn(p));
-  assert.deepEqual([first.claims, others], [{ phone_number: number }, []]);
+  assert.deepEqual(first.claims, { phone_number: number });
+  assert.deepEqual(others, []);
 
   await visit(p, '#state=forged&code=forged', 'Nothing was confirmed');
   await complains(p, 'not begun in this browser');
   await follow(p, 'Benefits');
   await follow(p, 'Confirmed identities');
   await follow(p, 'Mobile number');
-  await press(p, 'Renew'); // the login remembers her, or asks again
+  await press(p, 'Renew'); // the login remembers the holder, or asks again
   await p.page.getByLabel('Customer').or(p.page.getByText('Open your passport to fetch')).waitFor();
   if (await p.page.getByLabel('Customer').isVisible()) {
     await p.page.getByLabel('Customer').fill('ada');
@@ -123,7 +125,8 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await says(p, 'has ended for good');
   await assert.rejects(shownTo(world.shop, nameIn(p), world.vault2), { reason: 'revoked' });
 
-  const second = await phone();
+// The same number cannot be confirmed for a second passport.
+const second = await phone();
   await begin(second);
   await visit(second, '#/identities/add/mobile', 'Confirm your mobile number');
   await logIn(second);
@@ -148,15 +151,16 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await says(p, id);
   const soon = await attestation(office, id, person);
   const other = await attestation(office, id, { given_name: 'Eve' });
-  for (const [text, sentence] of [
-    [soon.slice(0, -9), 'damaged or cut off'],
-    [await attestation(office, world.shop.id, person), 'for another passport'],
-    [await attestation(office, id, person, { exp: Math.floor(Date.now() / 1000) - 1 }), 'has ended'],
-    [await attestation(stranger, id, person), 'not accredited'],
-    [`${soon.split('~')[0]}~${other.split('~')[1]}~`, 'was altered'],
-    ['x'.repeat(20_000), 'too long'],
-    [await attestation({ ...office, key: stranger.key }, id, person), 'signature does not count'],
-  ]) {
+  const cases = [
+    { text: soon.slice(0, -9), sentence: 'damaged or cut off' },
+    { text: await attestation(office, world.shop.id, person), sentence: 'for another passport' },
+    { text: await attestation(office, id, person, { exp: Math.floor(Date.now() / 1000) - 1 }), sentence: 'has ended' },
+    { text: await attestation(stranger, id, person), sentence: 'not accredited' },
+    { text: `${soon.split('~')[0]}~${other.split('~')[1]}~`, sentence: 'was altered' },
+    { text: 'x'.repeat(20_000), sentence: 'too long' },
+    { text: await attestation({ ...office, key: stranger.key }, id, person), sentence: 'signature does not count' },
+  ];
+  for (const { text, sentence } of cases) {
     await p.page.getByLabel('Or paste its text').fill(text);
     await press(p, 'Add it');
     await complains(p, sentence);
@@ -190,7 +194,8 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   const [shown] = await shownTo(company, new URL(p.page.url()).searchParams.get('grant'));
   assert.deepEqual(shown.claims, agreed);
 
-  const claims = Object.entries(person).flatMap(([claim, value]) => ['--claim', `${claim}=${value}`]);
+// A renewed attestation reaches the company with the same claims.
+const claims = Object.entries(person).flatMap(([claim, value]) => ['--claim', `${claim}=${value}`]);
   const renewed = await dcann(['attest', id, '--attestor', office.id, '--sign-key', office.key, '--kind', 'passport',
     '--assurance', 'substantial', ...claims]);
   await p.open('#/data');
@@ -211,7 +216,8 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await p.page.getByText('The permission is renewed').waitFor();
   const permission = new URL(p.page.url()).hash;
   const [newer] = await shownTo(company, nameIn(p));
-  assert.deepEqual([newer.claims, newer.name === shown.name], [agreed, false]);
+  assert.deepEqual(newer.claims, agreed);
+  assert.equal(newer.name === shown.name, false);
 
   await visit(p, '#/identities', 'Confirmed identities');
   await p.page.getByLabel('Language').selectOption('de');

@@ -1,4 +1,4 @@
-// A move as a state of both gates: across devices, under faults, and with other kinds of vaults.
+// Tests moving folders to another vault: across devices, under faults, and with other kinds of vaults.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -6,18 +6,23 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
+import { fetchJSON } from '../lib/http.mjs';
 import { check, phone, test, until, world } from '../lib/index.mjs';
 import { freePorts } from '../lib/world.mjs';
 import { filesUnder, says } from './steps-grants.mjs';
 import { asOtherDevice, chooseVault, damage, grantOne, withTerminal } from './steps-move.mjs';
 import { answer, comeBack, complains, press, shows, visit } from './steps-passport.mjs';
 
-/** Her token at a vault, as the page has used it last. */
+/** The holder's token at a vault, as the page has used it last. */
 const tokenAt = (p, vault) => p.requests
   .findLast((r) => r.url().startsWith(`${vault.url}/dcann/holder`) && r.method() === 'GET').headerValue('authorization');
 
-const placesAt = async (p, vault) =>
-  (await (await fetch(`${vault.url}/dcann/holder`, { headers: { authorization: await tokenAt(p, vault) } })).json()).places;
+/** Lists the holder's places (folders) at a vault. */
+async function placesAt(p, vault) {
+  const authorization = await tokenAt(p, vault);
+  const { places } = await fetchJSON(`${vault.url}/dcann/holder`, { headers: { authorization } });
+  return places;
+}
 
 /** Begins an upload as another device would, and returns a function that ends it and gives its status. */
 async function slowUpload(p, vault, name) {
@@ -26,7 +31,12 @@ async function slowUpload(p, vault, name) {
   const upload = request(`${vault.url}/${path}/${name}`, { method: 'PUT', headers });
   await once(upload, 'continue'); // the gate has begun to read
   upload.write('sl');
-  return async () => (await once(upload.end('ow'), 'response'))[0].resume().statusCode;
+  return async () => {
+    upload.end('ow');
+    const [response] = await once(upload, 'response');
+    response.resume();
+    return response.statusCode;
+  };
 }
 
 /** Runs a journey while Vault Two has a new directory and these changes to its command. */
@@ -35,7 +45,10 @@ async function withOtherGate(t, name, change) {
   const usual = vault2.command;
   await vault2.stop();
   vault2.command = change(usual.with(usual.indexOf('--data') + 1, join(world.dir, name)));
-  t.after(() => vault2.stop().then(() => (vault2.command = usual)));
+  t.after(async () => {
+    await vault2.stop();
+    vault2.command = usual;
+  });
   await vault2.start();
 }
 
@@ -118,12 +131,13 @@ test('after a theft she is offered the files of an undone move, and takes her fo
   await put('b.txt', 'hers too');
   const before = Math.ceil(Date.now() / 1000) * 1000;
   await until('the next second', () => Date.now() > before + 1000);
-  await put('a.txt', 'his first');
+// A thief overwrites and deletes files, and moves the folder. The recovery sheet undoes the move.
+await put('a.txt', 'his first');
   await put('a.txt', 'his second');
   await terminal('vault rm purchases/b.txt');
   await terminal(`strand move purchases --to ${world.vault2.id} --yes`);
   await put('late.txt', 'only at the second vault');
-  const { head } = await (await fetch(`${world.xz.url}/v1/records/${id}`)).json();
+  const { head } = await fetchJSON(`${world.xz.url}/v1/records/${id}`);
   await terminal(`wallet recover --keep-keys --yes --undo ${head} thief.txt`);
 
   await asOtherDevice(p);
@@ -151,7 +165,8 @@ test('after a theft she is offered the files of an undone move, and takes her fo
 });
 
 test('a slow upload is refused, Retry-After is waited for, and an upstream is read back, and deleted on her word', async (t) => {
-  const [[port], root] = [await freePorts(1), join(world.dir, 'dav')];
+  const [port] = await freePorts(1)
+  const root = join(world.dir, 'dav');
   mkdirSync(root);
   const dav = spawn('rclone', ['serve', 'webdav', '--config', '', '--addr', `127.0.0.1:${port}`, root], { stdio: 'ignore' });
   t.after(() => dav.kill());
@@ -201,11 +216,11 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
 test('she moves to and from an earlier gate, and finishes a move that an earlier wallet has left', async (t) => {
   const p = await phone();
   const earlier = process.env.JOURNEY_EARLIER_GATE;
-  if (earlier) await withOtherGate(t, 'earlier', (command) => command.with(0, earlier));
-  else await p.page.route(`${world.vault2.url}/.well-known/*`, async (route) => {
+  if (earlier) { await withOtherGate(t, 'earlier', (command) => command.with(0, earlier)); }
+  else { await p.page.route(`${world.vault2.url}/.well-known/*`, async (route) => {
     const response = await route.fetch();
     await route.fulfill({ response, json: { ...(await response.json()), dcann_features: undefined } });
-  });
+  }); }
   const { id, put, files } = await withTerminal(p, 'earlier');
   await put('a.txt', 'first');
   await put('b.txt', 'second');
@@ -220,7 +235,7 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await press(p, 'Move now');
   await complains(p, 'The vault does not answer');
 
-  // The browser has what an earlier wallet stored, and she changes a copy before she goes on.
+  // The browser has what an earlier wallet stored, and the holder changes a copy before she goes on.
   const sha256 = (data) => createHash('sha256').update(data).digest();
   const copied = [['a.txt', 'first'], ['b.txt', 'second']].map(([name, text]) =>
     [name, { etag: '"1"', digest: sha256(sha256(text)).toString('hex').slice(0, 32) }]);

@@ -1,9 +1,10 @@
-// Offers: a company publishes, the host collects, and she wishes, looks, accepts, and sees what she is owed.
+// Tests offers: a company publishes, the host collects, and the holder wishes, looks, accepts, and sees what she is owed.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { dropResponse, fetchJSON, fetchText, hostURL } from '../lib/http.mjs';
 import { check, dcann, phone, register, secret, test, until, world } from '../lib/index.mjs';
 import { addFolder, saved, says, upload } from './steps-grants.mjs';
 import { begin, complains, follow, press, shows, visit } from './steps-passport.mjs';
@@ -22,23 +23,25 @@ async function company(t, name, serve) {
 
 /** Two companies beside the shop: one with offers, and one whose domain never answers. Returns the first one's requests. */
 async function publish(t) {
-  const [file, asked] = [join(world.dir, 'offers-of-cycles'), []];
+  const file = join(world.dir, 'offers-of-cycles')
+  const asked = [];
   let served = '';
   const [cycles] = await Promise.all([
     company(t, 'City Cycles', (request, answer) => answer.end(served, () => asked.push(request.url))),
     company(t, 'A Silent Shop', () => {}),
   ]);
-  for (const [id, title, tag, ...gives] of [
-    ['tandem', markup, 'tandem', '--discount', '10'], ['ride', 'Tell us how you ride', 'tandem', '--pay', '2.50/EUR/P30D'],
-    ['bell', 'A bell', 'bell', '--pay', '99/EUR/once'],
-  ]) {
+  const cases = [
+    { id: 'tandem', title: markup, tag: 'tandem', gives: ['--discount', '10'] }, { id: 'ride', title: 'Tell us how you ride', tag: 'tandem', gives: ['--pay', '2.50/EUR/P30D'] },
+    { id: 'bell', title: 'A bell', tag: 'bell', gives: ['--pay', '99/EUR/once'] },
+  ];
+  for (const { id, title, tag, gives } of cases) {
     await dcann(['offer', 'add', '--file', file, '--key', cycles.key, '--id', id, '--title', title, '--tag', tag, ...gives,
       '--purpose', 'ServicePersonalisation', '--class', 'PurchasesAndSpendingHabit', '--life', 'P90D',
       '--redirect-uri', `http://${cycles.domain}/accepted`, cycles.id]);
   }
   served = readFileSync(file, 'utf8');
   await until('the host to collect', async () => {
-    const list = await (await fetch(`${world.wallet.url.replace('dcann-wallet.', '')}/v1/offers`)).text();
+    const list = await fetchText(hostURL('/v1/offers'));
     return list.includes('City Cycles') && list.includes('Corner Shop');
   });
   return asked;
@@ -75,8 +78,10 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await press(p, 'Add the wish');
   await p.page.getByRole('button', { name: 'Remove: a green tandem' }).waitFor();
   await check(p.page, 'wishes');
-  const { url, headers } = { url: (await stored).url(), headers: await (await stored).allHeaders() };
-  const inVault = await (await fetch(url, { headers: { authorization: headers.authorization } })).text();
+  const put = await stored;
+  const url = put.url();
+  const headers = await put.allHeaders();
+  const inVault = await fetchText(url, { headers: { authorization: headers.authorization } });
   assert.ok(inVault.length > 3000 && !inVault.includes('tandem'), 'her vault cannot read the wish');
 
   await p.clearStorage();
@@ -85,7 +90,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   assert.ok((await titlesIn(p, 'Other offers')).includes('A bell'));
   await check(p.page, 'offers');
 
-  // Opening an offer makes no request. The wallet looks at her own passport regularly, and the browser at the icon.
+  // Opening an offer makes no request. The wallet looks at the holder's own passport regularly, and the browser at the icon.
   const before = p.requests.length;
   await follow(p, 'Tandems for less');
   await shows(p, 'An offer of City Cycles');
@@ -106,9 +111,9 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await says(p, 'Your answer');
   await check(p.page, 'offer-answer');
 
-  // The vault takes her yes, but its answer is lost. She opens the offer again, and goes to the shop with the same grant.
+  // The vault takes the holder's yes, but its answer is lost. She opens the offer again, and goes to the shop with the same grant.
   const beans = new URL(p.page.url()).hash;
-  await p.page.route(`${world.vault.url}/dcann/grants`, (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await p.page.route(`${world.vault.url}/dcann/grants`, dropResponse, { times: 1 });
   await press(p, 'Yes, allow');
   await complains(p, 'The vault does not answer');
   await visit(p, '#/benefits', 'Benefits');
@@ -120,7 +125,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   const welcome = p.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access');
   await welcome.waitFor();
 
-  // What she has taken back, she can accept anew.
+  // What the holder has taken back, she can accept anew.
   await reopen(p, beans, 'An offer of Corner Shop');
   await follow(p, 'See the permission');
   await press(p, 'Take this permission back');
@@ -133,7 +138,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
 
   // A list in which somebody has raised an amount.
   await p.page.route('**/v1/offers', async (route) => {
-    const list = await (await fetch(route.request().url().replace('dcann-wallet.', ''))).json();
+    const list = await fetchJSON(route.request().url().replace('dcann-wallet.', ''));
     const { offers } = list.companies.find(({ id }) => id === cycles);
     const [header, payload, signature] = offers[2].split('.');
     const raised = Buffer.from(payload, 'base64url').toString().replace('"99"', '"999"');
@@ -152,7 +157,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   assert.match(readFileSync(await saved(p, 'Save as a table'), 'utf8'),
     /\r\n"Corner Shop","did:[^"]+","bciq\w+","beans",.*,"0","1","0.50","EUR","access","","0.50","complete"\r\n[^\n]*"0.00","complete"\r\n$/);
 
-  // The vault that she has left is gone, and with it the grant that has earned the money.
+  // The vault that the holder has left is gone, and with it the grant that has earned the money.
   await visit(p, '#/move-vault', 'Move to another vault');
   await p.page.getByLabel('Vault Two').check();
   await press(p, 'Continue');

@@ -1,4 +1,4 @@
-// What it costs to open the wallet, and a tab that is open during an upgrade of its host.
+// Tests how many round trips the wallet needs to open, and a tab that is open during an upgrade of its host.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -16,10 +16,15 @@ import { begin, comeBack, press, shows, visit } from './steps-passport.mjs';
 async function count({ page, cdp }, link, cached) {
   await page.goto('about:blank');
   const held = [];
-  let [rounds, requests] = [0, 0];
-  const [open, pass] = [new Set(), (requestId) => cdp.send('Fetch.continueRequest', { requestId }).catch(() => {})];
+  let rounds = 0
+  let requests = 0;
+  const open = new Set()
+  const pass = (requestId) => cdp.send('Fetch.continueRequest', { requestId }).catch(() => {});
   const listeners = Object.entries({
-    'Fetch.requestPaused': (paused) => (cached && paused.request.url.includes('/files/') ? pass(paused.requestId) : held.push(paused)),
+    'Fetch.requestPaused': (paused) => {
+      if (cached && paused.request.url.includes('/files/')) { pass(paused.requestId); }
+      else { held.push(paused); }
+    },
     'Network.loadingFinished': ({ requestId }) => open.delete(requestId),
     'Network.loadingFailed': ({ requestId }) => open.delete(requestId),
   });
@@ -39,7 +44,13 @@ async function count({ page, cdp }, link, cached) {
     await going;
     await until('the answers', () => open.size === 0);
     await until('the next round', async () => held.length > 0 || await shown());
-    for (let before; before !== held.length; await shown()) [before] = [held.length, await pause(300)];
+    // Wait until the page is idle, and starts no more requests.
+    let before;
+    do {
+      before = held.length;
+      await pause(300);
+      await shown();
+    } while (held.length !== before);
     if (await shown()) break;
   }
   await cdp.send('Fetch.disable');
@@ -49,11 +60,13 @@ async function count({ page, cdp }, link, cached) {
 }
 
 test("a company's link shows Yes within six rounds, and the next within four rounds and ten requests", async (t) => {
-  let first, again;
-  for (let tries = 0; tries < 5 && !(first?.rounds <= 6 && again?.rounds <= 4); tries++) {
+  let first
+  let again;
+  for (let tries = 0; tries < 5; tries++) {
     const p = await phone();
     first = await count(p, await requestLink(), false);
     again = await count(p, await requestLink(), true);
+if (first.rounds <= 6 && again.rounds <= 4) break;
   }
   const counts = JSON.stringify({ first, again });
   t.diagnostic(counts);
@@ -61,7 +74,8 @@ test("a company's link shows Yes within six rounds, and the next within four rou
 });
 
 test('what 895a4e1 has stored opens, a tab follows each upgrade to the same place, and Lock locks all tabs', async () => {
-  const [old, wallet] = [join(world.dir, '895a4e1'), 'internal/apps/webwallet'];
+  const old = join(world.dir, '895a4e1')
+  const wallet = 'internal/apps/webwallet';
   mkdirSync(old);
   const archive = execFileSync('git', ['archive', '895a4e1f', `${wallet}/page`, 'registry/client/js'],
     { cwd: repository, maxBuffer: 1 << 26 });
@@ -96,7 +110,10 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
   const tab = await p.context.newPage();
   await tab.goto(`${world.wallet.url}/#/help`);
   await tab.getByRole('heading', { name: 'Help' }).waitFor();
-  await tab.evaluate(async () => (await import(new URL('ui/frame.js', document.scripts[0].src))).drawFrame({ access: 'public' }, {}));
+  await tab.evaluate(async () => {
+const { drawFrame } = await import(new URL('ui/frame.js', document.scripts[0].src));
+return drawFrame({ access: 'public' }, {});
+});
   await press({ page: tab }, 'Lock');
   await shows(p, 'Welcome back');
 });

@@ -1,4 +1,4 @@
-// Trouble on the holder's own side: an app's embedded browser, a small screen, a wrong clock, a bad line, an outdated wallet.
+// Tests trouble on the holder's own side: an app's embedded browser, a small screen, a wrong clock, an unreliable connection, an outdated wallet.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
@@ -68,11 +68,12 @@ test("the consent screen's first view has what she decides on, in each language"
     for (const [language, texts] of Object.entries(facts)) {
       await p.page.locator('footer select').selectOption(language);
       await says(p, texts[0]);
-      // On a lower screen the buttons give way.
+      // On a short screen the buttons move out of view, so that they cover no fact.
       for (const height of [420, viewport.height]) {
         await p.page.setViewportSize({ ...viewport, height });
         const buttons = await p.page.locator('.decision').boundingBox();
-        assert.equal(buttons.y + buttons.height <= height + 1, height === viewport.height, `the buttons begin at ${buttons.y}`);
+        const areInView = buttons.y + buttons.height <= height + 1;
+assert.equal(areInView, height === viewport.height, `the buttons begin at ${buttons.y}`);
         for (const text of texts) {
           const box = await p.page.locator('main').getByText(text).first().boundingBox();
           assert.ok(box.y >= 0 && box.y + box.height <= buttons.y, `${screen}: "${text}" is not above the buttons`);
@@ -127,7 +128,7 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
     for (const held of json.grants ?? []) {
       const parts = held.grant.split('.');
       const content = { ...JSON.parse(Buffer.from(parts[1], 'base64url')), later: true };
-      if (held.name === newer) held.grant = parts.with(1, Buffer.from(JSON.stringify(content)).toString('base64url')).join('.');
+      if (held.name === newer) { held.grant = parts.with(1, Buffer.from(JSON.stringify(content)).toString('base64url')).join('.'); }
       if (held.name === opaque) held.grant = 'another format';
     }
     await route.fulfill({ response, json });
@@ -143,12 +144,12 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await says(p, '2 permissions that this wallet cannot read do not move');
   await check(p.page, 'unreadable-move');
 
-  // This browser has kept the grants as it signed them. Another one cannot put them into her copy.
+  // This browser has kept the grants as it signed them. Another one cannot put them into the holder's copy.
   await asOtherDevice(p);
   await saved(p, 'Download everything');
   await complains(p, '2 permissions that this wallet cannot read are not in the copy');
 
-  // The end of one is lost, and is repeated when she next opens the wallet.
+  // The end of one is lost, and is repeated when the holder next opens the wallet.
   await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await p.page.route(`**/dcann/grants/${newer}`, (route) => route.abort(), { times: 1 });
   await press(p, 'Take all back');
@@ -188,7 +189,7 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await p.page.unrouteAll({ behavior: 'wait' });
 });
 
-/** Starts a proxy before the vault that breaks each answer after so many bytes. */
+/** Starts a proxy in front of the vault that cuts each response off after a number of bytes. */
 async function badLine(t, every) {
   const line = { breaks: 0 };
   const proxy = createServer(async (asked, answer) => {
@@ -201,7 +202,8 @@ async function badLine(t, every) {
       left -= chunk.length;
       if (left < 0) {
         line.breaks++;
-        return void asked.socket.end();
+        asked.socket.end();
+return;
       }
     }
     answer.end();
@@ -217,7 +219,7 @@ test('a local file that changes stops no other, and her copy arrives over a line
   await addFolder(p, 'Purchases');
   await upload(p, ['first.txt', 'old']);
 
-  // The files change while she is asked about the first. The large one is not read before it is sent.
+  // The files change while the holder is asked about the first. The large one is not read before it is sent.
   const paths = ['first.txt', 'small.txt', 'large.bin', 'gone.txt', 'film.bin'].map((name) => join(world.dir, name));
   const [, small, large, gone, film] = paths;
   const content = Buffer.alloc(14e6, 'a period of 23 letters.');

@@ -1,19 +1,18 @@
-// Getting a passport and coming back to it, with what can go wrong on the way.
+// Tests creating a passport and unlocking it later, with what can go wrong on the way.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import { fetchJSON, fetchText, hostURL } from '../lib/http.mjs';
 import { check, dcann, phone, test, world } from '../lib/index.mjs';
 import {
   answer, begin, comeBack, complains, follow, press, readSheet, shows, signedIn, typeSheet, typeWordsBack, visit,
 } from './steps-passport.mjs';
 
 /** @param {string} id */
-const recordOf = async (id) => (await fetch(`${world.xz.url}/v1/records/${id}`)).json();
+const recordOf = (id) => fetchJSON(`${world.xz.url}/v1/records/${id}`);
 
-/** Only browsers know the names below localhost. @param {string} path */
-const fromHost = (path) => fetch(world.wallet.url.replace('dcann-wallet.', '') + path);
 
 /** @param {import('../lib/phone.mjs').Phone} p */
 async function upToTheSheet(p) {
@@ -27,7 +26,10 @@ test('a passkey alone opens the passport, also after the storage was cleared', a
   const p = await phone();
   const { id, words } = await begin(p, { checked: true });
   const { seq, record } = await recordOf(id);
-  assert.deepEqual([seq, record.rotation.length, record.keys.map((k) => k.id), record.strands.length], [1, 2, ['grant-1', 'auth-1'], 8]);
+  assert.equal(seq, 1);
+  assert.equal(record.rotation.length, 2);
+  assert.deepEqual(record.keys.map((k) => k.id), ['grant-1', 'auth-1']);
+  assert.equal(record.strands.length, 8);
   const stored = await p.page.evaluate(async () => JSON.stringify([localStorage, sessionStorage]));
   assert.ok(!stored.includes(words.slice(0, 2).join('","')) && !stored.includes(words.slice(0, 2).join(' ')), 'the words are stored');
   await visit(p, '#/safety', 'Safety');
@@ -157,7 +159,8 @@ test('another result of the PRF, or a passkey that she does not confirm, opens n
 });
 
 test('a dead country makes no passport, and one that exists still opens', async () => {
-  const [p, late] = [await phone(), await phone()];
+  const p = await phone()
+  const late = await phone();
   await begin(p, { country: 'xy' });
   await late.open('#/begin');
   await late.page.getByLabel(/^Test country XY/).check();
@@ -170,7 +173,7 @@ test('a dead country makes no passport, and one that exists still opens', async 
   await comeBack(p);
   await p.page.getByText('You can still take back permissions').waitFor();
   await world.xy.start();
-  await p.page.evaluate(() => dispatchEvent(new Event('online'))); // spares the wait for the next look
+  await p.page.evaluate(() => dispatchEvent(new Event('online'))); // makes the wallet poll at once
   await p.page.getByText('You can still take back permissions').waitFor({ state: 'detached', timeout: 120_000 });
   await press(late, 'Continue');
   await readSheet(late);
@@ -181,7 +184,7 @@ test('the wallet does not run in a frame, even if a proxy drops its headers', as
   await once(site.listen(0, '127.0.0.1'), 'listening');
   t.after(() => site.close());
   const p = await phone();
-  const bare = await (await fromHost('/')).text();
+  const bare = await fetchText(hostURL('/'));
   await p.page.route(`${world.wallet.url}/`, (route) => route.fulfill({ contentType: 'text/html', body: bare }));
   await p.page.goto(`http://localhost:${site.address().port}/`);
   const frame = p.page.frameLocator('iframe');
@@ -238,14 +241,16 @@ test('the browser joins a passport of the command line, from its file', async ()
   await answer(p, 'Remove');
   await p.page.getByText('The device was removed').waitFor();
   const { record } = await recordOf(id);
-  assert.deepEqual([record.rotation.length, record.keys.map((k) => k.id)], [2, ['grant-2', 'auth-2']]);
+  assert.equal(record.rotation.length, 2);
+  assert.deepEqual(record.keys.map((k) => k.id), ['grant-2', 'auth-2']);
 });
 
 test('hostile names of countries and vaults stay text', async () => {
   const p = await phone();
   const name = `<img src=x onerror=alert(1)>{time}$&${'W'.repeat(150)}`;
-  for (const [file, list, members] of [['wallet', 'countries', { operator: name }], ['providers', 'providers', { name, domain: name }]]) {
-    const json = await (await fromHost(`/${file}.json`)).json();
+  const cases = [{ file: 'wallet', list: 'countries', members: { operator: name } }, { file: 'providers', list: 'providers', members: { name, domain: name } }];
+  for (const { file, list, members } of cases) {
+    const json = await fetchJSON(hostURL(`/${file}.json`));
     Object.assign(json[list][0], members);
     await p.page.route(`**/${file}.json`, (route) => route.fulfill({ json }));
   }

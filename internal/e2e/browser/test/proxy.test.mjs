@@ -1,4 +1,4 @@
-// The wallet behind a provider's proxy that answers in the gate's place, or loses the gate's answer.
+// Tests the wallet behind a provider's proxy that answers in the gate's place, or loses the gate's answer.
 import assert from 'node:assert/strict';
 import { readGrant } from '../../../../registry/client/js/index.js';
 import { phone, test, until, world } from '../lib/index.mjs';
@@ -6,9 +6,14 @@ import { addFolder, choose, filesUnder, requestLink, saved, says, sentBack } fro
 import { chooseVault, damage, grantOne, withTerminal } from './steps-move.mjs';
 import { answer, begin, comeBack, complains, press, shows, visit } from './steps-passport.mjs';
 
+/** Returns a route handler that answers with the proxy's own page. */
 const page = (status) => (route) =>
   route.fulfill({ status, contentType: 'text/html', body: 'Maintenance', headers: { 'access-control-allow-origin': '*' } });
-const lost = (route) => route.fetch().then(() => page(504)(route));
+/** A route handler that passes the request on, and answers 504. */
+async function lost(route) {
+  await route.fetch();
+  await page(504)(route);
+}
 const ends = (name) => until('the end of the grant', () => filesUnder(name).then(() => false, ({ reason }) => reason === 'revoked'));
 
 async function reopen(p) {
@@ -19,7 +24,7 @@ async function reopen(p) {
   await shows(p, 'My data');
 }
 
-/** Says yes, while the proxy treats the deposit with fault. It returns the name of the grant, and the request. */
+/** Approves a request, while the route handler `fault` intercepts the deposit of the grant. It returns the name of the grant, and the request. */
 async function failedYes(p, fault, changes) {
   await visit(p, await requestLink(changes), 'Corner Shop asks for your data');
   await p.page.route('**/dcann/grants', fault, { times: 1 });
@@ -34,7 +39,7 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   await begin(p, { vault: 'Vault One' });
   await addFolder(p, 'Purchases');
 
-  // The gate takes her yes, and is gone for her first no.
+  // The gate stores the grant, and is unreachable when the holder then declines.
   const taken = await failedYes(p, lost);
   await p.page.route(`${world.vault.url}/**`, page(404));
   await press(p, 'No, decline');
@@ -43,7 +48,7 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   await reopen(p);
   await ends(taken.name);
 
-  // The proxy passes her yes on only after her no.
+  // The proxy delivers the grant only after the holder has declined.
   const late = await failedYes(p, page(504));
   await press(p, 'No, decline');
   assert.equal((await sentBack(p)).get('error'), 'access_denied');
@@ -51,7 +56,7 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   await assert.rejects(filesUnder(late.name), { reason: 'revoked' });
   await reopen(p);
 
-  // A reload locks the wallet before she cancels a sign-in.
+  // A reload locks the wallet before the holder cancels a sign-in.
   const login = await failedYes(p, lost, { links: [{ type: 'urn:dcann:signin' }] });
   await p.page.reload();
   await press(p, 'Cancel');
@@ -83,7 +88,7 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   await choose(p, ['nowhere.txt', 'text']);
   await complains(p, 'The vault does not answer');
 
-  // The good version comes back, and the answer is lost. She tries again: at once, and from a new list.
+  // The good version comes back, and the answer is lost. The holder tries again: at once, and from a new list.
   await put('a.txt', 'good');
   for (const atOnce of [true, false]) {
     await put('a.txt', 'rubbish');
@@ -93,13 +98,16 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
     const newest = p.page.getByRole('button', { name: 'Bring back: a.txt' }).first();
     await newest.click();
     await complains(p, 'The vault does not answer');
-    if (atOnce) await newest.click();
-    else await visit(p, '#/data', 'My data').then(() => visit(p, '#/deleted', 'Recently deleted'));
+    if (atOnce) { await newest.click(); }
+    else {
+await visit(p, '#/data', 'My data');
+await visit(p, '#/deleted', 'Recently deleted');
+}
     await p.page.getByText(atOnce ? '“a.txt” is back' : 'Your last try has worked').waitFor();
     assert.deepEqual(await files(), { 'a.txt': 'good' });
   }
 
-  // A damaged file makes the move keep the copy of one that she changes and deletes meanwhile.
+  // A damaged file makes the move keep the copy of one that the holder changes and deletes meanwhile.
   await put('b.txt', 'copied');
   await put('c.txt', 'damaged before the move');
   damage('vault', 'damaged before the move');
@@ -114,8 +122,11 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   await says(p, 'their copies stay');
   assert.deepEqual(await files(), { 'a.txt': 'good', 'b.txt': 'her last' });
 
-  // Her other device writes after her copy. While she is asked about that, it is refused.
-  const download = () => visit(p, '#/safety', 'Safety').then(() => saved(p, 'Download everything'));
+  // The holder's other device writes after her copy. While she is asked about that, it is refused.
+  async function download() {
+    await visit(p, '#/safety', 'Safety');
+    await saved(p, 'Download everything');
+  }
   async function close() {
     await visit(p, '#/leave', 'Close my passport');
     await press(p, 'Delete and close');
@@ -154,7 +165,8 @@ test('a vault without a gate is named as a possible cause', async () => {
 
   // Without CORS headers, the browser shows a plain web server's answer to the page as a failed request.
   const withoutCORS = (route) => route.abort();
-  for (const [server, mayHaveNoGate] of [[page(404), true], [withoutCORS, true], [page(502), false]]) {
+  const cases = [{ server: page(404), mayHaveNoGate: true }, { server: withoutCORS, mayHaveNoGate: true }, { server: page(502), mayHaveNoGate: false }];
+  for (const { server, mayHaveNoGate } of cases) {
     await p.page.unrouteAll({ behavior: 'wait' });
     await p.page.route(`${world.vault.url}/**`, server);
     await p.page.goto('about:blank');

@@ -1,7 +1,8 @@
-// Her records are of use to her alone: the form, the lists, the charts, and tags.
+// Tests the wallet's views of records: the form for name and addresses, the lists, the charts, and tags.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { signText } from '../../../../registry/client/js/jws.js';
+import { fetchText, hostURL } from '../lib/http.mjs';
 import { check, month, phone, secret, test, until, world } from '../lib/index.mjs';
 import { addFolder, says, signerOf } from './steps-grants.mjs';
 import { answer, begin, complains, follow, press, shows, visit } from './steps-passport.mjs';
@@ -11,7 +12,7 @@ const lines = (records) => records.map((record) => `${JSON.stringify(record)}\n`
 const purchase = (id, ago, name, price, more) =>
   ({ id, orderDate: `${month(ago)}-01`, seller: 'Amazon', name, orderQuantity: 1, price, priceCurrency: 'EUR', ...more });
 
-/** Reads and writes the files of a shape as another device of hers does, in the strand that the page has listed last. */
+/** Reads and writes the files of a shape as another device of the holder's does, in the strand that the page has listed last. */
 function otherDevice(p, shape) {
   const listing = p.requests.findLast((r) => r.method() === 'GET' && r.url().includes(`/${shape}/?`));
   const call = (name, more) => fetch(`${listing.url().split('?')[0]}${name}.ndjson`,
@@ -32,6 +33,7 @@ async function strandFor(p, shape, kind, title) {
   return otherDevice(p, shape);
 }
 
+/** Appends the shop's signature to a file of records. */
 async function signed(passport, text) {
   const { jws } = await signText((await signerOf(world.shop)).key, 'dcann-records+jwt', {
     v: 1, iss: world.shop.id, epoch: 1, sub: passport, shape: 'purchase', iat: Math.floor(Date.now() / 1000),
@@ -40,6 +42,7 @@ async function signed(passport, text) {
   return text + lines([{ dcann_signature: jws }]);
 }
 
+/** Returns the rows of the nth chart with this column heading, as texts. */
 const bars = (p, heading, nth = 0) => p.page.locator('table', { has: p.page.getByRole('columnheader', { name: heading }) })
   .nth(nth).locator('tbody tr').evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.textContent)));
 
@@ -78,7 +81,7 @@ async function editsDetails(p) {
 
 async function seesSpending(p) {
   await follow(p, 'Spending on purchases');
-  await says(p, '€137.60'); // not the purchase of two years ago, the yen, or the same money at her bank
+  await says(p, '€137.60'); // not the purchase of two years ago, the yen, or the same money at the holder's bank
   assert.deepEqual(await bars(p, 'Seller'), [['Amazon', '€102.60'], [markup, '€20.00'], ['Corner Shop', '€15.00']]);
   assert.deepEqual(await bars(p, 'Seller', 1), [['Amazon', 'JP¥1,200']]);
   assert.equal((await bars(p, 'Month')).length, 12);
@@ -103,7 +106,7 @@ async function confirmsTag(p) {
   await check(p.page, 'tags');
   await press(p, 'Confirm: coffee');
   await until('the host to collect', async () =>
-    (await (await fetch(`${world.wallet.url.replace('dcann-wallet.', '')}/v1/offers`)).text()).includes('Corner Shop'));
+    (await fetchText(hostURL('/v1/offers'))).includes('Corner Shop'));
   await follow(p, 'See the offers');
   await p.page.getByRole('link', { name: /Pick our coffee.*#coffee/ }).waitFor();
   await visit(p, '#/tags', 'Tags');
@@ -123,11 +126,15 @@ async function deletes(p, purchases) {
   assert.match(await purchases.get(`${month(0)}.added-a`), /^\{"id":"s2".*\}\n$/);
 
   // Another device adds a record between this one's read and its write.
-  const [name, late] = [`${month(0)}.amazon`, lines([purchase('late', 0, 'Late', '1.00')])];
+  const name = `${month(0)}.amazon`
+  const late = lines([purchase('late', 0, 'Late', '1.00')]);
   const before = await purchases.get(name);
   let raced = false;
   await p.page.route(`**/${name}.ndjson`, async (route) => {
-    if (route.request().method() === 'PUT' && !raced) raced = await purchases.put(name, late + before).then(() => true);
+    if (route.request().method() === 'PUT' && !raced) {
+await purchases.put(name, late + before);
+raced = true;
+}
     await route.continue();
   });
   await remove(markup);
@@ -201,8 +208,10 @@ test('with 200,000 plays, a screen reads only the months that it shows', async (
       return { id: `p${ago}-${i}`, endTime, name: `Track ${track}`, byArtist: `Artist ${track % 500}`, duration: 'PT215S' };
     })));
   }
-  async function reads(what, step, text) {
-    const [from, start] = [p.requests.length, performance.now()];
+/** Runs a step until a text appears, and returns how many files of records the page has read. */
+async function reads(what, step, text) {
+    const from = p.requests.length
+    const start = performance.now();
     await step();
     await says(p, text);
     t.diagnostic(`${what}: ${Math.round(performance.now() - start)} ms`);

@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fetchJSON } from '../lib/http.mjs';
 import { check, dcann, phone, test, until, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, says, upload } from './steps-grants.mjs';
 import { grantOne } from './steps-move.mjs';
-import { answer, begin, comeBack, complains, follow, press, shows, signedIn, typeSheet, visit } from './steps-passport.mjs';
+import { answer, begin, complains, follow, press, reopen, shows, signedIn, typeSheet, visit } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
@@ -41,15 +42,9 @@ async function restore() {
 /** @param {string} id */
 async function atHost(id) {
   const host = world.wallet.url.replace('dcann-wallet.', '');
-  return (await fetch(`${host}/v1/records/${id}?consistency=linearizable`)).json();
+  return fetchJSON(`${host}/v1/records/${id}?consistency=linearizable`);
 }
 
-/** @param {Phone} p */
-async function reopen(p) {
-  await p.page.goto('about:blank');
-  await p.open();
-  await comeBack(p);
-}
 
 /** @type {(p: Phone, sheet: import('./steps-passport.mjs').Sheet) => Promise<void>} */
 async function addDevice(p, sheet) {
@@ -60,10 +55,14 @@ async function addDevice(p, sheet) {
 }
 
 test('she repairs her passport after a restore, and the stolen key stays out', async () => {
-  const [p, tablet, second, stranded] = [await phone(), await phone(), await phone(), await phone()];
+  const p = await phone()
+  const tablet = await phone()
+  const second = await phone()
+  const stranded = await phone();
   const sheet = await begin(p);
   await addFolder(p, 'Purchases');
-  const [kept, revoked] = [await grantOne(p), await grantOne(p)];
+  const kept = await grantOne(p)
+  const revoked = await grantOne(p);
   await addDevice(tablet, sheet);
   await tablet.page.goto('about:blank');
   writeFileSync(join(world.dir, 'repair.txt'), `${sheet.id}\n${sheet.words.join(' ')}\n`);
@@ -72,7 +71,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await second.page.goto('about:blank');
   await backUp();
 
-  // The backup lacks the removal of her stolen laptop, and a folder. Of a second passport, it lacks a device and its folder.
+  // The backup lacks the removal of the holder's stolen laptop, and a folder. Of a second passport, it lacks a device and its folder.
   await visit(p, '#/safety', 'Safety');
   await press(p, 'That was me');
   await answer(p, 'That was me');
@@ -108,7 +107,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await says(p, 'has ended for good');
   await p.page.getByRole('dialog').press('Escape'); // the shop keeps its other permission
 
-  // The thief takes the number of a lost change, and throws her devices out.
+  // The thief takes the number of a lost change, and throws the holder's devices out.
   await dcann('key new --out thief.pem');
   await dcann('passport rotate --yes --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' });
   await follow(p, 'Repair it');

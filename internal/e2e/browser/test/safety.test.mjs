@@ -1,16 +1,15 @@
-// A stolen phone, a move to another country, and leaving.
+// Tests recovery after a theft, moving a passport to another country, and closing it.
 import assert from 'node:assert/strict';
+import { fetchJSON, fetchText } from '../lib/http.mjs';
 import { check, phone, test, until, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, says } from './steps-grants.mjs';
 import { chooseVault, grantOne } from './steps-move.mjs';
-import {
-  answer, begin, closeTab, comeBack, complains, follow, otherWays, press, shows, signedIn, typeSheet, visit,
-} from './steps-passport.mjs';
+import { answer, begin, closeTab, complains, follow, otherWays, press, reopen, shows, signedIn, typeSheet, visit } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
 /** @type {(country: 'xz' | 'xy', id: string) => Promise<any>} */
-const recordOf = async (country, id) => (await fetch(`${world[country].url}/v1/records/${id}`)).json();
+const recordOf = (country, id) => fetchJSON(`${world[country].url}/v1/records/${id}`);
 
 /**
  * Follows the shop's link, signs in, and says yes. It returns what signIn returns, and a function that tells whether
@@ -27,17 +26,12 @@ async function connectShop(p, signIn) {
   const result = await signIn();
   await press(p, 'Yes, allow');
   await shows(p, 'Your purchases');
-  const [url, cookies] = [p.page.url(), await p.context.cookies()];
+  const url = p.page.url()
+  const cookies = await p.context.cookies();
   const headers = { cookie: cookies.map((c) => `${c.name}=${c.value}`).join('; ') };
-  return { result, reads: async () => /<h1>Your purchases/.test(await (await fetch(url, { headers })).text()) };
+  return { result, reads: async () => /<h1>Your purchases/.test(await fetchText(url, { headers })) };
 }
 
-/** Loads the wallet anew, and signs in. @type {(p: Phone, hash?: string) => Promise<void>} */
-async function reopen(p, hash) {
-  await p.page.goto('about:blank');
-  await p.open(hash);
-  await comeBack(p);
-}
 
 /** @type {(p: Phone, prf: boolean) => Promise<void>} */
 async function createPasskey(p, prf) {
@@ -53,7 +47,7 @@ async function secondTab(p) {
   const { authenticatorId } = await cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
     protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true,
   } });
-  const { credentials: [credential] } = await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId });
+  const [credential] = await p.passkeys();
   await cdp.send('WebAuthn.addCredential', { authenticatorId, credential });
   const tab = Object.create(p, { page: { value: page } });
   await reopen(tab);
@@ -62,21 +56,27 @@ async function secondTab(p) {
 
 for (const prf of [true, false]) {
   const sort = prf ? 'with PRF' : 'without PRF';
-  const see = async (/** @type {Phone} */ p, /** @type {string} */ name) => prf && check(p.page, name);
+  /** Both variants have the same screens, so only one checks them. */
+  const see = async (p, name) => {
+    if (prf) await check(p.page, name);
+  };
 
   test(`a stolen phone is noticed and locked out, and she keeps her own grant, ${sort}`, async () => {
-    const [stolen, tablet] = [await phone({ prf }), await phone({ prf })];
+    const stolen = await phone({ prf })
+    const tablet = await phone({ prf });
     const { result: sheet, reads: hers } = await connectShop(stolen, () => begin(stolen, { prf }));
     await tablet.open('#/add-device');
     await typeSheet(tablet, sheet);
-    await shows(tablet, 'Protect it with a passkey'); // it asks nothing about the folder that she has added
+    await shows(tablet, 'Protect it with a passkey'); // it asks nothing about the folder that the holder has added
     await createPasskey(tablet, prf);
     await signedIn(tablet);
 
-    await reopen(stolen);
-    const grant = await grantOne(stolen); // on other terms than hers, which a second yes to the same would replace
+// The thief gives a grant, and removes the tablet.
+await reopen(stolen);
+    const grant = await grantOne(stolen); // on other terms, so that it does not replace the first grant
     const his = () => filesUnder(grant).then(() => true, () => false);
-    assert.deepEqual([await hers(), await his()], [true, true]);
+    assert.equal(await hers(), true);
+    assert.equal(await his(), true);
     await follow(stolen, 'Check it now');
     await stolen.page.getByText('Was this you?').waitFor();
     await press(stolen, 'That was me');
@@ -86,8 +86,9 @@ for (const prf of [true, false]) {
     await answer(stolen, 'Remove');
     await shows(stolen, 'Your passport is up to date');
 
-    if (!prf) await tablet.page.evaluate(() => dispatchEvent(new Event('focus'))); // spares the wait for the next look
-    await tablet.page.getByRole('link', { name: 'Check it now' }).click({ timeout: 120_000 }); // she has touched nothing
+// The tablet raises the alarm, and the holder recovers with the sheet.
+if (!prf) await tablet.page.evaluate(() => dispatchEvent(new Event('focus'))); // makes the wallet poll at once
+    await tablet.page.getByRole('link', { name: 'Check it now' }).click({ timeout: 120_000 }); // the holder has touched nothing
     await tablet.page.getByText(/can undo this for another 7[12] hours/).waitFor();
     await see(tablet, 'alarm');
     await follow(tablet, 'That was not me');
@@ -102,7 +103,8 @@ for (const prf of [true, false]) {
     await see(tablet, 'recover-passkey');
     await createPasskey(tablet, prf);
     await shows(tablet, 'Which permissions do you keep?');
-    assert.deepEqual([await hers(), await his()], [false, false]);
+    assert.equal(await hers(), false);
+    assert.equal(await his(), false);
 
     await press(tablet, 'Decide later');
     await tablet.page.getByRole('link', { name: 'Continue' }).click();
@@ -110,7 +112,8 @@ for (const prf of [true, false]) {
     await see(tablet, 'review');
     await press(tablet, 'Keep these, end the others');
     await tablet.page.getByText('Your permissions are up to date').waitFor();
-    assert.deepEqual([await hers(), await his()], [true, false]);
+    assert.equal(await hers(), true);
+    assert.equal(await his(), false);
 
     await visit(tablet, '#/add', 'Add a folder');
     await tablet.page.getByLabel('Kind of data').selectOption({ index: 2 });
@@ -120,7 +123,9 @@ for (const prf of [true, false]) {
     await answer(tablet, 'Yes, that is all');
     await tablet.page.getByText('Saved', { exact: true }).waitFor();
     const { record } = await recordOf('xz', sheet.id);
-    assert.deepEqual([record.rotation.length, record.keys.length, record.strands.length], [2, 2, 8]);
+    assert.equal(record.rotation.length, 2);
+    assert.equal(record.keys.length, 2);
+    assert.equal(record.strands.length, 8);
     await visit(tablet, '#/history', 'History');
     await tablet.page.getByRole('listitem').filter({ hasText: 'Undone', hasNotText: 'Earlier' }).getByText('Device removed').waitFor();
     await see(tablet, 'history');
@@ -149,7 +154,8 @@ for (const prf of [true, false]) {
       await reopen(p);
       await p.page.getByText('The move of your passport is not finished').getByRole('link').click();
     } else {
-      const [first, stalled] = [p, p.page.waitForRequest('**/v1/arrivals')];
+      const first = p
+      const stalled = p.page.waitForRequest('**/v1/arrivals');
       await first.page.route('**/v1/arrivals', () => {});
       await press(first, 'Finish the move');
       await stalled;
@@ -163,7 +169,8 @@ for (const prf of [true, false]) {
     await departure;
     await shows(p, 'Safety');
     await p.page.getByText('Test country XZ', { exact: true }).waitFor();
-    assert.deepEqual([(await recordOf('xy', id)).status, (await recordOf('xz', id)).status], ['moved', 'active']);
+    assert.equal((await recordOf('xy', id)).status, 'moved');
+    assert.equal((await recordOf('xz', id)).status, 'active');
     await until('the shop to read again', reads);
 
     if (!prf) return;
@@ -218,7 +225,9 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
     await press(p, 'Confirm with your passkey');
     await shows(p, 'Your passport is up to date');
     const { status, to, record } = await recordOf('xz', sheet.id);
-    assert.deepEqual([status, to, record.rotation.length], ['active', undefined, 2]);
+    assert.equal(status, 'active');
+    assert.equal(to, undefined);
+    assert.equal(record.rotation.length, 2);
   }
   await visit(p, '#/move-country', 'Move to another country');
   await p.page.getByLabel(/^Test country XY/).check();
@@ -238,19 +247,22 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
 });
 
 test('a new phone names each change, mends the number, and says what an undo costs', async () => {
-  const [old, p] = [await phone(), await phone()];
+  const old = await phone()
+  const p = await phone();
   const sheet = await begin(old);
   await addFolder(old, 'Diary');
   await chooseVault(old, 'Vault Two');
   await press(old, 'Move now');
   await shows(old, 'You have moved to Vault Two');
   await addFolder(old, 'Notes', { vault: 'Vault Two' });
-  const titles = (/** @type {Phone} */ on) => on.page.locator('.choice .row-title').allInnerTexts();
+  /** @param {Phone} on */
+  const titles = (on) => on.page.locator('.choice .row-title').allInnerTexts();
   const named = ['Added at Vault One: Diary', 'Moved to Vault Two: Diary', 'Added at Vault Two: Notes', 'All of them were mine'];
   await visit(old, '#/recover', 'Get your passport back');
   await typeSheet(old, sheet);
   await shows(old, 'Were these changes yours?');
-  assert.deepEqual([await titles(old), await old.page.getByText('Yours', { exact: true }).count()], [named, 3]);
+  assert.deepEqual(await titles(old), named);
+  assert.equal(await old.page.getByText('Yours', { exact: true }).count(), 3);
 
   await p.open();
   await follow(p, 'Help');
@@ -265,7 +277,8 @@ test('a new phone names each change, mends the number, and says what an undo cos
   await says(p, 'The number had a mistake');
   await says(p, sheet.id);
   assert.equal(searches(), 4, 'each of two tries asks each of two countries once');
-  assert.deepEqual([await titles(p), await p.page.getByText('Yours', { exact: true }).count()], [named, 0]);
+  assert.deepEqual(await titles(p), named);
+  assert.equal(await p.page.getByText('Yours', { exact: true }).count(), 0);
   assert.ok(await p.page.getByLabel('All of them were mine').isChecked());
   await check(p.page, 'recover-named');
 

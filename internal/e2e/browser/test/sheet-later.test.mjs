@@ -1,5 +1,6 @@
-// A passport that begins without a recovery sheet, and passkeys that behave oddly.
+// Tests a passport that begins without a recovery sheet, and passkeys that behave oddly.
 import assert from 'node:assert/strict';
+import { dropResponse, fetchJSON } from '../lib/http.mjs';
 import { check, dcann, phone, test, world } from '../lib/index.mjs';
 import { saved, says } from './steps-grants.mjs';
 import {
@@ -13,18 +14,27 @@ const ask = 'Add your recovery sheet';
 const risk = 'You have no recovery sheet yet';
 
 /** @param {string} id */
-const recordOf = async (id) => (await fetch(`${world.xz.url}/v1/records/${id}`)).json();
+const recordOf = (id) => fetchJSON(`${world.xz.url}/v1/records/${id}`);
 
 /** The operations that the page has sent, without repetitions. @param {Phone} p */
-const operations = (p) =>
-  [...new Set(p.requests.filter((r) => r.method() === 'POST' && r.url().endsWith('/v1/operations')).map((r) => r.postData()))]
-    .map((text) => JSON.parse(Buffer.from(text.split('.')[1], 'base64url').toString()));
+function operations(p) {
+  const posts = p.requests.filter((r) => r.method() === 'POST' && r.url().endsWith('/v1/operations'));
+  const distinct = new Set(posts.map((r) => r.postData()));
+  return [...distinct].map((jws) => {
+    const [, payload] = jws.split('.');
+    return JSON.parse(Buffer.from(payload, 'base64url').toString());
+  });
+}
 
-/** @param {Phone} p */
-const passkeys = async (p) => (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials;
 
 /**
- * Loads the page that makes a passport. Its prompts are noted in window.prompts, and have one oddity.
+ * Loads the page that makes a passport. Its prompts are noted in window.prompts, and may have one quirk:
+ * - array: the PRF's secret is a plain array
+ * - late: creating the passkey gives no secret
+ * - unsteady: each use gives another secret
+ * - random: both late and unsteady
+ * - tap: each prompt needs a fresh tap
+ * - cancel-create, cancel-get: that prompt is cancelled
  * @param {Phone} p
  * @param {'array' | 'late' | 'unsteady' | 'random' | 'tap' | 'cancel-create' | 'cancel-get'} [odd]
  */
@@ -34,7 +44,7 @@ async function openBegin(p, odd) {
   await p.page.getByLabel(/^Test country XZ/).check();
   await p.page.evaluate((odd) => {
     let tapped = false;
-    addEventListener('click', () => (tapped = true), true);
+    addEventListener('click', () => { tapped = true; }, true);
     window.prompts = [];
     for (const name of ['create', 'get']) {
       const real = navigator.credentials[name].bind(navigator.credentials);
@@ -127,7 +137,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   assert.notDeepEqual(sheet.words, given.words);
   const file = await saved(p, 'Save as a file');
   await press(p, 'I have my sheet');
-  await p.page.route('**/v1/operations', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await p.page.route('**/v1/operations', dropResponse, { times: 1 });
   await typeWordsBack(p, sheet.words);
   await complains(p, 'may or may not have gone through');
   await press(p, 'Continue');
@@ -135,12 +145,13 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await answer(p, 'Got it');
   await shows(p, 'Import an export');
   const after = await recordOf(id);
-  assert.deepEqual([after.seq, after.finalAt, { ...after.record, rotation: after.record.rotation.slice(1) }],
-    [before.seq + 1, undefined, before.record]);
+  assert.deepEqual(after.seq, before.seq + 1);
+  assert.equal(after.finalAt, undefined);
+  assert.deepEqual({ ...after.record, rotation: after.record.rotation.slice(1) }, before.record);
   await visit(p, '#/data', 'My data');
   assert.equal(await p.page.getByText(risk).count(), 0);
 
-  await p.page.evaluate(async () => { // the thief has her passkey, and throws her sheet out
+  await p.page.evaluate(async () => { // the thief has the holder's passkey, and throws her sheet out
     const [{ usePasskey }, { Host }, { commit }, { update }] = await Promise.all(
       ['model/passkey.js', 'model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js']
         .map((path) => import(new URL(path, document.scripts[0].src))));
@@ -148,7 +159,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
     await commit(await Host.load(location.origin), id, (passport, when) =>
       update(rotation, passport, { ...passport.record, rotation: [rotation.multikey] }, [], when));
   });
-  await onClearedBrowser(p); // her own device has the same passkey, and leads her to the sheet that she has
+  await onClearedBrowser(p); // the holder's own device has the same passkey, and leads her to the sheet that she has
   await says(p, 'Your recovery sheet was taken out of your passport');
   await visit(p, '#/safety', 'Safety');
   await follow(p, 'That was not me');
@@ -163,7 +174,8 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await visit(next, '#/records/purchase', 'Purchases');
   await says(next, 'Coffee');
   const { record } = await recordOf(id);
-  assert.deepEqual([record.rotation[0], record.rotation.includes(before.record.rotation[0])], [after.record.rotation[0], false]);
+  assert.deepEqual(record.rotation[0], after.record.rotation[0]);
+  assert.equal(record.rotation.includes(before.record.rotation[0]), false);
 
   assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'later' }), id);
   assert.match(await dcann('vault ls records-purchase', { wallet: 'later' }), /purchase\//);
@@ -183,13 +195,14 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   await complains(p, 'may or may not have gone through');
   await openBegin(p);
   await p.page.route('**/v1/operations', (route) =>
-    (operations(p).length > 1 ? route.fetch().then(() => route.abort()) : route.continue()));
+    (operations(p).length > 1 ? dropResponse(route) : route.continue()));
   await press(p, start);
   await complains(p, 'may or may not have gone through');
   await p.page.unroute('**/v1/operations');
 
   await openBegin(p);
-  const kept = () => p.page.evaluate(async () => {
+/** Saves the throw-away key in window.pair. Returns whether the stored one is extractable, or undefined if it is gone. */
+const kept = () => p.page.evaluate(async () => {
     const { inDatabase } = await import(new URL('model/passkey.js', document.scripts[0].src));
     const begun = await inDatabase('readonly', (store) => store.get('begun'));
     window.pair ??= begun.pair;
@@ -199,7 +212,8 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   await press(p, start);
   const id = await finish(p);
   assert.equal(await kept(), undefined);
-  assert.deepEqual([operations(p).map((op) => op.act), (await passkeys(p)).length], [['create', 'update'], 1]);
+  assert.deepEqual(operations(p).map((op) => op.act), ['create', 'update']);
+  assert.equal((await p.passkeys()).length, 1);
 
   await follow(p, ask);
   await press(p, 'Make my sheet');
@@ -212,7 +226,8 @@ test('the throw-away key has no power after the handover, whatever has interrupt
     const [{ Host }, { readPassport }, { fromCryptoKeys, recover, update }] = await Promise.all(
       ['model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js']
         .map((path) => import(new URL(path, document.scripts[0].src))));
-    const [host, key] = [await Host.load(location.origin), await fromCryptoKeys(window.pair)];
+    const host = await Host.load(location.origin)
+    const key = await fromCryptoKeys(window.pair);
     const passport = await readPassport(host, id);
     const [{ record }, ...later] = passport.changes;
     const tries = [update(key, passport, record), ...later.map(({ name }) => recover(key, passport, name, record))];
@@ -222,7 +237,8 @@ test('the throw-away key has no power after the handover, whatever has interrupt
 
   assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'second' }), id);
   const { record, undone = [] } = await recordOf(id);
-  assert.deepEqual([record.rotation.length, undone], [3, []]);
+  assert.equal(record.rotation.length, 3);
+  assert.deepEqual(undone, []);
 });
 
 test('a passport that somebody else has changed before the handover is not used', async () => {
@@ -232,13 +248,15 @@ test('a passport that somebody else has changed before the handover is not used'
   await answer(p, 'Cancel');
   await complains(p, 'Your passkey was not confirmed');
   await openBegin(p);
-  await p.page.evaluate(async () => { // he lists her passkey below the throw-away key
+  await p.page.evaluate(async () => { // an attacker lists the passkey below the throw-away key
     const [{ inDatabase }, { Host }, { fromCryptoKeys, update }] = await Promise.all(
       ['model/passkey.js', 'model/host.js', '../../../../registry/client/js/index.js']
         .map((path) => import(new URL(path, document.scripts[0].src))));
     const { pair, create, expected } = await inDatabase('readonly', (store) => store.get('begun'));
     const record = { ...create.record, rotation: [...create.record.rotation, expected] };
-    await (await Host.load(location.origin)).registry('xz').submit(await update(await fromCryptoKeys(pair), create, record));
+    const host = await Host.load(location.origin);
+    const key = await fromCryptoKeys(pair);
+    await host.registry('xz').submit(await update(key, create, record));
   });
   await press(p, start);
   await complains(p, 'nothing was stored or shared');
@@ -261,7 +279,8 @@ test('an attempt whose create has become too old begins again', async () => {
 });
 
 test('a secret as an array, only at the first use, or after a fresh tap gives the same keys later', async () => {
-  for (const [odd, prompts] of [['array', 2], ['late', 3], ['tap', 2]]) {
+  const cases = [{ odd: 'array', prompts: 2 }, { odd: 'late', prompts: 3 }, { odd: 'tap', prompts: 2 }];
+  for (const { odd, prompts } of cases) {
     const p = await phone({ synced: true });
     await openBegin(p, odd);
     await press(p, start);

@@ -1,4 +1,4 @@
-// The example shop's own pages. Its customer answers on the command line here.
+// Tests the example shop's own pages. Its customer answers on the command line here.
 import assert from 'node:assert/strict';
 import { check, dcann, phone, test, world } from '../lib/index.mjs';
 
@@ -8,11 +8,16 @@ test('the shop shows her purchases as text, adds one, and says so when she has s
   await her(`vault add purchases --class PurchasesAndSpendingHabit --provider ${world.vault.id}`);
   await her('vault put purchases/2026.json -', '{"Shoes":38,"<img src=x onerror=alert(1)>":2}');
   const { page, context } = await phone();
-  const ask = async () => (await context.request.get(`${world.shop.url}/ask`, { maxRedirects: 0 })).headers().location;
+  const ask = async () => {
+    const redirect = await context.request.get(`${world.shop.url}/ask`, { maxRedirects: 0 });
+    return redirect.headers().location;
+  };
 
   await page.goto(world.shop.url);
   await check(page, 'shop');
-  const request = JSON.parse(Buffer.from((await ask()).split('.').at(-2), 'base64url'));
+  const link = await ask();
+  const payload = link.split('.').at(-2);
+  const request = JSON.parse(Buffer.from(payload, 'base64url'));
   await page.goto(`${request.redirect_uri}?state=${request.state}&error=access_denied`);
   await page.getByText('You said no').waitFor();
 

@@ -1,4 +1,4 @@
-// Sign-in at a company, with and without a permission. The company is the command line.
+// Tests signing in at a company, with and without a permission. The company is the command line.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -14,8 +14,6 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   const club = await register('Book Club',
     `--role recipient --domain ${domain} --use ServicePersonalisation:Name+EmailAddress+PhysicalAddress`);
   const p = await phone();
-  const uses = async () =>
-    (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials[0].signCount;
   const asks = (shapes) => ` --purpose ServicePersonalisation --life P90D --shape ${shapes}`;
   let link;
   const arrive = async (flags = '') => {
@@ -26,10 +24,10 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   };
   /** Presses a button, which must use the passkey once, and returns what the company has verified. */
   const finish = async (button) => {
-    const before = await uses();
+    const before = await p.passkeyUses();
     await press(p, button);
     await p.page.waitForURL(`http://${domain}/**`);
-    assert.equal(await uses(), before + 1);
+    assert.equal(await p.passkeyUses(), before + 1);
     return JSON.parse(await dcann(['fetch', 'grant', '-o', 'json', '--key', club.key, link, p.page.url()]));
   };
 
@@ -46,24 +44,26 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   await shows(p, 'Book Club asks for your data');
   await says(p, 'Exampleton');
   const first = await finish('Yes, allow');
-  assert.deepEqual([first.passport, first.locations.length], [id, 3]);
+  assert.deepEqual(first.passport, id);
+  assert.equal(first.locations.length, 3);
 
   await arrive(asks('name,email,address'));
   await check(p.page, 'login');
   assert.equal((await finish('Sign in')).name, first.name);
 
-  await p.clearStorage(); // all that her other device has is the passkey
+  await p.clearStorage(); // all that the holder's other device has is the passkey
   await arrive(asks('email'));
   assert.equal((await finish('Sign in')).name, first.name);
 
   await arrive();
   assert.deepEqual(await finish('Sign in'), { passport: id });
-  await p.clearStorage(); // a browser that knows nothing asks for her passkey, and makes no second passport
+  await p.clearStorage(); // a browser that knows nothing asks for the holder's passkey, and makes no second passport
   await arrive();
   await check(p.page, 'login-unknown');
   assert.deepEqual(await finish('Sign in'), { passport: id });
 
-  await arrive(`${asks('email')} --retention P30D`);
+// Other terms need a new consent.
+await arrive(`${asks('email')} --retention P30D`);
   await press(p, 'Sign in');
   await shows(p, 'Book Club asks for your data');
   await arrive(asks('name')); // only the fragment changes, so the wallet stays open

@@ -1,4 +1,4 @@
-// What a newcomer does with the links that dcann demo prints.
+// Walks through dcann demo as a new user: connects to the shop, buys, reads the receipts, and revokes.
 import { phone, startDemo } from '../lib/index.mjs';
 import { follow, press, shows } from './steps-passport.mjs';
 
@@ -17,7 +17,8 @@ export async function followDemo(see, flags = []) {
     await press(p, 'Yes, with a new passport');
 
     await page.getByText('has no purchases of yours yet').waitFor();
-    for (const [product, sum] of [['Coffee beans', '14.50'], ['Olive oil', '25.50'], ['Sourdough loaf', '30.30']]) {
+    const cases = [{ product: 'Coffee beans', sum: '14.50' }, { product: 'Olive oil', sum: '25.50' }, { product: 'Sourdough loaf', sum: '30.30' }];
+    for (const { product, sum } of cases) {
       await press(p, `Buy ${product}`);
       await page.getByText(`You have spent €${sum}`).waitFor();
     }

@@ -1,4 +1,4 @@
-// The steps by which a person keeps data and answers requests, and by which a company asks and reads.
+// Shared steps of the journeys: a holder stores files and answers requests, and a company asks and reads.
 import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { Files, Gate, GateSession, importKey } from '../../../../registry/client/js/index.js';
@@ -28,13 +28,13 @@ export async function addFolder(p, name, { kind = 'Purchases and spending', tags
 
 /** Chooses files in the folder that is shown. @param {Phone} p @param {[string, string | Buffer, string?][]} files */
 export async function choose(p, ...files) {
-  const chooser = p.page.waitForEvent('filechooser');
+  const opening = p.page.waitForEvent('filechooser');
   await press(p, 'Add files');
-  await (await chooser).setFiles(files.map(([name, content, mimeType = 'text/plain']) =>
-    ({ name, mimeType, buffer: Buffer.from(content) })));
+  const chooser = await opening;
+  await chooser.setFiles(files.map(([name, content, mimeType = 'text/plain']) => ({ name, mimeType, buffer: Buffer.from(content) })));
 }
 
-/** As choose, and waits until they are listed. @param {Phone} p @param {[string, string | Buffer, string?][]} files */
+/** Chooses files, and waits until they are listed. @param {Phone} p @param {[string, string | Buffer, string?][]} files */
 export async function upload(p, ...files) {
   const before = await p.page.locator('a[href*="/file/"]').count();
   await choose(p, ...files);
@@ -52,11 +52,12 @@ export const signerOf = async ({ id, key }) => ({ id, keyId: 'sign-1', key: awai
 
 /**
  * The fragment of a link with a request of the shop. Its answer leads to a page that the shop does not have.
- * @param {{by?: Organisation, detail?: object, links?: object[], [claim: string]: unknown}} [changes] by signs it
+ * @param {{by?: Organisation, detail?: object, links?: object[], [claim: string]: unknown}} [changes] `by` is the signer
  */
 export async function requestLink({ by = world.shop, detail, links = [], ...claims } = {}) {
   const iat = Math.floor(Date.now() / 1000);
-  const { jws } = await signText((await signerOf(by)).key, 'oauth-authz-req+jwt', {
+  const { key } = await signerOf(by);
+const { jws } = await signText(key, 'oauth-authz-req+jwt', {
     iss: by.id, client_id: claims.iss ?? by.id, aud: 'urn:dcann:wallet', response_type: 'none', iat, exp: iat + 3600,
     redirect_uri: `${world.shop.url}/elsewhere`, state: 'state', nonce: randomUUID(), ...claims,
     authorization_details: [
@@ -75,14 +76,20 @@ export async function openLink(p, link, title) {
   await shows(p, title);
 }
 
-/** Waits until she is sent to the shop, and returns the query. @param {Phone} p */
+/** Waits until the browser is redirected to the shop, and returns the query. @param {Phone} p */
 export async function sentBack(p) {
   await p.page.waitForURL(`${world.shop.url}/**`);
   return new URL(p.page.url()).searchParams;
 }
 
+/** Waits until the browser is redirected to the shop, and returns the name of the new grant. @param {Phone} p */
+export async function waitForGrant(p) {
+  const query = await sentBack(p);
+  return query.get('grant');
+}
+
 /**
- * The first folder of a grant, as its company reaches it.
+ * Logs in at the gate as the grant's company, and returns a client for the grant's first folder. It rejects if the grant is not live.
  * @param {string} grant
  * @param {Organisation & {url: string}} [vault]
  * @param {Organisation} [company]
@@ -90,15 +97,18 @@ export async function sentBack(p) {
 export async function filesUnder(grant, vault = world.vault, company = world.shop) {
   const gate = await Gate.discover({ id: vault.id, record: { endpoints: [{ url: `${vault.url}/` }] } });
   const session = new GateSession(gate, await signerOf(company), `grant:${grant}`);
-  return new Files(session, gate.pathOf((await session.token()).authorization_details[0].locations[0]));
+  const token = await session.token();
+  const [location] = token.authorization_details[0].locations;
+  return new Files(session, gate.pathOf(location));
 }
 
-/** An attestation that dcann attest does not make. */
+/** Signs an attestation (an SD-JWT). Unlike dcann attest, it can make an invalid one. */
 export async function attestation(by, sub, claims, changes) {
   const iat = Math.floor(Date.now() / 1000) - 120;
   const parts = Object.entries(claims)
     .map((claim) => Buffer.from(JSON.stringify(['A'.repeat(22), ...claim])).toString('base64url'));
-  const { jws } = await signText((await signerOf(by)).key, 'dc+sd-jwt', {
+  const { key } = await signerOf(by);
+const { jws } = await signText(key, 'dc+sd-jwt', {
     iss: by.id, sub, vct: 'urn:dcann:link:passport', assurance: 'substantial', iat, exp: iat + 5 * 86400, _sd_alg: 'sha-256',
     _sd: parts.map((part) => createHash('sha256').update(part).digest('base64url')).sort(), ...changes,
   }, `${by.id}#sign-1`);

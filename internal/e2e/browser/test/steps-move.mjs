@@ -1,8 +1,8 @@
-// The steps by which a person changes her vault, with the command line as her second device.
+// Shared steps of the journeys in which a holder changes vaults, with the command line as a second device.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dcann, world } from '../lib/index.mjs';
-import { addFolder, requestLink, sentBack } from './steps-grants.mjs';
+import { addFolder, requestLink, waitForGrant } from './steps-grants.mjs';
 import { begin, comeBack, press, shows, visit } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
@@ -13,30 +13,35 @@ let asked = 0;
  * another limit, so that no yes ends an earlier one.
  * @param {Phone} p @param {Parameters<typeof requestLink>[0]} [changes] */
 export async function grantOne(p, changes) {
-  await visit(p, await requestLink({ ...changes, detail: { frequency: `${900 + asked++}/P1D`, ...changes?.detail } }),
-    'Corner Shop asks for your data');
+  const frequency = `${900 + asked}/P1D`;
+  asked++;
+  const link = await requestLink({ ...changes, detail: { frequency, ...changes?.detail } });
+  await visit(p, link, 'Corner Shop asks for your data');
   await press(p, 'Yes, allow');
-  const name = (await sentBack(p)).get('grant');
+  const name = await waitForGrant(p);
   await p.open();
   await comeBack(p);
   return name;
 }
 
 /**
- * Gets a passport with the folder Purchases, and adds the command line to it. put stores a file there from the command line, and
- * files returns the contents of all by name.
+ * Gets a passport with the folder Purchases, and adds the command line to it. `put` stores a file there from the command line, and
+ * `files` returns the contents of all by name.
  * @param {Phone} p @param {string} wallet names the wallet directory and the file of the sheet @param {string} [vault]
  */
 export async function withTerminal(p, wallet, vault = 'Vault One') {
   const { id, words } = await begin(p, { vault });
   await addFolder(p, 'Purchases');
   writeFileSync(join(world.dir, `${wallet}.txt`), `${id}\n${words.join(' ')}\n`);
-  const terminal = (/** @type {string} */ command, input = '') => dcann(command, { wallet, input });
+  /** @param {string} command */
+  const terminal = (command, input = '') => dcann(command, { wallet, input });
   await terminal(`wallet recover --keep-keys --yes --undo none ${wallet}.txt`);
-  const put = (/** @type {string} */ name, /** @type {string} */ text) => terminal(`vault put purchases/${name} -`, text);
+  /** @param {string} name @param {string} text */
+  const put = (name, text) => terminal(`vault put purchases/${name} -`, text);
   let gets = 0;
   async function files() {
-    const dir = join(world.dir, `${wallet}-${++gets}`);
+    gets++;
+const dir = join(world.dir, `${wallet}-${gets}`);
     await terminal(`vault get purchases/ --out ${dir}`);
     return Object.fromEntries(filesIn(dir).map((file) => [file.slice(dir.length + 1), readFileSync(file, 'utf8')]));
   }

@@ -1,4 +1,4 @@
-// The steps by which a person gets a passport, opens it, and gets it back.
+// Shared steps of the journeys: moving through the wallet, and creating, unlocking and recovering a passport.
 import { check, secret, until } from '../lib/index.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
@@ -8,7 +8,7 @@ import { check, secret, until } from '../lib/index.mjs';
 /** @type {(p: Phone, name: string) => Promise<void>} */
 export const press = (p, name) => p.page.getByRole('button', { name, exact: true }).click();
 
-/** Answers the question that is open. @type {(p: Phone, name: string) => Promise<void>} */
+/** Presses a button of the open dialog. @type {(p: Phone, name: string) => Promise<void>} */
 export const answer = (p, name) => p.page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 
 /** @type {(p: Phone, name: string | RegExp) => Promise<void>} */
@@ -38,7 +38,10 @@ export async function visit(p, hash, title) {
 export async function closeTab(p, tab) {
   await tab.close();
   await until('the lock of the closed tab to end', () =>
-    p.page.evaluate(async () => !(await navigator.locks.query()).held.some(({ name }) => name.includes('/task/'))));
+    p.page.evaluate(async () => {
+const { held } = await navigator.locks.query();
+return !held.some(({ name }) => name.includes('/task/'));
+}));
 }
 
 /** @type {WeakMap<Phone, Sheet>} */
@@ -47,18 +50,21 @@ const lastRead = new WeakMap();
 /** Reads the sheet that is shown. @type {(p: Phone) => Promise<Sheet>} */
 export async function readSheet(p) {
   await shows(p, 'Keep your recovery sheet');
-  const words = (await p.page.locator('.sheet li').allInnerTexts()).map((line) => line.split(' ')[1]);
+  const lines = await p.page.locator('.sheet li').allInnerTexts();
+const words = lines.map((line) => line.split(' ')[1]);
   secret(words.join(' '), words.slice(0, 4).join(' '));
   const sheet = { id: await p.page.locator('.sheet .code').innerText(), words };
   lastRead.set(p, sheet);
   return sheet;
 }
 
-/** id is by default that of the sheet that she has read. @type {(p: Phone, words: string[], id?: string) => Promise<void>} */
+/** Passes the check of the recovery sheet. `id` defaults to that of the sheet that was read last. @type {(p: Phone, words: string[], id?: string) => Promise<void>} */
 export async function typeWordsBack(p, words, id = lastRead.get(p)?.id ?? '') {
   await shows(p, 'Check your sheet');
   for (const input of await p.page.getByRole('textbox', { name: /^Word/ }).all()) {
-    await input.fill(words[Number((await input.getAttribute('name'))?.slice(1)) - 1]);
+    const name = await input.getAttribute('name'); // such as w7, for the seventh word
+    const position = Number(name?.slice(1));
+    await input.fill(words[position - 1]);
   }
   await p.page.getByLabel('Last 6 characters').fill(id.slice(-6));
   await press(p, 'Continue');
@@ -66,7 +72,11 @@ export async function typeWordsBack(p, words, id = lastRead.get(p)?.id ?? '') {
 
 /** Waits for a locked wallet. At a company's request, it unfolds the ways to a passport. @param {Phone} p */
 export const otherWays = (p) => p.page.locator('main:not([inert]) a[href="#/begin"]').first().evaluate((link) => {
-  for (let folded; (folded = link.closest('details:not([open])'));) folded.open = true;
+  let folded = link.closest('details:not([open])');
+  while (folded) {
+    folded.open = true;
+    folded = link.closest('details:not([open])');
+  }
 });
 
 /**
@@ -76,7 +86,9 @@ export const otherWays = (p) => p.page.locator('main:not([inert]) a[href="#/begi
  *   checked, each screen is checked
  */
 export async function begin(p, { country = 'xz', vault = 'Vault One', prf = true, checked = false } = {}) {
-  const see = async (/** @type {string} */ name) => checked && check(p.page, name);
+  const see = async (name) => {
+if (checked) await check(p.page, name);
+};
   if (!p.page.url().includes('dcann-wallet')) await p.open();
   await otherWays(p);
   await see('welcome');
@@ -89,11 +101,13 @@ export async function begin(p, { country = 'xz', vault = 'Vault One', prf = true
   await press(p, 'I have my sheet');
   await see('begin-words');
   await typeWordsBack(p, sheet.words);
-  await shows(p, 'Protect it with a passkey');
+
+await shows(p, 'Protect it with a passkey');
   await see('begin-passkey');
   await press(p, 'Create a passkey');
   if (!prf) await answer(p, 'Keep them in this browser');
-  await p.page.getByLabel(vault).check();
+
+await p.page.getByLabel(vault).check();
   await see('begin-vault');
   await press(p, 'Use this vault');
   await p.page.getByRole('heading', { name: 'Choose your vault' }).waitFor({ state: 'detached' });
@@ -105,6 +119,13 @@ export async function begin(p, { country = 'xz', vault = 'Vault One', prf = true
 export async function comeBack(p) {
   await press(p, 'Open my passport');
   await signedIn(p);
+}
+
+/** Loads the wallet anew, and unlocks it. @type {(p: Phone, hash?: string) => Promise<void>} */
+export async function reopen(p, hash) {
+  await p.page.goto('about:blank');
+  await p.open(hash);
+  await comeBack(p);
 }
 
 /** Types a sheet into the screen that asks for it. @type {(p: Phone, sheet: Sheet) => Promise<void>} */

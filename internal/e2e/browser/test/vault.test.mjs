@@ -1,6 +1,7 @@
-// A change of vault, a dead vault, and a restored one.
+// Tests a change of vault, a dead vault, and a restored one.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { dropResponse } from '../lib/http.mjs';
 import { check, dcann, phone, test, until, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, says, upload } from './steps-grants.mjs';
 import { grantOne } from './steps-move.mjs';
@@ -44,7 +45,7 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
     await tab.close();
     await route.continue();
   }, { times: 1 });
-  await p.page.route(`${world.vault2.url}/dcann/grants`, (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await p.page.route(`${world.vault2.url}/dcann/grants`, dropResponse, { times: 1 });
   await press(p, 'Finish the move');
   await complains(p, 'The vault does not answer');
   await p.page.reload();
@@ -73,7 +74,8 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   const name = await grantOne(p);
   const read = async () => (await filesUnder(name, vault)).get('a.txt');
 
-  const socket = `unix:${join(world.dir, 'vault2.sock')}`;
+// A restore from a backup pauses the grant, until the holder confirms it.
+const socket = `unix:${join(world.dir, 'vault2.sock')}`;
   await vault.stop();
   flag('--admin', socket);
   await vault.start();
@@ -144,9 +146,10 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   const stranded = await grantOne(p); // Vault Two never hears of its end
   await takeOut(world.vault2);
   await addFolder(p, 'Purchases', { vault: 'Vault One' });
-  const [renewed, interrupted] = [await grantOne(p), await grantOne(p)];
+  const renewed = await grantOne(p)
+  const interrupted = await grantOne(p);
 
-  // A renewal stops after its deposit, so that two grants are live. She takes back the newer one.
+  // A renewal stops after its deposit, so that two grants are live. The holder takes back the newer one.
   await p.page.route(`${world.vault.url}/dcann/grants/${interrupted}?*`, (route) => route.abort(), { times: 1 });
   await renew(interrupted);
   await complains(p, 'The vault does not answer');
@@ -214,7 +217,8 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
   const p = await phone();
   await begin(p, { vault: 'Vault One' });
   await addFolder(p, 'Purchases');
-  const [ended] = [await grantOne(p), await grantOne(p)];
+  const ended = await grantOne(p);
+await grantOne(p);
   await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
   await p.page.locator(`li:has(a[href$=${ended}]) button`).click();
   await answer(p, 'Keep');
