@@ -1,4 +1,4 @@
-// Runs all journeys in one process, so that they share one world and one browser.
+// Runs all journeys in one process, so that they share one testbed and one browser.
 import { readdirSync } from 'node:fs';
 
 const last = 'restore.test.mjs'; // it replaces a registry's log, which would affect later journeys

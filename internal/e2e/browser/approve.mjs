@@ -3,20 +3,20 @@
 //   node approve.mjs LINK DIR
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { phone, test } from './lib/index.mjs';
-import { press, readSheet, typeWordsBack } from './test/steps-passport.mjs';
+import { newPhone, test } from './lib/index.mjs';
+import { confirmSheet, press, readSheet } from './test/steps-passport.mjs';
 
 const [link, dir] = process.argv.slice(2);
 
 test('a newcomer says yes', async () => {
-  const p = await phone();
-  await p.page.goto(link);
-  await press(p, 'Yes, with a new passport');
-  const { id, words } = await readSheet(p);
-  await press(p, 'I have my sheet');
+  const phone = await newPhone();
+  await phone.page.goto(link);
+  await press(phone, 'Yes, with a new passport');
+  const { id, words } = await readSheet(phone);
+  await press(phone, 'I have my sheet');
 
   const isAnswer = (request) => request.isNavigationRequest() && new URL(request.url()).searchParams.has('grant');
-  const [answer] = await Promise.all([p.page.waitForRequest(isAnswer), typeWordsBack(p, words)]);
+  const [answer] = await Promise.all([phone.page.waitForRequest(isAnswer), confirmSheet(phone, words)]);
   writeFileSync(join(dir, 'sheet'), `${id} ${words.join(' ')}\n`, { mode: 0o600 });
   writeFileSync(join(dir, 'answer'), answer.url());
-}, { world: false });
+}, { testbed: false });

@@ -8,7 +8,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { seeded, spotify, zip } from '../../../registry/client/js/test/exports.js';
-import { phone, test } from './lib/index.mjs';
+import { newPhone, test } from './lib/index.mjs';
 import { summarise, withProcessorTime } from './lib/measure.mjs';
 
 const count = Number(process.argv[2] ?? 200_000)
@@ -41,8 +41,8 @@ async function unpack() {
 /** Runs in the page. It measures the reference: only JSON.parse, of texts that are unpacked and decoded before. */
 function parse() {
   const start = performance.now()
-  const kept = window.texts.map((text) => JSON.parse(text));
-  return { ms: performance.now() - start, count: kept.reduce((sum, plays) => sum + plays.length, 0) };
+  const parsed = window.texts.map((text) => JSON.parse(text));
+  return { ms: performance.now() - start, count: parsed.reduce((sum, plays) => sum + plays.length, 0) };
 }
 
 /** Runs in the page. It measures the import; `stall` is the longest time for which a timer had to wait. */
@@ -80,7 +80,7 @@ function peakMiB(pid) {
 }
 
 async function measure(url, work, path, plays) {
-  const { page, cdp } = await phone()
+  const { page, cdp } = await newPhone()
   const browser = await page.context().browser().newBrowserCDPSession();
   await page.goto(url);
   await page.setInputFiles('input', path);
@@ -101,10 +101,10 @@ test(`${count} plays`, async (t) => {
   const bytes = await writeHistory(whole, count)
   const few = Math.ceil(count / 10);
   await writeHistory(tenth, few);
-  const server = createServer(({ url }, answer) => {
+  const server = createServer(({ url }, response) => {
     if (!/^\/registry\/client\/js\/(import\/)?[\w-]+\.js$/.test(url))
-      { return answer.writeHead(200, { 'content-type': 'text/html', 'content-security-policy': policy }).end('<input type=file>'); }
-    return answer.setHeader('content-type', 'text/javascript').end(readFileSync(new URL(`../../..${url}`, import.meta.url)));
+      { return response.writeHead(200, { 'content-type': 'text/html', 'content-security-policy': policy }).end('<input type=file>'); }
+    return response.setHeader('content-type', 'text/javascript').end(readFileSync(new URL(`../../..${url}`, import.meta.url)));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
@@ -124,4 +124,4 @@ test(`${count} plays`, async (t) => {
     if (median > target) missed.push(name);
   }
   if (count === 200_000) assert.deepEqual(missed, []);
-}, { world: false });
+}, { testbed: false });

@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib';
 import { generateKey } from '../../../registry/client/js/index.js';
 import { signText } from '../../../registry/client/js/jws.js';
 import { seeded } from '../../../registry/client/js/test/exports.js';
-import { phone, test } from './lib/index.mjs';
+import { newPhone, test } from './lib/index.mjs';
 import { summarise, withProcessorTime } from './lib/measure.mjs';
 
 const count = Number(process.argv[2] ?? 10_000);
@@ -52,14 +52,14 @@ async function load() {
 }
 
 /** Runs in the page. It times each step from the list's text to the ranked offers. */
-function measure(hers) {
+function measure(interests) {
   const { readOffers, rankOffers } = window.matching;
   const start = performance.now();
   const list = JSON.parse(window.text);
   const parsedAt = performance.now();
   const offers = readOffers(list);
   const decodedAt = performance.now();
-  const ranked = rankOffers(offers, hers);
+  const ranked = rankOffers(offers, interests);
   const end = performance.now();
 
   const matched = ranked.filter(({ wishes, tags }) => wishes.length + tags.length > 0).length;
@@ -68,20 +68,20 @@ function measure(hers) {
 
 test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
   const list = await makeList();
-  const server = createServer(({ url }, answer) => {
-    if (!/^\/registry\/client\/js\/\w+\.js$/.test(url)) return answer.end(url === '/v1/offers' ? list : '');
-    return answer.setHeader('content-type', 'text/javascript').end(readFileSync(new URL(`../../..${url}`, import.meta.url)));
+  const server = createServer(({ url }, response) => {
+    if (!/^\/registry\/client\/js\/\w+\.js$/.test(url)) return response.end(url === '/v1/offers' ? list : '');
+    return response.setHeader('content-type', 'text/javascript').end(readFileSync(new URL(`../../..${url}`, import.meta.url)));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
-  const hers = { tags: Array.from({ length: 100 }, word),
+  const interests = { tags: Array.from({ length: 100 }, word),
     wishes: Array.from({ length: 100 }, () => ({ text: `a red ${word()}` })) };
   const results = [];
   for (let i = 0; i < rounds; i++) {
-    const { page, cdp } = await phone();
+    const { page, cdp } = await newPhone();
     await page.goto(`http://localhost:${server.address().port}/`);
     await page.evaluate(load);
-    const result = await withProcessorTime(cdp, () => page.evaluate(measure, hers));
+    const result = await withProcessorTime(cdp, () => page.evaluate(measure, interests));
     results.push(result);
     await page.close();
   }
@@ -98,4 +98,4 @@ test(`${count} offers, 100 wishes, 100 tags`, async (t) => {
     medians[step] = median;
   }
   if (count === 10_000) assert.ok(medians.totalMs <= 200, `took ${medians.totalMs} ms, want at most 200`);
-}, { world: false });
+}, { testbed: false });

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import * as client from '../../../registry/client/js/index.js';
 import { fetchJSON, hostURL } from './lib/http.mjs';
-import { phone, test, until, world } from './lib/index.mjs';
+import { newPhone, test, testbed, until } from './lib/index.mjs';
 import { summarise } from './lib/measure.mjs';
-import { personalisation, purchases, requestLink, says, signerOf } from './test/steps-grants.mjs';
-import { begin } from './test/steps-passport.mjs';
+import { personalisation, purchases, requestLink, signerOf, waitForText } from './test/steps-grants.mjs';
+import { createPassport } from './test/steps-passport.mjs';
 
 const grants = Number(process.argv[2] ?? 1000);
 const strands = 64
@@ -16,7 +16,7 @@ const rounds = Number(process.argv[4] ?? 5);
 /** Fills the passport and the vault, as a second device and the shop would. It returns the name of a grant. */
 async function fill({ id, words }) {
   const list = await fetchJSON(hostURL('/words.json'));
-  const registry = new client.Registry(world.xz.url);
+  const registry = new client.Registry(testbed.xz.url);
   const passport = await registry.verified(id);
   const owner = await client.sheetKey({ id, words }, passport.record.rotation, list);
   const by = { id, keyId: 'bench', key: await client.generateKey() };
@@ -25,7 +25,7 @@ async function fill({ id, words }) {
     await registry.submit(await client.update(owner, now, { ...now.record, ...edit(now.record) }, disclosures));
   };
   await change(({ keys }) => ({ keys: [...keys, { id: by.keyId, key: by.key.multikey, use: ['grant', 'auth'] }] }));
-  const gate = await client.Gate.discover(await registry.record(world.vault.id), { patience: 600_000 });
+  const gate = await client.Gate.discover(await registry.record(testbed.vault.id), { patience: 600_000 });
   const holder = new client.GateSession(gate, by);
   await until('the gate to know the key', () => holder.token());
 
@@ -40,17 +40,17 @@ async function fill({ id, words }) {
     await new client.Files(holder, strand.path).put('a.txt', new Blob(['hello']));
   }
 
-  const shop = await signerOf(world.shop)
+  const shop = await signerOf(testbed.shop)
   const paths = disclosures.map((d) => d.strand.path)
   const iat = Math.floor(gate.now());
   // 32 workers deposit the grants, and use each until it has its receipts.
-let begun = 0
+let started = 0
 let last = '';
   await Promise.all(Array.from({ length: 32 }, async () => {
-    while (begun < grants) {
-begun++;
+    while (started < grants) {
+started++;
       const grant = await client.signGrant(by, {
-        aud: gate.provider, grantee: { id: shop.id, epoch: 1 }, nonce: `n${begun}`, iat, exp: iat + 90 * 86400, paths,
+        aud: gate.provider, grantee: { id: shop.id, epoch: 1 }, nonce: `n${started}`, iat, exp: iat + 90 * 86400, paths,
         actions: ['read', 'append'], class: [purchases], purpose: personalisation,
         consideration: { kind: 'money', amount: '0.01', currency: 'EUR', per: 'access' },
       });
@@ -68,10 +68,10 @@ else { await files.append(new Blob(['x'])); }
 }
 
 /** Loads the page anew at a route, and returns the ms from the navigation to the first rows. The passkey answers at once. */
-async function measure(p, hash, title) {
-  await p.page.goto('about:blank');
-  await p.open(hash);
-  const { shown, heading } = await p.page.evaluate(() => window.measured);
+async function measure(phone, hash, title) {
+  await phone.page.goto('about:blank');
+  await phone.open(hash);
+  const { shown, heading } = await phone.page.evaluate(() => window.measured);
   assert.equal(heading, title);
   return Math.round(shown);
 }
@@ -94,25 +94,25 @@ function watch() {
 }
 
 test("from a company's link to Yes, with a round trip of 100 ms", async () => {
-  const p = await phone();
-  await p.cdp.send('Network.enable');
-  await p.cdp.send('Network.emulateNetworkConditions', { offline: false, latency: 100, downloadThroughput: -1, uploadThroughput: -1 });
+  const phone = await newPhone();
+  await phone.cdp.send('Network.enable');
+  await phone.cdp.send('Network.emulateNetworkConditions', { offline: false, latency: 100, downloadThroughput: -1, uploadThroughput: -1 });
   for (const name of ['first load', 'repeated load']) {
-    await p.page.goto('about:blank');
-    await p.page.goto(`${world.wallet.url}/${await requestLink()}`, { waitUntil: 'commit' });
-    const shown = await p.page.waitForFunction(() => document.querySelector('.decision') && performance.now());
+    await phone.page.goto('about:blank');
+    await phone.page.goto(`${testbed.wallet.url}/${await requestLink()}`, { waitUntil: 'commit' });
+    const shown = await phone.page.waitForFunction(() => document.querySelector('.decision') && performance.now());
     console.log(`${name}: ${Math.round(await shown.jsonValue())} ms`);
   }
 });
 
 test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts`, async () => {
-  const p = await phone();
-  await p.open();
-  await p.page.getByRole('link', { name: 'Get a passport' }).waitFor();
-  const bytes = await p.page.evaluate(() => performance.getEntries().reduce((sum, e) => sum + (e.encodedBodySize ?? 0), 0));
+  const phone = await newPhone();
+  await phone.open();
+  await phone.page.getByRole('link', { name: 'Get a passport' }).waitFor();
+  const bytes = await phone.page.evaluate(() => performance.getEntries().reduce((sum, e) => sum + (e.encodedBodySize ?? 0), 0));
   console.log(`first load: ${Math.ceil(bytes / 1000)} KB compressed`);
-  const grant = await fill(await begin(p));
-  await p.page.addInitScript(watch);
+  const grant = await fill(await createPassport(phone));
+  await phone.page.addInitScript(watch);
   console.log(`ms from the navigation to the first rows, with signing in: least, median and most of ${rounds} loads`);
   const cases = [
     { name: 'Link to question', hash: await requestLink(), title: 'Corner Shop asks for your data' }, { name: 'My data', hash: '#/data' },
@@ -122,10 +122,10 @@ test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts
   ];
   for (const { name, hash, title = name } of cases) {
     const times = [];
-    for (let i = 0; i < rounds; i++) times.push(await measure(p, hash, title));
+    for (let i = 0; i < rounds; i++) times.push(await measure(phone, hash, title));
     const { min, median, max } = summarise(times);
     console.log(name.padEnd(17), min, median, max);
   }
-  await measure(p, `#/company/${world.shop.id}`, 'Corner Shop');
-  await says(p, `Current (${grants.toLocaleString('en')})`);
+  await measure(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
+  await waitForText(phone, `Current (${grants.toLocaleString('en')})`);
 });

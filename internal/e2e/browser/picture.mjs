@@ -1,6 +1,6 @@
 // Makes the picture of the README from the demo: node picture.mjs
 import { fileURLToPath } from 'node:url';
-import { phone, test } from './lib/index.mjs';
+import { newPhone, test } from './lib/index.mjs';
 import { followDemo } from './test/steps-demo.mjs';
 
 const captions = { 'demo-request': 'Her first yes', 'demo-shop': 'The shop uses her vault', 'demo-looked': 'She sees who looked' };
@@ -18,8 +18,8 @@ test('the picture of the README', async () => {
     const shot = screenshot.toString('base64');
     figures += `<figure><img src="data:image/png;base64,${shot}"><figcaption>${captions[name]}</figcaption></figure>`;
   }, ['--no-story']);
-  const { page } = await phone({ viewport: { width: 1400, height: 900 } });
+  const { page } = await newPhone({ viewport: { width: 1400, height: 900 } });
   await page.setContent(`<style>${style}</style>${figures}`);
   const path = fileURLToPath(new URL('../../../docs/wallet.jpg', import.meta.url));
   await page.locator('body').screenshot({ path, quality: 75 });
-}, { world: false });
+}, { testbed: false });

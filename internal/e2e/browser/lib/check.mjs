@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import axe from 'axe-core';
 import { routes } from '../../../apps/webwallet/page/routes.js';
 import { keyboardFaults } from './keyboard.mjs';
-import { layoutFaults, otherLanguages, textSize, translate } from './large.mjs';
+import { layoutFaults, otherLanguages, translate, withTextSize } from './large.mjs';
 import { phoneSize } from './phone.mjs';
 
 /** @import { Page } from 'playwright-core' */
@@ -12,14 +12,14 @@ import { phoneSize } from './phone.mjs';
 const deskSize = { width: 1280, height: 800 };
 
 // The rules that can find something serious. The others take time, and their findings would be dropped.
-const grave = axe.getRules().map(({ ruleId }) => ruleId).filter((ruleId) => {
+const seriousRules = axe.getRules().map(({ ruleId }) => ruleId).filter((ruleId) => {
   const rule = axe._audit.rules.find(({ id }) => id === ruleId);
   if (!rule.enabled || !['serious', 'critical'].includes(rule.impact)) return false;
   return !rule.tags.some((tag) => ['experimental', 'deprecated'].includes(tag));
 });
 
 // The rules whose findings depend on colours, sizes or words.
-const ofLooks = ['color-contrast', 'link-in-text-block', 'scrollable-region-focusable', 'button-name', 'link-name'];
+const visualRules = ['color-contrast', 'link-in-text-block', 'scrollable-region-focusable', 'button-name', 'link-name'];
 
 /**
  * Returns what these rules of axe-core find. Large text needs the contrast of normal text, since it stands in for that.
@@ -40,8 +40,8 @@ async function violations(page, rules) {
 /** Saves STEM-phone.png, -dark, -desk, and for a language -de and -de-large.
  * @param {Page} page @param {string} stem @param {string[]} languages */
 async function saveShots(page, stem, languages) {
-  /** @param {string} sort */
-  const shoot = (sort, fullPage = true) => page.screenshot({ path: `${stem}-${sort}.png`, fullPage });
+  /** @param {string} variant */
+  const shoot = (variant, fullPage = true) => page.screenshot({ path: `${stem}-${variant}.png`, fullPage });
   await shoot('phone');
   await page.emulateMedia({ colorScheme: 'dark' });
   await shoot('dark');
@@ -50,7 +50,7 @@ async function saveShots(page, stem, languages) {
     await translate(page, code, async () => {
       await shoot(code);
       await page.setViewportSize({ ...phoneSize, height: 2400 }); // a picture of the full page would reset the size of text
-      await textSize(page, 200, () => shoot(`${code}-large`, false));
+      await withTextSize(page, 200, () => shoot(`${code}-large`, false));
       await page.setViewportSize(phoneSize);
     });
   }
@@ -86,20 +86,20 @@ async function accessibilityFaults(page, name, ownSize) {
   const found = [];
   /** @param {string} when @param {string[]} faults */
   const note = (when, faults) => found.push(...faults.map((text) => when + text));
-  note('', [...await violations(page, grave), ...await layoutFaults(page)]);
+  note('', [...await violations(page, seriousRules), ...await layoutFaults(page)]);
 
   const inDark = async (/** @type {string} */ when) => {
     await page.emulateMedia({ colorScheme: 'dark' });
-    note(`in dark mode, ${when}`, await violations(page, ofLooks));
+    note(`in dark mode, ${when}`, await violations(page, visualRules));
     await page.emulateMedia({ colorScheme: 'light' });
   };
   const languages = await otherLanguages(page);
   if (languages.length === 0) await inDark('');
   for (const code of languages) {
-    await textSize(page, 200, async () => note('at 200% text, ', await layoutFaults(page)));
+    await withTextSize(page, 200, async () => note('at 200% text, ', await layoutFaults(page)));
     await translate(page, code, async () => {
       note(`in ${code}, `, await layoutFaults(page));
-      await textSize(page, 200, async () => {
+      await withTextSize(page, 200, async () => {
         note(`at 200% text in ${code}, `, await layoutFaults(page));
         await inDark(`at 200% text in ${code}, `);
       });
@@ -124,10 +124,10 @@ export async function check(page, name, { first = false } = {}) {
 
   const screen = await screenOf(page, name);
   const everyVisit = process.env.JOURNEY_CHECK === 'every-visit' || process.env.JOURNEY_SHOTS;
-  const whole = first || everyVisit || !checked.has(screen);
+  const isFullCheck = first || everyVisit || !checked.has(screen);
   checked.add(screen);
 
-  const found = whole ? await accessibilityFaults(page, name, before) : await layoutFaults(page);
+  const found = isFullCheck ? await accessibilityFaults(page, name, before) : await layoutFaults(page);
   await page.setViewportSize(before);
   assert.ok(found.length === 0, `the screen ${name}:\n${found.join('\n')}`);
 }

@@ -1,29 +1,29 @@
-// Starts a company with its connector (dcann connector) in the world.
+// Starts a company with its connector (dcann connector) in the testbed.
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { dcannServer, freePorts, register, world } from './world.mjs';
+import { dcannServer, freePorts, register, testbed } from './testbed.mjs';
 
 /** The class of each scope that a journey may name. */
 const classes = { profile: 'Name', email: 'EmailAddress', address: 'PhysicalAddress', purchases: 'PurchasesAndSpendingHabit' };
 
 /**
- * Registers a company, and starts its connector. The login page suggests the world's wallet as "Test Wallet".
+ * Registers a company, and starts its connector. The login page suggests the testbed's wallet as "Test Wallet".
  * @param {string} name of the company
  * @param {object} options
  * @param {(keyof typeof classes)[]} options.scopes each application may ask for all of them
  * @param {{id: string, redirectURIs: string[], webhook?: string}[]} options.applications
  * @param {string[]} [options.actions] of every scope
- * @param {string} [options.wallet] another URL of the world's wallet
+ * @param {string} [options.wallet] another URL of the testbed's wallet
  */
-export async function startConnector(name, { scopes, applications, actions = ['read'], wallet = world.wallet.url }) {
+export async function startConnector(name, { scopes, applications, actions = ['read'], wallet = testbed.wallet.url }) {
   const [port, apiPort] = await freePorts(2);
   const issuer = `http://localhost:${port}`;
   const company = await register(name,
     `--role recipient --domain localhost:${port} --use ServiceProvision:${scopes.map((scope) => classes[scope]).join('+')}`);
   const secrets = Object.fromEntries(applications.map(({ id }) => [id, randomBytes(24).toString('hex')]));
   const webhookSecret = `whsec_${randomBytes(32).toString('base64')}`;
-  const file = join(world.dir, `connector-${port}.yaml`);
+  const file = join(testbed.dir, `connector-${port}.yaml`);
   const config = {
     company: company.id, 'sign-key': company.key, url: issuer, http: `127.0.0.1:${port}`, api: `127.0.0.1:${apiPort}`,
     data: `connector-${port}`, refresh: '1s', wallets: { 'Test Wallet': `${wallet}/` },

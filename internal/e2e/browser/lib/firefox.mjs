@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { freePorts, Server, until } from './world.mjs';
+import { freePorts, Server, until } from './testbed.mjs';
 
 const find = (name) => spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim();
 const binary = find('firefox-esr') || find('firefox')
@@ -15,7 +15,7 @@ export async function firefox(t) {
   const server = new Server('geckodriver', [driver, '--port', `${port}`, '--websocket-port', `${socketPort}`],
     () => fetch(`http://127.0.0.1:${port}/status`));
   // Firefox sends everything but localhost to this proxy, which drops it.
-  const nowhere = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  const blackHole = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
 
   let base = `http://127.0.0.1:${port}/session`;
   const call = async (path, body, method = body ? 'POST' : 'GET') => {
@@ -27,11 +27,11 @@ export async function firefox(t) {
   };
   t.after(async () => {
     await call('', undefined, 'DELETE').catch(() => {});
-    nowhere.close();
+    blackHole.close();
     await server.remove();
   });
-  await Promise.all([once(nowhere, 'listening'), server.start()]);
-  const proxy = `127.0.0.1:${nowhere.address().port}`;
+  await Promise.all([once(blackHole, 'listening'), server.start()]);
+  const proxy = `127.0.0.1:${blackHole.address().port}`;
   const { sessionId } = await call('', { capabilities: { alwaysMatch: {
     proxy: { proxyType: 'manual', httpProxy: proxy, sslProxy: proxy },
     'moz:firefoxOptions': { args: ['-headless'], prefs: {

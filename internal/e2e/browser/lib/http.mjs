@@ -1,8 +1,8 @@
 // Requests that a journey makes itself, and faults that it injects into a page's requests.
-import { world } from './world.mjs';
+import { testbed } from './testbed.mjs';
 
 /** Returns a URL of the wallet's host for Node.js, which cannot resolve subdomains of localhost. @param {string} path */
-export const hostURL = (path) => world.wallet.url.replace('dcann-wallet.', '') + path;
+export const hostURL = (path) => testbed.wallet.url.replace('dcann-wallet.', '') + path;
 
 /** @param {string} url @param {RequestInit} [options] */
 export async function fetchText(url, options) {

@@ -3,12 +3,12 @@ import { after, beforeEach, test as nodeTest } from 'node:test';
 import { avoidMonthEnd } from './calendar.mjs';
 import { serveWorkTree } from './live.mjs';
 import { closeBrowser, closePhones } from './phone.mjs';
-import { restoreWorld, startWorld, stopWorld } from './world.mjs';
+import { restoreTestbed, startTestbed, stopTestbed } from './testbed.mjs';
 
 export { month, monthName } from './calendar.mjs';
 export { check } from './check.mjs';
-export { phone, secret } from './phone.mjs';
-export { dcann, register, startDemo, until, world } from './world.mjs';
+export { markSecret, newPhone } from './phone.mjs';
+export { dcann, register, startDemo, testbed, until } from './testbed.mjs';
 
 /** @type {Promise<void> | undefined} */
 let started;
@@ -19,25 +19,25 @@ const timeout = 600_000;
 const chosen = (process.env.JOURNEY_ONLY ?? '').split('|');
 
 beforeEach(() => avoidMonthEnd(timeout));
-after(() => Promise.all([closeBrowser(), stopWorld()]));
+after(() => Promise.all([closeBrowser(), stopTestbed()]));
 
 /**
- * Declares a journey. All journeys of a process share one world, and run one after the other, each with all servers up.
+ * Declares a journey. All journeys of a process share one testbed, and run one after the other, each with all servers up.
  * The month does not turn during a journey.
  * A journey also fails for an error on a console, and if the wallet's host got more than it needs.
  * @param {string} name
  * @param {(t: import('node:test').TestContext) => Promise<void>} journey
- * @param {{world?: boolean}} [options] world: false for a journey that needs none of its servers
+ * @param {{testbed?: boolean}} [options] testbed: false for a journey that needs none of its servers
  */
-export function test(name, journey, { world = true } = {}) {
+export function test(name, journey, { testbed = true } = {}) {
   if (!chosen.some((start) => name.startsWith(start))) return;
   nodeTest(name, { timeout }, async (t) => {
-    if (world) {
+    if (testbed) {
       const front = process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port;
-      started ??= startWorld(front);
+      started ??= startTestbed(front);
       await started;
     }
-    await restoreWorld();
+    await restoreTestbed();
 
     let failure;
     try { await journey(t); } catch (error) { failure = error; }

@@ -4,39 +4,39 @@
 function watchFocus() {
   const native = 'a[href], button, input, select, textarea, summary';
   const root = document.querySelector('dialog:modal') ?? document.body;
-  const name = (e) => {
-    const label = e.ariaLabel || e.labels?.[0]?.textContent || e.textContent;
-    return `<${e.localName}> ${label.trim().slice(0, 40)}`;
+  const name = (element) => {
+    const label = element.ariaLabel || element.labels?.[0]?.textContent || element.textContent;
+    return `<${element.localName}> ${label.trim().slice(0, 40)}`;
   };
-  const stop = (e) => (e.type === 'radio' ? e.name : e); // a radio group is one stop
-  const usable = () => [...root.querySelectorAll(native)].filter((e) => e.checkVisibility() && !e.disabled);
+  const tabStop = (element) => (element.type === 'radio' ? element.name : element); // a radio group is one stop
+  const usable = () => [...root.querySelectorAll(native)].filter((element) => element.checkVisibility() && !element.disabled);
   const controls = usable()
   const before = document.activeElement
   const { scrollX, scrollY } = window;
   const faults = [...root.querySelectorAll('*')]
-    .filter((e) => getComputedStyle(e).cursor === 'pointer' && !e.closest(`${native}, label`))
-    .map((e) => `${name(e)} looks like a control, and is none`);
+    .filter((element) => getComputedStyle(element).cursor === 'pointer' && !element.closest(`${native}, label`))
+    .map((element) => `${name(element)} looks like a control, and is none`);
   if (before === document.body && document.querySelector('h1[tabindex]')) faults.push('nothing has the focus');
   const reached = new Set();
-  const note = () => {
-    const e = document.activeElement;
-    const { outlineStyle, boxShadow } = getComputedStyle(e);
-    if (e !== document.body && outlineStyle === 'none' && boxShadow === 'none') { faults.push(`${name(e)} does not show the focus`); }
-    reached.add(stop(e));
+  const recordFocus = () => {
+    const element = document.activeElement;
+    const { outlineStyle, boxShadow } = getComputedStyle(element);
+    if (element !== document.body && outlineStyle === 'none' && boxShadow === 'none') { faults.push(`${name(element)} does not show the focus`); }
+    reached.add(tabStop(element));
   };
-  addEventListener('keyup', note);
-  if (controls[0]?.tabIndex >= 0) reached.add(stop(controls[0]));
+  addEventListener('keyup', recordFocus);
+  if (controls[0]?.tabIndex >= 0) reached.add(tabStop(controls[0]));
   controls[0]?.focus();
   return {
-    stops: new Set(controls.map(stop)).size,
-    done: () => !controls.length || reached.has(stop(controls.at(-1))),
+    stops: new Set(controls.map(tabStop)).size,
+    done: () => !controls.length || reached.has(tabStop(controls.at(-1))),
     finish() {
-      removeEventListener('keyup', note);
+      removeEventListener('keyup', recordFocus);
       if (before === document.body) { document.activeElement.blur(); }
       else { before.focus({ preventScroll: true }); }
       scrollTo(scrollX, scrollY);
-      const missed = usable().filter((e) => controls.includes(e) && !reached.has(stop(e)));
-      return [...faults, ...missed.map((e) => `the key Tab does not reach ${name(e)}`)];
+      const missed = usable().filter((element) => controls.includes(element) && !reached.has(tabStop(element)));
+      return [...faults, ...missed.map((element) => `the key Tab does not reach ${name(element)}`)];
     },
   };
 }

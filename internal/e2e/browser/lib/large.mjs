@@ -95,7 +95,7 @@ const sessions = new WeakMap(); // by page; closing one would also remove the pa
 
 /** Runs a task with the browser's setting for the size of text.
  * @param {Page} page @param {number} percent @param {() => Promise<unknown>} task */
-export async function textSize(page, percent, task) {
+export async function withTextSize(page, percent, task) {
   const cdp = sessions.get(page) ?? await page.context().newCDPSession(page);
   sessions.set(page, cdp);
   /** @param {number} standard */

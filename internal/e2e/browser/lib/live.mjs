@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import { extname, join } from 'node:path';
-import { repository } from './world.mjs';
+import { repository } from './testbed.mjs';
 
 /** @type {Record<string, string>} */
 const mediaTypes = { '.css': 'text/css', '.js': 'text/javascript' };
@@ -22,28 +22,28 @@ function fileOf(path) {
  * @param {number} port of the host
  */
 export async function serveWorkTree(port) {
-  const proxy = createServer(async (asked, answer) => {
-    const file = fileOf(new URL(asked.url ?? '', 'http://localhost').pathname);
+  const proxy = createServer(async (incoming, outgoing) => {
+    const file = fileOf(new URL(incoming.url ?? '', 'http://localhost').pathname);
     const text = file ? await readFile(file).catch(() => undefined) : undefined;
     if (file && !text) {
-      answer.writeHead(404).end();
+      outgoing.writeHead(404).end();
       return;
     }
     // For a local file, the host only supplies the headers. All its responses have the page's security policy.
-    const path = file ? '/livez' : asked.url;
-    const forwarded = request({ host: '127.0.0.1', port, path, method: asked.method, headers: asked.headers }, (real) => {
+    const path = file ? '/livez' : incoming.url;
+    const forwarded = request({ host: '127.0.0.1', port, path, method: incoming.method, headers: incoming.headers }, (hostResponse) => {
       if (!file) {
-        answer.writeHead(real.statusCode ?? 502, real.headers);
-        real.pipe(answer);
+        outgoing.writeHead(hostResponse.statusCode ?? 502, hostResponse.headers);
+        hostResponse.pipe(outgoing);
         return;
       }
-      real.resume();
-      const headers = { ...real.headers, 'content-type': mediaTypes[extname(file)] ?? 'application/json' };
+      hostResponse.resume();
+      const headers = { ...hostResponse.headers, 'content-type': mediaTypes[extname(file)] ?? 'application/json' };
       delete headers['content-length'];
-      answer.writeHead(200, headers).end(text);
+      outgoing.writeHead(200, headers).end(text);
     });
-    forwarded.on('error', () => answer.destroy());
-    asked.pipe(forwarded);
+    forwarded.on('error', () => outgoing.destroy());
+    incoming.pipe(forwarded);
   });
   await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
   return /** @type {import('node:net').AddressInfo} */ (proxy.address()).port;

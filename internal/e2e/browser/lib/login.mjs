@@ -28,17 +28,17 @@ return { accountId: sub, claims: () => ({ sub, ...customers[sub] }) };
 },
   });
   const serve = provider.callback();
-  const server = createServer(async (asked, answer) => {
-    if (!asked.url?.startsWith('/interaction/')) return serve(asked, answer);
-    if (asked.method === 'GET') return answer.writeHead(200, { 'content-type': 'text/html' }).end(form);
-    const typed = new URLSearchParams(await text(asked));
-    if (typed.has('cancel')) return provider.interactionFinished(asked, answer, { error: 'access_denied' });
+  const server = createServer(async (incoming, outgoing) => {
+    if (!incoming.url?.startsWith('/interaction/')) return serve(incoming, outgoing);
+    if (incoming.method === 'GET') return outgoing.writeHead(200, { 'content-type': 'text/html' }).end(form);
+    const typed = new URLSearchParams(await text(incoming));
+    if (typed.has('cancel')) return provider.interactionFinished(incoming, outgoing, { error: 'access_denied' });
     const accountId = typed.get('name') ?? '';
     const grant = new provider.Grant({ accountId, clientId: client.client_id });
-    const { params } = await provider.interactionDetails(asked, answer);
+    const { params } = await provider.interactionDetails(incoming, outgoing);
     grant.addOIDCScope(params.scope);
     const grantId = await grant.save();
-    return provider.interactionFinished(asked, answer, { login: { accountId }, consent: { grantId } });
+    return provider.interactionFinished(incoming, outgoing, { login: { accountId }, consent: { grantId } });
   });
   await once(server.listen(port, '127.0.0.1'), 'listening');
   return () => server.close().closeAllConnections();

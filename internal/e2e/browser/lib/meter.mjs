@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 /** Runs in each page. It reports each tap, and each visible text once, with the title of its screen. */
 function watch() {
   const seen = new WeakMap();
-  const look = () => {
+  const reportTexts = () => {
     window.metered({ changed: Date.now() });
     const title = document.querySelector('main:not([inert]) h1')?.textContent;
     if (!title) return;
@@ -21,28 +21,28 @@ while (walker.nextNode()) {
     }
     if (texts.length > 0) window.metered({ screen: `${location.host} ${title}`, texts });
   };
-  new MutationObserver(() => requestAnimationFrame(look)).observe(document, { childList: true, subtree: true, attributes: true });
-  addEventListener('click', () => { look(); window.metered({ tap: Date.now() }); }, true);
+  new MutationObserver(() => requestAnimationFrame(reportTexts)).observe(document, { childList: true, subtree: true, attributes: true });
+  addEventListener('click', () => { reportTexts(); window.metered({ tap: Date.now() }); }, true);
 }
 
 /** Installs the counters on a phone's page. @param {import('./phone.mjs').Phone} p */
 export async function meter({ page, cdp }) {
-  let now
+  let current
   let tapped
   let lastChange;
   await page.exposeFunction('metered', ({ tap, changed, screen, texts }) => {
     tapped = tap ?? tapped;
     lastChange = changed ?? lastChange;
-    if (!now) return;
-    if (tap) { now.taps++; }
+    if (!current) return;
+    if (tap) { current.taps++; }
     else if (screen) {
-      const earlier = now.screens.get(screen) ?? [];
-      now.screens.set(screen, [...earlier, ...texts]);
+      const earlier = current.screens.get(screen) ?? [];
+      current.screens.set(screen, [...earlier, ...texts]);
     }
   });
   await page.addInitScript(watch);
   for (const event of ['credentialAdded', 'credentialAsserted']) { cdp.on(`WebAuthn.${event}`, () => {
-if (now) now.ceremonies++;
+if (current) current.ceremonies++;
 }); }
   return {
     /**
@@ -55,16 +55,16 @@ if (now) now.ceremonies++;
       await control.click({ noWaitAfter: true });
       await next();
       await page.evaluate(() => new Promise((painted) => void requestAnimationFrame(painted)));
-      now.waiting += lastChange - tapped;
+      current.waiting += lastChange - tapped;
     },
     /** Returns the counts of a task, and all its text. */
     async count(task) {
-      now = { taps: 0, ceremonies: 0, waiting: 0, screens: new Map() };
+      current = { taps: 0, ceremonies: 0, waiting: 0, screens: new Map() };
       await task();
-      const text = [...now.screens.values()].flat().join(' ');
+      const text = [...current.screens.values()].flat().join(' ');
       const words = text.split(/\s+/).filter((word) => /[\p{L}\d]/u.test(word)).length;
-      const counts = { ...now, screens: now.screens.size, words, text };
-      now = undefined;
+      const counts = { ...current, screens: current.screens.size, words, text };
+      current = undefined;
       return counts;
     },
   };

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { chromium } from 'playwright-core';
-import { patience, world } from './world.mjs';
+import { waitTimeout, testbed } from './testbed.mjs';
 
 /** @import { Browser, BrowserContext, CDPSession, Page, Request } from 'playwright-core' */
 
@@ -40,13 +40,13 @@ const secrets = new Set();
  * Names texts that must reach neither the wallet's host nor its log, such as the words of a sheet as one text.
  * @param {string[]} texts
  */
-export function secret(...texts) {
+export function markSecret(...texts) {
   for (const text of texts) secrets.add(text);
 }
 
 // All that the page may send to its host. These leave no room for a key, a word or a request.
 const did = 'did(:|%3A)dcann(:|%3A)[a-z]{2}(:|%3A)[a-z2-7]+';
-const toHost = new RegExp(`^(/|/v1/offers|/[a-z]+\\.(json|ico)|/(page|files)/[a-z0-9/.-]+|/keyrings/${did}(\\?fresh=true)?`
+const allowedHostPath = new RegExp(`^(/|/v1/offers|/[a-z]+\\.(json|ico)|/(page|files)/[a-z0-9/.-]+|/keyrings/${did}(\\?fresh=true)?`
   + `|/v1/records/${did}(/bundle)?(\\?((consistency|sealed|hint|from|version)=[a-z0-9]+&?)+)?)$`);
 
 
@@ -80,14 +80,14 @@ if (message.type() === 'error') this.faults.push(message.text());
    * @param {string} [hash] such as '#/data'
    */
   async open(hash = '') {
-    await this.page.goto(`${world.wallet.url}/${hash}`);
+    await this.page.goto(`${testbed.wallet.url}/${hash}`);
   }
 
   /** Deletes all that the wallet has stored, as a browser does after idle days. The passkeys stay. */
   async clearStorage() {
-    await this.page.goto(`${world.wallet.url}/livez`);
+    await this.page.goto(`${testbed.wallet.url}/livez`);
     await this.page.evaluate(() => sessionStorage.clear());
-    await this.cdp.send('Storage.clearDataForOrigin', { origin: world.wallet.url, storageTypes: 'all' });
+    await this.cdp.send('Storage.clearDataForOrigin', { origin: testbed.wallet.url, storageTypes: 'all' });
     await this.page.goto('about:blank');
   }
 
@@ -112,11 +112,11 @@ if (message.type() === 'error') this.faults.push(message.text());
   /** Returns the errors on the console, which include violations of the policy, and the requests that the host must not get. */
   findings() {
     const found = this.faults.filter((fault) => !this.allowed.some((pattern) => pattern.test(fault)));
-    const hostRequests = this.requests.filter((r) => world.wallet && r.url().startsWith(`${world.wallet.url}/`));
+    const hostRequests = this.requests.filter((r) => testbed.wallet && r.url().startsWith(`${testbed.wallet.url}/`));
     for (const request of hostRequests) {
       const { pathname, search } = new URL(request.url());
       const sent = decodeURIComponent(pathname + search) + JSON.stringify(request.headers());
-      const isAllowedPath = toHost.test(pathname + search) || pathname === '/livez';
+      const isAllowedPath = allowedHostPath.test(pathname + search) || pathname === '/livez';
       const leaks = 'authorization' in request.headers() || [...secrets].some((text) => sent.includes(text));
       if (request.method() !== 'GET' || !isAllowedPath || leaks) {
         found.push(`the host must not get ${request.method()} ${pathname}${search}`);
@@ -131,23 +131,23 @@ if (message.type() === 'error') this.faults.push(message.text());
  * @param {{prf?: boolean, synced?: boolean, program?: string} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys
  *   derive secrets; synced: whether they say that they are backed up; program: 'chromium' for what its shell lacks
  */
-export async function phone({ prf = true, synced = false, program = 'chromium-headless-shell', ...options } = {}) {
+export async function newPhone({ prf = true, synced = false, program = 'chromium-headless-shell', ...options } = {}) {
   browsers[program] ??= launch(program);
   const browser = await browsers[program];
   const context = await browser.newContext(
     { viewport: phoneSize, locale: 'en-GB', timezoneId: 'UTC', reducedMotion: 'reduce', ...options });
-  context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || patience);
+  context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || waitTimeout);
   const page = await context.newPage();
-  const made = new Phone(context, page, await context.newCDPSession(page));
-  phones.push(made);
-  await made.cdp.send('WebAuthn.enable');
-  const { authenticatorId } = await made.cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
+  const phone = new Phone(context, page, await context.newCDPSession(page));
+  phones.push(phone);
+  await phone.cdp.send('WebAuthn.enable');
+  const { authenticatorId } = await phone.cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
     protocol: 'ctap2', ctap2Version: 'ctap2_1', transport: 'internal', hasResidentKey: true, hasUserVerification: true,
     isUserVerified: true, automaticPresenceSimulation: true, hasPrf: prf,
     defaultBackupEligibility: synced, defaultBackupState: synced,
   } });
-made.authenticatorId = authenticatorId;
-  return made;
+phone.authenticatorId = authenticatorId;
+  return phone;
 }
 
 /**
@@ -156,13 +156,13 @@ made.authenticatorId = authenticatorId;
  */
 export async function closePhones(failed) {
   const found = [];
-  for (const p of phones.splice(0)) {
-    found.push(...p.findings());
-    const shown = failed ? await p.page.locator('body').innerText({ timeout: 2000 }).catch(() => '') : '';
-    if (shown) found.push(`${p.page.url().slice(0, 100)} shows:\n${shown.slice(0, 1500)}`);
-    await p.context.close();
+  for (const phone of phones.splice(0)) {
+    found.push(...phone.findings());
+    const shown = failed ? await phone.page.locator('body').innerText({ timeout: 2000 }).catch(() => '') : '';
+    if (shown) found.push(`${phone.page.url().slice(0, 100)} shows:\n${shown.slice(0, 1500)}`);
+    await phone.context.close();
   }
-  const log = world.wallet?.log() ?? '';
+  const log = testbed.wallet?.log() ?? '';
   if (['did:dcann:', ...secrets].some((text) => log.includes(text))) { found.push(`the host's log tells too much:\n${log}`); }
   return found;
 }

@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import * as client from 'openid-client';
 import { startConnector } from '../lib/connector.mjs';
-import { check, phone, test, world } from '../lib/index.mjs';
-import { freePorts, repository, Server } from '../lib/world.mjs';
-import { complains, press, shows } from './steps-passport.mjs';
+import { check, newPhone, test, testbed } from '../lib/index.mjs';
+import { freePorts, repository, Server } from '../lib/testbed.mjs';
+import { press, waitForError, waitForScreen } from './steps-passport.mjs';
 
 const manual = readFileSync(join(repository, 'docs/connector.md'), 'utf8');
 
@@ -33,7 +33,7 @@ async function run(t, app, command) {
   await server.start();
 }
 
-function file(app, name, text) {
+function writeAppFile(app, name, text) {
   writeFileSync(join(app.dir, name), text);
   return join(app.dir, name);
 }
@@ -68,15 +68,15 @@ async function startProxy(t, app) {
     response.end(`${headers['x-forwarded-user']} ${headers['x-forwarded-email']}`)).listen(0, '127.0.0.1');
   t.after(() => upstream.close().closeAllConnections());
   await once(upstream, 'listening');
-  await run(t, app, [program('oauth2-proxy'), '--config', file(app, 'proxy.cfg', fromManual('oauth2-proxy', app)),
+  await run(t, app, [program('oauth2-proxy'), '--config', writeAppFile(app, 'proxy.cfg', fromManual('oauth2-proxy', app)),
     `--http-address=127.0.0.1:${app.port}`, `--upstream=http://127.0.0.1:${upstream.address().port}`, '--cookie-secure=false']);
 }
 
 async function startApache(t, app) {
-  file(app, 'index.html', ['sub', 'email', 'name'].map((claim) => `<!--#echo var="OIDC_CLAIM_${claim}" -->`).join(' '));
+  writeAppFile(app, 'index.html', ['sub', 'email', 'name'].map((claim) => `<!--#echo var="OIDC_CLAIM_${claim}" -->`).join(' '));
   const modules = 'mpm_event authn_core authz_core authz_user auth_openidc include dir'.split(' ')
     .map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`);
-  await run(t, app, [program('apache2'), '-X', '-d', app.dir, '-f', file(app, 'apache.conf', `${modules.join('\n')}
+  await run(t, app, [program('apache2'), '-X', '-d', app.dir, '-f', writeAppFile(app, 'apache.conf', `${modules.join('\n')}
     ServerName ${app.url}
     Listen 127.0.0.1:${app.port}
     User nobody
@@ -90,7 +90,7 @@ async function startApache(t, app) {
 }
 
 async function startAuthlib(t, app) {
-  await run(t, app, ['/usr/bin/python3', '-m', 'flask', '--app', file(app, 'shop.py', fromManual('Authlib', app)), 'run',
+  await run(t, app, ['/usr/bin/python3', '-m', 'flask', '--app', writeAppFile(app, 'shop.py', fromManual('Authlib', app)), 'run',
     '--port', String(app.port)]);
 }
 
@@ -116,52 +116,52 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
     await app.start(t, app);
   }
 
-  const p = await phone({ synced: true });
-  const arrives = async (app, text) => {
-    await p.page.waitForURL(`${app.url}/**`);
-    assert.equal((await p.page.locator('body').innerText()).trim(), text, app.id);
+  const phone = await newPhone({ synced: true });
+  const assertAppShows = async (app, text) => {
+    await phone.page.waitForURL(`${app.url}/**`);
+    assert.equal((await phone.page.locator('body').innerText()).trim(), text, app.id);
   };
-  const toWallet = async (app) => {
-    await p.page.goto(app.url);
-    await shows(p, 'Sign in to Tea Shop');
+  const goToWallet = async (app) => {
+    await phone.page.goto(app.url);
+    await waitForScreen(phone, 'Sign in to Tea Shop');
   };
   const [node, proxy, apache, python] = apps;
 
-  await p.page.goto(node.url);
-  await p.page.getByText('Another wallet').click();
-  await p.page.getByLabel('Address of your wallet').fill('http://wallet.example');
-  await press(p, 'Continue');
-  await complains(p, 'not a wallet\'s address');
-  await check(p.page, 'connector-wallets');
-  await p.page.getByLabel('Address of your wallet').fill(world.wallet.url);
-  await press(p, 'Continue');
-  await shows(p, 'Tea Shop asks for your data');
-  await p.page.locator('[name=name]').fill('Ada Example');
-  await p.page.locator('[name=email]').fill('ada@example.org');
-  await p.page.locator('[name=locality]').fill('Bonn');
-  await p.page.getByLabel('Vault One').check();
-  await press(p, 'Yes, with a new passport');
-  await p.page.waitForURL(`${node.url}/**`);
-  const [id] = (await p.page.locator('body').innerText()).match(/did:\S+/) ?? [];
-  await arrives(node, `${id} ada@example.org false Ada Example Bonn`);
+  await phone.page.goto(node.url);
+  await phone.page.getByText('Another wallet').click();
+  await phone.page.getByLabel('Address of your wallet').fill('http://wallet.example');
+  await press(phone, 'Continue');
+  await waitForError(phone, 'not a wallet\'s address');
+  await check(phone.page, 'connector-wallets');
+  await phone.page.getByLabel('Address of your wallet').fill(testbed.wallet.url);
+  await press(phone, 'Continue');
+  await waitForScreen(phone, 'Tea Shop asks for your data');
+  await phone.page.locator('[name=name]').fill('Ada Example');
+  await phone.page.locator('[name=email]').fill('ada@example.org');
+  await phone.page.locator('[name=locality]').fill('Bonn');
+  await phone.page.getByLabel('Vault One').check();
+  await press(phone, 'Yes, with a new passport');
+  await phone.page.waitForURL(`${node.url}/**`);
+  const [id] = (await phone.page.locator('body').innerText()).match(/did:\S+/) ?? [];
+  await assertAppShows(node, `${id} ada@example.org false Ada Example Bonn`);
 
   const cases = [{ app: proxy, text: `${id} ada@example.org` }, { app: apache, text: `${id} ada@example.org Ada Example` },
     { app: python, text: `${id} ada@example.org` }];
   for (const { app, text } of cases) {
-    await toWallet(app);
-    await press(p, 'Sign in');
-    await arrives(app, text);
+    await goToWallet(app);
+    await press(phone, 'Sign in');
+    await assertAppShows(app, text);
   }
 
   // An answer cannot be replayed.
-  const lastAnswer = p.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`));
-  await p.page.goto(lastAnswer.url());
-  await shows(p, 'This sign-in cannot go on');
-  await check(p.page, 'connector-stopped');
-  await toWallet(node);
-  await press(p, 'Cancel');
-  await arrives(node, 'access_denied');
-  await p.page.goto(node.url);
-  await p.page.getByRole('button', { name: 'Used last time' }).waitFor();
-  await check(p.page, 'connector-returning');
+  const lastAnswer = phone.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`));
+  await phone.page.goto(lastAnswer.url());
+  await waitForScreen(phone, 'This sign-in cannot go on');
+  await check(phone.page, 'connector-stopped');
+  await goToWallet(node);
+  await press(phone, 'Cancel');
+  await assertAppShows(node, 'access_denied');
+  await phone.page.goto(node.url);
+  await phone.page.getByRole('button', { name: 'Used last time' }).waitFor();
+  await check(phone.page, 'connector-returning');
 });

@@ -11,10 +11,10 @@ import * as oidc from 'openid-client';
 import { Webhook } from 'standardwebhooks';
 import { startConnector } from '../lib/connector.mjs';
 import { fetchJSON } from '../lib/http.mjs';
-import { dcann, phone, startDemo, test, until, world } from '../lib/index.mjs';
-import { bin, freePorts, repository, Server, startVault } from '../lib/world.mjs';
-import { saved } from './steps-grants.mjs';
-import { begin, comeBack, follow, press, shows, visit } from './steps-passport.mjs';
+import { dcann, newPhone, startDemo, test, testbed, until } from '../lib/index.mjs';
+import { bin, freePorts, repository, Server, startVault } from '../lib/testbed.mjs';
+import { downloadWith } from './steps-grants.mjs';
+import { createPassport, followLink, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs';
 
 /** Starts a company's connector, and its application. That shows the holder's town after a login, and keeps the events that verify. */
 async function startCompany(t, name) {
@@ -31,7 +31,7 @@ async function startCompany(t, name) {
     const asked = new URL(request.url, url);
     if (asked.pathname === '/webhook') {
       const event = new Webhook(connector.webhookSecret).verify(await text(request), request.headers);
-      events.push({ ...event, came: Date.now() });
+      events.push({ ...event, receivedAt: Date.now() });
     } else if (asked.pathname === '/callback') {
       const tokens = await oidc.authorizationCodeGrant(config, asked, { pkceCodeVerifier });
       response.write(tokens.claims().address.locality);
@@ -48,7 +48,7 @@ response.writeHead(302, { location: loginURL.href });
   const api = (path) =>
     fetchJSON(`${connector.api}/v1/customers/${path}`, { headers: { authorization: `Bearer ${connector.secrets.web}` } });
   return { name, url, events, api, connector,
-    told: (type) => until(`${name} to be told ${type}`, () => events.find((event) => event.type === `permission.${type}`)) };
+    waitForEvent: (type) => until(`${name} to be told ${type}`, () => events.find((event) => event.type === `permission.${type}`)) };
 }
 
 test('two companies follow her address through a change and a dead vault, until she revokes one', async (t) => {
@@ -57,78 +57,78 @@ test('two companies follow her address through a change and a dead vault, until 
     await vault.remove();
     await dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${vault.id}`);
   });
-  const both = [await startCompany(t, 'Flower Post'), await startCompany(t, 'Daily Paper')];
-  const [flowers, paper] = both;
-  const p = await phone();
+  const companies = [await startCompany(t, 'Flower Post'), await startCompany(t, 'Daily Paper')];
+  const [flowers, paper] = companies;
+  const phone = await newPhone();
   const arrive = async (company) => {
-    await p.context.clearCookies(); // on localhost, the two connectors would share them
-    await p.page.goto(company.url);
-    await p.page.getByRole('button', { name: 'Test Wallet' }).click();
-    await shows(p, new RegExp(company.name));
+    await phone.context.clearCookies(); // on localhost, the two connectors would share them
+    await phone.page.goto(company.url);
+    await phone.page.getByRole('button', { name: 'Test Wallet' }).click();
+    await waitForScreen(phone, new RegExp(company.name));
   };
   const finish = async (company, button) => {
-    await press(p, button);
-    await p.page.waitForURL(`${company.url}/callback*`);
-    assert.equal(await p.page.locator('body').innerText(), 'Oldtown');
+    await press(phone, button);
+    await phone.page.waitForURL(`${company.url}/callback*`);
+    assert.equal(await phone.page.locator('body').innerText(), 'Oldtown');
   };
   const saveTown = async (town) => {
-    await p.page.locator('[name=locality]').fill(town);
-    await press(p, 'Save');
+    await phone.page.locator('[name=locality]').fill(town);
+    await press(phone, 'Save');
   };
 
   await arrive(flowers);
-  const { id } = await begin(p, { vault: vault.name });
-  await p.page.getByRole('link', { name: 'Fill it in' }).first().click();
+  const { id } = await createPassport(phone, { vault: vault.name });
+  await phone.page.getByRole('link', { name: 'Fill it in' }).first().click();
   await saveTown('Oldtown');
-  await shows(p, 'Flower Post asks for your data');
+  await waitForScreen(phone, 'Flower Post asks for your data');
   await finish(flowers, 'Yes, allow');
   await arrive(paper);
-  await press(p, 'Sign in');
+  await press(phone, 'Sign in');
   await finish(paper, 'Yes, allow');
-  for (const company of both) assert.equal((await company.told('granted')).data.customer, id);
+  for (const company of companies) assert.equal((await company.waitForEvent('granted')).data.customer, id);
   const town = async (company) => (await company.api(`${id}/records/address`)).record?.address.locality;
 
-  await p.clearStorage(); // all that the holder's other device has is the passkey
+  await phone.clearStorage(); // all that the holder's other device has is the passkey
   await arrive(flowers);
   await finish(flowers, 'Sign in');
   assert.equal((await flowers.api(id)).permissions.length, 1);
 
-  await p.open();
-  await comeBack(p);
-  await visit(p, '#/details', 'Name and addresses');
+  await phone.open();
+  await unlockWallet(phone);
+  await visit(phone, '#/details', 'Name and addresses');
   await saveTown('Newtown');
-  await shows(p, 'My data');
-  for (const company of both) {
-    await company.told('changed');
+  await waitForScreen(phone, 'My data');
+  for (const company of companies) {
+    await company.waitForEvent('changed');
     assert.equal(await town(company), 'Newtown');
   }
 
 // The vault dies, and the holder moves with a downloaded copy.
-await visit(p, '#/safety', 'Safety');
-  const copy = await saved(p, 'Download everything');
+await visit(phone, '#/safety', 'Safety');
+  const copy = await downloadWith(phone, 'Download everything');
   await vault.remove();
-  await visit(p, '#/move-vault/copy', 'Move with my copy');
-  await p.page.getByLabel('Your copy').setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer: readFileSync(copy) });
-  await press(p, 'Continue');
-  await p.page.getByLabel('Vault Two').check();
-  await press(p, 'Continue');
-  for (const company of both) await p.page.getByRole('checkbox', { name: company.name }).check(); // fails if one has two grants
-  await press(p, 'Move now');
-  await shows(p, 'You have moved to Vault Two');
-  for (const company of both) {
-    await company.told('replaced');
+  await visit(phone, '#/move-vault/copy', 'Move with my copy');
+  await phone.page.getByLabel('Your copy').setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer: readFileSync(copy) });
+  await press(phone, 'Continue');
+  await phone.page.getByLabel('Vault Two').check();
+  await press(phone, 'Continue');
+  for (const company of companies) await phone.page.getByRole('checkbox', { name: company.name }).check(); // fails if one has two grants
+  await press(phone, 'Move now');
+  await waitForScreen(phone, 'You have moved to Vault Two');
+  for (const company of companies) {
+    await company.waitForEvent('replaced');
     await until(`${company.name} to read on`, async () => (await town(company)) === 'Newtown');
   }
 
 // Revoking one company's grant does not affect the other.
 await dcann(`connector backup --config ${flowers.connector.file} --to flowers.backup`);
-  await follow(p, 'Permissions');
-  const revoke = p.page.getByRole('button', { name: /: Flower Post$/ });
+  await followLink(phone, 'Permissions');
+  const revoke = phone.page.getByRole('button', { name: /: Flower Post$/ });
   await revoke.waitFor();
   const pressed = Date.now();
   await revoke.click();
-  const ending = await flowers.told('revoked');
-  t.diagnostic(`from her press to the verified webhook: ${ending.came - pressed} ms`);
+  const ending = await flowers.waitForEvent('revoked');
+  t.diagnostic(`from her press to the verified webhook: ${ending.receivedAt - pressed} ms`);
   assert.equal(ending.data.permission, flowers.events[0].data.permission);
   const daysToDelete = (Date.parse(ending.data.deleteBy) - Date.parse(ending.timestamp)) / 86_400_000;
   assert.ok(daysToDelete > 29, `the data must be deleted in ${daysToDelete} days, want more than 29`);
@@ -139,7 +139,7 @@ await dcann(`connector backup --config ${flowers.connector.file} --to flowers.ba
   // A connector that is restored from before the revocation learns of it again.
   await flowers.connector.server.stop();
   await dcann(`connector restore --config ${flowers.connector.file} --data flowers-restored flowers.backup`);
-  flowers.connector.server.command.push('--data', join(world.dir, 'flowers-restored'));
+  flowers.connector.server.command.push('--data', join(testbed.dir, 'flowers-restored'));
   await flowers.connector.server.start();
   await until('the ending after the restore', () => flowers.events.some((e) => e.type === ending.type && e.id !== ending.id));
   assert.equal((await flowers.api(id)).permissions[0].state, 'revoked');
@@ -148,7 +148,7 @@ await dcann(`connector backup --config ${flowers.connector.file} --to flowers.ba
 test("the manual's applications sign her in on the demo, show her purchases, and hear of her revocation", async (t) => {
   const manual = ['companies', 'connector'].map((page) => readFileSync(join(repository, `docs/${page}.md`), 'utf8')).join('');
   const block = (language) => manual.match(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm'))[1];
-  const dir = join(world.dir, 'applications');
+  const dir = join(testbed.dir, 'applications');
   mkdirSync(dir);
   symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'));
   const url = `http://localhost:${(await freePorts(1))[0]}`;
@@ -170,20 +170,20 @@ test("the manual's applications sign her in on the demo, show her purchases, and
     const app = new Server(file, ['/bin/bash', ...inDemo(`exec '${program}' ${file}`)], () => fetch(url));
     t.after(() => app.remove());
     await app.start();
-    const p = await phone();
-    await p.page.goto(url);
-    if (language === 'js') await p.page.setContent(block('html'));
-    await follow(p, 'Sign in with your passport');
-    await p.page.getByRole('button', { name: new URL(demo.links.wallet).host }).click();
-    await p.page.waitForURL(`${demo.links.wallet}#*`);
-    await p.page.goto(await shell('dcann grant approve --yes "$1"', p.page.url())); // the holder's wallet is the command line
-    assert.match(await p.page.locator('body').innerText(), new RegExp(`^${id}\n[^]*Plums`));
+    const phone = await newPhone();
+    await phone.page.goto(url);
+    if (language === 'js') await phone.page.setContent(block('html'));
+    await followLink(phone, 'Sign in with your passport');
+    await phone.page.getByRole('button', { name: new URL(demo.links.wallet).host }).click();
+    await phone.page.waitForURL(`${demo.links.wallet}#*`);
+    await phone.page.goto(await shell('dcann grant approve --yes "$1"', phone.page.url())); // the holder's wallet is the command line
+    assert.match(await phone.page.locator('body').innerText(), new RegExp(`^${id}\n[^]*Plums`));
     const endings = () => app.log().match(new RegExp(`^permission.revoked ${id} \\d{4}-`, 'gm'))?.length ?? 0;
     await until('the grant', () => app.log().includes(`permission.granted ${id}`));
     await shell('dcann grant revoke "Your Application"');
     await until('the ending', () => endings() === (language === 'js' ? 1 : 2)); // a new cursor reads the earlier events too
-    await p.page.reload();
-    assert.match(await p.page.locator('body').innerText(), /"reason":"revoked"/);
+    await phone.page.reload();
+    assert.match(await phone.page.locator('body').innerText(), /"reason":"revoked"/);
     await app.remove();
   }
-}, { world: false });
+}, { testbed: false });

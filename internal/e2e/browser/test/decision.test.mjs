@@ -2,91 +2,91 @@
 import assert from 'node:assert/strict';
 import { readGrant } from '../../../../registry/client/js/index.js';
 import { shapes } from '../../../../registry/client/js/shapes.js';
-import { check, month, monthName, phone, register, test, until } from '../lib/index.mjs';
-import { freePorts } from '../lib/world.mjs';
-import { addFolder, attestation, openLink, requestLink, says } from './steps-grants.mjs';
-import { begin, comeBack, follow, press, readSheet, shows, typeWordsBack, visit } from './steps-passport.mjs';
+import { check, month, monthName, newPhone, register, test, until } from '../lib/index.mjs';
+import { freePorts } from '../lib/testbed.mjs';
+import { addFolder, attestation, openLink, requestLink, waitForText } from './steps-grants.mjs';
+import { confirmSheet, createPassport, followLink, press, readSheet, unlockWallet, visit, waitForScreen } from './steps-passport.mjs';
 
 const question = 'Wine Shop asks for your data';
 
 /** Registers the company. `ask` returns its request link for some shapes. `yes` presses a button, and returns the new grant, or undefined if none was signed. */
-async function setUp(p) {
+async function setUp(phone) {
   const [port] = await freePorts(1);
   const site = `http://localhost:${port}/`;
   const by = await register('Wine Shop', `--role recipient --domain localhost:${port} `
     + '--use ServicePersonalisation:PurchasesAndSpendingHabit+Name+EmailAddress+AgeRange');
-  await p.page.route(`${site}**`, (route) => route.fulfill({ body: 'Thanks' }));
-  const deposits = () => p.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'));
+  await phone.page.route(`${site}**`, (route) => route.fulfill({ body: 'Thanks' }));
+  const deposits = () => phone.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'));
   return {
     ask: (names, links, more) => requestLink({ by, redirect_uri: site, links,
       detail: { class: names.map((name) => shapes[name].class), shapes: names, ...more } }),
     async yes(button = 'Yes, allow') {
       const before = deposits().length;
-      await press(p, button);
-      await p.page.waitForURL(`${site}**`);
+      await press(phone, button);
+      await phone.page.waitForURL(`${site}**`);
       return deposits().length > before ? readGrant(deposits().at(-1).postData()) : undefined;
     },
   };
 }
 
-const unfold = (p) => p.page.locator('.answer details').evaluateAll((all) => all.forEach((details) => { details.open = true; }));
+const unfold = (phone) => phone.page.locator('.answer details').evaluateAll((all) => all.forEach((details) => { details.open = true; }));
 const daysOf = ({ content }) => (content.exp - content.iat) / 86400;
 
-async function withoutSheet(p) {
-  await p.page.getByLabel(/^Test country XZ/).check();
-  await press(p, 'Start without a recovery sheet');
-  await p.page.getByLabel('Vault One').check();
-  await press(p, 'Use this vault');
+async function withoutSheet(phone) {
+  await phone.page.getByLabel(/^Test country XZ/).check();
+  await press(phone, 'Start without a recovery sheet');
+  await phone.page.getByLabel('Vault One').check();
+  await press(phone, 'Use this vault');
 }
 
 test('each choice on the consent screen is signed as she made it, after each detour', async () => {
-  const p = await phone({ synced: true });
-  const [{ ask, yes }, office] = await Promise.all([setUp(p), register('City Hall', '--role attestor --domain city.example')]);
+  const phone = await newPhone({ synced: true });
+  const [{ ask, yes }, office] = await Promise.all([setUp(phone), register('City Hall', '--role attestor --domain city.example')]);
 
   // Before the holder has a passport, she can choose only the days.
-  await p.open(await ask(['name']));
-  await shows(p, question);
-  await unfold(p);
-  await p.page.getByLabel('Allow it for').selectOption('30');
-  await says(p, '30 days, or until');
-  await follow(p, 'Get a passport with its recovery sheet');
-  await withoutSheet(p);
-  await says(p, '30 days, or until');
-  await follow(p, 'Fill it in');
-  await p.page.getByLabel('Full name').fill('Ada Example');
-  await p.page.getByLabel('Email address').fill('ada@example.org');
-  await press(p, 'Save');
-  await shows(p, question);
+  await phone.open(await ask(['name']));
+  await waitForScreen(phone, question);
+  await unfold(phone);
+  await phone.page.getByLabel('Allow it for').selectOption('30');
+  await waitForText(phone, '30 days, or until');
+  await followLink(phone, 'Get a passport with its recovery sheet');
+  await withoutSheet(phone);
+  await waitForText(phone, '30 days, or until');
+  await followLink(phone, 'Fill it in');
+  await phone.page.getByLabel('Full name').fill('Ada Example');
+  await phone.page.getByLabel('Email address').fill('ada@example.org');
+  await press(phone, 'Save');
+  await waitForScreen(phone, question);
   const first = await yes();
   assert.equal(daysOf(first), 30);
 
-  await p.open('#/identities/file');
-  await comeBack(p);
+  await phone.open('#/identities/file');
+  await unlockWallet(phone);
   const person = { given_name: 'Ada', family_name: 'Example', age_over_18: true };
-  await p.page.getByLabel('Or paste its text').fill(await attestation(office, first.content.iss, person));
-  await press(p, 'Add it');
-  await shows(p, 'Identity document');
+  await phone.page.getByLabel('Or paste its text').fill(await attestation(office, first.content.iss, person));
+  await press(phone, 'Add it');
+  await waitForScreen(phone, 'Identity document');
 
 // For each choice: how to make it, how the screen shows it, and how the grant reflects it.
 const choices = {
     days: {
-      make: () => p.page.getByLabel('Allow it for').selectOption('7'),
-      seen: () => says(p, '7 days, or until'),
+      make: () => phone.page.getByLabel('Allow it for').selectOption('7'),
+      seen: () => waitForText(phone, '7 days, or until'),
       signed: (grant) => daysOf(grant) === 7,
     },
     months: {
-      make: () => p.page.getByLabel('First month to share').selectOption(month(0)),
-      seen: () => says(p, `Purchases since ${monthName(0)}`),
+      make: () => phone.page.getByLabel('First month to share').selectOption(month(0)),
+      seen: () => waitForText(phone, `Purchases since ${monthName(0)}`),
       signed: ({ content }) => content.since === month(0),
     },
     strands: {
-      make: () => p.page.locator('[value=records-name]').uncheck(),
-      seen: () => says(p, 'Nothing for now, with what you have chosen'),
+      make: () => phone.page.locator('[value=records-name]').uncheck(),
+      seen: () => waitForText(phone, 'Nothing for now, with what you have chosen'),
       signed: ({ content }) => content.paths.length === 2 && !content.paths.includes(first.content.paths[0]),
     },
     claims: {
-      make: () => p.page.getByLabel('First name').check(),
-      seen: () => p.page.locator('[value=given_name]:checked').waitFor(),
+      make: () => phone.page.getByLabel('First name').check(),
+      seen: () => phone.page.locator('[value=given_name]:checked').waitFor(),
       signed: ({ shown }) => Object.keys(shown[0].claims).sort().join() === 'age_over_18,given_name',
     },
   };
@@ -95,43 +95,43 @@ const choices = {
 // Each detour leaves the consent screen, and returns to it.
 const detours = {
     async import() {
-      await follow(p, 'Import an export');
-      await p.page.getByLabel('Files', { exact: true }).setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
-      await press(p, 'Read the files');
-      await press(p, /^Import 1 record/);
-      await follow(p, 'Back to the request');
+      await followLink(phone, 'Import an export');
+      await phone.page.getByLabel('Files', { exact: true }).setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
+      await press(phone, 'Read the files');
+      await press(phone, /^Import 1 record/);
+      await followLink(phone, 'Back to the request');
     },
     async reload() {
-      await check(p.page, 'request-chosen');
-      await p.page.reload();
-      await comeBack(p);
+      await check(phone.page, 'request-chosen');
+      await phone.page.reload();
+      await unlockWallet(phone);
     },
     async unlock() {
-      await press(p, 'Lock');
-      await comeBack(p);
+      await press(phone, 'Lock');
+      await unlockWallet(phone);
     },
     async vault(request) {
-      await addFolder(p, 'Other', { kind: 'Name', vault: 'Vault Two' });
-      await visit(p, request, question);
+      await addFolder(phone, 'Other', { kind: 'Name', vault: 'Vault Two' });
+      await visit(phone, request, question);
     },
     async sheet() {
-      await follow(p, 'Add your recovery sheet');
-      await press(p, 'Make my sheet');
-      const { words } = await readSheet(p);
-      await press(p, 'I have my sheet');
-      await typeWordsBack(p, words);
+      await followLink(phone, 'Add your recovery sheet');
+      await press(phone, 'Make my sheet');
+      const { words } = await readSheet(phone);
+      await press(phone, 'I have my sheet');
+      await confirmSheet(phone, words);
     },
   };
   const link = { vct: 'urn:dcann:link:passport', claims: ['age_over_18'], optional: ['given_name', 'family_name'] };
   for (const [i, [detour, take]] of Object.entries(detours).entries()) {
     const request = await ask(['name', 'email', 'purchase'], [link], { retention: `P${i + 1}D` });
-    await p.open(request);
-    if (i > 0) await comeBack(p);
-    await says(p, '90 days, or until');
-    await unfold(p);
+    await phone.open(request);
+    if (i > 0) await unlockWallet(phone);
+    await waitForText(phone, '90 days, or until');
+    await unfold(phone);
     for (const { make } of Object.values(choices)) await make();
     await take(request);
-    await shows(p, question);
+    await waitForScreen(phone, question);
     for (const { seen } of Object.values(choices)) await seen();
     const grant = await yes();
     for (const [choice, { signed }] of Object.entries(choices)) assert.ok(signed(grant), `${choice} after ${detour}`);
@@ -139,48 +139,48 @@ const detours = {
 });
 
 test('a sign-in asks once for a kind of data that she has added since her yes, and what she left out stays out', async () => {
-  const p = await phone({ synced: true });
-  const { ask, yes } = await setUp(p);
+  const phone = await newPhone({ synced: true });
+  const { ask, yes } = await setUp(phone);
   const login = async () => {
-    await p.page.goto('about:blank');
-    await p.open(await ask(['name', 'email'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
+    await phone.page.goto('about:blank');
+    await phone.open(await ask(['name', 'email'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
   };
-  await p.open('#/begin');
-  await withoutSheet(p);
-  await shows(p, 'My data');
-  for (const name of ['Given', 'Secret']) await addFolder(p, name, { kind: 'Name' });
+  await phone.open('#/begin');
+  await withoutSheet(phone);
+  await waitForScreen(phone, 'My data');
+  for (const name of ['Given', 'Secret']) await addFolder(phone, name, { kind: 'Name' });
   await login();
-  await press(p, 'Sign in');
-  await p.page.locator('[value=given]').check();
+  await press(phone, 'Sign in');
+  await phone.page.locator('[value=given]').check();
   const first = await yes();
   await login();
   assert.equal(await yes('Sign in'), undefined);
 
-  await p.open();
-  await comeBack(p);
+  await phone.open();
+  await unlockWallet(phone);
   await until('the next second', () => Date.now() / 1000 > first.content.iat + 1);
-  await addFolder(p, 'Mail', { kind: 'Email address' });
+  await addFolder(phone, 'Mail', { kind: 'Email address' });
   await login();
-  await press(p, 'Sign in');
-  for (const folder of ['given', 'mail']) await p.page.locator(`[value=${folder}]`).check();
-  assert.equal(await p.page.locator('[value=secret]').isChecked(), false);
+  await press(phone, 'Sign in');
+  for (const folder of ['given', 'mail']) await phone.page.locator(`[value=${folder}]`).check();
+  assert.equal(await phone.page.locator('[value=secret]').isChecked(), false);
   assert.equal((await yes()).content.paths.length, 2);
   await login();
   assert.equal(await yes('Sign in'), undefined);
 });
 
 test('a sign-in asks once for earlier months and for new data at another vault, and months that she left out stay out', async () => {
-  const p = await phone({ synced: true });
-  const { ask, yes } = await setUp(p);
+  const phone = await newPhone({ synced: true });
+  const { ask, yes } = await setUp(phone);
   const login = async (since) => {
-    await p.page.goto('about:blank');
-    await p.open(await ask(['purchase', 'email'], [{ type: 'urn:dcann:signin' }], { since, shapes: ['purchase'] }));
+    await phone.page.goto('about:blank');
+    await phone.open(await ask(['purchase', 'email'], [{ type: 'urn:dcann:signin' }], { since, shapes: ['purchase'] }));
   };
 /** Requires that a sign-in asks for consent, and that the next one does not. Returns the grant's first month. */
 const askedAgain = async (since, choose) => {
     await login(since);
-    await press(p, 'Sign in');
-    await shows(p, question);
+    await press(phone, 'Sign in');
+    await waitForScreen(phone, question);
     await choose?.();
     const { content } = await yes();
     await until('the next second', () => Date.now() / 1000 > content.iat + 1);
@@ -188,68 +188,68 @@ const askedAgain = async (since, choose) => {
     assert.equal(await yes('Sign in'), undefined);
     return content.since;
   };
-  await p.open('#/begin');
-  await withoutSheet(p);
-  await shows(p, 'My data');
+  await phone.open('#/begin');
+  await withoutSheet(phone);
+  await waitForScreen(phone, 'My data');
   assert.equal(await askedAgain('2025-06'), '2025-06');
   assert.equal(await askedAgain('2025-03'), '2025-03');
 
   await login('2025-01');
-  await press(p, 'Sign in');
-  await p.page.getByLabel('First month to share').selectOption(month(0));
-  await press(p, 'Yes, allow');
+  await press(phone, 'Sign in');
+  await phone.page.getByLabel('First month to share').selectOption(month(0));
+  await press(phone, 'Yes, allow');
   assert.equal((await yes('End it, and allow less')).content.since, month(0));
   assert.equal(await askedAgain(undefined), month(0));
 
-  await p.open();
-  await comeBack(p);
-  await addFolder(p, 'Mail', { kind: 'Email address', vault: 'Vault Two' });
+  await phone.open();
+  await unlockWallet(phone);
+  await addFolder(phone, 'Mail', { kind: 'Email address', vault: 'Vault Two' });
   assert.equal(await askedAgain(undefined), month(0));
 });
 
 test('a sign-in does not pass off the grant of a failed try as her new choice', async () => {
-  const p = await phone({ synced: true });
-  const { ask, yes } = await setUp(p);
-  await p.open('#/begin');
-  await withoutSheet(p);
-  await shows(p, 'My data');
-  await addFolder(p, 'Given', { kind: 'Name' });
-  await p.page.goto('about:blank');
-  await p.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
-  await press(p, 'Sign in');
-  await shows(p, question);
+  const phone = await newPhone({ synced: true });
+  const { ask, yes } = await setUp(phone);
+  await phone.open('#/begin');
+  await withoutSheet(phone);
+  await waitForScreen(phone, 'My data');
+  await addFolder(phone, 'Given', { kind: 'Name' });
+  await phone.page.goto('about:blank');
+  await phone.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
+  await press(phone, 'Sign in');
+  await waitForScreen(phone, question);
 
   // The vault takes the grant, and then answers no more.
   let deposited = false;
   const grants = (url) => url.pathname.includes('/dcann/grants');
-  await p.page.route(grants, async (route) => {
+  await phone.page.route(grants, async (route) => {
     if (route.request().method() !== 'POST') return deposited ? route.abort() : route.continue();
     await route.fetch();
     deposited = true;
     return route.abort();
   });
-  await press(p, 'Yes, allow');
-  await p.page.locator('.answer [role=alert]:not(:empty)').waitFor();
-  await p.page.unroute(grants);
+  await press(phone, 'Yes, allow');
+  await phone.page.locator('.answer [role=alert]:not(:empty)').waitFor();
+  await phone.page.unroute(grants);
 
-  await unfold(p);
-  await p.page.getByLabel('Allow it for').selectOption('7');
-  await press(p, 'Yes, allow');
-  await shows(p, 'You have said yes already');
+  await unfold(phone);
+  await phone.page.getByLabel('Allow it for').selectOption('7');
+  await press(phone, 'Yes, allow');
+  await waitForScreen(phone, 'You have said yes already');
   assert.equal(await yes(/Wine Shop/), undefined);
 });
 
 test('the main terms say that later data goes out too, and mark what a company does not say', async () => {
-  const p = await phone();
-  await begin(p);
-  const term = (name) => p.page.locator('.main-terms .facts > div', { hasText: name });
+  const phone = await newPhone();
+  await createPassport(phone);
+  const term = (name) => phone.page.locator('.main-terms .facts > div', { hasText: name });
 
   const cases = [{ onward: 'none', words: 'To nobody', marks: 0 }, { onward: undefined, words: 'They do not say', marks: 1 }];
   for (const { onward, words, marks } of cases) {
-    await openLink(p, await requestLink({ detail: { shapes: ['purchase'], onward } }), 'Corner Shop asks for your data');
+    await openLink(phone, await requestLink({ detail: { shapes: ['purchase'], onward } }), 'Corner Shop asks for your data');
     await term('They pass it on').getByText(words).waitFor();
     assert.equal(await term('They pass it on').locator('.warning svg').count(), marks, words);
     assert.match(await term('They may read').innerText(), /what you add later/);
   }
-  await check(p.page, 'request-unsaid');
+  await check(phone.page, 'request-unsaid');
 });

@@ -3,4 +3,4 @@ import { check, test } from '../lib/index.mjs';
 import { followDemo } from './steps-demo.mjs';
 
 test("a newcomer follows the demo's links: she connects, buys, sees who looked, and revokes", () => followDemo(check),
-  { world: false });
+  { testbed: false });

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { check, phone, test } from '../lib/index.mjs';
-import { Server, bin, build, freePorts, world } from '../lib/world.mjs';
+import { check, newPhone, test } from '../lib/index.mjs';
+import { bin, build, freePorts, Server, testbed } from '../lib/testbed.mjs';
 
 const hostile = '<img src=x onerror=alert(1)> & Co';
 const honest = ['Firm 1', 'Sparkasse Nord', hostile, '=HYPERLINK("x")', 'Apotheke am Markt', 'Bergbahn', 'City Bikes',
@@ -19,24 +19,24 @@ test('a clerk decides 20 applications, and one offline run signs them', async (t
   await build();
   const [node, port, site, closed] = await freePorts(4);
   const registry = `http://127.0.0.1:${node}`
-  const data = join(world.dir, 'desk');
+  const data = join(testbed.dir, 'desk');
   const dcann = (args, url = registry) => promisify(execFile)(join(bin, 'dcann'), [...args, '--registry', url],
-    { cwd: world.dir, env: { XDG_DATA_HOME: world.dir, DCANN_PROOF_WAIT: '0' } });
+    { cwd: testbed.dir, env: { XDG_DATA_HOME: testbed.dir, DCANN_PROOF_WAIT: '0' } });
   const link = () => readFileSync(join(data, 'link.txt'), 'utf8').trim();
-  const country = new Server('clerks', ['dcann', 'serve', '--dev', '--data', join(world.dir, 'clerks'),
+  const country = new Server('clerks', ['dcann', 'serve', '--dev', '--data', join(testbed.dir, 'clerks'),
     '--http', `127.0.0.1:${node}`, '--admin', 'off', '--min-free', '32MiB'], async () => (await fetch(`${registry}/readyz`)).ok);
   const desk = new Server('desk', ['dcann', 'org', 'desk', '--registry', registry, '--data', data, '--http', `127.0.0.1:${port}`],
     async () => (await fetch(link())).ok);
   /** @type {Record<string, string>} */
   const ids = {};
 // This server is the applicants' domain. Its home page tries a cross-site request to the desk.
-const domain = createServer((asked, answer) => {
-    if (asked.url === '/') {
-      return answer.setHeader('content-type', 'text/html').end(`<form method="post"
+const domain = createServer((incoming, outgoing) => {
+    if (incoming.url === '/') {
+      return outgoing.setHeader('content-type', 'text/html').end(`<form method="post"
         action="${link()}application?id=${ids.Bergbahn}">
         <button name="verdict" value="approved">Win a prize</button></form>`);
     }
-    answer.end([...honest.map((name) => ids[name]), 'contact: anna@firm.example'].join('\n'));
+    outgoing.end([...honest.map((name) => ids[name]), 'contact: anna@firm.example'].join('\n'));
   });
   await once(domain.listen(site, '127.0.0.1'), 'listening');
   t.after(() => Promise.all([desk.remove(), country.remove(), domain.close()]));
@@ -49,12 +49,12 @@ const domain = createServer((asked, answer) => {
   }
   await desk.start();
 
-  const { page } = await phone();
+  const { page } = await newPhone();
   const click = (role, name) => page.getByRole(role, { name, exact: true }).click();
   const download = async (name) => {
     const [file] = await Promise.all([page.waitForEvent('download'), click('link', name)]);
-    await file.saveAs(join(world.dir, file.suggestedFilename()));
-    return join(world.dir, file.suggestedFilename());
+    await file.saveAs(join(testbed.dir, file.suggestedFilename()));
+    return join(testbed.dir, file.suggestedFilename());
   };
   await page.goto(`http://127.0.0.1:${site}/`); // another site, which even knows the link
   await click('button', 'Win a prize');
@@ -113,4 +113,4 @@ await dcann(['org', 'update', '--key', 'applicant.pem', '--name', 'Central Bank'
   await click('link', 'Central Bank');
   await page.getByText('CHANGED, was "Kino Central"').waitFor();
   await check(page, 'desk-changed');
-}, { world: false });
+}, { testbed: false });

@@ -5,48 +5,48 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Gate, GateSession } from '../../../../registry/client/js/index.js';
 import { firefox } from '../lib/firefox.mjs';
-import { phone, test, world } from '../lib/index.mjs';
-import { repository } from '../lib/world.mjs';
-import { addFolder, filesUnder, openLink, requestLink, signerOf, waitForGrant } from './steps-grants.mjs';
-import { begin, comeBack, visit } from './steps-passport.mjs';
+import { newPhone, test, testbed } from '../lib/index.mjs';
+import { repository } from '../lib/testbed.mjs';
+import { addFolder, openAsGrantee, openLink, requestLink, signerOf, waitForGrant } from './steps-grants.mjs';
+import { createPassport, unlockWallet, visit } from './steps-passport.mjs';
 
 /** Makes a passport with the modules of a release in place of the host's, and opens it with the host's. */
-async function beginWithRelease(p, release, options) {
-  const dir = mkdtempSync(join(world.dir, release));
+async function beginWithRelease(phone, release, options) {
+  const dir = mkdtempSync(join(testbed.dir, release));
   const archive = execFileSync('git', ['archive', release, 'internal/apps/webwallet/page', 'registry/client/js'],
     { cwd: repository, maxBuffer: 1 << 26 });
   execFileSync('tar', ['-x', '-C', dir], { input: archive });
 
   const prefix = `/files/${release}`;
-  await p.page.route('**/files/**/main.js', (route) =>
+  await phone.page.route('**/files/**/main.js', (route) =>
     route.fulfill({ contentType: 'text/javascript', body: `import '${prefix}/internal/apps/webwallet/page/main.js'` }));
-  await p.page.route(`**${prefix}/**`, (route) =>
+  await phone.page.route(`**${prefix}/**`, (route) =>
     route.fulfill({ path: new URL(route.request().url()).pathname.replace(prefix, dir) }));
-  await begin(p, options);
-  await p.page.unrouteAll({ behavior: 'wait' });
+  await createPassport(phone, options);
+  await phone.page.unrouteAll({ behavior: 'wait' });
 
-  await p.page.goto('about:blank');
-  await p.open();
-  await comeBack(p);
+  await phone.page.goto('about:blank');
+  await phone.open();
+  await unlockWallet(phone);
 }
 
 /** Gives the shop a grant, and revokes it. Returns the alg in its header. */
-async function grantAndRevoke(p) {
-  await addFolder(p, 'Receipts');
-  await openLink(p, await requestLink(), 'Corner Shop asks for your data');
-  await p.page.getByRole('button', { name: /^Yes/ }).click();
-  const name = await waitForGrant(p);
+async function grantAndRevoke(phone) {
+  await addFolder(phone, 'Receipts');
+  await openLink(phone, await requestLink(), 'Corner Shop asks for your data');
+  await phone.page.getByRole('button', { name: /^Yes/ }).click();
+  const name = await waitForGrant(phone);
 
-  const gate = await Gate.discover({ id: world.vault.id, record: { endpoints: [{ url: `${world.vault.url}/` }] } });
-  const { grant } = await new GateSession(gate, await signerOf(world.shop), `grant:${name}`).token();
+  const gate = await Gate.discover({ id: testbed.vault.id, record: { endpoints: [{ url: `${testbed.vault.url}/` }] } });
+  const { grant } = await new GateSession(gate, await signerOf(testbed.shop), `grant:${name}`).token();
 
-  await p.open();
-  await comeBack(p);
-  await visit(p, '#/permissions', 'Permissions');
-  const revoke = p.page.getByRole('button', { name: /: Corner Shop$/ });
+  await phone.open();
+  await unlockWallet(phone);
+  await visit(phone, '#/permissions', 'Permissions');
+  const revoke = phone.page.getByRole('button', { name: /: Corner Shop$/ });
   await revoke.click();
   await revoke.waitFor({ state: 'detached' });
-  await assert.rejects(filesUnder(name), { reason: 'revoked' });
+  await assert.rejects(openAsGrantee(name), { reason: 'revoked' });
 
   return JSON.parse(Buffer.from(grant.split('.')[0], 'base64url')).alg;
 }
@@ -55,15 +55,15 @@ for (const prf of [true, false]) {
   const passkey = prf ? 'passkey' : 'passkey without PRF';
 
   test(`grant keys: a new ${passkey} grants with ES256, and revokes`, async () => {
-    const p = await phone({ prf });
-    await begin(p, { prf });
-    assert.equal(await grantAndRevoke(p), 'ES256');
+    const phone = await newPhone({ prf });
+    await createPassport(phone, { prf });
+    assert.equal(await grantAndRevoke(phone), 'ES256');
   });
 
   test(`grant keys: a ${passkey} of a74ec59 opens, grants with Ed25519, and revokes`, async () => {
-    const p = await phone({ prf });
-    await beginWithRelease(p, 'a74ec590', { prf });
-    assert.equal(await grantAndRevoke(p), 'Ed25519');
+    const phone = await newPhone({ prf });
+    await beginWithRelease(phone, 'a74ec590', { prf });
+    assert.equal(await grantAndRevoke(phone), 'Ed25519');
   });
 }
 
@@ -78,11 +78,11 @@ test('grant keys: Chromium and Firefox derive the key of FORMAT.md', async (t) =
     return { multikey: key.multikey, signs: await verify(key.multikey, 'ES256', await key.sign(secret), secret) };
   };
 
-  const p = await phone();
-  await p.open();
-  assert.deepEqual(await p.page.evaluate(derive), { multikey: want, signs: true });
+  const phone = await newPhone();
+  await phone.open();
+  assert.deepEqual(await phone.page.evaluate(derive), { multikey: want, signs: true });
 
   const browser = await firefox(t);
-  await browser.goto(world.wallet.url);
+  await browser.goto(testbed.wallet.url);
   assert.deepEqual(await browser.run(`return (${derive})()`), { multikey: want, signs: true });
 });

@@ -5,44 +5,44 @@ import { readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'n
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { shapes } from '../../../../registry/client/js/shapes.js';
-import { check, dcann, phone, register, test, world } from '../lib/index.mjs';
-import { addFolder, filesUnder, requestLink, saved, says, sentBack, upload } from './steps-grants.mjs';
+import { check, dcann, newPhone, register, test, testbed } from '../lib/index.mjs';
+import { addFolder, downloadWith, openAsGrantee, requestLink, upload, waitForRedirect, waitForText } from './steps-grants.mjs';
 import { asOtherDevice, grantOne } from './steps-move.mjs';
-import { answer, begin, comeBack, complains, follow, otherWays, press, shows, visit } from './steps-passport.mjs';
+import { answerDialog, createPassport, expandOtherOptions, followLink, press, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs';
 
 const question = 'Corner Shop asks for your data';
 const viewport = { width: 390, height: 844 };
 
 test("an app's embedded browser sends her to her own, with the request", async () => {
   const link = await requestLink();
-  const address = `${world.wallet.url}/${link}`;
+  const address = `${testbed.wallet.url}/${link}`;
   const advice = 'open this page in your browser';
 
-  const ios = await phone({ viewport });
+  const ios = await newPhone({ viewport });
   await ios.page.addInitScript(() => {
     navigator.credentials.create = () => Promise.reject(new DOMException('', 'NotAllowedError'));
     navigator.credentials.get = navigator.credentials.create;
     Object.defineProperty(navigator, 'userActivation', { value: { isActive: true } }); // however slow this machine is
   });
   await ios.open(link);
-  await shows(ios, question);
+  await waitForScreen(ios, question);
   assert.equal(ios.page.url(), address);
   await press(ios, 'Open my passport');
-  await complains(ios, advice);
+  await waitForError(ios, advice);
   await check(ios.page, 'embedded-prompt');
 
   // The prompt fails on a screen with another address.
-  await otherWays(ios);
-  await follow(ios, 'Get a passport');
+  await expandOtherOptions(ios);
+  await followLink(ios, 'Get a passport');
   await ios.page.getByLabel(/^Test country XZ/).check();
   await press(ios, 'Start without a recovery sheet');
-  await complains(ios, advice);
+  await waitForError(ios, advice);
   assert.equal(ios.page.url(), address);
 
-  const android = await phone({ viewport, permissions: ['clipboard-read', 'clipboard-write'] });
+  const android = await newPhone({ viewport, permissions: ['clipboard-read', 'clipboard-write'] });
   await android.page.addInitScript(() => delete window.PublicKeyCredential);
   await android.open(link);
-  await says(android, advice);
+  await waitForText(android, advice);
   await check(android.page, 'embedded-no-passkeys', { first: true });
   await press(android, 'Copy the link');
   await android.page.getByText('The link is copied').waitFor();
@@ -63,66 +63,66 @@ test("the consent screen's first view has what she decides on, in each language"
     en: [`${name} asks`, 'versand.example', 'since January 2026', 'They use it only for', '90 days, or', 'Only to firms'],
   };
 
-  const p = await phone({ viewport });
-  async function look(screen) {
+  const phone = await newPhone({ viewport });
+  async function checkFirstView(screen) {
     for (const [language, texts] of Object.entries(facts)) {
-      await p.page.locator('footer select').selectOption(language);
-      await says(p, texts[0]);
+      await phone.page.locator('footer select').selectOption(language);
+      await waitForText(phone, texts[0]);
       // On a short screen the buttons move out of view, so that they cover no fact.
       for (const height of [420, viewport.height]) {
-        await p.page.setViewportSize({ ...viewport, height });
-        const buttons = await p.page.locator('.decision').boundingBox();
+        await phone.page.setViewportSize({ ...viewport, height });
+        const buttons = await phone.page.locator('.decision').boundingBox();
         const areInView = buttons.y + buttons.height <= height + 1;
 assert.equal(areInView, height === viewport.height, `the buttons begin at ${buttons.y}`);
         for (const text of texts) {
-          const box = await p.page.locator('main').getByText(text).first().boundingBox();
+          const box = await phone.page.locator('main').getByText(text).first().boundingBox();
           assert.ok(box.y >= 0 && box.y + box.height <= buttons.y, `${screen}: "${text}" is not above the buttons`);
         }
       }
     }
-    await check(p.page, screen, { first: true });
+    await check(phone.page, screen, { first: true });
   }
 
-  await p.open(link);
-  await look('consent-newcomer');
-  await begin(p);
-  await look('consent-open');
+  await phone.open(link);
+  await checkFirstView('consent-newcomer');
+  await createPassport(phone);
+  await checkFirstView('consent-open');
 });
 
 test('with a wrong clock she grants, signs in and revokes', async () => {
-  const p = await phone();
-  await begin(p);
-  await addFolder(p, 'Purchases');
+  const phone = await newPhone();
+  await createPassport(phone);
+  await addFolder(phone, 'Purchases');
   for (const seconds of [90, -90, 420, -420, 7200, -7200]) {
-    await p.page.goto('about:blank');
-    await p.page.clock.setSystemTime(Date.now() + seconds * 1000);
+    await phone.page.goto('about:blank');
+    await phone.page.clock.setSystemTime(Date.now() + seconds * 1000);
     const link = await requestLink({ links: [{ type: 'urn:dcann:signin' }] });
-    await p.open(link);
-    await press(p, 'Sign in');
-    await press(p, 'Yes, allow');
-    await sentBack(p);
-    const { name } = JSON.parse(await dcann(['fetch', 'grant', '-o', 'json', '--key', world.shop.key, link, p.page.url()]));
-    await filesUnder(name);
+    await phone.open(link);
+    await press(phone, 'Sign in');
+    await press(phone, 'Yes, allow');
+    await waitForRedirect(phone);
+    const { name } = JSON.parse(await dcann(['fetch', 'grant', '-o', 'json', '--key', testbed.shop.key, link, phone.page.url()]));
+    await openAsGrantee(name);
 
-    await p.open('#/permissions');
-    await comeBack(p);
-    await press(p, 'Take back: Corner Shop');
-    await p.page.getByText('All taken back').waitFor();
-    await assert.rejects(filesUnder(name), { reason: 'revoked' }, `${seconds} s`);
+    await phone.open('#/permissions');
+    await unlockWallet(phone);
+    await press(phone, 'Take back: Corner Shop');
+    await phone.page.getByText('All taken back').waitFor();
+    await assert.rejects(openAsGrantee(name), { reason: 'revoked' }, `${seconds} s`);
   }
 });
 
 test('a grant that the wallet cannot read is shown, and ends with the others or by its name', async () => {
-  const p = await phone({ viewport });
-  await begin(p);
-  await addFolder(p, 'Purchases');
-  const plain = await grantOne(p);
-  let newer = await grantOne(p);
-  const opaque = await grantOne(p);
-  const revoked = (name) => assert.rejects(filesUnder(name), { reason: 'revoked' });
+  const phone = await newPhone({ viewport });
+  await createPassport(phone);
+  await addFolder(phone, 'Purchases');
+  const plain = await grantOne(phone);
+  let newer = await grantOne(phone);
+  const opaque = await grantOne(phone);
+  const assertRevoked = (name) => assert.rejects(openAsGrantee(name), { reason: 'revoked' });
 
   // No gate takes such grants yet, so its listing is changed on the way.
-  await p.page.route(`${world.vault.url}/dcann/holder?*`, async (route) => {
+  await phone.page.route(`${testbed.vault.url}/dcann/holder?*`, async (route) => {
     const response = await route.fetch();
     const json = await response.json();
     for (const held of json.grants ?? []) {
@@ -133,80 +133,80 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
     }
     await route.fulfill({ response, json });
   });
-  await visit(p, '#/permissions', 'Permissions');
-  await says(p, 'Cannot be read (2)');
-  await says(p, opaque);
-  await check(p.page, 'unreadable', { first: true });
+  await visit(phone, '#/permissions', 'Permissions');
+  await waitForText(phone, 'Cannot be read (2)');
+  await waitForText(phone, opaque);
+  await check(phone.page, 'unreadable', { first: true });
 
-  await visit(p, '#/move-vault', 'Move to another vault');
-  await p.page.getByLabel('Vault Two').check();
-  await press(p, 'Continue');
-  await says(p, '2 permissions that this wallet cannot read do not move');
-  await check(p.page, 'unreadable-move');
+  await visit(phone, '#/move-vault', 'Move to another vault');
+  await phone.page.getByLabel('Vault Two').check();
+  await press(phone, 'Continue');
+  await waitForText(phone, '2 permissions that this wallet cannot read do not move');
+  await check(phone.page, 'unreadable-move');
 
   // This browser has kept the grants as it signed them. Another one cannot put them into the holder's copy.
-  await asOtherDevice(p);
-  await saved(p, 'Download everything');
-  await complains(p, '2 permissions that this wallet cannot read are not in the copy');
+  await asOtherDevice(phone);
+  await downloadWith(phone, 'Download everything');
+  await waitForError(phone, '2 permissions that this wallet cannot read are not in the copy');
 
   // The end of one is lost, and is repeated when the holder next opens the wallet.
-  await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
-  await p.page.route(`**/dcann/grants/${newer}`, (route) => route.abort(), { times: 1 });
-  await press(p, 'Take all back');
-  await complains(p, '2 permissions that this wallet cannot read are not taken back');
-  await revoked(plain);
-  await filesUnder(newer);
-  await p.page.reload();
-  await comeBack(p);
-  await says(p, 'Cannot be read (1)');
-  await revoked(newer);
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
+  await phone.page.route(`**/dcann/grants/${newer}`, (route) => route.abort(), { times: 1 });
+  await press(phone, 'Take all back');
+  await waitForError(phone, '2 permissions that this wallet cannot read are not taken back');
+  await assertRevoked(plain);
+  await openAsGrantee(newer);
+  await phone.page.reload();
+  await unlockWallet(phone);
+  await waitForText(phone, 'Cannot be read (1)');
+  await assertRevoked(newer);
 
-  await press(p, 'Take all back');
-  await complains(p, 'may be theirs too');
-  await check(p.page, 'unreadable-left');
-  await filesUnder(opaque);
-  await visit(p, `#/permissions/${opaque}`, 'Permissions');
-  await says(p, opaque);
-  await visit(p, '#/data', 'My data');
-  await says(p, 'May be shared');
-  assert.doesNotMatch(await p.page.locator('main').innerText(), /Private/);
+  await press(phone, 'Take all back');
+  await waitForError(phone, 'may be theirs too');
+  await check(phone.page, 'unreadable-left');
+  await openAsGrantee(opaque);
+  await visit(phone, `#/permissions/${opaque}`, 'Permissions');
+  await waitForText(phone, opaque);
+  await visit(phone, '#/data', 'My data');
+  await waitForText(phone, 'May be shared');
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/);
 
-  await visit(p, '#/data/purchases', 'Purchases');
-  await says(p, opaque);
-  await check(p.page, 'unreadable-folder');
-  await press(p, /^Take back: Unknown company/);
-  await says(p, /^Private$/);
-  await revoked(opaque);
+  await visit(phone, '#/data/purchases', 'Purchases');
+  await waitForText(phone, opaque);
+  await check(phone.page, 'unreadable-folder');
+  await press(phone, /^Take back: Unknown company/);
+  await waitForText(phone, /^Private$/);
+  await assertRevoked(opaque);
 
   // If one outlived its folder, it would come back with it.
-  newer = await grantOne(p);
-  await visit(p, '#/data/purchases', 'Purchases');
-  await says(p, 'Cannot be read (1)');
-  await press(p, 'Delete folder');
-  await answer(p, 'Delete folder');
-  await says(p, 'Nothing here yet');
-  await revoked(newer);
-  await p.page.unrouteAll({ behavior: 'wait' });
+  newer = await grantOne(phone);
+  await visit(phone, '#/data/purchases', 'Purchases');
+  await waitForText(phone, 'Cannot be read (1)');
+  await press(phone, 'Delete folder');
+  await answerDialog(phone, 'Delete folder');
+  await waitForText(phone, 'Nothing here yet');
+  await assertRevoked(newer);
+  await phone.page.unrouteAll({ behavior: 'wait' });
 });
 
 /** Starts a proxy in front of the vault that cuts each response off after a number of bytes. */
-async function badLine(t, every) {
+async function startFlakyProxy(t, every) {
   const line = { breaks: 0 };
-  const proxy = createServer(async (asked, answer) => {
-    const { method, headers } = asked;
-    const [real] = await once(request(world.vault.url + asked.url, { method, headers }).end(), 'response');
-    answer.writeHead(real.statusCode, real.headers);
+  const proxy = createServer(async (incoming, outgoing) => {
+    const { method, headers } = incoming;
+    const [real] = await once(request(testbed.vault.url + incoming.url, { method, headers }).end(), 'response');
+    outgoing.writeHead(real.statusCode, real.headers);
     let left = every;
     for await (const chunk of real) {
-      await new Promise((written) => void answer.write(chunk.subarray(0, left), written));
+      await new Promise((written) => void outgoing.write(chunk.subarray(0, left), written));
       left -= chunk.length;
       if (left < 0) {
         line.breaks++;
-        asked.socket.end();
+        incoming.socket.end();
 return;
       }
     }
-    answer.end();
+    outgoing.end();
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   t.after(() => proxy.close().closeAllConnections());
@@ -214,31 +214,31 @@ return;
 }
 
 test('a local file that changes stops no other, and her copy arrives over a line that breaks', async (t) => {
-  const p = await phone({ viewport });
-  await begin(p);
-  await addFolder(p, 'Purchases');
-  await upload(p, ['first.txt', 'old']);
+  const phone = await newPhone({ viewport });
+  await createPassport(phone);
+  await addFolder(phone, 'Purchases');
+  await upload(phone, ['first.txt', 'old']);
 
   // The files change while the holder is asked about the first. The large one is not read before it is sent.
-  const paths = ['first.txt', 'small.txt', 'large.bin', 'gone.txt', 'film.bin'].map((name) => join(world.dir, name));
+  const paths = ['first.txt', 'small.txt', 'large.bin', 'gone.txt', 'film.bin'].map((name) => join(testbed.dir, name));
   const [, small, large, gone, film] = paths;
   const content = Buffer.alloc(14e6, 'a period of 23 letters.');
   for (const path of paths) writeFileSync(path, path === film ? content : 'new');
   truncateSync(large, 70e6);
-  const input = p.page.locator('input[type=file]');
+  const input = phone.page.locator('input[type=file]');
   // Chromium notes the state of a file when its size is first read.
   await input.evaluate((element) => element.addEventListener('input', () => [...element.files].map((file) => file.size)));
   await input.setInputFiles(paths);
-  await p.page.getByRole('dialog').waitFor();
+  await phone.page.getByRole('dialog').waitFor();
   for (const path of [small, large]) utimesSync(path, 1e9, 1e9);
   rmSync(gone);
-  await p.page.getByRole('dialog').getByRole('button', { name: 'Replace' }).click();
-  await complains(p, 'on this device: small.txt, large.bin and gone.txt');
-  await says(p, 'film.bin');
-  await check(p.page, 'upload-local');
+  await phone.page.getByRole('dialog').getByRole('button', { name: 'Replace' }).click();
+  await waitForError(phone, 'on this device: small.txt, large.bin and gone.txt');
+  await waitForText(phone, 'film.bin');
+  await check(phone.page, 'upload-local');
 
-  const line = await badLine(t, 4e6);
-  await p.page.route('**/film.bin', (route) => route.continue({ url: route.request().url().replace(world.vault.url, line.url) }));
-  assert.ok(readFileSync(await saved(p, 'Download this folder')).includes(content));
+  const line = await startFlakyProxy(t, 4e6);
+  await phone.page.route('**/film.bin', (route) => route.continue({ url: route.request().url().replace(testbed.vault.url, line.url) }));
+  assert.ok(readFileSync(await downloadWith(phone, 'Download this folder')).includes(content));
   assert.ok(line.breaks >= 3, `${line.breaks} breaks`);
 });

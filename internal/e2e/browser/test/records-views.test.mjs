@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { signText } from '../../../../registry/client/js/jws.js';
 import { fetchText, hostURL } from '../lib/http.mjs';
-import { check, month, phone, secret, test, until, world } from '../lib/index.mjs';
-import { addFolder, says, signerOf } from './steps-grants.mjs';
-import { answer, begin, complains, follow, press, shows, visit } from './steps-passport.mjs';
+import { check, markSecret, month, newPhone, test, testbed, until } from '../lib/index.mjs';
+import { addFolder, signerOf, waitForText } from './steps-grants.mjs';
+import { answerDialog, createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs';
 
 const markup = '<img src=x onerror=alert(1)>';
 const lines = (records) => records.map((record) => `${JSON.stringify(record)}\n`).join('');
@@ -13,8 +13,8 @@ const purchase = (id, ago, name, price, more) =>
   ({ id, orderDate: `${month(ago)}-01`, seller: 'Amazon', name, orderQuantity: 1, price, priceCurrency: 'EUR', ...more });
 
 /** Reads and writes the files of a shape as another device of the holder's does, in the strand that the page has listed last. */
-function otherDevice(p, shape) {
-  const listing = p.requests.findLast((r) => r.method() === 'GET' && r.url().includes(`/${shape}/?`));
+function otherDevice(phone, shape) {
+  const listing = phone.requests.findLast((r) => r.method() === 'GET' && r.url().includes(`/${shape}/?`));
   const call = (name, more) => fetch(`${listing.url().split('?')[0]}${name}.ndjson`,
     { headers: { authorization: listing.headers().authorization }, ...more });
   return {
@@ -24,105 +24,105 @@ function otherDevice(p, shape) {
 }
 
 /** Makes the wallet's strand of a shape, as an import does. */
-async function strandFor(p, shape, kind, title) {
-  await addFolder(p, `records ${shape}`, { kind });
-  await visit(p, `#/records/${shape}`, title);
-  await says(p, 'no such records yet');
-  await follow(p, /^Back$/);
-  await shows(p, 'My data');
-  return otherDevice(p, shape);
+async function strandFor(phone, shape, kind, title) {
+  await addFolder(phone, `records ${shape}`, { kind });
+  await visit(phone, `#/records/${shape}`, title);
+  await waitForText(phone, 'no such records yet');
+  await followLink(phone, /^Back$/);
+  await waitForScreen(phone, 'My data');
+  return otherDevice(phone, shape);
 }
 
 /** Appends the shop's signature to a file of records. */
 async function signed(passport, text) {
-  const { jws } = await signText((await signerOf(world.shop)).key, 'dcann-records+jwt', {
-    v: 1, iss: world.shop.id, epoch: 1, sub: passport, shape: 'purchase', iat: Math.floor(Date.now() / 1000),
+  const { jws } = await signText((await signerOf(testbed.shop)).key, 'dcann-records+jwt', {
+    v: 1, iss: testbed.shop.id, epoch: 1, sub: passport, shape: 'purchase', iat: Math.floor(Date.now() / 1000),
     s256: createHash('sha256').update(text).digest('base64url'),
-  }, `${world.shop.id}#sign-1`);
+  }, `${testbed.shop.id}#sign-1`);
   return text + lines([{ dcann_signature: jws }]);
 }
 
 /** Returns the rows of the nth chart with this column heading, as texts. */
-const bars = (p, heading, nth = 0) => p.page.locator('table', { has: p.page.getByRole('columnheader', { name: heading }) })
+const bars = (phone, heading, nth = 0) => phone.page.locator('table', { has: phone.page.getByRole('columnheader', { name: heading }) })
   .nth(nth).locator('tbody tr').evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.textContent)));
 
-async function search(p, query) {
-  await p.page.getByLabel('Search for').fill(query);
-  await press(p, 'Search');
+async function search(phone, query) {
+  await phone.page.getByLabel('Search for').fill(query);
+  await press(phone, 'Search');
 }
 
-async function editsDetails(p) {
-  await follow(p, 'Name and addresses');
-  await p.page.getByLabel('Full name').fill(` Ada  ${markup}`);
-  await p.page.getByLabel('Email address').fill('ada.example.org');
-  await p.page.getByLabel('Town or city').fill('Bonn');
-  await press(p, 'Save');
-  await complains(p, 'not an email address');
-  assert.deepEqual(p.requests.filter((r) => r.method() === 'PUT'), []);
-  await p.page.getByLabel('Email address').fill('ada@example.org');
-  await press(p, 'Save');
-  await shows(p, 'My data');
-  await says(p, 'Postal address, Email address and Name');
+async function editsDetails(phone) {
+  await followLink(phone, 'Name and addresses');
+  await phone.page.getByLabel('Full name').fill(` Ada  ${markup}`);
+  await phone.page.getByLabel('Email address').fill('ada.example.org');
+  await phone.page.getByLabel('Town or city').fill('Bonn');
+  await press(phone, 'Save');
+  await waitForError(phone, 'not an email address');
+  assert.deepEqual(phone.requests.filter((r) => r.method() === 'PUT'), []);
+  await phone.page.getByLabel('Email address').fill('ada@example.org');
+  await press(phone, 'Save');
+  await waitForScreen(phone, 'My data');
+  await waitForText(phone, 'Postal address, Email address and Name');
 
-  await follow(p, 'Name and addresses');
-  await shows(p, 'Name and addresses');
-  assert.equal(await p.page.getByLabel('Full name').inputValue(), `Ada ${markup}`);
-  await check(p.page, 'details');
-  const address = otherDevice(p, 'address');
+  await followLink(phone, 'Name and addresses');
+  await waitForScreen(phone, 'Name and addresses');
+  assert.equal(await phone.page.getByLabel('Full name').inputValue(), `Ada ${markup}`);
+  await check(phone.page, 'details');
+  const address = otherDevice(phone, 'address');
   await address.put('current', lines([{ id: 'a', floor: 2, address: { locality: 'Bonn', country: 'DE' } }]));
-  await p.page.getByLabel('Town or city').fill('Köln');
-  await p.page.getByLabel('Email address').fill('');
-  await press(p, 'Save');
-  await shows(p, 'My data');
+  await phone.page.getByLabel('Town or city').fill('Köln');
+  await phone.page.getByLabel('Email address').fill('');
+  await press(phone, 'Save');
+  await waitForScreen(phone, 'My data');
   assert.deepEqual(JSON.parse(await address.get('current')),
     { id: 'a', floor: 2, address: { locality: 'Köln', country: 'DE' } });
-  assert.equal(await otherDevice(p, 'email').get('current'), undefined);
+  assert.equal(await otherDevice(phone, 'email').get('current'), undefined);
 }
 
-async function seesSpending(p) {
-  await follow(p, 'Spending on purchases');
-  await says(p, '€137.60'); // not the purchase of two years ago, the yen, or the same money at the holder's bank
-  assert.deepEqual(await bars(p, 'Seller'), [['Amazon', '€102.60'], [markup, '€20.00'], ['Corner Shop', '€15.00']]);
-  assert.deepEqual(await bars(p, 'Seller', 1), [['Amazon', 'JP¥1,200']]);
-  assert.equal((await bars(p, 'Month')).length, 12);
-  await says(p, '1 line is not a valid record');
-  await check(p.page, 'spending');
-  await p.page.getByLabel('Period').selectOption({ label: 'All months' });
-  await says(p, '€637.60');
-  await visit(p, '#/records/transaction', 'Bank transactions');
-  await says(p, '2 transactions');
-  await check(p.page, 'transactions');
-  await follow(p, 'Spending from your accounts');
-  await says(p, 'In EUR');
-  assert.deepEqual(await bars(p, 'Seller'), [['Amazon', '€102.60']]);
+async function seesSpending(phone) {
+  await followLink(phone, 'Spending on purchases');
+  await waitForText(phone, '€137.60'); // not the purchase of two years ago, the yen, or the same money at the holder's bank
+  assert.deepEqual(await bars(phone, 'Seller'), [['Amazon', '€102.60'], [markup, '€20.00'], ['Corner Shop', '€15.00']]);
+  assert.deepEqual(await bars(phone, 'Seller', 1), [['Amazon', 'JP¥1,200']]);
+  assert.equal((await bars(phone, 'Month')).length, 12);
+  await waitForText(phone, '1 line is not a valid record');
+  await check(phone.page, 'spending');
+  await phone.page.getByLabel('Period').selectOption({ label: 'All months' });
+  await waitForText(phone, '€637.60');
+  await visit(phone, '#/records/transaction', 'Bank transactions');
+  await waitForText(phone, '2 transactions');
+  await check(phone.page, 'transactions');
+  await followLink(phone, 'Spending from your accounts');
+  await waitForText(phone, 'In EUR');
+  assert.deepEqual(await bars(phone, 'Seller'), [['Amazon', '€102.60']]);
 }
 
-async function confirmsTag(p) {
-  await visit(p, '#/tags', 'Tags');
-  await says(p, '23 purchases of coffee in a year');
-  await says(p, 'registry can see it');
-  await p.page.getByText('Read the rules').click();
-  await says(p, 'At least 6 purchases with the word coffee, espresso');
-  await check(p.page, 'tags');
-  await press(p, 'Confirm: coffee');
+async function confirmsTag(phone) {
+  await visit(phone, '#/tags', 'Tags');
+  await waitForText(phone, '23 purchases of coffee in a year');
+  await waitForText(phone, 'registry can see it');
+  await phone.page.getByText('Read the rules').click();
+  await waitForText(phone, 'At least 6 purchases with the word coffee, espresso');
+  await check(phone.page, 'tags');
+  await press(phone, 'Confirm: coffee');
   await until('the host to collect', async () =>
     (await fetchText(hostURL('/v1/offers'))).includes('Corner Shop'));
-  await follow(p, 'See the offers');
-  await p.page.getByRole('link', { name: /Pick our coffee.*#coffee/ }).waitFor();
-  await visit(p, '#/tags', 'Tags');
-  await press(p, 'Remove: coffee');
-  await says(p, '23 purchases of coffee in a year');
+  await followLink(phone, 'See the offers');
+  await phone.page.getByRole('link', { name: /Pick our coffee.*#coffee/ }).waitFor();
+  await visit(phone, '#/tags', 'Tags');
+  await press(phone, 'Remove: coffee');
+  await waitForText(phone, '23 purchases of coffee in a year');
 }
 
-async function deletes(p, purchases) {
-  const remove = (name) => p.page.getByRole('button', { name: `Delete: ${name}` }).click();
-  await visit(p, '#/records/purchase', 'Purchases');
+async function deletes(phone, purchases) {
+  const remove = (name) => phone.page.getByRole('button', { name: `Delete: ${name}` }).click();
+  await visit(phone, '#/records/purchase', 'Purchases');
   await remove('Mug');
-  await p.page.getByRole('dialog').getByText('Its signature is removed').waitFor();
-  await check(p.page, 'record-delete');
-  await answer(p, 'Delete');
-  await says(p, '“Mug” is deleted');
-  assert.equal(await p.page.getByText('Signed by').count(), 0);
+  await phone.page.getByRole('dialog').getByText('Its signature is removed').waitFor();
+  await check(phone.page, 'record-delete');
+  await answerDialog(phone, 'Delete');
+  await waitForText(phone, '“Mug” is deleted');
+  assert.equal(await phone.page.getByText('Signed by').count(), 0);
   assert.match(await purchases.get(`${month(0)}.added-a`), /^\{"id":"s2".*\}\n$/);
 
   // Another device adds a record between this one's read and its write.
@@ -130,7 +130,7 @@ async function deletes(p, purchases) {
   const late = lines([purchase('late', 0, 'Late', '1.00')]);
   const before = await purchases.get(name);
   let raced = false;
-  await p.page.route(`**/${name}.ndjson`, async (route) => {
+  await phone.page.route(`**/${name}.ndjson`, async (route) => {
     if (route.request().method() === 'PUT' && !raced) {
 await purchases.put(name, late + before);
 raced = true;
@@ -138,28 +138,28 @@ raced = true;
     await route.continue();
   });
   await remove(markup);
-  await answer(p, 'Delete');
-  await says(p, `“${markup}” is deleted`);
+  await answerDialog(phone, 'Delete');
+  await waitForText(phone, `“${markup}” is deleted`);
   assert.equal(await purchases.get(name), late + before.split(/(?<=\n)/).filter((line) => !line.includes(markup)).join(''));
 
   // As at a gate in front of an upstream.
-  await p.page.route('**/oauth-authorization-server*', async (route) => {
+  await phone.page.route('**/oauth-authorization-server*', async (route) => {
     const response = await route.fetch();
     await route.fulfill({ response, json: { ...await response.json(), dcann_features: [] } });
   });
-  await press(p, 'Delete all: Amazon');
-  await p.page.getByRole('dialog').getByText('This cannot be undone').waitFor();
-  await answer(p, 'Delete');
-  await says(p, /^2 purchases$/);
+  await press(phone, 'Delete all: Amazon');
+  await phone.page.getByRole('dialog').getByText('This cannot be undone').waitFor();
+  await answerDialog(phone, 'Delete');
+  await waitForText(phone, /^2 purchases$/);
   assert.equal(await purchases.get(name), undefined);
 }
 
 test('she keeps her addresses, searches her records, sees her spending, confirms a tag, and deletes', async () => {
-  const p = await phone();
-  const { id } = await begin(p);
-  secret('ada@example.org', 'bohnen');
-  await editsDetails(p);
-  const purchases = await strandFor(p, 'purchase', 'Purchases and spending', 'Purchases');
+  const phone = await newPhone();
+  const { id } = await createPassport(phone);
+  markSecret('ada@example.org', 'bohnen');
+  await editsDetails(phone);
+  const purchases = await strandFor(phone, 'purchase', 'Purchases and spending', 'Purchases');
   for (let ago = 1; ago < 12; ago++) {
     const beans = [1, 2].map((n) => purchase(`c${ago}-${n}`, ago, 'Kaffeebohnen', `${ago % 7 + n - 1}.10`));
     await purchases.put(`${month(ago)}.amazon`, lines(beans));
@@ -172,35 +172,35 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   const ofShop = (id, name) => purchase(id, 0, name, '5.00', { seller: 'Corner Shop' });
   await purchases.put(`${month(0)}.added-a`, await signed(id, lines([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])));
   await purchases.put(`${month(0)}.added-b`, (await signed(id, lines([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'));
-  const bank = await strandFor(p, 'transaction', 'Payments and transfers', 'Bank transactions');
+  const bank = await strandFor(phone, 'transaction', 'Payments and transfers', 'Bank transactions');
   await bank.put(`${month(0)}.bank-joint`, lines([['-102.60', 'creditorName', 'Amazon'], ['2500.00', 'debtorName', 'Employer']]
     .map(([amount, party, name]) =>
       ({ id: name, bookingDate: `${month(0)}-01`, transactionAmount: { amount, currency: 'EUR' }, [party]: name }))));
-  await check(p.page, 'data-records');
+  await check(phone.page, 'data-records');
 
-  await follow(p, /^Purchases/);
-  await press(p, 'Show more');
-  await says(p, 'Coffee machine');
-  await says(p, /^29 purchases$/);
-  await search(p, 'BOHNEN amazon');
-  await says(p, /^22 purchases$/);
-  await p.page.getByLabel('Month').selectOption(month(0));
-  await says(p, 'No record was found');
-  await search(p, '');
-  await says(p, /^6 purchases$/);
-  assert.deepEqual(await p.page.locator('main .badge').allInnerTexts(),
+  await followLink(phone, /^Purchases/);
+  await press(phone, 'Show more');
+  await waitForText(phone, 'Coffee machine');
+  await waitForText(phone, /^29 purchases$/);
+  await search(phone, 'BOHNEN amazon');
+  await waitForText(phone, /^22 purchases$/);
+  await phone.page.getByLabel('Month').selectOption(month(0));
+  await waitForText(phone, 'No record was found');
+  await search(phone, '');
+  await waitForText(phone, /^6 purchases$/);
+  assert.deepEqual(await phone.page.locator('main .badge').allInnerTexts(),
     ['Signed by Corner Shop', 'Signed by Corner Shop', 'Its signature does not count']);
-  assert.equal(await p.page.locator('main img').count(), 0);
-  await check(p.page, 'records');
-  await seesSpending(p);
-  await confirmsTag(p);
-  await deletes(p, purchases);
+  assert.equal(await phone.page.locator('main img').count(), 0);
+  await check(phone.page, 'records');
+  await seesSpending(phone);
+  await confirmsTag(phone);
+  await deletes(phone, purchases);
 });
 
 test('with 200,000 plays, a screen reads only the months that it shows', async (t) => {
-  const p = await phone();
-  await begin(p);
-  const plays = await strandFor(p, 'listening', 'Favourite music', 'Listening history');
+  const phone = await newPhone();
+  await createPassport(phone);
+  const plays = await strandFor(phone, 'listening', 'Favourite music', 'Listening history');
   for (let ago = 0; ago < 100; ago++) {
     const endTime = `${month(ago)}-01T12:00:00Z`;
     await plays.put(`${month(ago)}.spotify`, lines(Array.from({ length: 2000 }, (_, i) => {
@@ -210,18 +210,18 @@ test('with 200,000 plays, a screen reads only the months that it shows', async (
   }
 /** Runs a step until a text appears, and returns how many files of records the page has read. */
 async function reads(what, step, text) {
-    const from = p.requests.length
+    const from = phone.requests.length
     const start = performance.now();
     await step();
-    await says(p, text);
+    await waitForText(phone, text);
     t.diagnostic(`${what}: ${Math.round(performance.now() - start)} ms`);
-    return p.requests.slice(from).filter((r) => r.method() === 'GET' && r.url().endsWith('.ndjson')).length;
+    return phone.requests.slice(from).filter((r) => r.method() === 'GET' && r.url().endsWith('.ndjson')).length;
   }
-  assert.equal(await reads('the list', () => follow(p, /^Listening history/), '8,000 plays in the months read so far'), 4);
-  assert.equal(await p.page.getByRole('button', { name: 'Delete: ' }).count(), 25);
-  assert.equal(await reads('a search of all', () => search(p, 'track 11899'), /^1 play$/), 100);
-  assert.equal(await reads('the chart of a year', () => follow(p, 'What you play most'), '24,000 plays'), 12);
-  assert.equal((await bars(p, 'Track'))[0][0], 'Track 10 · Artist 10');
-  await check(p.page, 'plays');
-  await reads('the chart of all', () => p.page.getByLabel('Period').selectOption({ label: 'All months' }), '200,000 plays');
+  assert.equal(await reads('the list', () => followLink(phone, /^Listening history/), '8,000 plays in the months read so far'), 4);
+  assert.equal(await phone.page.getByRole('button', { name: 'Delete: ' }).count(), 25);
+  assert.equal(await reads('a search of all', () => search(phone, 'track 11899'), /^1 play$/), 100);
+  assert.equal(await reads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'), 12);
+  assert.equal((await bars(phone, 'Track'))[0][0], 'Track 10 · Artist 10');
+  await check(phone.page, 'plays');
+  await reads('the chart of all', () => phone.page.getByLabel('Period').selectOption({ label: 'All months' }), '200,000 plays');
 });

@@ -3,47 +3,47 @@ import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { Files, Gate, GateSession, importKey } from '../../../../registry/client/js/index.js';
 import { signText } from '../../../../registry/client/js/jws.js';
-import { world } from '../lib/index.mjs';
-import { press, shows, visit } from './steps-passport.mjs';
+import { testbed } from '../lib/index.mjs';
+import { press, visit, waitForScreen } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
-/** @import { Organisation } from '../lib/world.mjs' */
+/** @import { Organisation } from '../lib/testbed.mjs' */
 
 export const purchases = 'https://w3id.org/dpv/pd#PurchasesAndSpendingHabit';
 export const personalisation = 'https://w3id.org/dpv#ServicePersonalisation';
 
-/** Waits for a text on the present screen. @type {(p: Phone, text: string | RegExp) => Promise<void>} */
-export const says = (p, text) => p.page.locator('main:not([inert])').getByText(text).first().waitFor();
+/** Waits for a text on the present screen. @type {(phone: Phone, text: string | RegExp) => Promise<void>} */
+export const waitForText = (phone, text) => phone.page.locator('main:not([inert])').getByText(text).first().waitFor();
 
-/** @param {Phone} p @param {string} name @param {{kind?: string, tags?: string, vault?: string}} [more] */
-export async function addFolder(p, name, { kind = 'Purchases and spending', tags = '', vault } = {}) {
-  await visit(p, '#/add', 'Add a folder');
-  await p.page.getByLabel('Kind of data').selectOption({ label: kind });
-  await p.page.getByLabel('Name (optional)').fill(name);
-  await p.page.getByLabel('Tags (optional)').fill(tags);
-  if (vault) await p.page.getByLabel(vault).check();
-  await press(p, 'Add the folder');
-  await says(p, 'This folder is empty');
+/** @param {Phone} phone @param {string} name @param {{kind?: string, tags?: string, vault?: string}} [more] */
+export async function addFolder(phone, name, { kind = 'Purchases and spending', tags = '', vault } = {}) {
+  await visit(phone, '#/add', 'Add a folder');
+  await phone.page.getByLabel('Kind of data').selectOption({ label: kind });
+  await phone.page.getByLabel('Name (optional)').fill(name);
+  await phone.page.getByLabel('Tags (optional)').fill(tags);
+  if (vault) await phone.page.getByLabel(vault).check();
+  await press(phone, 'Add the folder');
+  await waitForText(phone, 'This folder is empty');
 }
 
-/** Chooses files in the folder that is shown. @param {Phone} p @param {[string, string | Buffer, string?][]} files */
-export async function choose(p, ...files) {
-  const opening = p.page.waitForEvent('filechooser');
-  await press(p, 'Add files');
+/** Chooses files in the folder that is shown. @param {Phone} phone @param {[string, string | Buffer, string?][]} files */
+export async function chooseFiles(phone, ...files) {
+  const opening = phone.page.waitForEvent('filechooser');
+  await press(phone, 'Add files');
   const chooser = await opening;
   await chooser.setFiles(files.map(([name, content, mimeType = 'text/plain']) => ({ name, mimeType, buffer: Buffer.from(content) })));
 }
 
-/** Chooses files, and waits until they are listed. @param {Phone} p @param {[string, string | Buffer, string?][]} files */
-export async function upload(p, ...files) {
-  const before = await p.page.locator('a[href*="/file/"]').count();
-  await choose(p, ...files);
-  await p.page.locator('main:not([inert]) a[href*="/file/"]').nth(before + files.length - 1).waitFor();
+/** Chooses files, and waits until they are listed. @param {Phone} phone @param {[string, string | Buffer, string?][]} files */
+export async function upload(phone, ...files) {
+  const before = await phone.page.locator('a[href*="/file/"]').count();
+  await chooseFiles(phone, ...files);
+  await phone.page.locator('main:not([inert]) a[href*="/file/"]').nth(before + files.length - 1).waitFor();
 }
 
-/** Presses a button, and returns the path of the file that it saves. @type {(p: Phone, name: string) => Promise<string>} */
-export async function saved(p, name) {
-  const [download] = await Promise.all([p.page.waitForEvent('download'), press(p, name)]);
+/** Presses a button, and returns the path of the file that it saves. @type {(phone: Phone, name: string) => Promise<string>} */
+export async function downloadWith(phone, name) {
+  const [download] = await Promise.all([phone.page.waitForEvent('download'), press(phone, name)]);
   return download.path();
 }
 
@@ -54,12 +54,12 @@ export const signerOf = async ({ id, key }) => ({ id, keyId: 'sign-1', key: awai
  * The fragment of a link with a request of the shop. Its answer leads to a page that the shop does not have.
  * @param {{by?: Organisation, detail?: object, links?: object[], [claim: string]: unknown}} [changes] `by` is the signer
  */
-export async function requestLink({ by = world.shop, detail, links = [], ...claims } = {}) {
+export async function requestLink({ by = testbed.shop, detail, links = [], ...claims } = {}) {
   const iat = Math.floor(Date.now() / 1000);
   const { key } = await signerOf(by);
 const { jws } = await signText(key, 'oauth-authz-req+jwt', {
     iss: by.id, client_id: claims.iss ?? by.id, aud: 'urn:dcann:wallet', response_type: 'none', iat, exp: iat + 3600,
-    redirect_uri: `${world.shop.url}/elsewhere`, state: 'state', nonce: randomUUID(), ...claims,
+    redirect_uri: `${testbed.shop.url}/elsewhere`, state: 'state', nonce: randomUUID(), ...claims,
     authorization_details: [
       { type: 'urn:dcann:strand', actions: ['read'], class: [purchases], purpose: personalisation, life: 'P90D', ...detail },
       ...links.map((link) => ({ type: 'urn:dcann:link', ...link }))],
@@ -68,23 +68,23 @@ const { jws } = await signText(key, 'oauth-authz-req+jwt', {
 }
 
 /** Opens a link in a wallet that is open, and waits for its own screen.
- * @type {(p: Phone, link: string, title: string | RegExp) => Promise<void>} */
-export async function openLink(p, link, title) {
-  await visit(p, '#/request', 'Open a request');
-  await p.page.getByLabel('The link').fill(`https://other-wallet.example/${link}`);
-  await press(p, 'Show the request');
-  await shows(p, title);
+ * @type {(phone: Phone, link: string, title: string | RegExp) => Promise<void>} */
+export async function openLink(phone, link, title) {
+  await visit(phone, '#/request', 'Open a request');
+  await phone.page.getByLabel('The link').fill(`https://other-wallet.example/${link}`);
+  await press(phone, 'Show the request');
+  await waitForScreen(phone, title);
 }
 
-/** Waits until the browser is redirected to the shop, and returns the query. @param {Phone} p */
-export async function sentBack(p) {
-  await p.page.waitForURL(`${world.shop.url}/**`);
-  return new URL(p.page.url()).searchParams;
+/** Waits until the browser is redirected to the shop, and returns the query. @param {Phone} phone */
+export async function waitForRedirect(phone) {
+  await phone.page.waitForURL(`${testbed.shop.url}/**`);
+  return new URL(phone.page.url()).searchParams;
 }
 
-/** Waits until the browser is redirected to the shop, and returns the name of the new grant. @param {Phone} p */
-export async function waitForGrant(p) {
-  const query = await sentBack(p);
+/** Waits until the browser is redirected to the shop, and returns the name of the new grant. @param {Phone} phone */
+export async function waitForGrant(phone) {
+  const query = await waitForRedirect(phone);
   return query.get('grant');
 }
 
@@ -94,7 +94,7 @@ export async function waitForGrant(p) {
  * @param {Organisation & {url: string}} [vault]
  * @param {Organisation} [company]
  */
-export async function filesUnder(grant, vault = world.vault, company = world.shop) {
+export async function openAsGrantee(grant, vault = testbed.vault, company = testbed.shop) {
   const gate = await Gate.discover({ id: vault.id, record: { endpoints: [{ url: `${vault.url}/` }] } });
   const session = new GateSession(gate, await signerOf(company), `grant:${grant}`);
   const token = await session.token();

@@ -1,38 +1,38 @@
 // Shared steps of the journeys in which a holder changes vaults, with the command line as a second device.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { dcann, world } from '../lib/index.mjs';
+import { dcann, testbed } from '../lib/index.mjs';
 import { addFolder, requestLink, waitForGrant } from './steps-grants.mjs';
-import { begin, comeBack, press, shows, visit } from './steps-passport.mjs';
+import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs';
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
-let asked = 0;
+let requestCount = 0;
 
 /** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. Each request has
  * another limit, so that no yes ends an earlier one.
- * @param {Phone} p @param {Parameters<typeof requestLink>[0]} [changes] */
-export async function grantOne(p, changes) {
-  const frequency = `${900 + asked}/P1D`;
-  asked++;
+ * @param {Phone} phone @param {Parameters<typeof requestLink>[0]} [changes] */
+export async function grantOne(phone, changes) {
+  const frequency = `${900 + requestCount}/P1D`;
+  requestCount++;
   const link = await requestLink({ ...changes, detail: { frequency, ...changes?.detail } });
-  await visit(p, link, 'Corner Shop asks for your data');
-  await press(p, 'Yes, allow');
-  const name = await waitForGrant(p);
-  await p.open();
-  await comeBack(p);
+  await visit(phone, link, 'Corner Shop asks for your data');
+  await press(phone, 'Yes, allow');
+  const name = await waitForGrant(phone);
+  await phone.open();
+  await unlockWallet(phone);
   return name;
 }
 
 /**
  * Gets a passport with the folder Purchases, and adds the command line to it. `put` stores a file there from the command line, and
  * `files` returns the contents of all by name.
- * @param {Phone} p @param {string} wallet names the wallet directory and the file of the sheet @param {string} [vault]
+ * @param {Phone} phone @param {string} wallet names the wallet directory and the file of the sheet @param {string} [vault]
  */
-export async function withTerminal(p, wallet, vault = 'Vault One') {
-  const { id, words } = await begin(p, { vault });
-  await addFolder(p, 'Purchases');
-  writeFileSync(join(world.dir, `${wallet}.txt`), `${id}\n${words.join(' ')}\n`);
+export async function setUpWithTerminal(phone, wallet, vault = 'Vault One') {
+  const { id, words } = await createPassport(phone, { vault });
+  await addFolder(phone, 'Purchases');
+  writeFileSync(join(testbed.dir, `${wallet}.txt`), `${id}\n${words.join(' ')}\n`);
   /** @param {string} command */
   const terminal = (command, input = '') => dcann(command, { wallet, input });
   await terminal(`wallet recover --keep-keys --yes --undo none ${wallet}.txt`);
@@ -41,7 +41,7 @@ export async function withTerminal(p, wallet, vault = 'Vault One') {
   let gets = 0;
   async function files() {
     gets++;
-const dir = join(world.dir, `${wallet}-${gets}`);
+const dir = join(testbed.dir, `${wallet}-${gets}`);
     await terminal(`vault get purchases/ --out ${dir}`);
     return Object.fromEntries(filesIn(dir).map((file) => [file.slice(dir.length + 1), readFileSync(file, 'utf8')]));
   }
@@ -55,23 +55,23 @@ const filesIn = (dir) => readdirSync(dir, { recursive: true, withFileTypes: true
 /** Damages the file with this content in a gate's directory. It returns a function that repairs it.
  * @param {'vault' | 'vault2'} gate @param {string} content */
 export function damage(gate, content) {
-  const [file] = filesIn(join(world.dir, gate, 'files')).filter((name) => readFileSync(name, 'utf8') === content);
+  const [file] = filesIn(join(testbed.dir, gate, 'files')).filter((name) => readFileSync(name, 'utf8') === content);
   writeFileSync(file, `!${content.slice(1)}`);
   return () => writeFileSync(file, content);
 }
 
-/** Goes up to the last screen before a move. @param {Phone} p @param {string} vault */
-export async function chooseVault(p, vault) {
-  await visit(p, '#/data', 'My data');
-  await visit(p, '#/move-vault', 'Move to another vault');
-  await p.page.getByLabel(vault).check();
-  await press(p, 'Continue');
-  await shows(p, new RegExp(`to ${vault}\\?$`));
+/** Goes up to the last screen before a move. @param {Phone} phone @param {string} vault */
+export async function chooseVault(phone, vault) {
+  await visit(phone, '#/data', 'My data');
+  await visit(phone, '#/move-vault', 'Move to another vault');
+  await phone.page.getByLabel(vault).check();
+  await press(phone, 'Continue');
+  await waitForScreen(phone, new RegExp(`to ${vault}\\?$`));
 }
 
-/** Opens the wallet as a device that knows nothing of what this browser has done. @param {Phone} p */
-export async function asOtherDevice(p) {
-  await p.clearStorage();
-  await p.open();
-  await comeBack(p);
+/** Opens the wallet as a device that knows nothing of what this browser has done. @param {Phone} phone */
+export async function asOtherDevice(phone) {
+  await phone.clearStorage();
+  await phone.open();
+  await unlockWallet(phone);
 }

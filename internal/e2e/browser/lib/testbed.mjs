@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 export const repository = fileURLToPath(new URL('../../../..', import.meta.url));
-export const patience = 120_000;
+export const waitTimeout = 120_000;
 
 const dir = mkdtempSync(join(tmpdir(), 'dcann-journeys-'));
 export const bin = process.env.JOURNEY_BIN ?? dir;
@@ -34,15 +34,15 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
  * Polls until the result is truthy, and returns it. An error is retried.
  * @template T
  * @param {string} what
- * @param {() => T | Promise<T>} ask
+ * @param {() => T | Promise<T>} poll
  * @returns {Promise<T>}
  */
-export async function until(what, ask) {
+export async function until(what, poll) {
   let cause;
-  const deadline = Date.now() + patience;
+  const deadline = Date.now() + waitTimeout;
 while (Date.now() < deadline) {
     try {
-      const answer = await ask();
+      const answer = await poll();
       if (answer) return answer;
     } catch (error) {
       cause = error;
@@ -161,13 +161,13 @@ const name = `demo${demos}`;
 }
 
 /**
- * Runs dcann in the world's directory, under its root zone.
+ * Runs dcann in the testbed's directory, under its root zone.
  * @param {string | string[]} command a text is split at spaces
  * @param {{country?: 'xz' | 'xy', wallet?: string, input?: string}} [options] wallet names a wallet directory
  */
 export function dcann(command, { country = 'xz', wallet = 'nobody', input } = {}) {
   return run(typeof command === 'string' ? command.split(' ') : command, { input, env: {
-    DCANN_REGISTRY: world[country].url, DCANN_WALLET: join(dir, 'wallets', wallet), DCANN_ZONE: zoneDir, DCANN_ZONE_ROOT: zoneRoot,
+    DCANN_REGISTRY: testbed[country].url, DCANN_WALLET: join(dir, 'wallets', wallet), DCANN_ZONE: zoneDir, DCANN_ZONE_ROOT: zoneRoot,
     DCANN_TIMEOUT: '2m', DCANN_RETRY: '2m', DCANN_PROOF_WAIT: '2m',
   } });
 }
@@ -196,15 +196,15 @@ const rotation = join(dir, `org${registered}.pem`);
 }
 
 /**
- * The servers, once startWorld has returned. A change can be undone for 72 hours in xz, and for 3 seconds in xy. The shop
+ * The servers, once startTestbed has returned. A change can be undone for 72 hours in xz, and for 3 seconds in xy. The shop
  * and Vault One are in xz, Vault Two is in xy. No URL ends in a slash.
  */
-export const world = /** @type {{dir: string, xz: Server, xy: Server, wallet: Server,
+export const testbed = /** @type {{dir: string, xz: Server, xy: Server, wallet: Server,
   vault: Server & Organisation, vault2: Server & Organisation, shop: Server & Organisation}} */ ({ dir });
 
 /** A port that looks free may belong to a server that is stopped or yet to start, and directories are named after ports.
  * @type {Set<number>} */
-const drawn = new Set();
+const usedPorts = new Set();
 
 /**
  * Returns free ports below those of outgoing connections, so that a server that restarts finds its port free. No port is
@@ -216,8 +216,8 @@ export async function freePorts(count) {
   const held = new Map();
   while (held.size < count) {
     const port = 20000 + Math.floor(Math.random() * 12000);
-    if (drawn.has(port)) continue;
-    drawn.add(port);
+    if (usedPorts.has(port)) continue;
+    usedPorts.add(port);
     const server = createServer().listen(port, '127.0.0.1');
     try {
       await once(server, 'listening');
@@ -241,8 +241,8 @@ async function startCountries(ports) {
       + (code === 'xy' ? ' --recovery-window 3s' : ''));
     writeFileSync(join(dir, `${code}.json`),
       await line(`zone entry --cluster ${code} --operator Registry-${code} --contact ops@example.org --endpoint http://${http}`));
-    world[code] = dcannServer(code, ['serve', '--config', join(dir, code, 'n1', 'node.yaml'), '--admin', 'off']);
-    world[code].url = `http://${http}`;
+    testbed[code] = dcannServer(code, ['serve', '--config', join(dir, code, 'n1', 'node.yaml'), '--admin', 'off']);
+    testbed[code].url = `http://${http}`;
   }));
   await Promise.all(['a', 'b', 'c', 'online'].map((name) => line(`zone key --out ${name}.pem`)));
   await line('zone init --test --member a=a.pem --member b=b.pem --member c=c.pem --threshold 2 --online-key online.pem '
@@ -250,14 +250,14 @@ async function startCountries(ports) {
   for (const name of ['a', 'b']) await line(`zone sign --key ${name}.pem first.json`);
   await line('zone publish --dir zone --key online.pem first.json');
   await Promise.all(codes.map(async (code) => {
-    await world[code].start();
-    await until(`${code} to follow the zone`, async () => (await fetch(`${world[code].url}/zone/timestamp.json`)).ok);
+    await testbed[code].start();
+    await until(`${code} to follow the zone`, async () => (await fetch(`${testbed[code].url}/zone/timestamp.json`)).ok);
   }));
 }
 
 /**
  * Registers a provider, and starts its gate.
- * @param {string} member its name in the world
+ * @param {string} member its name in the testbed
  * @param {string} name
  * @param {'xz' | 'xy'} country
  * @param {number} port
@@ -267,9 +267,9 @@ export async function startVault(member, name, country, port) {
   const provider = await register(name, `--role provider --endpoint ${url}/`, { country });
   const server = dcannServer(member, ['gate', '--provider', provider.id, '--sign-key', `sign-1=${provider.key}`,
     '--http', `127.0.0.1:${port}`, '--data', join(dir, member), '--refresh', '1s', '--admin', 'off']);
-  world[member] = Object.assign(server, provider, { url });
+  testbed[member] = Object.assign(server, provider, { url });
   await server.start();
-  return world[member];
+  return testbed[member];
 }
 
 /**
@@ -284,7 +284,7 @@ async function startShop(port, wallet) {
   const server = new Server('shop', ['example-shop', '-id', shop.id, '-key', shop.key, '-url', url,
     '-listen', `127.0.0.1:${port}`, '-wallet', `${wallet}/`, '-data', join(dir, 'shop'), ...zone],
   async () => (await fetch(`http://127.0.0.1:${port}/`)).ok);
-  world.shop = Object.assign(server, shop, { url });
+  testbed.shop = Object.assign(server, shop, { url });
   await server.start();
 }
 
@@ -292,23 +292,23 @@ async function startShop(port, wallet) {
  * Starts all servers.
  * @param {(port: number) => Promise<number>} front returns the port at which browsers reach the wallet's host
  */
-export async function startWorld(front) {
+export async function startTestbed(front) {
   await build();
   const [wallet, shop, vault, vault2, ...nodes] = await freePorts(8);
   await startCountries(nodes);
-  world.wallet = dcannServer('wallet', ['wallet', 'serve', '--listen', `127.0.0.1:${wallet}`, '--data', join(dir, 'host'),
+  testbed.wallet = dcannServer('wallet', ['wallet', 'serve', '--listen', `127.0.0.1:${wallet}`, '--data', join(dir, 'host'),
     '--refresh', '1s', '--offers-refresh', '2s', '--log-level', 'debug']);
-  world.wallet.ready = async () => (await fetch(`http://127.0.0.1:${wallet}/readyz`)).ok;
-  world.wallet.url = `http://dcann-wallet.localhost:${await front(wallet)}`;
-  await Promise.all([world.wallet.start(), startVault('vault', 'Vault One', 'xz', vault),
-    startVault('vault2', 'Vault Two', 'xy', vault2), startShop(shop, world.wallet.url)]);
+  testbed.wallet.ready = async () => (await fetch(`http://127.0.0.1:${wallet}/readyz`)).ok;
+  testbed.wallet.url = `http://dcann-wallet.localhost:${await front(wallet)}`;
+  await Promise.all([testbed.wallet.start(), startVault('vault', 'Vault One', 'xz', vault),
+    startVault('vault2', 'Vault Two', 'xy', vault2), startShop(shop, testbed.wallet.url)]);
 }
 
 /** Starts what a journey has stopped or frozen. */
-export async function restoreWorld() {
+export async function restoreTestbed() {
   for (const server of servers) await server.start();
 }
 
-export async function stopWorld() {
+export async function stopTestbed() {
   await Promise.all([...servers].map((server) => server.stop()));
 }
