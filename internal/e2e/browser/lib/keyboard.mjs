@@ -1,44 +1,56 @@
-// Checks that a screen works with the keyboard alone. The browser itself handles Enter and Space, so all controls must be native ones.
+// Checks that a screen works with the keyboard alone. The browser itself handles Enter and Space, so all controls must
+// be native ones.
 
 /** Runs in the page. It notes the controls, and then how each looks when it gets the focus. */
 function watchFocus() {
-  const native = 'a[href], button, input, select, textarea, summary';
-  const root = document.querySelector('dialog:modal') ?? document.body;
+  const native = 'a[href], button, input, select, textarea, summary'
+  const root = document.querySelector('dialog:modal') ?? document.body
   const name = (element) => {
-    const label = element.ariaLabel || element.labels?.[0]?.textContent || element.textContent;
-    return `<${element.localName}> ${label.trim().slice(0, 40)}`;
-  };
-  const tabStop = (element) => (element.type === 'radio' ? element.name : element); // a radio group is one stop
-  const usable = () => [...root.querySelectorAll(native)].filter((element) => element.checkVisibility() && !element.disabled);
+    const label = element.ariaLabel || element.labels?.[0]?.textContent || element.textContent
+    return `<${element.localName}> ${label.trim().slice(0, 40)}`
+  }
+
+  const tabStop = (element) => (element.type === 'radio' ? element.name : element) // a radio group is one stop
+  const usable = () =>
+    [...root.querySelectorAll(native)].filter((element) => element.checkVisibility() && !element.disabled)
   const controls = usable()
   const before = document.activeElement
-  const { scrollX, scrollY } = window;
+  const { scrollX, scrollY } = window
   const faults = [...root.querySelectorAll('*')]
     .filter((element) => getComputedStyle(element).cursor === 'pointer' && !element.closest(`${native}, label`))
-    .map((element) => `${name(element)} looks like a control, and is none`);
-  if (before === document.body && document.querySelector('h1[tabindex]')) faults.push('nothing has the focus');
-  const reached = new Set();
+    .map((element) => `${name(element)} looks like a control, and is none`)
+  if (before === document.body && document.querySelector('h1[tabindex]')) faults.push('nothing has the focus')
+
+  const reached = new Set()
   const recordFocus = () => {
-    const element = document.activeElement;
-    const { outlineStyle, boxShadow } = getComputedStyle(element);
-    if (element !== document.body && outlineStyle === 'none' && boxShadow === 'none') { faults.push(`${name(element)} does not show the focus`); }
-    reached.add(tabStop(element));
-  };
-  addEventListener('keyup', recordFocus);
-  if (controls[0]?.tabIndex >= 0) reached.add(tabStop(controls[0]));
-  controls[0]?.focus();
+    const element = document.activeElement
+    const { outlineStyle, boxShadow } = getComputedStyle(element)
+    if (element !== document.body && outlineStyle === 'none' && boxShadow === 'none') {
+      faults.push(`${name(element)} does not show the focus`)
+    }
+    reached.add(tabStop(element))
+  }
+
+  addEventListener('keyup', recordFocus)
+  if (controls[0]?.tabIndex >= 0) reached.add(tabStop(controls[0]))
+  controls[0]?.focus()
+
   return {
     stops: new Set(controls.map(tabStop)).size,
     done: () => !controls.length || reached.has(tabStop(controls.at(-1))),
     finish() {
-      removeEventListener('keyup', recordFocus);
-      if (before === document.body) { document.activeElement.blur(); }
-      else { before.focus({ preventScroll: true }); }
-      scrollTo(scrollX, scrollY);
-      const missed = usable().filter((element) => controls.includes(element) && !reached.has(tabStop(element)));
-      return [...faults, ...missed.map((element) => `the key Tab does not reach ${name(element)}`)];
+      removeEventListener('keyup', recordFocus)
+      if (before === document.body) {
+        document.activeElement.blur()
+      } else {
+        before.focus({ preventScroll: true })
+      }
+
+      scrollTo(scrollX, scrollY)
+      const missed = usable().filter((element) => controls.includes(element) && !reached.has(tabStop(element)))
+      return [...faults, ...missed.map((element) => `the key Tab does not reach ${name(element)}`)]
     },
-  };
+  }
 }
 
 /**
@@ -46,13 +58,14 @@ function watchFocus() {
  * @param {import('playwright-core').Page} page
  */
 export async function keyboardFaults(page) {
-  const watch = await page.evaluateHandle(watchFocus);
-  const stops = await watch.evaluate((w) => w.stops);
+  const watch = await page.evaluateHandle(watchFocus)
+  const stops = await watch.evaluate((w) => w.stops)
+
   // The last control is at least stops - 1 presses away. A date takes four.
   for (let i = 1; i <= 4 * stops; i++) {
-    const isDone = i >= stops && await watch.evaluate((w) => w.done());
-    if (isDone) break;
-    await page.keyboard.press('Tab');
+    const isDone = i >= stops && (await watch.evaluate((w) => w.done()))
+    if (isDone) break
+    await page.keyboard.press('Tab')
   }
-  return watch.evaluate((w) => w.finish());
+  return watch.evaluate((w) => w.finish())
 }

@@ -1,38 +1,42 @@
 // A provider closes its record, while its gate still runs.
-import assert from 'node:assert/strict';
-import { dcann, newPhone, test, until } from '../lib/index.mjs';
-import { freePorts, startVault } from '../lib/testbed.mjs';
-import { addFolder, chooseFiles, upload, waitForText } from './steps-grants.mjs';
-import { createPassport, unlockWallet, visit, waitForError } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { dcann, newPhone, test, until } from '../lib/index.mjs'
+import { freePorts, startVault } from '../lib/testbed.mjs'
+import { addFolder, chooseFiles, upload, waitForText } from './steps-grants.mjs'
+import { createPassport, unlockWallet, visit, waitForError } from './steps-passport.mjs'
 
 test('she reaches her files at a provider that has closed its record, and stores no more there', async () => {
-  const phone = await newPhone();
-  const vault = await startVault('closing', 'Closing Vault', 'xz', ...await freePorts(1));
-  const host = (path) => phone.page.evaluate(async (url) => {
-    const response = await fetch(url);
-    return `${response.status} ${await response.text()}`;
-  }, path);
-  const isListed = async () => {
-    const providers = await host('/providers.json');
-    return providers.includes(vault.id);
-  };
-  await phone.open();
-  await until('the host to list the vault', isListed);
-  await createPassport(phone, { vault: 'Closing Vault' });
-  await addFolder(phone, 'Purchases');
-  await upload(phone, ['a.txt', 'hello']);
+  const phone = await newPhone()
+  const vault = await startVault('closing', 'Closing Vault', 'xz', ...(await freePorts(1)))
+  const host = (path) =>
+    phone.page.evaluate(async (url) => {
+      const response = await fetch(url)
+      return `${response.status} ${await response.text()}`
+    }, path)
 
-await dcann(`org deactivate --key ${vault.rotation} ${vault.id}`);
+  const isListed = async () => {
+    const providers = await host('/providers.json')
+    return providers.includes(vault.id)
+  }
+
+  await phone.open()
+  await until('the host to list the vault', isListed)
+  await createPassport(phone, { vault: 'Closing Vault' })
+  await addFolder(phone, 'Purchases')
+  await upload(phone, ['a.txt', 'hello'])
+
+  await dcann(`org deactivate --key ${vault.rotation} ${vault.id}`)
   await until('the host to drop the vault', async () => {
-    if (await isListed()) return false;
-    const record = await host(`/v1/records/${vault.id}`);
-    return record.includes('"deactivated"');
-  });
-  await phone.open();
-  await unlockWallet(phone);
-  await visit(phone, '#/data/purchases', 'Purchases');
-  await waitForText(phone, 'a.txt');
-  await chooseFiles(phone, ['b.txt', 'secret']);
-  await waitForError(phone, 'not accredited at present');
-  assert.equal(await phone.page.locator('main a[href*="/file/"]').count(), 1);
-});
+    if (await isListed()) return false
+    const record = await host(`/v1/records/${vault.id}`)
+    return record.includes('"deactivated"')
+  })
+
+  await phone.open()
+  await unlockWallet(phone)
+  await visit(phone, '#/data/purchases', 'Purchases')
+  await waitForText(phone, 'a.txt')
+  await chooseFiles(phone, ['b.txt', 'secret'])
+  await waitForError(phone, 'not accredited at present')
+  assert.equal(await phone.page.locator('main a[href*="/file/"]').count(), 1)
+})

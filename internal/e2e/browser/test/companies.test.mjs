@@ -1,152 +1,194 @@
 // Tests the list of permissions by company, pictures that cannot be shown, and installing the wallet on a home screen.
-import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { check, newPhone, test, testbed } from '../lib/index.mjs';
-import { addFolder, openAsGrantee, requestLink, upload, waitForGrant, waitForText } from './steps-grants.mjs';
-import { grantOne } from './steps-move.mjs';
-import { answerDialog, createPassport, followLink, press, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { check, newPhone, test, testbed } from '../lib/index.mjs'
+import { addFolder, openAsGrantee, requestLink, upload, waitForGrant, waitForText } from './steps-grants.mjs'
+import { grantOne } from './steps-move.mjs'
+import {
+  answerDialog,
+  createPassport,
+  followLink,
+  press,
+  unlockWallet,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
-const question = 'Corner Shop asks for your data';
+const question = 'Corner Shop asks for your data'
 
 test('a company has one row; a narrower yes ends the first; she is told what remains, and one button ends all', async () => {
-  const phone = await newPhone();
-  const assertRevoked = (name, vault) => assert.rejects(openAsGrantee(name, vault), { reason: 'revoked' });
-  /** Approves a request of the shop for one folder, and returns the grant's name. `notice` must appear on the consent screen, `detail` changes the request, and `days` shortens the grant. */
+  const phone = await newPhone()
+  const assertRevoked = (name, vault) => assert.rejects(openAsGrantee(name, vault), { reason: 'revoked' })
+
+  /**
+   * Approves a request of the shop for one folder, and returns the grant's name. `notice` must appear on the consent
+   * screen, `detail` changes the request, and `days` shortens the grant.
+   */
   async function approve(folder, { notice, detail, days } = {}) {
-    await visit(phone, await requestLink({ detail }), question);
-    if (notice) await waitForText(phone, notice);
-    if (notice && !detail) await check(phone.page, 'request-already');
-    for (const box of await phone.page.locator('input[name=folder]').all()) { await box.setChecked(await box.inputValue() === folder); }
-    if (days) await phone.page.getByLabel('Allow it for').selectOption(days);
-    await press(phone, 'Yes, allow');
-    if (days) {
-      await phone.page.getByRole('dialog', { name: 'This yes gives less than before' }).waitFor();
-      await check(phone.page, 'request-narrower');
-      await answerDialog(phone, 'End it, and allow less');
+    await visit(phone, await requestLink({ detail }), question)
+    if (notice) await waitForText(phone, notice)
+    if (notice && !detail) await check(phone.page, 'request-already')
+    for (const box of await phone.page.locator('input[name=folder]').all()) {
+      await box.setChecked((await box.inputValue()) === folder)
     }
-    const name = await waitForGrant(phone);
-    await phone.open();
-    await unlockWallet(phone);
-    return name;
+
+    if (days) await phone.page.getByLabel('Allow it for').selectOption(days)
+    await press(phone, 'Yes, allow')
+    if (days) {
+      await phone.page.getByRole('dialog', { name: 'This yes gives less than before' }).waitFor()
+      await check(phone.page, 'request-narrower')
+      await answerDialog(phone, 'End it, and allow less')
+    }
+
+    const name = await waitForGrant(phone)
+    await phone.open()
+    await unlockWallet(phone)
+    return name
   }
-  await createPassport(phone);
-  await addFolder(phone, 'Purchases');
-  await waitForText(phone, /^Private$/);
-// An equal grant leaves the first one live. A narrower one ends both.
-const first = await approve('purchases');
-  const equal = await approve('purchases');
-  await openAsGrantee(first);
-  const second = await approve('purchases', { notice: 'yes to Corner Shop before', days: '7' });
-  await assertRevoked(first);
-  await assertRevoked(equal);
-  await openAsGrantee(second);
-  await waitForText(phone, 'Shared with 1 company');
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/);
 
-// The shop gets more grants, at two vaults, and still has one row.
-const other = await grantOne(phone, { detail: { actions: ['append'] } });
-  await phone.page.goto(testbed.shop.url);
-  await followLink(phone, 'Connect your passport');
-  await unlockWallet(phone);
-  await press(phone, 'Yes, allow');
-  await followLink(phone, 'See or end what we may do');
-  await unlockWallet(phone);
-  await waitForScreen(phone, 'Corner Shop');
-  await waitForText(phone, 'Current (3)');
-  await addFolder(phone, 'Returns', { vault: 'Vault Two' });
-  const pays = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } };
-  const paid = await approve('returns', { notice: 'May add to: Purchases', detail: pays });
-  await approve('returns', { notice: 'May read: Returns', detail: pays });
-  await openAsGrantee(paid, testbed.vault2);
+  await createPassport(phone)
+  await addFolder(phone, 'Purchases')
+  await waitForText(phone, /^Private$/)
 
-  await visit(phone, '#/permissions', 'Permissions');
-  await waitForText(phone, 'Current (1)');
-  const texts = ['May read: Purchases', 'May read and add to: Purchases', 'May read: Returns', 'Paid: €0.25 once'];
+  // An equal grant leaves the first one live. A narrower one ends both.
+  const first = await approve('purchases')
+  const equal = await approve('purchases')
+  await openAsGrantee(first)
+
+  const second = await approve('purchases', { notice: 'yes to Corner Shop before', days: '7' })
+  await assertRevoked(first)
+  await assertRevoked(equal)
+
+  await openAsGrantee(second)
+  await waitForText(phone, 'Shared with 1 company')
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/)
+
+  // The shop gets more grants, at two vaults, and still has one row.
+  const other = await grantOne(phone, { detail: { actions: ['append'] } })
+  await phone.page.goto(testbed.shop.url)
+  await followLink(phone, 'Connect your passport')
+  await unlockWallet(phone)
+  await press(phone, 'Yes, allow')
+  await followLink(phone, 'See or end what we may do')
+  await unlockWallet(phone)
+  await waitForScreen(phone, 'Corner Shop')
+  await waitForText(phone, 'Current (3)')
+  await addFolder(phone, 'Returns', { vault: 'Vault Two' })
+
+  const pays = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } }
+  const paid = await approve('returns', { notice: 'May add to: Purchases', detail: pays })
+  await approve('returns', { notice: 'May read: Returns', detail: pays })
+  await openAsGrantee(paid, testbed.vault2)
+
+  await visit(phone, '#/permissions', 'Permissions')
+  await waitForText(phone, 'Current (1)')
+  const texts = ['May read: Purchases', 'May read and add to: Purchases', 'May read: Returns', 'Paid: €0.25 once']
   for (const text of texts) {
-    await waitForText(phone, text);
+    await waitForText(phone, text)
   }
-  await check(phone.page, 'companies');
-  await followLink(phone, 'Corner Shop');
-  await waitForText(phone, 'Current (5)');
-  await waitForText(phone, 'Replaced by a newer yes');
-  await check(phone.page, 'company');
-  await press(phone, 'Take back: May add to: Purchases');
-  await phone.page.getByRole('dialog', { name: 'Corner Shop still has 4 other permissions' })
-    .getByText('May read: Returns').waitFor();
-  await check(phone.page, 'company-remains');
-  await assertRevoked(other);
+
+  await check(phone.page, 'companies')
+  await followLink(phone, 'Corner Shop')
+  await waitForText(phone, 'Current (5)')
+  await waitForText(phone, 'Replaced by a newer yes')
+  await check(phone.page, 'company')
+  await press(phone, 'Take back: May add to: Purchases')
+  await phone.page
+    .getByRole('dialog', { name: 'Corner Shop still has 4 other permissions' })
+    .getByText('May read: Returns')
+    .waitFor()
+  await check(phone.page, 'company-remains')
+  await assertRevoked(other)
 
   // One vault is unreachable. The grants of the other end all the same.
-  await phone.page.route(`${testbed.vault2.url}/**`, (route) => route.abort());
-  await answerDialog(phone, 'Take all back');
-  await waitForError(phone, /At Vault Two, this is not taken back yet: “May read: Returns”\. Anything/);
-  await check(phone.page, 'company-left');
-  await assertRevoked(second);
-  await openAsGrantee(paid, testbed.vault2);
-  await visit(phone, '#/permissions', 'Permissions');
-  await waitForText(phone, 'Your permissions at Vault Two are missing');
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Ended/i);
+  await phone.page.route(`${testbed.vault2.url}/**`, (route) => route.abort())
+  await answerDialog(phone, 'Take all back')
+  await waitForError(phone, /At Vault Two, this is not taken back yet: “May read: Returns”\. Anything/)
+  await check(phone.page, 'company-left')
+  await assertRevoked(second)
+
+  await openAsGrantee(paid, testbed.vault2)
+  await visit(phone, '#/permissions', 'Permissions')
+  await waitForText(phone, 'Your permissions at Vault Two are missing')
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Ended/i)
 
   // That vault becomes a former one. It still counts, and the next opening ends its grants.
-  await press(phone, 'See how');
-  await answerDialog(phone, 'Take out of my passport');
-  await waitForScreen(phone, 'My data');
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await visit(phone, '#/permissions', 'Permissions');
-  await waitForText(phone, 'no confirmation yet from Vault Two');
-  await check(phone.page, 'company-unconfirmed');
+  await press(phone, 'See how')
+  await answerDialog(phone, 'Take out of my passport')
+  await waitForScreen(phone, 'My data')
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await visit(phone, '#/permissions', 'Permissions')
+  await waitForText(phone, 'no confirmation yet from Vault Two')
+  await check(phone.page, 'company-unconfirmed')
 
   // A later yes stays, even at a gate whose clock dates it before the withdrawal.
   await phone.page.evaluate(() => {
-    const key = Object.keys(localStorage).find((name) => name.endsWith('/withdrawals'));
-    localStorage[key] = JSON.stringify(JSON.parse(localStorage[key], (name, value) => (name === 'time' ? value + 600 : value)));
-  });
-  const later = await approve('purchases');
-  await visit(phone, '#/permissions', 'Permissions');
-  await phone.page.unrouteAll({ behavior: 'wait' });
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await phone.page.waitForFunction(() => !Object.values(localStorage).some((text) => text.includes('"vaults":')));
-  await waitForScreen(phone, 'Permissions');
-  await phone.page.getByText('no confirmation yet').waitFor({ state: 'detached' });
-  await openAsGrantee(later);
-  await assertRevoked(paid, testbed.vault2);
-  await visit(phone, `#/company/${encodeURIComponent(testbed.vault.id)}`, 'Vault One');
-  await waitForText(phone, 'has no permission');
-  await visit(phone, '#/company/Call%20this%20number', 'My data');
-  await phone.page.goto(testbed.shop.url);
-  await phone.page.getByText('You have taken your permission back').waitFor();
-});
+    const key = Object.keys(localStorage).find((name) => name.endsWith('/withdrawals'))
+    localStorage[key] = JSON.stringify(
+      JSON.parse(localStorage[key], (name, value) => (name === 'time' ? value + 600 : value)),
+    )
+  })
+
+  const later = await approve('purchases')
+  await visit(phone, '#/permissions', 'Permissions')
+  await phone.page.unrouteAll({ behavior: 'wait' })
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await phone.page.waitForFunction(() => !Object.values(localStorage).some((text) => text.includes('"vaults":')))
+  await waitForScreen(phone, 'Permissions')
+  await phone.page.getByText('no confirmation yet').waitFor({ state: 'detached' })
+  await openAsGrantee(later)
+  await assertRevoked(paid, testbed.vault2)
+
+  await visit(phone, `#/company/${encodeURIComponent(testbed.vault.id)}`, 'Vault One')
+  await waitForText(phone, 'has no permission')
+  await visit(phone, '#/company/Call%20this%20number', 'My data')
+  await phone.page.goto(testbed.shop.url)
+  await phone.page.getByText('You have taken your permission back').waitFor()
+})
 
 test('a picture that is not shown says why', async () => {
-  const phone = await newPhone();
-  await createPassport(phone);
-  await addFolder(phone, 'Photos');
-  await upload(phone, ['phone.heic', Buffer.alloc(10), 'image/heic']);
-  writeFileSync(join(testbed.dir, 'large.jpg'), Buffer.alloc(25_000_001)); // Playwright is slow to pass so large a buffer
-  await phone.page.locator('main input[type=file]').setInputFiles(join(testbed.dir, 'large.jpg'));
-  await waitForText(phone, 'large.jpg');
-  await visit(phone, '#/data/photos/file/large.jpg', 'large.jpg');
-  await waitForText(phone, 'too large to show here: the limit is 25 MB');
-  await visit(phone, '#/data/photos/file/phone.heic', 'phone.heic');
-  await waitForText(phone, 'a picture in this format');
-});
+  const phone = await newPhone()
+  await createPassport(phone)
+  await addFolder(phone, 'Photos')
+  await upload(phone, ['phone.heic', Buffer.alloc(10), 'image/heic'])
+  writeFileSync(join(testbed.dir, 'large.jpg'), Buffer.alloc(25_000_001)) // Playwright is slow to pass so large a buffer
+  await phone.page.locator('main input[type=file]').setInputFiles(join(testbed.dir, 'large.jpg'))
+  await waitForText(phone, 'large.jpg')
+  await visit(phone, '#/data/photos/file/large.jpg', 'large.jpg')
+  await waitForText(phone, 'too large to show here: the limit is 25 MB')
+  await visit(phone, '#/data/photos/file/phone.heic', 'phone.heic')
+  await waitForText(phone, 'a picture in this format')
+})
 
 test('Chromium would put the wallet on a home screen', async () => {
-  const phone = await newPhone({ program: 'chromium' });
-  await phone.open();
-  const { data, errors } = await phone.cdp.send('Page.getAppManifest');
-  assert.deepEqual(errors, []);
-  const { installabilityErrors } = await phone.cdp.send('Page.getInstallabilityErrors');
-  assert.deepEqual(installabilityErrors.map(({ errorId }) => errorId).filter((id) => id !== 'in-incognito'), []);
+  const phone = await newPhone({ program: 'chromium' })
+  await phone.open()
+  const { data, errors } = await phone.cdp.send('Page.getAppManifest')
+  assert.deepEqual(errors, [])
+
+  const { installabilityErrors } = await phone.cdp.send('Page.getInstallabilityErrors')
+  assert.deepEqual(
+    installabilityErrors.map(({ errorId }) => errorId).filter((id) => id !== 'in-incognito'),
+    [],
+  )
+
   // In a private window, as here, Chromium may stop before it loads the icons.
-  const { icons } = JSON.parse(data);
-  const sizes = await phone.page.evaluate((all) => Promise.all(all.map(async (icon) => {
-    const picture = Object.assign(new Image(), { src: icon.src });
-    await picture.decode();
-    return `${icon.sizes} ${picture.width}x${picture.height}`;
-  })), icons);
-  assert.deepEqual(sizes, ['192x192 192x192', '512x512 512x512']);
-});
+  const { icons } = JSON.parse(data)
+  const sizes = await phone.page.evaluate(
+    (all) =>
+      Promise.all(
+        all.map(async (icon) => {
+          const picture = Object.assign(new Image(), { src: icon.src })
+          await picture.decode()
+          return `${icon.sizes} ${picture.width}x${picture.height}`
+        }),
+      ),
+    icons,
+  )
+
+  assert.deepEqual(sizes, ['192x192 192x192', '512x512 512x512'])
+})

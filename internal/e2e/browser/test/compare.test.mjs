@@ -1,109 +1,152 @@
 // Tests comparing one's answers with those of peers, at a real coalition, whose other members are made up.
-import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fetchText, hostURL } from '../lib/http.mjs';
-import { check, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs';
-import { dcannServer, freePorts } from '../lib/testbed.mjs';
-import { waitForText } from './steps-grants.mjs';
-import { answerDialog, createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fetchText, hostURL } from '../lib/http.mjs'
+import { check, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { dcannServer, freePorts } from '../lib/testbed.mjs'
+import { waitForText } from './steps-grants.mjs'
+import {
+  answerDialog,
+  createPassport,
+  followLink,
+  press,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
-const title = 'Savings <b>made up</b>';
-const questions = { v: 1, id: 'savings', every: 'quarter', by: { age: [18, 30, 40, 50, 65] }, edges: [0, 1000, 5000, 20000, 100000],
-  texts: { en: { title, age: 'Age in years', value: 'Savings in EUR' } } };
+const title = 'Savings <b>made up</b>'
+
+const questions = {
+  v: 1,
+  id: 'savings',
+  every: 'quarter',
+  by: { age: [18, 30, 40, 50, 65] },
+  edges: [0, 1000, 5000, 20000, 100000],
+  texts: { en: { title, age: 'Age in years', value: 'Savings in EUR' } },
+}
 
 async function startCoalition() {
-  const [port] = await freePorts(1);
-  const club = await register('Savers Club',
-    `--role recipient --domain localhost:${port} --use NonCommercialResearch:AgeRange+FinancialStatus`);
-  writeFileSync(join(testbed.dir, 'savings.json'), JSON.stringify(questions));
-  const server = dcannServer('club', ['coalition', '--coalition', club.id, '--sign-key', club.key, '--http', `127.0.0.1:${port}`,
-    '--questions', join(testbed.dir, 'savings.json'), '--class', 'AgeRange,FinancialStatus', '--data', join(testbed.dir, 'club'),
-    '--poll', '1s']);
-  await server.start();
-  return Object.assign(server, club, { url: `http://localhost:${port}` });
+  const [port] = await freePorts(1)
+  const club = await register(
+    'Savers Club',
+    `--role recipient --domain localhost:${port} --use NonCommercialResearch:AgeRange+FinancialStatus`,
+  )
+  writeFileSync(join(testbed.dir, 'savings.json'), JSON.stringify(questions))
+
+  const server = dcannServer('club', [
+    'coalition',
+    '--coalition',
+    club.id,
+    '--sign-key',
+    club.key,
+    '--http',
+    `127.0.0.1:${port}`,
+    '--questions',
+    join(testbed.dir, 'savings.json'),
+    '--class',
+    'AgeRange,FinancialStatus',
+    '--data',
+    join(testbed.dir, 'club'),
+    '--poll',
+    '1s',
+  ])
+  await server.start()
+  return Object.assign(server, club, { url: `http://localhost:${port}` })
 }
 
 test('she answers a coalition, sees her place in a group that nobody learns, and withdraws', async () => {
-  const club = await startCoalition();
-  const joined = dcann(`bench members ${club.id} --provider ${testbed.vault.id},${testbed.vault2.id} -n 300`);
+  const club = await startCoalition()
+  const joined = dcann(`bench members ${club.id} --provider ${testbed.vault.id},${testbed.vault2.id} -n 300`)
   const members = async () => {
-    const { gates } = JSON.parse(await dcann('coalition status --data club -o json'));
-    return Object.values(gates).reduce((sum, gate) => sum + gate.members, 0);
-  };
-  const phone = await newPhone();
-  const { page } = phone;
-  await createPassport(phone);
-  await until('the host to find the offer', async () =>
-    (await fetchText(hostURL('/v1/offers'))).includes(club.id));
-  await visit(phone, '#/benefits', 'Benefits');
-  await followLink(phone, /^Compare/);
-  await waitForScreen(phone, 'Compare');
-  await check(page, 'compare-list');
-  await followLink(phone, /Savers Club/);
-  await waitForScreen(phone, title);
-  await waitForText(phone, 'There are no results yet');
+    const { gates } = JSON.parse(await dcann('coalition status --data club -o json'))
+    return Object.values(gates).reduce((sum, gate) => sum + gate.members, 0)
+  }
 
-  await followLink(phone, 'Answer the questions');
-  await waitForScreen(phone, 'Your answer');
-  await page.getByLabel('Age in years').selectOption('30 to under 40');
-  await press(phone, 'Answer and allow');
-  await waitForError(phone, 'Choose a range for each question');
-  await page.getByLabel('Savings in EUR').selectOption('0 to under 1,000');
-  await check(page, 'compare-answer');
-  await press(phone, 'Answer and allow');
-  await waitForScreen(phone, title);
-  await followLink(phone, 'Change my answer');
-  await waitForScreen(phone, 'Your answer');
-  await page.getByLabel('Savings in EUR').selectOption('20,000 to under 100,000');
-  await press(phone, 'Save');
-  await waitForScreen(phone, title);
-  await waitForText(phone, '20,000 to under 100,000');
+  const phone = await newPhone()
+  const { page } = phone
+  await createPassport(phone)
+  await until('the host to find the offer', async () => (await fetchText(hostURL('/v1/offers'))).includes(club.id))
+  await visit(phone, '#/benefits', 'Benefits')
+  await followLink(phone, /^Compare/)
+  await waitForScreen(phone, 'Compare')
+  await check(page, 'compare-list')
+  await followLink(phone, /Savers Club/)
+  await waitForScreen(phone, title)
+  await waitForText(phone, 'There are no results yet')
 
-  await visit(phone, '#/data', 'My data');
-  await waitForText(phone, /^Comparison: Savings$/);
+  await followLink(phone, 'Answer the questions')
+  await waitForScreen(phone, 'Your answer')
+  await page.getByLabel('Age in years').selectOption('30 to under 40')
+  await press(phone, 'Answer and allow')
+  await waitForError(phone, 'Choose a range for each question')
+  await page.getByLabel('Savings in EUR').selectOption('0 to under 1,000')
+  await check(page, 'compare-answer')
+  await press(phone, 'Answer and allow')
+  await waitForScreen(phone, title)
+  await followLink(phone, 'Change my answer')
+  await waitForScreen(phone, 'Your answer')
+  await page.getByLabel('Savings in EUR').selectOption('20,000 to under 100,000')
+  await press(phone, 'Save')
+  await waitForScreen(phone, title)
+  await waitForText(phone, '20,000 to under 100,000')
+
+  await visit(phone, '#/data', 'My data')
+  await waitForText(phone, /^Comparison: Savings$/)
 
   // The browser never sent the grant to the coalition, which learns of it from the vault's receipts.
-  await joined;
-  assert.match(await dcann('coalition publish --data club'), /: 301 counted$/);
-  await visit(phone, '#/compare', 'Compare');
-  await followLink(phone, /Savers Club/);
-  await waitForText(phone, 'have less than you');
-  assert.match(await page.locator('tr.own').innerText(), /^20,000 to under 100,000\s+You/);
-  await check(page, 'compare-chart');
+  await joined
+  assert.match(await dcann('coalition publish --data club'), /: 301 counted$/)
+  await visit(phone, '#/compare', 'Compare')
+  await followLink(phone, /Savers Club/)
+  await waitForText(phone, 'have less than you')
+  assert.match(await page.locator('tr.own').innerText(), /^20,000 to under 100,000\s+You/)
+  await check(page, 'compare-chart')
 
-// Choosing a group sends no request to the coalition.
-const asked = phone.requests.length;
-  await page.getByLabel('From').selectOption('30');
-  await dcann('wallet init --sheet comparer.txt', { wallet: 'comparer' });
-  const expected = JSON.parse(await dcann(`compare show ${club.id} age=30..99 -o json`, { wallet: 'comparer' }));
-  assert.deepEqual((await page.locator('tbody td').allInnerTexts()).map((text) => text.replace(/\s+/g, ' ')),
-    expected.counts.map((count) => `${Math.max(count, 0)} ±${expected.countError}`));
-  await page.getByLabel('To under').selectOption('30');
-  assert.equal(await page.getByLabel('From').inputValue(), '0');
-  await waitForText(phone, 'fewer than 200 people');
-  assert.equal(await page.getByRole('table').count(), 0);
-  await check(page, 'compare-small');
-  const toClub = (requests) => requests.map((request) => request.url()).filter((url) => url.startsWith(club.url));
-  assert.deepEqual(toClub(phone.requests.slice(asked)), []);
-  assert.equal(new URL(page.url()).hash, `#/compare/${club.id}`);
-  assert.deepEqual([...new Set(toClub(phone.requests))].sort(),
-    ['benchmarks', 'offers', 'questions'].map((name) => `${club.url}/.well-known/dcann-${name}`));
+  // Choosing a group sends no request to the coalition.
+  const asked = phone.requests.length
+  await page.getByLabel('From').selectOption('30')
+  await dcann('wallet init --sheet comparer.txt', { wallet: 'comparer' })
+
+  const expected = JSON.parse(await dcann(`compare show ${club.id} age=30..99 -o json`, { wallet: 'comparer' }))
+  assert.deepEqual(
+    (await page.locator('tbody td').allInnerTexts()).map((text) => text.replace(/\s+/g, ' ')),
+    expected.counts.map((count) => `${Math.max(count, 0)} ±${expected.countError}`),
+  )
+
+  await page.getByLabel('To under').selectOption('30')
+  assert.equal(await page.getByLabel('From').inputValue(), '0')
+  await waitForText(phone, 'fewer than 200 people')
+  assert.equal(await page.getByRole('table').count(), 0)
+
+  await check(page, 'compare-small')
+  const toClub = (requests) => requests.map((request) => request.url()).filter((url) => url.startsWith(club.url))
+  assert.deepEqual(toClub(phone.requests.slice(asked)), [])
+  assert.equal(new URL(page.url()).hash, `#/compare/${club.id}`)
+  assert.deepEqual(
+    [...new Set(toClub(phone.requests))].sort(),
+    ['benchmarks', 'offers', 'questions'].map((name) => `${club.url}/.well-known/dcann-${name}`),
+  )
 
   // A table that somebody has changed on its way is not drawn.
-  const [header, payload, signature] = (await fetchText(`${club.url}/.well-known/dcann-benchmarks`)).split('.');
-  const altered = JSON.parse(Buffer.from(payload, 'base64url'));
-  altered.counts[0][0]++;
-  await page.route('**/dcann-benchmarks', (route) => route.fulfill({ headers: { 'access-control-allow-origin': '*' },
-    body: [header, Buffer.from(JSON.stringify(altered)).toString('base64url'), signature].join('.') }));
-  await visit(phone, '#/compare', 'Compare');
-  await followLink(phone, /Savers Club/);
-  await waitForError(phone, 'does not pass the checks');
+  const [header, payload, signature] = (await fetchText(`${club.url}/.well-known/dcann-benchmarks`)).split('.')
+  const altered = JSON.parse(Buffer.from(payload, 'base64url'))
+  altered.counts[0][0]++
+  await page.route('**/dcann-benchmarks', (route) =>
+    route.fulfill({
+      headers: { 'access-control-allow-origin': '*' },
+      body: [header, Buffer.from(JSON.stringify(altered)).toString('base64url'), signature].join('.'),
+    }),
+  )
+  await visit(phone, '#/compare', 'Compare')
+  await followLink(phone, /Savers Club/)
+  await waitForError(phone, 'does not pass the checks')
 
-  await club.stop();
-  await press(phone, 'Withdraw my answer');
-  await answerDialog(phone, 'Withdraw');
-  await waitForScreen(phone, 'Compare');
-  await club.start();
-  await until('the coalition to forget her', async () => (await members()) === 300);
-});
+  await club.stop()
+  await press(phone, 'Withdraw my answer')
+  await answerDialog(phone, 'Withdraw')
+  await waitForScreen(phone, 'Compare')
+  await club.start()
+  await until('the coalition to forget her', async () => (await members()) === 300)
+})

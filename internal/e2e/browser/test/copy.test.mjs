@@ -1,143 +1,192 @@
 // Tests downloading a copy of all data, and moving with that copy away from a dead vault.
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { ZipWriter } from '../../../../internal/apps/webwallet/page/model/zip-writer.js';
-import { readZip } from '../../../../registry/client/js/zip.js';
-import { check, newPhone, test, testbed, until } from '../lib/index.mjs';
-import { downloadWith, openAsGrantee, waitForText } from './steps-grants.mjs';
-import { damage, grantOne, setUpWithTerminal } from './steps-move.mjs';
-import { press, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ZipWriter } from '../../../../internal/apps/webwallet/page/model/zip-writer.js'
+import { readZip } from '../../../../registry/client/js/zip.js'
+import { check, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { downloadWith, openAsGrantee, waitForText } from './steps-grants.mjs'
+import { damage, grantOne, setUpWithTerminal } from './steps-move.mjs'
+import { press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
 
-const indexName = 'dcann.copy/index.json';
+const indexName = 'dcann.copy/index.json'
 
 /** A ZIP file with the entries of another, as edit changes them. It gets their texts by name. */
 async function edited(zip, edit) {
-  const entries = {};
-  for (const entry of await readZip(new Blob([zip]))) entries[entry.name] = await new Response(entry.stream()).text();
-  const writer = new ZipWriter();
-  for (const [name, text] of Object.entries(edit(entries))) await writer.add(name, new Blob([text]), new Date());
-  return Buffer.from(await writer.finish().arrayBuffer());
+  const entries = {}
+  for (const entry of await readZip(new Blob([zip]))) entries[entry.name] = await new Response(entry.stream()).text()
+  const writer = new ZipWriter()
+  for (const [name, text] of Object.entries(edit(entries))) await writer.add(name, new Blob([text]), new Date())
+  return Buffer.from(await writer.finish().arrayBuffer())
 }
 
 async function chooseCopy(phone, buffer) {
-  await visit(phone, '#/data', 'My data');
-  await visit(phone, '#/move-vault/copy', 'Move with my copy');
-  await phone.page.getByLabel('Your copy').setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer });
-  await press(phone, 'Continue');
+  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/move-vault/copy', 'Move with my copy')
+  await phone.page.getByLabel('Your copy').setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer })
+  await press(phone, 'Continue')
 }
 
 test('her vault dies, she moves with her copy, and the old permissions end when it is back', async () => {
-  const phone = await newPhone();
-  const { id, terminal, put, files } = await setUpWithTerminal(phone, 'dead');
-  const wantFiles = { 'a:b.txt': 'colon', 'A:b.txt': 'capital', '2026/nul.txt': 'device', 'z.txt': 'last' };
-  for (const [name, text] of Object.entries({ ...wantFiles, 'damaged.txt': 'damaged before the copy' })) { await put(name, text); }
-  damage('vault', 'damaged before the copy');
+  const phone = await newPhone()
+  const { id, terminal, put, files } = await setUpWithTerminal(phone, 'dead')
+  const wantFiles = { 'a:b.txt': 'colon', 'A:b.txt': 'capital', '2026/nul.txt': 'device', 'z.txt': 'last' }
+  for (const [name, text] of Object.entries({ ...wantFiles, 'damaged.txt': 'damaged before the copy' })) {
+    await put(name, text)
+  }
+
+  damage('vault', 'damaged before the copy')
   const kept = await grantOne(phone)
   const unticked = await grantOne(phone)
-  const revoked = await grantOne(phone);
+  const revoked = await grantOne(phone)
 
-  await visit(phone, '#/safety', 'Safety');
-  await waitForText(phone, 'You have not downloaded a copy');
-  const path = await downloadWith(phone, 'Download everything');
-  await waitForError(phone, 'could not be read: purchases/damaged.txt');
-  const zip = readFileSync(path);
-  const index = JSON.parse(execFileSync('unzip', ['-p', path, indexName]));
-  assert.deepEqual(index.strands[0].files.map((file) => file.entry).sort(),
-    ['purchases/2026/_nul.txt', 'purchases/A_b.txt', 'purchases/z.txt', 'purchases~2/a_b.txt']);
-  assert.deepEqual(index.passport, id);
-  assert.deepEqual(index.strands[0].missing, ['damaged.txt']);
-  assert.equal(index.grants.length, 3);
-  await visit(phone, '#/data', 'My data');
-  await visit(phone, '#/safety', 'Safety');
-  await waitForText(phone, 'Age of your last copy');
-  await check(phone.page, 'safety-copy');
+  await visit(phone, '#/safety', 'Safety')
+  await waitForText(phone, 'You have not downloaded a copy')
+  const path = await downloadWith(phone, 'Download everything')
+  await waitForError(phone, 'could not be read: purchases/damaged.txt')
+
+  const zip = readFileSync(path)
+  const index = JSON.parse(execFileSync('unzip', ['-p', path, indexName]))
+  assert.deepEqual(index.strands[0].files.map((file) => file.entry).sort(), [
+    'purchases/2026/_nul.txt',
+    'purchases/A_b.txt',
+    'purchases/z.txt',
+    'purchases~2/a_b.txt',
+  ])
+  assert.deepEqual(index.passport, id)
+  assert.deepEqual(index.strands[0].missing, ['damaged.txt'])
+  assert.equal(index.grants.length, 3)
+
+  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/safety', 'Safety')
+  await waitForText(phone, 'Age of your last copy')
+  await check(phone.page, 'safety-copy')
 
   // After the copy, the holder gives one more permission here, and revokes one on her other device.
-  const later = await grantOne(phone);
-  await waitForText(phone, 'Shared with 1 company'); // the screen has read the holder's grants
-  await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort()); // so that this browser does not hear of the end
-  await terminal(`grant revoke ${revoked}`);
-  await testbed.vault.stop();
+  const later = await grantOne(phone)
+  await waitForText(phone, 'Shared with 1 company') // the screen has read the holder's grants
+  await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort()) // so that this browser does not hear of the end
+  await terminal(`grant revoke ${revoked}`)
+  await testbed.vault.stop()
 
-// A bad copy is refused before anything reaches the new vault.
-const sent = phone.requests.length;
+  // A bad copy is refused before anything reaches the new vault.
+  const sent = phone.requests.length
   const cases = [
     { bad: Buffer.from('no ZIP'), complaint: 'not a copy of your data' },
     { bad: zip.subarray(0, -30), complaint: 'it is incomplete' },
-    { bad: await edited(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })), complaint: '“purchases/z.txt” is damaged' },
-    { bad: await edited(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })), complaint: 'an entry that no copy has' },
-    { bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, testbed.shop.id) })), complaint: 'another passport' },
-    { bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })), complaint: 'index.json” is damaged' },
-  ];
+    {
+      bad: await edited(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })),
+      complaint: '“purchases/z.txt” is damaged',
+    },
+    {
+      bad: await edited(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })),
+      complaint: 'an entry that no copy has',
+    },
+    {
+      bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, testbed.shop.id) })),
+      complaint: 'another passport',
+    },
+    {
+      bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })),
+      complaint: 'index.json” is damaged',
+    },
+  ]
   for (const { bad, complaint } of cases) {
-    await chooseCopy(phone, bad);
-    await waitForError(phone, complaint);
+    await chooseCopy(phone, bad)
+    await waitForError(phone, complaint)
   }
-  assert.ok(!phone.requests.slice(sent).some((r) => r.url().startsWith(testbed.vault2.url)), 'a bad copy has reached the new vault');
+
+  assert.ok(
+    !phone.requests.slice(sent).some((r) => r.url().startsWith(testbed.vault2.url)),
+    'a bad copy has reached the new vault',
+  )
 
   // The holder has unpacked the copy, and packed its folder again.
-  const inFolder = (all) => Object.fromEntries(Object.entries(all).map(([name, text]) => [`x/${name}`, text]));
-  await chooseCopy(phone, await edited(zip, inFolder));
-  await phone.page.getByLabel('Vault Two').check();
-  await press(phone, 'Continue');
-  await waitForText(phone, '1 folder · 4 files');
-  await waitForText(phone, 'could not be read: purchases/damaged.txt');
-  assert.equal(await phone.page.getByRole('checkbox', { checked: false }).count(), 4);
-  for (const name of [kept, later, revoked]) await phone.page.locator(`input[value=${name}]`).check();
-  await check(phone.page, 'move-copy');
-  await press(phone, 'Move now');
-  await waitForScreen(phone, 'You have moved to Vault Two');
-  await waitForText(phone, 'these companies cannot learn that you have moved to Vault Two');
-  await check(phone.page, 'move-copy-done');
-  assert.deepEqual(await files(), wantFiles);
-  const successors = await phone.page.locator('main li .code').allInnerTexts();
-  const countLiveSuccessors = async () => {
-    const results = await Promise.allSettled(successors.map((name) => openAsGrantee(name, testbed.vault2)));
-    return results.filter(({ status }) => status === 'fulfilled').length;
-  };
-  assert.equal(await countLiveSuccessors(), 3);
+  const inFolder = (all) => Object.fromEntries(Object.entries(all).map(([name, text]) => [`x/${name}`, text]))
+  await chooseCopy(phone, await edited(zip, inFolder))
+  await phone.page.getByLabel('Vault Two').check()
+  await press(phone, 'Continue')
+  await waitForText(phone, '1 folder · 4 files')
+  await waitForText(phone, 'could not be read: purchases/damaged.txt')
+  assert.equal(await phone.page.getByRole('checkbox', { checked: false }).count(), 4)
 
-  await testbed.vault.start();
-  await phone.page.unrouteAll({ behavior: 'wait' });
-  await visit(phone, '#/data', 'My data');
-  await until('the successor of the revoked grant to end', async () => (await countLiveSuccessors()) === 2);
-  const moreCases = [{ name: kept, reason: 'replaced' }, { name: later, reason: 'replaced' }, { name: unticked, reason: 'revoked' }];
-  for (const { name, reason } of moreCases)
-    { await until(`an old grant to be ${reason}`, () => openAsGrantee(name).then(() => false, (error) => error.reason === reason)); }
-  await visit(phone, '#/move-vault', 'Move to another vault');
-  await waitForText(phone, 'Vault One still has folders that have moved to Vault Two');
-});
+  for (const name of [kept, later, revoked]) await phone.page.locator(`input[value=${name}]`).check()
+  await check(phone.page, 'move-copy')
+  await press(phone, 'Move now')
+  await waitForScreen(phone, 'You have moved to Vault Two')
+  await waitForText(phone, 'these companies cannot learn that you have moved to Vault Two')
+  await check(phone.page, 'move-copy-done')
+  assert.deepEqual(await files(), wantFiles)
+
+  const successors = await phone.page.locator('main li .code').allInnerTexts()
+  const countLiveSuccessors = async () => {
+    const results = await Promise.allSettled(successors.map((name) => openAsGrantee(name, testbed.vault2)))
+    return results.filter(({ status }) => status === 'fulfilled').length
+  }
+  assert.equal(await countLiveSuccessors(), 3)
+
+  await testbed.vault.start()
+  await phone.page.unrouteAll({ behavior: 'wait' })
+  await visit(phone, '#/data', 'My data')
+  await until('the successor of the revoked grant to end', async () => (await countLiveSuccessors()) === 2)
+
+  const moreCases = [
+    { name: kept, reason: 'replaced' },
+    { name: later, reason: 'replaced' },
+    { name: unticked, reason: 'revoked' },
+  ]
+
+  for (const { name, reason } of moreCases) {
+    await until(`an old grant to be ${reason}`, () =>
+      openAsGrantee(name).then(
+        () => false,
+        (error) => error.reason === reason,
+      ),
+    )
+  }
+
+  await visit(phone, '#/move-vault', 'Move to another vault')
+  await waitForText(phone, 'Vault One still has folders that have moved to Vault Two')
+})
 
 test('the browser and the command line each take the copy of the other', async () => {
-  const phone = await newPhone();
-  const { terminal, put, files } = await setUpWithTerminal(phone, 'both');
-  const wantFiles = { 'a:b.txt': 'colon', 'A:b.txt': 'capital', '2026/caf\u00e9%20.txt': 'x'.repeat(5000), 'empty.txt': '' };
-  for (const [name, text] of Object.entries(wantFiles)) await put(name, text);
-  const grant = await grantOne(phone);
-  copyFileSync(await downloadWith(phone, 'Download everything'), join(testbed.dir, 'browser.zip'));
-  await terminal('vault export first.zip');
+  const phone = await newPhone()
+  const { terminal, put, files } = await setUpWithTerminal(phone, 'both')
+  const wantFiles = {
+    'a:b.txt': 'colon',
+    'A:b.txt': 'capital',
+    '2026/caf\u00e9%20.txt': 'x'.repeat(5000),
+    'empty.txt': '',
+  }
+  for (const [name, text] of Object.entries(wantFiles)) await put(name, text)
+
+  const grant = await grantOne(phone)
+  copyFileSync(await downloadWith(phone, 'Download everything'), join(testbed.dir, 'browser.zip'))
+  await terminal('vault export first.zip')
+
   const [ofBrowser, ofTerminal] = ['browser.zip', 'first.zip'].map((name) =>
-    JSON.parse(execFileSync('unzip', ['-p', join(testbed.dir, name), indexName])));
-  assert.deepEqual({ ...ofBrowser, made: '' }, { ...ofTerminal, made: '' });
+    JSON.parse(execFileSync('unzip', ['-p', join(testbed.dir, name), indexName])),
+  )
+  assert.deepEqual({ ...ofBrowser, made: '' }, { ...ofTerminal, made: '' })
 
-  await testbed.vault.stop();
-  await terminal(`strand move purchases --to ${testbed.vault2.id} --from-copy browser.zip --grant ${grant} --yes`);
-  assert.deepEqual(await files(), wantFiles);
+  await testbed.vault.stop()
+  await terminal(`strand move purchases --to ${testbed.vault2.id} --from-copy browser.zip --grant ${grant} --yes`)
+  assert.deepEqual(await files(), wantFiles)
 
-  await terminal('vault export second.zip');
-  await testbed.vault2.stop();
-  await testbed.vault.start();
-  await chooseCopy(phone, readFileSync(join(testbed.dir, 'second.zip')));
-  await phone.page.getByLabel('Vault One').check();
-  await press(phone, 'Continue');
-  await phone.page.getByRole('checkbox').check();
-  await press(phone, 'Move now');
-  await waitForScreen(phone, 'You have moved to Vault One');
-  assert.deepEqual(await files(), wantFiles);
-  const successor = await phone.page.locator('main li .code').innerText();
-  const shared = await openAsGrantee(successor);
-  const { content } = await shared.get('a:b.txt');
-  assert.equal(await content.text(), 'colon');
-});
+  await terminal('vault export second.zip')
+  await testbed.vault2.stop()
+  await testbed.vault.start()
+  await chooseCopy(phone, readFileSync(join(testbed.dir, 'second.zip')))
+  await phone.page.getByLabel('Vault One').check()
+  await press(phone, 'Continue')
+  await phone.page.getByRole('checkbox').check()
+  await press(phone, 'Move now')
+  await waitForScreen(phone, 'You have moved to Vault One')
+  assert.deepEqual(await files(), wantFiles)
+
+  const successor = await phone.page.locator('main li .code').innerText()
+  const shared = await openAsGrantee(successor)
+  const { content } = await shared.get('a:b.txt')
+  assert.equal(await content.text(), 'colon')
+})

@@ -1,112 +1,139 @@
 // Tests the screen "My data": adding, viewing, deleting and publishing folders and files.
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { check, newPhone, test, testbed } from '../lib/index.mjs';
-import { addFolder, chooseFiles, downloadWith, upload, waitForText } from './steps-grants.mjs';
-import { answerDialog, createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { check, newPhone, test, testbed } from '../lib/index.mjs'
+import { addFolder, chooseFiles, downloadWith, upload, waitForText } from './steps-grants.mjs'
+import {
+  answerDialog,
+  createPassport,
+  followLink,
+  press,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
-const markup = '<img src=x onerror=alert(1)>';
+const markup = '<img src=x onerror=alert(1)>'
 
 test('she keeps files, sees them only as text or pictures, takes them all, deletes them and brings them back', async () => {
-  const phone = await newPhone();
-  await createPassport(phone);
-  await check(phone.page, 'data-empty');
-  await followLink(phone, 'Add a folder');
-  await press(phone, 'Add the folder');
-  await waitForError(phone, 'Choose at least one kind');
-  await phone.page.getByLabel('Kind of data').selectOption({ label: 'Health' });
-  await phone.page.getByLabel('Listed in public').check();
-  await press(phone, 'Add the folder');
-  await waitForError(phone, 'cannot be public');
-  await check(phone.page, 'folder-add');
-  await visit(phone, '#/data', 'My data');
-  await addFolder(phone, ' My Café! ', { tags: `Food, ${markup}` });
-  await waitForScreen(phone, /^My cafe$/);
-  await waitForText(phone, '#img-src-x-onerror-alert-1');
+  const phone = await newPhone()
+  await createPassport(phone)
+  await check(phone.page, 'data-empty')
+  await followLink(phone, 'Add a folder')
+  await press(phone, 'Add the folder')
+  await waitForError(phone, 'Choose at least one kind')
+  await phone.page.getByLabel('Kind of data').selectOption({ label: 'Health' })
+  await phone.page.getByLabel('Listed in public').check()
+  await press(phone, 'Add the folder')
+  await waitForError(phone, 'cannot be public')
+  await check(phone.page, 'folder-add')
+  await visit(phone, '#/data', 'My data')
+  await addFolder(phone, ' My Café! ', { tags: `Food, ${markup}` })
+  await waitForScreen(phone, /^My cafe$/)
+  await waitForText(phone, '#img-src-x-onerror-alert-1')
 
-// Hostile names and contents are shown as text.
-const picture = await phone.page.screenshot({ clip: { x: 0, y: 0, width: 360, height: 200 } });
-  await upload(phone, [`${markup}.html`, `<script>alert(1)</script>`, 'text/html'], ['a%20b\u202e.txt', 'first'],
-    ['photo.png', picture, 'image/png'], ['drawing.svg', '<svg onload="alert(1)"/>', 'image/svg+xml'],
-    ['export.csv', Buffer.from('\ufeffBrötchen;0,45\r\n', 'utf16le'), 'text/csv'], ['backup.bin', Buffer.alloc(200_000)]);
-  await chooseFiles(phone, ['a%20b\u202e.txt', 'second']);
-  await answerDialog(phone, 'Replace it');
-  await phone.page.getByText('The file is in your vault').waitFor();
-  await waitForScreen(phone, /^My cafe$/); // the message comes before the new screen
-  await check(phone.page, 'folder');
-  const cases = [{ name: `${markup}.html`, text: '<script>alert(1)</script>' }, { name: 'drawing.svg', text: '<svg onload' },
-    { name: 'export.csv', text: 'Brötchen;0,45' }, { name: 'backup.bin', text: 'only text and pictures' }, { name: 'a%20b_.txt', text: 'second' }];
+  // Hostile names and contents are shown as text.
+  const picture = await phone.page.screenshot({ clip: { x: 0, y: 0, width: 360, height: 200 } })
+  await upload(
+    phone,
+    [`${markup}.html`, `<script>alert(1)</script>`, 'text/html'],
+    ['a%20b\u202e.txt', 'first'],
+    ['photo.png', picture, 'image/png'],
+    ['drawing.svg', '<svg onload="alert(1)"/>', 'image/svg+xml'],
+    ['export.csv', Buffer.from('\ufeffBrötchen;0,45\r\n', 'utf16le'), 'text/csv'],
+    ['backup.bin', Buffer.alloc(200_000)],
+  )
+  await chooseFiles(phone, ['a%20b\u202e.txt', 'second'])
+  await answerDialog(phone, 'Replace it')
+  await phone.page.getByText('The file is in your vault').waitFor()
+  await waitForScreen(phone, /^My cafe$/) // the message comes before the new screen
+  await check(phone.page, 'folder')
+
+  const cases = [
+    { name: `${markup}.html`, text: '<script>alert(1)</script>' },
+    { name: 'drawing.svg', text: '<svg onload' },
+    { name: 'export.csv', text: 'Brötchen;0,45' },
+    { name: 'backup.bin', text: 'only text and pictures' },
+    { name: 'a%20b_.txt', text: 'second' },
+  ]
+
   for (const { name, text } of cases) {
-    await followLink(phone, name);
-    await waitForScreen(phone, name);
-    await waitForText(phone, text);
-    assert.equal(await phone.page.locator('main :is(img, script, iframe)').count(), 0);
-    if (name === 'export.csv') await check(phone.page, 'file-text');
-    await followLink(phone, /^Back$/);
+    await followLink(phone, name)
+    await waitForScreen(phone, name)
+    await waitForText(phone, text)
+    assert.equal(await phone.page.locator('main :is(img, script, iframe)').count(), 0)
+
+    if (name === 'export.csv') await check(phone.page, 'file-text')
+    await followLink(phone, /^Back$/)
   }
-  await followLink(phone, 'photo.png');
-  await phone.page.waitForFunction(() => document.querySelector('main img')?.naturalWidth === 360);
-  await check(phone.page, 'file-picture');
-  assert.deepEqual(readFileSync(await downloadWith(phone, 'Download')), picture);
-  await press(phone, 'Delete file');
-  await waitForScreen(phone, /^My cafe$/);
 
-  await visit(phone, '#/data', 'My data');
-  const zip = await downloadWith(phone, 'Download everything');
-  assert.match(execFileSync('unzip', ['-t', zip], { encoding: 'utf8' }), /(OK\s+.*){6}No errors/s);
-  assert.equal(execFileSync('unzip', ['-p', zip, 'my-cafe/a%20b_.txt'], { encoding: 'utf8' }), 'second');
+  await followLink(phone, 'photo.png')
+  await phone.page.waitForFunction(() => document.querySelector('main img')?.naturalWidth === 360)
+  await check(phone.page, 'file-picture')
+  assert.deepEqual(readFileSync(await downloadWith(phone, 'Download')), picture)
 
-  await followLink(phone, 'My cafe');
-  await press(phone, 'Delete folder');
-  await answerDialog(phone, 'Delete folder');
-  await waitForText(phone, 'Nothing here yet');
-  await followLink(phone, 'Recently deleted');
-  await press(phone, 'Bring back: My cafe');
-  await waitForText(phone, 'photo.png');
-  await check(phone.page, 'deleted');
-  await press(phone, 'Bring back: photo.png');
-  await phone.page.getByText('“photo.png” is back').waitFor();
-  await visit(phone, '#/data/my-cafe', 'My cafe');
-  assert.equal(await phone.page.locator('a[href*="/file/"]').count(), 6);
+  await press(phone, 'Delete file')
+  await waitForScreen(phone, /^My cafe$/)
+
+  await visit(phone, '#/data', 'My data')
+  const zip = await downloadWith(phone, 'Download everything')
+  assert.match(execFileSync('unzip', ['-t', zip], { encoding: 'utf8' }), /(OK\s+.*){6}No errors/s)
+  assert.equal(execFileSync('unzip', ['-p', zip, 'my-cafe/a%20b_.txt'], { encoding: 'utf8' }), 'second')
+
+  await followLink(phone, 'My cafe')
+  await press(phone, 'Delete folder')
+  await answerDialog(phone, 'Delete folder')
+  await waitForText(phone, 'Nothing here yet')
+  await followLink(phone, 'Recently deleted')
+  await press(phone, 'Bring back: My cafe')
+  await waitForText(phone, 'photo.png')
+  await check(phone.page, 'deleted')
+  await press(phone, 'Bring back: photo.png')
+  await phone.page.getByText('“photo.png” is back').waitFor()
+  await visit(phone, '#/data/my-cafe', 'My cafe')
+  assert.equal(await phone.page.locator('a[href*="/file/"]').count(), 6)
 
   // Open to everyone, and then private again.
-  await followLink(phone, 'Open to everyone');
-  const address = await phone.page.locator('main code').innerText();
-  assert.ok(address.startsWith(testbed.vault.url));
-  assert.equal((await fetch(`${address}a%2520b_.txt`)).status, 401);
-  await check(phone.page, 'publish');
-  await press(phone, 'Open it to everyone');
-  await waitForText(phone, 'Who has permission');
-  const open = await fetch(`${address}a%2520b_.txt`);
-  assert.equal(await open.text(), 'second');
-  assert.equal(open.headers.get('link'), '<https://creativecommons.org/licenses/by/4.0/>; rel="license"');
+  await followLink(phone, 'Open to everyone')
+  const address = await phone.page.locator('main code').innerText()
+  assert.ok(address.startsWith(testbed.vault.url))
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).status, 401)
+
+  await check(phone.page, 'publish')
+  await press(phone, 'Open it to everyone')
+  await waitForText(phone, 'Who has permission')
+
+  const open = await fetch(`${address}a%2520b_.txt`)
+  assert.equal(await open.text(), 'second')
+  assert.equal(open.headers.get('link'), '<https://creativecommons.org/licenses/by/4.0/>; rel="license"')
 
   // A new licence replaces the old one.
-  await visit(phone, '#/data/my-cafe/publish', 'Open to everyone');
-  const licence = phone.page.locator('input[name="licence"]:not(:checked)').first();
-  const uri = await licence.getAttribute('value');
-  await phone.page.locator(`input[value="${uri}"]`).check();
-  await press(phone, 'Open it to everyone');
-  await waitForText(phone, 'Who has permission');
-  assert.equal((await fetch(`${address}a%2520b_.txt`)).headers.get('link'), `<${uri}>; rel="license"`);
-  await visit(phone, '#/permissions', 'Permissions');
-  await waitForText(phone, 'Current (1)');
-  await visit(phone, '#/data', 'My data');
-  await waitForText(phone, 'Open to everyone');
-  await check(phone.page, 'data');
-  await visit(phone, '#/data/my-cafe/edit', 'Edit “My cafe”');
-  await phone.page.getByLabel('Private').check();
-  await check(phone.page, 'folder-edit');
-  await press(phone, 'Save');
-  await answerDialog(phone, 'Save');
-  await waitForScreen(phone, /^My cafe$/);
-  assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false);
+  await visit(phone, '#/data/my-cafe/publish', 'Open to everyone')
+  const licence = phone.page.locator('input[name="licence"]:not(:checked)').first()
+  const uri = await licence.getAttribute('value')
+  await phone.page.locator(`input[value="${uri}"]`).check()
+  await press(phone, 'Open it to everyone')
+  await waitForText(phone, 'Who has permission')
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).headers.get('link'), `<${uri}>; rel="license"`)
+
+  await visit(phone, '#/permissions', 'Permissions')
+  await waitForText(phone, 'Current (1)')
+  await visit(phone, '#/data', 'My data')
+  await waitForText(phone, 'Open to everyone')
+  await check(phone.page, 'data')
+  await visit(phone, '#/data/my-cafe/edit', 'Edit “My cafe”')
+  await phone.page.getByLabel('Private').check()
+  await check(phone.page, 'folder-edit')
+  await press(phone, 'Save')
+  await answerDialog(phone, 'Save')
+  await waitForScreen(phone, /^My cafe$/)
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false)
 
   // Listing a folder in public does not make its files readable.
-  await visit(phone, '#/data/my-cafe/edit', 'Edit “My cafe”');
-  await phone.page.getByLabel('Listed in public').check();
-  await press(phone, 'Save');
-  await waitForScreen(phone, /^My cafe$/);
-  assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false);
-});
+  await visit(phone, '#/data/my-cafe/edit', 'Edit “My cafe”')
+  await phone.page.getByLabel('Listed in public').check()
+  await press(phone, 'Save')
+  await waitForScreen(phone, /^My cafe$/)
+  assert.equal((await fetch(`${address}a%2520b_.txt`)).ok, false)
+})

@@ -1,74 +1,107 @@
-// Tests that a signed grant has exactly what the holder chose on the consent screen, also after a reload or another screen.
-import assert from 'node:assert/strict';
-import { readGrant } from '../../../../registry/client/js/index.js';
-import { shapes } from '../../../../registry/client/js/shapes.js';
-import { check, month, monthName, newPhone, register, test, until } from '../lib/index.mjs';
-import { freePorts } from '../lib/testbed.mjs';
-import { addFolder, attestation, openLink, requestLink, waitForText } from './steps-grants.mjs';
-import { confirmSheet, createPassport, followLink, press, readSheet, unlockWallet, visit, waitForScreen } from './steps-passport.mjs';
+// Tests that a signed grant has exactly what the holder chose on the consent screen, also after a reload or another
+// screen.
+import assert from 'node:assert/strict'
+import { readGrant } from '../../../../registry/client/js/index.js'
+import { shapes } from '../../../../registry/client/js/shapes.js'
+import { check, month, monthName, newPhone, register, test, until } from '../lib/index.mjs'
+import { freePorts } from '../lib/testbed.mjs'
+import { addFolder, attestation, openLink, requestLink, waitForText } from './steps-grants.mjs'
+import {
+  confirmSheet,
+  createPassport,
+  followLink,
+  press,
+  readSheet,
+  unlockWallet,
+  visit,
+  waitForScreen,
+} from './steps-passport.mjs'
 
-const question = 'Wine Shop asks for your data';
+const question = 'Wine Shop asks for your data'
 
-/** Registers the company. `ask` returns its request link for some shapes. `yes` presses a button, and returns the new grant, or undefined if none was signed. */
+/**
+ * Registers the company. `ask` returns its request link for some shapes. `yes` presses a button, and returns the new
+ * grant, or undefined if none was signed.
+ */
 async function setUp(phone) {
-  const [port] = await freePorts(1);
-  const site = `http://localhost:${port}/`;
-  const by = await register('Wine Shop', `--role recipient --domain localhost:${port} `
-    + '--use ServicePersonalisation:PurchasesAndSpendingHabit+Name+EmailAddress+AgeRange');
-  await phone.page.route(`${site}**`, (route) => route.fulfill({ body: 'Thanks' }));
-  const deposits = () => phone.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'));
+  const [port] = await freePorts(1)
+  const site = `http://localhost:${port}/`
+  const by = await register(
+    'Wine Shop',
+    `--role recipient --domain localhost:${port} ` +
+      '--use ServicePersonalisation:PurchasesAndSpendingHabit+Name+EmailAddress+AgeRange',
+  )
+  await phone.page.route(`${site}**`, (route) => route.fulfill({ body: 'Thanks' }))
+
+  const deposits = () =>
+    phone.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'))
   return {
-    ask: (names, links, more) => requestLink({ by, redirect_uri: site, links,
-      detail: { class: names.map((name) => shapes[name].class), shapes: names, ...more } }),
+    ask: (names, links, more) =>
+      requestLink({
+        by,
+        redirect_uri: site,
+        links,
+        detail: { class: names.map((name) => shapes[name].class), shapes: names, ...more },
+      }),
     async yes(button = 'Yes, allow') {
-      const before = deposits().length;
-      await press(phone, button);
-      await phone.page.waitForURL(`${site}**`);
-      return deposits().length > before ? readGrant(deposits().at(-1).postData()) : undefined;
+      const before = deposits().length
+      await press(phone, button)
+      await phone.page.waitForURL(`${site}**`)
+      return deposits().length > before ? readGrant(deposits().at(-1).postData()) : undefined
     },
-  };
+  }
 }
 
-const unfold = (phone) => phone.page.locator('.answer details').evaluateAll((all) => all.forEach((details) => { details.open = true; }));
-const daysOf = ({ content }) => (content.exp - content.iat) / 86400;
+const unfold = (phone) =>
+  phone.page.locator('.answer details').evaluateAll((all) =>
+    all.forEach((details) => {
+      details.open = true
+    }),
+  )
+
+const daysOf = ({ content }) => (content.exp - content.iat) / 86400
 
 async function withoutSheet(phone) {
-  await phone.page.getByLabel(/^Test country XZ/).check();
-  await press(phone, 'Start without a recovery sheet');
-  await phone.page.getByLabel('Vault One').check();
-  await press(phone, 'Use this vault');
+  await phone.page.getByLabel(/^Test country XZ/).check()
+  await press(phone, 'Start without a recovery sheet')
+  await phone.page.getByLabel('Vault One').check()
+  await press(phone, 'Use this vault')
 }
 
 test('each choice on the consent screen is signed as she made it, after each detour', async () => {
-  const phone = await newPhone({ synced: true });
-  const [{ ask, yes }, office] = await Promise.all([setUp(phone), register('City Hall', '--role attestor --domain city.example')]);
+  const phone = await newPhone({ synced: true })
+  const [{ ask, yes }, office] = await Promise.all([
+    setUp(phone),
+    register('City Hall', '--role attestor --domain city.example'),
+  ])
 
   // Before the holder has a passport, she can choose only the days.
-  await phone.open(await ask(['name']));
-  await waitForScreen(phone, question);
-  await unfold(phone);
-  await phone.page.getByLabel('Allow it for').selectOption('30');
-  await waitForText(phone, '30 days, or until');
-  await followLink(phone, 'Get a passport with its recovery sheet');
-  await withoutSheet(phone);
-  await waitForText(phone, '30 days, or until');
-  await followLink(phone, 'Fill it in');
-  await phone.page.getByLabel('Full name').fill('Ada Example');
-  await phone.page.getByLabel('Email address').fill('ada@example.org');
-  await press(phone, 'Save');
-  await waitForScreen(phone, question);
-  const first = await yes();
-  assert.equal(daysOf(first), 30);
+  await phone.open(await ask(['name']))
+  await waitForScreen(phone, question)
+  await unfold(phone)
+  await phone.page.getByLabel('Allow it for').selectOption('30')
+  await waitForText(phone, '30 days, or until')
+  await followLink(phone, 'Get a passport with its recovery sheet')
+  await withoutSheet(phone)
+  await waitForText(phone, '30 days, or until')
+  await followLink(phone, 'Fill it in')
+  await phone.page.getByLabel('Full name').fill('Ada Example')
+  await phone.page.getByLabel('Email address').fill('ada@example.org')
+  await press(phone, 'Save')
+  await waitForScreen(phone, question)
 
-  await phone.open('#/identities/file');
-  await unlockWallet(phone);
-  const person = { given_name: 'Ada', family_name: 'Example', age_over_18: true };
-  await phone.page.getByLabel('Or paste its text').fill(await attestation(office, first.content.iss, person));
-  await press(phone, 'Add it');
-  await waitForScreen(phone, 'Identity document');
+  const first = await yes()
+  assert.equal(daysOf(first), 30)
 
-// For each choice: how to make it, how the screen shows it, and how the grant reflects it.
-const choices = {
+  await phone.open('#/identities/file')
+  await unlockWallet(phone)
+  const person = { given_name: 'Ada', family_name: 'Example', age_over_18: true }
+  await phone.page.getByLabel('Or paste its text').fill(await attestation(office, first.content.iss, person))
+  await press(phone, 'Add it')
+  await waitForScreen(phone, 'Identity document')
+
+  // For each choice: how to make it, how the screen shows it, and how the grant reflects it.
+  const choices = {
     days: {
       make: () => phone.page.getByLabel('Allow it for').selectOption('7'),
       seen: () => waitForText(phone, '7 days, or until'),
@@ -89,167 +122,189 @@ const choices = {
       seen: () => phone.page.locator('[value=given_name]:checked').waitFor(),
       signed: ({ shown }) => Object.keys(shown[0].claims).sort().join() === 'age_over_18,given_name',
     },
-  };
-  const csv = 'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n'
-    + 'Amazon.de,302-1,2025-03-01T12:00:00Z,EUR,10,10,B01,1,Closed,Coffee\n';
-// Each detour leaves the consent screen, and returns to it.
-const detours = {
+  }
+  const csv =
+    'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n' +
+    'Amazon.de,302-1,2025-03-01T12:00:00Z,EUR,10,10,B01,1,Closed,Coffee\n'
+
+  // Each detour leaves the consent screen, and returns to it.
+  const detours = {
     async import() {
-      await followLink(phone, 'Import an export');
-      await phone.page.getByLabel('Files', { exact: true }).setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
-      await press(phone, 'Read the files');
-      await press(phone, /^Import 1 record/);
-      await followLink(phone, 'Back to the request');
+      await followLink(phone, 'Import an export')
+      await phone.page
+        .getByLabel('Files', { exact: true })
+        .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) })
+      await press(phone, 'Read the files')
+      await press(phone, /^Import 1 record/)
+      await followLink(phone, 'Back to the request')
     },
     async reload() {
-      await check(phone.page, 'request-chosen');
-      await phone.page.reload();
-      await unlockWallet(phone);
+      await check(phone.page, 'request-chosen')
+      await phone.page.reload()
+      await unlockWallet(phone)
     },
     async unlock() {
-      await press(phone, 'Lock');
-      await unlockWallet(phone);
+      await press(phone, 'Lock')
+      await unlockWallet(phone)
     },
     async vault(request) {
-      await addFolder(phone, 'Other', { kind: 'Name', vault: 'Vault Two' });
-      await visit(phone, request, question);
+      await addFolder(phone, 'Other', { kind: 'Name', vault: 'Vault Two' })
+      await visit(phone, request, question)
     },
     async sheet() {
-      await followLink(phone, 'Add your recovery sheet');
-      await press(phone, 'Make my sheet');
-      const { words } = await readSheet(phone);
-      await press(phone, 'I have my sheet');
-      await confirmSheet(phone, words);
+      await followLink(phone, 'Add your recovery sheet')
+      await press(phone, 'Make my sheet')
+      const { words } = await readSheet(phone)
+      await press(phone, 'I have my sheet')
+      await confirmSheet(phone, words)
     },
-  };
-  const link = { vct: 'urn:dcann:link:passport', claims: ['age_over_18'], optional: ['given_name', 'family_name'] };
-  for (const [i, [detour, take]] of Object.entries(detours).entries()) {
-    const request = await ask(['name', 'email', 'purchase'], [link], { retention: `P${i + 1}D` });
-    await phone.open(request);
-    if (i > 0) await unlockWallet(phone);
-    await waitForText(phone, '90 days, or until');
-    await unfold(phone);
-    for (const { make } of Object.values(choices)) await make();
-    await take(request);
-    await waitForScreen(phone, question);
-    for (const { seen } of Object.values(choices)) await seen();
-    const grant = await yes();
-    for (const [choice, { signed }] of Object.entries(choices)) assert.ok(signed(grant), `${choice} after ${detour}`);
   }
-});
+  const link = { vct: 'urn:dcann:link:passport', claims: ['age_over_18'], optional: ['given_name', 'family_name'] }
+
+  for (const [i, [detour, take]] of Object.entries(detours).entries()) {
+    const request = await ask(['name', 'email', 'purchase'], [link], { retention: `P${i + 1}D` })
+    await phone.open(request)
+    if (i > 0) await unlockWallet(phone)
+    await waitForText(phone, '90 days, or until')
+    await unfold(phone)
+    for (const { make } of Object.values(choices)) await make()
+    await take(request)
+    await waitForScreen(phone, question)
+    for (const { seen } of Object.values(choices)) await seen()
+
+    const grant = await yes()
+    for (const [choice, { signed }] of Object.entries(choices)) assert.ok(signed(grant), `${choice} after ${detour}`)
+  }
+})
 
 test('a sign-in asks once for a kind of data that she has added since her yes, and what she left out stays out', async () => {
-  const phone = await newPhone({ synced: true });
-  const { ask, yes } = await setUp(phone);
+  const phone = await newPhone({ synced: true })
+  const { ask, yes } = await setUp(phone)
   const login = async () => {
-    await phone.page.goto('about:blank');
-    await phone.open(await ask(['name', 'email'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
-  };
-  await phone.open('#/begin');
-  await withoutSheet(phone);
-  await waitForScreen(phone, 'My data');
-  for (const name of ['Given', 'Secret']) await addFolder(phone, name, { kind: 'Name' });
-  await login();
-  await press(phone, 'Sign in');
-  await phone.page.locator('[value=given]').check();
-  const first = await yes();
-  await login();
-  assert.equal(await yes('Sign in'), undefined);
+    await phone.page.goto('about:blank')
+    await phone.open(await ask(['name', 'email'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }))
+  }
 
-  await phone.open();
-  await unlockWallet(phone);
-  await until('the next second', () => Date.now() / 1000 > first.content.iat + 1);
-  await addFolder(phone, 'Mail', { kind: 'Email address' });
-  await login();
-  await press(phone, 'Sign in');
-  for (const folder of ['given', 'mail']) await phone.page.locator(`[value=${folder}]`).check();
-  assert.equal(await phone.page.locator('[value=secret]').isChecked(), false);
-  assert.equal((await yes()).content.paths.length, 2);
-  await login();
-  assert.equal(await yes('Sign in'), undefined);
-});
+  await phone.open('#/begin')
+  await withoutSheet(phone)
+  await waitForScreen(phone, 'My data')
+  for (const name of ['Given', 'Secret']) await addFolder(phone, name, { kind: 'Name' })
+  await login()
+  await press(phone, 'Sign in')
+  await phone.page.locator('[value=given]').check()
+
+  const first = await yes()
+  await login()
+  assert.equal(await yes('Sign in'), undefined)
+
+  await phone.open()
+  await unlockWallet(phone)
+  await until('the next second', () => Date.now() / 1000 > first.content.iat + 1)
+  await addFolder(phone, 'Mail', { kind: 'Email address' })
+  await login()
+  await press(phone, 'Sign in')
+  for (const folder of ['given', 'mail']) await phone.page.locator(`[value=${folder}]`).check()
+  assert.equal(await phone.page.locator('[value=secret]').isChecked(), false)
+  assert.equal((await yes()).content.paths.length, 2)
+
+  await login()
+  assert.equal(await yes('Sign in'), undefined)
+})
 
 test('a sign-in asks once for earlier months and for new data at another vault, and months that she left out stay out', async () => {
-  const phone = await newPhone({ synced: true });
-  const { ask, yes } = await setUp(phone);
+  const phone = await newPhone({ synced: true })
+  const { ask, yes } = await setUp(phone)
   const login = async (since) => {
-    await phone.page.goto('about:blank');
-    await phone.open(await ask(['purchase', 'email'], [{ type: 'urn:dcann:signin' }], { since, shapes: ['purchase'] }));
-  };
-/** Requires that a sign-in asks for consent, and that the next one does not. Returns the grant's first month. */
-const askedAgain = async (since, choose) => {
-    await login(since);
-    await press(phone, 'Sign in');
-    await waitForScreen(phone, question);
-    await choose?.();
-    const { content } = await yes();
-    await until('the next second', () => Date.now() / 1000 > content.iat + 1);
-    await login(since);
-    assert.equal(await yes('Sign in'), undefined);
-    return content.since;
-  };
-  await phone.open('#/begin');
-  await withoutSheet(phone);
-  await waitForScreen(phone, 'My data');
-  assert.equal(await askedAgain('2025-06'), '2025-06');
-  assert.equal(await askedAgain('2025-03'), '2025-03');
+    await phone.page.goto('about:blank')
+    await phone.open(await ask(['purchase', 'email'], [{ type: 'urn:dcann:signin' }], { since, shapes: ['purchase'] }))
+  }
 
-  await login('2025-01');
-  await press(phone, 'Sign in');
-  await phone.page.getByLabel('First month to share').selectOption(month(0));
-  await press(phone, 'Yes, allow');
-  assert.equal((await yes('End it, and allow less')).content.since, month(0));
-  assert.equal(await askedAgain(undefined), month(0));
+  /** Requires that a sign-in asks for consent, and that the next one does not. Returns the grant's first month. */
+  const askedAgain = async (since, choose) => {
+    await login(since)
+    await press(phone, 'Sign in')
+    await waitForScreen(phone, question)
+    await choose?.()
 
-  await phone.open();
-  await unlockWallet(phone);
-  await addFolder(phone, 'Mail', { kind: 'Email address', vault: 'Vault Two' });
-  assert.equal(await askedAgain(undefined), month(0));
-});
+    const { content } = await yes()
+    await until('the next second', () => Date.now() / 1000 > content.iat + 1)
+    await login(since)
+    assert.equal(await yes('Sign in'), undefined)
+    return content.since
+  }
+
+  await phone.open('#/begin')
+  await withoutSheet(phone)
+  await waitForScreen(phone, 'My data')
+  assert.equal(await askedAgain('2025-06'), '2025-06')
+  assert.equal(await askedAgain('2025-03'), '2025-03')
+
+  await login('2025-01')
+  await press(phone, 'Sign in')
+  await phone.page.getByLabel('First month to share').selectOption(month(0))
+  await press(phone, 'Yes, allow')
+  assert.equal((await yes('End it, and allow less')).content.since, month(0))
+  assert.equal(await askedAgain(undefined), month(0))
+
+  await phone.open()
+  await unlockWallet(phone)
+  await addFolder(phone, 'Mail', { kind: 'Email address', vault: 'Vault Two' })
+  assert.equal(await askedAgain(undefined), month(0))
+})
 
 test('a sign-in does not pass off the grant of a failed try as her new choice', async () => {
-  const phone = await newPhone({ synced: true });
-  const { ask, yes } = await setUp(phone);
-  await phone.open('#/begin');
-  await withoutSheet(phone);
-  await waitForScreen(phone, 'My data');
-  await addFolder(phone, 'Given', { kind: 'Name' });
-  await phone.page.goto('about:blank');
-  await phone.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
-  await press(phone, 'Sign in');
-  await waitForScreen(phone, question);
+  const phone = await newPhone({ synced: true })
+  const { ask, yes } = await setUp(phone)
+  await phone.open('#/begin')
+  await withoutSheet(phone)
+  await waitForScreen(phone, 'My data')
+  await addFolder(phone, 'Given', { kind: 'Name' })
+  await phone.page.goto('about:blank')
+  await phone.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }))
+  await press(phone, 'Sign in')
+  await waitForScreen(phone, question)
 
   // The vault takes the grant, and then answers no more.
-  let deposited = false;
-  const grants = (url) => url.pathname.includes('/dcann/grants');
+  let deposited = false
+  const grants = (url) => url.pathname.includes('/dcann/grants')
   await phone.page.route(grants, async (route) => {
-    if (route.request().method() !== 'POST') return deposited ? route.abort() : route.continue();
-    await route.fetch();
-    deposited = true;
-    return route.abort();
-  });
-  await press(phone, 'Yes, allow');
-  await phone.page.locator('.answer [role=alert]:not(:empty)').waitFor();
-  await phone.page.unroute(grants);
+    if (route.request().method() !== 'POST') return deposited ? route.abort() : route.continue()
+    await route.fetch()
+    deposited = true
+    return route.abort()
+  })
 
-  await unfold(phone);
-  await phone.page.getByLabel('Allow it for').selectOption('7');
-  await press(phone, 'Yes, allow');
-  await waitForScreen(phone, 'You have said yes already');
-  assert.equal(await yes(/Wine Shop/), undefined);
-});
+  await press(phone, 'Yes, allow')
+  await phone.page.locator('.answer [role=alert]:not(:empty)').waitFor()
+  await phone.page.unroute(grants)
+
+  await unfold(phone)
+  await phone.page.getByLabel('Allow it for').selectOption('7')
+  await press(phone, 'Yes, allow')
+  await waitForScreen(phone, 'You have said yes already')
+  assert.equal(await yes(/Wine Shop/), undefined)
+})
 
 test('the main terms say that later data goes out too, and mark what a company does not say', async () => {
-  const phone = await newPhone();
-  await createPassport(phone);
-  const term = (name) => phone.page.locator('.main-terms .facts > div', { hasText: name });
+  const phone = await newPhone()
+  await createPassport(phone)
+  const term = (name) => phone.page.locator('.main-terms .facts > div', { hasText: name })
 
-  const cases = [{ onward: 'none', words: 'To nobody', marks: 0 }, { onward: undefined, words: 'They do not say', marks: 1 }];
+  const cases = [
+    { onward: 'none', words: 'To nobody', marks: 0 },
+    { onward: undefined, words: 'They do not say', marks: 1 },
+  ]
+
   for (const { onward, words, marks } of cases) {
-    await openLink(phone, await requestLink({ detail: { shapes: ['purchase'], onward } }), 'Corner Shop asks for your data');
-    await term('They pass it on').getByText(words).waitFor();
-    assert.equal(await term('They pass it on').locator('.warning svg').count(), marks, words);
-    assert.match(await term('They may read').innerText(), /what you add later/);
+    await openLink(
+      phone,
+      await requestLink({ detail: { shapes: ['purchase'], onward } }),
+      'Corner Shop asks for your data',
+    )
+    await term('They pass it on').getByText(words).waitFor()
+    assert.equal(await term('They pass it on').locator('.warning svg').count(), marks, words)
+    assert.match(await term('They may read').innerText(), /what you add later/)
   }
-  await check(phone.page, 'request-unsaid');
-});
+
+  await check(phone.page, 'request-unsaid')
+})

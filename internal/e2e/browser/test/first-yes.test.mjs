@@ -1,333 +1,463 @@
-// Tests the "first yes", in which a person without a passport approves a request: its effort, its recovery from faults, and Firefox.
-import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { readGrant } from '../../../../registry/client/js/index.js';
-import { startConnector } from '../lib/connector.mjs';
-import { firefox } from '../lib/firefox.mjs';
-import { check, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs';
-import { meter } from '../lib/meter.mjs';
-import { freePorts, repository, Server } from '../lib/testbed.mjs';
-import { openAsGrantee, requestLink, waitForGrant, waitForRedirect, waitForText } from './steps-grants.mjs';
-import { answerDialog, press, unlockWallet, waitForError, waitForScreen } from './steps-passport.mjs';
+// Tests the "first yes", in which a person without a passport approves a request: its effort, its recovery from faults,
+// and Firefox.
+import assert from 'node:assert/strict'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { readGrant } from '../../../../registry/client/js/index.js'
+import { startConnector } from '../lib/connector.mjs'
+import { firefox } from '../lib/firefox.mjs'
+import { check, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { meter } from '../lib/meter.mjs'
+import { freePorts, repository, Server } from '../lib/testbed.mjs'
+import { openAsGrantee, requestLink, waitForGrant, waitForRedirect, waitForText } from './steps-grants.mjs'
+import { answerDialog, press, unlockWallet, waitForError, waitForScreen } from './steps-passport.mjs'
 
 /** Restarts a server with more settings, until the journey ends. */
 async function configure(t, server, ...flags) {
-  const { command } = server;
+  const { command } = server
   t.after(async () => {
-    await server.stop();
-    server.command = command;
-  });
-  await server.stop();
-  server.command = [...command, ...flags];
-  await server.start();
+    await server.stop()
+    server.command = command
+  })
+
+  await server.stop()
+  server.command = [...command, ...flags]
+  await server.start()
 }
 
-const suggest = (t) => configure(t, testbed.wallet, '--suggest-vault', testbed.vault.id);
+const suggest = (t) => configure(t, testbed.wallet, '--suggest-vault', testbed.vault.id)
 
-/** Starts the manual's Node.js application behind a connector. It asks for the holder's name and email address, and shows the latter. */
+/**
+ * Starts the manual's Node.js application behind a connector. It asks for the holder's name and email address, and
+ * shows the latter.
+ */
 async function startApplication(t, name, wallet = testbed.wallet.url) {
-  const [port] = await freePorts(1);
+  const [port] = await freePorts(1)
   const url = `http://localhost:${port}`
-  const dir = join(testbed.dir, `app-${port}`);
-  const connector = await startConnector(name,
-    { wallet, scopes: ['profile', 'email'], applications: [{ id: 'app', redirectURIs: [`${url}/callback`] }] });
-  t.after(() => connector.stop());
-  mkdirSync(dir);
-  symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'));
-  const manual = readFileSync(join(repository, 'docs/companies.md'), 'utf8');
-  const [, example] = manual.match(/^```js\n([^]*?)^```/m);
-  const source = example.replace('openid purchases', 'openid profile email').replace('purchase?format=csv', 'email');
-  writeFileSync(join(dir, 'app.mjs'), source);
-  const app = new Server(`app-${port}`, ['/usr/bin/env', `APP_URL=${url}`, `CONNECTOR_ISSUER=${connector.issuer}`,
-    `CONNECTOR_API=${connector.api}`, `CONNECTOR_SECRET=${connector.secrets.app}`,
-    `CONNECTOR_WEBHOOK_SECRET=${connector.webhookSecret}`, process.execPath, join(dir, 'app.mjs')], () => fetch(url));
-  t.after(() => app.remove());
-  await app.start();
-  return url;
+  const dir = join(testbed.dir, `app-${port}`)
+  const connector = await startConnector(name, {
+    wallet,
+    scopes: ['profile', 'email'],
+    applications: [{ id: 'app', redirectURIs: [`${url}/callback`] }],
+  })
+  t.after(() => connector.stop())
+  mkdirSync(dir)
+  symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'))
+
+  const manual = readFileSync(join(repository, 'docs/companies.md'), 'utf8')
+  const [, example] = manual.match(/^```js\n([^]*?)^```/m)
+  const source = example.replace('openid purchases', 'openid profile email').replace('purchase?format=csv', 'email')
+  writeFileSync(join(dir, 'app.mjs'), source)
+
+  const app = new Server(
+    `app-${port}`,
+    [
+      '/usr/bin/env',
+      `APP_URL=${url}`,
+      `CONNECTOR_ISSUER=${connector.issuer}`,
+      `CONNECTOR_API=${connector.api}`,
+      `CONNECTOR_SECRET=${connector.secrets.app}`,
+      `CONNECTOR_WEBHOOK_SECRET=${connector.webhookSecret}`,
+      process.execPath,
+      join(dir, 'app.mjs'),
+    ],
+    () => fetch(url),
+  )
+  t.after(() => app.remove())
+  await app.start()
+  return url
 }
 
-const firstYes = 'Yes, with a new passport';
-const button = (phone, name) => phone.page.getByRole('button', { name });
-const passkeyCount = async (phone) =>
-  (await phone.passkeys()).length;
-const nouns = /\b(passport|wallet|vault|folder|permission|grant|strand|record|registry|sheet|gate|receipt|host|provider)/gi;
+const firstYes = 'Yes, with a new passport'
+const button = (phone, name) => phone.page.getByRole('button', { name })
+const passkeyCount = async (phone) => (await phone.passkeys()).length
+const nouns =
+  /\b(passport|wallet|vault|folder|permission|grant|strand|record|registry|sheet|gate|receipt|host|provider)/gi
 
 test('a first yes, a sign-in and a second company stay within their taps, screens, ceremonies and words', async (t) => {
-  await suggest(t);
-  const wallet = testbed.wallet.url.replace('dcann-wallet.', ''); // as a public wallet, it has no warning of the holder's own computer
-  const [shop, club] = await Promise.all([startApplication(t, 'Bike Shop', wallet), startApplication(t, 'Film Club', wallet)]);
-  const phone = await newPhone({ synced: true });
-  const { tap, count } = await meter(phone);
-  const start = phone.page.getByRole('link', { name: 'Sign in with your passport' });
-  const arrived = () => phone.page.getByText('ada@example.org"').waitFor();
-/** Runs a task, checks its counts against the limits, and returns all text that was shown. */
-const assertWithinLimits = async (name, url, limits, task) => {
-    await phone.context.clearCookies({ name: url === club ? /./ : 'sid' }); // on localhost, all ports share their cookies
-    await phone.page.goto(url);
-    const { text, waiting, ...counts } = await count(task);
-    t.diagnostic(`${name}: ${JSON.stringify(counts)}, waiting ${waiting} ms`);
-    for (const what in limits) {
-      assert.ok(counts[what] > 0 && counts[what] <= limits[what], `${name}: ${counts[what]} ${what}\n${text}`);
-    }
-    return text;
-  };
+  await suggest(t)
+  const wallet = testbed.wallet.url.replace('dcann-wallet.', '') // as a public wallet, it has no warning of the holder's own computer
+  const [shop, club] = await Promise.all([
+    startApplication(t, 'Bike Shop', wallet),
+    startApplication(t, 'Film Club', wallet),
+  ])
+  const phone = await newPhone({ synced: true })
+  const { tap, count } = await meter(phone)
+  const start = phone.page.getByRole('link', { name: 'Sign in with your passport' })
+  const arrived = () => phone.page.getByText('ada@example.org"').waitFor()
 
-  const read = await assertWithinLimits('first time', shop, { taps: 3, screens: 3, ceremonies: 2, words: 250 }, async () => {
-    await tap(start, () => waitForScreen(phone, 'Sign in with your passport'));
-    await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Bike Shop asks for your data'));
-    await phone.page.getByLabel('Full name').fill('Ada Example');
-    await phone.page.getByLabel('Email address').fill('ada@example.org');
-    const [line, yes] = await Promise.all([phone.page.getByText('A yes makes').boundingBox(), button(phone, firstYes).boundingBox()]);
-    assert.ok(line.y + line.height < yes.y, `her country and vault end at ${line.y + line.height}, Yes begins at ${yes.y}`);
-    await tap(button(phone, firstYes), arrived);
-  });
-  assert.match(read, /also get what you add later/);
-  assert.ok(new Set(read.toLowerCase().match(nouns)).size <= 3, read);
+  /** Runs a task, checks its counts against the limits, and returns all text that was shown. */
+  const assertWithinLimits = async (name, url, limits, task) => {
+    await phone.context.clearCookies({ name: url === club ? /./ : 'sid' }) // on localhost, all ports share their cookies
+    await phone.page.goto(url)
+    const { text, waiting, ...counts } = await count(task)
+    t.diagnostic(`${name}: ${JSON.stringify(counts)}, waiting ${waiting} ms`)
+    for (const what in limits) {
+      assert.ok(counts[what] > 0 && counts[what] <= limits[what], `${name}: ${counts[what]} ${what}\n${text}`)
+    }
+    return text
+  }
+
+  const read = await assertWithinLimits(
+    'first time',
+    shop,
+    { taps: 3, screens: 3, ceremonies: 2, words: 250 },
+    async () => {
+      await tap(start, () => waitForScreen(phone, 'Sign in with your passport'))
+      await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Bike Shop asks for your data'))
+      await phone.page.getByLabel('Full name').fill('Ada Example')
+      await phone.page.getByLabel('Email address').fill('ada@example.org')
+
+      const [line, yes] = await Promise.all([
+        phone.page.getByText('A yes makes').boundingBox(),
+        button(phone, firstYes).boundingBox(),
+      ])
+      assert.ok(
+        line.y + line.height < yes.y,
+        `her country and vault end at ${line.y + line.height}, Yes begins at ${yes.y}`,
+      )
+      await tap(button(phone, firstYes), arrived)
+    },
+  )
+
+  assert.match(read, /also get what you add later/)
+  assert.ok(new Set(read.toLowerCase().match(nouns)).size <= 3, read)
 
   const signIn = async () => {
-    await tap(start, () => waitForScreen(phone, 'Sign in to Bike Shop'));
-    await tap(button(phone, 'Sign in'), arrived);
-  };
-  await assertWithinLimits('returning', shop, { taps: 2, screens: 1, ceremonies: 1, words: 40 }, signIn);
-  await phone.cdp.send('Storage.clearDataForOrigin', { origin: wallet, storageTypes: 'local_storage,indexeddb' });
-  await assertWithinLimits('returning to an emptied browser', shop, { taps: 2, screens: 1, ceremonies: 1, words: 40 }, signIn);
+    await tap(start, () => waitForScreen(phone, 'Sign in to Bike Shop'))
+    await tap(button(phone, 'Sign in'), arrived)
+  }
+
+  await assertWithinLimits('returning', shop, { taps: 2, screens: 1, ceremonies: 1, words: 40 }, signIn)
+  await phone.cdp.send('Storage.clearDataForOrigin', { origin: wallet, storageTypes: 'local_storage,indexeddb' })
+  await assertWithinLimits(
+    'returning to an emptied browser',
+    shop,
+    { taps: 2, screens: 1, ceremonies: 1, words: 40 },
+    signIn,
+  )
 
   await assertWithinLimits('a new company', club, { taps: 4, screens: 3, ceremonies: 1, words: 215 }, async () => {
-    await tap(start, () => waitForScreen(phone, 'Sign in with your passport'));
-    await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Sign in to Film Club'));
-    await tap(button(phone, 'Sign in'), () => Promise.all([waitForText(phone, 'Ada Example'), waitForText(phone, 'ada@example.org')]));
-    await waitForText(phone, 'If you lose your passkey');
-    await tap(button(phone, 'Yes, allow'), arrived);
-  });
-});
+    await tap(start, () => waitForScreen(phone, 'Sign in with your passport'))
+    await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Sign in to Film Club'))
+    await tap(button(phone, 'Sign in'), () =>
+      Promise.all([waitForText(phone, 'Ada Example'), waitForText(phone, 'ada@example.org')]),
+    )
+    await waitForText(phone, 'If you lose your passkey')
+    await tap(button(phone, 'Yes, allow'), arrived)
+  })
+})
 
 test('a first yes goes on after a fault at each of its steps, with one passport and one grant', async (t) => {
-  await suggest(t);
-  const app = await startApplication(t, 'Flaky Shop');
-  const phone = await newPhone({ synced: true });
-  const form = () => waitForScreen(phone, 'Flaky Shop asks for your data');
+  await suggest(t)
+  const app = await startApplication(t, 'Flaky Shop')
+  const phone = await newPhone({ synced: true })
+  const form = () => waitForScreen(phone, 'Flaky Shop asks for your data')
   const arrive = async () => {
-    await phone.page.goto(`${app}/login`);
-    await button(phone, 'Test Wallet').click();
-    await form();
-  };
-  await arrive();
-  await press(phone, firstYes);
-  await waitForError(phone, 'Fill in what they ask for');
-  await phone.page.locator('[name=name]:focus').waitFor();
-  await phone.page.getByLabel('Full name').fill('Ada Example');
-  await phone.page.getByLabel('Email address').fill('ada.example.org');
-  await press(phone, firstYes);
-  await waitForError(phone, /email address/i);
-  await phone.page.getByLabel('Email address').fill('ada@example.org');
-  await check(phone.page, 'first-yes');
-  await phone.page.getByLabel('Language').selectOption('de');
-  await waitForScreen(phone, 'Flaky Shop bittet um Ihre Daten');
-  await check(phone.page, 'first-yes-de');
-  await phone.page.getByLabel('Sprache').selectOption('en');
-  await form();
-  await phone.page.goBack();
-  await arrive();
-  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt. After the holder's second no
-  // to the same passkey, the wallet takes that for gone.
-  const cases = [{ prompt: 'create', wantPasskeys: 0 }, { prompt: 'get', wantPasskeys: 1 }, { prompt: 'get' }, { prompt: 'create' }];
+    await phone.page.goto(`${app}/login`)
+    await button(phone, 'Test Wallet').click()
+    await form()
+  }
+
+  await arrive()
+  await press(phone, firstYes)
+  await waitForError(phone, 'Fill in what they ask for')
+  await phone.page.locator('[name=name]:focus').waitFor()
+  await phone.page.getByLabel('Full name').fill('Ada Example')
+  await phone.page.getByLabel('Email address').fill('ada.example.org')
+  await press(phone, firstYes)
+  await waitForError(phone, /email address/i)
+  await phone.page.getByLabel('Email address').fill('ada@example.org')
+  await check(phone.page, 'first-yes')
+  await phone.page.getByLabel('Language').selectOption('de')
+  await waitForScreen(phone, 'Flaky Shop bittet um Ihre Daten')
+  await check(phone.page, 'first-yes-de')
+  await phone.page.getByLabel('Sprache').selectOption('en')
+  await form()
+  await phone.page.goBack()
+  await arrive()
+
+  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt. After the
+  // holder's second no to the same passkey, the wallet takes that for gone.
+  const cases = [
+    { prompt: 'create', wantPasskeys: 0 },
+    { prompt: 'get', wantPasskeys: 1 },
+    { prompt: 'get' },
+    { prompt: 'create' },
+  ]
+
   for (const { prompt, wantPasskeys } of cases) {
     await phone.page.evaluate((name) => {
-      navigator.credentials[name] = () => Promise.reject(new DOMException('', 'NotAllowedError'));
-    }, prompt);
-    await press(phone, firstYes);
-    await phone.page.getByRole('dialog').or(phone.page.getByRole('alert')).waitFor(); // the wallet may ask for a fresh tap
-    if (await phone.page.getByRole('dialog').count()) await answerDialog(phone, 'Cancel');
-    await waitForError(phone, /passkey/);
-    if (wantPasskeys !== undefined) assert.equal(await passkeyCount(phone), wantPasskeys);
-    await phone.page.reload();
-    await form();
+      navigator.credentials[name] = () => Promise.reject(new DOMException('', 'NotAllowedError'))
+    }, prompt)
+
+    await press(phone, firstYes)
+    await phone.page.getByRole('dialog').or(phone.page.getByRole('alert')).waitFor() // the wallet may ask for a fresh tap
+    if (await phone.page.getByRole('dialog').count()) await answerDialog(phone, 'Cancel')
+    await waitForError(phone, /passkey/)
+    if (wantPasskeys !== undefined) assert.equal(await passkeyCount(phone), wantPasskeys)
+    await phone.page.reload()
+    await form()
   }
 
   // Each write is lost, and the holder tries again. Then its answer is lost, and she reloads.
-  const writes = (url) => [testbed.xz, testbed.xy, testbed.vault].some((server) => url.href.startsWith(server.url));
-  let fault;
+  const writes = (url) => [testbed.xz, testbed.xy, testbed.vault].some((server) => url.href.startsWith(server.url))
+  let fault
   await phone.page.route(writes, async (route) => {
-    const now = fault;
-    if (!now?.matches(route.request())) return route.fallback();
-    if (now.arrives) await route.fetch();
-    now.step = await phone.page.locator('.decision .progress').innerText();
-    return route.abort();
-  });
-  const operation = (seq) => (request) => request.method() === 'POST' && seqOf(request) === seq;
-  const put = (path, body = '') => (request) =>
-    request.method() === 'PUT' && request.url().includes(path) && (request.postData() ?? '').includes(body);
-  const moreCases = [{ step: 1, matches: operation(0) }, { step: 1, matches: operation(1) }, { step: 2, matches: put('/places/records-email') },
-    { step: 2, matches: put('/places/', 'disclosure') }, { step: 2, matches: operation(2) }, { step: 3, matches: put('name/current') }, { step: 3, matches: put('email/current') }];
+    const now = fault
+    if (!now?.matches(route.request())) return route.fallback()
+    if (now.arrives) await route.fetch()
+    now.step = await phone.page.locator('.decision .progress').innerText()
+    return route.abort()
+  })
+
+  const operation = (seq) => (request) => request.method() === 'POST' && seqOf(request) === seq
+  const put =
+    (path, body = '') =>
+    (request) =>
+      request.method() === 'PUT' && request.url().includes(path) && (request.postData() ?? '').includes(body)
+  const moreCases = [
+    { step: 1, matches: operation(0) },
+    { step: 1, matches: operation(1) },
+    { step: 2, matches: put('/places/records-email') },
+    { step: 2, matches: put('/places/', 'disclosure') },
+    { step: 2, matches: operation(2) },
+    { step: 3, matches: put('name/current') },
+    { step: 3, matches: put('email/current') },
+  ]
+
   for (const { step, matches } of moreCases) {
     for (const arrives of [false, true]) {
-      fault = { matches, arrives };
-      await press(phone, firstYes);
-      await waitForError(phone, /./);
-      assert.match(fault.step ?? await phone.page.getByRole('alert').innerText(), new RegExp(`^Step ${step} of 4`));
+      fault = { matches, arrives }
+      await press(phone, firstYes)
+      await waitForError(phone, /./)
+      assert.match(fault.step ?? (await phone.page.getByRole('alert').innerText()), new RegExp(`^Step ${step} of 4`))
     }
-    await phone.page.reload();
-    await form();
+
+    await phone.page.reload()
+    await form()
   }
-  fault = { matches: (request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'), arrives: true };
-  await press(phone, firstYes);
-  await waitForError(phone, 'The vault does not answer');
-  fault = undefined;
-  await phone.page.reload();
-  await waitForScreen(phone, 'Sign in to Flaky Shop');
-  await check(phone.page, 'login-locked');
-  await press(phone, 'Sign in');
-  await phone.page.getByText('ada@example.org"').waitFor();
-  assert.equal(await passkeyCount(phone), 1);
-  const grants = phone.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'));
-  assert.equal(grants.length, 1);
-  assert.equal(new Set(phone.requests.filter((request) => seqOf(request) === 0).map((request) => request.postData())).size, 1);
+
+  fault = {
+    matches: (request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'),
+    arrives: true,
+  }
+  await press(phone, firstYes)
+  await waitForError(phone, 'The vault does not answer')
+  fault = undefined
+  await phone.page.reload()
+  await waitForScreen(phone, 'Sign in to Flaky Shop')
+  await check(phone.page, 'login-locked')
+  await press(phone, 'Sign in')
+  await phone.page.getByText('ada@example.org"').waitFor()
+  assert.equal(await passkeyCount(phone), 1)
+
+  const grants = phone.requests.filter(
+    (request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'),
+  )
+  assert.equal(grants.length, 1)
+  assert.equal(
+    new Set(phone.requests.filter((request) => seqOf(request) === 0).map((request) => request.postData())).size,
+    1,
+  )
 
   // The holder closes the tab between her passport and her data, and begins again at the shop.
-  const secondPhone = await newPhone({ synced: true });
-  await secondPhone.page.route('**/dcann/places/*', (route) => route.abort());
-  await secondPhone.page.goto(`${app}/login`);
-  await button(secondPhone, 'Test Wallet').click();
-  await secondPhone.page.getByLabel('Email address').fill('bea@example.org');
-  await press(secondPhone, firstYes);
-  await waitForError(secondPhone, 'The vault does not answer');
-  await secondPhone.page.unrouteAll();
-  await secondPhone.page.evaluate(() => sessionStorage.clear()); // a virtual passkey ends with its tab, so this stands for a new one
-  await secondPhone.page.goto(`${app}/login`);
-  await button(secondPhone, 'Test Wallet').click();
-  await press(secondPhone, 'Sign in');
-  await waitForText(secondPhone, 'You have nothing to give yet');
-  await press(secondPhone, 'Yes, allow');
-  await secondPhone.page.waitForURL(`${app}/`);
-  assert.equal(await passkeyCount(secondPhone), 1);
-});
+  const secondPhone = await newPhone({ synced: true })
+  await secondPhone.page.route('**/dcann/places/*', (route) => route.abort())
+  await secondPhone.page.goto(`${app}/login`)
+  await button(secondPhone, 'Test Wallet').click()
+  await secondPhone.page.getByLabel('Email address').fill('bea@example.org')
+  await press(secondPhone, firstYes)
+  await waitForError(secondPhone, 'The vault does not answer')
+  await secondPhone.page.unrouteAll()
+  await secondPhone.page.evaluate(() => sessionStorage.clear()) // a virtual passkey ends with its tab, so this stands for a new one
+  await secondPhone.page.goto(`${app}/login`)
+  await button(secondPhone, 'Test Wallet').click()
+  await press(secondPhone, 'Sign in')
+  await waitForText(secondPhone, 'You have nothing to give yet')
+  await press(secondPhone, 'Yes, allow')
+  await secondPhone.page.waitForURL(`${app}/`)
+  assert.equal(await passkeyCount(secondPhone), 1)
+})
 
 /** The number of the operation that a request sends to a registry, if it sends one. */
 function seqOf(request) {
-  const payload = request.postData()?.match(/eyJ[\w-]+\.(eyJ[\w-]+)\./)?.[1];
-  if (!request.url().includes('/v1/operations') || !payload) return undefined;
-  const operation = JSON.parse(Buffer.from(payload, 'base64url'));
-  return operation.seq ?? 0;
+  const payload = request.postData()?.match(/eyJ[\w-]+\.(eyJ[\w-]+)\./)?.[1]
+  if (!request.url().includes('/v1/operations') || !payload) return undefined
+  const operation = JSON.parse(Buffer.from(payload, 'base64url'))
+  return operation.seq ?? 0
 }
 
 test('a newcomer is refused a bad request, compares vaults, and gives her bank statement', async (t) => {
-  const transaction = 'https://w3id.org/dpv/pd#Transaction';
-  const socket = `unix:${join(testbed.dir, 'vault2.sock')}`;
-  const domain = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`;
-  const [by, stranger] = await Promise.all([register('Budget App', domain), register('Stranger', domain, { accredited: false }),
-    suggest(t), configure(t, testbed.vault, '--price', 'free'), configure(t, testbed.vault2, '--invitations', '--admin', socket,
-      '--price', '2.50 EUR/month', '--terms', 'https://vault.example/terms', '--max-bytes', '2GiB')]);
-  // It has the shop's domain, which later journeys must find as the shop's alone.
-  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`));
-  const phone = await newPhone({ synced: true });
-  const now = Math.floor(Date.now() / 1000);
-  const cases = [{ changes: { by: stranger, iss: testbed.shop.id }, sentence: 'is forged' }, { changes: { by: stranger }, sentence: 'not accredited' }];
-  for (const { changes, sentence } of cases) {
-    await phone.open(await requestLink(changes));
-    await waitForError(phone, sentence);
-    assert.deepEqual(await phone.page.locator('main :is(button, input)').allInnerTexts(), ['Go to my data']);
-    await press(phone, 'Go to my data');
-    await waitForScreen(phone, 'Your data, on your terms');
-  }
-  await phone.open(await requestLink({ iat: now - 700, exp: now - 100 }));
-  await waitForScreen(phone, 'The request of Corner Shop has expired');
-  await check(phone.page, 'request-expired');
-  await press(phone, 'Go back to Corner Shop');
-  await phone.page.waitForURL(`${testbed.shop.url}/`);
-  assert.equal(await passkeyCount(phone), 0);
+  const transaction = 'https://w3id.org/dpv/pd#Transaction'
+  const socket = `unix:${join(testbed.dir, 'vault2.sock')}`
+  const domain = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`
+  const [by, stranger] = await Promise.all([
+    register('Budget App', domain),
+    register('Stranger', domain, { accredited: false }),
+    suggest(t),
+    configure(t, testbed.vault, '--price', 'free'),
+    configure(
+      t,
+      testbed.vault2,
+      '--invitations',
+      '--admin',
+      socket,
+      '--price',
+      '2.50 EUR/month',
+      '--terms',
+      'https://vault.example/terms',
+      '--max-bytes',
+      '2GiB',
+    ),
+  ])
 
-  await phone.open(await requestLink({ by, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }));
-  await waitForText(phone, 'data at Vault One (Free), which this wallet suggests');
+  // It has the shop's domain, which later journeys must find as the shop's alone.
+  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`))
+  const phone = await newPhone({ synced: true })
+  const now = Math.floor(Date.now() / 1000)
+  const cases = [
+    { changes: { by: stranger, iss: testbed.shop.id }, sentence: 'is forged' },
+    { changes: { by: stranger }, sentence: 'not accredited' },
+  ]
+
+  for (const { changes, sentence } of cases) {
+    await phone.open(await requestLink(changes))
+    await waitForError(phone, sentence)
+    assert.deepEqual(await phone.page.locator('main :is(button, input)').allInnerTexts(), ['Go to my data'])
+    await press(phone, 'Go to my data')
+    await waitForScreen(phone, 'Your data, on your terms')
+  }
+
+  await phone.open(await requestLink({ iat: now - 700, exp: now - 100 }))
+  await waitForScreen(phone, 'The request of Corner Shop has expired')
+  await check(phone.page, 'request-expired')
+  await press(phone, 'Go back to Corner Shop')
+  await phone.page.waitForURL(`${testbed.shop.url}/`)
+  assert.equal(await passkeyCount(phone), 0)
+
+  await phone.open(
+    await requestLink({ by, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }),
+  )
+  await waitForText(phone, 'data at Vault One (Free), which this wallet suggests')
+
   const pick = (name, text) =>
-    phone.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
-  await pick('photo.csv', '\0\x01\x02');
-  await waitForError(phone, 'photo.csv');
-  await pick('bank.csv', 'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n'
-    + '2026-02-15,Bakery,-4.20,EUR\n2026-03-15,Salary,2000.00,EUR\n');
-  await press(phone, 'Continue');
-  await waitForText(phone, /^2 \w+ since February 2026/);
-  await phone.page.getByText('Change', { exact: true }).click();
-  await phone.page.getByLabel('Vault Two').check();
-  await waitForText(phone, '2 GB of space · €2.50 a month · Needs an invitation');
-  await waitForText(phone, 'Read their terms at vault.example');
-  await check(phone.page, 'first-export');
-  await press(phone, firstYes);
-  await waitForError(phone, 'Vault Two needs an invitation');
-  assert.equal(await passkeyCount(phone), 0);
-  await phone.page.getByLabel('Invitation code').fill('mistyped');
-  await press(phone, firstYes);
-  await waitForError(phone, /invitation/);
-  await phone.page.getByLabel('Invitation code').fill(await dcann(`gate invite --admin ${socket}`));
-  await press(phone, firstYes);
-  const files = await openAsGrantee(await waitForGrant(phone), testbed.vault2, by);
-  assert.deepEqual((await files.list('transaction/')).files.map(({ name }) => name.slice(12, 19)), ['2026-02', '2026-03']);
-  await phone.open('#/records/transaction');
-  await unlockWallet(phone);
-  await waitForText(phone, 'Salary');
-});
+    phone.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) })
+  await pick('photo.csv', '\0\x01\x02')
+  await waitForError(phone, 'photo.csv')
+  await pick(
+    'bank.csv',
+    'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n' +
+      '2026-02-15,Bakery,-4.20,EUR\n2026-03-15,Salary,2000.00,EUR\n',
+  )
+  await press(phone, 'Continue')
+  await waitForText(phone, /^2 \w+ since February 2026/)
+  await phone.page.getByText('Change', { exact: true }).click()
+  await phone.page.getByLabel('Vault Two').check()
+  await waitForText(phone, '2 GB of space · €2.50 a month · Needs an invitation')
+  await waitForText(phone, 'Read their terms at vault.example')
+  await check(phone.page, 'first-export')
+  await press(phone, firstYes)
+  await waitForError(phone, 'Vault Two needs an invitation')
+  assert.equal(await passkeyCount(phone), 0)
+
+  await phone.page.getByLabel('Invitation code').fill('mistyped')
+  await press(phone, firstYes)
+  await waitForError(phone, /invitation/)
+  await phone.page.getByLabel('Invitation code').fill(await dcann(`gate invite --admin ${socket}`))
+  await press(phone, firstYes)
+
+  const files = await openAsGrantee(await waitForGrant(phone), testbed.vault2, by)
+  assert.deepEqual(
+    (await files.list('transaction/')).files.map(({ name }) => name.slice(12, 19)),
+    ['2026-02', '2026-03'],
+  )
+
+  await phone.open('#/records/transaction')
+  await unlockWallet(phone)
+  await waitForText(phone, 'Salary')
+})
 
 test('after faults, she has seen the price, her first month holds, and her no leaves no grant', async (t) => {
-  const domain = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`;
-  const [by] = await Promise.all([register('Tax App', domain), suggest(t), configure(t, testbed.vault, '--price', '1 EUR/month')]);
-  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`));
-  const phone = await newPhone({ synced: true });
-  await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort());
-  const detail = { class: ['https://w3id.org/dpv/pd#Transaction'], shapes: ['transaction'] };
-  await phone.open(await requestLink({ by, detail, links: [{ type: 'urn:dcann:signin' }] }));
-  const buffer = Buffer.from('Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n2026-02-15,Bakery,-4.20,EUR\n');
-  await phone.page.getByLabel('an export').setInputFiles({ name: 'bank.csv', mimeType: 'text/csv', buffer });
-  await press(phone, 'Continue');
-  await phone.page.getByText('Look at them').click();
-  await phone.page.getByLabel('First month to share').selectOption('2026-02');
-  await phone.page.unrouteAll({ behavior: 'wait' });
-  await press(phone, firstYes);
-  await waitForError(phone, 'Vault One costs €1.00 a month');
-  assert.equal(await passkeyCount(phone), 0);
+  const domain = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`
+  const [by] = await Promise.all([
+    register('Tax App', domain),
+    suggest(t),
+    configure(t, testbed.vault, '--price', '1 EUR/month'),
+  ])
+  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`))
 
-  await phone.page.route('**/*2026-02*', (route) => route.abort());
-  await press(phone, firstYes);
-  await waitForError(phone, 'The vault does not answer');
-  await phone.page.unrouteAll({ behavior: 'wait' });
-  await phone.page.reload();
-  await waitForText(phone, 'Vault One (€1.00 a month)');
-  await waitForText(phone, 'Pick your export again');
-  let grant;
+  const phone = await newPhone({ synced: true })
+  await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
+  const detail = { class: ['https://w3id.org/dpv/pd#Transaction'], shapes: ['transaction'] }
+  await phone.open(await requestLink({ by, detail, links: [{ type: 'urn:dcann:signin' }] }))
+
+  const buffer = Buffer.from(
+    'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n2026-02-15,Bakery,-4.20,EUR\n',
+  )
+  await phone.page.getByLabel('an export').setInputFiles({ name: 'bank.csv', mimeType: 'text/csv', buffer })
+  await press(phone, 'Continue')
+  await phone.page.getByText('Look at them').click()
+  await phone.page.getByLabel('First month to share').selectOption('2026-02')
+  await phone.page.unrouteAll({ behavior: 'wait' })
+  await press(phone, firstYes)
+  await waitForError(phone, 'Vault One costs €1.00 a month')
+  assert.equal(await passkeyCount(phone), 0)
+
+  await phone.page.route('**/*2026-02*', (route) => route.abort())
+  await press(phone, firstYes)
+  await waitForError(phone, 'The vault does not answer')
+  await phone.page.unrouteAll({ behavior: 'wait' })
+  await phone.page.reload()
+  await waitForText(phone, 'Vault One (€1.00 a month)')
+  await waitForText(phone, 'Pick your export again')
+
+  let grant
   await phone.page.route('**/dcann/grants', async (route) => {
-    grant = await readGrant(route.request().postData().match(/eyJ[\w-]+\.[\w-]+\.[\w-]+/)[0]);
-    await route.fetch();
-    await route.abort();
-  });
-  await press(phone, firstYes);
-  await waitForError(phone, 'The vault does not answer');
-  assert.equal(grant.content.since, '2026-02');
-  await openAsGrantee(grant.name, testbed.vault, by);
-  await press(phone, 'No, decline');
-  assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied');
-  await assert.rejects(openAsGrantee(grant.name, testbed.vault, by), { reason: 'revoked' });
-});
+    grant = await readGrant(
+      route
+        .request()
+        .postData()
+        .match(/eyJ[\w-]+\.[\w-]+\.[\w-]+/)[0],
+    )
+    await route.fetch()
+    await route.abort()
+  })
+
+  await press(phone, firstYes)
+  await waitForError(phone, 'The vault does not answer')
+  assert.equal(grant.content.since, '2026-02')
+
+  await openAsGrantee(grant.name, testbed.vault, by)
+  await press(phone, 'No, decline')
+  assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
+  await assert.rejects(openAsGrantee(grant.name, testbed.vault, by), { reason: 'revoked' })
+})
 
 test('the first yes in Firefox', async (t) => {
-  const browser = await firefox(t);
-  await suggest(t);
-  const app = await startApplication(t, 'Fox Shop');
-  await browser.goto(app);
-  await browser.press('Sign in with your passport');
-  await browser.press('Test Wallet');
-  await browser.fill('name', 'Ada Example');
-  await browser.fill('email', 'ada@example.org');
-  await browser.press(firstYes);
-  await browser.says('Keep your recovery sheet'); // Firefox's virtual passkey is not backed up
+  const browser = await firefox(t)
+  await suggest(t)
+  const app = await startApplication(t, 'Fox Shop')
+  await browser.goto(app)
+  await browser.press('Sign in with your passport')
+  await browser.press('Test Wallet')
+  await browser.fill('name', 'Ada Example')
+  await browser.fill('email', 'ada@example.org')
+  await browser.press(firstYes)
+  await browser.says('Keep your recovery sheet') // Firefox's virtual passkey is not backed up
+
   const [id, ...words] = await browser.run(
-    'return [...document.querySelectorAll(".sheet .code, .sheet li")].map((e) => e.textContent.split(" ").at(-1))');
-  await browser.press('I have my sheet');
-  await browser.says('Check your sheet');
+    'return [...document.querySelectorAll(".sheet .code, .sheet li")].map((e) => e.textContent.split(" ").at(-1))',
+  )
+  await browser.press('I have my sheet')
+  await browser.says('Check your sheet')
   for (const name of await browser.run('return [...document.querySelectorAll("main input")].map((e) => e.name)')) {
-    await browser.fill(name, name.startsWith('w') ? words[name.slice(1) - 1] : id.slice(-6));
+    await browser.fill(name, name.startsWith('w') ? words[name.slice(1) - 1] : id.slice(-6))
   }
-  await browser.press('Continue');
-  await browser.says('ada@example.org');
-  await browser.goto(`${app}/login`);
-  await browser.press('Sign in');
-  await until('her second sign-in', async () => (await browser.run('return document.body.innerText')).startsWith(id));
-});
+
+  await browser.press('Continue')
+  await browser.says('ada@example.org')
+  await browser.goto(`${app}/login`)
+  await browser.press('Sign in')
+  await until('her second sign-in', async () => (await browser.run('return document.body.innerText')).startsWith(id))
+})

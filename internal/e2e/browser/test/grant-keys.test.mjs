@@ -1,88 +1,93 @@
 // Tests the key that signs grants: P-256 for a new passkey, and Ed25519 for a passkey of the release a74ec59.
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { Gate, GateSession } from '../../../../registry/client/js/index.js';
-import { firefox } from '../lib/firefox.mjs';
-import { newPhone, test, testbed } from '../lib/index.mjs';
-import { repository } from '../lib/testbed.mjs';
-import { addFolder, openAsGrantee, openLink, requestLink, signerOf, waitForGrant } from './steps-grants.mjs';
-import { createPassport, unlockWallet, visit } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Gate, GateSession } from '../../../../registry/client/js/index.js'
+import { firefox } from '../lib/firefox.mjs'
+import { newPhone, test, testbed } from '../lib/index.mjs'
+import { repository } from '../lib/testbed.mjs'
+import { addFolder, openAsGrantee, openLink, requestLink, signerOf, waitForGrant } from './steps-grants.mjs'
+import { createPassport, unlockWallet, visit } from './steps-passport.mjs'
 
 /** Makes a passport with the modules of a release in place of the host's, and opens it with the host's. */
 async function beginWithRelease(phone, release, options) {
-  const dir = mkdtempSync(join(testbed.dir, release));
-  const archive = execFileSync('git', ['archive', release, 'internal/apps/webwallet/page', 'registry/client/js'],
-    { cwd: repository, maxBuffer: 1 << 26 });
-  execFileSync('tar', ['-x', '-C', dir], { input: archive });
+  const dir = mkdtempSync(join(testbed.dir, release))
+  const archive = execFileSync('git', ['archive', release, 'internal/apps/webwallet/page', 'registry/client/js'], {
+    cwd: repository,
+    maxBuffer: 1 << 26,
+  })
+  execFileSync('tar', ['-x', '-C', dir], { input: archive })
 
-  const prefix = `/files/${release}`;
+  const prefix = `/files/${release}`
   await phone.page.route('**/files/**/main.js', (route) =>
-    route.fulfill({ contentType: 'text/javascript', body: `import '${prefix}/internal/apps/webwallet/page/main.js'` }));
+    route.fulfill({ contentType: 'text/javascript', body: `import '${prefix}/internal/apps/webwallet/page/main.js'` }),
+  )
   await phone.page.route(`**${prefix}/**`, (route) =>
-    route.fulfill({ path: new URL(route.request().url()).pathname.replace(prefix, dir) }));
-  await createPassport(phone, options);
-  await phone.page.unrouteAll({ behavior: 'wait' });
+    route.fulfill({ path: new URL(route.request().url()).pathname.replace(prefix, dir) }),
+  )
+  await createPassport(phone, options)
+  await phone.page.unrouteAll({ behavior: 'wait' })
 
-  await phone.page.goto('about:blank');
-  await phone.open();
-  await unlockWallet(phone);
+  await phone.page.goto('about:blank')
+  await phone.open()
+  await unlockWallet(phone)
 }
 
 /** Gives the shop a grant, and revokes it. Returns the alg in its header. */
 async function grantAndRevoke(phone) {
-  await addFolder(phone, 'Receipts');
-  await openLink(phone, await requestLink(), 'Corner Shop asks for your data');
-  await phone.page.getByRole('button', { name: /^Yes/ }).click();
-  const name = await waitForGrant(phone);
+  await addFolder(phone, 'Receipts')
+  await openLink(phone, await requestLink(), 'Corner Shop asks for your data')
+  await phone.page.getByRole('button', { name: /^Yes/ }).click()
+  const name = await waitForGrant(phone)
 
-  const gate = await Gate.discover({ id: testbed.vault.id, record: { endpoints: [{ url: `${testbed.vault.url}/` }] } });
-  const { grant } = await new GateSession(gate, await signerOf(testbed.shop), `grant:${name}`).token();
+  const gate = await Gate.discover({ id: testbed.vault.id, record: { endpoints: [{ url: `${testbed.vault.url}/` }] } })
+  const { grant } = await new GateSession(gate, await signerOf(testbed.shop), `grant:${name}`).token()
 
-  await phone.open();
-  await unlockWallet(phone);
-  await visit(phone, '#/permissions', 'Permissions');
-  const revoke = phone.page.getByRole('button', { name: /: Corner Shop$/ });
-  await revoke.click();
-  await revoke.waitFor({ state: 'detached' });
-  await assert.rejects(openAsGrantee(name), { reason: 'revoked' });
+  await phone.open()
+  await unlockWallet(phone)
+  await visit(phone, '#/permissions', 'Permissions')
 
-  return JSON.parse(Buffer.from(grant.split('.')[0], 'base64url')).alg;
+  const revoke = phone.page.getByRole('button', { name: /: Corner Shop$/ })
+  await revoke.click()
+  await revoke.waitFor({ state: 'detached' })
+  await assert.rejects(openAsGrantee(name), { reason: 'revoked' })
+
+  return JSON.parse(Buffer.from(grant.split('.')[0], 'base64url')).alg
 }
 
 for (const prf of [true, false]) {
-  const passkey = prf ? 'passkey' : 'passkey without PRF';
+  const passkey = prf ? 'passkey' : 'passkey without PRF'
 
   test(`grant keys: a new ${passkey} grants with ES256, and revokes`, async () => {
-    const phone = await newPhone({ prf });
-    await createPassport(phone, { prf });
-    assert.equal(await grantAndRevoke(phone), 'ES256');
-  });
+    const phone = await newPhone({ prf })
+    await createPassport(phone, { prf })
+    assert.equal(await grantAndRevoke(phone), 'ES256')
+  })
 
   test(`grant keys: a ${passkey} of a74ec59 opens, grants with Ed25519, and revokes`, async () => {
-    const phone = await newPhone({ prf });
-    await beginWithRelease(phone, 'a74ec590', { prf });
-    assert.equal(await grantAndRevoke(phone), 'Ed25519');
-  });
+    const phone = await newPhone({ prf })
+    await beginWithRelease(phone, 'a74ec590', { prf })
+    assert.equal(await grantAndRevoke(phone), 'Ed25519')
+  })
 }
 
 test('grant keys: Chromium and Firefox derive the key of FORMAT.md', async (t) => {
-  const [, want] = readFileSync(join(repository, 'registry/FORMAT.md'), 'utf8').match(/^grant-p256 +(\w+)$/m);
+  const [, want] = readFileSync(join(repository, 'registry/FORMAT.md'), 'utf8').match(/^grant-p256 +(\w+)$/m)
   const derive = async () => {
-    const load = (path) => import(new URL(path, document.scripts[0].src).href);
-    const { deriveGrantKey } = await load('model/grant-key.js');
-    const { fromCryptoKeys, verify } = await load('../../../../registry/client/js/keys.js');
-    const secret = new Uint8Array(32).fill(7);
-    const key = await fromCryptoKeys(await deriveGrantKey(secret));
-    return { multikey: key.multikey, signs: await verify(key.multikey, 'ES256', await key.sign(secret), secret) };
-  };
+    const load = (path) => import(new URL(path, document.scripts[0].src).href)
+    const { deriveGrantKey } = await load('model/grant-key.js')
+    const { fromCryptoKeys, verify } = await load('../../../../registry/client/js/keys.js')
+    const secret = new Uint8Array(32).fill(7)
+    const key = await fromCryptoKeys(await deriveGrantKey(secret))
+    return { multikey: key.multikey, signs: await verify(key.multikey, 'ES256', await key.sign(secret), secret) }
+  }
 
-  const phone = await newPhone();
-  await phone.open();
-  assert.deepEqual(await phone.page.evaluate(derive), { multikey: want, signs: true });
+  const phone = await newPhone()
+  await phone.open()
+  assert.deepEqual(await phone.page.evaluate(derive), { multikey: want, signs: true })
 
-  const browser = await firefox(t);
-  await browser.goto(testbed.wallet.url);
-  assert.deepEqual(await browser.run(`return (${derive})()`), { multikey: want, signs: true });
-});
+  const browser = await firefox(t)
+  await browser.goto(testbed.wallet.url)
+  assert.deepEqual(await browser.run(`return (${derive})()`), { multikey: want, signs: true })
+})

@@ -1,177 +1,230 @@
-// Tests offers: a company publishes, the host collects, and the holder wishes, looks, accepts, and sees what she is owed.
-import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { join } from 'node:path';
-import { dropResponse, fetchJSON, fetchText, hostURL } from '../lib/http.mjs';
-import { check, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs';
-import { addFolder, downloadWith, upload, waitForText } from './steps-grants.mjs';
-import { createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+// Tests offers: a company publishes, the host collects, and the holder wishes, looks, accepts, and sees what she is
+// owed.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { dropResponse, fetchJSON, fetchText, hostURL } from '../lib/http.mjs'
+import { check, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { addFolder, downloadWith, upload, waitForText } from './steps-grants.mjs'
+import { createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
 
-const markup = '<img src=x onerror=alert(1)> Tandems for less';
+const markup = '<img src=x onerror=alert(1)> Tandems for less'
 
 /** Registers a company whose domain is a server of this process. */
 async function company(t, name, serve) {
-  const server = createServer(serve);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
-  const domain = `localhost:${server.address().port}`;
-  const use = 'ServicePersonalisation:PurchasesAndSpendingHabit';
-  return { ...await register(name, `--role recipient --domain ${domain} --use ${use}`), domain };
+  const server = createServer(serve)
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+
+  const domain = `localhost:${server.address().port}`
+  const use = 'ServicePersonalisation:PurchasesAndSpendingHabit'
+  return { ...(await register(name, `--role recipient --domain ${domain} --use ${use}`)), domain }
 }
 
-/** Two companies beside the shop: one with offers, and one whose domain never answers. Returns the first one's requests. */
+/**
+ * Two companies beside the shop: one with offers, and one whose domain never answers. Returns the first one's requests.
+ */
 async function publish(t) {
   const file = join(testbed.dir, 'offers-of-cycles')
-  const asked = [];
-  let served = '';
+  const asked = []
+  let served = ''
   const [cycles] = await Promise.all([
     company(t, 'City Cycles', (request, answer) => answer.end(served, () => asked.push(request.url))),
     company(t, 'A Silent Shop', () => {}),
-  ]);
+  ])
   const cases = [
-    { id: 'tandem', title: markup, tag: 'tandem', gives: ['--discount', '10'] }, { id: 'ride', title: 'Tell us how you ride', tag: 'tandem', gives: ['--pay', '2.50/EUR/P30D'] },
+    { id: 'tandem', title: markup, tag: 'tandem', gives: ['--discount', '10'] },
+    { id: 'ride', title: 'Tell us how you ride', tag: 'tandem', gives: ['--pay', '2.50/EUR/P30D'] },
     { id: 'bell', title: 'A bell', tag: 'bell', gives: ['--pay', '99/EUR/once'] },
-  ];
+  ]
+
   for (const { id, title, tag, gives } of cases) {
-    await dcann(['offer', 'add', '--file', file, '--key', cycles.key, '--id', id, '--title', title, '--tag', tag, ...gives,
-      '--purpose', 'ServicePersonalisation', '--class', 'PurchasesAndSpendingHabit', '--life', 'P90D',
-      '--redirect-uri', `http://${cycles.domain}/accepted`, cycles.id]);
+    await dcann([
+      'offer',
+      'add',
+      '--file',
+      file,
+      '--key',
+      cycles.key,
+      '--id',
+      id,
+      '--title',
+      title,
+      '--tag',
+      tag,
+      ...gives,
+      '--purpose',
+      'ServicePersonalisation',
+      '--class',
+      'PurchasesAndSpendingHabit',
+      '--life',
+      'P90D',
+      '--redirect-uri',
+      `http://${cycles.domain}/accepted`,
+      cycles.id,
+    ])
   }
-  served = readFileSync(file, 'utf8');
+
+  served = readFileSync(file, 'utf8')
   await until('the host to collect', async () => {
-    const list = await fetchText(hostURL('/v1/offers'));
-    return list.includes('City Cycles') && list.includes('Corner Shop');
-  });
-  return asked;
+    const list = await fetchText(hostURL('/v1/offers'))
+    return list.includes('City Cycles') && list.includes('Corner Shop')
+  })
+  return asked
 }
 
 const titlesIn = (phone, heading) =>
-  phone.page.locator('section', { has: phone.page.getByRole('heading', { name: heading }) }).locator('.row-title').allInnerTexts();
+  phone.page
+    .locator('section', { has: phone.page.getByRole('heading', { name: heading }) })
+    .locator('.row-title')
+    .allInnerTexts()
 
 /** Loads the wallet anew, and signs in. */
 async function reopen(phone, hash, title) {
-  await phone.page.goto('about:blank');
-  await phone.open(hash);
-  await press(phone, 'Open my passport');
-  await waitForScreen(phone, title);
+  await phone.page.goto('about:blank')
+  await phone.open(hash)
+  await press(phone, 'Open my passport')
+  await waitForScreen(phone, title)
 }
 
 test('she finds offers by a wish and a tag, tells nobody before her yes, and sees what she is owed', async (t) => {
-  const phone = await newPhone();
-  const [asked] = await Promise.all([publish(t), createPassport(phone)]);
-  await addFolder(phone, 'Receipts', { tags: 'groceries' });
-  await upload(phone, ['2026.json', '{"Shoes":38}']);
+  const phone = await newPhone()
+  const [asked] = await Promise.all([publish(t), createPassport(phone)])
+  await addFolder(phone, 'Receipts', { tags: 'groceries' })
+  await upload(phone, ['2026.json', '{"Shoes":38}'])
 
-  await followLink(phone, 'Benefits');
-  await waitForScreen(phone, 'Benefits');
-  await check(phone.page, 'benefits');
-  await followLink(phone, 'My wishes');
-  await waitForScreen(phone, 'My wishes');
-  await press(phone, 'Add the wish');
-  await waitForError(phone, 'Name the thing that you are looking for');
-  markSecret('green tandem');
-  await phone.page.getByLabel('What are you looking for?').fill(' a green  tandem ');
-  await phone.page.getByLabel('Until the end of').selectOption({ index: 3 });
-  const stored = phone.page.waitForRequest((request) => request.method() === 'PUT' && request.url().endsWith('.sealed'));
-  await press(phone, 'Add the wish');
-  await phone.page.getByRole('button', { name: 'Remove: a green tandem' }).waitFor();
-  await check(phone.page, 'wishes');
-  const put = await stored;
-  const url = put.url();
-  const headers = await put.allHeaders();
-  const inVault = await fetchText(url, { headers: { authorization: headers.authorization } });
-  assert.ok(inVault.length > 3000 && !inVault.includes('tandem'), 'her vault cannot read the wish');
+  await followLink(phone, 'Benefits')
+  await waitForScreen(phone, 'Benefits')
+  await check(phone.page, 'benefits')
+  await followLink(phone, 'My wishes')
+  await waitForScreen(phone, 'My wishes')
+  await press(phone, 'Add the wish')
+  await waitForError(phone, 'Name the thing that you are looking for')
+  markSecret('green tandem')
+  await phone.page.getByLabel('What are you looking for?').fill(' a green  tandem ')
+  await phone.page.getByLabel('Until the end of').selectOption({ index: 3 })
 
-  await phone.clearStorage();
-  await reopen(phone, '#/offers', 'Offers');
-  assert.deepEqual(await titlesIn(phone, 'For you (3)'), ['Tell us how you ride', 'Pick our coffee', markup]);
-  assert.ok((await titlesIn(phone, 'Other offers')).includes('A bell'));
-  await check(phone.page, 'offers');
+  const stored = phone.page.waitForRequest((request) => request.method() === 'PUT' && request.url().endsWith('.sealed'))
+  await press(phone, 'Add the wish')
+  await phone.page.getByRole('button', { name: 'Remove: a green tandem' }).waitFor()
+  await check(phone.page, 'wishes')
 
-  // Opening an offer makes no request. The wallet looks at the holder's own passport regularly, and the browser at the icon.
-  const before = phone.requests.length;
-  await followLink(phone, 'Tandems for less');
-  await waitForScreen(phone, 'An offer of City Cycles');
-  await check(phone.page, 'offer');
-  const sent = phone.requests.slice(before).map((r) => r.url());
-  assert.deepEqual(sent.filter((to) => !to.startsWith(testbed.xz.url) && !to.endsWith('/icon.svg')), []);
-  await press(phone, 'Choose what to share');
-  await press(phone, 'No, decline');
-  await waitForScreen(phone, 'Offers');
-  const lookUps = phone.requests.filter((r) => r.url().includes('/v1/records/')).map((r) => decodeURIComponent(r.url()));
-  const cycles = (await phone.page.getByRole('link', { name: 'A bell' }).getAttribute('href')).split('/')[2];
-  assert.deepEqual(lookUps.filter((to) => to.includes(cycles) || to.includes(testbed.shop.id)), []);
-  assert.deepEqual(new Set(asked), new Set(['/.well-known/dcann-offers']));
+  const put = await stored
+  const url = put.url()
+  const headers = await put.allHeaders()
+  const inVault = await fetchText(url, { headers: { authorization: headers.authorization } })
+  assert.ok(inVault.length > 3000 && !inVault.includes('tandem'), 'her vault cannot read the wish')
 
-  await followLink(phone, 'Pick our coffee');
-  await waitForScreen(phone, 'An offer of Corner Shop');
-  await press(phone, 'Choose what to share');
-  await waitForText(phone, 'Your answer');
-  await check(phone.page, 'offer-answer');
+  await phone.clearStorage()
+  await reopen(phone, '#/offers', 'Offers')
+  assert.deepEqual(await titlesIn(phone, 'For you (3)'), ['Tell us how you ride', 'Pick our coffee', markup])
+  assert.ok((await titlesIn(phone, 'Other offers')).includes('A bell'))
+  await check(phone.page, 'offers')
 
-  // The vault takes the holder's yes, but its answer is lost. She opens the offer again, and goes to the shop with the same grant.
-  const beans = new URL(phone.page.url()).hash;
-  await phone.page.route(`${testbed.vault.url}/dcann/grants`, dropResponse, { times: 1 });
-  await press(phone, 'Yes, allow');
-  await waitForError(phone, 'The vault does not answer');
-  await visit(phone, '#/benefits', 'Benefits');
-  await visit(phone, beans, 'An offer of Corner Shop');
-  await press(phone, 'Choose what to share');
-  await waitForText(phone, 'You have accepted this offer');
-  await check(phone.page, 'offer-accepted');
-  await press(phone, 'Go to Corner Shop');
-  const welcome = phone.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access');
-  await welcome.waitFor();
+  // Opening an offer makes no request. The wallet looks at the holder's own passport regularly, and the browser at the
+  // icon.
+  const before = phone.requests.length
+  await followLink(phone, 'Tandems for less')
+  await waitForScreen(phone, 'An offer of City Cycles')
+  await check(phone.page, 'offer')
+
+  const sent = phone.requests.slice(before).map((r) => r.url())
+  assert.deepEqual(
+    sent.filter((to) => !to.startsWith(testbed.xz.url) && !to.endsWith('/icon.svg')),
+    [],
+  )
+
+  await press(phone, 'Choose what to share')
+  await press(phone, 'No, decline')
+  await waitForScreen(phone, 'Offers')
+
+  const lookUps = phone.requests.filter((r) => r.url().includes('/v1/records/')).map((r) => decodeURIComponent(r.url()))
+  const cycles = (await phone.page.getByRole('link', { name: 'A bell' }).getAttribute('href')).split('/')[2]
+  assert.deepEqual(
+    lookUps.filter((to) => to.includes(cycles) || to.includes(testbed.shop.id)),
+    [],
+  )
+  assert.deepEqual(new Set(asked), new Set(['/.well-known/dcann-offers']))
+
+  await followLink(phone, 'Pick our coffee')
+  await waitForScreen(phone, 'An offer of Corner Shop')
+  await press(phone, 'Choose what to share')
+  await waitForText(phone, 'Your answer')
+  await check(phone.page, 'offer-answer')
+
+  // The vault takes the holder's yes, but its answer is lost. She opens the offer again, and goes to the shop with the
+  // same grant.
+  const beans = new URL(phone.page.url()).hash
+  await phone.page.route(`${testbed.vault.url}/dcann/grants`, dropResponse, { times: 1 })
+  await press(phone, 'Yes, allow')
+  await waitForError(phone, 'The vault does not answer')
+  await visit(phone, '#/benefits', 'Benefits')
+  await visit(phone, beans, 'An offer of Corner Shop')
+  await press(phone, 'Choose what to share')
+  await waitForText(phone, 'You have accepted this offer')
+  await check(phone.page, 'offer-accepted')
+  await press(phone, 'Go to Corner Shop')
+
+  const welcome = phone.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access')
+  await welcome.waitFor()
 
   // What the holder has taken back, she can accept anew.
-  await reopen(phone, beans, 'An offer of Corner Shop');
-  await followLink(phone, 'See the permission');
-  await press(phone, 'Take this permission back');
-  await waitForText(phone, 'This permission has ended for good');
-  await visit(phone, beans, 'An offer of Corner Shop');
-  await press(phone, 'Choose what to share');
-  await press(phone, 'Yes, allow');
-  await welcome.waitFor();
-  assert.deepEqual(await phone.context.cookies(), [], 'the shop attaches the grant to no session');
+  await reopen(phone, beans, 'An offer of Corner Shop')
+  await followLink(phone, 'See the permission')
+  await press(phone, 'Take this permission back')
+  await waitForText(phone, 'This permission has ended for good')
+  await visit(phone, beans, 'An offer of Corner Shop')
+  await press(phone, 'Choose what to share')
+  await press(phone, 'Yes, allow')
+  await welcome.waitFor()
+  assert.deepEqual(await phone.context.cookies(), [], 'the shop attaches the grant to no session')
 
   // A list in which somebody has raised an amount.
   await phone.page.route('**/v1/offers', async (route) => {
-    const list = await fetchJSON(route.request().url().replace('dcann-wallet.', ''));
-    const { offers } = list.companies.find(({ id }) => id === cycles);
-    const [header, payload, signature] = offers[2].split('.');
-    const raised = Buffer.from(payload, 'base64url').toString().replace('"99"', '"999"');
-    offers[2] = [header, Buffer.from(raised).toString('base64url'), signature].join('.');
-    await route.fulfill({ json: list });
-  });
-  await reopen(phone, `#/offers/${cycles}/bell`, 'This offer cannot be shown');
-  await visit(phone, '#/offers', 'Offers');
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /A bell|999/);
-  await followLink(phone, 'Pick our coffee');
-  await waitForText(phone, 'You have accepted this offer');
+    const list = await fetchJSON(route.request().url().replace('dcann-wallet.', ''))
+    const { offers } = list.companies.find(({ id }) => id === cycles)
+    const [header, payload, signature] = offers[2].split('.')
+    const raised = Buffer.from(payload, 'base64url').toString().replace('"99"', '"999"')
+    offers[2] = [header, Buffer.from(raised).toString('base64url'), signature].join('.')
+    await route.fulfill({ json: list })
+  })
 
-  await visit(phone, '#/owed', 'What I am owed');
-  await waitForText(phone, 'Corner Shop · €0.50');
-  await check(phone.page, 'owed');
-  assert.match(readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'),
-    /\r\n"Corner Shop","did:[^"]+","bciq\w+","beans",.*,"0","1","0.50","EUR","access","","0.50","complete"\r\n[^\n]*"0.00","complete"\r\n$/);
+  await reopen(phone, `#/offers/${cycles}/bell`, 'This offer cannot be shown')
+  await visit(phone, '#/offers', 'Offers')
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), /A bell|999/)
+
+  await followLink(phone, 'Pick our coffee')
+  await waitForText(phone, 'You have accepted this offer')
+
+  await visit(phone, '#/owed', 'What I am owed')
+  await waitForText(phone, 'Corner Shop · €0.50')
+  await check(phone.page, 'owed')
+  assert.match(
+    readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'),
+    /\r\n"Corner Shop","did:[^"]+","bciq\w+","beans",.*,"0","1","0.50","EUR","access","","0.50","complete"\r\n[^\n]*"0.00","complete"\r\n$/,
+  )
 
   // The vault that the holder has left is gone, and with it the grant that has earned the money.
-  await visit(phone, '#/move-vault', 'Move to another vault');
-  await phone.page.getByLabel('Vault Two').check();
-  await press(phone, 'Continue');
-  await press(phone, 'Move now');
-  await waitForScreen(phone, 'You have moved to Vault Two');
-  await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort());
-  await visit(phone, '#/owed', 'What I am owed');
-  await waitForText(phone, 'Your permissions at Vault One are missing here');
-  await check(phone.page, 'owed-incomplete');
-  assert.match(readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'), /"receipts"\r\n[^\n]*"incomplete"\r\n$/);
-  await phone.page.getByLabel('Language').selectOption('de');
-  await visit(phone, '#/offers', 'Angebote');
-  await check(phone.page, 'offers-german');
-  await visit(phone, '#/wishes', 'Meine Wünsche');
-  await press(phone, 'Entfernen: a green tandem');
-  await waitForText(phone, 'Sie haben noch keine Wünsche');
-});
+  await visit(phone, '#/move-vault', 'Move to another vault')
+  await phone.page.getByLabel('Vault Two').check()
+  await press(phone, 'Continue')
+  await press(phone, 'Move now')
+  await waitForScreen(phone, 'You have moved to Vault Two')
+  await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
+  await visit(phone, '#/owed', 'What I am owed')
+  await waitForText(phone, 'Your permissions at Vault One are missing here')
+  await check(phone.page, 'owed-incomplete')
+  assert.match(
+    readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'),
+    /"receipts"\r\n[^\n]*"incomplete"\r\n$/,
+  )
+
+  await phone.page.getByLabel('Language').selectOption('de')
+  await visit(phone, '#/offers', 'Angebote')
+  await check(phone.page, 'offers-german')
+  await visit(phone, '#/wishes', 'Meine Wünsche')
+  await press(phone, 'Entfernen: a green tandem')
+  await waitForText(phone, 'Sie haben noch keine Wünsche')
+})

@@ -1,119 +1,148 @@
 // Tests how many round trips the wallet needs to open, and a tab that is open during an upgrade of its host.
-import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
-import { newPhone, test, testbed, until } from '../lib/index.mjs';
-import { repository } from '../lib/testbed.mjs';
-import { addFolder, requestLink, waitForText } from './steps-grants.mjs';
-import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { newPhone, test, testbed, until } from '../lib/index.mjs'
+import { repository } from '../lib/testbed.mjs'
+import { addFolder, requestLink, waitForText } from './steps-grants.mjs'
+import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
 /**
- * Opens a link, and counts until Yes is shown. It holds each request until the page has nothing else to do, and then lets all
- * go: that is one round. A busy machine can only add rounds. Playwright's own routes would switch the cache off.
+ * Opens a link, and counts until Yes is shown. It holds each request until the page has nothing else to do, and then
+ * lets all go: that is one round. A busy machine can only add rounds. Playwright's own routes would switch the cache
+ * off.
  */
 async function countRounds({ page, cdp }, link, cached) {
-  await page.goto('about:blank');
-  const held = [];
+  await page.goto('about:blank')
+  const held = []
   let rounds = 0
-  let requests = 0;
+  let requests = 0
   const inFlight = new Set()
-  const pass = (requestId) => cdp.send('Fetch.continueRequest', { requestId }).catch(() => {});
+  const pass = (requestId) => cdp.send('Fetch.continueRequest', { requestId }).catch(() => {})
   const listeners = Object.entries({
     'Fetch.requestPaused': (paused) => {
-      if (cached && paused.request.url.includes('/files/')) { pass(paused.requestId); }
-      else { held.push(paused); }
+      if (cached && paused.request.url.includes('/files/')) {
+        pass(paused.requestId)
+      } else {
+        held.push(paused)
+      }
     },
     'Network.loadingFinished': ({ requestId }) => inFlight.delete(requestId),
     'Network.loadingFailed': ({ requestId }) => inFlight.delete(requestId),
-  });
-  for (const [event, listener] of listeners) cdp.on(event, listener);
-  await Promise.all([cdp.send('Network.enable'), cdp.send('Fetch.enable')]);
-  const going = page.goto(`${testbed.wallet.url}/${link}`, { waitUntil: 'commit' });
-  const isDecisionShown = () => page.evaluate(() => new Promise((idle) => void requestIdleCallback(idle, { timeout: 5000 }))
-    .then(() => Boolean(document.querySelector('.decision'))));
-  await until('the first request', () => held.length);
+  })
+
+  for (const [event, listener] of listeners) cdp.on(event, listener)
+  await Promise.all([cdp.send('Network.enable'), cdp.send('Fetch.enable')])
+  const going = page.goto(`${testbed.wallet.url}/${link}`, { waitUntil: 'commit' })
+  const isDecisionShown = () =>
+    page.evaluate(() =>
+      new Promise((idle) => void requestIdleCallback(idle, { timeout: 5000 })).then(() =>
+        Boolean(document.querySelector('.decision')),
+      ),
+    )
+  await until('the first request', () => held.length)
+
   for (;;) {
     for (const { requestId, networkId, resourceType } of held.splice(0)) {
-      if (['Document', 'Script', 'Stylesheet'].includes(resourceType)) inFlight.add(networkId);
-      requests++;
-      void pass(requestId);
+      if (['Document', 'Script', 'Stylesheet'].includes(resourceType)) inFlight.add(networkId)
+      requests++
+      void pass(requestId)
     }
-    rounds++;
-    await going;
-    await until('the answers', () => inFlight.size === 0);
-    await until('the next round', async () => held.length > 0 || await isDecisionShown());
+
+    rounds++
+    await going
+    await until('the answers', () => inFlight.size === 0)
+    await until('the next round', async () => held.length > 0 || (await isDecisionShown()))
+
     // Wait until the page is idle, and starts no more requests.
-    let before;
+    let before
     do {
-      before = held.length;
-      await pause(300);
-      await isDecisionShown();
-    } while (held.length !== before);
-    if (await isDecisionShown()) break;
+      before = held.length
+      await pause(300)
+      await isDecisionShown()
+    } while (held.length !== before)
+    if (await isDecisionShown()) break
   }
-  await cdp.send('Fetch.disable');
-  for (const [event, listener] of listeners) cdp.off(event, listener);
-  const missed = await page.evaluate(() => performance.getEntries().filter((e) => e.name.includes('/files/') && e.transferSize));
-  return { rounds, requests: requests + (cached ? missed.length : 0) };
+
+  await cdp.send('Fetch.disable')
+  for (const [event, listener] of listeners) cdp.off(event, listener)
+  const missed = await page.evaluate(() =>
+    performance.getEntries().filter((e) => e.name.includes('/files/') && e.transferSize),
+  )
+  return { rounds, requests: requests + (cached ? missed.length : 0) }
 }
 
 test("a company's link shows Yes within six rounds, and the next within four rounds and ten requests", async (t) => {
   let first
-  let again;
+  let again
   for (let tries = 0; tries < 5; tries++) {
-    const phone = await newPhone();
-    first = await countRounds(phone, await requestLink(), false);
-    again = await countRounds(phone, await requestLink(), true);
-if (first.rounds <= 6 && again.rounds <= 4) break;
+    const phone = await newPhone()
+    first = await countRounds(phone, await requestLink(), false)
+    again = await countRounds(phone, await requestLink(), true)
+    if (first.rounds <= 6 && again.rounds <= 4) break
   }
-  const counts = JSON.stringify({ first, again });
-  t.diagnostic(counts);
-  assert.ok(first.rounds <= 6 && again.rounds <= 4 && again.requests <= 10, counts);
-});
+
+  const counts = JSON.stringify({ first, again })
+  t.diagnostic(counts)
+  assert.ok(first.rounds <= 6 && again.rounds <= 4 && again.requests <= 10, counts)
+})
 
 test('what 895a4e1 has stored opens, a tab follows each upgrade to the same place, and Lock locks all tabs', async () => {
   const old = join(testbed.dir, '895a4e1')
-  const wallet = 'internal/apps/webwallet';
-  mkdirSync(old);
-  const archive = execFileSync('git', ['archive', '895a4e1f', `${wallet}/page`, 'registry/client/js'],
-    { cwd: repository, maxBuffer: 1 << 26 });
-  execFileSync('tar', ['-x', '-C', old], { input: archive });
-  const phone = await newPhone();
-  // The document is the host's, since Chromium lets no other reach loopback. It runs the earlier modules, at their paths.
-  await phone.page.route('**/files/**/main.js', (route) => route.fulfill({ contentType: 'text/javascript', body: "import '/page/main.js'" }));
-  await phone.page.route(({ pathname }) => /^\/(page|registry)\/.*\.js$/.test(pathname), (route) => {
-    const { pathname } = new URL(route.request().url());
-    return route.fulfill({ path: join(old, pathname.startsWith('/page/') ? wallet : '', pathname) });
-  });
-  await createPassport(phone);
-  await addFolder(phone, 'Kept');
-  await phone.page.unrouteAll({ behavior: 'wait' });
+  const wallet = 'internal/apps/webwallet'
+  mkdirSync(old)
 
-  await visit(phone, '#/history', 'Welcome back');
-  phone.requests.length = 0; // those of the earlier release
-  await unlockWallet(phone);
-  await waitForScreen(phone, 'History');
-  await visit(phone, '#/data', 'My data');
-  await waitForText(phone, 'Kept');
+  const archive = execFileSync('git', ['archive', '895a4e1f', `${wallet}/page`, 'registry/client/js'], {
+    cwd: repository,
+    maxBuffer: 1 << 26,
+  })
+  execFileSync('tar', ['-x', '-C', old], { input: archive })
+
+  const phone = await newPhone()
+
+  // The document is the host's, since Chromium lets no other reach loopback. It runs the earlier modules, at their
+  // paths.
+  await phone.page.route('**/files/**/main.js', (route) =>
+    route.fulfill({ contentType: 'text/javascript', body: "import '/page/main.js'" }),
+  )
+  await phone.page.route(
+    ({ pathname }) => /^\/(page|registry)\/.*\.js$/.test(pathname),
+    (route) => {
+      const { pathname } = new URL(route.request().url())
+      return route.fulfill({ path: join(old, pathname.startsWith('/page/') ? wallet : '', pathname) })
+    },
+  )
+
+  await createPassport(phone)
+  await addFolder(phone, 'Kept')
+  await phone.page.unrouteAll({ behavior: 'wait' })
+
+  await visit(phone, '#/history', 'Welcome back')
+  phone.requests.length = 0 // those of the earlier release
+  await unlockWallet(phone)
+  await waitForScreen(phone, 'History')
+  await visit(phone, '#/data', 'My data')
+  await waitForText(phone, 'Kept')
 
   // The next release has none of these files. Its page is this one again.
-  await phone.page.route('**/files/**', (route) => route.fulfill({ status: 404 }), { times: 1 });
-  await phone.page.route('**/ui/upgrade.js', (route) => route.fulfill({ status: 404 }), { times: 1 });
-  await visit(phone, '#/help', 'Help');
-  await phone.page.getByRole('button', { name: 'Lock' }).waitFor({ state: 'detached' });
-  await visit(phone, '#/welcome', 'Welcome back');
-  await unlockWallet(phone);
+  await phone.page.route('**/files/**', (route) => route.fulfill({ status: 404 }), { times: 1 })
+  await phone.page.route('**/ui/upgrade.js', (route) => route.fulfill({ status: 404 }), { times: 1 })
+  await visit(phone, '#/help', 'Help')
+  await phone.page.getByRole('button', { name: 'Lock' }).waitFor({ state: 'detached' })
+  await visit(phone, '#/welcome', 'Welcome back')
+  await unlockWallet(phone)
 
   // Only the first tab has the passkey, so the second gets the button from the wallet's own frame.
-  const tab = await phone.context.newPage();
-  await tab.goto(`${testbed.wallet.url}/#/help`);
-  await tab.getByRole('heading', { name: 'Help' }).waitFor();
+  const tab = await phone.context.newPage()
+  await tab.goto(`${testbed.wallet.url}/#/help`)
+  await tab.getByRole('heading', { name: 'Help' }).waitFor()
   await tab.evaluate(async () => {
-const { drawFrame } = await import(new URL('ui/frame.js', document.scripts[0].src));
-return drawFrame({ access: 'public' }, {});
-});
-  await press({ page: tab }, 'Lock');
-  await waitForScreen(phone, 'Welcome back');
-});
+    const { drawFrame } = await import(new URL('ui/frame.js', document.scripts[0].src))
+    return drawFrame({ access: 'public' }, {})
+  })
+
+  await press({ page: tab }, 'Lock')
+  await waitForScreen(phone, 'Welcome back')
+})

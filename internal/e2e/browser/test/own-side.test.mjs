@@ -1,244 +1,300 @@
-// Tests trouble on the holder's own side: an app's embedded browser, a small screen, a wrong clock, an unreliable connection, an outdated wallet.
-import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
-import { createServer, request } from 'node:http';
-import { join } from 'node:path';
-import { shapes } from '../../../../registry/client/js/shapes.js';
-import { check, dcann, newPhone, register, test, testbed } from '../lib/index.mjs';
-import { addFolder, downloadWith, openAsGrantee, requestLink, upload, waitForRedirect, waitForText } from './steps-grants.mjs';
-import { asOtherDevice, grantOne } from './steps-move.mjs';
-import { answerDialog, createPassport, expandOtherOptions, followLink, press, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+// Tests trouble on the holder's own side: an app's embedded browser, a small screen, a wrong clock, an unreliable
+// connection, an outdated wallet.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
+import { createServer, request } from 'node:http'
+import { join } from 'node:path'
+import { shapes } from '../../../../registry/client/js/shapes.js'
+import { check, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
+import {
+  addFolder,
+  downloadWith,
+  openAsGrantee,
+  requestLink,
+  upload,
+  waitForRedirect,
+  waitForText,
+} from './steps-grants.mjs'
+import { asOtherDevice, grantOne } from './steps-move.mjs'
+import {
+  answerDialog,
+  createPassport,
+  expandOtherOptions,
+  followLink,
+  press,
+  unlockWallet,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
-const question = 'Corner Shop asks for your data';
-const viewport = { width: 390, height: 844 };
+const question = 'Corner Shop asks for your data'
+const viewport = { width: 390, height: 844 }
 
 test("an app's embedded browser sends her to her own, with the request", async () => {
-  const link = await requestLink();
-  const address = `${testbed.wallet.url}/${link}`;
-  const advice = 'open this page in your browser';
+  const link = await requestLink()
+  const address = `${testbed.wallet.url}/${link}`
+  const advice = 'open this page in your browser'
 
-  const ios = await newPhone({ viewport });
+  const ios = await newPhone({ viewport })
   await ios.page.addInitScript(() => {
-    navigator.credentials.create = () => Promise.reject(new DOMException('', 'NotAllowedError'));
-    navigator.credentials.get = navigator.credentials.create;
-    Object.defineProperty(navigator, 'userActivation', { value: { isActive: true } }); // however slow this machine is
-  });
-  await ios.open(link);
-  await waitForScreen(ios, question);
-  assert.equal(ios.page.url(), address);
-  await press(ios, 'Open my passport');
-  await waitForError(ios, advice);
-  await check(ios.page, 'embedded-prompt');
+    navigator.credentials.create = () => Promise.reject(new DOMException('', 'NotAllowedError'))
+    navigator.credentials.get = navigator.credentials.create
+    Object.defineProperty(navigator, 'userActivation', { value: { isActive: true } }) // however slow this machine is
+  })
+
+  await ios.open(link)
+  await waitForScreen(ios, question)
+  assert.equal(ios.page.url(), address)
+
+  await press(ios, 'Open my passport')
+  await waitForError(ios, advice)
+  await check(ios.page, 'embedded-prompt')
 
   // The prompt fails on a screen with another address.
-  await expandOtherOptions(ios);
-  await followLink(ios, 'Get a passport');
-  await ios.page.getByLabel(/^Test country XZ/).check();
-  await press(ios, 'Start without a recovery sheet');
-  await waitForError(ios, advice);
-  assert.equal(ios.page.url(), address);
+  await expandOtherOptions(ios)
+  await followLink(ios, 'Get a passport')
+  await ios.page.getByLabel(/^Test country XZ/).check()
+  await press(ios, 'Start without a recovery sheet')
+  await waitForError(ios, advice)
+  assert.equal(ios.page.url(), address)
 
-  const android = await newPhone({ viewport, permissions: ['clipboard-read', 'clipboard-write'] });
-  await android.page.addInitScript(() => delete window.PublicKeyCredential);
-  await android.open(link);
-  await waitForText(android, advice);
-  await check(android.page, 'embedded-no-passkeys', { first: true });
-  await press(android, 'Copy the link');
-  await android.page.getByText('The link is copied').waitFor();
-  assert.equal(await android.page.evaluate(() => navigator.clipboard.readText()), address);
-  assert.equal(android.page.url(), address);
-});
+  const android = await newPhone({ viewport, permissions: ['clipboard-read', 'clipboard-write'] })
+  await android.page.addInitScript(() => delete window.PublicKeyCredential)
+  await android.open(link)
+  await waitForText(android, advice)
+  await check(android.page, 'embedded-no-passkeys', { first: true })
+  await press(android, 'Copy the link')
+  await android.page.getByText('The link is copied').waitFor()
+  assert.equal(await android.page.evaluate(() => navigator.clipboard.readText()), address)
+  assert.equal(android.page.url(), address)
+})
 
 test("the consent screen's first view has what she decides on, in each language", async () => {
-  const name = 'Hanseatische Versandhandelsgesellschaft mbH';
-  const classes = Object.values(shapes).map((shape) => shape.class);
-  const use = `ServicePersonalisation:${classes.map((iri) => iri.split('#')[1]).join('+')}`;
-  const by = await register(name, `--role recipient --domain versand.example --use ${use}`);
-  const link = await requestLink({ by, redirect_uri: 'https://versand.example/', detail: {
-    actions: ['read', 'append', 'subscribe'], class: classes, shapes: Object.keys(shapes), since: '2026-01', onward: 'processors',
-  } });
+  const name = 'Hanseatische Versandhandelsgesellschaft mbH'
+  const classes = Object.values(shapes).map((shape) => shape.class)
+  const use = `ServicePersonalisation:${classes.map((iri) => iri.split('#')[1]).join('+')}`
+  const by = await register(name, `--role recipient --domain versand.example --use ${use}`)
+  const link = await requestLink({
+    by,
+    redirect_uri: 'https://versand.example/',
+    detail: {
+      actions: ['read', 'append', 'subscribe'],
+      class: classes,
+      shapes: Object.keys(shapes),
+      since: '2026-01',
+      onward: 'processors',
+    },
+  })
   const facts = {
     de: [`${name} bittet`, 'versand.example', 'seit Januar 2026', 'Einziger Zweck', '90 Tage, oder', 'Nur an Firmen'],
-    en: [`${name} asks`, 'versand.example', 'since January 2026', 'They use it only for', '90 days, or', 'Only to firms'],
-  };
+    en: [
+      `${name} asks`,
+      'versand.example',
+      'since January 2026',
+      'They use it only for',
+      '90 days, or',
+      'Only to firms',
+    ],
+  }
 
-  const phone = await newPhone({ viewport });
+  const phone = await newPhone({ viewport })
   async function checkFirstView(screen) {
     for (const [language, texts] of Object.entries(facts)) {
-      await phone.page.locator('footer select').selectOption(language);
-      await waitForText(phone, texts[0]);
+      await phone.page.locator('footer select').selectOption(language)
+      await waitForText(phone, texts[0])
+
       // On a short screen the buttons move out of view, so that they cover no fact.
       for (const height of [420, viewport.height]) {
-        await phone.page.setViewportSize({ ...viewport, height });
-        const buttons = await phone.page.locator('.decision').boundingBox();
-        const areInView = buttons.y + buttons.height <= height + 1;
-assert.equal(areInView, height === viewport.height, `the buttons begin at ${buttons.y}`);
+        await phone.page.setViewportSize({ ...viewport, height })
+        const buttons = await phone.page.locator('.decision').boundingBox()
+        const areInView = buttons.y + buttons.height <= height + 1
+        assert.equal(areInView, height === viewport.height, `the buttons begin at ${buttons.y}`)
+
         for (const text of texts) {
-          const box = await phone.page.locator('main').getByText(text).first().boundingBox();
-          assert.ok(box.y >= 0 && box.y + box.height <= buttons.y, `${screen}: "${text}" is not above the buttons`);
+          const box = await phone.page.locator('main').getByText(text).first().boundingBox()
+          assert.ok(box.y >= 0 && box.y + box.height <= buttons.y, `${screen}: "${text}" is not above the buttons`)
         }
       }
     }
-    await check(phone.page, screen, { first: true });
+
+    await check(phone.page, screen, { first: true })
   }
 
-  await phone.open(link);
-  await checkFirstView('consent-newcomer');
-  await createPassport(phone);
-  await checkFirstView('consent-open');
-});
+  await phone.open(link)
+  await checkFirstView('consent-newcomer')
+  await createPassport(phone)
+  await checkFirstView('consent-open')
+})
 
 test('with a wrong clock she grants, signs in and revokes', async () => {
-  const phone = await newPhone();
-  await createPassport(phone);
-  await addFolder(phone, 'Purchases');
+  const phone = await newPhone()
+  await createPassport(phone)
+  await addFolder(phone, 'Purchases')
   for (const seconds of [90, -90, 420, -420, 7200, -7200]) {
-    await phone.page.goto('about:blank');
-    await phone.page.clock.setSystemTime(Date.now() + seconds * 1000);
-    const link = await requestLink({ links: [{ type: 'urn:dcann:signin' }] });
-    await phone.open(link);
-    await press(phone, 'Sign in');
-    await press(phone, 'Yes, allow');
-    await waitForRedirect(phone);
-    const { name } = JSON.parse(await dcann(['fetch', 'grant', '-o', 'json', '--key', testbed.shop.key, link, phone.page.url()]));
-    await openAsGrantee(name);
+    await phone.page.goto('about:blank')
+    await phone.page.clock.setSystemTime(Date.now() + seconds * 1000)
+    const link = await requestLink({ links: [{ type: 'urn:dcann:signin' }] })
+    await phone.open(link)
+    await press(phone, 'Sign in')
+    await press(phone, 'Yes, allow')
+    await waitForRedirect(phone)
 
-    await phone.open('#/permissions');
-    await unlockWallet(phone);
-    await press(phone, 'Take back: Corner Shop');
-    await phone.page.getByText('All taken back').waitFor();
-    await assert.rejects(openAsGrantee(name), { reason: 'revoked' }, `${seconds} s`);
+    const { name } = JSON.parse(
+      await dcann(['fetch', 'grant', '-o', 'json', '--key', testbed.shop.key, link, phone.page.url()]),
+    )
+    await openAsGrantee(name)
+
+    await phone.open('#/permissions')
+    await unlockWallet(phone)
+    await press(phone, 'Take back: Corner Shop')
+    await phone.page.getByText('All taken back').waitFor()
+    await assert.rejects(openAsGrantee(name), { reason: 'revoked' }, `${seconds} s`)
   }
-});
+})
 
 test('a grant that the wallet cannot read is shown, and ends with the others or by its name', async () => {
-  const phone = await newPhone({ viewport });
-  await createPassport(phone);
-  await addFolder(phone, 'Purchases');
-  const plain = await grantOne(phone);
-  let newer = await grantOne(phone);
-  const opaque = await grantOne(phone);
-  const assertRevoked = (name) => assert.rejects(openAsGrantee(name), { reason: 'revoked' });
+  const phone = await newPhone({ viewport })
+  await createPassport(phone)
+  await addFolder(phone, 'Purchases')
+
+  const plain = await grantOne(phone)
+  let newer = await grantOne(phone)
+  const opaque = await grantOne(phone)
+  const assertRevoked = (name) => assert.rejects(openAsGrantee(name), { reason: 'revoked' })
 
   // No gate takes such grants yet, so its listing is changed on the way.
   await phone.page.route(`${testbed.vault.url}/dcann/holder?*`, async (route) => {
-    const response = await route.fetch();
-    const json = await response.json();
+    const response = await route.fetch()
+    const json = await response.json()
     for (const held of json.grants ?? []) {
-      const parts = held.grant.split('.');
-      const content = { ...JSON.parse(Buffer.from(parts[1], 'base64url')), later: true };
-      if (held.name === newer) { held.grant = parts.with(1, Buffer.from(JSON.stringify(content)).toString('base64url')).join('.'); }
-      if (held.name === opaque) held.grant = 'another format';
+      const parts = held.grant.split('.')
+      const content = { ...JSON.parse(Buffer.from(parts[1], 'base64url')), later: true }
+      if (held.name === newer) {
+        held.grant = parts.with(1, Buffer.from(JSON.stringify(content)).toString('base64url')).join('.')
+      }
+      if (held.name === opaque) held.grant = 'another format'
     }
-    await route.fulfill({ response, json });
-  });
-  await visit(phone, '#/permissions', 'Permissions');
-  await waitForText(phone, 'Cannot be read (2)');
-  await waitForText(phone, opaque);
-  await check(phone.page, 'unreadable', { first: true });
+    await route.fulfill({ response, json })
+  })
 
-  await visit(phone, '#/move-vault', 'Move to another vault');
-  await phone.page.getByLabel('Vault Two').check();
-  await press(phone, 'Continue');
-  await waitForText(phone, '2 permissions that this wallet cannot read do not move');
-  await check(phone.page, 'unreadable-move');
+  await visit(phone, '#/permissions', 'Permissions')
+  await waitForText(phone, 'Cannot be read (2)')
+  await waitForText(phone, opaque)
+  await check(phone.page, 'unreadable', { first: true })
+
+  await visit(phone, '#/move-vault', 'Move to another vault')
+  await phone.page.getByLabel('Vault Two').check()
+  await press(phone, 'Continue')
+  await waitForText(phone, '2 permissions that this wallet cannot read do not move')
+  await check(phone.page, 'unreadable-move')
 
   // This browser has kept the grants as it signed them. Another one cannot put them into the holder's copy.
-  await asOtherDevice(phone);
-  await downloadWith(phone, 'Download everything');
-  await waitForError(phone, '2 permissions that this wallet cannot read are not in the copy');
+  await asOtherDevice(phone)
+  await downloadWith(phone, 'Download everything')
+  await waitForError(phone, '2 permissions that this wallet cannot read are not in the copy')
 
   // The end of one is lost, and is repeated when the holder next opens the wallet.
-  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
-  await phone.page.route(`**/dcann/grants/${newer}`, (route) => route.abort(), { times: 1 });
-  await press(phone, 'Take all back');
-  await waitForError(phone, '2 permissions that this wallet cannot read are not taken back');
-  await assertRevoked(plain);
-  await openAsGrantee(newer);
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await waitForText(phone, 'Cannot be read (1)');
-  await assertRevoked(newer);
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
+  await phone.page.route(`**/dcann/grants/${newer}`, (route) => route.abort(), { times: 1 })
+  await press(phone, 'Take all back')
+  await waitForError(phone, '2 permissions that this wallet cannot read are not taken back')
+  await assertRevoked(plain)
 
-  await press(phone, 'Take all back');
-  await waitForError(phone, 'may be theirs too');
-  await check(phone.page, 'unreadable-left');
-  await openAsGrantee(opaque);
-  await visit(phone, `#/permissions/${opaque}`, 'Permissions');
-  await waitForText(phone, opaque);
-  await visit(phone, '#/data', 'My data');
-  await waitForText(phone, 'May be shared');
-  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/);
+  await openAsGrantee(newer)
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await waitForText(phone, 'Cannot be read (1)')
+  await assertRevoked(newer)
 
-  await visit(phone, '#/data/purchases', 'Purchases');
-  await waitForText(phone, opaque);
-  await check(phone.page, 'unreadable-folder');
-  await press(phone, /^Take back: Unknown company/);
-  await waitForText(phone, /^Private$/);
-  await assertRevoked(opaque);
+  await press(phone, 'Take all back')
+  await waitForError(phone, 'may be theirs too')
+  await check(phone.page, 'unreadable-left')
+  await openAsGrantee(opaque)
+  await visit(phone, `#/permissions/${opaque}`, 'Permissions')
+  await waitForText(phone, opaque)
+  await visit(phone, '#/data', 'My data')
+  await waitForText(phone, 'May be shared')
+  assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/)
+
+  await visit(phone, '#/data/purchases', 'Purchases')
+  await waitForText(phone, opaque)
+  await check(phone.page, 'unreadable-folder')
+  await press(phone, /^Take back: Unknown company/)
+  await waitForText(phone, /^Private$/)
+  await assertRevoked(opaque)
 
   // If one outlived its folder, it would come back with it.
-  newer = await grantOne(phone);
-  await visit(phone, '#/data/purchases', 'Purchases');
-  await waitForText(phone, 'Cannot be read (1)');
-  await press(phone, 'Delete folder');
-  await answerDialog(phone, 'Delete folder');
-  await waitForText(phone, 'Nothing here yet');
-  await assertRevoked(newer);
-  await phone.page.unrouteAll({ behavior: 'wait' });
-});
+  newer = await grantOne(phone)
+  await visit(phone, '#/data/purchases', 'Purchases')
+  await waitForText(phone, 'Cannot be read (1)')
+  await press(phone, 'Delete folder')
+  await answerDialog(phone, 'Delete folder')
+  await waitForText(phone, 'Nothing here yet')
+  await assertRevoked(newer)
+  await phone.page.unrouteAll({ behavior: 'wait' })
+})
 
 /** Starts a proxy in front of the vault that cuts each response off after a number of bytes. */
 async function startFlakyProxy(t, every) {
-  const line = { breaks: 0 };
+  const line = { breaks: 0 }
   const proxy = createServer(async (incoming, outgoing) => {
-    const { method, headers } = incoming;
-    const [real] = await once(request(testbed.vault.url + incoming.url, { method, headers }).end(), 'response');
-    outgoing.writeHead(real.statusCode, real.headers);
-    let left = every;
+    const { method, headers } = incoming
+    const [real] = await once(request(testbed.vault.url + incoming.url, { method, headers }).end(), 'response')
+    outgoing.writeHead(real.statusCode, real.headers)
+
+    let left = every
     for await (const chunk of real) {
-      await new Promise((written) => void outgoing.write(chunk.subarray(0, left), written));
-      left -= chunk.length;
+      await new Promise((written) => void outgoing.write(chunk.subarray(0, left), written))
+      left -= chunk.length
       if (left < 0) {
-        line.breaks++;
-        incoming.socket.end();
-return;
+        line.breaks++
+        incoming.socket.end()
+        return
       }
     }
-    outgoing.end();
-  });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => proxy.close().closeAllConnections());
-  return Object.assign(line, { url: `http://127.0.0.1:${proxy.address().port}` });
+
+    outgoing.end()
+  })
+
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => proxy.close().closeAllConnections())
+  return Object.assign(line, { url: `http://127.0.0.1:${proxy.address().port}` })
 }
 
 test('a local file that changes stops no other, and her copy arrives over a line that breaks', async (t) => {
-  const phone = await newPhone({ viewport });
-  await createPassport(phone);
-  await addFolder(phone, 'Purchases');
-  await upload(phone, ['first.txt', 'old']);
+  const phone = await newPhone({ viewport })
+  await createPassport(phone)
+  await addFolder(phone, 'Purchases')
+  await upload(phone, ['first.txt', 'old'])
 
   // The files change while the holder is asked about the first. The large one is not read before it is sent.
-  const paths = ['first.txt', 'small.txt', 'large.bin', 'gone.txt', 'film.bin'].map((name) => join(testbed.dir, name));
-  const [, small, large, gone, film] = paths;
-  const content = Buffer.alloc(14e6, 'a period of 23 letters.');
-  for (const path of paths) writeFileSync(path, path === film ? content : 'new');
-  truncateSync(large, 70e6);
-  const input = phone.page.locator('input[type=file]');
-  // Chromium notes the state of a file when its size is first read.
-  await input.evaluate((element) => element.addEventListener('input', () => [...element.files].map((file) => file.size)));
-  await input.setInputFiles(paths);
-  await phone.page.getByRole('dialog').waitFor();
-  for (const path of [small, large]) utimesSync(path, 1e9, 1e9);
-  rmSync(gone);
-  await phone.page.getByRole('dialog').getByRole('button', { name: 'Replace' }).click();
-  await waitForError(phone, 'on this device: small.txt, large.bin and gone.txt');
-  await waitForText(phone, 'film.bin');
-  await check(phone.page, 'upload-local');
+  const paths = ['first.txt', 'small.txt', 'large.bin', 'gone.txt', 'film.bin'].map((name) => join(testbed.dir, name))
+  const [, small, large, gone, film] = paths
+  const content = Buffer.alloc(14e6, 'a period of 23 letters.')
+  for (const path of paths) writeFileSync(path, path === film ? content : 'new')
+  truncateSync(large, 70e6)
 
-  const line = await startFlakyProxy(t, 4e6);
-  await phone.page.route('**/film.bin', (route) => route.continue({ url: route.request().url().replace(testbed.vault.url, line.url) }));
-  assert.ok(readFileSync(await downloadWith(phone, 'Download this folder')).includes(content));
-  assert.ok(line.breaks >= 3, `${line.breaks} breaks`);
-});
+  const input = phone.page.locator('input[type=file]')
+
+  // Chromium notes the state of a file when its size is first read.
+  await input.evaluate((element) =>
+    element.addEventListener('input', () => [...element.files].map((file) => file.size)),
+  )
+  await input.setInputFiles(paths)
+  await phone.page.getByRole('dialog').waitFor()
+  for (const path of [small, large]) utimesSync(path, 1e9, 1e9)
+  rmSync(gone)
+  await phone.page.getByRole('dialog').getByRole('button', { name: 'Replace' }).click()
+  await waitForError(phone, 'on this device: small.txt, large.bin and gone.txt')
+  await waitForText(phone, 'film.bin')
+  await check(phone.page, 'upload-local')
+
+  const line = await startFlakyProxy(t, 4e6)
+  await phone.page.route('**/film.bin', (route) =>
+    route.continue({ url: route.request().url().replace(testbed.vault.url, line.url) }),
+  )
+  assert.ok(readFileSync(await downloadWith(phone, 'Download this folder')).includes(content))
+  assert.ok(line.breaks >= 3, `${line.breaks} breaks`)
+})

@@ -1,261 +1,329 @@
 // Tests creating a passport and unlocking it later, with what can go wrong on the way.
-import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { join } from 'node:path';
-import { fetchJSON, fetchText, hostURL } from '../lib/http.mjs';
-import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs';
-import { answerDialog, confirmSheet, createPassport, followLink, press, readSheet, typeSheet, unlockWallet, visit, waitForError, waitForScreen, waitForSignIn } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { fetchJSON, fetchText, hostURL } from '../lib/http.mjs'
+import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs'
+import {
+  answerDialog,
+  confirmSheet,
+  createPassport,
+  followLink,
+  press,
+  readSheet,
+  typeSheet,
+  unlockWallet,
+  visit,
+  waitForError,
+  waitForScreen,
+  waitForSignIn,
+} from './steps-passport.mjs'
 
 /** @param {string} id */
-const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`);
-
+const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
 
 /** @param {import('../lib/phone.mjs').Phone} phone */
 async function upToTheSheet(phone) {
-  await phone.open('#/begin');
-  await phone.page.getByLabel(/^Test country XZ/).check();
-  await press(phone, 'Continue');
-  return readSheet(phone);
+  await phone.open('#/begin')
+  await phone.page.getByLabel(/^Test country XZ/).check()
+  await press(phone, 'Continue')
+  return readSheet(phone)
 }
 
 test('a passkey alone opens the passport, also after the storage was cleared', async () => {
-  const phone = await newPhone();
-  const { id, words } = await createPassport(phone, { checked: true });
-  const { seq, record } = await recordOf(id);
-  assert.equal(seq, 1);
-  assert.equal(record.rotation.length, 2);
-  assert.deepEqual(record.keys.map((k) => k.id), ['grant-1', 'auth-1']);
-  assert.equal(record.strands.length, 8);
-  const stored = await phone.page.evaluate(async () => JSON.stringify([localStorage, sessionStorage]));
-  assert.ok(!stored.includes(words.slice(0, 2).join('","')) && !stored.includes(words.slice(0, 2).join(' ')), 'the words are stored');
-  await visit(phone, '#/safety', 'Safety');
-  await check(phone.page, 'safety');
+  const phone = await newPhone()
+  const { id, words } = await createPassport(phone, { checked: true })
+  const { seq, record } = await recordOf(id)
+  assert.equal(seq, 1)
+  assert.equal(record.rotation.length, 2)
+  assert.deepEqual(
+    record.keys.map((k) => k.id),
+    ['grant-1', 'auth-1'],
+  )
+  assert.equal(record.strands.length, 8)
 
-  await press(phone, 'Lock');
-  await waitForScreen(phone, 'Welcome back');
-  await check(phone.page, 'welcome-back');
+  const stored = await phone.page.evaluate(async () => JSON.stringify([localStorage, sessionStorage]))
+  assert.ok(
+    !stored.includes(words.slice(0, 2).join('","')) && !stored.includes(words.slice(0, 2).join(' ')),
+    'the words are stored',
+  )
 
-  await phone.clearStorage();
-  await phone.open('#/history');
-  await unlockWallet(phone);
-  await waitForScreen(phone, 'History');
-  assert.deepEqual(await phone.page.locator('.row-title').allInnerTexts(), ['Device added', 'Passport created']);
+  await visit(phone, '#/safety', 'Safety')
+  await check(phone.page, 'safety')
 
-  await phone.page.getByLabel('Language').selectOption('de');
-  await waitForScreen(phone, 'Verlauf');
-  await visit(phone, '#/safety', 'Sicherheit');
-  await check(phone.page, 'safety-german');
-});
+  await press(phone, 'Lock')
+  await waitForScreen(phone, 'Welcome back')
+  await check(phone.page, 'welcome-back')
+
+  await phone.clearStorage()
+  await phone.open('#/history')
+  await unlockWallet(phone)
+  await waitForScreen(phone, 'History')
+  assert.deepEqual(await phone.page.locator('.row-title').allInnerTexts(), ['Device added', 'Passport created'])
+
+  await phone.page.getByLabel('Language').selectOption('de')
+  await waitForScreen(phone, 'Verlauf')
+  await visit(phone, '#/safety', 'Sicherheit')
+  await check(phone.page, 'safety-german')
+})
 
 test('without PRF the browser keeps the keys, and the sheet stands in when they are gone', async () => {
-  const phone = await newPhone({ prf: false });
-  const sheet = await createPassport(phone, { prf: false });
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await visit(phone, '#/safety', 'Safety');
-  await phone.page.getByText('so this browser keeps them').waitFor();
+  const phone = await newPhone({ prf: false })
+  const sheet = await createPassport(phone, { prf: false })
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await visit(phone, '#/safety', 'Safety')
+  await phone.page.getByText('so this browser keeps them').waitFor()
 
-  await phone.clearStorage();
-  await phone.open();
-  await press(phone, 'Open my passport');
-  await waitForError(phone, 'add this device with your recovery sheet');
-  await followLink(phone, 'Use my passport on this device too');
-  await typeSheet(phone, sheet);
-  await press(phone, 'Create a passkey');
-  await phone.page.getByRole('dialog').waitFor();
-  await check(phone.page, 'no-prf');
-  await answerDialog(phone, 'Keep them in this browser');
-  await waitForSignIn(phone);
-  assert.equal((await recordOf(sheet.id)).record.rotation.length, 3);
-});
+  await phone.clearStorage()
+  await phone.open()
+  await press(phone, 'Open my passport')
+  await waitForError(phone, 'add this device with your recovery sheet')
+  await followLink(phone, 'Use my passport on this device too')
+  await typeSheet(phone, sheet)
+  await press(phone, 'Create a passkey')
+  await phone.page.getByRole('dialog').waitFor()
+  await check(phone.page, 'no-prf')
+  await answerDialog(phone, 'Keep them in this browser')
+  await waitForSignIn(phone)
+  assert.equal((await recordOf(sheet.id)).record.rotation.length, 3)
+})
 
 test('a passport is made by keyboard alone, with a clock that is a day ahead, and locks when left alone', async () => {
-  const phone = await newPhone();
-  await phone.page.clock.setSystemTime(Date.now() + 86_400_000);
-  /** Tabs to a control, and presses a key there. @type {(name: string, key?: string) => Promise<void>} */
-  async function use(name, key = 'Enter') {
-    const focused = () => phone.page.evaluate(() => (document.activeElement?.closest('label, a, button')?.textContent ?? ''));
-    for (let tabs = 0; !(await focused()).startsWith(name); tabs++) {
-      assert.ok(tabs < 12, `the keyboard does not reach ${name}`);
-      await phone.page.keyboard.press('Tab');
-    }
-    await phone.page.keyboard.press(key);
-  }
-  await phone.open();
-  await waitForScreen(phone, 'Your data, on your terms');
-  await use('Get a passport');
-  await waitForScreen(phone, 'Get your passport');
-  assert.equal(await phone.page.title(), 'Get your passport · Data passport');
-  await use('Test country XY', 'ArrowDown');
-  await use('Continue');
-  const { id, words } = await readSheet(phone);
-  await use('I have my sheet');
-  await waitForScreen(phone, 'Check your sheet');
-  for (let i = 0; i < 3; i++) {
-    await phone.page.keyboard.press('Tab');
-    const place = Number((await phone.page.locator(':focus').getAttribute('name'))?.slice(1));
-    await phone.page.keyboard.type(` ${words[place - 1].slice(0, 4).toUpperCase()}`);
-  }
-  await phone.page.keyboard.press('Tab');
-  await phone.page.keyboard.type(id.slice(-6).toUpperCase());
-  await phone.page.keyboard.press('Enter');
-  await waitForScreen(phone, 'Protect it with a passkey');
-  await use('Create a passkey');
-  await waitForScreen(phone, 'Choose your vault');
-  assert.equal((await recordOf(id)).seq, 1);
+  const phone = await newPhone()
+  await phone.page.clock.setSystemTime(Date.now() + 86_400_000)
 
-  await phone.page.clock.setSystemTime(Date.now() + 86_400_000 + 16 * 60_000);
-  await phone.page.keyboard.press('Shift');
-  await waitForScreen(phone, 'Welcome back');
-});
+  /**
+   * Tabs to a control, and presses a key there.
+   * @type {(name: string, key?: string) => Promise<void>}
+   */
+  async function use(name, key = 'Enter') {
+    const focused = () =>
+      phone.page.evaluate(() => document.activeElement?.closest('label, a, button')?.textContent ?? '')
+    for (let tabs = 0; !(await focused()).startsWith(name); tabs++) {
+      assert.ok(tabs < 12, `the keyboard does not reach ${name}`)
+      await phone.page.keyboard.press('Tab')
+    }
+    await phone.page.keyboard.press(key)
+  }
+
+  await phone.open()
+  await waitForScreen(phone, 'Your data, on your terms')
+  await use('Get a passport')
+  await waitForScreen(phone, 'Get your passport')
+  assert.equal(await phone.page.title(), 'Get your passport · Data passport')
+
+  await use('Test country XY', 'ArrowDown')
+  await use('Continue')
+  const { id, words } = await readSheet(phone)
+  await use('I have my sheet')
+  await waitForScreen(phone, 'Check your sheet')
+
+  for (let i = 0; i < 3; i++) {
+    await phone.page.keyboard.press('Tab')
+    const place = Number((await phone.page.locator(':focus').getAttribute('name'))?.slice(1))
+    await phone.page.keyboard.type(` ${words[place - 1].slice(0, 4).toUpperCase()}`)
+  }
+
+  await phone.page.keyboard.press('Tab')
+  await phone.page.keyboard.type(id.slice(-6).toUpperCase())
+  await phone.page.keyboard.press('Enter')
+  await waitForScreen(phone, 'Protect it with a passkey')
+  await use('Create a passkey')
+  await waitForScreen(phone, 'Choose your vault')
+  assert.equal((await recordOf(id)).seq, 1)
+
+  await phone.page.clock.setSystemTime(Date.now() + 86_400_000 + 16 * 60_000)
+  await phone.page.keyboard.press('Shift')
+  await waitForScreen(phone, 'Welcome back')
+})
 
 test('a wrong word, a lost answer and a reload lose nothing of a new passport', async () => {
-  const phone = await newPhone();
-  const sheet = await upToTheSheet(phone);
-  await press(phone, 'I have my sheet');
-  await confirmSheet(phone, sheet.words.map((word) => (word === 'zoo' ? 'able' : 'zoo')));
-  await waitForError(phone, /Word \d+ is wrong/);
-  await confirmSheet(phone, sheet.words, sheet.id.slice(0, -1));
-  await waitForError(phone, 'The number ends differently');
+  const phone = await newPhone()
+  const sheet = await upToTheSheet(phone)
+  await press(phone, 'I have my sheet')
+  await confirmSheet(
+    phone,
+    sheet.words.map((word) => (word === 'zoo' ? 'able' : 'zoo')),
+  )
+  await waitForError(phone, /Word \d+ is wrong/)
+  await confirmSheet(phone, sheet.words, sheet.id.slice(0, -1))
+  await waitForError(phone, 'The number ends differently')
 
-  await phone.page.reload();
-  await followLink(phone, 'Go on with that sheet');
-  await phone.page.getByLabel('The 24 words').fill(sheet.words.join('\n')); // the wallet remembers the number
-  await press(phone, 'Continue');
-  await phone.page.route('**/v1/operations', async (route) => {
-    await route.fetch();
-    await route.abort();
-  }, { times: 1 });
-  await press(phone, 'Create a passkey');
-  await waitForError(phone, 'may or may not have gone through');
-  await check(phone.page, 'unanswered');
-  await phone.open('#/welcome');
-  await phone.page.reload();
-  await unlockWallet(phone);
-  assert.equal((await recordOf(sheet.id)).seq, 1);
-});
+  await phone.page.reload()
+  await followLink(phone, 'Go on with that sheet')
+  await phone.page.getByLabel('The 24 words').fill(sheet.words.join('\n')) // the wallet remembers the number
+  await press(phone, 'Continue')
+  await phone.page.route(
+    '**/v1/operations',
+    async (route) => {
+      await route.fetch()
+      await route.abort()
+    },
+    { times: 1 },
+  )
+
+  await press(phone, 'Create a passkey')
+  await waitForError(phone, 'may or may not have gone through')
+  await check(phone.page, 'unanswered')
+  await phone.open('#/welcome')
+  await phone.page.reload()
+  await unlockWallet(phone)
+  assert.equal((await recordOf(sheet.id)).seq, 1)
+})
 
 test('another result of the PRF, or a passkey that she does not confirm, opens nothing', async () => {
-  const phone = await newPhone();
-  await createPassport(phone);
-  await phone.page.reload();
-  await phone.page.evaluate(() => { // as a platform that hashes the input in another way
-    const get = navigator.credentials.get.bind(navigator.credentials);
-    navigator.credentials.get = (options) => get({ publicKey: { ...options.publicKey, extensions: { prf: { eval: { first: new Uint8Array(1) } } } } });
-  });
-  await press(phone, 'Open my passport');
-  await waitForError(phone, 'gives keys that your passport does not know');
-  await phone.page.reload();
-  await unlockWallet(phone);
+  const phone = await newPhone()
+  await createPassport(phone)
+  await phone.page.reload()
+  await phone.page.evaluate(() => {
+    // as a platform that hashes the input in another way
+    const get = navigator.credentials.get.bind(navigator.credentials)
+    navigator.credentials.get = (options) =>
+      get({ publicKey: { ...options.publicKey, extensions: { prf: { eval: { first: new Uint8Array(1) } } } } })
+  })
 
-  await press(phone, 'Lock');
-  await phone.cdp.send('WebAuthn.setUserVerified', { authenticatorId: phone.authenticatorId, isUserVerified: false });
-  await press(phone, 'Open my passport');
-  await waitForError(phone, 'Your passkey was not confirmed');
-});
+  await press(phone, 'Open my passport')
+  await waitForError(phone, 'gives keys that your passport does not know')
+  await phone.page.reload()
+  await unlockWallet(phone)
+
+  await press(phone, 'Lock')
+  await phone.cdp.send('WebAuthn.setUserVerified', { authenticatorId: phone.authenticatorId, isUserVerified: false })
+  await press(phone, 'Open my passport')
+  await waitForError(phone, 'Your passkey was not confirmed')
+})
 
 test('a dead country makes no passport, and one that exists still opens', async () => {
   const phone = await newPhone()
-  const late = await newPhone();
-  await createPassport(phone, { country: 'xy' });
-  await late.open('#/begin');
-  await late.page.getByLabel(/^Test country XY/).check();
-  await testbed.xy.stop();
-  await press(late, 'Continue');
-  await waitForError(late, 'The registry cannot answer right now');
+  const late = await newPhone()
+  await createPassport(phone, { country: 'xy' })
+  await late.open('#/begin')
+  await late.page.getByLabel(/^Test country XY/).check()
+  await testbed.xy.stop()
+  await press(late, 'Continue')
+  await waitForError(late, 'The registry cannot answer right now')
 
-  await phone.open('#/safety');
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await phone.page.getByText('You can still take back permissions').waitFor();
-  await testbed.xy.start();
-  await phone.page.evaluate(() => dispatchEvent(new Event('online'))); // makes the wallet poll at once
-  await phone.page.getByText('You can still take back permissions').waitFor({ state: 'detached', timeout: 120_000 });
-  await press(late, 'Continue');
-  await readSheet(late);
-});
+  await phone.open('#/safety')
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await phone.page.getByText('You can still take back permissions').waitFor()
+  await testbed.xy.start()
+  await phone.page.evaluate(() => dispatchEvent(new Event('online'))) // makes the wallet poll at once
+  await phone.page.getByText('You can still take back permissions').waitFor({ state: 'detached', timeout: 120_000 })
+  await press(late, 'Continue')
+  await readSheet(late)
+})
 
 test('the wallet does not run in a frame, even if a proxy drops its headers', async (t) => {
-  const site = createServer((_, page) => page.setHeader('content-type', 'text/html').end(`<iframe src="${testbed.wallet.url}/"></iframe>`));
-  await once(site.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => site.close());
-  const phone = await newPhone();
-  const bare = await fetchText(hostURL('/'));
-  await phone.page.route(`${testbed.wallet.url}/`, (route) => route.fulfill({ contentType: 'text/html', body: bare }));
-  await phone.page.goto(`http://localhost:${site.address().port}/`);
-  const frame = phone.page.frameLocator('iframe');
-  await frame.getByText('Another site is showing the wallet').waitFor();
-  assert.equal(await frame.getByRole('button').count(), 0);
-});
+  const site = createServer((_, page) =>
+    page.setHeader('content-type', 'text/html').end(`<iframe src="${testbed.wallet.url}/"></iframe>`),
+  )
+  await once(site.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => site.close())
+
+  const phone = await newPhone()
+  const bare = await fetchText(hostURL('/'))
+  await phone.page.route(`${testbed.wallet.url}/`, (route) => route.fulfill({ contentType: 'text/html', body: bare }))
+  await phone.page.goto(`http://localhost:${site.address().port}/`)
+
+  const frame = phone.page.frameLocator('iframe')
+  await frame.getByText('Another site is showing the wallet').waitFor()
+  assert.equal(await frame.getByRole('button').count(), 0)
+})
 
 test('the command line takes over a passport of the browser, from the saved sheet', async () => {
-  const phone = await newPhone();
-  const { id, words } = await upToTheSheet(phone);
-  const [saved] = await Promise.all([phone.page.waitForEvent('download'), press(phone, 'Save as a file')]);
-  await saved.saveAs(join(testbed.dir, 'of-browser.txt'));
-  assert.ok(readFileSync(join(testbed.dir, 'of-browser.txt'), 'utf8').includes(testbed.wallet.url), 'the file has no address');
-  await phone.page.emulateMedia({ media: 'print' });
-  await phone.page.setViewportSize({ width: 720, height: 1040 }); // A4
-  assert.equal(await phone.page.locator('body').innerText(), await phone.page.locator('.sheet').innerText(), 'only the sheet is printed');
-  const shots = process.env.JOURNEY_SHOTS;
-  if (shots) await phone.page.screenshot({ path: join(shots, 'sheet-print.png'), fullPage: true });
-  await phone.page.emulateMedia({ media: null });
-  await press(phone, 'I have my sheet');
-  await confirmSheet(phone, words);
-  await press(phone, 'Create a passkey');
-  await press(phone, 'Choose later');
+  const phone = await newPhone()
+  const { id, words } = await upToTheSheet(phone)
+  const [saved] = await Promise.all([phone.page.waitForEvent('download'), press(phone, 'Save as a file')])
+  await saved.saveAs(join(testbed.dir, 'of-browser.txt'))
+  assert.ok(
+    readFileSync(join(testbed.dir, 'of-browser.txt'), 'utf8').includes(testbed.wallet.url),
+    'the file has no address',
+  )
 
-  await dcann('wallet recover --yes of-browser.txt', { wallet: 'of-browser' });
-  assert.equal((await recordOf(id)).seq, 2);
-  await phone.open('#/safety');
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await phone.page.getByText('This device was taken out of your passport').waitFor();
-});
+  await phone.page.emulateMedia({ media: 'print' })
+  await phone.page.setViewportSize({ width: 720, height: 1040 }) // A4
+  assert.equal(
+    await phone.page.locator('body').innerText(),
+    await phone.page.locator('.sheet').innerText(),
+    'only the sheet is printed',
+  )
+
+  const shots = process.env.JOURNEY_SHOTS
+  if (shots) await phone.page.screenshot({ path: join(shots, 'sheet-print.png'), fullPage: true })
+  await phone.page.emulateMedia({ media: null })
+  await press(phone, 'I have my sheet')
+  await confirmSheet(phone, words)
+  await press(phone, 'Create a passkey')
+  await press(phone, 'Choose later')
+
+  await dcann('wallet recover --yes of-browser.txt', { wallet: 'of-browser' })
+  assert.equal((await recordOf(id)).seq, 2)
+  await phone.open('#/safety')
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await phone.page.getByText('This device was taken out of your passport').waitFor()
+})
 
 test('the browser joins a passport of the command line, from its file', async () => {
-  const id = await dcann('wallet init --sheet of-terminal.txt', { wallet: 'of-terminal' });
-  const phone = await newPhone();
-  await phone.open('#/add-device');
-  await waitForScreen(phone, 'Use your recovery sheet');
-  await check(phone.page, 'add-device');
-  const file = phone.page.getByLabel('The saved file');
-  await file.setInputFiles({ name: 'sheet.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF-1.7') });
-  await press(phone, 'Continue');
-  await waitForError(phone, 'cannot read PDFs or documents');
-  const text = readFileSync(join(testbed.dir, 'of-terminal.txt'), 'utf8');
-  await file.setInputFiles({ name: 'sheet.txt', mimeType: 'text/plain', buffer: Buffer.from(`\ufeff${text}`, 'utf16le') });
-  await phone.page.getByText('cannot read PDFs or documents').waitFor({ state: 'detached' });
-  await press(phone, 'Continue');
-  await press(phone, 'Create a passkey');
-  await waitForSignIn(phone);
-  await visit(phone, '#/safety', 'Safety');
-  await phone.page.getByText(id, { exact: true }).waitFor();
+  const id = await dcann('wallet init --sheet of-terminal.txt', { wallet: 'of-terminal' })
+  const phone = await newPhone()
+  await phone.open('#/add-device')
+  await waitForScreen(phone, 'Use your recovery sheet')
+  await check(phone.page, 'add-device')
 
-  await phone.page.getByRole('button', { name: /^Remove the device/ }).click();
-  await check(phone.page, 'remove-device');
-  await answerDialog(phone, 'Remove');
-  await phone.page.getByText('The device was removed').waitFor();
-  const { record } = await recordOf(id);
-  assert.equal(record.rotation.length, 2);
-  assert.deepEqual(record.keys.map((k) => k.id), ['grant-2', 'auth-2']);
-});
+  const file = phone.page.getByLabel('The saved file')
+  await file.setInputFiles({ name: 'sheet.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF-1.7') })
+  await press(phone, 'Continue')
+  await waitForError(phone, 'cannot read PDFs or documents')
+
+  const text = readFileSync(join(testbed.dir, 'of-terminal.txt'), 'utf8')
+  await file.setInputFiles({
+    name: 'sheet.txt',
+    mimeType: 'text/plain',
+    buffer: Buffer.from(`\ufeff${text}`, 'utf16le'),
+  })
+  await phone.page.getByText('cannot read PDFs or documents').waitFor({ state: 'detached' })
+  await press(phone, 'Continue')
+  await press(phone, 'Create a passkey')
+  await waitForSignIn(phone)
+  await visit(phone, '#/safety', 'Safety')
+  await phone.page.getByText(id, { exact: true }).waitFor()
+
+  await phone.page.getByRole('button', { name: /^Remove the device/ }).click()
+  await check(phone.page, 'remove-device')
+  await answerDialog(phone, 'Remove')
+  await phone.page.getByText('The device was removed').waitFor()
+
+  const { record } = await recordOf(id)
+  assert.equal(record.rotation.length, 2)
+  assert.deepEqual(
+    record.keys.map((k) => k.id),
+    ['grant-2', 'auth-2'],
+  )
+})
 
 test('hostile names of countries and vaults stay text', async () => {
-  const phone = await newPhone();
-  const name = `<img src=x onerror=alert(1)>{time}$&${'W'.repeat(150)}`;
-  const cases = [{ file: 'wallet', list: 'countries', members: { operator: name } }, { file: 'providers', list: 'providers', members: { name, domain: name } }];
+  const phone = await newPhone()
+  const name = `<img src=x onerror=alert(1)>{time}$&${'W'.repeat(150)}`
+  const cases = [
+    { file: 'wallet', list: 'countries', members: { operator: name } },
+    { file: 'providers', list: 'providers', members: { name, domain: name } },
+  ]
+
   for (const { file, list, members } of cases) {
-    const json = await fetchJSON(hostURL(`/${file}.json`));
-    Object.assign(json[list][0], members);
-    await phone.page.route(`**/${file}.json`, (route) => route.fulfill({ json }));
+    const json = await fetchJSON(hostURL(`/${file}.json`))
+    Object.assign(json[list][0], members)
+    await phone.page.route(`**/${file}.json`, (route) => route.fulfill({ json }))
   }
-  await phone.open('#/begin');
-  await phone.page.getByText(`Run by ${name}`).waitFor();
-  await check(phone.page, 'hostile-country');
-  await phone.open('#/%3Cimg%20src=x%3E%');
-  await createPassport(phone, { vault: name });
-  assert.equal(await phone.page.locator('img').count(), 0);
-});
+
+  await phone.open('#/begin')
+  await phone.page.getByText(`Run by ${name}`).waitFor()
+  await check(phone.page, 'hostile-country')
+  await phone.open('#/%3Cimg%20src=x%3E%')
+  await createPassport(phone, { vault: name })
+  assert.equal(await phone.page.locator('img').count(), 0)
+})

@@ -1,178 +1,235 @@
 // Tests the wallet behind a provider's proxy that answers in the gate's place, or loses the gate's answer.
-import assert from 'node:assert/strict';
-import { readGrant } from '../../../../registry/client/js/index.js';
-import { newPhone, test, testbed, until } from '../lib/index.mjs';
-import { addFolder, chooseFiles, downloadWith, openAsGrantee, requestLink, waitForRedirect, waitForText } from './steps-grants.mjs';
-import { chooseVault, damage, grantOne, setUpWithTerminal } from './steps-move.mjs';
-import { answerDialog, createPassport, press, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { readGrant } from '../../../../registry/client/js/index.js'
+import { newPhone, test, testbed, until } from '../lib/index.mjs'
+import {
+  addFolder,
+  chooseFiles,
+  downloadWith,
+  openAsGrantee,
+  requestLink,
+  waitForRedirect,
+  waitForText,
+} from './steps-grants.mjs'
+import { chooseVault, damage, grantOne, setUpWithTerminal } from './steps-move.mjs'
+import {
+  answerDialog,
+  createPassport,
+  press,
+  unlockWallet,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
 /** Returns a route handler that answers with the proxy's own page. */
 const proxyPage = (status) => (route) =>
-  route.fulfill({ status, contentType: 'text/html', body: 'Maintenance', headers: { 'access-control-allow-origin': '*' } });
+  route.fulfill({
+    status,
+    contentType: 'text/html',
+    body: 'Maintenance',
+    headers: { 'access-control-allow-origin': '*' },
+  })
+
 /** A route handler that passes the request on, and answers 504. */
 async function loseResponse(route) {
-  await route.fetch();
-  await proxyPage(504)(route);
+  await route.fetch()
+  await proxyPage(504)(route)
 }
-const waitForRevocation = (name) => until('the end of the grant', () => openAsGrantee(name).then(() => false, ({ reason }) => reason === 'revoked'));
+
+const waitForRevocation = (name) =>
+  until('the end of the grant', () =>
+    openAsGrantee(name).then(
+      () => false,
+      ({ reason }) => reason === 'revoked',
+    ),
+  )
 
 async function reopen(phone) {
-  await phone.page.unrouteAll({ behavior: 'wait' });
-  await phone.page.goto('about:blank');
-  await phone.open();
-  await unlockWallet(phone);
-  await waitForScreen(phone, 'My data');
+  await phone.page.unrouteAll({ behavior: 'wait' })
+  await phone.page.goto('about:blank')
+  await phone.open()
+  await unlockWallet(phone)
+  await waitForScreen(phone, 'My data')
 }
 
-/** Approves a request, while the route handler `fault` intercepts the deposit of the grant. It returns the name of the grant, and the request. */
+/**
+ * Approves a request, while the route handler `fault` intercepts the deposit of the grant. It returns the name of the
+ * grant, and the request.
+ */
 async function failedYes(phone, fault, changes) {
-  await visit(phone, await requestLink(changes), 'Corner Shop asks for your data');
-  await phone.page.route('**/dcann/grants', fault, { times: 1 });
-  const [deposit] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), press(phone, 'Yes, allow')]);
-  await waitForError(phone, 'The vault does not answer');
-  const init = { method: 'POST', headers: deposit.headers(), body: deposit.postData() };
-  return { name: (await readGrant(init.body)).name, init };
+  await visit(phone, await requestLink(changes), 'Corner Shop asks for your data')
+  await phone.page.route('**/dcann/grants', fault, { times: 1 })
+  const [deposit] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), press(phone, 'Yes, allow')])
+  await waitForError(phone, 'The vault does not answer')
+
+  const init = { method: 'POST', headers: deposit.headers(), body: deposit.postData() }
+  return { name: (await readGrant(init.body)).name, init }
 }
 
 test('her no and her revocation hold, whatever the proxy does', async () => {
-  const phone = await newPhone();
-  await createPassport(phone, { vault: 'Vault One' });
-  await addFolder(phone, 'Purchases');
+  const phone = await newPhone()
+  await createPassport(phone, { vault: 'Vault One' })
+  await addFolder(phone, 'Purchases')
 
   // The gate stores the grant, and is unreachable when the holder then declines.
-  const taken = await failedYes(phone, loseResponse);
-  await phone.page.route(`${testbed.vault.url}/**`, proxyPage(404));
-  await press(phone, 'No, decline');
-  await waitForError(phone, 'Your earlier yes may have reached the vault');
-  await openAsGrantee(taken.name);
-  await reopen(phone);
-  await waitForRevocation(taken.name);
+  const taken = await failedYes(phone, loseResponse)
+  await phone.page.route(`${testbed.vault.url}/**`, proxyPage(404))
+  await press(phone, 'No, decline')
+  await waitForError(phone, 'Your earlier yes may have reached the vault')
+  await openAsGrantee(taken.name)
+  await reopen(phone)
+  await waitForRevocation(taken.name)
 
   // The proxy delivers the grant only after the holder has declined.
-  const late = await failedYes(phone, proxyPage(504));
-  await press(phone, 'No, decline');
-  assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied');
-  await fetch(`${testbed.vault.url}/dcann/grants`, late.init);
-  await assert.rejects(openAsGrantee(late.name), { reason: 'revoked' });
-  await reopen(phone);
+  const late = await failedYes(phone, proxyPage(504))
+  await press(phone, 'No, decline')
+  assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
+
+  await fetch(`${testbed.vault.url}/dcann/grants`, late.init)
+  await assert.rejects(openAsGrantee(late.name), { reason: 'revoked' })
+  await reopen(phone)
 
   // A reload locks the wallet before the holder cancels a sign-in.
-  const login = await failedYes(phone, loseResponse, { links: [{ type: 'urn:dcann:signin' }] });
-  await phone.page.reload();
-  await press(phone, 'Cancel');
-  assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied');
-  await assert.rejects(openAsGrantee(login.name), { reason: 'revoked' });
+  const login = await failedYes(phone, loseResponse, { links: [{ type: 'urn:dcann:signin' }] })
+  await phone.page.reload()
+  await press(phone, 'Cancel')
+  assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
+  await assert.rejects(openAsGrantee(login.name), { reason: 'revoked' })
 
-  await reopen(phone);
-  const name = await grantOne(phone);
-  await visit(phone, `#/permissions/${name}`, 'Corner Shop');
-  await phone.page.route('**/dcann/grants', proxyPage(504), { times: 1 });
-  await press(phone, 'Renew');
-  const [renewal] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), answerDialog(phone, 'Renew')]);
-  await waitForError(phone, 'The vault does not answer');
-  await phone.page.route('**/dcann/grants/*', proxyPage(404));
-  await press(phone, 'Take this permission back');
-  await answerDialog(phone, 'Cancel');
-  await waitForError(phone, 'not taken back yet');
-  await visit(phone, '#/permissions', 'Permissions');
-  await waitForText(phone, 'no confirmation yet from Vault One');
-  await reopen(phone);
-  await waitForRevocation(name);
-  await waitForRevocation((await readGrant(renewal.postData())).name); // so it cannot come alive if it arrives late
-});
+  await reopen(phone)
+  const name = await grantOne(phone)
+  await visit(phone, `#/permissions/${name}`, 'Corner Shop')
+  await phone.page.route('**/dcann/grants', proxyPage(504), { times: 1 })
+  await press(phone, 'Renew')
+
+  const [renewal] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), answerDialog(phone, 'Renew')])
+  await waitForError(phone, 'The vault does not answer')
+  await phone.page.route('**/dcann/grants/*', proxyPage(404))
+  await press(phone, 'Take this permission back')
+  await answerDialog(phone, 'Cancel')
+  await waitForError(phone, 'not taken back yet')
+  await visit(phone, '#/permissions', 'Permissions')
+  await waitForText(phone, 'no confirmation yet from Vault One')
+  await reopen(phone)
+  await waitForRevocation(name)
+  await waitForRevocation((await readGrant(renewal.postData())).name) // so it cannot come alive if it arrives late
+})
 
 test('no file is lost to a page, a repeat, a move or the closing of her passport', async () => {
-  const phone = await newPhone();
-  const { terminal, put, files } = await setUpWithTerminal(phone, 'proxy');
-  await phone.page.route('**/s/*/nowhere.txt', proxyPage(200));
-  await chooseFiles(phone, ['nowhere.txt', 'text']);
-  await waitForError(phone, 'The vault does not answer');
+  const phone = await newPhone()
+  const { terminal, put, files } = await setUpWithTerminal(phone, 'proxy')
+  await phone.page.route('**/s/*/nowhere.txt', proxyPage(200))
+  await chooseFiles(phone, ['nowhere.txt', 'text'])
+  await waitForError(phone, 'The vault does not answer')
 
   // The good version comes back, and the answer is lost. The holder tries again: at once, and from a new list.
-  await put('a.txt', 'good');
+  await put('a.txt', 'good')
   for (const atOnce of [true, false]) {
-    await put('a.txt', 'rubbish');
-    await visit(phone, '#/data', 'My data');
-    await visit(phone, '#/deleted', 'Recently deleted');
-    await phone.page.route('**/dcann/deleted/*', loseResponse, { times: 1 });
-    const newest = phone.page.getByRole('button', { name: 'Bring back: a.txt' }).first();
-    await newest.click();
-    await waitForError(phone, 'The vault does not answer');
-    if (atOnce) { await newest.click(); }
-    else {
-await visit(phone, '#/data', 'My data');
-await visit(phone, '#/deleted', 'Recently deleted');
-}
-    await phone.page.getByText(atOnce ? '“a.txt” is back' : 'Your last try has worked').waitFor();
-    assert.deepEqual(await files(), { 'a.txt': 'good' });
+    await put('a.txt', 'rubbish')
+    await visit(phone, '#/data', 'My data')
+    await visit(phone, '#/deleted', 'Recently deleted')
+    await phone.page.route('**/dcann/deleted/*', loseResponse, { times: 1 })
+
+    const newest = phone.page.getByRole('button', { name: 'Bring back: a.txt' }).first()
+    await newest.click()
+    await waitForError(phone, 'The vault does not answer')
+    if (atOnce) {
+      await newest.click()
+    } else {
+      await visit(phone, '#/data', 'My data')
+      await visit(phone, '#/deleted', 'Recently deleted')
+    }
+
+    await phone.page.getByText(atOnce ? '“a.txt” is back' : 'Your last try has worked').waitFor()
+    assert.deepEqual(await files(), { 'a.txt': 'good' })
   }
 
   // A damaged file makes the move keep the copy of one that the holder changes and deletes meanwhile.
-  await put('b.txt', 'copied');
-  await put('c.txt', 'damaged before the move');
-  damage('vault', 'damaged before the move');
-  await chooseVault(phone, 'Vault Two');
-  await phone.page.route(`${testbed.vault2.url}/s/*/b.txt`, async (route) => {
-    await put('b.txt', 'her last');
-    await terminal('vault rm purchases/b.txt');
-    await route.continue();
-  }, { times: 1 });
-  await press(phone, 'Move now');
-  await answerDialog(phone, 'Delete it');
-  await waitForText(phone, 'their copies stay');
-  assert.deepEqual(await files(), { 'a.txt': 'good', 'b.txt': 'her last' });
+  await put('b.txt', 'copied')
+  await put('c.txt', 'damaged before the move')
+  damage('vault', 'damaged before the move')
+  await chooseVault(phone, 'Vault Two')
+  await phone.page.route(
+    `${testbed.vault2.url}/s/*/b.txt`,
+    async (route) => {
+      await put('b.txt', 'her last')
+      await terminal('vault rm purchases/b.txt')
+      await route.continue()
+    },
+    { times: 1 },
+  )
+
+  await press(phone, 'Move now')
+  await answerDialog(phone, 'Delete it')
+  await waitForText(phone, 'their copies stay')
+  assert.deepEqual(await files(), { 'a.txt': 'good', 'b.txt': 'her last' })
 
   // The holder's other device writes after her copy. While she is asked about that, it is refused.
   async function download() {
-    await visit(phone, '#/safety', 'Safety');
-    await downloadWith(phone, 'Download everything');
+    await visit(phone, '#/safety', 'Safety')
+    await downloadWith(phone, 'Download everything')
   }
+
   async function close() {
-    await visit(phone, '#/leave', 'Close my passport');
-    await press(phone, 'Delete and close');
-    await answerDialog(phone, 'Delete and close');
+    await visit(phone, '#/leave', 'Close my passport')
+    await press(phone, 'Delete and close')
+    await answerDialog(phone, 'Delete and close')
   }
-  await download();
-  await put('after.txt', 'after the copy');
-  await close();
-  await phone.page.getByRole('dialog').getByText('may lack files of Purchases').waitFor();
-  await assert.rejects(put('frozen.txt', 'refused'));
+
+  await download()
+  await put('after.txt', 'after the copy')
+  await close()
+  await phone.page.getByRole('dialog').getByText('may lack files of Purchases').waitFor()
+  await assert.rejects(put('frozen.txt', 'refused'))
 
   // The tab dies there. A device that knows nothing of it can keep the passport.
-  await phone.page.evaluate(() => localStorage.removeItem(Object.keys(localStorage).find((key) => key.endsWith('/steps'))));
-  await reopen(phone);
-  await waitForText(phone, 'You began to close your passport');
-  await visit(phone, '#/leave', 'Close my passport');
-  await press(phone, 'Keep my passport');
-  await phone.page.getByText('You began this before').waitFor({ state: 'detached' });
-  await put('thawed.txt', 'stored');
+  await phone.page.evaluate(() =>
+    localStorage.removeItem(Object.keys(localStorage).find((key) => key.endsWith('/steps'))),
+  )
+  await reopen(phone)
+  await waitForText(phone, 'You began to close your passport')
+  await visit(phone, '#/leave', 'Close my passport')
+  await press(phone, 'Keep my passport')
+  await phone.page.getByText('You began this before').waitFor({ state: 'detached' })
+  await put('thawed.txt', 'stored')
 
-  await download();
-  await phone.page.route((url) => url.pathname.includes('/dcann/places/') && url.search !== '', proxyPage(200), { times: 1 });
-  await close();
-  await phone.page.getByRole('dialog').getByText('Vault Two has not confirmed').waitFor();
-  await answerDialog(phone, 'Try later');
-  await waitForText(phone, 'You began this before');
-  await press(phone, 'Delete and close');
-  await answerDialog(phone, 'Delete and close');
-  await waitForScreen(phone, 'Your passport is closed');
-});
+  await download()
+  await phone.page.route((url) => url.pathname.includes('/dcann/places/') && url.search !== '', proxyPage(200), {
+    times: 1,
+  })
+  await close()
+  await phone.page.getByRole('dialog').getByText('Vault Two has not confirmed').waitFor()
+  await answerDialog(phone, 'Try later')
+  await waitForText(phone, 'You began this before')
+  await press(phone, 'Delete and close')
+  await answerDialog(phone, 'Delete and close')
+  await waitForScreen(phone, 'Your passport is closed')
+})
 
 test('a vault without a gate is named as a possible cause', async () => {
-  const phone = await newPhone();
-  await createPassport(phone, { vault: 'Vault One' });
-  await addFolder(phone, 'Purchases');
+  const phone = await newPhone()
+  await createPassport(phone, { vault: 'Vault One' })
+  await addFolder(phone, 'Purchases')
 
   // Without CORS headers, the browser shows a plain web server's answer to the page as a failed request.
-  const withoutCORS = (route) => route.abort();
-  const cases = [{ server: proxyPage(404), mayHaveNoGate: true }, { server: withoutCORS, mayHaveNoGate: true }, { server: proxyPage(502), mayHaveNoGate: false }];
+  const withoutCORS = (route) => route.abort()
+  const cases = [
+    { server: proxyPage(404), mayHaveNoGate: true },
+    { server: withoutCORS, mayHaveNoGate: true },
+    { server: proxyPage(502), mayHaveNoGate: false },
+  ]
+
   for (const { server, mayHaveNoGate } of cases) {
-    await phone.page.unrouteAll({ behavior: 'wait' });
-    await phone.page.route(`${testbed.vault.url}/**`, server);
-    await phone.page.goto('about:blank');
-    await phone.open('#/data/purchases');
-    await unlockWallet(phone);
-    await waitForError(phone, 'The vault does not answer');
-    assert.equal(await phone.page.getByRole('alert').filter({ hasText: 'runs a “gate”' }).count(), mayHaveNoGate ? 1 : 0);
+    await phone.page.unrouteAll({ behavior: 'wait' })
+    await phone.page.route(`${testbed.vault.url}/**`, server)
+    await phone.page.goto('about:blank')
+    await phone.open('#/data/purchases')
+    await unlockWallet(phone)
+    await waitForError(phone, 'The vault does not answer')
+    assert.equal(
+      await phone.page.getByRole('alert').filter({ hasText: 'runs a “gate”' }).count(),
+      mayHaveNoGate ? 1 : 0,
+    )
   }
-});
+})

@@ -1,227 +1,330 @@
 // Tests the wallet's views of records: the form for name and addresses, the lists, the charts, and tags.
-import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { signText } from '../../../../registry/client/js/jws.js';
-import { fetchText, hostURL } from '../lib/http.mjs';
-import { check, markSecret, month, newPhone, test, testbed, until } from '../lib/index.mjs';
-import { addFolder, signerOf, waitForText } from './steps-grants.mjs';
-import { answerDialog, createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
+import { signText } from '../../../../registry/client/js/jws.js'
+import { fetchText, hostURL } from '../lib/http.mjs'
+import { check, markSecret, month, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { addFolder, signerOf, waitForText } from './steps-grants.mjs'
+import {
+  answerDialog,
+  createPassport,
+  followLink,
+  press,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
-const markup = '<img src=x onerror=alert(1)>';
-const lines = (records) => records.map((record) => `${JSON.stringify(record)}\n`).join('');
-const purchase = (id, ago, name, price, more) =>
-  ({ id, orderDate: `${month(ago)}-01`, seller: 'Amazon', name, orderQuantity: 1, price, priceCurrency: 'EUR', ...more });
+const markup = '<img src=x onerror=alert(1)>'
+const lines = (records) => records.map((record) => `${JSON.stringify(record)}\n`).join('')
 
-/** Reads and writes the files of a shape as another device of the holder's does, in the strand that the page has listed last. */
+const purchase = (id, ago, name, price, more) => ({
+  id,
+  orderDate: `${month(ago)}-01`,
+  seller: 'Amazon',
+  name,
+  orderQuantity: 1,
+  price,
+  priceCurrency: 'EUR',
+  ...more,
+})
+
+/**
+ * Reads and writes the files of a shape as another device of the holder's does, in the strand that the page has listed
+ * last.
+ */
 function otherDevice(phone, shape) {
-  const listing = phone.requests.findLast((r) => r.method() === 'GET' && r.url().includes(`/${shape}/?`));
-  const call = (name, more) => fetch(`${listing.url().split('?')[0]}${name}.ndjson`,
-    { headers: { authorization: listing.headers().authorization }, ...more });
+  const listing = phone.requests.findLast((r) => r.method() === 'GET' && r.url().includes(`/${shape}/?`))
+  const call = (name, more) =>
+    fetch(`${listing.url().split('?')[0]}${name}.ndjson`, {
+      headers: { authorization: listing.headers().authorization },
+      ...more,
+    })
+
   return {
     get: (name) => call(name).then((got) => (got.status === 404 ? undefined : got.text())),
     put: async (name, body) => assert.ok((await call(name, { method: 'PUT', body })).ok),
-  };
+  }
 }
 
 /** Makes the wallet's strand of a shape, as an import does. */
 async function strandFor(phone, shape, kind, title) {
-  await addFolder(phone, `records ${shape}`, { kind });
-  await visit(phone, `#/records/${shape}`, title);
-  await waitForText(phone, 'no such records yet');
-  await followLink(phone, /^Back$/);
-  await waitForScreen(phone, 'My data');
-  return otherDevice(phone, shape);
+  await addFolder(phone, `records ${shape}`, { kind })
+  await visit(phone, `#/records/${shape}`, title)
+  await waitForText(phone, 'no such records yet')
+  await followLink(phone, /^Back$/)
+  await waitForScreen(phone, 'My data')
+  return otherDevice(phone, shape)
 }
 
 /** Appends the shop's signature to a file of records. */
 async function signed(passport, text) {
-  const { jws } = await signText((await signerOf(testbed.shop)).key, 'dcann-records+jwt', {
-    v: 1, iss: testbed.shop.id, epoch: 1, sub: passport, shape: 'purchase', iat: Math.floor(Date.now() / 1000),
-    s256: createHash('sha256').update(text).digest('base64url'),
-  }, `${testbed.shop.id}#sign-1`);
-  return text + lines([{ dcann_signature: jws }]);
+  const { jws } = await signText(
+    (await signerOf(testbed.shop)).key,
+    'dcann-records+jwt',
+    {
+      v: 1,
+      iss: testbed.shop.id,
+      epoch: 1,
+      sub: passport,
+      shape: 'purchase',
+      iat: Math.floor(Date.now() / 1000),
+      s256: createHash('sha256').update(text).digest('base64url'),
+    },
+    `${testbed.shop.id}#sign-1`,
+  )
+  return text + lines([{ dcann_signature: jws }])
 }
 
 /** Returns the rows of the nth chart with this column heading, as texts. */
-const bars = (phone, heading, nth = 0) => phone.page.locator('table', { has: phone.page.getByRole('columnheader', { name: heading }) })
-  .nth(nth).locator('tbody tr').evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.textContent)));
+const bars = (phone, heading, nth = 0) =>
+  phone.page
+    .locator('table', { has: phone.page.getByRole('columnheader', { name: heading }) })
+    .nth(nth)
+    .locator('tbody tr')
+    .evaluateAll((rows) => rows.map((row) => [...row.cells].map((cell) => cell.textContent)))
 
 async function search(phone, query) {
-  await phone.page.getByLabel('Search for').fill(query);
-  await press(phone, 'Search');
+  await phone.page.getByLabel('Search for').fill(query)
+  await press(phone, 'Search')
 }
 
 async function editsDetails(phone) {
-  await followLink(phone, 'Name and addresses');
-  await phone.page.getByLabel('Full name').fill(` Ada  ${markup}`);
-  await phone.page.getByLabel('Email address').fill('ada.example.org');
-  await phone.page.getByLabel('Town or city').fill('Bonn');
-  await press(phone, 'Save');
-  await waitForError(phone, 'not an email address');
-  assert.deepEqual(phone.requests.filter((r) => r.method() === 'PUT'), []);
-  await phone.page.getByLabel('Email address').fill('ada@example.org');
-  await press(phone, 'Save');
-  await waitForScreen(phone, 'My data');
-  await waitForText(phone, 'Postal address, Email address and Name');
+  await followLink(phone, 'Name and addresses')
+  await phone.page.getByLabel('Full name').fill(` Ada  ${markup}`)
+  await phone.page.getByLabel('Email address').fill('ada.example.org')
+  await phone.page.getByLabel('Town or city').fill('Bonn')
+  await press(phone, 'Save')
+  await waitForError(phone, 'not an email address')
+  assert.deepEqual(
+    phone.requests.filter((r) => r.method() === 'PUT'),
+    [],
+  )
 
-  await followLink(phone, 'Name and addresses');
-  await waitForScreen(phone, 'Name and addresses');
-  assert.equal(await phone.page.getByLabel('Full name').inputValue(), `Ada ${markup}`);
-  await check(phone.page, 'details');
-  const address = otherDevice(phone, 'address');
-  await address.put('current', lines([{ id: 'a', floor: 2, address: { locality: 'Bonn', country: 'DE' } }]));
-  await phone.page.getByLabel('Town or city').fill('Köln');
-  await phone.page.getByLabel('Email address').fill('');
-  await press(phone, 'Save');
-  await waitForScreen(phone, 'My data');
-  assert.deepEqual(JSON.parse(await address.get('current')),
-    { id: 'a', floor: 2, address: { locality: 'Köln', country: 'DE' } });
-  assert.equal(await otherDevice(phone, 'email').get('current'), undefined);
+  await phone.page.getByLabel('Email address').fill('ada@example.org')
+  await press(phone, 'Save')
+  await waitForScreen(phone, 'My data')
+  await waitForText(phone, 'Postal address, Email address and Name')
+
+  await followLink(phone, 'Name and addresses')
+  await waitForScreen(phone, 'Name and addresses')
+  assert.equal(await phone.page.getByLabel('Full name').inputValue(), `Ada ${markup}`)
+
+  await check(phone.page, 'details')
+  const address = otherDevice(phone, 'address')
+  await address.put('current', lines([{ id: 'a', floor: 2, address: { locality: 'Bonn', country: 'DE' } }]))
+  await phone.page.getByLabel('Town or city').fill('Köln')
+  await phone.page.getByLabel('Email address').fill('')
+  await press(phone, 'Save')
+  await waitForScreen(phone, 'My data')
+  assert.deepEqual(JSON.parse(await address.get('current')), {
+    id: 'a',
+    floor: 2,
+    address: { locality: 'Köln', country: 'DE' },
+  })
+  assert.equal(await otherDevice(phone, 'email').get('current'), undefined)
 }
 
 async function seesSpending(phone) {
-  await followLink(phone, 'Spending on purchases');
-  await waitForText(phone, '€137.60'); // not the purchase of two years ago, the yen, or the same money at the holder's bank
-  assert.deepEqual(await bars(phone, 'Seller'), [['Amazon', '€102.60'], [markup, '€20.00'], ['Corner Shop', '€15.00']]);
-  assert.deepEqual(await bars(phone, 'Seller', 1), [['Amazon', 'JP¥1,200']]);
-  assert.equal((await bars(phone, 'Month')).length, 12);
-  await waitForText(phone, '1 line is not a valid record');
-  await check(phone.page, 'spending');
-  await phone.page.getByLabel('Period').selectOption({ label: 'All months' });
-  await waitForText(phone, '€637.60');
-  await visit(phone, '#/records/transaction', 'Bank transactions');
-  await waitForText(phone, '2 transactions');
-  await check(phone.page, 'transactions');
-  await followLink(phone, 'Spending from your accounts');
-  await waitForText(phone, 'In EUR');
-  assert.deepEqual(await bars(phone, 'Seller'), [['Amazon', '€102.60']]);
+  await followLink(phone, 'Spending on purchases')
+  await waitForText(phone, '€137.60') // not the purchase of two years ago, the yen, or the same money at the holder's bank
+  assert.deepEqual(await bars(phone, 'Seller'), [
+    ['Amazon', '€102.60'],
+    [markup, '€20.00'],
+    ['Corner Shop', '€15.00'],
+  ])
+  assert.deepEqual(await bars(phone, 'Seller', 1), [['Amazon', 'JP¥1,200']])
+  assert.equal((await bars(phone, 'Month')).length, 12)
+
+  await waitForText(phone, '1 line is not a valid record')
+  await check(phone.page, 'spending')
+  await phone.page.getByLabel('Period').selectOption({ label: 'All months' })
+  await waitForText(phone, '€637.60')
+  await visit(phone, '#/records/transaction', 'Bank transactions')
+  await waitForText(phone, '2 transactions')
+  await check(phone.page, 'transactions')
+  await followLink(phone, 'Spending from your accounts')
+  await waitForText(phone, 'In EUR')
+  assert.deepEqual(await bars(phone, 'Seller'), [['Amazon', '€102.60']])
 }
 
 async function confirmsTag(phone) {
-  await visit(phone, '#/tags', 'Tags');
-  await waitForText(phone, '23 purchases of coffee in a year');
-  await waitForText(phone, 'registry can see it');
-  await phone.page.getByText('Read the rules').click();
-  await waitForText(phone, 'At least 6 purchases with the word coffee, espresso');
-  await check(phone.page, 'tags');
-  await press(phone, 'Confirm: coffee');
-  await until('the host to collect', async () =>
-    (await fetchText(hostURL('/v1/offers'))).includes('Corner Shop'));
-  await followLink(phone, 'See the offers');
-  await phone.page.getByRole('link', { name: /Pick our coffee.*#coffee/ }).waitFor();
-  await visit(phone, '#/tags', 'Tags');
-  await press(phone, 'Remove: coffee');
-  await waitForText(phone, '23 purchases of coffee in a year');
+  await visit(phone, '#/tags', 'Tags')
+  await waitForText(phone, '23 purchases of coffee in a year')
+  await waitForText(phone, 'registry can see it')
+  await phone.page.getByText('Read the rules').click()
+  await waitForText(phone, 'At least 6 purchases with the word coffee, espresso')
+  await check(phone.page, 'tags')
+  await press(phone, 'Confirm: coffee')
+  await until('the host to collect', async () => (await fetchText(hostURL('/v1/offers'))).includes('Corner Shop'))
+  await followLink(phone, 'See the offers')
+  await phone.page.getByRole('link', { name: /Pick our coffee.*#coffee/ }).waitFor()
+  await visit(phone, '#/tags', 'Tags')
+  await press(phone, 'Remove: coffee')
+  await waitForText(phone, '23 purchases of coffee in a year')
 }
 
 async function deletes(phone, purchases) {
-  const remove = (name) => phone.page.getByRole('button', { name: `Delete: ${name}` }).click();
-  await visit(phone, '#/records/purchase', 'Purchases');
-  await remove('Mug');
-  await phone.page.getByRole('dialog').getByText('Its signature is removed').waitFor();
-  await check(phone.page, 'record-delete');
-  await answerDialog(phone, 'Delete');
-  await waitForText(phone, '“Mug” is deleted');
-  assert.equal(await phone.page.getByText('Signed by').count(), 0);
-  assert.match(await purchases.get(`${month(0)}.added-a`), /^\{"id":"s2".*\}\n$/);
+  const remove = (name) => phone.page.getByRole('button', { name: `Delete: ${name}` }).click()
+  await visit(phone, '#/records/purchase', 'Purchases')
+  await remove('Mug')
+  await phone.page.getByRole('dialog').getByText('Its signature is removed').waitFor()
+  await check(phone.page, 'record-delete')
+  await answerDialog(phone, 'Delete')
+  await waitForText(phone, '“Mug” is deleted')
+  assert.equal(await phone.page.getByText('Signed by').count(), 0)
+  assert.match(await purchases.get(`${month(0)}.added-a`), /^\{"id":"s2".*\}\n$/)
 
   // Another device adds a record between this one's read and its write.
   const name = `${month(0)}.amazon`
-  const late = lines([purchase('late', 0, 'Late', '1.00')]);
-  const before = await purchases.get(name);
-  let raced = false;
+  const late = lines([purchase('late', 0, 'Late', '1.00')])
+  const before = await purchases.get(name)
+  let raced = false
   await phone.page.route(`**/${name}.ndjson`, async (route) => {
     if (route.request().method() === 'PUT' && !raced) {
-await purchases.put(name, late + before);
-raced = true;
-}
-    await route.continue();
-  });
-  await remove(markup);
-  await answerDialog(phone, 'Delete');
-  await waitForText(phone, `“${markup}” is deleted`);
-  assert.equal(await purchases.get(name), late + before.split(/(?<=\n)/).filter((line) => !line.includes(markup)).join(''));
+      await purchases.put(name, late + before)
+      raced = true
+    }
+    await route.continue()
+  })
+
+  await remove(markup)
+  await answerDialog(phone, 'Delete')
+  await waitForText(phone, `“${markup}” is deleted`)
+  assert.equal(
+    await purchases.get(name),
+    late +
+      before
+        .split(/(?<=\n)/)
+        .filter((line) => !line.includes(markup))
+        .join(''),
+  )
 
   // As at a gate in front of an upstream.
   await phone.page.route('**/oauth-authorization-server*', async (route) => {
-    const response = await route.fetch();
-    await route.fulfill({ response, json: { ...await response.json(), dcann_features: [] } });
-  });
-  await press(phone, 'Delete all: Amazon');
-  await phone.page.getByRole('dialog').getByText('This cannot be undone').waitFor();
-  await answerDialog(phone, 'Delete');
-  await waitForText(phone, /^2 purchases$/);
-  assert.equal(await purchases.get(name), undefined);
+    const response = await route.fetch()
+    await route.fulfill({ response, json: { ...(await response.json()), dcann_features: [] } })
+  })
+
+  await press(phone, 'Delete all: Amazon')
+  await phone.page.getByRole('dialog').getByText('This cannot be undone').waitFor()
+  await answerDialog(phone, 'Delete')
+  await waitForText(phone, /^2 purchases$/)
+  assert.equal(await purchases.get(name), undefined)
 }
 
 test('she keeps her addresses, searches her records, sees her spending, confirms a tag, and deletes', async () => {
-  const phone = await newPhone();
-  const { id } = await createPassport(phone);
-  markSecret('ada@example.org', 'bohnen');
-  await editsDetails(phone);
-  const purchases = await strandFor(phone, 'purchase', 'Purchases and spending', 'Purchases');
-  for (let ago = 1; ago < 12; ago++) {
-    const beans = [1, 2].map((n) => purchase(`c${ago}-${n}`, ago, 'Kaffeebohnen', `${ago % 7 + n - 1}.10`));
-    await purchases.put(`${month(ago)}.amazon`, lines(beans));
-  }
-  await purchases.put(`${month(24)}.amazon`, lines([purchase('old', 24, 'Coffee machine', '500')]));
-  await purchases.put(`${month(0)}.amazon`, `${lines([
-    purchase('m', 0, markup, '20', { seller: markup }), purchase('y', 0, 'Fan', '1200', { priceCurrency: 'JPY', gift: true }),
-    purchase('c', 0, 'Coffee from the highlands, whole beans, medium roast, in a bag of one kilogram', '27.40'),
-  ])}not JSON\n`);
-  const ofShop = (id, name) => purchase(id, 0, name, '5.00', { seller: 'Corner Shop' });
-  await purchases.put(`${month(0)}.added-a`, await signed(id, lines([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])));
-  await purchases.put(`${month(0)}.added-b`, (await signed(id, lines([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'));
-  const bank = await strandFor(phone, 'transaction', 'Payments and transfers', 'Bank transactions');
-  await bank.put(`${month(0)}.bank-joint`, lines([['-102.60', 'creditorName', 'Amazon'], ['2500.00', 'debtorName', 'Employer']]
-    .map(([amount, party, name]) =>
-      ({ id: name, bookingDate: `${month(0)}-01`, transactionAmount: { amount, currency: 'EUR' }, [party]: name }))));
-  await check(phone.page, 'data-records');
+  const phone = await newPhone()
+  const { id } = await createPassport(phone)
+  markSecret('ada@example.org', 'bohnen')
+  await editsDetails(phone)
 
-  await followLink(phone, /^Purchases/);
-  await press(phone, 'Show more');
-  await waitForText(phone, 'Coffee machine');
-  await waitForText(phone, /^29 purchases$/);
-  await search(phone, 'BOHNEN amazon');
-  await waitForText(phone, /^22 purchases$/);
-  await phone.page.getByLabel('Month').selectOption(month(0));
-  await waitForText(phone, 'No record was found');
-  await search(phone, '');
-  await waitForText(phone, /^6 purchases$/);
-  assert.deepEqual(await phone.page.locator('main .badge').allInnerTexts(),
-    ['Signed by Corner Shop', 'Signed by Corner Shop', 'Its signature does not count']);
-  assert.equal(await phone.page.locator('main img').count(), 0);
-  await check(phone.page, 'records');
-  await seesSpending(phone);
-  await confirmsTag(phone);
-  await deletes(phone, purchases);
-});
+  const purchases = await strandFor(phone, 'purchase', 'Purchases and spending', 'Purchases')
+  for (let ago = 1; ago < 12; ago++) {
+    const beans = [1, 2].map((n) => purchase(`c${ago}-${n}`, ago, 'Kaffeebohnen', `${(ago % 7) + n - 1}.10`))
+    await purchases.put(`${month(ago)}.amazon`, lines(beans))
+  }
+
+  await purchases.put(`${month(24)}.amazon`, lines([purchase('old', 24, 'Coffee machine', '500')]))
+  await purchases.put(
+    `${month(0)}.amazon`,
+    `${lines([
+      purchase('m', 0, markup, '20', { seller: markup }),
+      purchase('y', 0, 'Fan', '1200', { priceCurrency: 'JPY', gift: true }),
+      purchase('c', 0, 'Coffee from the highlands, whole beans, medium roast, in a bag of one kilogram', '27.40'),
+    ])}not JSON\n`,
+  )
+
+  const ofShop = (id, name) => purchase(id, 0, name, '5.00', { seller: 'Corner Shop' })
+  await purchases.put(`${month(0)}.added-a`, await signed(id, lines([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])))
+  await purchases.put(`${month(0)}.added-b`, (await signed(id, lines([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'))
+
+  const bank = await strandFor(phone, 'transaction', 'Payments and transfers', 'Bank transactions')
+  await bank.put(
+    `${month(0)}.bank-joint`,
+    lines(
+      [
+        ['-102.60', 'creditorName', 'Amazon'],
+        ['2500.00', 'debtorName', 'Employer'],
+      ].map(([amount, party, name]) => ({
+        id: name,
+        bookingDate: `${month(0)}-01`,
+        transactionAmount: { amount, currency: 'EUR' },
+        [party]: name,
+      })),
+    ),
+  )
+  await check(phone.page, 'data-records')
+
+  await followLink(phone, /^Purchases/)
+  await press(phone, 'Show more')
+  await waitForText(phone, 'Coffee machine')
+  await waitForText(phone, /^29 purchases$/)
+  await search(phone, 'BOHNEN amazon')
+  await waitForText(phone, /^22 purchases$/)
+  await phone.page.getByLabel('Month').selectOption(month(0))
+  await waitForText(phone, 'No record was found')
+  await search(phone, '')
+  await waitForText(phone, /^6 purchases$/)
+  assert.deepEqual(await phone.page.locator('main .badge').allInnerTexts(), [
+    'Signed by Corner Shop',
+    'Signed by Corner Shop',
+    'Its signature does not count',
+  ])
+  assert.equal(await phone.page.locator('main img').count(), 0)
+
+  await check(phone.page, 'records')
+  await seesSpending(phone)
+  await confirmsTag(phone)
+  await deletes(phone, purchases)
+})
 
 test('with 200,000 plays, a screen reads only the months that it shows', async (t) => {
-  const phone = await newPhone();
-  await createPassport(phone);
-  const plays = await strandFor(phone, 'listening', 'Favourite music', 'Listening history');
+  const phone = await newPhone()
+  await createPassport(phone)
+  const plays = await strandFor(phone, 'listening', 'Favourite music', 'Listening history')
   for (let ago = 0; ago < 100; ago++) {
-    const endTime = `${month(ago)}-01T12:00:00Z`;
-    await plays.put(`${month(ago)}.spotify`, lines(Array.from({ length: 2000 }, (_, i) => {
-      const track = i % 4 === 0 ? Math.floor(Math.sqrt(i) / 4) : i + ago * 100;
-      return { id: `p${ago}-${i}`, endTime, name: `Track ${track}`, byArtist: `Artist ${track % 500}`, duration: 'PT215S' };
-    })));
+    const endTime = `${month(ago)}-01T12:00:00Z`
+    await plays.put(
+      `${month(ago)}.spotify`,
+      lines(
+        Array.from({ length: 2000 }, (_, i) => {
+          const track = i % 4 === 0 ? Math.floor(Math.sqrt(i) / 4) : i + ago * 100
+          return {
+            id: `p${ago}-${i}`,
+            endTime,
+            name: `Track ${track}`,
+            byArtist: `Artist ${track % 500}`,
+            duration: 'PT215S',
+          }
+        }),
+      ),
+    )
   }
-/** Runs a step until a text appears, and returns how many files of records the page has read. */
-async function reads(what, step, text) {
+
+  /** Runs a step until a text appears, and returns how many files of records the page has read. */
+  async function reads(what, step, text) {
     const from = phone.requests.length
-    const start = performance.now();
-    await step();
-    await waitForText(phone, text);
-    t.diagnostic(`${what}: ${Math.round(performance.now() - start)} ms`);
-    return phone.requests.slice(from).filter((r) => r.method() === 'GET' && r.url().endsWith('.ndjson')).length;
+    const start = performance.now()
+    await step()
+    await waitForText(phone, text)
+    t.diagnostic(`${what}: ${Math.round(performance.now() - start)} ms`)
+    return phone.requests.slice(from).filter((r) => r.method() === 'GET' && r.url().endsWith('.ndjson')).length
   }
-  assert.equal(await reads('the list', () => followLink(phone, /^Listening history/), '8,000 plays in the months read so far'), 4);
-  assert.equal(await phone.page.getByRole('button', { name: 'Delete: ' }).count(), 25);
-  assert.equal(await reads('a search of all', () => search(phone, 'track 11899'), /^1 play$/), 100);
-  assert.equal(await reads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'), 12);
-  assert.equal((await bars(phone, 'Track'))[0][0], 'Track 10 · Artist 10');
-  await check(phone.page, 'plays');
-  await reads('the chart of all', () => phone.page.getByLabel('Period').selectOption({ label: 'All months' }), '200,000 plays');
-});
+
+  assert.equal(
+    await reads('the list', () => followLink(phone, /^Listening history/), '8,000 plays in the months read so far'),
+    4,
+  )
+  assert.equal(await phone.page.getByRole('button', { name: 'Delete: ' }).count(), 25)
+  assert.equal(await reads('a search of all', () => search(phone, 'track 11899'), /^1 play$/), 100)
+  assert.equal(await reads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'), 12)
+  assert.equal((await bars(phone, 'Track'))[0][0], 'Track 10 · Artist 10')
+
+  await check(phone.page, 'plays')
+  await reads(
+    'the chart of all',
+    () => phone.page.getByLabel('Period').selectOption({ label: 'All months' }),
+    '200,000 plays',
+  )
+})

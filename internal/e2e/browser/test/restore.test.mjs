@@ -1,138 +1,156 @@
 // The registry is restored from a backup, and loses changes of a passport.
-import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fetchJSON } from '../lib/http.mjs';
-import { check, dcann, newPhone, test, testbed, until } from '../lib/index.mjs';
-import { addFolder, openAsGrantee, upload, waitForText } from './steps-grants.mjs';
-import { grantOne } from './steps-move.mjs';
-import { answerDialog, createPassport, followLink, press, reopen, typeSheet, visit, waitForError, waitForScreen, waitForSignIn } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fetchJSON } from '../lib/http.mjs'
+import { check, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { addFolder, openAsGrantee, upload, waitForText } from './steps-grants.mjs'
+import { grantOne } from './steps-move.mjs'
+import {
+  answerDialog,
+  createPassport,
+  followLink,
+  press,
+  reopen,
+  typeSheet,
+  visit,
+  waitForError,
+  waitForScreen,
+  waitForSignIn,
+} from './steps-passport.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
-const config = '--config xz/n1/node.yaml';
+const config = '--config xz/n1/node.yaml'
 
 /** Restarts the node with its operator's socket, and makes a backup. */
 async function backUp() {
-  await testbed.xz.stop();
-  testbed.xz.command.splice(testbed.xz.command.indexOf('--admin'), 2);
-  await testbed.xz.start();
-  await until('the backup', () => dcann(`backup ${config} --to xz.backup`).then(() => true));
+  await testbed.xz.stop()
+  testbed.xz.command.splice(testbed.xz.command.indexOf('--admin'), 2)
+  await testbed.xz.start()
+  await until('the backup', () => dcann(`backup ${config} --to xz.backup`).then(() => true))
 }
 
 /** Restores the backup, and has the board list the new log. */
 async function restore() {
-  await testbed.xz.stop();
-  rmSync(join(testbed.dir, 'xz', 'n1', 'data'), { recursive: true });
-  await dcann(`restore ${config} xz.backup`);
-  await testbed.xz.start();
+  await testbed.xz.stop()
+  rmSync(join(testbed.dir, 'xz', 'n1', 'data'), { recursive: true })
+  await dcann(`restore ${config} xz.backup`)
+  await testbed.xz.start()
 
-  const file = join(testbed.dir, 'xz.json');
-  const [, key] = await until('the new log', async () => /^log (\S+)/m.exec(await dcann('trust')));
-  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), logs: [{ key }] }));
-  await dcann('zone propose --dir zone --country xz.json --decision 2 --reason restore --out second.json');
+  const file = join(testbed.dir, 'xz.json')
+  const [, key] = await until('the new log', async () => /^log (\S+)/m.exec(await dcann('trust')))
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), logs: [{ key }] }))
+  await dcann('zone propose --dir zone --country xz.json --decision 2 --reason restore --out second.json')
   for (const member of ['a', 'b']) {
-    await dcann(`zone sign --dir zone --zone-root zone/1.root.json --key ${member}.pem second.json`);
+    await dcann(`zone sign --dir zone --zone-root zone/1.root.json --key ${member}.pem second.json`)
   }
-  await dcann('zone publish --dir zone --key online.pem second.json');
-  await testbed.xz.stop(); // it reads the zone at its start
-  await testbed.xz.start();
+
+  await dcann('zone publish --dir zone --key online.pem second.json')
+  await testbed.xz.stop() // it reads the zone at its start
+  await testbed.xz.start()
 }
 
 /** @param {string} id */
 async function atHost(id) {
-  const host = testbed.wallet.url.replace('dcann-wallet.', '');
-  return fetchJSON(`${host}/v1/records/${id}?consistency=linearizable`);
+  const host = testbed.wallet.url.replace('dcann-wallet.', '')
+  return fetchJSON(`${host}/v1/records/${id}?consistency=linearizable`)
 }
-
 
 /** @type {(phone: Phone, sheet: import('./steps-passport.mjs').Sheet) => Promise<void>} */
 async function addDevice(phone, sheet) {
-  await phone.open('#/add-device');
-  await typeSheet(phone, sheet);
-  await press(phone, 'Create a passkey');
-  await waitForSignIn(phone);
+  await phone.open('#/add-device')
+  await typeSheet(phone, sheet)
+  await press(phone, 'Create a passkey')
+  await waitForSignIn(phone)
 }
 
 test('she repairs her passport after a restore, and the stolen key stays out', async () => {
   const phone = await newPhone()
   const tablet = await newPhone()
   const second = await newPhone()
-  const stranded = await newPhone();
-  const sheet = await createPassport(phone);
-  await addFolder(phone, 'Purchases');
+  const stranded = await newPhone()
+  const sheet = await createPassport(phone)
+  await addFolder(phone, 'Purchases')
+
   const kept = await grantOne(phone)
-  const revoked = await grantOne(phone);
-  await addDevice(tablet, sheet);
-  await tablet.page.goto('about:blank');
-  writeFileSync(join(testbed.dir, 'repair.txt'), `${sheet.id}\n${sheet.words.join(' ')}\n`);
-  await dcann('wallet recover --keep-keys --yes --undo none repair.txt', { wallet: 'stolen-laptop' });
-  const secondSheet = await createPassport(second);
-  await second.page.goto('about:blank');
-  await backUp();
+  const revoked = await grantOne(phone)
+  await addDevice(tablet, sheet)
+  await tablet.page.goto('about:blank')
+  writeFileSync(join(testbed.dir, 'repair.txt'), `${sheet.id}\n${sheet.words.join(' ')}\n`)
+  await dcann('wallet recover --keep-keys --yes --undo none repair.txt', { wallet: 'stolen-laptop' })
 
-  // The backup lacks the removal of the holder's stolen laptop, and a folder. Of a second passport, it lacks a device and its folder.
-  await visit(phone, '#/safety', 'Safety');
-  await press(phone, 'That was me');
-  await answerDialog(phone, 'That was me');
-  await waitForText(phone, 'No change to your passport needs your attention');
-  await phone.page.getByRole('button', { name: /^Remove the device/ }).last().click();
-  await answerDialog(phone, 'Remove');
-  await waitForScreen(phone, 'Your passport is up to date');
-  await addFolder(phone, 'Letters');
-  await upload(phone, ['letter.txt', 'Dear Alice']);
-  const before = await atHost(sheet.id);
-  await addDevice(stranded, secondSheet);
-  await Promise.all([addFolder(stranded, 'Notes', { vault: 'Vault One' }), answerDialog(stranded, 'Yes, that is all')]);
-  await restore();
+  const secondSheet = await createPassport(second)
+  await second.page.goto('about:blank')
+  await backUp()
 
-  await until('the host to miss the changes', async () => (await atHost(sheet.id)).lost);
-  await reopen(phone);
-  await waitForScreen(phone, 'Repair your passport');
-  await waitForText(phone, 'Device removed');
-  await waitForText(phone, 'Added at Vault One: Letters');
-  assert.equal(await phone.page.getByText('Was this you?').count(), 0);
-  await check(phone.page, 'repair');
+  // The backup lacks the removal of the holder's stolen laptop, and a folder. Of a second passport, it lacks a device
+  // and its folder.
+  await visit(phone, '#/safety', 'Safety')
+  await press(phone, 'That was me')
+  await answerDialog(phone, 'That was me')
+  await waitForText(phone, 'No change to your passport needs your attention')
+  await phone.page
+    .getByRole('button', { name: /^Remove the device/ })
+    .last()
+    .click()
+  await answerDialog(phone, 'Remove')
+  await waitForScreen(phone, 'Your passport is up to date')
+  await addFolder(phone, 'Letters')
+  await upload(phone, ['letter.txt', 'Dear Alice'])
 
-  await reopen(tablet);
-  await waitForText(tablet, 'This browser has not seen the lost changes');
-  await check(tablet.page, 'repair-elsewhere');
-  await visit(tablet, '#/add-device', /./);
-  await typeSheet(tablet, sheet);
-  await waitForError(tablet, 'Repair it on a device that you already use');
+  const before = await atHost(sheet.id)
+  await addDevice(stranded, secondSheet)
+  await Promise.all([addFolder(stranded, 'Notes', { vault: 'Vault One' }), answerDialog(stranded, 'Yes, that is all')])
+  await restore()
 
-  await visit(phone, `#/permissions/${revoked}`, /Corner Shop/);
-  await check(phone.page, 'repair-revoke');
-  await press(phone, 'Take this permission back');
-  await waitForText(phone, 'has ended for good');
-  await phone.page.getByRole('dialog').press('Escape'); // the shop keeps its other permission
+  await until('the host to miss the changes', async () => (await atHost(sheet.id)).lost)
+  await reopen(phone)
+  await waitForScreen(phone, 'Repair your passport')
+  await waitForText(phone, 'Device removed')
+  await waitForText(phone, 'Added at Vault One: Letters')
+  assert.equal(await phone.page.getByText('Was this you?').count(), 0)
+  await check(phone.page, 'repair')
+
+  await reopen(tablet)
+  await waitForText(tablet, 'This browser has not seen the lost changes')
+  await check(tablet.page, 'repair-elsewhere')
+  await visit(tablet, '#/add-device', /./)
+  await typeSheet(tablet, sheet)
+  await waitForError(tablet, 'Repair it on a device that you already use')
+
+  await visit(phone, `#/permissions/${revoked}`, /Corner Shop/)
+  await check(phone.page, 'repair-revoke')
+  await press(phone, 'Take this permission back')
+  await waitForText(phone, 'has ended for good')
+  await phone.page.getByRole('dialog').press('Escape') // the shop keeps its other permission
 
   // The thief takes the number of a lost change, and throws the holder's devices out.
-  await dcann('key new --out thief.pem');
-  await dcann('passport rotate --yes --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' });
-  await followLink(phone, 'Repair it');
-  await waitForText(phone, 'a thief may be using a device');
-  await check(phone.page, 'repair-theft');
-  await press(phone, 'Sign them again');
-  await waitForScreen(phone, 'Your passport is complete');
-  await check(phone.page, 'repair-done');
-  assert.deepEqual((await atHost(sheet.id)).record, before.record);
+  await dcann('key new --out thief.pem')
+  await dcann('passport rotate --yes --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' })
+  await followLink(phone, 'Repair it')
+  await waitForText(phone, 'a thief may be using a device')
+  await check(phone.page, 'repair-theft')
+  await press(phone, 'Sign them again')
+  await waitForScreen(phone, 'Your passport is complete')
+  await check(phone.page, 'repair-done')
+  assert.deepEqual((await atHost(sheet.id)).record, before.record)
 
-  await until('the vault to take the repair', () => openAsGrantee(kept));
-  await assert.rejects(openAsGrantee(revoked), { reason: 'revoked' });
-  await reopen(phone);
-  await visit(phone, '#/data/letters', 'Letters');
-  await waitForText(phone, 'letter.txt');
+  await until('the vault to take the repair', () => openAsGrantee(kept))
+  await assert.rejects(openAsGrantee(revoked), { reason: 'revoked' })
+  await reopen(phone)
+  await visit(phone, '#/data/letters', 'Letters')
+  await waitForText(phone, 'letter.txt')
 
   // A device that the restored passport does not list begins with the sheet.
-  await reopen(stranded);
-  await waitForText(stranded, 'Begin with your recovery sheet');
-  await check(stranded.page, 'repair-sheet');
-  await followLink(stranded, 'Use my recovery sheet');
-  await typeSheet(stranded, secondSheet);
-  await press(stranded, 'Create a passkey');
-  await waitForText(stranded, 'Added at Vault One: Notes');
-  await press(stranded, 'Sign them again');
-  await waitForScreen(stranded, 'Your passport is complete');
-  assert.equal((await atHost(secondSheet.id)).record.rotation.length, 2);
-});
+  await reopen(stranded)
+  await waitForText(stranded, 'Begin with your recovery sheet')
+  await check(stranded.page, 'repair-sheet')
+  await followLink(stranded, 'Use my recovery sheet')
+  await typeSheet(stranded, secondSheet)
+  await press(stranded, 'Create a passkey')
+  await waitForText(stranded, 'Added at Vault One: Notes')
+  await press(stranded, 'Sign them again')
+  await waitForScreen(stranded, 'Your passport is complete')
+  assert.equal((await atHost(secondSheet.id)).record.rotation.length, 2)
+})

@@ -1,15 +1,28 @@
 // Tests recovery after a theft, moving a passport to another country, and closing it.
-import assert from 'node:assert/strict';
-import { fetchJSON, fetchText } from '../lib/http.mjs';
-import { check, newPhone, test, testbed, until } from '../lib/index.mjs';
-import { addFolder, openAsGrantee, waitForText } from './steps-grants.mjs';
-import { chooseVault, grantOne } from './steps-move.mjs';
-import { answerDialog, closeTab, createPassport, expandOtherOptions, followLink, press, reopen, typeSheet, visit, waitForError, waitForScreen, waitForSignIn } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { fetchJSON, fetchText } from '../lib/http.mjs'
+import { check, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { addFolder, openAsGrantee, waitForText } from './steps-grants.mjs'
+import { chooseVault, grantOne } from './steps-move.mjs'
+import {
+  answerDialog,
+  closeTab,
+  createPassport,
+  expandOtherOptions,
+  followLink,
+  press,
+  reopen,
+  typeSheet,
+  visit,
+  waitForError,
+  waitForScreen,
+  waitForSignIn,
+} from './steps-passport.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
 /** @type {(country: 'xz' | 'xy', id: string) => Promise<any>} */
-const recordOf = (country, id) => fetchJSON(`${testbed[country].url}/v1/records/${id}`);
+const recordOf = (country, id) => fetchJSON(`${testbed[country].url}/v1/records/${id}`)
 
 /**
  * Follows the shop's link, signs in, and says yes. It returns what signIn returns, and a function that tells whether
@@ -19,296 +32,354 @@ const recordOf = (country, id) => fetchJSON(`${testbed[country].url}/v1/records/
  * @param {() => Promise<T>} signIn
  */
 async function connectShop(phone, signIn) {
-  await phone.context.clearCookies();
-  await phone.page.goto(testbed.shop.url);
-  await followLink(phone, 'Connect your passport');
-  await expandOtherOptions(phone);
-  const result = await signIn();
-  await press(phone, 'Yes, allow');
-  await waitForScreen(phone, 'Your purchases');
-  const url = phone.page.url()
-  const cookies = await phone.context.cookies();
-  const headers = { cookie: cookies.map((c) => `${c.name}=${c.value}`).join('; ') };
-  return { result, reads: async () => /<h1>Your purchases/.test(await fetchText(url, { headers })) };
-}
+  await phone.context.clearCookies()
+  await phone.page.goto(testbed.shop.url)
+  await followLink(phone, 'Connect your passport')
+  await expandOtherOptions(phone)
 
+  const result = await signIn()
+  await press(phone, 'Yes, allow')
+  await waitForScreen(phone, 'Your purchases')
+
+  const url = phone.page.url()
+  const cookies = await phone.context.cookies()
+  const headers = { cookie: cookies.map((c) => `${c.name}=${c.value}`).join('; ') }
+  return { result, reads: async () => /<h1>Your purchases/.test(await fetchText(url, { headers })) }
+}
 
 /** @type {(phone: Phone, prf: boolean) => Promise<void>} */
 async function createPasskey(phone, prf) {
-  await press(phone, 'Create a passkey');
-  if (!prf) await answerDialog(phone, 'Keep them in this browser');
+  await press(phone, 'Create a passkey')
+  if (!prf) await answerDialog(phone, 'Keep them in this browser')
 }
 
-/** Opens the wallet in another tab, which shares storage and, without its PRF, the passkey. @param {Phone} phone */
+/**
+ * Opens the wallet in another tab, which shares storage and, without its PRF, the passkey.
+ * @param {Phone} phone
+ */
 async function secondTab(phone) {
-  const page = await phone.context.newPage();
-  const cdp = await phone.context.newCDPSession(page);
-  await cdp.send('WebAuthn.enable');
-  const { authenticatorId } = await cdp.send('WebAuthn.addVirtualAuthenticator', { options: {
-    protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true,
-  } });
-  const [credential] = await phone.passkeys();
-  await cdp.send('WebAuthn.addCredential', { authenticatorId, credential });
-  const tab = Object.create(phone, { page: { value: page } });
-  await reopen(tab);
-  return tab;
+  const page = await phone.context.newPage()
+  const cdp = await phone.context.newCDPSession(page)
+  await cdp.send('WebAuthn.enable')
+
+  const { authenticatorId } = await cdp.send('WebAuthn.addVirtualAuthenticator', {
+    options: {
+      protocol: 'ctap2',
+      transport: 'internal',
+      hasResidentKey: true,
+      hasUserVerification: true,
+      isUserVerified: true,
+    },
+  })
+  const [credential] = await phone.passkeys()
+  await cdp.send('WebAuthn.addCredential', { authenticatorId, credential })
+
+  const tab = Object.create(phone, { page: { value: page } })
+  await reopen(tab)
+  return tab
 }
 
 for (const prf of [true, false]) {
-  const variant = prf ? 'with PRF' : 'without PRF';
+  const variant = prf ? 'with PRF' : 'without PRF'
+
   /** Both variants have the same screens, so only one checks them. */
   const maybeCheck = async (phone, name) => {
-    if (prf) await check(phone.page, name);
-  };
+    if (prf) await check(phone.page, name)
+  }
 
   test(`a stolen phone is noticed and locked out, and she keeps her own grant, ${variant}`, async () => {
     const stolen = await newPhone({ prf })
-    const tablet = await newPhone({ prf });
-    const { result: sheet, reads: holderGrantWorks } = await connectShop(stolen, () => createPassport(stolen, { prf }));
-    await tablet.open('#/add-device');
-    await typeSheet(tablet, sheet);
-    await waitForScreen(tablet, 'Protect it with a passkey'); // it asks nothing about the folder that the holder has added
-    await createPasskey(tablet, prf);
-    await waitForSignIn(tablet);
+    const tablet = await newPhone({ prf })
+    const { result: sheet, reads: holderGrantWorks } = await connectShop(stolen, () => createPassport(stolen, { prf }))
+    await tablet.open('#/add-device')
+    await typeSheet(tablet, sheet)
+    await waitForScreen(tablet, 'Protect it with a passkey') // it asks nothing about the folder that the holder has added
+    await createPasskey(tablet, prf)
+    await waitForSignIn(tablet)
 
-// The thief gives a grant, and removes the tablet.
-await reopen(stolen);
-    const grant = await grantOne(stolen); // on other terms, so that it does not replace the first grant
-    const thiefGrantWorks = () => openAsGrantee(grant).then(() => true, () => false);
-    assert.equal(await holderGrantWorks(), true);
-    assert.equal(await thiefGrantWorks(), true);
-    await followLink(stolen, 'Check it now');
-    await stolen.page.getByText('Was this you?').waitFor();
-    await press(stolen, 'That was me');
-    await answerDialog(stolen, 'That was me');
-    await stolen.page.getByText('No change to your passport needs your attention').waitFor();
-    await stolen.page.getByRole('button', { name: /^Remove the device/ }).click();
-    await answerDialog(stolen, 'Remove');
-    await waitForScreen(stolen, 'Your passport is up to date');
+    // The thief gives a grant, and removes the tablet.
+    await reopen(stolen)
+    const grant = await grantOne(stolen) // on other terms, so that it does not replace the first grant
+    const thiefGrantWorks = () =>
+      openAsGrantee(grant).then(
+        () => true,
+        () => false,
+      )
+    assert.equal(await holderGrantWorks(), true)
+    assert.equal(await thiefGrantWorks(), true)
 
-// The tablet raises the alarm, and the holder recovers with the sheet.
-if (!prf) await tablet.page.evaluate(() => dispatchEvent(new Event('focus'))); // makes the wallet poll at once
-    await tablet.page.getByRole('link', { name: 'Check it now' }).click({ timeout: 120_000 }); // the holder has touched nothing
-    await tablet.page.getByText(/can undo this for another 7[12] hours/).waitFor();
-    await maybeCheck(tablet, 'alarm');
-    await followLink(tablet, 'That was not me');
-    await waitForScreen(tablet, 'Get your passport back');
-    await typeSheet(tablet, { ...sheet, words: sheet.words.with(1, sheet.words[1] === 'zoo' ? 'able' : 'zoo') });
-    await waitForError(tablet, 'Word 2 is wrong');
-    await maybeCheck(tablet, 'recover');
-    await typeSheet(tablet, sheet);
-    assert.ok(await tablet.page.getByLabel('Device removed').isChecked());
-    await maybeCheck(tablet, 'recover-changes');
-    await press(tablet, 'Continue');
-    await maybeCheck(tablet, 'recover-passkey');
-    await createPasskey(tablet, prf);
-    await waitForScreen(tablet, 'Which permissions do you keep?');
-    assert.equal(await holderGrantWorks(), false);
-    assert.equal(await thiefGrantWorks(), false);
+    await followLink(stolen, 'Check it now')
+    await stolen.page.getByText('Was this you?').waitFor()
+    await press(stolen, 'That was me')
+    await answerDialog(stolen, 'That was me')
+    await stolen.page.getByText('No change to your passport needs your attention').waitFor()
+    await stolen.page.getByRole('button', { name: /^Remove the device/ }).click()
+    await answerDialog(stolen, 'Remove')
+    await waitForScreen(stolen, 'Your passport is up to date')
 
-    await press(tablet, 'Decide later');
-    await tablet.page.getByRole('link', { name: 'Continue' }).click();
-    await tablet.page.getByRole('checkbox').nth(1).check(); // the older one
-    await maybeCheck(tablet, 'review');
-    await press(tablet, 'Keep these, end the others');
-    await tablet.page.getByText('Your permissions are up to date').waitFor();
-    assert.equal(await holderGrantWorks(), true);
-    assert.equal(await thiefGrantWorks(), false);
+    // The tablet raises the alarm, and the holder recovers with the sheet.
+    if (!prf) await tablet.page.evaluate(() => dispatchEvent(new Event('focus'))) // makes the wallet poll at once
+    await tablet.page.getByRole('link', { name: 'Check it now' }).click({ timeout: 120_000 }) // the holder has touched nothing
+    await tablet.page.getByText(/can undo this for another 7[12] hours/).waitFor()
+    await maybeCheck(tablet, 'alarm')
+    await followLink(tablet, 'That was not me')
+    await waitForScreen(tablet, 'Get your passport back')
+    await typeSheet(tablet, { ...sheet, words: sheet.words.with(1, sheet.words[1] === 'zoo' ? 'able' : 'zoo') })
+    await waitForError(tablet, 'Word 2 is wrong')
+    await maybeCheck(tablet, 'recover')
+    await typeSheet(tablet, sheet)
+    assert.ok(await tablet.page.getByLabel('Device removed').isChecked())
 
-    await visit(tablet, '#/add', 'Add a folder');
-    await tablet.page.getByLabel('Kind of data').selectOption({ index: 2 });
-    await press(tablet, 'Add the folder');
-    await tablet.page.getByRole('dialog').waitFor();
-    await maybeCheck(tablet, 'complete');
-    await answerDialog(tablet, 'Yes, that is all');
-    await tablet.page.getByText('Saved', { exact: true }).waitFor();
-    const { record } = await recordOf('xz', sheet.id);
-    assert.equal(record.rotation.length, 2);
-    assert.equal(record.keys.length, 2);
-    assert.equal(record.strands.length, 8);
-    await visit(tablet, '#/history', 'History');
-    await tablet.page.getByRole('listitem').filter({ hasText: 'Undone', hasNotText: 'Earlier' }).getByText('Device removed').waitFor();
-    await maybeCheck(tablet, 'history');
+    await maybeCheck(tablet, 'recover-changes')
+    await press(tablet, 'Continue')
+    await maybeCheck(tablet, 'recover-passkey')
+    await createPasskey(tablet, prf)
+    await waitForScreen(tablet, 'Which permissions do you keep?')
+    assert.equal(await holderGrantWorks(), false)
+    assert.equal(await thiefGrantWorks(), false)
 
-    await reopen(stolen, '#/data');
-    await stolen.page.getByText('This device was taken out of your passport').waitFor();
-  });
+    await press(tablet, 'Decide later')
+    await tablet.page.getByRole('link', { name: 'Continue' }).click()
+    await tablet.page.getByRole('checkbox').nth(1).check() // the older one
+    await maybeCheck(tablet, 'review')
+    await press(tablet, 'Keep these, end the others')
+    await tablet.page.getByText('Your permissions are up to date').waitFor()
+    assert.equal(await holderGrantWorks(), true)
+    assert.equal(await thiefGrantWorks(), false)
+
+    await visit(tablet, '#/add', 'Add a folder')
+    await tablet.page.getByLabel('Kind of data').selectOption({ index: 2 })
+    await press(tablet, 'Add the folder')
+    await tablet.page.getByRole('dialog').waitFor()
+    await maybeCheck(tablet, 'complete')
+    await answerDialog(tablet, 'Yes, that is all')
+    await tablet.page.getByText('Saved', { exact: true }).waitFor()
+
+    const { record } = await recordOf('xz', sheet.id)
+    assert.equal(record.rotation.length, 2)
+    assert.equal(record.keys.length, 2)
+    assert.equal(record.strands.length, 8)
+
+    await visit(tablet, '#/history', 'History')
+    await tablet.page
+      .getByRole('listitem')
+      .filter({ hasText: 'Undone', hasNotText: 'Earlier' })
+      .getByText('Device removed')
+      .waitFor()
+    await maybeCheck(tablet, 'history')
+
+    await reopen(stolen, '#/data')
+    await stolen.page.getByText('This device was taken out of your passport').waitFor()
+  })
 
   test(`a passport moves to another country with its grant, although she is interrupted, ${variant}`, async () => {
-    let phone = await newPhone({ prf });
-    const { result: { id }, reads } = await connectShop(phone, () => createPassport(phone, { country: 'xy', prf }));
-    await reopen(phone, '#/move-country');
-    await phone.page.getByLabel(/^Test country XZ/).check();
-    await maybeCheck(phone, 'move');
-    await press(phone, 'Begin the move');
-    await answerDialog(phone, 'Begin the move');
-    await waitForScreen(phone, 'Finish the move');
-    await maybeCheck(phone, 'move-finish');
+    let phone = await newPhone({ prf })
+    const {
+      result: { id },
+      reads,
+    } = await connectShop(phone, () => createPassport(phone, { country: 'xy', prf }))
+    await reopen(phone, '#/move-country')
+    await phone.page.getByLabel(/^Test country XZ/).check()
+    await maybeCheck(phone, 'move')
+    await press(phone, 'Begin the move')
+    await answerDialog(phone, 'Begin the move')
+    await waitForScreen(phone, 'Finish the move')
+    await maybeCheck(phone, 'move-finish')
 
     if (prf) {
-      await phone.clearStorage();
-      await reopen(phone);
-      await phone.page.route('**/v1/departures', (route) => route.abort(), { times: 1 });
-      await press(phone, 'Finish the move');
-      await waitForError(phone, 'No answer came');
-      await reopen(phone);
-      await phone.page.getByText('The move of your passport is not finished').getByRole('link').click();
+      await phone.clearStorage()
+      await reopen(phone)
+      await phone.page.route('**/v1/departures', (route) => route.abort(), { times: 1 })
+      await press(phone, 'Finish the move')
+      await waitForError(phone, 'No answer came')
+      await reopen(phone)
+      await phone.page.getByText('The move of your passport is not finished').getByRole('link').click()
     } else {
       const first = phone
-      const stalled = phone.page.waitForRequest('**/v1/arrivals');
-      await first.page.route('**/v1/arrivals', () => {});
-      await press(first, 'Finish the move');
-      await stalled;
-      phone = await secondTab(first);
-      await press(phone, 'Finish the move');
-      await waitForError(phone, 'Another tab or window is doing this');
-      await closeTab(phone, first.page);
+      const stalled = phone.page.waitForRequest('**/v1/arrivals')
+      await first.page.route('**/v1/arrivals', () => {})
+      await press(first, 'Finish the move')
+      await stalled
+      phone = await secondTab(first)
+      await press(phone, 'Finish the move')
+      await waitForError(phone, 'Another tab or window is doing this')
+      await closeTab(phone, first.page)
     }
-    const departure = phone.page.waitForResponse((response) => response.url().endsWith('/v1/departures') && response.ok());
-    await press(phone, 'Finish the move');
-    await departure;
-    await waitForScreen(phone, 'Safety');
-    await phone.page.getByText('Test country XZ', { exact: true }).waitFor();
-    assert.equal((await recordOf('xy', id)).status, 'moved');
-    assert.equal((await recordOf('xz', id)).status, 'active');
-    await until('the shop to read again', reads);
 
-    if (!prf) return;
-    await phone.clearStorage();
-    await reopen(phone, '#/data');
-    await phone.page.getByRole('link', { name: /Purchases/ }).waitFor(); // only the new registry can have told
-    await visit(phone, '#/history', 'History');
-    await phone.page.getByText('Move to Test country XZ begun').waitFor();
-  });
+    const departure = phone.page.waitForResponse(
+      (response) => response.url().endsWith('/v1/departures') && response.ok(),
+    )
+    await press(phone, 'Finish the move')
+    await departure
+    await waitForScreen(phone, 'Safety')
+    await phone.page.getByText('Test country XZ', { exact: true }).waitFor()
+    assert.equal((await recordOf('xy', id)).status, 'moved')
+    assert.equal((await recordOf('xz', id)).status, 'active')
+    await until('the shop to read again', reads)
+
+    if (!prf) return
+
+    await phone.clearStorage()
+    await reopen(phone, '#/data')
+    await phone.page.getByRole('link', { name: /Purchases/ }).waitFor() // only the new registry can have told
+    await visit(phone, '#/history', 'History')
+    await phone.page.getByText('Move to Test country XZ begun').waitFor()
+  })
 
   test(`she leaves although her vault was away at first, and erases her passport, ${variant}`, async () => {
-    const phone = await newPhone({ prf });
-    const { result: { id }, reads } = await connectShop(phone, () => createPassport(phone, { country: 'xy', prf }));
-    await reopen(phone, '#/leave');
-    await maybeCheck(phone, 'leave');
-    await testbed.vault.stop();
-    await press(phone, 'Delete and close');
-    await answerDialog(phone, 'Delete and close');
-    await phone.page.getByRole('dialog').getByText('Vault One').waitFor();
-    await maybeCheck(phone, 'leave-anyway');
-    await answerDialog(phone, 'Try later');
-    assert.equal((await recordOf('xy', id)).status, 'active');
+    const phone = await newPhone({ prf })
+    const {
+      result: { id },
+      reads,
+    } = await connectShop(phone, () => createPassport(phone, { country: 'xy', prf }))
+    await reopen(phone, '#/leave')
+    await maybeCheck(phone, 'leave')
+    await testbed.vault.stop()
+    await press(phone, 'Delete and close')
+    await answerDialog(phone, 'Delete and close')
+    await phone.page.getByRole('dialog').getByText('Vault One').waitFor()
+    await maybeCheck(phone, 'leave-anyway')
+    await answerDialog(phone, 'Try later')
+    assert.equal((await recordOf('xy', id)).status, 'active')
 
-    await testbed.vault.start();
-    await reopen(phone);
-    await phone.page.getByText('You began to close your passport').getByRole('link').click();
-    const deleted = phone.page.waitForResponse((r) => r.request().method() === 'DELETE' && r.url().includes('/places/') && r.ok());
-    await press(phone, 'Delete and close');
-    await answerDialog(phone, 'Delete and close');
-    await deleted;
-    await waitForScreen(phone, 'Erase your passport');
-    assert.equal(await reads(), false);
-    await maybeCheck(phone, 'erase');
-    await press(phone, 'Erase for good');
-    await answerDialog(phone, 'Erase for good');
-    await waitForScreen(phone, 'Your passport is erased');
-    await maybeCheck(phone, 'erased');
-    assert.equal((await recordOf('xy', id)).status, 'erased');
-    assert.ok(!(await phone.page.evaluate(() => JSON.stringify(localStorage))).includes(id), 'the browser still knows the passport');
-  });
+    await testbed.vault.start()
+    await reopen(phone)
+    await phone.page.getByText('You began to close your passport').getByRole('link').click()
+
+    const deleted = phone.page.waitForResponse(
+      (r) => r.request().method() === 'DELETE' && r.url().includes('/places/') && r.ok(),
+    )
+    await press(phone, 'Delete and close')
+    await answerDialog(phone, 'Delete and close')
+    await deleted
+    await waitForScreen(phone, 'Erase your passport')
+    assert.equal(await reads(), false)
+
+    await maybeCheck(phone, 'erase')
+    await press(phone, 'Erase for good')
+    await answerDialog(phone, 'Erase for good')
+    await waitForScreen(phone, 'Your passport is erased')
+    await maybeCheck(phone, 'erased')
+    assert.equal((await recordOf('xy', id)).status, 'erased')
+    assert.ok(
+      !(await phone.page.evaluate(() => JSON.stringify(localStorage))).includes(id),
+      'the browser still knows the passport',
+    )
+  })
 }
 
 test('the sheet calls off a move, and brings a closed passport back', async () => {
-  const phone = await newPhone();
-  const sheet = await createPassport(phone);
+  const phone = await newPhone()
+  const sheet = await createPassport(phone)
   /** @param {string} link */
   async function undo(link) {
-    await followLink(phone, link);
-    await typeSheet(phone, sheet);
-    await waitForScreen(phone, 'Were these changes yours?');
-    await press(phone, 'Continue');
-    await press(phone, 'Confirm with your passkey');
-    await waitForScreen(phone, 'Your passport is up to date');
-    const { status, to, record } = await recordOf('xz', sheet.id);
-    assert.equal(status, 'active');
-    assert.equal(to, undefined);
-    assert.equal(record.rotation.length, 2);
-  }
-  await visit(phone, '#/move-country', 'Move to another country');
-  await phone.page.getByLabel(/^Test country XY/).check();
-  await press(phone, 'Begin the move');
-  await answerDialog(phone, 'Begin the move');
-  await waitForScreen(phone, 'Moving to Test country XY');
-  await check(phone.page, 'move-waiting');
-  await undo('Call off the move');
-  await check(phone.page, 'review-none');
+    await followLink(phone, link)
+    await typeSheet(phone, sheet)
+    await waitForScreen(phone, 'Were these changes yours?')
+    await press(phone, 'Continue')
+    await press(phone, 'Confirm with your passkey')
+    await waitForScreen(phone, 'Your passport is up to date')
 
-  await visit(phone, '#/leave', 'Close my passport');
-  await press(phone, 'Delete and close');
-  await answerDialog(phone, 'Delete and close');
-  await waitForScreen(phone, 'Your passport is closed');
-  await check(phone.page, 'closed');
-  await undo('Bring it back');
-});
+    const { status, to, record } = await recordOf('xz', sheet.id)
+    assert.equal(status, 'active')
+    assert.equal(to, undefined)
+    assert.equal(record.rotation.length, 2)
+  }
+
+  await visit(phone, '#/move-country', 'Move to another country')
+  await phone.page.getByLabel(/^Test country XY/).check()
+  await press(phone, 'Begin the move')
+  await answerDialog(phone, 'Begin the move')
+  await waitForScreen(phone, 'Moving to Test country XY')
+  await check(phone.page, 'move-waiting')
+  await undo('Call off the move')
+  await check(phone.page, 'review-none')
+
+  await visit(phone, '#/leave', 'Close my passport')
+  await press(phone, 'Delete and close')
+  await answerDialog(phone, 'Delete and close')
+  await waitForScreen(phone, 'Your passport is closed')
+  await check(phone.page, 'closed')
+  await undo('Bring it back')
+})
 
 test('a new phone names each change, mends the number, and says what an undo costs', async () => {
   const old = await newPhone()
-  const phone = await newPhone();
-  const sheet = await createPassport(old);
-  await addFolder(old, 'Diary');
-  await chooseVault(old, 'Vault Two');
-  await press(old, 'Move now');
-  await waitForScreen(old, 'You have moved to Vault Two');
-  await addFolder(old, 'Notes', { vault: 'Vault Two' });
+  const phone = await newPhone()
+  const sheet = await createPassport(old)
+  await addFolder(old, 'Diary')
+  await chooseVault(old, 'Vault Two')
+  await press(old, 'Move now')
+  await waitForScreen(old, 'You have moved to Vault Two')
+  await addFolder(old, 'Notes', { vault: 'Vault Two' })
+
   /** @param {Phone} on */
-  const titles = (on) => on.page.locator('.choice .row-title').allInnerTexts();
-  const named = ['Added at Vault One: Diary', 'Moved to Vault Two: Diary', 'Added at Vault Two: Notes', 'All of them were mine'];
-  await visit(old, '#/recover', 'Get your passport back');
-  await typeSheet(old, sheet);
-  await waitForScreen(old, 'Were these changes yours?');
-  assert.deepEqual(await titles(old), named);
-  assert.equal(await old.page.getByText('Yours', { exact: true }).count(), 3);
+  const titles = (on) => on.page.locator('.choice .row-title').allInnerTexts()
+  const named = [
+    'Added at Vault One: Diary',
+    'Moved to Vault Two: Diary',
+    'Added at Vault Two: Notes',
+    'All of them were mine',
+  ]
+  await visit(old, '#/recover', 'Get your passport back')
+  await typeSheet(old, sheet)
+  await waitForScreen(old, 'Were these changes yours?')
+  assert.deepEqual(await titles(old), named)
+  assert.equal(await old.page.getByText('Yours', { exact: true }).count(), 3)
 
-  await phone.open();
-  await followLink(phone, 'Help');
-  await phone.page.getByText('What if I lose my phone?').click();
-  await check(phone.page, 'help');
-  await followLink(phone, 'I lost my phone');
-  const searches = () => phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length;
-  const id = sheet.id.slice(0, 30) + (sheet.id[30] === 'a' ? 'b' : 'a') + sheet.id.slice(31);
-  await typeSheet(phone, { id, words: `${'abandon '.repeat(23)}art`.split(' ') }); // another sheet's words
-  await waitForError(phone, 'number is mistyped');
-  await typeSheet(phone, { ...sheet, id });
-  await waitForText(phone, 'The number had a mistake');
-  await waitForText(phone, sheet.id);
-  assert.equal(searches(), 4, 'each of two tries asks each of two countries once');
-  assert.deepEqual(await titles(phone), named);
-  assert.equal(await phone.page.getByText('Yours', { exact: true }).count(), 0);
-  assert.ok(await phone.page.getByLabel('All of them were mine').isChecked());
-  await check(phone.page, 'recover-named');
+  await phone.open()
+  await followLink(phone, 'Help')
+  await phone.page.getByText('What if I lose my phone?').click()
+  await check(phone.page, 'help')
+  await followLink(phone, 'I lost my phone')
 
-  await visit(phone, '#/help', 'Help');
-  await followLink(phone, 'Back');
-  await waitForScreen(phone, 'Get your passport back');
-  await phone.page.getByLabel('photo of the QR code').setInputFiles(
-    { name: 'photo.png', mimeType: 'image/png', buffer: await phone.page.screenshot() });
-  await phone.page.evaluate(() => delete window.BarcodeDetector);
-  await press(phone, 'Continue');
-  await waitForError(phone, 'This browser cannot read a QR code');
-  // Chromium on Linux has no BarcodeDetector. This stand-in decodes nothing: it shows only what the page does with an answer.
-  await phone.page.evaluate((rawValue) => {
-    window.BarcodeDetector = class {
-      static getSupportedFormats = async () => ['qr_code'];
-      detect = async (picture) => (picture.width > 0 ? [{ rawValue: 'https://shop.example/' }, { rawValue }] : []);
-    };
-  }, `dcann-recovery-1 ${sheet.id} ${sheet.words.join(' ')}`);
-  await press(phone, 'Continue');
-  await phone.page.getByLabel('Moved to Vault Two').check();
-  await press(phone, 'Continue');
-  await waitForText(phone, /^Diary: back at Vault One.*from Vault Two/);
-  await waitForText(phone, /^Notes: taken out.*stay at Vault Two/);
-  await check(phone.page, 'recover-cost');
-  await createPasskey(phone, true);
-  await followLink(phone, 'See what was deleted');
-  await press(phone, 'Bring back: Diary');
-  await phone.page.getByText('“Diary” is back').waitFor();
-  await press(phone, 'Bring back: Notes');
-  await answerDialog(phone, 'Yes, that is all');
-  await phone.page.getByText('“Notes” is back').waitFor();
-  await visit(phone, '#/move-vault', 'Your move was undone');
-});
+  const searches = () => phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length
+  const id = sheet.id.slice(0, 30) + (sheet.id[30] === 'a' ? 'b' : 'a') + sheet.id.slice(31)
+  await typeSheet(phone, { id, words: `${'abandon '.repeat(23)}art`.split(' ') }) // another sheet's words
+  await waitForError(phone, 'number is mistyped')
+  await typeSheet(phone, { ...sheet, id })
+  await waitForText(phone, 'The number had a mistake')
+  await waitForText(phone, sheet.id)
+  assert.equal(searches(), 4, 'each of two tries asks each of two countries once')
+  assert.deepEqual(await titles(phone), named)
+  assert.equal(await phone.page.getByText('Yours', { exact: true }).count(), 0)
+  assert.ok(await phone.page.getByLabel('All of them were mine').isChecked())
+  await check(phone.page, 'recover-named')
+
+  await visit(phone, '#/help', 'Help')
+  await followLink(phone, 'Back')
+  await waitForScreen(phone, 'Get your passport back')
+  await phone.page
+    .getByLabel('photo of the QR code')
+    .setInputFiles({ name: 'photo.png', mimeType: 'image/png', buffer: await phone.page.screenshot() })
+  await phone.page.evaluate(() => delete window.BarcodeDetector)
+  await press(phone, 'Continue')
+  await waitForError(phone, 'This browser cannot read a QR code')
+
+  // Chromium on Linux has no BarcodeDetector. This stand-in decodes nothing: it shows only what the page does with an
+  // answer.
+  await phone.page.evaluate(
+    (rawValue) => {
+      window.BarcodeDetector = class {
+        static getSupportedFormats = async () => ['qr_code']
+        detect = async (picture) => (picture.width > 0 ? [{ rawValue: 'https://shop.example/' }, { rawValue }] : [])
+      }
+    },
+    `dcann-recovery-1 ${sheet.id} ${sheet.words.join(' ')}`,
+  )
+
+  await press(phone, 'Continue')
+  await phone.page.getByLabel('Moved to Vault Two').check()
+  await press(phone, 'Continue')
+  await waitForText(phone, /^Diary: back at Vault One.*from Vault Two/)
+  await waitForText(phone, /^Notes: taken out.*stay at Vault Two/)
+  await check(phone.page, 'recover-cost')
+  await createPasskey(phone, true)
+  await followLink(phone, 'See what was deleted')
+  await press(phone, 'Bring back: Diary')
+  await phone.page.getByText('“Diary” is back').waitFor()
+  await press(phone, 'Bring back: Notes')
+  await answerDialog(phone, 'Yes, that is all')
+  await phone.page.getByText('“Notes” is back').waitFor()
+  await visit(phone, '#/move-vault', 'Your move was undone')
+})

@@ -1,29 +1,42 @@
 // Tests a passport that begins without a recovery sheet, and passkeys that behave oddly.
-import assert from 'node:assert/strict';
-import { dropResponse, fetchJSON } from '../lib/http.mjs';
-import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs';
-import { downloadWith, waitForText } from './steps-grants.mjs';
-import { answerDialog, confirmSheet, followLink, press, readSheet, typeSheet, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { dropResponse, fetchJSON } from '../lib/http.mjs'
+import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs'
+import { downloadWith, waitForText } from './steps-grants.mjs'
+import {
+  answerDialog,
+  confirmSheet,
+  followLink,
+  press,
+  readSheet,
+  typeSheet,
+  unlockWallet,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
-const startButton = 'Start without a recovery sheet';
-const addSheetTitle = 'Add your recovery sheet';
-const risk = 'You have no recovery sheet yet';
+const startButton = 'Start without a recovery sheet'
+const addSheetTitle = 'Add your recovery sheet'
+const risk = 'You have no recovery sheet yet'
 
 /** @param {string} id */
-const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`);
+const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
 
-/** The operations that the page has sent, without repetitions. @param {Phone} phone */
+/**
+ * The operations that the page has sent, without repetitions.
+ * @param {Phone} phone
+ */
 function operations(phone) {
-  const posts = phone.requests.filter((r) => r.method() === 'POST' && r.url().endsWith('/v1/operations'));
-  const distinct = new Set(posts.map((r) => r.postData()));
+  const posts = phone.requests.filter((r) => r.method() === 'POST' && r.url().endsWith('/v1/operations'))
+  const distinct = new Set(posts.map((r) => r.postData()))
   return [...distinct].map((jws) => {
-    const [, payload] = jws.split('.');
-    return JSON.parse(Buffer.from(payload, 'base64url').toString());
-  });
+    const [, payload] = jws.split('.')
+    return JSON.parse(Buffer.from(payload, 'base64url').toString())
+  })
 }
-
 
 /**
  * Loads the page that makes a passport. Its prompts are noted in window.prompts, and may have one quirk:
@@ -37,295 +50,376 @@ function operations(phone) {
  * @param {'array' | 'late' | 'unsteady' | 'random' | 'tap' | 'cancel-create' | 'cancel-get'} [quirk]
  */
 async function openBegin(phone, quirk) {
-  await phone.page.goto('about:blank');
-  await phone.open('#/begin');
-  await phone.page.getByLabel(/^Test country XZ/).check();
+  await phone.page.goto('about:blank')
+  await phone.open('#/begin')
+  await phone.page.getByLabel(/^Test country XZ/).check()
   await phone.page.evaluate((quirk) => {
-    let tapped = false;
-    addEventListener('click', () => { tapped = true; }, true);
-    window.prompts = [];
+    let tapped = false
+    addEventListener(
+      'click',
+      () => {
+        tapped = true
+      },
+      true,
+    )
+
+    window.prompts = []
     for (const name of ['create', 'get']) {
-      const real = navigator.credentials[name].bind(navigator.credentials);
+      const real = navigator.credentials[name].bind(navigator.credentials)
       navigator.credentials[name] = async (options) => {
-        if ((quirk === 'tap' && !tapped) || quirk === `cancel-${name}`) throw new DOMException('', 'NotAllowedError');
-        tapped = false;
-        window.prompts.push(name);
-        const credential = await real(options);
-        const results = credential.getClientExtensionResults();
-        if (quirk === 'array') results.prf.results.first = [...new Uint8Array(results.prf.results.first)];
-        if (['late', 'random'].includes(quirk) && name === 'create') delete results.prf;
+        if ((quirk === 'tap' && !tapped) || quirk === `cancel-${name}`) throw new DOMException('', 'NotAllowedError')
+
+        tapped = false
+        window.prompts.push(name)
+        const credential = await real(options)
+        const results = credential.getClientExtensionResults()
+        if (quirk === 'array') results.prf.results.first = [...new Uint8Array(results.prf.results.first)]
+        if (['late', 'random'].includes(quirk) && name === 'create') delete results.prf
         if (['unsteady', 'random'].includes(quirk) && name === 'get') {
-          results.prf.results.first = crypto.getRandomValues(new Uint8Array(32)).buffer;
+          results.prf.results.first = crypto.getRandomValues(new Uint8Array(32)).buffer
         }
-        return Object.assign(credential, { getClientExtensionResults: () => results });
-      };
+        return Object.assign(credential, { getClientExtensionResults: () => results })
+      }
     }
-  }, quirk);
+  }, quirk)
 }
 
-/** Chooses a vault, and returns the passport. @param {Phone} phone */
+/**
+ * Chooses a vault, and returns the passport.
+ * @param {Phone} phone
+ */
 async function finish(phone) {
-  await phone.page.getByLabel('Vault One').check();
-  await press(phone, 'Use this vault');
-  await waitForScreen(phone, 'My data');
-  return operations(phone).at(-1).id;
+  await phone.page.getByLabel('Vault One').check()
+  await press(phone, 'Use this vault')
+  await waitForScreen(phone, 'My data')
+  return operations(phone).at(-1).id
 }
 
-/** Loads the wallet with empty storage, and signs in. @param {Phone} phone */
+/**
+ * Loads the wallet with empty storage, and signs in.
+ * @param {Phone} phone
+ */
 async function onClearedBrowser(phone) {
-  await phone.clearStorage();
-  await phone.open();
-  await unlockWallet(phone);
+  await phone.clearStorage()
+  await phone.open()
+  await unlockWallet(phone)
 }
 
-/** Checks the screen in both languages. @type {(phone: Phone, name: string, title: string, german: string) => Promise<void>} */
+/**
+ * Checks the screen in both languages.
+ * @type {(phone: Phone, name: string, title: string, german: string) => Promise<void>}
+ */
 async function checkBoth(phone, name, title, german) {
-  await check(phone.page, name);
-  await phone.page.getByLabel('Language').selectOption('de');
-  await waitForScreen(phone, german);
-  await check(phone.page, `${name}-german`);
-  await phone.page.getByLabel('Sprache').selectOption('en');
-  await waitForScreen(phone, title);
+  await check(phone.page, name)
+  await phone.page.getByLabel('Language').selectOption('de')
+  await waitForScreen(phone, german)
+  await check(phone.page, `${name}-german`)
+  await phone.page.getByLabel('Sprache').selectOption('en')
+  await waitForScreen(phone, title)
 }
 
 test('a passport that was made without a sheet gets one, is stolen, and is recovered with it', async () => {
-  const phone = await newPhone({ synced: true });
-  await openBegin(phone);
-  await check(phone.page, 'begin-country');
-  await press(phone, startButton);
-  const id = await finish(phone);
-  assert.deepEqual(await phone.page.evaluate('prompts'), ['create', 'get']);
-  await waitForText(phone, risk);
-  await checkBoth(phone, 'no-sheet', 'My data', 'Meine Daten');
+  const phone = await newPhone({ synced: true })
+  await openBegin(phone)
+  await check(phone.page, 'begin-country')
+  await press(phone, startButton)
 
-  await followLink(phone, /Import an export/);
-  const csv = 'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n'
-    + [1, 2].map((n) => `Amazon.de,302-${n},2025-03-01T12:00:00Z,EUR,10,10,B0${n},1,Closed,Coffee\n`).join('');
-  await phone.page.getByLabel('Files', { exact: true })
-    .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
-  await press(phone, 'Read the files');
-  await press(phone, 'Import 2 records');
-  await waitForScreen(phone, '2 records are imported');
+  const id = await finish(phone)
+  assert.deepEqual(await phone.page.evaluate('prompts'), ['create', 'get'])
+  await waitForText(phone, risk)
+  await checkBoth(phone, 'no-sheet', 'My data', 'Meine Daten')
 
-  await onClearedBrowser(phone);
-  await waitForScreen(phone, addSheetTitle);
-  await checkBoth(phone, 'add-sheet', addSheetTitle, 'Notfallblatt hinzufügen');
-  await press(phone, 'Not now');
-  await waitForText(phone, risk);
-  await visit(phone, '#/leave', 'Close my passport');
-  await waitForText(phone, 'You have no recovery sheet, so nothing can bring it back');
+  await followLink(phone, /Import an export/)
+  const csv =
+    'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n' +
+    [1, 2].map((n) => `Amazon.de,302-${n},2025-03-01T12:00:00Z,EUR,10,10,B0${n},1,Closed,Coffee\n`).join('')
+  await phone.page
+    .getByLabel('Files', { exact: true })
+    .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) })
+  await press(phone, 'Read the files')
+  await press(phone, 'Import 2 records')
+  await waitForScreen(phone, '2 records are imported')
+
+  await onClearedBrowser(phone)
+  await waitForScreen(phone, addSheetTitle)
+  await checkBoth(phone, 'add-sheet', addSheetTitle, 'Notfallblatt hinzufügen')
+  await press(phone, 'Not now')
+  await waitForText(phone, risk)
+  await visit(phone, '#/leave', 'Close my passport')
+  await waitForText(phone, 'You have no recovery sheet, so nothing can bring it back')
+
   for (const hash of ['#/move-country', '#/move-vault', '#/move-vault/copy']) {
-    await visit(phone, '#/safety', 'Safety');
-    await visit(phone, hash, addSheetTitle);
-    await waitForText(phone, 'You need it before you move');
+    await visit(phone, '#/safety', 'Safety')
+    await visit(phone, hash, addSheetTitle)
+    await waitForText(phone, 'You need it before you move')
   }
-  await visit(phone, '#/safety', 'Safety');
-  await waitForText(phone, 'This device');
-  await check(phone.page, 'safety-no-sheet');
-  await visit(phone, '#/import', addSheetTitle);
-  await press(phone, 'Make my sheet');
-  const abandonedSheet = await readSheet(phone);
 
-  await phone.page.reload(); // that sheet never gets into the passport
-  await unlockWallet(phone);
-  await waitForText(phone, 'The sheet that you were shown earlier does not work');
-  const before = await recordOf(id);
-  await press(phone, 'Make my sheet');
-  const sheet = await readSheet(phone);
-  assert.notDeepEqual(sheet.words, abandonedSheet.words);
-  const file = await downloadWith(phone, 'Save as a file');
-  await press(phone, 'I have my sheet');
-  await phone.page.route('**/v1/operations', dropResponse, { times: 1 });
-  await confirmSheet(phone, sheet.words);
-  await waitForError(phone, 'may or may not have gone through');
-  await press(phone, 'Continue');
-  await phone.page.getByText('Destroy the one that you were shown earlier').waitFor();
-  await answerDialog(phone, 'Got it');
-  await waitForScreen(phone, 'Import an export');
-  const after = await recordOf(id);
-  assert.deepEqual(after.seq, before.seq + 1);
-  assert.equal(after.finalAt, undefined);
-  assert.deepEqual({ ...after.record, rotation: after.record.rotation.slice(1) }, before.record);
-  await visit(phone, '#/data', 'My data');
-  assert.equal(await phone.page.getByText(risk).count(), 0);
+  await visit(phone, '#/safety', 'Safety')
+  await waitForText(phone, 'This device')
+  await check(phone.page, 'safety-no-sheet')
+  await visit(phone, '#/import', addSheetTitle)
+  await press(phone, 'Make my sheet')
+  const abandonedSheet = await readSheet(phone)
 
-  await phone.page.evaluate(async () => { // the thief has the holder's passkey, and throws her sheet out
+  await phone.page.reload() // that sheet never gets into the passport
+  await unlockWallet(phone)
+  await waitForText(phone, 'The sheet that you were shown earlier does not work')
+
+  const before = await recordOf(id)
+  await press(phone, 'Make my sheet')
+  const sheet = await readSheet(phone)
+  assert.notDeepEqual(sheet.words, abandonedSheet.words)
+
+  const file = await downloadWith(phone, 'Save as a file')
+  await press(phone, 'I have my sheet')
+  await phone.page.route('**/v1/operations', dropResponse, { times: 1 })
+  await confirmSheet(phone, sheet.words)
+  await waitForError(phone, 'may or may not have gone through')
+  await press(phone, 'Continue')
+  await phone.page.getByText('Destroy the one that you were shown earlier').waitFor()
+  await answerDialog(phone, 'Got it')
+  await waitForScreen(phone, 'Import an export')
+
+  const after = await recordOf(id)
+  assert.deepEqual(after.seq, before.seq + 1)
+  assert.equal(after.finalAt, undefined)
+  assert.deepEqual({ ...after.record, rotation: after.record.rotation.slice(1) }, before.record)
+
+  await visit(phone, '#/data', 'My data')
+  assert.equal(await phone.page.getByText(risk).count(), 0)
+
+  await phone.page.evaluate(async () => {
+    // the thief has the holder's passkey, and throws her sheet out
     const [{ usePasskey }, { Host }, { commit }, { update }] = await Promise.all(
-      ['model/passkey.js', 'model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js']
-        .map((path) => import(new URL(path, document.scripts[0].src))));
-    const { id, rotation } = await usePasskey();
+      ['model/passkey.js', 'model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js'].map(
+        (path) => import(new URL(path, document.scripts[0].src)),
+      ),
+    )
+    const { id, rotation } = await usePasskey()
     await commit(await Host.load(location.origin), id, (passport, when) =>
-      update(rotation, passport, { ...passport.record, rotation: [rotation.multikey] }, [], when));
-  });
-  await onClearedBrowser(phone); // the holder's own device has the same passkey, and leads her to the sheet that she has
-  await waitForText(phone, 'Your recovery sheet was taken out of your passport');
-  await visit(phone, '#/safety', 'Safety');
-  await followLink(phone, 'That was not me');
-  await waitForScreen(phone, 'Get your passport back');
-  const next = await newPhone();
-  await next.open('#/recover');
-  await typeSheet(next, sheet);
-  assert.ok(await next.page.getByLabel('Recovery sheet taken out').isChecked());
-  await press(next, 'Continue');
-  await press(next, 'Create a passkey');
-  await waitForScreen(next, 'Your passport is up to date');
-  await visit(next, '#/records/purchase', 'Purchases');
-  await waitForText(next, 'Coffee');
-  const { record } = await recordOf(id);
-  assert.deepEqual(record.rotation[0], after.record.rotation[0]);
-  assert.equal(record.rotation.includes(before.record.rotation[0]), false);
+      update(rotation, passport, { ...passport.record, rotation: [rotation.multikey] }, [], when),
+    )
+  })
 
-  assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'later' }), id);
-  assert.match(await dcann('vault ls records-purchase', { wallet: 'later' }), /purchase\//);
-});
+  await onClearedBrowser(phone) // the holder's own device has the same passkey, and leads her to the sheet that she has
+  await waitForText(phone, 'Your recovery sheet was taken out of your passport')
+  await visit(phone, '#/safety', 'Safety')
+  await followLink(phone, 'That was not me')
+  await waitForScreen(phone, 'Get your passport back')
+
+  const next = await newPhone()
+  await next.open('#/recover')
+  await typeSheet(next, sheet)
+  assert.ok(await next.page.getByLabel('Recovery sheet taken out').isChecked())
+
+  await press(next, 'Continue')
+  await press(next, 'Create a passkey')
+  await waitForScreen(next, 'Your passport is up to date')
+  await visit(next, '#/records/purchase', 'Purchases')
+  await waitForText(next, 'Coffee')
+
+  const { record } = await recordOf(id)
+  assert.deepEqual(record.rotation[0], after.record.rotation[0])
+  assert.equal(record.rotation.includes(before.record.rotation[0]), false)
+
+  assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'later' }), id)
+  assert.match(await dcann('vault ls records-purchase', { wallet: 'later' }), /purchase\//)
+})
 
 test('the throw-away key has no power after the handover, whatever has interrupted that', async () => {
-  const phone = await newPhone({ synced: true });
-  await openBegin(phone, 'cancel-create');
-  await press(phone, startButton);
-  await waitForError(phone, 'Your passkey was not confirmed');
-  assert.doesNotMatch(await phone.page.getByRole('alert').innerText(), /sheet/);
-  assert.deepEqual(operations(phone), []);
+  const phone = await newPhone({ synced: true })
+  await openBegin(phone, 'cancel-create')
+  await press(phone, startButton)
+  await waitForError(phone, 'Your passkey was not confirmed')
+  assert.doesNotMatch(await phone.page.getByRole('alert').innerText(), /sheet/)
+  assert.deepEqual(operations(phone), [])
 
-  await openBegin(phone);
-  await phone.page.route('**/v1/operations', (route) => route.abort(), { times: 1 });
-  await press(phone, startButton);
-  await waitForError(phone, 'may or may not have gone through');
-  await openBegin(phone);
+  await openBegin(phone)
+  await phone.page.route('**/v1/operations', (route) => route.abort(), { times: 1 })
+  await press(phone, startButton)
+  await waitForError(phone, 'may or may not have gone through')
+  await openBegin(phone)
   await phone.page.route('**/v1/operations', (route) =>
-    (operations(phone).length > 1 ? dropResponse(route) : route.continue()));
-  await press(phone, startButton);
-  await waitForError(phone, 'may or may not have gone through');
-  await phone.page.unroute('**/v1/operations');
+    operations(phone).length > 1 ? dropResponse(route) : route.continue(),
+  )
+  await press(phone, startButton)
+  await waitForError(phone, 'may or may not have gone through')
+  await phone.page.unroute('**/v1/operations')
 
-  await openBegin(phone);
-/** Saves the throw-away key in window.pair. Returns whether the stored one is extractable, or undefined if it is gone. */
-const inspectPendingKey = () => phone.page.evaluate(async () => {
-    const { inDatabase } = await import(new URL('model/passkey.js', document.scripts[0].src));
-    const begun = await inDatabase('readonly', (store) => store.get('begun'));
-    window.pair ??= begun.pair;
-    return begun?.pair.privateKey.extractable;
-  });
-  assert.equal(await inspectPendingKey(), false);
-  await press(phone, startButton);
-  const id = await finish(phone);
-  assert.equal(await inspectPendingKey(), undefined);
-  assert.deepEqual(operations(phone).map((op) => op.act), ['create', 'update']);
-  assert.equal((await phone.passkeys()).length, 1);
+  await openBegin(phone)
 
-  await followLink(phone, addSheetTitle);
-  await press(phone, 'Make my sheet');
-  const { words } = await readSheet(phone);
-  const file = await downloadWith(phone, 'Save as a file');
-  await press(phone, 'I have my sheet');
-  await confirmSheet(phone, words);
-  await waitForScreen(phone, 'Safety');
+  /**
+   * Saves the throw-away key in window.pair. Returns whether the stored one is extractable, or undefined if it is gone.
+   */
+  const inspectPendingKey = () =>
+    phone.page.evaluate(async () => {
+      const { inDatabase } = await import(new URL('model/passkey.js', document.scripts[0].src))
+      const begun = await inDatabase('readonly', (store) => store.get('begun'))
+      window.pair ??= begun.pair
+      return begun?.pair.privateKey.extractable
+    })
+
+  assert.equal(await inspectPendingKey(), false)
+  await press(phone, startButton)
+  const id = await finish(phone)
+  assert.equal(await inspectPendingKey(), undefined)
+  assert.deepEqual(
+    operations(phone).map((op) => op.act),
+    ['create', 'update'],
+  )
+  assert.equal((await phone.passkeys()).length, 1)
+
+  await followLink(phone, addSheetTitle)
+  await press(phone, 'Make my sheet')
+  const { words } = await readSheet(phone)
+  const file = await downloadWith(phone, 'Save as a file')
+  await press(phone, 'I have my sheet')
+  await confirmSheet(phone, words)
+  await waitForScreen(phone, 'Safety')
+
   const refusals = await phone.page.evaluate(async (id) => {
     const [{ Host }, { readPassport }, { fromCryptoKeys, recover, update }] = await Promise.all(
-      ['model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js']
-        .map((path) => import(new URL(path, document.scripts[0].src))));
+      ['model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js'].map(
+        (path) => import(new URL(path, document.scripts[0].src)),
+      ),
+    )
     const host = await Host.load(location.origin)
-    const key = await fromCryptoKeys(window.pair);
-    const passport = await readPassport(host, id);
-    const [{ record }, ...later] = passport.changes;
-    const tries = [update(key, passport, record), ...later.map(({ name }) => recover(key, passport, name, record))];
-    return Promise.all(tries.map(async (op) => host.registry('xz').submit(await op).then(() => 'taken', (error) => error.kind)));
-  }, id);
-  assert.deepEqual(refusals, ['forbidden', 'forbidden', 'forbidden']);
+    const key = await fromCryptoKeys(window.pair)
+    const passport = await readPassport(host, id)
+    const [{ record }, ...later] = passport.changes
+    const tries = [update(key, passport, record), ...later.map(({ name }) => recover(key, passport, name, record))]
 
-  assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'second' }), id);
-  const { record, undone = [] } = await recordOf(id);
-  assert.equal(record.rotation.length, 3);
-  assert.deepEqual(undone, []);
-});
+    return Promise.all(
+      tries.map(async (op) =>
+        host
+          .registry('xz')
+          .submit(await op)
+          .then(
+            () => 'taken',
+            (error) => error.kind,
+          ),
+      ),
+    )
+  }, id)
+
+  assert.deepEqual(refusals, ['forbidden', 'forbidden', 'forbidden'])
+
+  assert.equal(await dcann(['wallet', 'recover', '--keep-keys', '--yes', file], { wallet: 'second' }), id)
+  const { record, undone = [] } = await recordOf(id)
+  assert.equal(record.rotation.length, 3)
+  assert.deepEqual(undone, [])
+})
 
 test('a passport that somebody else has changed before the handover is not used', async () => {
-  const phone = await newPhone({ synced: true });
-  await openBegin(phone, 'cancel-get');
-  await press(phone, startButton);
-  await answerDialog(phone, 'Cancel');
-  await waitForError(phone, 'Your passkey was not confirmed');
-  await openBegin(phone);
-  await phone.page.evaluate(async () => { // an attacker lists the passkey below the throw-away key
+  const phone = await newPhone({ synced: true })
+  await openBegin(phone, 'cancel-get')
+  await press(phone, startButton)
+  await answerDialog(phone, 'Cancel')
+  await waitForError(phone, 'Your passkey was not confirmed')
+  await openBegin(phone)
+  await phone.page.evaluate(async () => {
+    // an attacker lists the passkey below the throw-away key
     const [{ inDatabase }, { Host }, { fromCryptoKeys, update }] = await Promise.all(
-      ['model/passkey.js', 'model/host.js', '../../../../registry/client/js/index.js']
-        .map((path) => import(new URL(path, document.scripts[0].src))));
-    const { pair, create, expected } = await inDatabase('readonly', (store) => store.get('begun'));
-    const record = { ...create.record, rotation: [...create.record.rotation, expected] };
-    const host = await Host.load(location.origin);
-    const key = await fromCryptoKeys(pair);
-    await host.registry('xz').submit(await update(key, create, record));
-  });
-  await press(phone, startButton);
-  await waitForError(phone, 'nothing was stored or shared');
-  const taken = operations(phone).at(-1).id;
-  await press(phone, startButton);
-  assert.notEqual(await finish(phone), taken);
-});
+      ['model/passkey.js', 'model/host.js', '../../../../registry/client/js/index.js'].map(
+        (path) => import(new URL(path, document.scripts[0].src)),
+      ),
+    )
+    const { pair, create, expected } = await inDatabase('readonly', (store) => store.get('begun'))
+    const record = { ...create.record, rotation: [...create.record.rotation, expected] }
+    const host = await Host.load(location.origin)
+    const key = await fromCryptoKeys(pair)
+    await host.registry('xz').submit(await update(key, create, record))
+  })
+
+  await press(phone, startButton)
+  await waitForError(phone, 'nothing was stored or shared')
+  const taken = operations(phone).at(-1).id
+  await press(phone, startButton)
+  assert.notEqual(await finish(phone), taken)
+})
 
 test('an attempt whose create has become too old begins again', async () => {
-  const phone = await newPhone({ synced: true });
-  await openBegin(phone);
-  await phone.page.clock.setSystemTime(Date.now() - 11 * 60_000);
-  await phone.page.route('**/v1/operations', (route) => route.abort(), { times: 1 });
-  await press(phone, startButton);
-  await waitForError(phone, 'may or may not have gone through');
-  await openBegin(phone);
-  await press(phone, startButton);
-  await finish(phone);
-  assert.deepEqual(operations(phone).map((op) => op.act), ['create', 'create', 'update']);
-});
+  const phone = await newPhone({ synced: true })
+  await openBegin(phone)
+  await phone.page.clock.setSystemTime(Date.now() - 11 * 60_000)
+  await phone.page.route('**/v1/operations', (route) => route.abort(), { times: 1 })
+  await press(phone, startButton)
+  await waitForError(phone, 'may or may not have gone through')
+  await openBegin(phone)
+  await press(phone, startButton)
+  await finish(phone)
+  assert.deepEqual(
+    operations(phone).map((op) => op.act),
+    ['create', 'create', 'update'],
+  )
+})
 
 test('a secret as an array, only at the first use, or after a fresh tap gives the same keys later', async () => {
-  const cases = [{ quirk: 'array', prompts: 2 }, { quirk: 'late', prompts: 3 }, { quirk: 'tap', prompts: 2 }];
+  const cases = [
+    { quirk: 'array', prompts: 2 },
+    { quirk: 'late', prompts: 3 },
+    { quirk: 'tap', prompts: 2 },
+  ]
+
   for (const { quirk, prompts } of cases) {
-    const phone = await newPhone({ synced: true });
-    await openBegin(phone, quirk);
-    await press(phone, startButton);
+    const phone = await newPhone({ synced: true })
+    await openBegin(phone, quirk)
+    await press(phone, startButton)
     if (quirk === 'tap') {
-      await phone.page.getByRole('dialog').waitFor();
-      await check(phone.page, 'fresh-tap');
-      await answerDialog(phone, 'Use your passkey');
+      await phone.page.getByRole('dialog').waitFor()
+      await check(phone.page, 'fresh-tap')
+      await answerDialog(phone, 'Use your passkey')
     }
-    await finish(phone);
-    assert.equal(await phone.page.evaluate('prompts.length'), prompts, quirk);
-    await onClearedBrowser(phone);
-    await waitForScreen(phone, addSheetTitle);
+
+    await finish(phone)
+    assert.equal(await phone.page.evaluate('prompts.length'), prompts, quirk)
+    await onClearedBrowser(phone)
+    await waitForScreen(phone, addSheetTitle)
   }
-});
+})
 
 test('a passkey that gives another secret at its first use never gets the passport', async () => {
-  const phone = await newPhone({ synced: true });
+  const phone = await newPhone({ synced: true })
   for (const quirk of ['unsteady', 'random']) {
-    await openBegin(phone, quirk);
-    await press(phone, startButton);
-    await waitForError(phone, 'gave different keys at its first use');
+    await openBegin(phone, quirk)
+    await press(phone, startButton)
+    await waitForError(phone, 'gave different keys at its first use')
   }
-  await openBegin(phone, 'unsteady');
-  await press(phone, 'Continue');
-  const { words } = await readSheet(phone);
-  await press(phone, 'I have my sheet');
-  await confirmSheet(phone, words);
-  await press(phone, 'Create a passkey');
-  await waitForError(phone, 'gave different keys at its first use');
-  assert.deepEqual(operations(phone).map((op) => op.act), ['create', 'create']);
-});
+
+  await openBegin(phone, 'unsteady')
+  await press(phone, 'Continue')
+  const { words } = await readSheet(phone)
+  await press(phone, 'I have my sheet')
+  await confirmSheet(phone, words)
+  await press(phone, 'Create a passkey')
+  await waitForError(phone, 'gave different keys at its first use')
+  assert.deepEqual(
+    operations(phone).map((op) => op.act),
+    ['create', 'create'],
+  )
+})
 
 test('a passkey without a backup or a PRF gets the passport only together with a sheet', async () => {
   for (const options of [{ synced: false }, { synced: true, prf: false }]) {
-    const phone = await newPhone(options);
-    await openBegin(phone);
-    await press(phone, startButton);
-    if (options.prf === false) await answerDialog(phone, 'Keep them in this browser');
-    const { id, words } = await readSheet(phone);
-    if (!options.synced) await check(phone.page, 'sheet-at-once');
-    assert.equal((await recordOf(id)).seq, 0);
-    await press(phone, 'I have my sheet');
-    await confirmSheet(phone, words);
-    await finish(phone);
-    assert.deepEqual(operations(phone).map((op) => op.record.rotation.length), [1, 2]);
-    await phone.page.reload();
-    await unlockWallet(phone);
-    await waitForScreen(phone, 'My data');
+    const phone = await newPhone(options)
+    await openBegin(phone)
+    await press(phone, startButton)
+    if (options.prf === false) await answerDialog(phone, 'Keep them in this browser')
+
+    const { id, words } = await readSheet(phone)
+    if (!options.synced) await check(phone.page, 'sheet-at-once')
+    assert.equal((await recordOf(id)).seq, 0)
+
+    await press(phone, 'I have my sheet')
+    await confirmSheet(phone, words)
+    await finish(phone)
+    assert.deepEqual(
+      operations(phone).map((op) => op.record.rotation.length),
+      [1, 2],
+    )
+
+    await phone.page.reload()
+    await unlockWallet(phone)
+    await waitForScreen(phone, 'My data')
   }
-});
+})

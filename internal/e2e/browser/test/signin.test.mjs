@@ -1,78 +1,85 @@
 // Tests signing in at a company, with and without a permission. The company is the command line.
-import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { check, dcann, newPhone, register, test, testbed } from '../lib/index.mjs';
-import { waitForText } from './steps-grants.mjs';
-import { createPassport, press, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { check, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { waitForText } from './steps-grants.mjs'
+import { createPassport, press, waitForScreen } from './steps-passport.mjs'
 
 test('she gives her name and addresses from an empty vault, and then signs in with one press and no new grant', async (t) => {
-  const site = createServer((_, answer) => answer.end('Welcome')).listen(0, '127.0.0.1');
-  t.after(() => site.close());
-  await once(site, 'listening');
-  const domain = `localhost:${site.address().port}`;
-  const club = await register('Book Club',
-    `--role recipient --domain ${domain} --use ServicePersonalisation:Name+EmailAddress+PhysicalAddress`);
-  const phone = await newPhone();
-  const requestFlags = (shapes) => ` --purpose ServicePersonalisation --life P90D --shape ${shapes}`;
-  let link;
+  const site = createServer((_, answer) => answer.end('Welcome')).listen(0, '127.0.0.1')
+  t.after(() => site.close())
+  await once(site, 'listening')
+
+  const domain = `localhost:${site.address().port}`
+  const club = await register(
+    'Book Club',
+    `--role recipient --domain ${domain} --use ServicePersonalisation:Name+EmailAddress+PhysicalAddress`,
+  )
+  const phone = await newPhone()
+  const requestFlags = (shapes) => ` --purpose ServicePersonalisation --life P90D --shape ${shapes}`
+  let link
   const arrive = async (flags = '') => {
-    link = await dcann(`request --key ${club.key} --sign-in --redirect-uri http://${domain}/back`
-      + ` --wallet-url ${testbed.wallet.url}/${flags} ${club.id}`);
-    await phone.page.goto(link);
-    await waitForScreen(phone, /Book Club/);
-  };
+    link = await dcann(
+      `request --key ${club.key} --sign-in --redirect-uri http://${domain}/back` +
+        ` --wallet-url ${testbed.wallet.url}/${flags} ${club.id}`,
+    )
+    await phone.page.goto(link)
+    await waitForScreen(phone, /Book Club/)
+  }
+
   /** Presses a button, which must use the passkey once, and returns what the company has verified. */
   const finish = async (button) => {
-    const before = await phone.passkeyUses();
-    await press(phone, button);
-    await phone.page.waitForURL(`http://${domain}/**`);
-    assert.equal(await phone.passkeyUses(), before + 1);
-    return JSON.parse(await dcann(['fetch', 'grant', '-o', 'json', '--key', club.key, link, phone.page.url()]));
-  };
+    const before = await phone.passkeyUses()
+    await press(phone, button)
+    await phone.page.waitForURL(`http://${domain}/**`)
+    assert.equal(await phone.passkeyUses(), before + 1)
+    return JSON.parse(await dcann(['fetch', 'grant', '-o', 'json', '--key', club.key, link, phone.page.url()]))
+  }
 
-  await arrive(requestFlags('name,email,address'));
-  await check(phone.page, 'login-new');
-  const { id } = await createPassport(phone);
-  await waitForScreen(phone, 'Book Club asks for your data');
-  await waitForText(phone, 'All companies see the same');
-  await phone.page.getByRole('link', { name: 'Fill it in' }).first().click();
-  await phone.page.locator('[name=name]').fill('Ada Example');
-  await phone.page.locator('[name=email]').fill('ada@example.org');
-  await phone.page.locator('[name=locality]').fill('Exampleton');
-  await press(phone, 'Save');
-  await waitForScreen(phone, 'Book Club asks for your data');
-  await waitForText(phone, 'Exampleton');
-  const first = await finish('Yes, allow');
-  assert.deepEqual(first.passport, id);
-  assert.equal(first.locations.length, 3);
+  await arrive(requestFlags('name,email,address'))
+  await check(phone.page, 'login-new')
+  const { id } = await createPassport(phone)
+  await waitForScreen(phone, 'Book Club asks for your data')
+  await waitForText(phone, 'All companies see the same')
+  await phone.page.getByRole('link', { name: 'Fill it in' }).first().click()
+  await phone.page.locator('[name=name]').fill('Ada Example')
+  await phone.page.locator('[name=email]').fill('ada@example.org')
+  await phone.page.locator('[name=locality]').fill('Exampleton')
+  await press(phone, 'Save')
+  await waitForScreen(phone, 'Book Club asks for your data')
+  await waitForText(phone, 'Exampleton')
 
-  await arrive(requestFlags('name,email,address'));
-  await check(phone.page, 'login');
-  assert.equal((await finish('Sign in')).name, first.name);
+  const first = await finish('Yes, allow')
+  assert.deepEqual(first.passport, id)
+  assert.equal(first.locations.length, 3)
 
-  await phone.clearStorage(); // all that the holder's other device has is the passkey
-  await arrive(requestFlags('email'));
-  assert.equal((await finish('Sign in')).name, first.name);
+  await arrive(requestFlags('name,email,address'))
+  await check(phone.page, 'login')
+  assert.equal((await finish('Sign in')).name, first.name)
 
-  await arrive();
-  assert.deepEqual(await finish('Sign in'), { passport: id });
-  await phone.clearStorage(); // a browser that knows nothing asks for the holder's passkey, and makes no second passport
-  await arrive();
-  await check(phone.page, 'login-unknown');
-  assert.deepEqual(await finish('Sign in'), { passport: id });
+  await phone.clearStorage() // all that the holder's other device has is the passkey
+  await arrive(requestFlags('email'))
+  assert.equal((await finish('Sign in')).name, first.name)
 
-// Other terms need a new consent.
-await arrive(`${requestFlags('email')} --retention P30D`);
-  await press(phone, 'Sign in');
-  await waitForScreen(phone, 'Book Club asks for your data');
-  await arrive(requestFlags('name')); // only the fragment changes, so the wallet stays open
-  await waitForText(phone, 'You have allowed what they ask for');
-  assert.equal((await finish('Sign in')).name, first.name);
+  await arrive()
+  assert.deepEqual(await finish('Sign in'), { passport: id })
+  await phone.clearStorage() // a browser that knows nothing asks for the holder's passkey, and makes no second passport
+  await arrive()
+  await check(phone.page, 'login-unknown')
+  assert.deepEqual(await finish('Sign in'), { passport: id })
 
-  await arrive();
-  await press(phone, 'Cancel');
-  await phone.page.waitForURL(/error=access_denied/);
-  await phone.open();
-  await waitForScreen(phone, 'Welcome back');
-});
+  // Other terms need a new consent.
+  await arrive(`${requestFlags('email')} --retention P30D`)
+  await press(phone, 'Sign in')
+  await waitForScreen(phone, 'Book Club asks for your data')
+  await arrive(requestFlags('name')) // only the fragment changes, so the wallet stays open
+  await waitForText(phone, 'You have allowed what they ask for')
+  assert.equal((await finish('Sign in')).name, first.name)
+
+  await arrive()
+  await press(phone, 'Cancel')
+  await phone.page.waitForURL(/error=access_denied/)
+  await phone.open()
+  await waitForScreen(phone, 'Welcome back')
+})

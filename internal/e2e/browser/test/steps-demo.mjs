@@ -1,45 +1,53 @@
 // Walks through dcann demo as a new user: connects to the shop, buys, reads the receipts, and revokes.
-import { newPhone, startDemo } from '../lib/index.mjs';
-import { followLink, press, waitForScreen } from './steps-passport.mjs';
+import { newPhone, startDemo } from '../lib/index.mjs'
+import { followLink, press, waitForScreen } from './steps-passport.mjs'
 
-/** @param {(page: import('playwright-core').Page, name: string) => Promise<unknown>} see is called at the main screens */
+/**
+ * @param {(page: import('playwright-core').Page, name: string) => Promise<unknown>} see is called at the main screens
+ */
 export async function followDemo(see, flags = []) {
-  const { links, stop } = await startDemo(flags);
+  const { links, stop } = await startDemo(flags)
   try {
-    const phone = await newPhone({ synced: true });
-    const { page } = phone;
-    await page.goto(links.shop);
-    await followLink(phone, 'Connect your passport');
-    await page.waitForURL(`${links.wallet}#*`);
-    await waitForScreen(phone, 'Corner Shop asks for your data');
-    await page.getByText('Vault One (Free)').waitFor();
-    await see(page, 'demo-request');
-    await press(phone, 'Yes, with a new passport');
+    const phone = await newPhone({ synced: true })
+    const { page } = phone
+    await page.goto(links.shop)
+    await followLink(phone, 'Connect your passport')
+    await page.waitForURL(`${links.wallet}#*`)
+    await waitForScreen(phone, 'Corner Shop asks for your data')
+    await page.getByText('Vault One (Free)').waitFor()
+    await see(page, 'demo-request')
+    await press(phone, 'Yes, with a new passport')
 
-    await page.getByText('has no purchases of yours yet').waitFor();
-    const cases = [{ product: 'Coffee beans', sum: '14.50' }, { product: 'Olive oil', sum: '25.50' }, { product: 'Sourdough loaf', sum: '30.30' }];
+    await page.getByText('has no purchases of yours yet').waitFor()
+    const cases = [
+      { product: 'Coffee beans', sum: '14.50' },
+      { product: 'Olive oil', sum: '25.50' },
+      { product: 'Sourdough loaf', sum: '30.30' },
+    ]
     for (const { product, sum } of cases) {
-      await press(phone, `Buy ${product}`);
-      await page.getByText(`You have spent €${sum}`).waitFor();
+      await press(phone, `Buy ${product}`)
+      await page.getByText(`You have spent €${sum}`).waitFor()
     }
-    await see(page, 'demo-shop');
+    await see(page, 'demo-shop')
 
-    await page.goto(links.wallet);
-    await press(phone, 'Open my passport');
-    await followLink(phone, 'Who looked');
-    await page.getByText('Corner Shop added a file').first().waitFor();
-    await see(page, 'demo-looked');
-    await followLink(phone, 'Permissions');
-    await page.getByRole('button', { name: /: Corner Shop$/ }).click();
-    await page.getByRole('button', { name: /: Corner Shop$/ }).waitFor({ state: 'detached' });
-    await see(page, 'demo-revoked');
-    await page.goto(links.shop);
-    await page.getByText('You have taken your permission back').waitFor();
+    await page.goto(links.wallet)
+    await press(phone, 'Open my passport')
+    await followLink(phone, 'Who looked')
+    await page.getByText('Corner Shop added a file').first().waitFor()
+    await see(page, 'demo-looked')
 
-    await page.goto(links.explorer);
-    await page.getByText('Registry-xy').first().waitFor();
-    await see(page, 'demo-explorer');
+    await followLink(phone, 'Permissions')
+    await page.getByRole('button', { name: /: Corner Shop$/ }).click()
+    await page.getByRole('button', { name: /: Corner Shop$/ }).waitFor({ state: 'detached' })
+    await see(page, 'demo-revoked')
+
+    await page.goto(links.shop)
+    await page.getByText('You have taken your permission back').waitFor()
+
+    await page.goto(links.explorer)
+    await page.getByText('Registry-xy').first().waitFor()
+    await see(page, 'demo-explorer')
   } finally {
-    await stop();
+    await stop()
   }
 }

@@ -1,77 +1,100 @@
 // Shared steps of the journeys in which a holder changes vaults, with the command line as a second device.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { dcann, testbed } from '../lib/index.mjs';
-import { addFolder, requestLink, waitForGrant } from './steps-grants.mjs';
-import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { dcann, testbed } from '../lib/index.mjs'
+import { addFolder, requestLink, waitForGrant } from './steps-grants.mjs'
+import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
-let requestCount = 0;
+let requestCount = 0
 
-/** Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. Each request has
- * another limit, so that no yes ends an earlier one.
- * @param {Phone} phone @param {Parameters<typeof requestLink>[0]} [changes] */
+/**
+ * Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. Each request
+ * has another limit, so that no yes ends an earlier one.
+ * @param {Phone} phone
+ * @param {Parameters<typeof requestLink>[0]} [changes]
+ */
 export async function grantOne(phone, changes) {
-  const frequency = `${900 + requestCount}/P1D`;
-  requestCount++;
-  const link = await requestLink({ ...changes, detail: { frequency, ...changes?.detail } });
-  await visit(phone, link, 'Corner Shop asks for your data');
-  await press(phone, 'Yes, allow');
-  const name = await waitForGrant(phone);
-  await phone.open();
-  await unlockWallet(phone);
-  return name;
+  const frequency = `${900 + requestCount}/P1D`
+  requestCount++
+  const link = await requestLink({ ...changes, detail: { frequency, ...changes?.detail } })
+  await visit(phone, link, 'Corner Shop asks for your data')
+  await press(phone, 'Yes, allow')
+
+  const name = await waitForGrant(phone)
+  await phone.open()
+  await unlockWallet(phone)
+  return name
 }
 
 /**
- * Gets a passport with the folder Purchases, and adds the command line to it. `put` stores a file there from the command line, and
- * `files` returns the contents of all by name.
- * @param {Phone} phone @param {string} wallet names the wallet directory and the file of the sheet @param {string} [vault]
+ * Gets a passport with the folder Purchases, and adds the command line to it. `put` stores a file there from the
+ * command line, and `files` returns the contents of all by name.
+ * @param {Phone} phone
+ * @param {string} wallet names the wallet directory and the file of the sheet
+ * @param {string} [vault]
  */
 export async function setUpWithTerminal(phone, wallet, vault = 'Vault One') {
-  const { id, words } = await createPassport(phone, { vault });
-  await addFolder(phone, 'Purchases');
-  writeFileSync(join(testbed.dir, `${wallet}.txt`), `${id}\n${words.join(' ')}\n`);
+  const { id, words } = await createPassport(phone, { vault })
+  await addFolder(phone, 'Purchases')
+  writeFileSync(join(testbed.dir, `${wallet}.txt`), `${id}\n${words.join(' ')}\n`)
+
   /** @param {string} command */
-  const terminal = (command, input = '') => dcann(command, { wallet, input });
-  await terminal(`wallet recover --keep-keys --yes --undo none ${wallet}.txt`);
-  /** @param {string} name @param {string} text */
-  const put = (name, text) => terminal(`vault put purchases/${name} -`, text);
-  let gets = 0;
+  const terminal = (command, input = '') => dcann(command, { wallet, input })
+  await terminal(`wallet recover --keep-keys --yes --undo none ${wallet}.txt`)
+
+  /**
+   * @param {string} name
+   * @param {string} text
+   */
+  const put = (name, text) => terminal(`vault put purchases/${name} -`, text)
+  let gets = 0
   async function files() {
-    gets++;
-const dir = join(testbed.dir, `${wallet}-${gets}`);
-    await terminal(`vault get purchases/ --out ${dir}`);
-    return Object.fromEntries(filesIn(dir).map((file) => [file.slice(dir.length + 1), readFileSync(file, 'utf8')]));
+    gets++
+    const dir = join(testbed.dir, `${wallet}-${gets}`)
+    await terminal(`vault get purchases/ --out ${dir}`)
+    return Object.fromEntries(filesIn(dir).map((file) => [file.slice(dir.length + 1), readFileSync(file, 'utf8')]))
   }
-  return { id, terminal, put, files };
+  return { id, terminal, put, files }
 }
 
 /** @param {string} dir */
-const filesIn = (dir) => readdirSync(dir, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
-  .map((entry) => join(entry.parentPath, entry.name));
+const filesIn = (dir) =>
+  readdirSync(dir, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
 
-/** Damages the file with this content in a gate's directory. It returns a function that repairs it.
- * @param {'vault' | 'vault2'} gate @param {string} content */
+/**
+ * Damages the file with this content in a gate's directory. It returns a function that repairs it.
+ * @param {'vault' | 'vault2'} gate
+ * @param {string} content
+ */
 export function damage(gate, content) {
-  const [file] = filesIn(join(testbed.dir, gate, 'files')).filter((name) => readFileSync(name, 'utf8') === content);
-  writeFileSync(file, `!${content.slice(1)}`);
-  return () => writeFileSync(file, content);
+  const [file] = filesIn(join(testbed.dir, gate, 'files')).filter((name) => readFileSync(name, 'utf8') === content)
+  writeFileSync(file, `!${content.slice(1)}`)
+  return () => writeFileSync(file, content)
 }
 
-/** Goes up to the last screen before a move. @param {Phone} phone @param {string} vault */
+/**
+ * Goes up to the last screen before a move.
+ * @param {Phone} phone
+ * @param {string} vault
+ */
 export async function chooseVault(phone, vault) {
-  await visit(phone, '#/data', 'My data');
-  await visit(phone, '#/move-vault', 'Move to another vault');
-  await phone.page.getByLabel(vault).check();
-  await press(phone, 'Continue');
-  await waitForScreen(phone, new RegExp(`to ${vault}\\?$`));
+  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/move-vault', 'Move to another vault')
+  await phone.page.getByLabel(vault).check()
+  await press(phone, 'Continue')
+  await waitForScreen(phone, new RegExp(`to ${vault}\\?$`))
 }
 
-/** Opens the wallet as a device that knows nothing of what this browser has done. @param {Phone} phone */
+/**
+ * Opens the wallet as a device that knows nothing of what this browser has done.
+ * @param {Phone} phone
+ */
 export async function asOtherDevice(phone) {
-  await phone.clearStorage();
-  await phone.open();
-  await unlockWallet(phone);
+  await phone.clearStorage()
+  await phone.open()
+  await unlockWallet(phone)
 }

@@ -1,83 +1,119 @@
 // Shared steps of the journeys: moving through the wallet, and creating, unlocking and recovering a passport.
-import { check, markSecret, until } from '../lib/index.mjs';
+import { check, markSecret, until } from '../lib/index.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
 /** @typedef {{id: string, words: string[]}} Sheet */
 
 /** @type {(phone: Phone, name: string) => Promise<void>} */
-export const press = (phone, name) => phone.page.getByRole('button', { name, exact: true }).click();
+export const press = (phone, name) => phone.page.getByRole('button', { name, exact: true }).click()
 
-/** Presses a button of the open dialog. @type {(phone: Phone, name: string) => Promise<void>} */
-export const answerDialog = (phone, name) => phone.page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+/**
+ * Presses a button of the open dialog.
+ * @type {(phone: Phone, name: string) => Promise<void>}
+ */
+export const answerDialog = (phone, name) =>
+  phone.page.getByRole('dialog').getByRole('button', { name, exact: true }).click()
 
 /** @type {(phone: Phone, name: string | RegExp) => Promise<void>} */
-export const followLink = (phone, name) => phone.page.getByRole('link', { name }).click();
+export const followLink = (phone, name) => phone.page.getByRole('link', { name }).click()
 
-/** Waits for the screen with exactly this title. @type {(phone: Phone, name: string | RegExp) => Promise<void>} */
+/**
+ * Waits for the screen with exactly this title.
+ * @type {(phone: Phone, name: string | RegExp) => Promise<void>}
+ */
 export const waitForScreen = (phone, name) =>
-  phone.page.locator('main:not([inert])').getByRole('heading', { level: 1, name, exact: true }).waitFor();
+  phone.page.locator('main:not([inert])').getByRole('heading', { level: 1, name, exact: true }).waitFor()
 
-/** Waits for an error. @type {(phone: Phone, text: string | RegExp) => Promise<void>} */
-export const waitForError = (phone, text) => phone.page.getByRole('alert').filter({ hasText: text }).waitFor();
+/**
+ * Waits for an error.
+ * @type {(phone: Phone, text: string | RegExp) => Promise<void>}
+ */
+export const waitForError = (phone, text) => phone.page.getByRole('alert').filter({ hasText: text }).waitFor()
 
-/** Waits until a screen is shown to a person who is signed in. @param {Phone} phone */
+/**
+ * Waits until a screen is shown to a person who is signed in.
+ * @param {Phone} phone
+ */
 export async function waitForSignIn(phone) {
-  await phone.page.getByRole('button', { name: 'Lock' }).waitFor();
-  await phone.page.locator('main:not([inert]) h1').waitFor();
+  await phone.page.getByRole('button', { name: 'Lock' }).waitFor()
+  await phone.page.locator('main:not([inert]) h1').waitFor()
 }
 
-/** Goes to a route without loading the page again. @type {(phone: Phone, hash: string, title: string | RegExp) => Promise<void>} */
+/**
+ * Goes to a route without loading the page again.
+ * @type {(phone: Phone, hash: string, title: string | RegExp) => Promise<void>}
+ */
 export async function visit(phone, hash, title) {
-  await phone.page.evaluate((to) => { location.hash = to; }, hash);
-  await waitForScreen(phone, title);
+  await phone.page.evaluate((to) => {
+    location.hash = to
+  }, hash)
+  await waitForScreen(phone, title)
 }
 
-/** Closes another tab, and waits until its task has lost its lock. Chromium frees that later.
- * @type {(phone: Phone, tab: import('playwright-core').Page) => Promise<void>} */
+/**
+ * Closes another tab, and waits until its task has lost its lock. Chromium frees that later.
+ * @type {(phone: Phone, tab: import('playwright-core').Page) => Promise<void>}
+ */
 export async function closeTab(phone, tab) {
-  await tab.close();
+  await tab.close()
   await until('the lock of the closed tab to end', () =>
     phone.page.evaluate(async () => {
-const { held } = await navigator.locks.query();
-return !held.some(({ name }) => name.includes('/task/'));
-}));
+      const { held } = await navigator.locks.query()
+      return !held.some(({ name }) => name.includes('/task/'))
+    }),
+  )
 }
 
 /** @type {WeakMap<Phone, Sheet>} */
-const lastRead = new WeakMap();
+const lastRead = new WeakMap()
 
-/** Reads the sheet that is shown. @type {(phone: Phone) => Promise<Sheet>} */
+/**
+ * Reads the sheet that is shown.
+ * @type {(phone: Phone) => Promise<Sheet>}
+ */
 export async function readSheet(phone) {
-  await waitForScreen(phone, 'Keep your recovery sheet');
-  const lines = await phone.page.locator('.sheet li').allInnerTexts();
-const words = lines.map((line) => line.split(' ')[1]);
-  markSecret(words.join(' '), words.slice(0, 4).join(' '));
-  const sheet = { id: await phone.page.locator('.sheet .code').innerText(), words };
-  lastRead.set(phone, sheet);
-  return sheet;
+  await waitForScreen(phone, 'Keep your recovery sheet')
+  const lines = await phone.page.locator('.sheet li').allInnerTexts()
+  const words = lines.map((line) => line.split(' ')[1])
+  markSecret(words.join(' '), words.slice(0, 4).join(' '))
+
+  const sheet = { id: await phone.page.locator('.sheet .code').innerText(), words }
+  lastRead.set(phone, sheet)
+  return sheet
 }
 
-/** Passes the check of the recovery sheet. `id` defaults to that of the sheet that was read last. @type {(phone: Phone, words: string[], id?: string) => Promise<void>} */
+/**
+ * Passes the check of the recovery sheet. `id` defaults to that of the sheet that was read last.
+ * @type {(phone: Phone, words: string[], id?: string) => Promise<void>}
+ */
 export async function confirmSheet(phone, words, id = lastRead.get(phone)?.id ?? '') {
-  await waitForScreen(phone, 'Check your sheet');
+  await waitForScreen(phone, 'Check your sheet')
   for (const input of await phone.page.getByRole('textbox', { name: /^Word/ }).all()) {
-    const name = await input.getAttribute('name'); // such as w7, for the seventh word
-    const position = Number(name?.slice(1));
-    await input.fill(words[position - 1]);
+    const name = await input.getAttribute('name') // such as w7, for the seventh word
+    const position = Number(name?.slice(1))
+    await input.fill(words[position - 1])
   }
-  await phone.page.getByLabel('Last 6 characters').fill(id.slice(-6));
-  await press(phone, 'Continue');
+
+  await phone.page.getByLabel('Last 6 characters').fill(id.slice(-6))
+  await press(phone, 'Continue')
 }
 
-/** Waits for a locked wallet. At a company's request, it unfolds the ways to a passport. @param {Phone} phone */
-export const expandOtherOptions = (phone) => phone.page.locator('main:not([inert]) a[href="#/begin"]').first().evaluate((link) => {
-  let folded = link.closest('details:not([open])');
-  while (folded) {
-    folded.open = true;
-    folded = link.closest('details:not([open])');
-  }
-});
+/**
+ * Waits for a locked wallet. At a company's request, it unfolds the ways to a passport.
+ * @param {Phone} phone
+ */
+export const expandOtherOptions = (phone) =>
+  phone.page
+    .locator('main:not([inert]) a[href="#/begin"]')
+    .first()
+    .evaluate((link) => {
+      let folded = link.closest('details:not([open])')
+      while (folded) {
+        folded.open = true
+        folded = link.closest('details:not([open])')
+      }
+    })
 
 /**
  * Gets a passport with its sheet. The wallet is opened unless the phone shows it already, as after a company's link.
@@ -87,50 +123,61 @@ export const expandOtherOptions = (phone) => phone.page.locator('main:not([inert
  */
 export async function createPassport(phone, { country = 'xz', vault = 'Vault One', prf = true, checked = false } = {}) {
   const maybeCheck = async (name) => {
-if (checked) await check(phone.page, name);
-};
-  if (!phone.page.url().includes('dcann-wallet')) await phone.open();
-  await expandOtherOptions(phone);
-  await maybeCheck('welcome');
-  await followLink(phone, 'Get a passport');
-  await phone.page.getByLabel(new RegExp(`^Test country ${country.toUpperCase()}`)).check();
-  await maybeCheck('begin-country');
-  await press(phone, 'Continue');
-  const sheet = await readSheet(phone);
-  await maybeCheck('begin-sheet');
-  await press(phone, 'I have my sheet');
-  await maybeCheck('begin-words');
-  await confirmSheet(phone, sheet.words);
+    if (checked) await check(phone.page, name)
+  }
 
-await waitForScreen(phone, 'Protect it with a passkey');
-  await maybeCheck('begin-passkey');
-  await press(phone, 'Create a passkey');
-  if (!prf) await answerDialog(phone, 'Keep them in this browser');
+  if (!phone.page.url().includes('dcann-wallet')) await phone.open()
+  await expandOtherOptions(phone)
+  await maybeCheck('welcome')
+  await followLink(phone, 'Get a passport')
+  await phone.page.getByLabel(new RegExp(`^Test country ${country.toUpperCase()}`)).check()
+  await maybeCheck('begin-country')
+  await press(phone, 'Continue')
 
-await phone.page.getByLabel(vault).check();
-  await maybeCheck('begin-vault');
-  await press(phone, 'Use this vault');
-  await phone.page.getByRole('heading', { name: 'Choose your vault' }).waitFor({ state: 'detached' });
-  await waitForSignIn(phone);
-  return sheet;
+  const sheet = await readSheet(phone)
+  await maybeCheck('begin-sheet')
+  await press(phone, 'I have my sheet')
+  await maybeCheck('begin-words')
+  await confirmSheet(phone, sheet.words)
+
+  await waitForScreen(phone, 'Protect it with a passkey')
+  await maybeCheck('begin-passkey')
+  await press(phone, 'Create a passkey')
+  if (!prf) await answerDialog(phone, 'Keep them in this browser')
+
+  await phone.page.getByLabel(vault).check()
+  await maybeCheck('begin-vault')
+  await press(phone, 'Use this vault')
+  await phone.page.getByRole('heading', { name: 'Choose your vault' }).waitFor({ state: 'detached' })
+  await waitForSignIn(phone)
+  return sheet
 }
 
-/** Opens the passport with the passkey, from the first screen. @param {Phone} phone */
+/**
+ * Opens the passport with the passkey, from the first screen.
+ * @param {Phone} phone
+ */
 export async function unlockWallet(phone) {
-  await press(phone, 'Open my passport');
-  await waitForSignIn(phone);
+  await press(phone, 'Open my passport')
+  await waitForSignIn(phone)
 }
 
-/** Loads the wallet anew, and unlocks it. @type {(phone: Phone, hash?: string) => Promise<void>} */
+/**
+ * Loads the wallet anew, and unlocks it.
+ * @type {(phone: Phone, hash?: string) => Promise<void>}
+ */
 export async function reopen(phone, hash) {
-  await phone.page.goto('about:blank');
-  await phone.open(hash);
-  await unlockWallet(phone);
+  await phone.page.goto('about:blank')
+  await phone.open(hash)
+  await unlockWallet(phone)
 }
 
-/** Types a sheet into the screen that asks for it. @type {(phone: Phone, sheet: Sheet) => Promise<void>} */
+/**
+ * Types a sheet into the screen that asks for it.
+ * @type {(phone: Phone, sheet: Sheet) => Promise<void>}
+ */
 export async function typeSheet(phone, { id, words }) {
-  await phone.page.getByLabel('Passport number').fill(id);
-  await phone.page.getByLabel('The 24 words').fill(words.join(' '));
-  await press(phone, 'Continue');
+  await phone.page.getByLabel('Passport number').fill(id)
+  await phone.page.getByLabel('The 24 words').fill(words.join(' '))
+  await press(phone, 'Continue')
 }

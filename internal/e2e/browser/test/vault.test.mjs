@@ -1,253 +1,291 @@
 // Tests a change of vault, a dead vault, and a restored one.
-import assert from 'node:assert/strict';
-import { join } from 'node:path';
-import { dropResponse } from '../lib/http.mjs';
-import { check, dcann, newPhone, test, testbed, until } from '../lib/index.mjs';
-import { addFolder, openAsGrantee, upload, waitForText } from './steps-grants.mjs';
-import { grantOne } from './steps-move.mjs';
-import { answerDialog, createPassport, followLink, press, unlockWallet, visit, waitForError, waitForScreen } from './steps-passport.mjs';
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { dropResponse } from '../lib/http.mjs'
+import { check, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { addFolder, openAsGrantee, upload, waitForText } from './steps-grants.mjs'
+import { grantOne } from './steps-move.mjs'
+import {
+  answerDialog,
+  createPassport,
+  followLink,
+  press,
+  unlockWallet,
+  visit,
+  waitForError,
+  waitForScreen,
+} from './steps-passport.mjs'
 
 test('she changes her vault, is interrupted twice, and the shop reads on', async () => {
-  const phone = await newPhone();
-  await createPassport(phone);
-  await addFolder(phone, 'Purchases');
-  await upload(phone, ['a.json', '{"Shoes":38}'], ['b.json', '{"Socks":2}']);
-  const unwanted = await grantOne(phone, { detail: { life: 'P1D' } });
-  await phone.page.goto(testbed.shop.url);
-  await followLink(phone, 'Connect your passport');
-  await unlockWallet(phone);
-  await press(phone, 'Yes, allow');
-  await phone.page.getByText('You have spent €40.00').waitFor();
-  const shop = phone.page.url();
+  const phone = await newPhone()
+  await createPassport(phone)
+  await addFolder(phone, 'Purchases')
+  await upload(phone, ['a.json', '{"Shoes":38}'], ['b.json', '{"Socks":2}'])
 
-  await phone.open('#/move-vault');
-  await unlockWallet(phone);
-  await phone.page.getByLabel('Vault Two').check();
-  await check(phone.page, 'move-vault');
-  await press(phone, 'Continue');
-  await waitForText(phone, '1 folder · 2 files');
-  await phone.page.locator(`input[value=${unwanted}]`).uncheck();
-  await check(phone.page, 'move-vault-confirm');
-  await phone.page.route(`${testbed.vault2.url}/s/*/b.json`, (route) => route.abort(), { times: 1 });
-  await press(phone, 'Move now');
-  await waitForError(phone, 'The vault does not answer');
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await waitForText(phone, 'Your folders are still at Vault One');
-  await check(phone.page, 'move-vault-resume');
+  const unwanted = await grantOne(phone, { detail: { life: 'P1D' } })
+  await phone.page.goto(testbed.shop.url)
+  await followLink(phone, 'Connect your passport')
+  await unlockWallet(phone)
+  await press(phone, 'Yes, allow')
+  await phone.page.getByText('You have spent €40.00').waitFor()
+  const shop = phone.page.url()
+
+  await phone.open('#/move-vault')
+  await unlockWallet(phone)
+  await phone.page.getByLabel('Vault Two').check()
+  await check(phone.page, 'move-vault')
+  await press(phone, 'Continue')
+  await waitForText(phone, '1 folder · 2 files')
+  await phone.page.locator(`input[value=${unwanted}]`).uncheck()
+  await check(phone.page, 'move-vault-confirm')
+  await phone.page.route(`${testbed.vault2.url}/s/*/b.json`, (route) => route.abort(), { times: 1 })
+  await press(phone, 'Move now')
+  await waitForError(phone, 'The vault does not answer')
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await waitForText(phone, 'Your folders are still at Vault One')
+  await check(phone.page, 'move-vault-resume')
 
   // The shop adds a file during the copy. Then the deposit of the successor fails.
-  const tab = await phone.context.newPage();
-  await phone.page.route(`${testbed.vault2.url}/s/*/b.json`, async (route) => {
-    await tab.goto(shop);
-    await tab.getByRole('button', { name: 'Buy Coffee beans' }).click();
-    await tab.getByText('You have spent €54.50').waitFor();
-    await tab.close();
-    await route.continue();
-  }, { times: 1 });
-  await phone.page.route(`${testbed.vault2.url}/dcann/grants`, dropResponse, { times: 1 });
-  await press(phone, 'Finish the move');
-  await waitForError(phone, 'The vault does not answer');
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await waitForText(phone, 'Your folders are at Vault Two');
-  await press(phone, 'Finish the move');
-  await waitForScreen(phone, 'You have moved to Vault Two');
-  await check(phone.page, 'move-vault-done');
+  const tab = await phone.context.newPage()
+  await phone.page.route(
+    `${testbed.vault2.url}/s/*/b.json`,
+    async (route) => {
+      await tab.goto(shop)
+      await tab.getByRole('button', { name: 'Buy Coffee beans' }).click()
+      await tab.getByText('You have spent €54.50').waitFor()
+      await tab.close()
+      await route.continue()
+    },
+    { times: 1 },
+  )
 
-  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
-  await waitForText(phone, 'Current (1)');
-  await assert.rejects(openAsGrantee(unwanted), { reason: 'revoked' });
-  await visit(phone, '#/looked', 'Who looked');
-  await waitForText(phone, 'Corner Shop added a file'); // a receipt of the old vault
-  await phone.page.goto(shop);
-  await phone.page.getByText('You have spent €54.50').waitFor();
-});
+  await phone.page.route(`${testbed.vault2.url}/dcann/grants`, dropResponse, { times: 1 })
+  await press(phone, 'Finish the move')
+  await waitForError(phone, 'The vault does not answer')
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await waitForText(phone, 'Your folders are at Vault Two')
+  await press(phone, 'Finish the move')
+  await waitForScreen(phone, 'You have moved to Vault Two')
+  await check(phone.page, 'move-vault-done')
+
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
+  await waitForText(phone, 'Current (1)')
+  await assert.rejects(openAsGrantee(unwanted), { reason: 'revoked' })
+
+  await visit(phone, '#/looked', 'Who looked')
+  await waitForText(phone, 'Corner Shop added a file') // a receipt of the old vault
+  await phone.page.goto(shop)
+  await phone.page.getByText('You have spent €54.50').waitFor()
+})
 
 test('her vault is restored and she confirms a permission; it dies and she takes the folder out', async () => {
-  const vault = testbed.vault2;
-  const flag = (name, value) => vault.command.splice(vault.command.indexOf(name) + 1, 1, value);
-  const phone = await newPhone();
-  await createPassport(phone, { vault: 'Vault Two' });
-  await addFolder(phone, 'Purchases');
-  await upload(phone, ['a.txt', 'hello']);
-  const name = await grantOne(phone);
-  const read = async () => (await openAsGrantee(name, vault)).get('a.txt');
+  const vault = testbed.vault2
+  const flag = (name, value) => vault.command.splice(vault.command.indexOf(name) + 1, 1, value)
+  const phone = await newPhone()
+  await createPassport(phone, { vault: 'Vault Two' })
+  await addFolder(phone, 'Purchases')
+  await upload(phone, ['a.txt', 'hello'])
 
-// A restore from a backup pauses the grant, until the holder confirms it.
-const socket = `unix:${join(testbed.dir, 'vault2.sock')}`;
-  await vault.stop();
-  flag('--admin', socket);
-  await vault.start();
-  await dcann(`gate backup --admin ${socket} --to vault2.backup`);
-  await vault.stop();
-  await dcann('gate restore --data restored vault2.backup');
-  flag('--data', join(testbed.dir, 'restored'));
-  await vault.start();
-  await assert.rejects(read(), { reason: 'paused' });
-  await visit(phone, '#/permissions', 'Permissions');
-  await waitForText(phone, 'Please check (1)');
-  await followLink(phone, 'Corner Shop');
-  await waitForText(phone, 'was restored from a backup');
-  await check(phone.page, 'permission-paused');
-  await press(phone, 'It still holds');
-  await waitForText(phone, /^Active$/);
-  await read();
-  await visit(phone, '#/looked', 'Who looked');
-  await waitForText(phone, 'Your vault was restored');
-  await waitForText(phone, 'order of all 3 receipts');
-  assert.equal(await phone.page.locator('main .notice').count(), 0);
+  const name = await grantOne(phone)
+  const read = async () => (await openAsGrantee(name, vault)).get('a.txt')
 
-  await visit(phone, '#/permissions', 'Permissions');
-  await vault.stop();
-  await press(phone, 'Take back: Corner Shop');
-  await phone.page.getByRole('dialog').waitFor();
-  await check(phone.page, 'take-out');
-  await answerDialog(phone, 'Cancel');
-  await waitForError(phone, 'not taken back yet');
-  await visit(phone, '#/looked', 'Who looked');
-  await waitForText(phone, 'Receipts of Vault Two are missing');
-  await visit(phone, '#/data/purchases', 'Purchases');
-  await waitForError(phone, 'The vault does not answer');
-  await check(phone.page, 'folder-dead');
-  await visit(phone, '#/permissions', 'Permissions');
-  await check(phone.page, 'permissions-dead');
-  await press(phone, 'See how');
-  await answerDialog(phone, 'Take out of my passport');
-  await waitForText(phone, 'Nothing here yet');
-  await vault.start();
-  await until('the vault to refuse the shop', () => read().then(() => false, (error) => error.reason === 'strand-gone'));
+  // A restore from a backup pauses the grant, until the holder confirms it.
+  const socket = `unix:${join(testbed.dir, 'vault2.sock')}`
+  await vault.stop()
+  flag('--admin', socket)
+  await vault.start()
+  await dcann(`gate backup --admin ${socket} --to vault2.backup`)
+  await vault.stop()
+  await dcann('gate restore --data restored vault2.backup')
+  flag('--data', join(testbed.dir, 'restored'))
+  await vault.start()
+  await assert.rejects(read(), { reason: 'paused' })
 
-  await followLink(phone, 'Recently deleted');
-  await press(phone, 'Bring back: Purchases');
-  await waitForText(phone, 'There is nothing to bring back');
-  await visit(phone, '#/data/purchases', 'Purchases');
-  await waitForText(phone, 'a.txt');
-  await assert.rejects(read(), { reason: 'revoked' });
-});
+  await visit(phone, '#/permissions', 'Permissions')
+  await waitForText(phone, 'Please check (1)')
+  await followLink(phone, 'Corner Shop')
+  await waitForText(phone, 'was restored from a backup')
+  await check(phone.page, 'permission-paused')
+  await press(phone, 'It still holds')
+  await waitForText(phone, /^Active$/)
+  await read()
+  await visit(phone, '#/looked', 'Who looked')
+  await waitForText(phone, 'Your vault was restored')
+  await waitForText(phone, 'order of all 3 receipts')
+  assert.equal(await phone.page.locator('main .notice').count(), 0)
+
+  await visit(phone, '#/permissions', 'Permissions')
+  await vault.stop()
+  await press(phone, 'Take back: Corner Shop')
+  await phone.page.getByRole('dialog').waitFor()
+  await check(phone.page, 'take-out')
+  await answerDialog(phone, 'Cancel')
+  await waitForError(phone, 'not taken back yet')
+  await visit(phone, '#/looked', 'Who looked')
+  await waitForText(phone, 'Receipts of Vault Two are missing')
+  await visit(phone, '#/data/purchases', 'Purchases')
+  await waitForError(phone, 'The vault does not answer')
+  await check(phone.page, 'folder-dead')
+  await visit(phone, '#/permissions', 'Permissions')
+  await check(phone.page, 'permissions-dead')
+  await press(phone, 'See how')
+  await answerDialog(phone, 'Take out of my passport')
+  await waitForText(phone, 'Nothing here yet')
+  await vault.start()
+  await until('the vault to refuse the shop', () =>
+    read().then(
+      () => false,
+      (error) => error.reason === 'strand-gone',
+    ),
+  )
+
+  await followLink(phone, 'Recently deleted')
+  await press(phone, 'Bring back: Purchases')
+  await waitForText(phone, 'There is nothing to bring back')
+  await visit(phone, '#/data/purchases', 'Purchases')
+  await waitForText(phone, 'a.txt')
+  await assert.rejects(read(), { reason: 'revoked' })
+})
 
 test('no old permission outlives a revocation or comes back with a move, and leaving deletes at a former vault', async () => {
-  const phone = await newPhone();
+  const phone = await newPhone()
   async function takeOut(vault) {
-    await phone.page.route(`${vault.url}/**`, (route) => route.abort());
-    await visit(phone, '#/data/purchases', 'Purchases');
-    await press(phone, 'Take out of my passport');
-    await answerDialog(phone, 'Take out of my passport');
-    await waitForScreen(phone, 'My data');
-    await phone.page.unrouteAll({ behavior: 'wait' });
+    await phone.page.route(`${vault.url}/**`, (route) => route.abort())
+    await visit(phone, '#/data/purchases', 'Purchases')
+    await press(phone, 'Take out of my passport')
+    await answerDialog(phone, 'Take out of my passport')
+    await waitForScreen(phone, 'My data')
+    await phone.page.unrouteAll({ behavior: 'wait' })
   }
+
   async function renew(name) {
-    await visit(phone, `#/permissions/${name}`, 'Corner Shop');
-    await press(phone, 'Renew');
-    await answerDialog(phone, 'Renew');
+    await visit(phone, `#/permissions/${name}`, 'Corner Shop')
+    await press(phone, 'Renew')
+    await answerDialog(phone, 'Renew')
   }
-  await createPassport(phone, { vault: 'Vault Two' });
-  await addFolder(phone, 'Purchases');
-  const stranded = await grantOne(phone); // Vault Two never hears of its end
-  await takeOut(testbed.vault2);
-  await addFolder(phone, 'Purchases', { vault: 'Vault One' });
+
+  await createPassport(phone, { vault: 'Vault Two' })
+  await addFolder(phone, 'Purchases')
+  const stranded = await grantOne(phone) // Vault Two never hears of its end
+  await takeOut(testbed.vault2)
+  await addFolder(phone, 'Purchases', { vault: 'Vault One' })
+
   const renewed = await grantOne(phone)
-  const interrupted = await grantOne(phone);
+  const interrupted = await grantOne(phone)
 
   // A renewal stops after its deposit, so that two grants are live. The holder takes back the newer one.
-  await phone.page.route(`${testbed.vault.url}/dcann/grants/${interrupted}?*`, (route) => route.abort(), { times: 1 });
-  await renew(interrupted);
-  await waitForError(phone, 'The vault does not answer');
-  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
-  await waitForText(phone, 'Current (4)');
-  const known = [stranded, renewed, interrupted].map((name) => `[href$=${name}]`);
-  await phone.page.locator(`li:has(a:not(${known})) button`).click();
-  await answerDialog(phone, 'Keep');
-  await waitForText(phone, 'Current (2)');
-  await assert.rejects(openAsGrantee(interrupted), { reason: 'revoked' });
+  await phone.page.route(`${testbed.vault.url}/dcann/grants/${interrupted}?*`, (route) => route.abort(), { times: 1 })
+  await renew(interrupted)
+  await waitForError(phone, 'The vault does not answer')
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
+  await waitForText(phone, 'Current (4)')
 
-  await renew(renewed);
-  await phone.page.getByText('The permission is renewed').waitFor();
-  await visit(phone, '#/move-vault', 'Move to another vault');
-  await phone.page.getByLabel('Vault Two').check();
-  await press(phone, 'Continue');
-  await waitForText(phone, 'Permissions to keep');
-  assert.equal(await phone.page.getByRole('checkbox').count(), 1, 'a revoked or replaced grant is offered');
-  await press(phone, 'Move now');
-  await waitForScreen(phone, 'You have moved to Vault Two');
-  await assert.rejects(openAsGrantee(stranded, testbed.vault2), { reason: 'revoked' });
-  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
-  await waitForText(phone, 'Current (1)');
+  const known = [stranded, renewed, interrupted].map((name) => `[href$=${name}]`)
+  await phone.page.locator(`li:has(a:not(${known})) button`).click()
+  await answerDialog(phone, 'Keep')
+  await waitForText(phone, 'Current (2)')
+  await assert.rejects(openAsGrantee(interrupted), { reason: 'revoked' })
 
-  await takeOut(testbed.vault2);
-  await visit(phone, '#/leave', 'Close my passport');
-  const deleted = phone.page.waitForResponse((r) =>
-    r.request().method() === 'DELETE' && r.url().startsWith(`${testbed.vault2.url}/dcann/places/purchases`) && r.ok());
-  await press(phone, 'Delete and close');
-  await answerDialog(phone, 'Delete and close');
-  await deleted;
-  await waitForScreen(phone, 'Your passport is closed');
-});
+  await renew(renewed)
+  await phone.page.getByText('The permission is renewed').waitFor()
+  await visit(phone, '#/move-vault', 'Move to another vault')
+  await phone.page.getByLabel('Vault Two').check()
+  await press(phone, 'Continue')
+  await waitForText(phone, 'Permissions to keep')
+  assert.equal(await phone.page.getByRole('checkbox').count(), 1, 'a revoked or replaced grant is offered')
+
+  await press(phone, 'Move now')
+  await waitForScreen(phone, 'You have moved to Vault Two')
+  await assert.rejects(openAsGrantee(stranded, testbed.vault2), { reason: 'revoked' })
+
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
+  await waitForText(phone, 'Current (1)')
+
+  await takeOut(testbed.vault2)
+  await visit(phone, '#/leave', 'Close my passport')
+  const deleted = phone.page.waitForResponse(
+    (r) =>
+      r.request().method() === 'DELETE' && r.url().startsWith(`${testbed.vault2.url}/dcann/places/purchases`) && r.ok(),
+  )
+  await press(phone, 'Delete and close')
+  await answerDialog(phone, 'Delete and close')
+  await deleted
+  await waitForScreen(phone, 'Your passport is closed')
+})
 
 test('a grant that she revokes while a move is interrupted leaves no successor', async () => {
-  const phone = await newPhone();
-  await createPassport(phone, { vault: 'Vault One' });
-  await addFolder(phone, 'Purchases');
-  const name = await grantOne(phone);
+  const phone = await newPhone()
+  await createPassport(phone, { vault: 'Vault One' })
+  await addFolder(phone, 'Purchases')
+  const name = await grantOne(phone)
 
   // The move stops after the deposit of the successor.
-  await phone.page.route(`${testbed.vault.url}/dcann/grants/${name}?*`, (route) => route.abort(), { times: 1 });
-  const ending = phone.page.waitForRequest(`${testbed.vault.url}/dcann/grants/${name}?*`);
-  await visit(phone, '#/move-vault', 'Move to another vault');
-  await phone.page.getByLabel('Vault Two').check();
-  await press(phone, 'Continue');
-  await waitForText(phone, 'Permissions to keep');
-  await press(phone, 'Move now');
-  const request = await ending;
-  const url = new URL(request.url());
-  const successor = url.searchParams.get('successor');
-  await waitForError(phone, 'does not answer');
+  await phone.page.route(`${testbed.vault.url}/dcann/grants/${name}?*`, (route) => route.abort(), { times: 1 })
+  const ending = phone.page.waitForRequest(`${testbed.vault.url}/dcann/grants/${name}?*`)
+  await visit(phone, '#/move-vault', 'Move to another vault')
+  await phone.page.getByLabel('Vault Two').check()
+  await press(phone, 'Continue')
+  await waitForText(phone, 'Permissions to keep')
+  await press(phone, 'Move now')
+
+  const request = await ending
+  const url = new URL(request.url())
+  const successor = url.searchParams.get('successor')
+  await waitForError(phone, 'does not answer')
 
   // Another device, which knows of no successor, revokes the old grant.
-  const headers = { authorization: await request.headerValue('authorization') };
-  assert.ok((await fetch(url.origin + url.pathname, { method: 'DELETE', headers })).ok);
-  await phone.page.reload();
-  await unlockWallet(phone);
-  await press(phone, 'Finish the move');
-  await waitForScreen(phone, 'You have moved to Vault Two');
-  await assert.rejects(openAsGrantee(successor, testbed.vault2), { reason: 'revoked' });
-});
+  const headers = { authorization: await request.headerValue('authorization') }
+  assert.ok((await fetch(url.origin + url.pathname, { method: 'DELETE', headers })).ok)
+  await phone.page.reload()
+  await unlockWallet(phone)
+  await press(phone, 'Finish the move')
+  await waitForScreen(phone, 'You have moved to Vault Two')
+  await assert.rejects(openAsGrantee(successor, testbed.vault2), { reason: 'revoked' })
+})
 
 test('the wallet repeats an end that her vault has forgotten, tells of lost files, and undoes no edit of another tab', async () => {
-  const phone = await newPhone();
-  await createPassport(phone, { vault: 'Vault One' });
-  await addFolder(phone, 'Purchases');
-  const ended = await grantOne(phone);
-await grantOne(phone);
-  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
-  await phone.page.locator(`li:has(a[href$=${ended}]) button`).click();
-  await answerDialog(phone, 'Keep');
-  await waitForText(phone, 'Current (1)');
+  const phone = await newPhone()
+  await createPassport(phone, { vault: 'Vault One' })
+  await addFolder(phone, 'Purchases')
+
+  const ended = await grantOne(phone)
+  await grantOne(phone)
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
+  await phone.page.locator(`li:has(a[href$=${ended}]) button`).click()
+  await answerDialog(phone, 'Keep')
+  await waitForText(phone, 'Current (1)')
 
   await phone.page.route(`${testbed.vault.url}/dcann/holder?*`, async (route) => {
-    const response = await route.fetch();
-    const { places, grants } = await response.json();
-    const lost = [{ from: '2026-03-01T10:00:00Z', to: '2026-03-01T11:00:00Z' }];
-    await route.fulfill({ response, json: { places, lost, grants: grants.map((g) => ({ ...g, status: 'live', receipt: '' })) } });
-  });
-  const again = phone.page.waitForRequest((r) => r.method() === 'DELETE');
-  await visit(phone, '#/data', 'My data');
-  await waitForText(phone, 'Vault One has gone back to an earlier state');
-  assert.equal((await again).url(), `${testbed.vault.url}/dcann/grants/${ended}`);
-  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop');
-  await waitForText(phone, 'Current (1)');
-  await phone.page.unrouteAll({ behavior: 'wait' });
+    const response = await route.fetch()
+    const { places, grants } = await response.json()
+    const lost = [{ from: '2026-03-01T10:00:00Z', to: '2026-03-01T11:00:00Z' }]
+    await route.fulfill({
+      response,
+      json: { places, lost, grants: grants.map((g) => ({ ...g, status: 'live', receipt: '' })) },
+    })
+  })
+
+  const again = phone.page.waitForRequest((r) => r.method() === 'DELETE')
+  await visit(phone, '#/data', 'My data')
+  await waitForText(phone, 'Vault One has gone back to an earlier state')
+  assert.equal((await again).url(), `${testbed.vault.url}/dcann/grants/${ended}`)
+
+  await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
+  await waitForText(phone, 'Current (1)')
+  await phone.page.unrouteAll({ behavior: 'wait' })
 
   // The form is open while the folder changes behind it.
-  await visit(phone, '#/data/purchases/edit', 'Edit “Purchases”');
-  const stale = await phone.page.locator('main form').elementHandle();
-  await visit(phone, '#/data', 'My data');
-  await visit(phone, '#/data/purchases/edit', 'Edit “Purchases”');
-  await phone.page.locator('[name=tags]').fill('shoes');
-  await press(phone, 'Save');
-  await waitForText(phone, '#shoes');
-  await stale.evaluate((form) => form.ownerDocument.querySelector('main').append(form));
-  await phone.page.locator('[name=tags]').fill('socks');
-  await press(phone, 'Save');
-  await waitForError(phone, 'changed in another tab or on another device');
-});
+  await visit(phone, '#/data/purchases/edit', 'Edit “Purchases”')
+  const stale = await phone.page.locator('main form').elementHandle()
+  await visit(phone, '#/data', 'My data')
+  await visit(phone, '#/data/purchases/edit', 'Edit “Purchases”')
+  await phone.page.locator('[name=tags]').fill('shoes')
+  await press(phone, 'Save')
+  await waitForText(phone, '#shoes')
+  await stale.evaluate((form) => form.ownerDocument.querySelector('main').append(form))
+  await phone.page.locator('[name=tags]').fill('socks')
+  await press(phone, 'Save')
+  await waitForError(phone, 'changed in another tab or on another device')
+})
