@@ -1,4 +1,4 @@
-// Her answer to a company's request, and a folder that she opens to everyone.
+// Answers a company's request with a grant, and opens a strand to everyone.
 import { covers } from '../../../../../registry/client/js/index.js'
 import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { supersede } from './companies.js'
@@ -14,35 +14,43 @@ import { addStrand, editStrand, revokeGrantsOf, samePlace, strandOf } from './va
 /** @import { Permit } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
-/** The company that has signed a request, if the request may be shown. @param {Session} session @param {GrantRequest} request */
+// How many entries this browser stores of each list.
+const maxAnswers = 21
+const maxAskedMonths = 500
+
+/** Verifies a request, and returns the company that has signed it. It throws if the request must not be shown. @param {Session} session @param {GrantRequest} request */
 export async function checkRequest(session, request) {
   const company = await currentParty(session, request.company)
   await request.check(company, session.now())
   return /** @type {Required<typeof company>} */ (company)
 }
 
-/** The strands that a request may get. @param {Session} session @param {GrantRequest} request */
+/** The strands whose classes of data the request covers. @param {Session} session @param {GrantRequest} request */
 export const fitting = (session, request) =>
   session.strands.map((d) => d.strand).filter((s) => covers(request.permission, s.class))
 
-/**
- * An empty strand for the first kind of data that a request names. An earlier try may have made it.
- * @param {Session} session @param {GrantRequest} request
+/** Creates an empty strand for the first class of data in a request, or returns the one that an earlier attempt created. @param {Session} session @param {GrantRequest} request
  * @param {string} name its id, unless that is taken
  * @param {{ provider: string, invitation: string }} home
  */
 export async function emptyStrand(session, request, name, { provider, invitation }) {
   const [kind] = request.permission.class
   // A folder that she has taken out of her passport still has its files, and the vault would return it for the same id.
-  const { places } = await (await gateOf(session, provider)).holder()
+  const gate = await gateOf(session, provider)
+  const { places } = await gate.holder()
   const known = session.known.map((d) => d.strand).filter((strand) => strand.provider === provider)
   const used = [...known, ...places.filter((place) => place.disclosure)]
-  for (let id = name, n = 2; ; id = `${name}-${n++}`) {
+
+  /** @param {string} id */
+  function isAvailable(id) {
     const old = strandOf(session, id)
-    if (!old && used.some((place) => place.id === id)) continue
-    if (!old || (old.provider === provider && old.visibility === 'granted' && !old.tags && old.class?.join() === kind))
-      return addStrand(session, { id, provider, class: [kind], visibility: 'granted' }, invitation)
+    if (!old) return !used.some((place) => place.id === id)
+    return old.provider === provider && old.visibility === 'granted' && !old.tags && old.class?.join() === kind
   }
+
+  let id = name
+  for (let suffix = 2; !isAvailable(id); suffix++) id = `${name}-${suffix}`
+  return addStrand(session, { id, provider, class: [kind], visibility: 'granted' }, invitation)
 }
 
 /** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
@@ -52,43 +60,59 @@ export const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsW
 export const accepts = ({ ended, end, status, content }, company, id) =>
   !ended && !end && status !== 'strand-gone' && content.grantee.id === company && offerIdOf(content) === id
 
-/**
- * The grant that has answered a request already: before a reload, in another tab, or at a provider that the caller names.
- * An offer has a new nonce each time, and may have been accepted on another device, so all her vaults are asked for it.
- * @param {Session} session
+/** Finds the grant that has already answered a request: before a reload, in another tab, or at the given provider. @param {Session} session
  * @param {GrantRequest} request
  * @param {string} [provider]
  */
 export async function earlierYes(session, request, provider) {
-  const noted = new Map(session.store.get('answers')).get(keyOf(request)) // the vault at which a yes was begun
-  if (request instanceof Offer) {
-    const { grants, unreached } = await allGrants(session)
-    // New questions of a coalition need a new grant, also under the same id.
-    const found = grants.find((grant) => accepts(grant, request.company, request.id) && !isEnding(session, grant.name) &&
-      (!hasQuestions(request) || grant.content.terms?.s256 === request.permission.terms?.s256))
-    const silent = unreached.find((vault) => [noted, provider].includes(vault.provider))
-    if (!found && silent) throw silent.error
-    return found
-  }
-  for (const at of new Set([noted, provider].filter(Boolean))) {
-    const found = (await grantsAt(session, at)).find(({ name, ended, content }) =>
-      !ended && !isEnding(session, name) && content.grantee.id === request.company && content.nonce === request.nonce)
+  const earlierProvider = new Map(session.store.get('answers')).get(keyOf(request))
+  const providers = new Set([earlierProvider, provider].filter(Boolean))
+  if (request instanceof Offer) return findAcceptance(session, request, providers)
+
+  for (const candidate of providers) {
+    const grants = await grantsAt(session, candidate)
+    const live = grants.filter(({ name, ended }) => !ended && !isEnding(session, name))
+    const found = live.find(({ content }) => content.grantee.id === request.company && content.nonce === request.nonce)
     if (found) return found
   }
   return undefined
 }
 
 /**
- * Says yes, and returns the grant. A request gets one grant, however often she answers it: then earlier is set.
+ * Finds the grant that has accepted an offer. An offer has a new nonce each time, and may have been accepted on another device, so all vaults are asked.
+ * @param {Session} session @param {Offer} offer @param {Set<string>} required the providers that must answer before the grant counts as absent
+ */
+async function findAcceptance(session, offer, required) {
+  const { grants, unreached } = await allGrants(session)
+  const found = grants.find((grant) => {
+    if (!accepts(grant, offer.company, offer.id) || isEnding(session, grant.name)) return false
+    // New questions of a coalition need a new grant, also under the same id.
+    return !hasQuestions(offer) || grant.content.terms?.s256 === offer.permission.terms?.s256
+  })
+  if (found) return found
+
+  const silent = unreached.find((vault) => required.has(vault.provider))
+  if (silent) throw silent.error
+  return undefined
+}
+
+/**
+ * Approves a request, and returns the grant. A request gets only one grant: if it had one already, `earlier` is set.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {{ signer: Signer, strands: Strand[], days: number, since?: string, links?: LinkChoice[], wider?: Permit[] }} choice
- *   the strands are of one vault, and none for links alone. wider are the grants that end, as she has been told
+ * @param {object} choice
+ * @param {Signer} choice.signer
+ * @param {Strand[]} choice.strands all at one vault; empty if only identity links are shared
+ * @param {number} choice.days
+ * @param {string} [choice.since] the first month that is shared
+ * @param {LinkChoice[]} [choice.links]
+ * @param {Permit[]} [choice.wider] the earlier, wider grants to revoke
  */
 export const sayYes = (session, request, { signer, strands, days, since, links = [], wider = [] }) =>
   session.exclusive('grant', async () => {
     const provider = (strands[0] ?? linkStrand(session))?.provider
     if (!provider) throw new Problem('error.folder.changed')
+
     await settle(session, (note) => note.provider === provider && note.company === request.company)
     const earlier = await earlierYes(session, request, provider)
     if (earlier) {
@@ -96,27 +120,32 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
       await supersede(session, wider)
       return { grant: earlier, earlier }
     }
-    if (!strands.every((s) => fitting(session, request).some((f) => samePlace(f, s)))) throw new Problem('error.folder.changed')
+    const allowed = fitting(session, request)
+    for (const strand of strands) {
+      if (!allowed.some((other) => samePlace(other, strand))) throw new Problem('error.folder.changed')
+    }
     const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
     for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
+
     const paths = strands.map((strand) => strand.path)
-    session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [keyOf(request), provider]])
+    session.store.append('answers', [[keyOf(request), provider]], maxAnswers)
     const draft = request.approve({ provider, paths, days, since, links, epoch: company.organisation.epoch, now: gate.now() })
     const grant = await give(session, signer, draft, (signed) => noteYes(session, request, signed))
     confirmYes(session, grant)
+
     const asked = request.permission.since
-    if (asked) session.store.set('asked', [...(session.store.get('asked') ?? []).slice(-499), [grant.name, asked]])
+    if (asked) session.store.append('asked', [[grant.name, asked]], maxAskedMonths)
     await supersede(session, wider)
     return { grant }
   })
 
-/**
- * The first month that the company asked for at the yes behind a grant. The grant has only the month that she gave. It is ''
- * for all years, and if this browser has no note of that yes.
- * @param {Session} session @param {Permit} grant @returns {string}
+/** The first month that the company requested when a grant was approved. The grant itself has only the month that she chose. Returns '' if all months were requested, or if this browser has no record of the approval. @param {Session} session @param {Permit} grant @returns {string}
  */
-export const askedSince = (session, { name, content, replaced }) =>
-  replaced ? askedSince(session, replaced) : new Map(session.store.get('asked')).get(content.replaces ?? name) ?? ''
+export function askedSince(session, { name, content, replaced }) {
+  if (replaced) return askedSince(session, replaced)
+  const monthByGrant = new Map(session.store.get('asked'))
+  return monthByGrant.get(content.replaces ?? name) ?? ''
+}
 
 /**
  * Makes a strand public, and lets anyone read it under a licence, which replaces any earlier one. It can be repeated.
@@ -129,6 +158,7 @@ export const publish = (session, strand, { signer, licence, days }) =>
     const { gate } = await activeGateOf(session, strand.provider)
     await revokeGrantsOf(session, strand, { onlyOpen: true })
     await editStrand(session, strand, { visibility: 'public' })
+
     const iat = Math.floor(gate.now())
     await give(session, signer, {
       aud: strand.provider, grantee: { id: 'anyone' }, iat, exp: iat + days * day, paths: [strand.path],

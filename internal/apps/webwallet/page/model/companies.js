@@ -1,4 +1,4 @@
-// Her grants by company: what one company holds, and how all of that ends.
+// Lists the grants of one company, withdraws all of them, and revokes those that a new approval narrows.
 import { coveredBy, Refusal } from '../../../../../registry/client/js/index.js'
 import { offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
@@ -16,123 +16,164 @@ import { isEnding, settle, takeBack } from './unsettled.js'
 /** @import { Unreadable } from './unreadable.js' */
 
 const atOnce = 8
-const slack = 3600 // seconds by which a gate's clock may differ. Her choices differ by a day or more
+const maxSuperseded = 200
+const slack = 3600 // seconds by which a gate's clock may differ; the lifetimes on offer differ by a day or more
 
-/** The grants at silent vaults that have not ended, as far as this browser has kept them.
- * @param {Session} session @param {import('./parties.js').Unreached[]} unreached */
-export const keptAt = async (session, unreached) => (unreached.length > 0 ? await keptGrants(session) : [])
-  .filter(({ ended, content }) => !ended && unreached.some(({ provider }) => provider === content.aud))
+/** The cached grants of unreachable vaults, except those that have ended. @param {Session} session @param {import('./parties.js').Unreached[]} unreached */
+export async function keptAt(session, unreached) {
+  if (unreached.length === 0) return []
+  const providers = unreached.map((vault) => vault.provider)
+  const grants = await keptGrants(session)
+  return grants.filter(({ ended, content }) => !ended && providers.includes(content.aud))
+}
 
-/**
- * A company's grants that have not ended, newest first. For a silent vault, those that this browser has kept stand in.
- * The unreadable ones name this company, or none.
- * @param {Session} session
+/** A company's grants that have not ended, newest first. For an unreachable vault, the cached grants are used. `unreadable` has the unreadable grants that name this company or none. @param {Session} session
  * @param {string} company
  */
 export async function heldBy(session, company) {
   const listing = await Listing.open(session)
   const { unreached, former } = listing
-  const all = [...(await listing.of(company)), ...(await keptAt(session, unreached))]
-  const open = all.filter(({ ended, content }) => !ended && content.grantee.id === company)
+  const listed = await listing.of(company)
+  const cached = await keptAt(session, unreached)
+  const open = [...listed, ...cached].filter(({ ended, content }) => !ended && content.grantee.id === company)
   return { open, unreadable: listing.unreadable, unreached, former }
 }
 
 /**
- * @typedef {object} Withdrawal She has taken all back from a company, and not every vault has confirmed that.
- * @property {number} time in seconds. A later yes is not meant
+ * The revocation of all grants of a company, stored until every vault has confirmed it.
+ * @typedef {object} Withdrawal
+ * @property {number} time in seconds. Later grants are not affected
  * @property {string[]} names of the grants that were known then
- * @property {string[]} vaults those that have not confirmed it
- * @property {string[]} done those that have. A grant there is a later yes, even if a gate's clock dates it earlier
+ * @property {string[]} vaults the providers that have not confirmed it
+ * @property {string[]} done the providers that have. A grant there is a later one, even if a gate's clock dates it earlier
  */
 
-/** By company, until all that they mean has expired. @param {Session} session @returns {Record<string, Withdrawal>} */
-export const withdrawals = (session) => Object.fromEntries(Object.entries(session.store.get('withdrawals') ?? {})
-  .filter(([, { time }]) => time + maxLifeDays * day > session.now()))
+/** The pending withdrawals by company, except those whose grants must all have expired. @param {Session} session @returns {Record<string, Withdrawal>} */
+export function withdrawals(session) {
+  const stored = Object.entries(session.store.get('withdrawals') ?? {})
+  const current = stored.filter(([, { time }]) => time + maxLifeDays * day > session.now())
+  return Object.fromEntries(current)
+}
 
 /** @param {Session} session @param {string} company @param {Withdrawal | undefined} withdrawal */
 const noteWithdrawal = (session, company, withdrawal) =>
   session.store.set('withdrawals', { ...withdrawals(session), [company]: withdrawal })
 
-/** Whether a withdrawal means a grant.
- * @param {Withdrawal} withdrawal @param {{ name: string, provider: string, iat: number }} grant */
+/** Whether a withdrawal applies to a grant. @param {Withdrawal} withdrawal @param {{ name: string, provider: string, iat: number }} grant */
 const means = ({ time, done, names }, { name, provider, iat }) => names.includes(name) || (iat < time && !done.includes(provider))
 
 /** Whether she has taken back a grant, or one that it succeeds. @param {Session} session @param {Permit} grant
  * @returns {boolean} */
 export function isWithdrawn(session, { name, content, replaced }) {
   const noted = withdrawals(session)[content.grantee.id]
-  const meant = noted && means(noted, { name, provider: content.aud, iat: content.iat })
-  if (meant || isEnding(session, name)) return true
+  if (noted && means(noted, { name, provider: content.aud, iat: content.iat })) return true
+  if (isEnding(session, name)) return true
   return replaced !== undefined && isWithdrawn(session, replaced)
 }
 
-/**
- * Ends all grants of a company, at all vaults that she has or had. A failure stops no other ending. The act is noted first, and
- * the note stays until each vault has listed its grants, and has signed the end of each.
- * @param {Session} session
+/** One attempt to revoke all grants of a company. It collects failures instead of stopping at them. */
+class WithdrawalAttempt {
+  /** @type {unknown} the first failure */
+  error
+  /** @type {Set<string>} the providers that are not asked again */
+  unreachable = new Set()
+  /** @type {Unreadable[]} the unreadable grants that were not revoked */
+  unreadable = []
+
+  /** @param {Session} session @param {string} company @param {Withdrawal} [retried] limits the attempt to the grants of this earlier withdrawal */
+  constructor(session, company, retried) {
+    this.session = session
+    this.company = company
+    this.retried = retried
+  }
+
+  /** @param {string} provider @param {unknown} error */
+  markUnreachable(provider, error) {
+    this.error ??= error
+    this.unreachable.add(provider)
+  }
+
+  /** Revokes the company's grants in a listing, and returns the readable ones that it has tried. @param {{ grants: Permit[], unreadable: Unreadable[] }} listed */
+  async revokeListed(listed) {
+    const { session, company, retried } = this
+    let grants = listed.grants.filter(({ ended, content }) => !ended && content.grantee.id === company)
+    if (retried) grants = grants.filter((grant) => isWithdrawn(session, grant))
+
+    for (let start = 0; start < grants.length; start += atOnce) {
+      const batch = grants.slice(start, start + atOnce)
+      await Promise.all(batch.map((grant) => this.#tryAt(grant.content.aud, () => this.#revoke(grant))))
+    }
+
+    this.unreadable.push(...listed.unreadable.filter((grant) => !grant.company))
+    for (const grant of listed.unreadable) {
+      if (grant.company !== company) continue
+      if (retried && !means(retried, grant)) continue
+      const ended = await this.#tryAt(grant.provider, () => revokeByName(session, grant))
+      if (!ended) this.unreadable.push(grant)
+    }
+    return grants
+  }
+
+  /** @param {Permit} grant */
+  #revoke(grant) {
+    if (isEnding(this.session, grant.name)) return takeBack(this.session, grant)
+    return revoke(this.session, grant)
+  }
+
+  /** Sends a request unless the provider is unreachable, and returns whether it has succeeded. @param {string} provider @param {() => Promise<unknown>} send */
+  async #tryAt(provider, send) {
+    if (this.unreachable.has(provider)) return false
+    try {
+      await send()
+      return true
+    } catch (error) {
+      this.error ??= error
+      if (error instanceof Refusal && error.temporary) this.unreachable.add(provider)
+      return false
+    }
+  }
+}
+
+/** Revokes all grants of a company, at all current and former vaults. One failure does not stop the rest. The withdrawal is stored first, and stays until each vault has listed its grants and signed the end of each. @param {Session} session
  * @param {string} company
- * @param {Withdrawal} [noted] for another try
- * @returns the grants that are left, how many have ended, the first failure, and the vaults that have not listed theirs.
- *   unreadable are the unreadable grants that are left: their end has failed, or they name no company
+ * @param {Withdrawal} [noted] the stored withdrawal, if this is a retry
+ * @returns the grants that remain (`left`, `unreadable`), the number revoked, the first error, and the unreachable vaults
  */
 export async function endAll(session, company, noted) {
   const vaults = [...new Set(session.known.map((d) => d.strand.provider))]
   const withdrawal = noted ?? { time: session.now(), names: [], vaults, done: [] }
   if (!noted) noteWithdrawal(session, company, withdrawal)
+
   const held = await heldBy(session, company)
   const { unreached, former } = held
-  const silent = new Set(unreached.map(({ provider }) => provider))
-  let error = unreached[0]?.error
+  const attempt = new WithdrawalAttempt(session, company, noted)
+  for (const { provider, error } of unreached) attempt.markUnreachable(provider, error)
 
-  /** @type {(provider: string, act: () => Promise<unknown>) => Promise<boolean>} */
-  const attempt = async (provider, act) => {
-    if (silent.has(provider)) return false
-    try {
-      await act()
-      return true
-    } catch (failure) {
-      error ??= failure
-      if (failure instanceof Refusal && failure.temporary) silent.add(provider)
-      return false
-    }
-  }
+  // The listing gave former vaults only a short timeout. They are asked again, without delaying the others.
+  const atFormerVaults = former.map(async (vault) => {
+    const listed = await listedAt(session, vault.provider).catch(async (error) => {
+      attempt.markUnreachable(vault.provider, error)
+      unreached.push(vault)
+      return { grants: await keptAt(session, [vault]), unreadable: [] }
+    })
+    return attempt.revokeListed(listed)
+  })
+  const atOtherVaults = attempt.revokeListed({ grants: held.open, unreadable: held.unreadable })
+  const open = (await Promise.all([atOtherVaults, ...atFormerVaults])).flat()
 
-  /** @type {Unreadable[]} */
-  const unreadable = []
-  const end = async (/** @type {{ grants: Permit[], unreadable: Unreadable[] }} */ listed) => {
-    const meant = listed.grants.filter((g) => !g.ended && g.content.grantee.id === company && (!noted || isWithdrawn(session, g)))
-    for (let at = 0; at < meant.length; at += atOnce)
-      await Promise.all(meant.slice(at, at + atOnce).map((grant) =>
-        attempt(grant.content.aud, () => (isEnding(session, grant.name) ? takeBack : revoke)(session, grant))))
-
-    unreadable.push(...listed.unreadable.filter((grant) => !grant.company))
-    for (const grant of listed.unreadable.filter((g) => g.company === company && (!noted || means(noted, g)))) {
-      const ended = await attempt(grant.provider, () => revokeByName(session, grant))
-      if (!ended) unreadable.push(grant)
-    }
-    return meant
-  }
-
-  // A listing gives a vault that she has left little time. Here it gets the usual time, and the others do not wait for it.
-  const late = former.map((vault) => listedAt(session, vault.provider).catch(async (failure) => {
-    error ??= failure
-    silent.add(vault.provider)
-    unreached.push(vault)
-    return { grants: await keptAt(session, [vault]), unreadable: [] }
-  }).then(end))
-  const open = (await Promise.all([end({ grants: held.open, unreadable: held.unreadable }), ...late])).flat()
-
+  const { error, unreadable } = attempt
   const left = open.filter(({ ended }) => !ended)
   const failed = [...left.map(({ name, content }) => ({ name, provider: content.aud })), ...unreadable.filter((g) => g.company)]
-  const waiting = [...new Set([...silent, ...failed.map(({ provider }) => provider)])]
-  const done = [...new Set([...withdrawal.done, ...vaults.filter((vault) => !waiting.includes(vault))])]
-  const rest = { ...withdrawal, names: failed.map(({ name }) => name), vaults: waiting, done }
-  if (withdrawals(session)[company]?.time === withdrawal.time) // or she has pressed again meanwhile
-    noteWithdrawal(session, company, error ? rest : undefined)
+  const waiting = new Set([...attempt.unreachable, ...failed.map(({ provider }) => provider)])
+  const done = new Set([...withdrawal.done, ...vaults.filter((vault) => !waiting.has(vault))])
+  const rest = { ...withdrawal, names: failed.map(({ name }) => name), vaults: [...waiting], done: [...done] }
+
+  const isLatest = withdrawals(session)[company]?.time === withdrawal.time
+  if (isLatest) noteWithdrawal(session, company, error ? rest : undefined)
   return { left, unreadable, count: open.length - left.length, error, unreached }
 }
 
-/** Tries each withdrawal again, and each end of a single grant. @param {Session} session */
+/** Retries all pending withdrawals, and all pending revocations of single grants. @param {Session} session */
 export const retryWithdrawals = (session) => Promise.allSettled([
   settle(session),
   ...Object.entries(withdrawals(session)).map(([company, noted]) => endAll(session, company, noted)),
@@ -146,33 +187,43 @@ export const retryWithdrawals = (session) => Promise.allSettled([
  * @property {Record<string, string[]>} claims as in her decision
  */
 
-/**
- * Whether an earlier grant of the same vault gives more than a yes, for the same under the same promises. An equal or wider
- * yes ends nothing, because a login may use the earlier grant. At a sign-in, only what she herself has taken off the request
- * counts. Offers have a rule of their own against a second grant. A paid grant stays, because its end would cost her what it
- * still earns.
- * @param {Pick<Grant, 'content' | 'shown'>} old @param {GrantRequest} request @param {Yes} yes @param {number} now
+/** Whether an earlier grant at the same vault has the same terms as a new approval, but gives more. Only such a grant is revoked: an equal or narrower one may still be in use by a login. @param {Pick<Grant, 'content' | 'shown'>} old @param {GrantRequest} request @param {Yes} yes @param {number} now
  */
 export function isWider({ content, shown = [] }, request, { paths, since, days, claims }, now) {
   const { permission, links, signIn } = request
+  // Offers have their own rule against a second grant. A paid grant stays, because it still earns money.
   if (offerIdOf(request) || offerIdOf(content) || permission.consideration) return false
-  const same = content.grantee.id === request.company && shown.length === links.length &&
-    coveredBy(request, { content, shown }) &&
-    coveredBy({ permission: content, links: [] }, /** @type {Grant} */ ({ content: permission })) &&
-    (paths.length === 0 || paths.some((path) => content.paths.includes(path)))
-  const goesOut = (/** @type {string} */ kind, /** @type {string} */ claim) =>
-    links.some((ask) => ask.kind === kind && [...ask.claims, ...(claims[kind] ?? [])].includes(claim))
-  return same && (
-    content.paths.some((path) => !paths.includes(path)) ||
-    shown.some((link) => Object.keys(link.claims).some((claim) => !goesOut(link.kind, claim))) ||
-    (since > (content.since ?? '') && !(signIn && since === permission.since)) ||
-    (now + days * day + slack < content.exp && !(signIn && days === request.days)))
+  if (content.grantee.id !== request.company || shown.length !== links.length) return false
+
+  // The terms are equal if each side covers the other.
+  const requestAsGrant = /** @type {Grant} */ ({ content: permission })
+  if (!coveredBy(request, { content, shown })) return false
+  if (!coveredBy({ permission: content, links: [] }, requestAsGrant)) return false
+
+  const overlaps = paths.length === 0 || paths.some((path) => content.paths.includes(path))
+  if (!overlaps) return false
+
+  /** @type {(kind: string, claim: string) => boolean} */
+  const isShared = (kind, claim) => links.some((ask) => ask.kind === kind && [...ask.claims, ...(claims[kind] ?? [])].includes(claim))
+  const hasMorePaths = content.paths.some((path) => !paths.includes(path))
+  const hasMoreClaims = shown.some((link) => Object.keys(link.claims).some((claim) => !isShared(link.kind, claim)))
+  if (hasMorePaths || hasMoreClaims) return true
+
+  const startsEarlier = since > (content.since ?? '')
+  const lastsLonger = now + days * day + slack < content.exp
+  if (!signIn) return startsEarlier || lastsLonger
+
+  // At a sign-in, only the limits that the holder has added to the request count.
+  return (startsEarlier && since !== permission.since) || (lastsLonger && days !== request.days)
 }
 
-/** The grants that a yes at a vault would end.
+/** The grants at a vault that an approval would revoke.
  * @param {Session} session @param {GrantRequest} request @param {string} provider @param {Yes} yes */
-export const widerThan = async (session, request, provider, yes) => (await grantsAt(session, provider))
-  .filter((old) => !old.ended && old.content.nonce !== request.nonce && isWider(old, request, yes, session.now()))
+export async function widerThan(session, request, provider, yes) {
+  const grants = await grantsAt(session, provider)
+  const others = grants.filter(({ ended, content }) => !ended && content.nonce !== request.nonce)
+  return others.filter((grant) => isWider(grant, request, yes, session.now()))
+}
 
 /**
  * Revokes the grants that her latest yes narrows. The new grant cannot be their successor, because it has the nonce of another
@@ -183,7 +234,7 @@ export async function supersede(session, wider) {
   try {
     for (const old of wider) {
       // Its receipt will say only that it was revoked.
-      session.store.set('superseded', [...(session.store.get('superseded') ?? []).slice(-199), old.name])
+      session.store.append('superseded', [old.name], maxSuperseded)
       await takeBack(session, old)
     }
   } catch (cause) {

@@ -1,4 +1,4 @@
-// Her sign-in at a company. It makes no grant, and names an earlier one if that covers the request.
+// Signs the holder in at a company. A sign-in creates no grant, but refers to an earlier one that covers the request.
 import { coveredBy, covers, nearItsEnd, signSignIn } from '../../../../../registry/client/js/index.js'
 import { askedSince, checkRequest, fitting } from './answer.js'
 import { isWithdrawn } from './companies.js'
@@ -14,65 +14,86 @@ import { confirmYes } from './unsettled.js'
 
 /** Whether a grant has a strand with data that is asked for. A wider grant may lack it.
  * @param {Session} session @param {GrantRequest} request @param {Grant} grant */
-const hasStrand = (session, { permission }, { content }) => permission.class.length === 0 ||
-  session.strands.some(({ strand }) => belongsTo(content, strand) && strand.class?.some((c) => permission.class.includes(c)))
+function hasStrand(session, { permission }, { content }) {
+  if (permission.class.length === 0) return true
+  const granted = session.strands.filter(({ strand }) => belongsTo(content, strand))
+  return granted.some(({ strand }) => strand.class?.some((kind) => permission.class.includes(kind)))
+}
 
-/** The strands that she had when she said the yes behind a grant. A renewal or a move asks her nothing anew.
- * @param {Session} session @param {Permit} grant @returns {import('../../../../../registry/client/js/index.js').Strand[]} */
+/** The strands that existed when a grant was first approved. Renewals and moves do not count as approvals. @param {Session} session @param {Permit} grant @returns {import('../../../../../registry/client/js/index.js').Strand[]} */
 function strandsAtYes(session, { replaced, content }) {
   if (replaced) return strandsAtYes(session, replaced)
-  // While the registry is away there is no history, and the present record stands in.
-  const { record = session.record } = session.passport.changes.findLast(({ time }) => time < (content.iat + 1) * 1000) ?? {}
+
+  // While the registry is unreachable there is no history, so the current record is used.
+  const change = session.passport.changes.findLast(({ time }) => time < (content.iat + 1) * 1000)
+  const record = change?.record ?? session.record
   const digests = new Set('strands' in record ? record.strands.map((s) => s['...']) : [])
   return session.known.filter((d) => digests.has(d.digest)).map((d) => d.strand)
 }
 
-/** Whether she has a kind of data that is asked for, at any vault, and could not decide on it at her yes.
- * @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+/** Whether she now has a requested class of data, at any vault, that she did not have when she approved the grant. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
 function hasNewKind(session, request, grant) {
   const given = session.strands.map((d) => d.strand).filter((strand) => belongsTo(grant.content, strand))
   const decided = new Set([...strandsAtYes(session, grant), ...given].flatMap((strand) => strand.class ?? []))
   return fitting(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
 }
 
-/** Whether the company asks for months that it did not ask for at her yes.
- * @param {Session} session @param {GrantRequest} request @param {Permit} grant */
-const asksEarlier = (session, { permission: { shapes, since = '' } }, grant) => shapes && since < askedSince(session, grant)
+/** Whether the company requests earlier months than it did when the grant was approved. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+function asksEarlier(session, request, grant) {
+  const { shapes, since = '' } = request.permission
+  if (!shapes) return false
+  return since < askedSince(session, grant)
+}
 
 /** What her newest grant for a company's purpose leaves out: the ids of strands that she could have given, and the months
  * before since, if she chose that. @param {Session} session @param {GrantRequest} request */
 export async function leftOut(session, { company, permission }) {
-  const grant = (await allGrants(session)).grants.find(({ ended, content }) =>
+  const { grants } = await allGrants(session)
+  const grant = grants.find(({ ended, content }) =>
     !ended && content.grantee.id === company && content.purpose === permission.purpose && content.paths.length > 0)
   if (!grant) return { folders: [], since: '' }
+
   const given = session.strands.filter(({ strand }) => belongsTo(grant.content, strand)).map(({ strand }) => strand.id)
   const left = strandsAtYes(session, grant).filter(({ id, class: kinds }) => covers(grant.content, kinds) && !given.includes(id))
   const { since = '' } = grant.content
   return { folders: left.map(({ id }) => id), since: since > askedSince(session, grant) ? since : '' }
 }
 
-/** Whether the links that are asked for still count.
- * @param {Session} session @param {GrantRequest} request @param {Grant} grant */
-const linksCount = (session, { links }, { shown = [] }) =>
-  Promise.all(shown.filter(({ kind }) => links.some((ask) => ask.kind === kind)).map((link) => checkLink(session, link)))
-    .then(() => true, () => false)
+/** Whether the grant's identity links of the requested kinds are still valid. @param {Session} session @param {GrantRequest} request @param {Grant} grant */
+async function linksCount(session, { links }, { shown = [] }) {
+  const requested = shown.filter(({ kind }) => links.some((ask) => ask.kind === kind))
+  try {
+    await Promise.all(requested.map((link) => checkLink(session, link)))
+    return true
+  } catch {
+    return false
+  }
+}
 
-/**
- * Returns what her sign-in names if she need not be asked for a permission, and otherwise undefined. Of several grants that
- * cover the request, it takes the one that ends last. It asks her vaults, so it finds grants of her other devices too.
- * @param {Session} session @param {GrantRequest} request
+/** Whether a grant already gives all that a request asks for. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+function isReusable(session, request, grant) {
+  if (grant.content.grantee.id !== request.company || grant.ended) return false
+  if (!coveredBy(request, grant) || !hasStrand(session, request, grant)) return false
+  if (nearItsEnd(grant.content, session.now()) || isWithdrawn(session, grant)) return false
+  return !hasNewKind(session, request, grant) && !asksEarlier(session, request, grant)
+}
+
+/** Decides whether a sign-in can skip the consent screen. Returns undefined if it cannot, and otherwise the grant to refer to, if one is needed. Of several grants it takes the one that ends last. It asks the vaults, so it finds the grants of other devices too. @param {Session} session @param {GrantRequest} request
  * @returns {Promise<{ grant?: Grant } | undefined>}
  */
 export async function withoutConsent(session, request) {
   if (request.signInAlone) return {}
   if (!request.signIn) return undefined
-  const fit = (await allGrants(session)).grants.filter((grant) =>
-    grant.content.grantee.id === request.company && !grant.ended && coveredBy(request, grant) &&
-    !nearItsEnd(grant.content, session.now()) && hasStrand(session, request, grant) && !isWithdrawn(session, grant) &&
-    !hasNewKind(session, request, grant) && !asksEarlier(session, request, grant))
-  await describe(session, fit) // the status then tells of the company's epoch too
-  for (const grant of fit.sort((a, b) => b.content.exp - a.content.exp))
-    if (grant.status === 'live' && (await linksCount(session, request, grant))) return { grant }
+
+  const { grants } = await allGrants(session)
+  const fit = grants.filter((grant) => isReusable(session, request, grant))
+  await describe(session, fit) // the status then also reflects the company's epoch
+  fit.sort((a, b) => b.content.exp - a.content.exp)
+
+  for (const grant of fit) {
+    if (grant.status !== 'live') continue
+    if (await linksCount(session, request, grant)) return { grant }
+  }
   return undefined
 }
 
@@ -81,7 +102,8 @@ export async function withoutConsent(session, request) {
 export async function signedIn(session, request, signer, grant) {
   await checkRequest(session, request)
   if (grant) confirmYes(session, grant)
-  return request.signedIn(await signSignIn(signer, request, { grant, now: session.now() }))
+  const token = await signSignIn(signer, request, { grant, now: session.now() })
+  return request.signedIn(token)
 }
 
 const keyKept = 2 * 60_000
@@ -89,20 +111,19 @@ const keyKept = 2 * 60_000
 /** @type {WeakMap<Session, { request: string, device: Device, until: number }>} */
 const kept = new WeakMap()
 
-/** Lets the use of her passkey that has opened a session for a request also sign her yes to it, once and for a short time.
- * @param {Session} session @param {GrantRequest} request @param {Device} device */
+/** Caches the keys from the passkey prompt that opened the session, so that approving this request needs no second prompt. They can be used once, and only for a short time. @param {Session} session @param {GrantRequest} request @param {Device} device */
 export function keepKey(session, request, device) {
   kept.set(session, { request: request.text, device, until: Date.now() + keyKept })
   setTimeout(() => kept.delete(session), keyKept)
 }
 
-/** Whether keepKey holds for a request. Timers stand still while a phone sleeps.
- * @param {Session} session @param {GrantRequest} request */
-export const hasKey = (session, request) =>
-  kept.get(session)?.request === request.text && Date.now() < (kept.get(session)?.until ?? 0)
+/** Whether keys are cached for a request. It checks the time itself, because timers pause while a phone sleeps. @param {Session} session @param {GrantRequest} request */
+export function hasKey(session, request) {
+  const entry = kept.get(session)
+  return entry?.request === request.text && Date.now() < entry.until
+}
 
-/** Signs her answer to a request. It asks the passkey unless keepKey holds.
- * @param {Session} session @param {GrantRequest} request */
+/** Returns the signer for the answer to a request. It prompts for the passkey unless keys are cached. @param {Session} session @param {GrantRequest} request */
 export function signerFor(session, request) {
   const device = hasKey(session, request) ? kept.get(session)?.device : undefined
   kept.delete(session)

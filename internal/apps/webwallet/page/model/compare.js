@@ -1,10 +1,11 @@
-// Her answers to coalitions. Each lies in a strand of its own, which she grants to the coalition.
+// The holder's answers to coalitions, which compare their members' answers to a list of questions. Each answer is
+// stored in a strand of its own, which is granted to the coalition.
 import { fetchCoalition } from '../../../../../registry/client/js/coalition.js'
 import { answerFile, answerStrandId, readAnswer, writeAnswer } from '../../../../../registry/client/js/compare.js'
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { sayYes } from './answer.js'
 import { currentParty, remember } from './parties.js'
-import { grantsAt, revokeAll } from './permissions.js'
+import { day, grantsAt, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
 import { addStrand, deleteStrand, editStrand, filesOf, strandOf } from './vaults.js'
 
@@ -14,7 +15,10 @@ import { addStrand, deleteStrand, editStrand, filesOf, strandOf } from './vaults
 
 /** @typedef {Awaited<ReturnType<typeof coalitionOf>>} Coalition */
 
-/** @param {unknown} error @returns {never} */
+const cacheMs = 10_000
+const maxAnswerBytes = 1024
+
+/** Rethrows a Refusal as a Problem with a text for the user. @param {unknown} error @returns {never} */
 function inWords(error) {
   if (!(error instanceof Refusal)) throw error
   throw new Problem(error.reason === 'unreachable' ? 'error.compare.away' : 'error.compare.false', {}, { cause: error })
@@ -22,7 +26,7 @@ function inWords(error) {
 
 /** A coalition with its checked offer and its questions. @param {Session} session @param {string} id */
 export const coalitionOf = (session, id) =>
-  remember(session, `coalition ${id}`, 10_000, async () => {
+  remember(session, `coalition ${id}`, cacheMs, async () => {
     const company = await currentParty(session, id)
     const found = await fetchCoalition(company, session.now()).catch(inWords)
     return { ...found, table: () => found.table().catch(inWords), company: /** @type {Required<typeof company>} */ (company) }
@@ -35,15 +39,22 @@ export const answerStrands = (session, id) =>
 /** Whether the coalition counts what it reads under a grant. @param {Session} session @param {Coalition} coalition
  * @param {Permit} grant */
 function counts(session, { offer, company }, { status, content, shown = [] }) {
-  /** @type {(p: typeof offer.permission) => string} */
-  const terms = (p) => JSON.stringify([p.class.toSorted(), p.purpose, p.terms?.s256, p.retention, p.onward])
-  return status === 'live' && content.grantee.epoch === company.organisation.epoch && terms(content) === terms(offer.permission) &&
-    content.exp - content.iat <= offer.days * 86400 && shown.length === offer.links.length &&
-    offer.links.every(({ kind }) => shown.some((link) => link.kind === kind && link.content.exp > session.now()))
+  if (status !== 'live' || content.grantee.epoch !== company.organisation.epoch) return false
+  if (termsKey(content) !== termsKey(offer.permission)) return false
+  if (content.exp - content.iat > offer.days * day) return false
+  if (shown.length !== offer.links.length) return false
+
+  const validKinds = shown.filter((link) => link.content.exp > session.now()).map((link) => link.kind)
+  return offer.links.every(({ kind }) => validKinds.includes(kind))
+}
+
+/** A string that is equal for permissions with equal terms. @param {Coalition['offer']['permission']} permission */
+function termsKey({ class: classes, purpose, terms, retention, onward }) {
+  return JSON.stringify([classes.toSorted(), purpose, terms?.s256, retention, onward])
 }
 
 /**
- * Her answer, if she has one to these questions; her grants of it; and the one by which it counts.
+ * Returns her answer to a coalition's current questions, if any, with its strand and its grants. `grant` is the one under which the coalition counts the answer.
  * @param {Session} session
  * @param {Coalition} coalition
  */
@@ -51,9 +62,12 @@ export async function membership(session, coalition) {
   const { questions, company } = coalition
   const strand = strandOf(session, answerStrandId(questions, company.id))
   if (!strand) return { grants: [] }
-  const grants = (await grantsAt(session, strand.provider)).filter(({ ended, content }) =>
+
+  const allGrants = await grantsAt(session, strand.provider)
+  const grants = allGrants.filter(({ ended, content }) =>
     !ended && content.grantee.id === company.id && content.paths.includes(strand.path))
-  const file = await (await filesOf(session, strand)).get(answerFile, { most: 1025 }).catch((error) => {
+  const files = await filesOf(session, strand)
+  const file = await files.get(answerFile, { most: maxAnswerBytes + 1 }).catch((error) => {
     if (!['not-found', 'range'].includes(error.reason)) throw error
   })
   const answer = file ? readAnswer(questions, await file.content.text()) : undefined
@@ -71,17 +85,23 @@ export const giveAnswer = (session, coalition, answer, consent) =>
   session.exclusive('compare', async () => {
     const { offer, questions, company } = coalition
     const { strand: old, grants, grant } = await membership(session, coalition)
+
     let strand = old
     if (consent && !grant) {
       await revokeAll(session, grants)
       const { class: classes } = offer.permission
       if (strand) strand = await editStrand(session, strand, { class: classes })
-      else strand = await addStrand(session,
-        { id: answerStrandId(questions, company.id), provider: consent.provider, class: classes, visibility: 'granted' },
-        consent.invitation)
+      else {
+        const id = answerStrandId(questions, company.id)
+        const { provider, invitation } = consent
+        strand = await addStrand(session, { id, provider, class: classes, visibility: 'granted' }, invitation)
+      }
     }
     if (!strand || (!grant && !consent)) throw new Problem('error.grant.changed')
-    await (await filesOf(session, strand)).put(answerFile, new Blob([writeAnswer(questions, answer)], { type: 'application/json' }))
+
+    const files = await filesOf(session, strand)
+    const content = new Blob([writeAnswer(questions, answer)], { type: 'application/json' })
+    await files.put(answerFile, content)
     if (consent && !grant) await sayYes(session, offer, { ...consent, strands: [strand], days: offer.days })
   })
 

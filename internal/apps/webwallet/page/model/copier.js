@@ -1,4 +1,6 @@
-// Gives one place the files of another (FORMAT.md, "Moving a strand"). internal/holder/move_files.go has the same in Go.
+// Copies the files of a strand from its place at one vault to its place at another (FORMAT.md, "Moving a strand").
+// "The swap" is the change of the passport that replaces the source by the target: before it the holder writes to the
+// source, and after it to the target. internal/holder/move_files.go has the same in Go.
 import { sha256, toHex } from '../../../../../registry/client/js/bytes.js'
 import { digestOf, Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
@@ -11,8 +13,8 @@ import { Problem } from './problem.js'
  * @typedef {{ sha256?: string, digest?: string }} Version what a file was when it was copied. Earlier wallets noted digest
  * @typedef {(step: string, parameters?: Record<string, unknown>) => void} Progress
  *
- * @typedef {object} Findings Each has names of files, with their folder in front.
- * @property {Set<string>} conflicts the second names of files that differed
+ * @typedef {object} Findings The files to report after a move, each as FOLDER/NAME.
+ * @property {Set<string>} conflicts the names under which differing versions were saved
  * @property {Set<string>} spared copies that stay, since the source may have lost their files
  * @property {Set<string>} again copied once more, since the target no longer had them
  */
@@ -32,9 +34,14 @@ export const noFindings = () => ({ conflicts: new Set(), spared: new Set(), agai
 /** @type {(name: string, digest: string) => string} */
 const conflictName = (name, digest) => `${name}.conflict-${digest.slice(0, 8)}`
 
-/** It overwrites and deletes only what it knows to be a copy. Of other files with the same name, the target gets both. */
+/** @param {unknown} error @returns {undefined} */
+function ignoreDamaged(error) {
+  if (!refusedAs(error, 'damaged')) throw error
+}
+
+/** Synchronises a target with a source. It overwrites and deletes only files that it knows to be copies. In any other conflict, the target keeps both versions. */
 export class Copier {
-  /** The passport has the target, so what she has done there stays. */
+  /** The passport already names the target, so changes at the target must be preserved. */
   swapped = false
   /** Before the swap: nothing but a move has written to the target. */
   onlyCopies = false
@@ -44,18 +51,18 @@ export class Copier {
   late = false
   /** @type {Map<string, 'fetch' | 'drop'>} what she has decided about such files */
   decided = new Map()
-  /** @type {Map<string, Version>} by the source's name, also in earlier attempts */
+  /** @type {Map<string, Version>} the files that this or an earlier attempt has copied, by their name at the source */
   copied = new Map()
-  /** Keeps copied. It is called now and then, since a closed tab runs no finally. */
+  /** Persists `copied`. It is called periodically, since a closed tab runs no `finally`. */
   save = () => {}
   /** @type {string[]} the source's files that the last pass could not copy */
   damaged = []
   /** @type {string[]} the source's files that the last pass has left for her to decide */
   withheld = []
-  /** Of the source, in the last pass. */
+  /** The total size of the source in the last pass. */
   bytes = 0
 
-  /** @type {Map<string, string>} digests by the target's name, in this attempt */
+  /** @type {Map<string, string>} the digests of this attempt's uploads, by their name at the target */
   #sent = new Map()
   /** @type {Map<string, Item>} the target's files */
   #have = new Map()
@@ -83,27 +90,35 @@ export class Copier {
   /** Repeats passes until one has compared all names, sizes and digests, and found nothing to do. */
   async untilEqual() {
     this.#sent.clear()
-    for (let pass = 0; pass < maxPasses; pass++) if (!(await this.pass('compare'))) return
+    for (let pass = 0; pass < maxPasses; pass++) {
+      const changed = await this.pass('compare')
+      if (!changed) return
+    }
     throw new Problem('error.move.restless')
   }
 
   /** Compares both places once, copies what differs, and returns whether anything did. */
   async pass(step = 'copy') {
     const files = await this.#list()
+    const saveInterval = Math.ceil(files.length / 100)
+    let changed = false
     try {
-      let changed = !this.swapped && (await this.#dropStale(files))
+      if (!this.swapped) changed = await this.#dropStale(files)
+
       for (const [at, file] of files.entries()) {
         this.#progress(step, { folder: this.target.strand.id, at: at + 1, of: files.length })
         this.bytes += file.size
         try {
-          if (!(await (this.swapped ? this.#after(file) : this.#before(file)))) continue
-          if (at % Math.ceil(files.length / 100) === 0) this.save()
+          const copied = this.swapped ? await this.#after(file) : await this.#before(file)
+          if (!copied) continue
+          if (at % saveInterval === 0) this.save()
           changed = true
         } catch (error) {
-          if (refusedAs(error, 'damaged') || (await this.source.lacksOnly(error, file, files))) {
-            this.damaged.push(file.name)
-            if (!this.#have.has(file.name) && !this.copied.has(file.name)) this.copied.set(file.name, { sha256: neverCopied })
-          } else if (refusedAs(error, 'not-found')) changed = true // the next listing tells
+          const isDamaged = refusedAs(error, 'damaged') || (await this.source.lacksOnly(error, file, files))
+          if (isDamaged) this.#markDamaged(file.name)
+          else if (refusedAs(error, 'not-found')) {
+            changed = true // the next pass lists the files again
+          }
           else throw error
         }
       }
@@ -111,6 +126,12 @@ export class Copier {
     } finally {
       this.save()
     }
+  }
+
+  /** @param {string} name */
+  #markDamaged(name) {
+    this.damaged.push(name)
+    if (!this.#have.has(name) && !this.copied.has(name)) this.copied.set(name, { sha256: neverCopied })
   }
 
   /** The names of the source's files that the target lacks, or has with other content. */
@@ -130,12 +151,16 @@ export class Copier {
   async #list() {
     const files = await this.source.list()
     this.#lossy = await this.source.lossy(files)
-    this.#have = new Map((await this.target.files.list()).files.map((file) => [file.name, file]))
+    const targetListing = await this.target.files.list()
+    this.#have = new Map(targetListing.files.map((file) => [file.name, file]))
+
     this.#trash = undefined
     this.damaged = []
     this.withheld = []
     this.bytes = 0
-    await this.#guard(this.swapped) // after the listing: it then has no file that she wrote after another device's swap
+
+    // Checking after the listing ensures that it has no file that was written after another device's swap.
+    await this.#guard(this.swapped)
     return files
   }
 
@@ -145,15 +170,20 @@ export class Copier {
     const staying = []
     for (const name of this.#unlisted(files)) {
       const spared = this.#findings.spared.has(`${this.target.strand.id}/${name}`)
-      if (this.#lossy || spared || !(await this.#isCopy(name))) staying.push(name)
-      else changed = await this.#drop(name)
+      const isStale = !this.#lossy && !spared && (await this.#isCopy(name))
+      if (isStale) {
+        await this.#drop(name)
+        changed = true
+      } else staying.push(name)
     }
-    return (await this.#updateStaying(staying)) || changed
+    const updated = await this.#updateStaying(staying)
+    return changed || updated
   }
 
-  /** Before a cancelled move offers her the files that only the target has: makes each her last version. */
+  /** Updates the files that only the target has to their last versions, before a cancelled move offers them. */
   async updateLeftovers() {
-    await this.#updateStaying(this.#unlisted(await this.#list()))
+    const files = await this.#list()
+    await this.#updateStaying(this.#unlisted(files))
   }
 
   /** The target's files that the source does not list. @param {Item[]} files */
@@ -172,47 +202,49 @@ export class Copier {
     await this.target.files.delete(name)
     this.copied.delete(name)
     this.#sent.delete(name)
-    return true
   }
 
-  /**
-   * She may have changed a file between its copying and its deletion. So a copy that stays becomes her last version. If the
-   * source cannot give that, the copy gets a second name, and does not pass for it. It returns whether anything has changed.
-   * @param {string[]} names
+  /** Updates copies whose originals were deleted, since an original may have changed after it was copied. If the source cannot supply the last version, the copy is renamed as a conflict. Returns whether anything has changed. @param {string[]} names
    */
   async #updateStaying(names) {
     const { source } = this
     if (names.length === 0 || !(source instanceof Place)) return false
+
     const deleted = await source.deletedFiles()
     const byName = Map.groupBy(deleted ?? [], (d) => d.name)
     let changed = false
     for (const name of names) {
-      const [there, isCopy, versions = []] = [await this.#there(name), await this.#isCopy(name), byName.get(name)]
+      const there = await this.#there(name)
+      const isCopy = await this.#isCopy(name)
+      const versions = byName.get(name) ?? []
       const last = versions[versions.length - 1]
       const outdated = versions.some((d) => d.sha256 === there) && last.sha256 !== there
-      const newer = outdated &&
-        (await source.files.getDeleted(last).catch((error) => (refusedAs(error, 'damaged') ? undefined : Promise.reject(error))))
-      const doubtful = !newer && (outdated || (!deleted && isCopy)) &&
-        there !== unreadable && !name.endsWith(conflictName('', there))
-      const kept = doubtful ? conflictName(name, there) : name
+      const newer = outdated ? await source.files.getDeleted(last).catch(ignoreDamaged) : undefined
+
+      const mayBeOutdated = outdated || (!deleted && isCopy)
+      const canRename = there !== unreadable && !name.endsWith(conflictName('', there))
+      let kept = name
       if (newer) {
         await this.target.store(name, newer.content, { isNew: false, modified: newer.modified })
         this.copied.set(name, { sha256: last.sha256 })
         changed = true
-      } else if (doubtful) {
+      } else if (mayBeOutdated && canRename) {
+        kept = conflictName(name, there)
         await this.#transfer(this.target, /** @type {Item} */ (this.#have.get(name)), kept)
-        changed = await this.#drop(name)
+        await this.#drop(name)
+        changed = true
       }
       if (isCopy) this.#found('spared', kept)
     }
     return changed
   }
 
-  /** Brings one file to the target before the swap. @param {Item} file */
+  /** Synchronises one file before the swap, and returns whether it was copied. @param {Item} file */
   async #before(file) {
     const { name } = file
     const twin = this.#have.get(name)
     if (!twin) return this.#copy(file, name)
+
     const { want, there } = await this.#digests(file)
     if (there === want) {
       this.copied.set(name, { sha256: want })
@@ -227,19 +259,29 @@ export class Copier {
     return this.#copy(file, name)
   }
 
-  /** Brings one file to the target after the swap. She may have changed or deleted its copy since. @param {Item} file */
+  /** Synchronises one file after the swap, and returns whether it was copied. She may have changed or deleted it at the target since. @param {Item} file */
   async #after(file) {
     const { name } = file
     const { want, there } = await this.#digests(file)
     if (there === want || (await this.#replacedByHer(file, want))) return false
+
     const wasDamaged = file.damaged || (await this.#noted(name, neverCopied))
-    if (!there && !wasDamaged && this.late && this.decided.get(name) !== 'fetch') {
+    const isMissing = !there && !wasDamaged
+    if (isMissing && this.late && this.decided.get(name) !== 'fetch') {
       if (!this.decided.has(name)) this.withheld.push(name)
       return false
     }
-    if (!there && !wasDamaged && !this.late && (this.unchanged || (await this.#noted(name, want)))) this.#found('again', name)
+    if (isMissing && !this.late) {
+      const wasCopied = this.unchanged || (await this.#noted(name, want))
+      if (wasCopied) this.#found('again', name)
+    }
+
     const damagedCopy = this.#have.get(name)?.sha256 === want
-    if (!there || damagedCopy || (!this.#lossy && (await this.#noted(name, there)))) return this.#copy(file, name)
+    if (!there || damagedCopy) return this.#copy(file, name)
+    const isOlderCopy = !this.#lossy && (await this.#noted(name, there))
+    if (isOlderCopy) return this.#copy(file, name)
+
+    // Both sides have changed, so both versions are kept.
     const other = conflictName(name, want)
     if ((await this.#there(other)) === want) return false
     await this.#copy(file, other)
@@ -252,9 +294,14 @@ export class Copier {
   async #replacedByHer({ name, size }, want) {
     const noted = await this.#noted(name, want)
     if (!noted && !this.unchanged) return false
-    const { gate, strand } = this.target
-    this.#trash ??= Map.groupBy((await gate.deleted()).filter((d) => d.path === strand.path), (d) => d.name)
-    return this.#trash.get(name)?.some((d) => d.size === size && (d.sha256 ? d.sha256 === want : noted))
+
+    if (!this.#trash) {
+      const deleted = await this.target.gate.deleted()
+      const ofStrand = deleted.filter((d) => d.path === this.target.strand.path)
+      this.#trash = Map.groupBy(ofStrand, (d) => d.name)
+    }
+    const versions = this.#trash.get(name) ?? []
+    return versions.some((d) => d.size === size && (d.sha256 ? d.sha256 === want : noted))
   }
 
   /** Whether this browser has copied a file with this digest. @param {string} name @param {string} digest */
@@ -266,21 +313,22 @@ export class Copier {
     return toHex(await sha256(bytes)).startsWith(version.digest)
   }
 
-  /** Those of a file at the source and at the target. They differ if the listed sizes do. @param {Item} file */
+  /** The digests of a file at the source and at the target. A copy with the right digest but the wrong size counts as damaged. @param {Item} file */
   async #digests(file) {
-    const [want, there] = [await this.source.digest(file), await this.#there(file.name)]
+    const want = await this.source.digest(file)
+    const there = await this.#there(file.name)
     const twin = this.#have.get(file.name)
-    return { want, there: there === want && twin?.sha256 && file.sha256 && twin.size !== file.size ? unreadable : there }
+    if (there === want && twin?.sha256 && file.sha256 && twin.size !== file.size) return { want, there: unreadable }
+    return { want, there }
   }
 
   /** The digest of the target's file with this name, or '' if it has none. @param {string} name */
   async #there(name) {
     const file = this.#have.get(name)
     if (!file) return ''
-    return file.damaged ? unreadable : this.target.digest(file).catch((error) => {
-      if (!refusedAs(error, 'damaged')) throw error
-      return unreadable
-    })
+    if (file.damaged) return unreadable
+    const digest = await this.target.digest(file).catch(ignoreDamaged)
+    return digest ?? unreadable
   }
 
   /** Copies a file of the source, and notes its version. @param {Item} file @param {string} as */

@@ -1,4 +1,5 @@
-// Reads her copy (FORMAT.md, "Her copy"). It is a file from anywhere, so all of it is checked before any of it is used.
+// Reads the ZIP backup that copy.js writes (FORMAT.md, "Her copy"). The file is untrusted, so all of it is checked
+// before any of it is used.
 import { isID, isLabel, isName, isPath } from '../../../../../registry/client/js/form.js'
 import { isFileName, Refusal } from '../../../../../registry/client/js/index.js'
 import { readZip } from '../../../../../registry/client/js/zip.js'
@@ -18,14 +19,22 @@ import { Problem } from './problem.js'
  */
 
 const indexName = 'dcann.copy/index.json'
-const mostJSON = 256 << 20
+const mostJSON = 256 * 1024 * 1024
 const limits = { entries: 5_000_000, ratio: 1100 } // deflate itself reaches 1,032
+
+// Values in the header of a ZIP entry.
+const fileTypeMask = 0o170000
+const regularFile = 0o100000
+const methodStored = 0
+const flagUTF8 = 1 << 11
+
+/** Matches a path that is absolute, has a drive letter, or contains "..". */
+const escapingPath = /^\/|^[a-z]:|(^|\/)\.\.(\/|$)/i
 
 /** @param {string} name */
 const damaged = (name) => new Problem('error.copy.damaged', { name: name.slice(0, 200) })
 
-/**
- * @param {Blob} blob
+/** Verifies a backup of the given passport, and returns its contents. @param {Blob} blob
  * @param {string} passport
  * @param {(at: number, of: number) => void} progress
  * @returns {Promise<Copy>}
@@ -33,28 +42,26 @@ const damaged = (name) => new Problem('error.copy.damaged', { name: name.slice(0
 export async function readCopy(blob, passport, progress) {
   const entries = await entriesOf(blob)
   const found = [...entries.keys()].filter((name) => name === indexName || name.endsWith(`/${indexName}`))
-  const [indexAt] = found.sort((a, b) => a.split('/').length - b.split('/').length) // a lower one is one of her files
+  // The index is the match nearest to the root. A deeper one is an ordinary file in the backup.
+  const [indexAt] = found.sort((a, b) => a.split('/').length - b.split('/').length)
   if (!indexAt) return earlierCopy(entries, progress)
+
   const root = indexAt.slice(0, -indexName.length)
   const index = checkIndex(await jsonIn(entries, indexAt), passport)
-  const bySize = Map.groupBy(entries.values(), (entry) => entry.size)
-  /** @type {Map<Entry, string | undefined>} */
-  const digests = new Map()
+  const findEntry = entryFinder(entries)
+
   const count = index.strands.reduce((sum, { files }) => sum + files.length, 0)
   let at = 0
   const strands = []
   for (const strand of index.strands) {
     const files = []
     for (const file of strand.files) {
-      progress(++at, count)
-      const has = async (/** @type {Entry} */ entry) => {
-        if (!digests.has(entry)) digests.set(entry, await contentOf(entry).then(digestOf, () => undefined))
-        return digests.get(entry) === file.sha256
-      }
-      let entry = entries.get(root + file.entry)
-      if (entry?.size !== file.size || !(await has(entry))) entry = await firstThat(bySize.get(file.size) ?? [], has)
+      at++
+      progress(at, count)
+      const entry = await findEntry(root + file.entry, file)
       if (!entry) throw damaged(`${strand.id}/${file.name}`)
-      files.push({ ...file, modified: Date.parse(file.modified ?? '') ? file.modified : undefined, entry })
+      const modified = Date.parse(file.modified ?? '') ? file.modified : undefined
+      files.push({ ...file, modified, entry })
     }
     strands.push({ ...strand, source: sourceOf(files) })
   }
@@ -76,13 +83,15 @@ async function entriesOf(blob) {
   /** @type {Map<string, Entry>} */
   const entries = new Map()
   let end = 0 // of the entry before
-  for (const entry of all.sort((a, b) => a.header.offset - b.header.offset)) {
+  all.sort((a, b) => a.header.offset - b.header.offset)
+  for (const entry of all) {
     const overlaps = entry.header.offset < end
     end = entry.header.offset + entry.packedSize
     const name = entry.name.replaceAll('\\', '/')
-    const regular = [0, 0o100000].includes(entry.header.mode & 0o170000)
+    const regular = [0, regularFile].includes(entry.header.mode & fileTypeMask)
     if (name.endsWith('/') && entry.size === 0) continue // a folder, as some programs on Windows write it
-    if (!regular || overlaps || entries.has(name) || /^\/|^[a-z]:|(^|\/)\.\.(\/|$)/i.test(name))
+
+    if (!regular || overlaps || entries.has(name) || escapingPath.test(name))
       throw new Problem('error.copy.dangerous', { name: name.slice(0, 200) })
     if (!name.startsWith('__MACOSX/')) entries.set(name, entry)
   }
@@ -95,14 +104,38 @@ const contentOf = (entry) => new Response(entry.stream()).blob().catch(() => Pro
 /** @param {Map<string, Entry>} entries @param {string} name @returns {Promise<any>} */
 async function jsonIn(entries, name) {
   const entry = entries.get(name)
-  const value = entry && entry.size <= mostJSON && (await new Response(await contentOf(entry)).json().catch(() => undefined))
+  if (!entry || entry.size > mostJSON) throw damaged(name)
+
+  const content = await contentOf(entry)
+  const value = await new Response(content).json().catch(() => undefined)
   if (!value) throw damaged(name)
   return value
 }
 
-/** @param {Entry[]} entries @param {(entry: Entry) => Promise<boolean>} fits */
-async function firstThat(entries, fits) {
-  for (const entry of entries) if (await fits(entry)) return entry
+/** Returns a function that finds the entry with a file's size and digest. It tries the expected name first, and then all other entries, since repacking may have changed the name. @param {Map<string, Entry>} entries */
+function entryFinder(entries) {
+  const bySize = Map.groupBy(entries.values(), (entry) => entry.size)
+  /** @type {Map<Entry, string | undefined>} */
+  const digests = new Map()
+
+  /** @param {Entry} entry @param {string} sha256 */
+  async function hasDigest(entry, sha256) {
+    if (!digests.has(entry)) {
+      const digest = await contentOf(entry).then(digestOf, () => undefined)
+      digests.set(entry, digest)
+    }
+    return digests.get(entry) === sha256
+  }
+
+  /** @param {string} name @param {{ size: number, sha256: string }} file */
+  return async function findEntry(name, { size, sha256 }) {
+    const named = entries.get(name)
+    if (named?.size === size && (await hasDigest(named, sha256))) return named
+    for (const entry of bySize.get(size) ?? []) {
+      if (await hasDigest(entry, sha256)) return entry
+    }
+    return undefined
+  }
 }
 
 /** @type {(value: unknown) => boolean} */
@@ -112,43 +145,65 @@ const isList = (list, fits) => Array.isArray(list) && list.every(fits)
 /** @type {(list: any[], member: string) => boolean} */
 const differ = (list, member) => new Set(list.map((item) => item[member])).size === list.length
 
-/** @param {any} index @param {string} passport @returns {Index} */
+/** @param {any} file */
+function isFile(file) {
+  if (!isFileName(file?.name) || !isText(file.entry) || !isText(file.type ?? '')) return false
+  return Number.isSafeInteger(file.size) && /^[0-9a-f]{64}$/.test(file.sha256)
+}
+
+/** @param {any} strand */
+function isStrand(strand) {
+  if (!isLabel(strand?.id) || !isID(strand.provider) || !isPath(strand.path)) return false
+  if (![strand.class, strand.tags, strand.missing].every((list) => isList(list ?? [], isText))) return false
+  const files = strand.files ?? []
+  return isList(files, isFile) && differ(files, 'name')
+}
+
+/** Validates the index, and fills in the lists that it may omit. @param {any} index @param {string} passport @returns {Index} */
 function checkIndex(index, passport) {
   if (index.v > 1) throw new Problem('error.copy.newer')
   if (isID(index.passport) && index.passport !== passport) throw new Problem('error.copy.foreign')
+
+  const hasValidHeader = index.v === 1 && index.passport === passport && Boolean(Date.parse(index.made))
+  if (!hasValidHeader || !isList(index.grants ?? [], isName)) throw damaged(indexName)
+  if (!isList(index.strands, isStrand) || !differ(index.strands, 'id')) throw damaged(indexName)
+
   index.grants ??= []
-  const isFile = (/** @type {any} */ f) =>
-    isFileName(f?.name) && isText(f.entry) && Number.isSafeInteger(f.size) &&
-    /^[0-9a-f]{64}$/.test(f.sha256) && isText(f.type ?? '')
-  const isStrand = (/** @type {any} */ s) => isLabel(s?.id) && isID(s.provider) && isPath(s.path) &&
-    [s.class, s.tags, s.missing].every((list) => isList(list ?? [], isText)) &&
-    isList((s.files ??= []), isFile) && differ(s.files, 'name')
-  const whole = index.v === 1 && index.passport === passport && Date.parse(index.made) && isList(index.grants, isName) &&
-    isList(index.strands, isStrand) && differ(index.strands, 'id')
-  if (!whole) throw damaged(indexName)
+  for (const strand of index.strands) strand.files ??= []
   return index
 }
 
-/** What browsers of earlier releases wrote.
- * @param {Map<string, Entry>} entries @param {(at: number, of: number) => void} progress */
+/** Reads the archive of an earlier release. It has no index, and its entries are named STRAND/FILE. @param {Map<string, Entry>} entries @param {(at: number, of: number) => void} progress */
 async function earlierCopy(entries, progress) {
   const all = [...entries].map(([path, entry]) => ({ id: path.split('/')[0], name: path.replace(/^[^/]*\/?/, ''), entry }))
   const fits = all.every(({ id, name, entry: { header } }) =>
-    isLabel(id) && isFileName(name) && header.method === 0 && header.flags === 1 << 11)
+    isLabel(id) && isFileName(name) && header.method === methodStored && header.flags === flagUTF8)
   if (!fits || all.length === 0) throw new Problem('error.copy.unreadable')
+
   const files = []
   for (const { id, name, entry } of all) {
     progress(files.length + 1, all.length)
-    const { time } = entry.header
-    const bits = (/** @type {number} */ from, /** @type {number} */ count) => (time >>> from) % 2 ** count
-    const local = new Date(1980 + bits(25, 7), bits(21, 4) - 1, bits(16, 5), bits(11, 5), bits(5, 6), 2 * bits(0, 5))
+    const local = fromDOSTime(entry.header.time)
     const sha256 = await digestOf(await contentOf(entry))
     files.push({ id, name, entry, modified: local.toISOString(), size: entry.size, sha256 })
   }
-  return { strands: [...Map.groupBy(files, ({ id }) => id)].map(([id, own]) => ({ id, source: sourceOf(own) })), grants: [] }
+  const byStrand = Map.groupBy(files, ({ id }) => id)
+  const strands = [...byStrand].map(([id, strandFiles]) => ({ id, source: sourceOf(strandFiles) }))
+  return { strands, grants: [] }
 }
 
-/** @param {(Item & { sha256: string, type?: string, entry: Entry })[]} files @returns {Source} */
+/** Decodes the MS-DOS date and time of a ZIP entry, which are in local time. @param {number} packed */
+function fromDOSTime(packed) {
+  const year = 1980 + (packed >>> 25)
+  const month = (packed >>> 21) & 0x0f
+  const day = (packed >>> 16) & 0x1f
+  const hours = (packed >>> 11) & 0x1f
+  const minutes = (packed >>> 5) & 0x3f
+  const seconds = 2 * (packed & 0x1f)
+  return new Date(year, month - 1, day, hours, minutes, seconds)
+}
+
+/** Presents the files of an archive as the source of a Copier. @param {(Item & { sha256: string, type?: string, entry: Entry })[]} files @returns {Source} */
 const sourceOf = (files) => ({
   list: async () => files,
   lossy: async () => true,
@@ -156,6 +211,7 @@ const sourceOf = (files) => ({
   digest: async ({ sha256 }) => String(sha256),
   async read(item) {
     const { entry, type } = /** @type {(typeof files)[number]} */ (item)
-    return (await contentOf(entry)).slice(0, undefined, type)
+    const content = await contentOf(entry)
+    return content.slice(0, content.size, type)
   },
 })

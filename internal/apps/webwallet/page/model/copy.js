@@ -1,4 +1,4 @@
-// Writes her copy: one ZIP file with her files, strands, grants and receipts (FORMAT.md, "Her copy").
+// Writes the holder's backup: one ZIP file with all files, strands, grants and receipts (FORMAT.md, "Her copy").
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { keptGrants } from './endings.js'
 import { nameOf } from './parties.js'
@@ -19,9 +19,17 @@ import { ZipWriter } from './zip-writer.js'
  * @typedef {{ v: 1, passport: string, made: string, grants: string[], strands: CopiedStrand[] }} Index
  */
 
+/** @typedef {{ strand: Strand, place?: Place, files: Item[], omitted: number, error?: unknown }} StrandListing */
+
+/** After so many temporary failures in a row, the rest of a strand is skipped. Each may last a whole timeout. */
+const maxFailures = 3
+
 /**
- * The copy of some strands. A file that cannot be read stops none of the others: missing names these. omitted counts what
- * vaults cannot pass on, unreadable the grants that are left out, and silent names the vaults that did not send all.
+ * Creates a backup of some strands. A file that cannot be read does not stop the others. Beside the content, it returns:
+ * - missing: the files that could not be read
+ * - omitted: the number of files that the vaults cannot pass on
+ * - unreadable: the number of grants that are left out
+ * - silent: the names of the vaults that did not send everything
  * @param {Session} session
  * @param {Strand[]} strands
  * @param {(at: number, of: number) => void} progress
@@ -30,75 +38,125 @@ export async function makeCopy(session, strands, progress) {
   const made = new Date(Math.floor(session.now()) * 1000)
   const lists = await Promise.all(strands.map((strand) => listed(session, strand)))
   if (lists.every(({ error }) => error)) throw lists[0].error
-  const [zip, entries, silent] = [new ZipWriter(), new EntryNames(), new Set()]
+
   const count = lists.reduce((sum, { files }) => sum + files.length, 0)
-  const prints = { ...session.store.get('fingerprints') } // by strand, for closing the passport
-  let at = 0
-  /** @type {CopiedStrand[]} */
+  const archive = new Archive(made, (at) => progress(at, count))
+  // Before the passport is closed, these show whether a strand has changed since its backup.
+  const prints = { ...session.store.get('fingerprints') }
   const copied = []
-  for (const { strand, place, files, omitted, error } of lists) {
-    const [done, missing] = /** @type {[CopiedFile[], string[]]} */ ([[], []])
-    if (error) silent.add(strand.provider)
-    let failures = 0 // in a row; each may take as long as a time-out
-    for (const file of files) {
-      progress(++at, count)
-      const content = failures < 3 && await place?.read(file).catch((error) => {
-        if (!(error instanceof Refusal)) throw error
-        if (error.reason !== 'damaged' && error.temporary) failures++
-      })
-      if (!content) {
-        missing.push(file.name)
-        if (failures > 0) silent.add(strand.provider)
-        continue
-      }
-      failures = 0
-      const [entry, { name, modified, stored }] = [entries.take(strand.id, file.name), file]
-      await zip.add(entry, content, modified ? new Date(modified) : made)
-      const sha256 = await digestOf(content)
-      done.push({ name, entry, size: content.size, sha256, modified, stored, type: content.type || undefined })
-    }
-    prints[strand.id] = missing.length === 0 && !error ? await fingerprint(files) : (prints[strand.id] ?? '')
-    const incomplete =
-      error ? 'the vault did not list the files' : omitted ? `the vault cannot pass on ${omitted} names` : undefined
-    copied.push({ ...strand, files: done, missing: missing.length > 0 ? missing : undefined, incomplete })
+  for (const listing of lists) {
+    const strand = await archive.addStrand(listing)
+    copied.push(strand)
+    if (strand.missing || listing.error) prints[strand.id] ??= ''
+    else prints[strand.id] = await fingerprint(listing.files)
   }
+
   const all = strands.length === session.strands.length
   const { files, unreadable, unreached } = await grantFiles(session, all ? undefined : strands)
-  const json = (/** @type {unknown} */ value) => new Blob([JSON.stringify(value)])
-  for (const [name, file] of files) await zip.add(`dcann.copy/grants/${name}.json`, json(file), made)
-  const index =
-    { v: 1, passport: session.id, made: made.toISOString().replace('.000', ''), grants: [...files.keys()], strands: copied }
-  await zip.add('dcann.copy/index.json', json(index), made)
-  for (const { provider } of unreached) if (strands.some((strand) => strand.provider === provider)) silent.add(provider)
+  for (const [name, file] of files) await archive.addJSON(`dcann.copy/grants/${name}.json`, file)
+  await archive.addJSON('dcann.copy/index.json', { v: 1, passport: session.id, made: made.toISOString().replace('.000', ''), grants: [...files.keys()], strands: copied })
+
+  const { failedProviders } = archive
+  for (const { provider } of unreached) if (strands.some((strand) => strand.provider === provider)) failedProviders.add(provider)
   session.store.set('fingerprints', prints)
-  if (all && silent.size === 0) session.store.set('lastCopy', made.getTime())
+  if (all && failedProviders.size === 0) session.store.set('lastCopy', made.getTime())
+
   return {
-    content: zip.finish(),
+    content: archive.zip.finish(),
     missing: copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`)),
     omitted: lists.reduce((sum, list) => sum + list.omitted, 0),
     unreadable,
-    silent: await Promise.all([...silent].map((provider) => nameOf(session, provider))),
+    silent: await Promise.all([...failedProviders].map((provider) => nameOf(session, provider))),
   }
 }
 
-/** @param {Session} session @param {Strand} strand
- * @returns {Promise<{ strand: Strand, place?: Place, files: Item[], omitted: number, error?: unknown }>} */
+/** A backup that is being written. */
+class Archive {
+  zip = new ZipWriter()
+  /** @type {Set<string>} */
+  failedProviders = new Set()
+  #names = new EntryNames()
+  #fileCount = 0
+
+  /** @param {Date} created @param {(count: number) => void} onFile is called before each download */
+  constructor(created, onFile) {
+    this.created = created
+    this.onFile = onFile
+  }
+
+  /** Downloads the files of a strand, and returns its part of the index. @param {StrandListing} listing @returns {Promise<CopiedStrand>} */
+  async addStrand(listing) {
+    const { strand, place } = listing
+    if (listing.error) this.failedProviders.add(strand.provider)
+
+    const files = []
+    const missing = []
+    let failures = 0
+    for (const file of listing.files) {
+      this.#fileCount++
+      this.onFile(this.#fileCount)
+
+      let content
+      try {
+        if (failures < maxFailures) content = await place?.read(file)
+      } catch (error) {
+        if (!(error instanceof Refusal)) throw error
+        if (error.reason !== 'damaged' && error.temporary) failures++
+      }
+      if (content) {
+        failures = 0
+        files.push(await this.#addFile(strand, file, content))
+      } else {
+        missing.push(file.name)
+        if (failures > 0) this.failedProviders.add(strand.provider)
+      }
+    }
+    return { ...strand, files, missing: missing.length > 0 ? missing : undefined, incomplete: whyIncomplete(listing) }
+  }
+
+  /** @param {Strand} strand @param {Item} file @param {Blob} content @returns {Promise<CopiedFile>} */
+  async #addFile(strand, { name, modified, stored }, content) {
+    const entry = this.#names.take(strand.id, name)
+    await this.zip.add(entry, content, modified ? new Date(modified) : this.created)
+    const sha256 = await digestOf(content)
+    return { name, entry, size: content.size, sha256, modified, stored, type: content.type || undefined }
+  }
+
+  /** @param {string} name @param {unknown} value */
+  addJSON(name, value) {
+    return this.zip.add(name, new Blob([JSON.stringify(value)]), this.created)
+  }
+}
+
+/** @param {StrandListing} listing */
+function whyIncomplete({ error, omitted }) {
+  if (error) return 'the vault did not list the files'
+  if (omitted) return `the vault cannot pass on ${omitted} names`
+  return undefined
+}
+
+/** @param {Session} session @param {Strand} strand @returns {Promise<StrandListing>} */
 async function listed(session, strand) {
   try {
     const place = await Place.open(session, strand)
-    return { strand, place, ...(await place.files.list()) }
+    const listing = await place.files.list()
+    return { strand, place, ...listing }
   } catch (error) {
     return { strand, files: [], omitted: 0, error }
   }
 }
 
-/** Her grants with their receipts, by name. This browser's own stand in for those of a silent vault.
- * @param {Session} session @param {Strand[]} [only] */
+/** The grants with their receipts, by name. For an unreachable vault, the cached grants are used. @param {Session} session @param {Strand[]} [only] */
 async function grantFiles(session, only) {
   const [{ grants, unreadable }, kept] = await Promise.all([allGrants(session), keptGrants(session)])
-  const wanted = [...kept, ...grants].filter(({ content }) => only?.some((strand) => belongsTo(content, strand)) ?? true)
-  const files = new Map((await describe(session, wanted)).map(({ name, text, company }) =>
-    [name, { v: 1, grant: text, company, receipts: /** @type {string[]} */ ([]) }]))
+  let wanted = [...kept, ...grants]
+  if (only) wanted = wanted.filter(({ content }) => only.some((strand) => belongsTo(content, strand)))
+  await describe(session, wanted)
+
+  /** @type {Map<string, { v: 1, grant: string, company: string, receipts: string[] }>} */
+  const files = new Map()
+  for (const { name, text, company } of wanted) files.set(name, { v: 1, grant: text, company, receipts: [] })
+
   const ledger = await Ledger.open(session, ({ text, content }) => files.get(content.grant)?.receipts.push(text))
   while (files.size > 0 && !ledger.done) await ledger.more()
   for (const { receipts } of files.values()) receipts.reverse()
@@ -107,20 +165,29 @@ async function grantFiles(session, only) {
   return { files, unreadable: leftOut.length, unreached: ledger.unreached }
 }
 
-/** Gives files entries that are safe to unzip on any system, and that differ there. */
+/** Makes one segment of a path valid on any system. @param {string} segment */
+function safe(segment) {
+  return segment
+    .replace(/[\p{Cc}<>:"|?*\\]/gu, '_') // forbidden characters
+    .replace(/^(?=(con|prn|aux|nul|com\d|lpt\d)(\.|$))/i, '_') // the device names of Windows
+    .replace(/^$|[. ]$/, '$&_') // an empty name, or a trailing dot or space
+}
+
+/** Chooses names for ZIP entries that are valid on any system, and do not collide where case is ignored. */
 class EntryNames {
   #files = new Set()
   #folders = new Set()
 
   /** @param {string} strand @param {string} name */
   take(strand, name) {
-    const safe = (/** @type {string} */ part) => part.replace(/[\p{Cc}<>:"|?*\\]/gu, '_')
-      .replace(/^(?=(con|prn|aux|nul|com\d|lpt\d)(\.|$))/i, '_').replace(/^$|[. ]$/, '$&_')
     for (let n = 1; ; n++) {
-      const entry = [n > 1 ? `${strand}~${n}` : strand, ...name.split('/')].map(safe).join('/')
+      const root = n > 1 ? `${strand}~${n}` : strand
+      const entry = [root, ...name.split('/')].map(safe).join('/')
       const folded = entry.normalize().toLowerCase()
       const above = [...folded.matchAll(/\//g)].map(({ index }) => folded.slice(0, index))
-      if (this.#files.has(folded) || this.#folders.has(folded) || above.some((folder) => this.#files.has(folder))) continue
+      if (this.#files.has(folded) || this.#folders.has(folded)) continue
+      if (above.some((folder) => this.#files.has(folder))) continue
+
       this.#files.add(folded)
       for (const folder of above) this.#folders.add(folder)
       return entry

@@ -1,4 +1,4 @@
-// What she has chosen for a request. The screen's words and the grant are both made from it.
+// The holder's choices on the consent screen. Both the screen's text and the grant are derived from them.
 import { tabStore } from './store.js'
 
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
@@ -6,15 +6,14 @@ import { tabStore } from './store.js'
 /**
  * @typedef {object} Choices
  * @property {number} days
- * @property {string} since her first month, or '' for all years
- * @property {Record<string, boolean>} folders whether each strand that she was shown goes out, by its id
- * @property {Record<string, string>} links the file of her identity link, by its kind
- * @property {Record<string, string[]>} claims the optional ones that go out, by the kind of their link
+ * @property {string} since the first month to share, or '' for all
+ * @property {Record<string, boolean>} folders whether each displayed strand is shared, by its id
+ * @property {Record<string, string>} links the file of the chosen identity link, by its kind
+ * @property {Record<string, string[]>} claims the optional claims to share, by the kind of their link
  * @property {string} [vault] for a new strand
  */
 
-/** It lasts in this tab until she answers. It also holds for the company's next request for the same, since a request may
- * expire while she is away from its screen. */
+/** The choices for one request, stored in this tab until it is answered. They also apply to an identical later request, since a request may expire while she is on another screen. */
 export class Decision {
   #key
   #events = new EventTarget()
@@ -33,7 +32,9 @@ export class Decision {
   /** The permission that a yes gives. */
   get permission() {
     const { since } = this.chosen
-    return { ...this.request.permission, ...(since && { since }) }
+    const permission = { ...this.request.permission }
+    if (since) permission.since = since
+    return permission
   }
 
   /** @param {Partial<Choices>} changes */

@@ -22,16 +22,27 @@ const small = /** @type {Small[]} */ (Object.keys(fields))
 /** @param {Small} shape @param {Entry | undefined} record @returns {Entry} */
 const membersOf = (shape, record) => (shape === 'address' ? record?.address : record) ?? {}
 
-/** @param {Session} session */
+/** Returns the values of all fields, and the number of invalid lines in their files. @param {Session} session */
 export async function readDetails(session) {
-  const read = await Promise.all(small.map(async (shape) => {
-    const files = await Promise.all((await listFiles(session, shape)).map((file) => readFile(session, file)))
-    const members = membersOf(shape, files.flatMap((file) => file.records)[0])
-    return { pairs: fields[shape].map((field) => [field, members[field] ?? '']), bad: files.reduce((n, f) => n + f.bad, 0) }
-  }))
+  const results = await Promise.all(small.map((shape) => readShape(session, shape)))
+
   /** @type {Details} */
-  const details = Object.fromEntries(read.flatMap((r) => r.pairs))
-  return { details, bad: read.reduce((n, r) => n + r.bad, 0) }
+  const details = {}
+  let bad = 0
+  for (const { shape, contents } of results) {
+    const [record] = contents.flatMap((content) => content.records)
+    const members = membersOf(shape, record)
+    for (const field of fields[shape]) details[field] = members[field] ?? ''
+    for (const content of contents) bad += content.bad
+  }
+  return { details, bad }
+}
+
+/** @param {Session} session @param {Small} shape */
+async function readShape(session, shape) {
+  const files = await listFiles(session, shape)
+  const contents = await Promise.all(files.map((file) => readFile(session, file)))
+  return { shape, contents }
 }
 
 /**
@@ -45,6 +56,7 @@ export function withChanges(shape, record, changes) {
     else delete members[field]
   }
   if (!fields[shape].some((field) => field in members)) return undefined
+
   const changed = shape === 'address' ? { id: shape, ...record, address: members } : { id: shape, ...members }
   if (checkRecord(shape, changed)) throw new Problem(`error.details.${shape}`)
   return changed
@@ -52,20 +64,26 @@ export function withChanges(shape, record, changes) {
 
 /**
  * Stores the fields that she has changed, in every strand that has their record. It stores nothing if one is invalid.
- * @param {Session} session @param {Details} seen @param {Details} typed
+ * @param {Session} session @param {Details} seen the values that the form showed @param {Details} typed the values that were submitted
  * @param {{ provider?: string, invitation?: string }} vault for the strands that she lacks
  */
 export async function saveDetails(session, seen, typed, vault) {
   const changes = Object.fromEntries(Object.entries(typed).filter(([field, text]) => text !== seen[field]))
   const changed = small.filter((shape) => fields[shape].some((field) => field in changes))
-  for (const shape of changed) withChanges(shape, undefined, typed)
-  // One grant is for one vault, and a login asks for all three shapes.
+  for (const shape of changed) withChanges(shape, undefined, typed) // throws if a field is invalid
+
+  // New strands go to the vault of the existing ones: a grant covers one vault, and a login asks for all three shapes.
   const beside = small.flatMap((shape) => strandsOf(session, shape)).find((strand) => strand.visibility !== 'public')
   const home = { ...vault, provider: vault.provider ?? beside?.provider }
+
   for (const shape of changed) {
-    const name = `${shape}/current.ndjson`
-    const found = await listFiles(session, shape)
-    for (const file of found.length > 0 ? found : [{ strand: await ensureStrand(session, shape, home), name }]) {
+    /** @type {import('./records.js').Location[]} */
+    const files = await listFiles(session, shape)
+    if (files.length === 0) {
+      const strand = await ensureStrand(session, shape, home)
+      files.push({ strand, name: `${shape}/current.ndjson` })
+    }
+    for (const file of files) {
       await changeFile(session, file, ([first, ...others]) => {
         const record = withChanges(shape, first, first ? changes : typed)
         return record ? [record, ...others] : []

@@ -1,4 +1,4 @@
-// Her grants at a vault that does not answer: those that this browser has kept, and their end once the vault is back.
+// Grants at an unreachable vault: reads them from this browser's cache, and ends them once the vault is back.
 import { ends, readGrant, readReceipt } from '../../../../../registry/client/js/index.js'
 import { gateOf, remember } from './parties.js'
 import { belongsTo, endLeft, grantsAt, permitOf } from './permissions.js'
@@ -9,20 +9,21 @@ import { samePlace } from './vaults.js'
 /** @import { Session } from './session.js' */
 
 /**
- * @typedef {object} Ending The grants of some places are to end, since their strands have moved without their vault.
- * @property {string} from
- * @property {string} to
+ * A pending task: to end the grants of strands that were moved from a backup while their vault was unreachable.
+ * @typedef {object} Ending
+ * @property {string} from the old provider
+ * @property {string} to the new provider
  * @property {Strand[]} strands as they were at the old vault
  * @property {string[]} waiting the grants whose successors are not deposited yet
- * @property {{ company: string, successor: string, exp: number }[]} uninformed only the old vault could tell these companies
+ * @property {{ company: string, successor: string, exp: number }[]} uninformed the companies that have not learned of the move
  * @property {number} until when all those grants have expired, in seconds
  */
 
 /**
- * The grants that this browser has kept, and those of her copy, as far as she has signed them. No vault is asked.
+ * Returns the cached grants and those of a backup, if their signatures are the holder's. No vault is asked.
  * @param {Session} session
- * @param {import('./copy-read.js').Copy['grants']} [copied]
- * @param {string[]} [names] only these of the kept ones
+ * @param {import('./copy-read.js').Copy['grants']} [copied] the grants of the backup
+ * @param {string[]} [names] limits the cached grants to these
  */
 export async function keptGrants(session, copied = [], names) {
   const noted = session.store.get('ends') ?? {}
@@ -33,26 +34,29 @@ export async function keptGrants(session, copied = [], names) {
   for (const { grant: text, receipts } of [...kept, ...copied]) {
     const grant = await readGrant(text).catch(() => undefined)
     if (!grant) continue
+
     const read = await Promise.all(receipts.map((receipt) => readReceipt(receipt).catch(() => undefined)))
     const receipt = read.findLast((r) => r && ends(r.content.event))?.text
-    const held = { name: grant.name, grant: text, status: receipt || noted[grant.name] ? 'revoked' : 'live', receipt }
+    const status = receipt || noted[grant.name] ? 'revoked' : 'live'
+    const held = { name: grant.name, grant: text, status, receipt }
     const permit = await permitOf(session, grant.content.aud, held, noted)
     if (permit) grants.set(grant.name, permit)
   }
   return [...grants.values()]
 }
 
-/** @param {Session} session @returns {Ending[]} */
+/** The stored endings whose grants may still be live. @param {Session} session @returns {Ending[]} */
 export const endingsOf = (session) =>
   (session.store.get('endings') ?? []).filter((/** @type {Ending} */ e) => e.until > session.now())
 
 /** @param {Ending} ending */
 const keyOf = ({ from, to, strands }) => [from, to, ...strands.map(({ path }) => path).sort()].join()
 
-/** Notes an ending, in the place of the same one of an earlier attempt, or forgets it.
- * @param {Session} session @param {Ending} ending */
+/** Stores an ending, replacing that of an earlier attempt. With `done`, it removes the ending instead. @param {Session} session @param {Ending} ending */
 export function noteEnding(session, ending, done = false) {
-  const all = [...endingsOf(session).filter((other) => keyOf(other) !== keyOf(ending)), ...(done ? [] : [ending])]
+  const all = endingsOf(session).filter((other) => keyOf(other) !== keyOf(ending))
+  if (!done) all.push(ending)
+
   if (all.length > 0) session.store.set('endings', all)
   else session.store.remove('endings')
 }
@@ -64,15 +68,18 @@ export async function tryEndings(session) {
   return endingsOf(session)
 }
 
-/** @param {Session} session @param {Ending} ending */
+/** Ends the grants at the old vault, and removes the ending. It throws if any grant remains. @param {Session} session @param {Ending} ending */
 async function carryOut(session, ending) {
   await gateOf(session, ending.from) // first, since it fails as long as the vault is dead
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Error('the passport may have these places again')
+
   const left = ending.strands.filter((old) => !session.strands.some(({ strand }) => samePlace(strand, old)))
-  const grants = (await grantsAt(session, ending.from)).filter(({ name, content }) =>
-    !ending.waiting.includes(name) && left.some((old) => belongsTo(content, old)))
-  await endLeft(session, grants, await grantsAt(session, ending.to))
+  const atOldVault = await grantsAt(session, ending.from)
+  const grants = atOldVault.filter(({ name, content }) => !ending.waiting.includes(name) && left.some((old) => belongsTo(content, old)))
+  const atNewVault = await grantsAt(session, ending.to)
+  await endLeft(session, grants, atNewVault)
+
   if (ending.waiting.length > 0 || grants.some((grant) => !grant.ended)) throw new Error('not all have ended')
   noteEnding(session, ending, true)
 }

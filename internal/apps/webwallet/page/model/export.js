@@ -1,6 +1,8 @@
-// Tables that she takes out of the wallet, for a spreadsheet.
+// Writes CSV that is safe to open in a spreadsheet.
 
 const number = /^ *-[.,]*\d[\d.,]*$/
+
+// A formula starts with =, +, @ or -, or their full-width forms, possibly after quotes, spaces or control characters.
 const formulaAtStart = /^["\p{Z}\p{C}]*[=+@＝＋－＠-]/u
 const breakBeforeFormula = /[;\t\r\n](?=(?:["\p{Z}]|[^\P{C}\t\r\n])*[=+@＝＋－＠-])/gu
 
@@ -17,4 +19,7 @@ function asText(cell) {
 }
 
 /** A line of CSV (RFC 4180) in which no cell is a formula. @param {string[]} cells */
-export const csvLine = (cells) => cells.map((cell) => `"${asText(cell).replaceAll('"', '""')}"`).join(',') + '\r\n'
+export function csvLine(cells) {
+  const quoted = cells.map((cell) => `"${asText(cell).replaceAll('"', '""')}"`)
+  return quoted.join(',') + '\r\n'
+}

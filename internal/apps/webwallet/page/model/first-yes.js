@@ -1,4 +1,4 @@
-// What a first yes stores in a new passport. Each step can be repeated.
+// Stores the first data of a holder who creates a passport while approving a request. Each step is safe to retry.
 import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { emptyStrand } from './answer.js'
 import { readDetails, saveDetails } from './details.js'
@@ -15,25 +15,25 @@ import { offerOf } from './vaults.js'
 export const shapesAsked = ({ permission }) =>
   (permission.shapes ?? Object.keys(shapes)).filter((shape) => permission.class.includes(shapes[shape]?.class))
 
-/** Throws if a vault says that it would refuse her, so that she makes no passport in vain.
- * @param {import('./vaults.js').Vault} vault @param {GrantRequest} request @param {string} invitation */
+/** Throws if a vault lacks a feature that the request needs, or requires an invitation. This is checked before the passport is created. @param {import('./vaults.js').Vault} vault @param {GrantRequest} request @param {string} invitation */
 export async function demandFit(vault, { permission }, invitation) {
   const { gate, invitations } = await offerOf(vault)
   const words = { vault: vault.name }
-  if ((permission.shapes && !gate.has('shapes')) || (permission.actions.includes('subscribe') && !gate.has('subscribe')))
-    throw new Problem('error.first.unfit', words)
+  const lacksShapes = Boolean(permission.shapes) && !gate.has('shapes')
+  const lacksSubscribe = permission.actions.includes('subscribe') && !gate.has('subscribe')
+  if (lacksShapes || lacksSubscribe) throw new Problem('error.first.unfit', words)
   if (invitations && !invitation) throw new Problem('error.first.invitation', words)
 }
 
 /**
  * Makes her strands, stores her records, and returns the strands for the grant.
  * @param {Session} session @param {GrantRequest} request
- * @param {object} given
- * @param {{ provider: string, invitation: string }} given.home
- * @param {string[]} given.filled the shapes of which she gives records
- * @param {import('./details.js').Details} given.typed
- * @param {Part[]} given.parts of her export
- * @param {string} given.folder the id of an empty strand, if she gives nothing to a request for whole strands
+ * @param {object} form
+ * @param {{ provider: string, invitation: string }} form.home the chosen vault
+ * @param {string[]} form.filled the shapes for which there are records
+ * @param {import('./details.js').Details} form.typed the name and addresses
+ * @param {Part[]} form.parts the parsed export to import
+ * @param {string} form.folder the id for an empty strand, which is created if there is no other
  * @param {(step: 'vault' | 'data') => void} onStep
  */
 export async function storeFirst(session, request, { home, filled, typed, parts, folder }, onStep) {
@@ -41,10 +41,18 @@ export async function storeFirst(session, request, { home, filled, typed, parts,
   const elsewhere = session.strands.find(({ strand }) => strand.provider !== home.provider)
   if (elsewhere) throw new Problem('error.first.elsewhere', { vault: await nameOf(session, elsewhere.strand.provider) })
   session.store.set('vault', home.provider)
-  const strands = await ensureStrands(session, request.permission.shapes ? shapesAsked(request) : filled, home)
+
+  const wanted = request.permission.shapes ? shapesAsked(request) : filled
+  const strands = await ensureStrands(session, wanted, home)
   if (strands.length === 0) return [await emptyStrand(session, request, folder, home)]
+
   onStep('data')
-  await saveDetails(session, (await readDetails(session)).details, typed, home)
-  if (parts.length > 0) await (await (await import('./import.js')).Import.plan(session, parts)).store(home, {})
+  const { details } = await readDetails(session)
+  await saveDetails(session, details, typed, home)
+  if (parts.length > 0) {
+    const { Import } = await import('./import.js')
+    const plan = await Import.plan(session, parts)
+    await plan.store(home, {})
+  }
   return strands
 }

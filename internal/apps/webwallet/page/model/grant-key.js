@@ -16,9 +16,7 @@ const curve = {
   h: 1n,
 }
 
-/**
- * Derives the pair of a secret. Its private key cannot be exported.
- * @param {BufferSource} secret as for deriveDeviceKeys
+/** Derives the key pair from a passkey's secret. The private key cannot be exported. @param {BufferSource} secret as for deriveDeviceKeys
  * @returns {Promise<CryptoKeyPair>}
  */
 export async function deriveGrantKey(secret) {
@@ -43,9 +41,7 @@ export async function deriveGrantKey(secret) {
 /** @param {bigint} number */
 const encode = (number) => toBase64(toBytes(number, 32))
 
-/**
- * The grant key of a device that a record has in use. If it has neither, this is the one to list.
- * @param {{ grant: Key, grantEd25519: Key }} device
+/** Returns whichever of a device's two grant keys the record has in use, or else the one to add to it. @param {{ grant: Key, grantEd25519: Key }} device
  * @param {{ keys: ListedKey[] }} record
  * @returns {Key}
  */

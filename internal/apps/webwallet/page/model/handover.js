@@ -1,4 +1,5 @@
-// A passport that her passkey holds before she has a sheet (FORMAT.md, "A passport without a sheet").
+// Creates a passport without a recovery sheet (FORMAT.md, "A passport without a sheet"). A throw-away key creates an
+// empty passport, and then hands it over to the passkey. The pending passport is stored, so any tab can resume.
 import { toBase64 } from '../../../../../registry/client/js/bytes.js'
 import { Draft, create, fromCryptoKeys, update } from '../../../../../registry/client/js/index.js'
 import { forgetPasskey, inDatabase, makePasskey, provePasskey } from './passkey.js'
@@ -12,9 +13,14 @@ import { Store } from './store.js'
 /** @import { Session } from './session.js' */
 
 /**
- * An empty passport and its passkey. pair is the throw-away key, which cannot be exported. With signed, a handover may have
- * reached the registry. With dropped, the passkey is given up, and the next try makes another.
- * @typedef {Unproved & { country: string, pair: CryptoKeyPair, create: Operation, signed?: boolean, dropped?: boolean }} Begun
+ * @typedef {object} Attempt
+ * @property {string} country
+ * @property {CryptoKeyPair} pair the throw-away key, which cannot be exported
+ * @property {Operation} create
+ * @property {boolean} [signed] a handover may have reached the registry
+ * @property {boolean} [dropped] the passkey was discarded, and the next try creates another
+ *
+ * @typedef {Unproved & Attempt} Begun an empty passport and its passkey
  */
 
 /** @type {Begun | undefined} an attempt that the browser would not store. No other tab knows of it */
@@ -25,7 +31,12 @@ const store = (begun) => inDatabase('readwrite', (keys) => (begun ? keys.put(beg
 
 /** @param {Begun | undefined} begun */
 async function keep(begun) {
-  inMemory = await store(begun).then(() => undefined, () => begun)
+  try {
+    await store(begun)
+    inMemory = undefined
+  } catch {
+    inMemory = begun
+  }
 }
 
 /** @returns {Promise<Begun | undefined>} */
@@ -47,12 +58,12 @@ const abandon = (begun) =>
   })
 
 /** Whether the stored attempt still has the passkey of this one. @param {Begun | undefined} now @param {Begun} begun */
-const isSame = (now, begun) => now?.id === begun.id && !now.dropped &&
-  toBase64(new Uint8Array(now.credential)) === toBase64(new Uint8Array(begun.credential))
+function isSame(now, begun) {
+  if (now?.id !== begun.id || now.dropped) return false
+  return toBase64(new Uint8Array(now.credential)) === toBase64(new Uint8Array(begun.credential))
+}
 
-/**
- * Deletes the passkey of an empty passport, unless it may have got that. The throw-away key keeps the passport for the next try.
- * @param {Begun} begun
+/** Deletes the passkey of a pending passport, unless a handover may have happened. The passport stays for the next try. @param {Begun} begun
  */
 export const dropPasskey = (begun) =>
   navigator.locks.request('begun', async () => {
@@ -72,14 +83,14 @@ const renewPasskey = (begun, name) =>
     const now = await kept()
     if (now?.id !== begun.id) throw new Problem('error.begin.stopped')
     if (!now.dropped) return now
-    const renewed = { ...now, ...(await makePasskey(now.id, name)), dropped: false }
+
+    const passkey = await makePasskey(now.id, name)
+    const renewed = { ...now, ...passkey, dropped: false }
     await keep(renewed)
     return renewed
   })
 
-/**
- * From here on, no tab deletes the passkey. It throws if one may have done so already.
- * @param {Begun} begun
+/** Marks the start of the handover, after which no tab deletes the passkey. Throws if one may have done so already. @param {Begun} begun
  */
 const markSigned = (begun) =>
   navigator.locks.request('begun', async () => {
@@ -88,9 +99,7 @@ const markSigned = (begun) =>
     else await store({ ...begun, signed: true })
   })
 
-/**
- * The passkey needs the identifier, so the create is signed before the prompt. It is sent only after it.
- * @param {Host} host
+/** Signs the operation that creates the passport, without sending it, and then creates the passkey, which needs the passport's identifier. @param {Host} host
  * @param {string} country
  * @param {(id: string) => string} name of the passkey
  * @returns {Promise<Begun>}
@@ -100,15 +109,14 @@ async function start(host, country, name) {
   const key = await fromCryptoKeys(pair)
   const when = { iat: host.registry(country).now() }
   const operation = await create(key, country, { kind: 'passport', rotation: [key.multikey], keys: [], strands: [] }, [], when)
-  const begun = { ...(await makePasskey(operation.id, name(operation.id))), country, pair, create: operation }
+
+  const passkey = await makePasskey(operation.id, name(operation.id))
+  const begun = { ...passkey, country, pair, create: operation }
   await keep(begun)
   return begun
 }
 
-/**
- * Makes a passkey and an empty passport, and proves the passkey. It goes on with an earlier attempt, if there is one.
- * given says that the handover of that attempt has reached the registry.
- * @param {Host} host
+/** Creates a passkey and an empty passport, and tests the passkey. It resumes an earlier attempt, if there is one. `given` tells whether the handover of that attempt has reached the registry. @param {Host} host
  * @param {string} country
  * @param {(id: string) => string} name of the passkey
  * @returns {Promise<{ begun: Begun, device: Device, given: boolean }>}
@@ -117,29 +125,35 @@ export async function beginPassport(host, country, name) {
   const earlier = await kept()
   const resumed = earlier?.country === country && earlier.id !== new Store('settings').get('passport')
   if (earlier && !resumed) await abandon(earlier)
+
   let begun = resumed ? earlier : await start(host, country, name)
   if (begun.dropped) begun = await renewPasskey(begun, name(begun.id))
+
   try {
-    await (begun.signed ? resend(host, begun.id) : send(host, country, begun.create))
+    if (begun.signed) await resend(host, begun.id)
+    else await send(host, country, begun.create)
+
     let device = await provePasskey(begun)
-    // Without a sheet, nothing makes up for a secret that does not come again. So it must have come twice.
+    // Without a sheet, an unstable secret would lose the passport. So the passkey must give the same one twice.
     if (device.backedUp && !begun.expected) device = await provePasskey({ ...begun, expected: device.rotation.multikey })
-    return { begun, device, given: Boolean(begun.signed) && (await readPassport(host, begun.id)).seq > 0 }
+    if (!begun.signed) return { begun, device, given: false }
+
+    const passport = await readPassport(host, begun.id)
+    return { begun, device, given: passport.seq > 0 }
   } catch (error) {
     const key = error instanceof Problem ? error.key : ''
-    const expired = resumed && refused(error, 'invalid') // a registry takes no create that is over ten minutes old
-    // The passkey of an earlier attempt may be deleted by now. That looks like a cancelled prompt, and would never end.
-    if (key === 'error.passkey.unsteady' || (resumed && key.startsWith('error.passkey.'))) await dropPasskey(begun)
+    // The passkey of an earlier attempt may be deleted by now. Every retry would then look like a cancelled prompt.
+    const mayBeDeleted = resumed && key.startsWith('error.passkey.')
+    if (mayBeDeleted || key === 'error.passkey.unsteady') await dropPasskey(begun)
+
+    const expired = resumed && refused(error, 'invalid') // a registry refuses a create that is over ten minutes old
     if (!expired) throw error
     await abandon(begun)
     return beginPassport(host, country, name)
   }
 }
 
-/**
- * Gives the passport to the passkey's keys, below the sheet if there is one. The throw-away key is the first of the base and
- * leaves the rotation, so nobody can undo this, and that key can undo nothing later.
- * @param {Host} host
+/** Transfers the passport to the passkey's keys, ranked below the recovery sheet if there is one. The throw-away key is the strongest key and removes itself, so nobody can undo this, and that key can undo nothing later. @param {Host} host
  * @param {Begun} begun
  * @param {Device} device
  * @param {string} [sheet] its Multikey
@@ -155,16 +169,15 @@ export async function handOver(host, begun, device, sheet) {
   })
   // Whoever else has used the throw-away key may have kept a way back. And an earlier attempt may have listed other keys.
   const { name, record } = after.changes[1]
-  if (!new Store(begun.id).get('made')?.includes(name) || !record.rotation.includes(device.rotation.multikey)) {
+  const sentFromHere = new Store(begun.id).get('made')?.includes(name)
+  if (!sentFromHere || !record.rotation.includes(device.rotation.multikey)) {
     await endBegun()
     throw new Problem('error.begin.stopped')
   }
   if (sheet && after.record.rotation[0] !== sheet) throw new Problem('error.addSheet.another')
 }
 
-/**
- * Puts a sheet's key before the passkey. It is an update by the first key of its base, so it undoes nothing and is final.
- * @param {Session} session
+/** Adds a recovery sheet's key, ranked above the passkey. The strongest key signs this, so it is final at once. @param {Session} session
  * @param {string} sheet its Multikey
  */
 export const addSheet = (session, sheet) =>

@@ -1,4 +1,5 @@
-// What the history of a passport means to its holder.
+// Interprets a passport's history: what each change did, and which keys the holder has added. A record's rotation keys
+// are ordered by strength: first the recovery sheet, if there is one, and then the devices.
 import { isHandover, sheetOf } from './passport.js'
 
 /** @import { Change, Disclosure } from '../../../../../registry/client/js/index.js' */
@@ -19,7 +20,7 @@ const same = (a, b) => JSON.stringify(a) === JSON.stringify(b)
 /** @type {<T>(list: T[], others: T[]) => T[]} */
 const without = (list, others) => list.filter((item) => !others.includes(item))
 
-/** @param {Change['record']} record */
+/** The digests that stand for a record's strands. @param {Change['record']} record */
 const digestsOf = (record) => ('strands' in record ? record.strands.map((s) => s['...']) : [])
 
 /** The rotation keys of a record's devices. @param {Change['record']} record */
@@ -42,17 +43,21 @@ export function effects(change, known) {
   const { act, base, record } = change
   /** @type {Effect[]} */
   const found = act === 'update' ? [] : [{ kind: act }]
+
   const before = sheetOf(base)
   if (before !== sheetOf(record) && !isHandover(change)) {
     if (newSheet(change) && (!before || record.rotation.includes(before))) found.push({ kind: 'sheet.added' })
     else if (before) found.push({ kind: 'sheet' })
   }
+
   const added = without(devicesOf(record), base.rotation).length
   const removed = without(devicesOf(base), record.rotation).length
   if (added > 0) found.push({ kind: 'device.added', count: added })
   if (removed > 0) found.push({ kind: 'device.removed', count: removed })
-  if (added + removed === 0 && !(same(base.keys, record.keys) && same(devicesOf(base), devicesOf(record))))
-    found.push({ kind: 'keys' })
+
+  const keysChanged = !same(base.keys, record.keys) || !same(devicesOf(base), devicesOf(record))
+  if (keysChanged && added === 0 && removed === 0) found.push({ kind: 'keys' })
+
   found.push(...strandEffects(base, record, known))
   return found.length > 0 ? found : [{ kind: 'nothing' }]
 }
@@ -65,54 +70,68 @@ export function effects(change, known) {
  * @returns {Effect[]}
  */
 export function strandEffects(base, record, known) {
-  const [before, after] = [digestsOf(base), digestsOf(record)]
-  const strands = (/** @type {string[]} */ digests) => digests.flatMap((d) => known.find((k) => k.digest === d)?.strand ?? [])
-  const [came, went] = [strands(without(after, before)), strands(without(before, after))]
+  const before = digestsOf(base)
+  const after = digestsOf(record)
+  const came = lookUpStrands(without(after, before), known)
+  const went = lookUpStrands(without(before, after), known)
+
   /** @type {Map<string, Effect>} */
   const groups = new Map()
   /** @type {(kind: string, strand: Disclosure['strand'], from?: string) => void} */
   const add = (kind, { id, provider }, from = '') => {
-    const names = [...(groups.get(kind + from + provider)?.names ?? []), id].sort()
-    groups.set(kind + from + provider, { kind: `strand.${kind}`, names, vault: provider, from })
+    const key = kind + from + provider
+    const names = [...(groups.get(key)?.names ?? []), id].sort()
+    groups.set(key, { kind: `strand.${kind}`, names, vault: provider, from })
   }
   for (const strand of came) {
     const old = went.find(({ id }) => id === strand.id)
-    const kind = !old ? 'added' : old.provider !== strand.provider ? 'moved' : old.path !== strand.path ? 'replaced' : 'edited'
+    const kind = kindOfChange(old, strand)
     const published = strand.visibility === 'public' && old?.visibility !== 'public'
     if (kind !== 'edited' || !published) add(kind, strand, old?.provider)
     if (published) add('published', strand)
   }
   for (const strand of went) if (!came.some(({ id }) => id === strand.id)) add('removed', strand)
-  return groups.size === 0 && before.length > 0 && !same(before, after) ? [{ kind: 'strands' }] : [...groups.values()]
+
+  const onlyUnknownChanged = groups.size === 0 && before.length > 0 && !same(before, after)
+  return onlyUnknownChanged ? [{ kind: 'strands' }] : [...groups.values()]
 }
 
-/**
- * The key that a change has brought in as a sheet. A passkey that a thief has left in the first place is none.
- * @param {Change} change
+/** The strands of some digests. Unknown ones are skipped. @param {string[]} digests @param {Disclosure[]} known */
+function lookUpStrands(digests, known) {
+  return digests.flatMap((digest) => known.find((d) => d.digest === digest)?.strand ?? [])
+}
+
+/** @param {Disclosure['strand'] | undefined} old @param {Disclosure['strand']} strand */
+function kindOfChange(old, strand) {
+  if (!old) return 'added'
+  if (old.provider !== strand.provider) return 'moved'
+  if (old.path !== strand.path) return 'replaced'
+  return 'edited'
+}
+
+/** The key that a change has added as a recovery sheet, if any. An existing key that has only moved up to the first place does not count. @param {Change} change
  */
 function newSheet({ seq, base, record }) {
   const sheet = sheetOf(record)
-  return sheet && (seq === 0 || !base.rotation.includes(sheet)) ? sheet : undefined
+  if (!sheet) return undefined
+  const isNew = seq === 0 || !base.rotation.includes(sheet)
+  return isNew ? sheet : undefined
 }
 
-/**
- * The keys of her first sheet, and of those that such a sheet has brought in.
- * @param {Change[]} changes
+/** The keys of the trusted recovery sheets: the first one, and each one that a trusted sheet has added. @param {Change[]} changes
  */
 export function ownSheets(changes) {
   /** @type {Set<string>} */
   const sheets = new Set()
-  for (const change of changes.slice(changes[1] && isHandover(changes[1]) ? 1 : 0)) {
+  const start = changes[1] && isHandover(changes[1]) ? 1 : 0 // the throw-away key is no sheet
+  for (const change of changes.slice(start)) {
     const sheet = newSheet(change)
     if (sheet && (sheets.size === 0 || sheets.has(change.signer))) sheets.add(sheet)
   }
   return sheets
 }
 
-/**
- * The rotation keys that she herself has listed, each with its time: those of the set-up, her first sheet, and all that
- * such a sheet has added. A thief with one of her devices can list keys too, and a sheet of his own, but none of these.
- * @param {Change[]} changes
+/** The rotation keys that only the holder can have added, each with its time: those of the set-up, the trusted sheets, and all that such a sheet has added. A thief with a stolen device can add keys too, but none of these. @param {Change[]} changes
  */
 export function ownKeys(changes) {
   /** @type {Map<string, number>} */
@@ -120,11 +139,15 @@ export function ownKeys(changes) {
   const sheets = ownSheets(changes)
   for (const change of changes) {
     const { seq, signer, base, record, time } = change
-    for (const key of seq === 0 ? record.rotation : without(record.rotation, base.rotation))
-      if (seq === 0 || isHandover(change) || sheets.has(signer) || sheets.has(key)) own.set(key, time)
+    const added = seq === 0 ? record.rotation : without(record.rotation, base.rotation)
+    const isTrusted = seq === 0 || isHandover(change) || sheets.has(signer)
+    for (const key of added) if (isTrusted || sheets.has(key)) own.set(key, time)
   }
   return own
 }
+
+/** @param {Change['record']} record */
+const keysOf = (record) => record.keys.map(({ key }) => key)
 
 /**
  * The rotation keys of her devices, each with the time at which it was listed and the keys that came with it.
@@ -134,8 +157,9 @@ export function devices({ record, changes }) {
   return devicesOf(record).map((rotation) => {
     const listed = changes.findLast(
       (c) => !c.undone && c.record.rotation.includes(rotation) && !c.base.rotation.includes(rotation))
-    const keysOf = (/** @type {Change['record']} */ r) => r.keys.map((k) => k.key)
-    const keys = listed ? without(keysOf(listed.record), keysOf(listed.base)) : keysOf(changes[0]?.record ?? record)
-    return { rotation, keys, time: (listed ?? changes[0])?.time }
+    if (!listed) return { rotation, keys: keysOf(changes[0]?.record ?? record), time: changes[0]?.time }
+
+    const keys = without(keysOf(listed.record), keysOf(listed.base))
+    return { rotation, keys, time: listed.time }
   })
 }

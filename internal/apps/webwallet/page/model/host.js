@@ -1,4 +1,4 @@
-// What the server of this page tells: the countries, and proved records.
+// The client for the server of this page, which lists the countries and verifies records.
 import { Registry } from '../../../../../registry/client/js/index.js'
 import { Problem } from './problem.js'
 
@@ -15,7 +15,8 @@ export class Host {
 
   /** @param {string} origin */
   static async load(origin) {
-    return new Host(origin, await fetchJSON(`${origin}/wallet.json`, { cache: 'no-store' }))
+    const facts = await fetchJSON(`${origin}/wallet.json`, { cache: 'no-store' })
+    return new Host(origin, facts)
   }
 
   /**
@@ -25,19 +26,21 @@ export class Host {
   constructor(origin, { time, countries }) {
     this.#origin = origin
     this.#ahead = time - Date.now()
+
     const { hostname } = new URL(origin)
-    /** Whether other programs on her machine can serve a page that may ask for her passkey. */
+    /** Whether other programs on this machine can serve a page that may ask for the passkey. */
     this.local = /(^|\.)localhost$/.test(hostname)
     /** Every program that serves at plain localhost may ask for its passkeys, so no real passport goes there. */
     this.testOnly = hostname === 'localhost'
     this.countries = (countries ?? []).filter((country) => country.test || !this.testOnly)
-    /** Only record works: the answers are proved. */
+
+    /** It supports only `record`, and its answers are verified. */
     this.resolver = new Registry(origin)
     /** Stands in for a session where only public records are read. */
     this.visitor = /** @type {import('./session.js').Session} */ (/** @type {unknown} */ ({ host: this, now: this.now }))
   }
 
-  /** The host's time in seconds. The clock of her device may be wrong. */
+  /** The host's time in seconds. The device's clock may be wrong. */
   now = () => (Date.now() + this.#ahead) / 1000
 
   /**
@@ -48,24 +51,24 @@ export class Host {
     const addresses = this.countries.find((country) => country.code === code)?.registries ?? []
     if (addresses.length === 0)
       throw new Problem(this.testOnly ? 'error.testOnly' : 'error.country', { code: code.toUpperCase() })
+
     const address = addresses[this.#turn % addresses.length]
     const registry = this.#registries.get(address) ?? new Registry(address, { ahead: this.#ahead })
     this.#registries.set(address, registry)
     return registry
   }
 
-  /**
-   * Runs a task again with the next node of each country, for as long as again says so and there are more nodes.
-   * @template T
+  /** Runs a task, and retries it with the next node of each country while `again` allows it and nodes are left. @template T
    * @param {() => Promise<T>} task
    * @param {(error: unknown) => boolean} again
    */
   async withEachNode(task, again) {
-    for (let left = Math.max(...this.countries.map((country) => country.registries.length)) - 1; ; left--) {
+    const attempts = Math.max(...this.countries.map((country) => country.registries.length))
+    for (let attempt = 1; ; attempt++) {
       try {
         return await task()
       } catch (error) {
-        if (left <= 0 || !again(error)) throw error
+        if (attempt >= attempts || !again(error)) throw error
         this.#turn++
       }
     }

@@ -1,7 +1,7 @@
-// Stores the records of an export in her vault, and takes them back (docs/records.md, "Import").
+// Imports the records of a company's export into the holder's vault, and undoes imports (docs/records.md, "Import").
 //
-// Before its first record, an import stores a note with the ids that it will add to each month, and those of its export that
-// she had already. The note is in the strand, so any of her devices can take the import back, also one that was interrupted.
+// An import first stores a note with the ids that it will add to each month, and the ids that the vault already had.
+// The note is a file in the strand, so any device can undo the import, even an interrupted one.
 import { fileName, isMonth, shapes } from '../../../../../registry/client/js/shapes.js'
 import { handOver } from './overlap.js'
 import { nameOf } from './parties.js'
@@ -23,9 +23,9 @@ import { filesOf } from './vaults.js'
 
 /** The records of an export that her vault lacks. Get it from Import.plan. */
 export class Import {
-  /** The number of records that store has dealt with so far. */
+  /** The number of records that `store` has processed so far. */
   stored = 0
-  /** store takes out the months that are done. @type {(Batch & { strand?: Strand })[]} */
+  /** `store` removes each month that is done. @type {(Batch & { strand?: Strand })[]} */
   #batches
   #session
   /** @type {string[]} the names of its notes */
@@ -35,7 +35,7 @@ export class Import {
   constructor(session, { counts, batches }) {
     this.#session = session
     this.#batches = batches
-    /** For each part, the number of new records, and how it overlaps with hers, as Known.compare says. */
+    /** For each part of the export, the number of new records and its overlap with the stored ones. See Known.compare. */
     this.counts = counts
     /** The number of all new records. */
     this.count = [...counts.values()].reduce((sum, { fresh }) => sum + fresh, 0)
@@ -46,19 +46,31 @@ export class Import {
   static async plan(session, parts, options) {
     const { Known, neededFor } = await import('../../../../../registry/client/js/import/known.js')
     const known = new Known()
-    const lists = await Promise.all([...new Set(parts.map(({ shape }) => shape))].map((shape) => listFiles(session, shape)))
+    const partShapes = new Set(parts.map(({ shape }) => shape))
+    const lists = await Promise.all([...partShapes].map((shape) => listFiles(session, shape)))
     const files = lists.flat().filter(neededFor(parts))
-    await eachFile(files, async (file) => known.add(file, (await readFile(session, file)).records), options)
+
+    /** @param {import('./records.js').RecordFile} file */
+    async function addFile(file) {
+      const { records } = await readFile(session, file)
+      known.add(file, records)
+    }
+    await eachFile(files, addFile, options)
     return new Import(session, known.compare(parts))
   }
 
   /** The imports that added transactions which this part lacks. @param {Part} part */
   async earlier(part) {
     const ids = new Set(this.counts.get(part)?.lacking.map(({ id }) => id))
-    const notes = ids.size > 0 ? await listImports(this.#session) : []
-    const own = notes.filter(({ shape, source }) => shape === part.shape && source === part.source)
-    const read = await Promise.all(own.map((note) => readNote(this.#session, note)))
-    return own.filter((_, i) => [...read[i].added.values()].some((added) => added.some((id) => ids.has(id))))
+    if (ids.size === 0) return []
+
+    const allNotes = await listImports(this.#session)
+    const notes = allNotes.filter(({ shape, source }) => shape === part.shape && source === part.source)
+    const contents = await Promise.all(notes.map((note) => readNote(this.#session, note)))
+    return notes.filter((_, i) => {
+      const added = [...contents[i].added.values()].flat()
+      return added.some((id) => ids.has(id))
+    })
   }
 
   /** The companies whose permissions will show some of the new records. */
@@ -67,10 +79,14 @@ export class Import {
     const names = new Set()
     for (const { shape, months } of this.#batches) {
       const strand = await findStrand(session, shape)
-      const reading = (strand ? await grantsAt(session, strand.provider) : []).filter(({ ended, content }) =>
-        !ended && content.paths.includes(strand?.path ?? '') && content.actions.includes('read') &&
-        (content.shapes?.includes(shape) ?? true) && [...months.keys()].some((month) => month >= (content.since ?? '')))
-      for (const { content } of reading) names.add(await nameOf(session, content.grantee.id))
+      if (!strand) continue
+
+      for (const { ended, content } of await grantsAt(session, strand.provider)) {
+        const readsStrand = !ended && content.paths.includes(strand.path) && content.actions.includes('read')
+        const coversShape = content.shapes?.includes(shape) ?? true
+        const coversMonth = [...months.keys()].some((month) => month >= (content.since ?? ''))
+        if (readsStrand && coversShape && coversMonth) names.add(await nameOf(session, content.grantee.id))
+      }
     }
     return /** @type {string[]} */ ([...names])
   }
@@ -86,27 +102,41 @@ export class Import {
       session.steps.begin('import', begun(session))
       for (const batch of this.#batches) {
         signal?.throwIfAborted()
-        const { shape, source, months } = batch
-        const strand = (batch.strand ??= await writeNote(session, await ensureStrand(session, shape, vault), batch, this.#notes))
-        await eachFile([...months], async ([month, records]) => {
-          await changeFile(session, { strand, name: fileName(shape, month, source) }, (old) => {
-            const ids = new Set(old.map(({ id }) => id))
-            return old.concat(records.filter(({ id }) => !ids.has(id)))
-          })
-          months.delete(month)
-          this.stored += records.length
-          onProgress?.(this.stored, this.count)
-        }, { signal })
+        if (!batch.strand) {
+          const strand = await ensureStrand(session, batch.shape, vault)
+          await writeNote(session, strand, batch, this.#notes)
+          batch.strand = strand
+        }
+        await this.#storeBatch(batch, batch.strand, { signal, onProgress })
       }
+
       unmark(session, this.#notes)
-      if (begun(session).length > 0) await unfinishedImports(session).catch(() => {}) // an earlier one stays marked
+      // This import may have completed an interrupted one. If the check fails, that one stays pending.
+      if (begun(session).length > 0) await unfinishedImports(session).catch(() => {})
     })
+  }
+
+  /** @param {Batch} batch @param {Strand} strand @param {Options} options */
+  async #storeBatch({ shape, source, months }, strand, { signal, onProgress }) {
+    /** @param {[string, import('./records.js').Entry[]]} entry */
+    const storeMonth = async ([month, records]) => {
+      await changeFile(this.#session, { strand, name: fileName(shape, month, source) }, (old) => {
+        const ids = new Set(old.map(({ id }) => id))
+        return old.concat(records.filter(({ id }) => !ids.has(id)))
+      })
+      months.delete(month)
+      this.stored += records.length
+      onProgress?.(this.stored, this.count)
+    }
+    await eachFile([...months], storeMonth, { signal })
   }
 }
 
 /** @param {Noted} noted */
-const noteText = ({ added, had }) => new Blob(
-  [JSON.stringify({ v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) })], { type: 'application/json' })
+function noteText({ added, had }) {
+  const note = { v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) }
+  return new Blob([JSON.stringify(note)], { type: 'application/json' })
+}
 
 /** The names of the notes whose imports this browser has begun and not seen finished. @param {Session} session
  * @returns {string[]} */
@@ -119,50 +149,62 @@ function unmark(session, names) {
   else session.steps.end('import')
 }
 
-/** The names of the notes whose imports still lack records. One that was completed or taken back loses its mark.
- * @param {Session} session @param {Note[]} [notes] all of hers */
+/** The names of the notes whose imports still lack records. Imports that were completed or undone stop being pending.
+ * @param {Session} session @param {Note[]} [notes] the result of listImports, if the caller has it */
 export async function unfinishedImports(session, notes) {
   const marked = begun(session)
   const open = new Set()
-  for (const note of (notes ?? (await listImports(session))).filter(({ name }) => marked.includes(name)))
-    await eachFile([...(await readNote(session, note)).added], async ([month, ids]) => {
+  notes ??= await listImports(session)
+  for (const note of notes.filter(({ name }) => marked.includes(name))) {
+    const { added } = await readNote(session, note)
+    await eachFile([...added], async ([month, ids]) => {
       const { records } = await readFile(session, { strand: note.strand, name: fileName(note.shape, month, note.source) })
       const stored = new Set(records.map(({ id }) => id))
       if (ids.some((id) => !stored.has(id))) open.add(note.name)
     })
+  }
   unmark(session, marked.filter((name) => !open.has(name)))
   return open
 }
 
-/** @param {Session} session @param {Strand} strand @param {Batch} batch @param {string[]} names gets the note's */
+/** Stores the note of a batch, and marks it as pending. @param {Session} session @param {Strand} strand @param {Batch} batch @param {string[]} names the note's name is appended to it */
 async function writeNote(session, strand, { shape, source, months, had }, names) {
   // takeBack relies on the order of the notes, and the clocks of her devices may differ.
-  const time = Math.max(Math.floor(session.now() * 1000), ...(await notesIn(session, strand)).map((note) => note.time + 1))
+  const earlier = await notesIn(session, strand)
+  const time = Math.max(Math.floor(session.now() * 1000), ...earlier.map((note) => note.time + 1))
   const added = new Map([...months].map(([month, records]) => [month, records.map(({ id }) => id)]))
   const name = `imports/${time}.${shape}.${source}.json`
+
   names.push(name)
   session.steps.begin('import', [...begun(session), name])
-  await (await filesOf(session, strand)).put(name, noteText({ added, had }), { isNew: true })
-  return strand
+  const files = await filesOf(session, strand)
+  await files.put(name, noteText({ added, had }), { isNew: true })
 }
 
 /** @param {Session} session @param {Strand} strand @returns {Promise<Note[]>} oldest first */
 async function notesIn(session, strand) {
-  return (await listFolder(session, strand, 'imports')).flatMap(({ name }) => {
+  const notes = []
+  for (const { name } of await listFolder(session, strand, 'imports')) {
     const [, time, shape, source] = /^imports\/(\d{1,15})\.([a-z]+)\.([a-z0-9-]+)\.json$/.exec(name) ?? []
-    return shapes[shape]?.dated ? [{ strand, name, time: Number(time), shape, source }] : []
-  }).sort((a, b) => a.time - b.time)
+    if (shapes[shape]?.dated) notes.push({ strand, name, time: Number(time), shape, source })
+  }
+  return notes.sort((a, b) => a.time - b.time)
 }
 
 /** @param {Session} session @param {Note} note @returns {Promise<Noted & { name: string, version?: string }>} */
 async function readNote(session, { strand, name }) {
-  const { content, version } = await (await filesOf(session, strand)).get(name)
+  const files = await filesOf(session, strand)
+  const { content, version } = await files.get(name)
   const text = await content.text()
+
   try {
     const note = JSON.parse(text)
-    const [added, had] = [note.added, note.had].map((ids) => /** @type {Ids} */ (new Map(Object.entries(ids))))
-    if (note.v === 1 && [...added, ...had].every(([month, ids]) => isMonth(month) && Array.isArray(ids)))
-      return { added, had, name, version }
+    /** @type {Ids} */
+    const added = new Map(Object.entries(note.added))
+    /** @type {Ids} */
+    const had = new Map(Object.entries(note.had))
+    const isValid = note.v === 1 && [...added, ...had].every(([month, ids]) => isMonth(month) && Array.isArray(ids))
+    if (isValid) return { added, had, name, version }
   } catch {
     // The error below says what to do.
   }
@@ -171,16 +213,17 @@ async function readNote(session, { strand, name }) {
 
 /** Her imports, newest first. @param {Session} session */
 export async function listImports(session) {
-  const strands = new Set(Object.keys(shapes).filter((shape) => shapes[shape].dated).flatMap((s) => strandsOf(session, s)))
+  const datedShapes = Object.keys(shapes).filter((shape) => shapes[shape].dated)
+  const strands = new Set(datedShapes.flatMap((shape) => strandsOf(session, shape)))
   const notes = await Promise.all([...strands].map((strand) => notesIn(session, strand)))
   return notes.flat().sort((a, b) => b.time - a.time)
 }
 
-/** Deletes the notes of a source whose records are deleted. An id is a hash of its record, so it can confirm a guess.
- * @param {Session} session @param {string} shape @param {string} source */
+/** Deletes the notes of a source whose records are deleted. An id is a hash of its record, so a leftover note could confirm a guess about that record. @param {Session} session @param {string} shape @param {string} source */
 export async function forgetImports(session, shape, source) {
-  const notes = (await Promise.all(strandsOf(session, shape).map((strand) => notesIn(session, strand)))).flat()
-  await eachFile(notes.filter((note) => note.shape === shape && note.source === source), (note) => deleteFile(session, note))
+  const lists = await Promise.all(strandsOf(session, shape).map((strand) => notesIn(session, strand)))
+  const notes = lists.flat().filter((note) => note.shape === shape && note.source === source)
+  await eachFile(notes, (note) => deleteFile(session, note))
 }
 
 /**
@@ -190,11 +233,18 @@ export async function forgetImports(session, shape, source) {
 export const takeBack = (session, note, options) =>
   session.exclusive('import', async () => {
     const { strand, shape, source } = note
-    const later = (await notesIn(session, strand)).filter((n) => n.time > note.time && n.shape === shape && n.source === source)
-    const [own, ...others] = await Promise.all([note, ...later].map((n) => readNote(session, n)))
+    const notes = await notesIn(session, strand)
+    const later = notes.filter((other) => other.time > note.time && other.shape === shape && other.source === source)
+    const [own, ...others] = await Promise.all([note, ...later].map((each) => readNote(session, each)))
+
     const { gone, heirs } = handOver(own, others)
-    for (const heir of heirs) await (await filesOf(session, strand)).put(heir.name, noteText(heir), { ifMatch: heir.version })
-    const counts = await eachFile([...gone], async ([month, ids]) => {
+    for (const heir of heirs) {
+      const files = await filesOf(session, strand)
+      await files.put(heir.name, noteText(heir), { ifMatch: heir.version })
+    }
+
+    /** @param {[string, Set<string>]} entry */
+    async function removeFromMonth([month, ids]) {
       let removed = 0
       await changeFile(session, { strand, name: fileName(shape, month, source) }, (records) => {
         const kept = records.filter(({ id }) => !ids.has(id))
@@ -202,7 +252,8 @@ export const takeBack = (session, note, options) =>
         return kept
       })
       return removed
-    }, options)
+    }
+    const counts = await eachFile([...gone], removeFromMonth, options)
     await deleteFile(session, note)
     unmark(session, [note.name])
     return counts.reduce((sum, count) => sum + count, 0)

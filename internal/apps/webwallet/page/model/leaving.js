@@ -1,4 +1,4 @@
-// Ends a passport: its data goes first, then it is deactivated, and after the recovery window erased.
+// Closes a passport in three steps: deletes its data, deactivates it, and after the recovery window erases it.
 import { deactivate, erase } from '../../../../../registry/client/js/index.js'
 import { gateOf, nameOf } from './parties.js'
 import { forgetPasskey } from './passkey.js'
@@ -15,20 +15,29 @@ import { samePlace } from './vaults.js'
 /** @typedef {{ place: Place, to?: End, frozen?: boolean }} Found a place, with what its gate said before this attempt */
 /** @typedef {(strands: string[]) => Promise<boolean>} Agree asks before it deletes strands that differ from her last copy */
 
-const mostVaults = 64 // gates can name further ones without end
+const mostVaults = 64 // a limit, since each gate can refer to further vaults
 
-/** Her places by provider, also at vaults that only a move names, and the vaults that did not list theirs.
- * @param {Session} session */
+/** Lists all places by provider, including vaults that only a move refers to. `failed` has the providers that did not answer. @param {Session} session */
 async function allPlaces(session) {
   const providers = new Set(session.known.map((d) => d.strand.provider))
-  const [found, failed] = /** @type {[Map<string, Found[]>, string[]]} */ ([new Map(), []])
   const moving = session.steps.get('move-vault')?.to // an earlier gate does not say where copies went
   if (moving) providers.add(moving)
+
+  /** @type {Map<string, Found[]>} */
+  const found = new Map()
+  /** @type {string[]} */
+  const failed = []
   for (const provider of providers) {
     try {
-      const listed = await (await gateOf(session, provider)).places()
-      found.set(provider, await Promise.all(listed.map(async ({ id, path, to, frozen }) =>
-        ({ place: await Place.open(session, { id, provider, path, visibility: 'granted' }), to, frozen }))))
+      const gate = await gateOf(session, provider)
+      const listed = await gate.places()
+      const opening = listed.map(async ({ id, path, to, frozen }) => {
+        const place = await Place.open(session, { id, provider, path, visibility: 'granted' })
+        return { place, to, frozen }
+      })
+      found.set(provider, await Promise.all(opening))
+
+      // The outer loop also visits the providers that are added here.
       for (const end of listed.flatMap(({ from, to }) => [from, to]))
         if (end && providers.size < mostVaults) providers.add(end.provider)
     } catch {
@@ -38,32 +47,40 @@ async function allPlaces(session) {
   return { found, failed }
 }
 
-/** Whether closing has frozen a place: it then moves to itself. @param {Found} found */
+/** Whether a place was frozen for closing. That is recorded as a move to itself. @param {Found} found */
 const isClosing = ({ place, to }) => Boolean(to && samePlace(to, place.end))
 
-/** @param {Found} found */
-const thaw = (found) => found.place.tell(!found.to || isClosing(found) ? { cancel: true } : { to: found.to })
+/** Makes a place writable again. A move to another vault stays recorded. @param {Found} found */
+function thaw(found) {
+  if (!found.to || isClosing(found)) return found.place.tell({ cancel: true })
+  return found.place.tell({ to: found.to })
+}
 
-/** Whether she has downloaded a copy that should have a place, and the place has other files now.
- * @param {Session} session @param {Place} place */
+/** Whether a backup was downloaded, and the files of a place have changed since. @param {Session} session @param {Place} place */
 async function differsFromCopy(session, place) {
-  const copied = new Map(Object.entries(session.store.get('fingerprints') ?? {})).get(place.strand.id)
+  const fingerprints = new Map(Object.entries(session.store.get('fingerprints') ?? {}))
+  const copied = fingerprints.get(place.strand.id)
   if (copied === undefined && !session.store.get('lastCopy')) return false
+
   const { files } = await place.files.list()
   return files.length > 0 && copied !== (await fingerprint(files))
 }
 
-/**
- * Freezes all places, so that no other device stores what she has not been asked about. Then it deletes them, and gets the
- * receipt for the end of each grant. A vault that fails stops no other. A place that stays takes writes again.
- * @param {Session} session @param {Agree} agree
+/** Freezes all places, so that no other device adds files after the confirmation. Then it deletes them and revokes their grants. A failing vault does not stop the others. Places that remain are made writable again. @param {Session} session @param {Agree} agree
  */
 async function deleteAll(session, agree) {
   const { found, failed } = await allPlaces(session)
-  /** @param {(places: Found[], provider: string) => Promise<void>} step */
-  const atEach = (step) => Promise.all([...found].map(([provider, places]) =>
-    !failed.includes(provider) && step(places, provider).catch(() => failed.push(provider))))
-  const [toThaw, changed] = /** @type {[Set<Found>, Set<string>]} */ ([new Set(), new Set()])
+
+  /** Runs a step at each vault that has not failed yet. @param {(places: Found[], provider: string) => Promise<void>} step */
+  async function atEach(step) {
+    const working = [...found].filter(([provider]) => !failed.includes(provider))
+    await Promise.all(working.map(([provider, places]) => step(places, provider).catch(() => failed.push(provider))))
+  }
+
+  /** @type {Set<Found>} */
+  const toThaw = new Set()
+  /** @type {Set<string>} */
+  const changed = new Set()
   try {
     await atEach(async (places) => {
       for (const one of places) {
@@ -72,7 +89,10 @@ async function deleteAll(session, agree) {
         if (await differsFromCopy(session, one.place)) changed.add(one.place.strand.id)
       }
     })
-    if (changed.size > 0 && !(await agree([...changed]))) return false
+    if (changed.size > 0) {
+      const confirmed = await agree([...changed])
+      if (!confirmed) return false
+    }
     await atEach(async (places, provider) => {
       for (const one of places) {
         toThaw.delete(one) // a deletion without an answer may still take effect
@@ -87,11 +107,12 @@ async function deleteAll(session, agree) {
   return true
 }
 
-/** Gives up closing. The places that an interrupted attempt has frozen take writes again. @param {Session} session */
+/** Cancels the closing. The places that an interrupted attempt has frozen become writable again. @param {Session} session */
 export const keepPassport = (session) =>
   session.exclusive('leave', async () => {
-    const { found } = await allPlaces(session) // a silent vault's listing tells of its frozen places later
-    for (const one of [...found.values()].flat().filter(isClosing)) await thaw(one)
+    const { found } = await allPlaces(session) // frozen places at an unreachable vault are noticed by a later listing
+    const frozen = [...found.values()].flat().filter(isClosing)
+    for (const one of frozen) await thaw(one)
     session.steps.end('leave')
   })
 
@@ -104,11 +125,12 @@ export async function deleteData(session, agree) {
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Problem('error.registry.unavailable')
   if (session.state !== 'active') throw new Problem(`error.${session.state}`)
+
   session.steps.begin('leave')
   return session.exclusive('leave', () => deleteAll(session, agree))
 }
 
-/** @param {Session} session */
+/** Deactivates the passport. @param {Session} session */
 export async function closePassport(session) {
   await session.operate(async (passport, when) => {
     if (session.state === 'deactivated') return undefined
@@ -127,9 +149,11 @@ export async function erasePassport(session) {
   try {
     const passport = await readPassport(host, id)
     if (passport.status === 'active') throw new Problem('error.registry.conflict')
-    await send(host, passport.country, await erase(device.rotation, passport, { iat: session.now() }))
+    const operation = await erase(device.rotation, passport, { iat: session.now() })
+    await send(host, passport.country, operation)
   } catch (error) {
-    if (!(error instanceof Problem && error.key === 'error.erased')) throw error // an earlier attempt has done it
+    const alreadyErased = error instanceof Problem && error.key === 'error.erased'
+    if (!alreadyErased) throw error
   }
   session.close()
   session.store.clear()

@@ -1,5 +1,5 @@
-// The status of a grant, and how it gets a successor. These functions do no I/O. internal/holder/lifecycle has the same in Go,
-// and the vectors that both run: a change of a rule begins there.
+// Computes the status of a grant, and the steps that replace it with a successor. These functions do no I/O.
+// internal/holder/lifecycle has the same in Go, and the test vectors for both: change a rule there first.
 import { withClaims } from '../../../../../registry/client/js/claims.js'
 import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../../registry/client/js/index.js'
 
@@ -29,8 +29,10 @@ import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../
 export const isFinal = (status) => ['revoked', 'replaced', 'expired', 'dropped'].includes(status)
 
 /**
- * status is live, or says why the grant allows nothing. With disputed, a receipt has ended the grant, and its vault still lists
- * it as live or paused. With movable, another vault would take a successor of it.
+ * Computes the state of a grant:
+ * - status: "live", or the reason why the grant allows nothing
+ * - disputed: a receipt has ended the grant, but its vault still lists it as live or paused
+ * - movable: another vault would accept a successor
  * @param {Judged} grant
  * @param {Facts} facts
  */
@@ -46,6 +48,7 @@ function statusOf(grant, facts) {
   if (end) return end
   if (facts.dropped && ['missing', 'unknown'].includes(held)) return 'dropped'
   if (facts.now >= grant.content.exp) return 'expired'
+
   if (held === 'unknown') return held
   if (!['live', 'paused', 'missing'].includes(held)) return 'unconfirmed'
   if (!facts.keys.some(({ key }) => key === facts.key)) return 'key-gone'
@@ -53,14 +56,16 @@ function statusOf(grant, facts) {
   return partyRefusal(grant, facts) ?? passportRefusal(grant.content, facts) ?? 'live'
 }
 
-/** The first reason of a gate that lies with an organisation. @param {Judged} grant @param {Facts} facts */
+/** The first reason for a gate's refusal that concerns the provider or the company, if any. @param {Judged} grant @param {Facts} facts */
 function partyRefusal({ content, shown = [] }, { provider, company }) {
   if (provider && !isActive(provider, 'provider')) return 'provider-inactive'
   if (!company || isOpen(content)) return undefined
   if (!isActive(company, 'recipient')) return 'grantee-inactive'
   if (company.organisation?.epoch !== content.grantee.epoch) return 'epoch-changed'
+
   try {
-    checkAccredited(withClaims(content, shown.flatMap((link) => Object.keys(link.claims))), content.exp - content.iat, company)
+    const claims = shown.flatMap((link) => Object.keys(link.claims))
+    checkAccredited(withClaims(content, claims), content.exp - content.iat, company)
     return undefined
   } catch (error) {
     if (error instanceof Refusal) return error.reason
@@ -68,30 +73,39 @@ function partyRefusal({ content, shown = [] }, { provider, company }) {
   }
 }
 
-/** The first reason of a gate that lies with her passport. @param {Draft} content @param {Facts} facts */
+/** The first reason for a gate's refusal that concerns the passport, if any. @param {Draft} content @param {Facts} facts */
 function passportRefusal(content, facts) {
-  const signs = facts.keys.some((k) => k.key === facts.key && k.use.includes('grant') && (k.retired ?? Infinity) >= content.iat)
-  if (!signs) return 'key-gone'
-  const alone = content.paths.length === 0 // links alone hold while she has any strand at the vault
-  const strands = facts.strands.filter((s) =>
-    s.provider === content.aud && (alone || content.paths.includes(s.path)) && (s.visibility === 'public' || !isOpen(content)))
+  const entries = facts.keys.filter(({ key, use }) => key === facts.key && use.includes('grant'))
+  const keyWasValid = entries.some(({ retired }) => (retired ?? Infinity) >= content.iat)
+  if (!keyWasValid) return 'key-gone'
+
+  // A grant of identity links alone is valid while the holder has any strand at the vault.
+  const linksOnly = content.paths.length === 0
+  let strands = facts.strands.filter((s) => s.provider === content.aud)
+  if (!linksOnly) strands = strands.filter((s) => content.paths.includes(s.path))
+  if (isOpen(content)) strands = strands.filter((s) => s.visibility === 'public')
+
   if (strands.length === 0) return 'strand-gone'
-  return alone || strands.some((s) => covers(content, s.class)) ? undefined : 'class-changed'
+  if (!linksOnly && !strands.some((s) => covers(content, s.class))) return 'class-changed'
+  return undefined
+}
+
+/** The expiry of a successor that starts now and lasts for `life`. Without `life`, it expires when the old grant would have, and `ok` is false if that time has passed. All times are in seconds. @param {Draft} old
+ * @param {number} now
+ */
+export function expiry(old, now, life = 0) {
+  if (life > 0) return { exp: now + life, ok: true }
+  return { exp: Math.min(now + old.exp - old.iat, old.exp), ok: old.exp > now }
 }
 
 /**
- * The end of a successor that begins at now. Without a life, it ends when the old grant would have. ok is false if that time has
- * come. All times are in seconds.
- * @param {Draft} old
- * @param {number} now
- */
-export const expiry = (old, now, life = 0) =>
-  life > 0 ? { exp: now + life, ok: true } : { exp: Math.min(now + old.exp - old.iat, old.exp), ok: old.exp > now }
-
-/**
- * The next step towards the successor want: deposit it; replace the old grant with the named one; done, for the named one holds;
- * or stop, for she has decided otherwise elsewhere. After stop, revoke the old grant unless it has ended. After done and stop,
- * revoke the strays.
+ * The next step towards the successor `want`:
+ * - deposit: send it to its vault
+ * - replace: end the old grant in favour of the named successor
+ * - done: the named successor is in force
+ * - stop: the holder has decided otherwise on another device, so revoke the old grant unless it has ended
+ *
+ * After "done" and "stop", the caller revokes the strays.
  * @param {End | undefined} end
  * @param {Draft} want
  * @param {Successor[]} successors that exist already, from an interrupted attempt or another device
@@ -99,13 +113,17 @@ export const expiry = (old, now, life = 0) =>
  */
 export function nextStep(end, want, successors) {
   const wanted = successors.filter(({ content }) => saysSame(content, want))
-  if (end) return wanted.some(({ name }) => name === end.successor) ? { step: 'done', name: end.successor } : { step: 'stop' }
+  if (end) {
+    const isDone = wanted.some(({ name }) => name === end.successor)
+    return isDone ? { step: 'done', name: end.successor } : { step: 'stop' }
+  }
   if (successors.some(({ status }) => status === 'revoked')) return { step: 'stop' }
+
   const begun = wanted.find(({ status }) => status === 'live' || status === 'replaced')
   return begun ? { step: 'replace', name: begun.name } : { step: 'deposit' }
 }
 
-/** An earlier attempt has the same end, or the same life. @param {Draft} a @param {Draft} b */
+/** Whether two drafts are attempts at the same successor: the same scope, and the same expiry or lifetime. @param {Draft} a @param {Draft} b */
 const saysSame = (a, b) =>
   JSON.stringify([a.aud, a.paths, a.links ?? []]) === JSON.stringify([b.aud, b.paths, b.links ?? []]) &&
   (a.exp === b.exp || a.exp - a.iat === b.exp - b.iat)
@@ -116,5 +134,10 @@ const saysSame = (a, b) =>
  * @param {End | undefined} end
  * @param {Successor[]} successors
  */
-export const strays = (end, successors) =>
-  successors.filter((s) => end && s.name !== end.successor && (!isFinal(s.status) || s.status === 'replaced')).map((s) => s.name)
+export function strays(end, successors) {
+  if (!end) return []
+  return successors
+    .filter(({ name }) => name !== end.successor)
+    .filter(({ status }) => !isFinal(status) || status === 'replaced')
+    .map(({ name }) => name)
+}

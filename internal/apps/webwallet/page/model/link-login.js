@@ -1,4 +1,5 @@
-// The way to an attestor's login and back. The page is left on the way, so the browser keeps each login that she has begun.
+// The login at an attestor, which confirms the holder's identity. It redirects away from the page, so each pending
+// login is stored in the browser.
 import { Attestor, readAttestation } from '../../../../../registry/client/js/index.js'
 import { inLinkWords, keepLink } from './links.js'
 import { currentParty } from './parties.js'
@@ -13,33 +14,39 @@ import { Problem } from './problem.js'
  * @property {Login} login
  * @property {number} time
  * @property {Home} [home]
- * @property {string} [next] the route at which she goes on, such as a company's request
- * @property {string} [attestation] from when the attestor has sent it until her vault has it
- * @property {string} [file] after that
+ * @property {string} [next] the route to open afterwards, such as a company's request
+ * @property {string} [attestation] set from when the attestor has sent it until the vault has it
+ * @property {string} [file] the attestation's file in the vault
  */
 
 const task = 'identity-login'
-const kept = 86400 // seconds
+const kept = 86400
+const maxLogins = 10
 
-/** @param {Session} session @returns {Begun[]} */
-const all = (session) =>
-  (session.store.get('logins') ?? []).filter((/** @type {Begun} */ b) => b.attestation || b.time > session.now() - kept)
+/** The stored logins that are recent, or still hold an attestation. @param {Session} session */
+function all(session) {
+  /** @type {Begun[]} */
+  const logins = session.store.get('logins') ?? []
+  return logins.filter(({ attestation, time }) => attestation || time > session.now() - kept)
+}
 
 /** @param {Session} session @param {Begun} begun */
 function note(session, begun) {
-  const logins = [...all(session).filter((b) => b.login.state !== begun.login.state), begun].slice(-10)
+  const others = all(session).filter(({ login }) => login.state !== begun.login.state)
+  const logins = [...others, begun].slice(-maxLogins)
   session.store.set('logins', logins)
-  if (logins.some((b) => b.attestation)) session.steps.begin(task)
+
+  if (logins.some(({ attestation }) => attestation)) session.steps.begin(task)
   else session.steps.end(task)
 }
 
 /** @param {Session} session @param {string} id */
-const attestorOf = async (session, id) =>
-  Attestor.discover(await currentParty(session, id), { now: () => session.now(), patience: 15_000 }).catch(inLinkWords)
+async function attestorOf(session, id) {
+  const party = await currentParty(session, id)
+  return Attestor.discover(party, { now: () => session.now(), patience: 15_000 }).catch(inLinkWords)
+}
 
-/**
- * Returns the address of the login. Only the attestor that she has chosen is asked.
- * @param {Session} session
+/** Starts a login, and returns the URL to redirect to. Only the chosen attestor is contacted. @param {Session} session
  * @param {Pick<Login, 'attestor' | 'kind'> & Pick<Begun, 'home' | 'next'>} wanted
  */
 export async function beginLogin(session, { attestor, kind, home, next }) {
@@ -50,25 +57,29 @@ export async function beginLogin(session, { attestor, kind, home, next }) {
   return url
 }
 
-/** The login that an answer belongs to; without a state, one whose attestation is not in her vault yet.
- * @param {Session} session @param {URLSearchParams} answer */
-export const begunFor = (session, answer) =>
-  all(session).find((b) => (answer.has('state') ? b.login.state === answer.get('state') : b.attestation))
+/** Finds the login that an attestor's answer belongs to. If the answer has no state, it finds one whose attestation is not in the vault yet. @param {Session} session @param {URLSearchParams} answer */
+export function begunFor(session, answer) {
+  const logins = all(session)
+  if (answer.has('state')) return logins.find(({ login }) => login.state === answer.get('state'))
+  return logins.find(({ attestation }) => attestation)
+}
 
-/** Gets the attestation, keeps it, and returns its file. It can be repeated.
- * @param {Session} session @param {URLSearchParams} answer */
+/** Fetches the attestation, stores it in the vault, and returns the name of its file. It can be repeated. @param {Session} session @param {URLSearchParams} answer */
 export const finishLogin = (session, answer) =>
   navigator.locks.request(`${session.id}/${task}`, async () => {
     const begun = begunFor(session, answer)
     if (!begun) throw new Problem('error.link.foreign-login')
     if (begun.file) return begun.file
+
     if (!begun.attestation) {
       const attestor = await attestorOf(session, begun.login.attestor)
-      begun.attestation = (await attestor.finish(begun.login, answer, session.authSigner()).catch(inLinkWords)).text
+      const attestation = await attestor.finish(begun.login, answer, session.authSigner()).catch(inLinkWords)
+      begun.attestation = attestation.text
       note(session, begun)
     }
     try {
-      begun.file = await keepLink(session, await readAttestation(begun.attestation), begun.home)
+      const attestation = await readAttestation(begun.attestation)
+      begun.file = await keepLink(session, attestation, begun.home)
     } catch (error) {
       const useless = error instanceof Problem && /^error\.link\.(not-yours|false-link|link-expired|older)$/.test(error.key)
       if (useless) forgetAttestation(session, begun)
@@ -78,5 +89,5 @@ export const finishLogin = (session, answer) =>
     return begun.file
   })
 
-/** Has the browser forget the attestation of a login. @param {Session} session @param {Begun} begun */
+/** Removes the attestation of a login from the browser's storage. @param {Session} session @param {Begun} begun */
 export const forgetAttestation = (session, begun) => note(session, { ...begun, attestation: undefined })

@@ -1,4 +1,5 @@
-// Her identity links, as files in a strand of their own. The screens call one a confirmed identity.
+// Identity links: an attestor's signed statements about the holder, stored as files in a strand of their own. The
+// screens call one a confirmed identity.
 import { readAttestation, Refusal, showClaims, verifyAttestation } from '../../../../../registry/client/js/index.js'
 import { keyringOf, party } from './parties.js'
 import { day, isLinkStrand, linkStrandId } from './permissions.js'
@@ -13,14 +14,16 @@ import { addStrand, filesOf, strandOf } from './vaults.js'
  * @typedef {object} Link
  * @property {string} file
  * @property {string} status good, ending, unreadable, unproved, or the reason of verifyAttestation
- * @property {Attestation} [attestation] none unless its attestor has signed it for her
+ * @property {Attestation} [attestation] set only if its attestor has signed it for this passport
  * @property {string} attestor the name in the registry, or ''
  *
  * @typedef {Link & { attestation: Attestation }} Usable
  * @typedef {{ provider: string, invitation?: string }} Home the vault for her first link
  */
 
-const [mostFiles, mostBytes, warning] = [64, 16384, 14 * day]
+const mostFiles = 64
+const mostBytes = 16384
+const warning = 14 * day
 
 /** The strand with her links, if she has one. @param {Session} session */
 export const linkStrand = (session) => session.strands.map((d) => d.strand).find(isLinkStrand)
@@ -31,8 +34,7 @@ export const isUsable = (link) => link.status === 'good' || link.status === 'end
 const reasons = ['invalid', 'too-large', 'false-link', 'not-yours', 'attestor-inactive', 'not-yet-valid', 'link-expired',
   'no-login', 'other-kind', 'foreign-redirect', 'foreign-login', 'login-denied', 'login-failed', 'account-linked']
 
-/** Gives the refusal of an attestor or an attestation its own words, since those for other refusals speak of a vault.
- * @param {unknown} error @returns {never} */
+/** Rethrows a Refusal as a Problem with a text about identity links. The default texts speak of a vault. @param {unknown} error @returns {never} */
 export function inLinkWords(error) {
   if (!(error instanceof Refusal)) throw error
   const reason = reasons.includes(error.reason) ? error.reason : 'unreachable'
@@ -43,72 +45,104 @@ export function inLinkWords(error) {
 export async function readSaved(saved) {
   const blob = new Blob([saved])
   if (blob.size > mostBytes) throw new Problem('error.link.too-large')
-  // Without zero bytes and the byte order mark, UTF-16 reads as ASCII.
-  const text = (await blob.text()).replace(/[\s\p{Cc}\p{Cf}\ufffd]/gu, '').replace(/^["'<“„‘]+|["'>”“’]+$/g, '')
+
+  const raw = await blob.text()
+  const text = raw
+    .replace(/[\s\p{Cc}\p{Cf}\ufffd]/gu, '') // without zero bytes and the byte order mark, UTF-16 reads as ASCII
+    .replace(/^["'<“„‘]+|["'>”“’]+$/g, '') // surrounding quotes
   return readAttestation(text).catch(inLinkWords)
 }
 
-/** Throws a Refusal unless an attestation counts for her now. @param {Session} session @param {Attestation} attestation */
+/** Throws a Refusal unless an attestation is valid for this passport now. @param {Session} session @param {Attestation} attestation */
 export async function checkLink(session, attestation) {
   const { iss } = attestation.content
   const attestor = await party(session, iss)
-  const verify = async (/** @type {boolean} */ fresh) => verifyAttestation(attestation,
-    { passport: session.id, attestor, keyring: attestor.record ? await keyringOf(session, iss, fresh) : [], now: session.now() })
-  await verify(false).catch((error) => (error.reason === 'false-link' ? verify(true) : Promise.reject(error)))
+
+  /** @param {{ fresh: boolean }} options */
+  async function verify({ fresh }) {
+    const keyring = attestor.record ? await keyringOf(session, iss, fresh) : []
+    await verifyAttestation(attestation, { passport: session.id, attestor, keyring, now: session.now() })
+  }
+
+  await verify({ fresh: false }).catch((error) => {
+    if (error.reason !== 'false-link') throw error
+    return verify({ fresh: true }) // the attestor may have a new key
+  })
+}
+
+/** @param {Session} session @param {Attestation} attestation */
+async function statusOf(session, attestation) {
+  try {
+    await checkLink(session, attestation)
+  } catch (error) {
+    return error instanceof Refusal ? error.reason : 'unproved'
+  }
+  return attestation.content.exp - session.now() < warning ? 'ending' : 'good'
 }
 
 /** @param {Session} session @param {string} file @param {Blob} content @returns {Promise<Link>} */
 async function judge(session, file, content) {
   const attestation = await readSaved(content).catch(() => undefined)
   if (!attestation) return { file, status: 'unreadable', attestor: '' }
-  const { iss, exp } = attestation.content
-  const status = await checkLink(session, attestation).then(
-    () => (exp - session.now() < warning ? 'ending' : 'good'),
-    (error) => (error instanceof Refusal ? error.reason : 'unproved'))
+
+  const status = await statusOf(session, attestation)
   const signed = ['good', 'ending', 'link-expired', 'not-yet-valid'].includes(status)
-  const attestor = (await party(session, iss).catch(() => undefined))?.record?.name ?? ''
+  const issuer = await party(session, attestation.content.iss).catch(() => undefined)
+  const attestor = issuer?.record?.name ?? ''
   return { file, status, attestor, attestation: signed ? attestation : undefined }
 }
 
-/** All her links; that which lasts longest comes first. @param {Session} session */
+/** All identity links, the latest expiry first. @param {Session} session */
 export async function listLinks(session) {
   const strand = linkStrand(session)
   if (!strand) return []
+
   const place = await filesOf(session, strand)
-  const files = (await place.list()).files.filter(({ name }) => name.endsWith('.sd-jwt')).slice(0, mostFiles)
-  const links = await Promise.all(files.map(async ({ name, size }) =>
-    judge(session, name, size > mostBytes ? new Blob() : (await place.get(name)).content)))
+  const listing = await place.list()
+  const files = listing.files.filter(({ name }) => name.endsWith('.sd-jwt')).slice(0, mostFiles)
+  const links = await Promise.all(files.map(async ({ name, size }) => {
+    if (size > mostBytes) return judge(session, name, new Blob()) // shown as unreadable
+    const { content } = await place.get(name)
+    return judge(session, name, content)
+  }))
   return links.sort((a, b) => (b.attestation?.content.exp ?? 0) - (a.attestation?.content.exp ?? 0))
 }
 
-/** @param {Attestation} attestation */
+/** The name of an attestation's file. There is one for each kind and attestor. @param {Attestation} attestation */
 export const fileOf = ({ kind, content }) => `${kind}-${content.iss.slice(-16)}.sd-jwt`
 
-/**
- * Checks an attestation, and keeps it in the place of an earlier one of its kind and attestor. It can be repeated.
- * @param {Session} session
+/** Verifies an attestation and stores it, replacing an earlier one of the same kind and attestor. It can be repeated. @param {Session} session
  * @param {Attestation} attestation
  * @param {Home} [home]
  */
 export async function keepLink(session, attestation, home) {
   await checkLink(session, attestation).catch(inLinkWords)
   await session.refresh() // another tab or device may have made the strand
+
   const name = fileOf(attestation)
-  const old = (await listLinks(session)).find((link) => link.file === name)
+  const links = await listLinks(session)
+  const old = links.find((link) => link.file === name)
   if (old && isUsable(old) && old.attestation.content.iat > attestation.content.iat) throw new Problem('error.link.older')
+
   let strand = linkStrand(session)
-  if (!strand && strandOf(session, linkStrandId)) throw new Problem('error.link.taken')
-  const provider = home?.provider ?? session.store.get('vault') ?? session.strands[0]?.strand.provider
-  if (!strand && !provider) throw new Problem('error.form.vault')
-  strand ??= await addStrand(session, { id: linkStrandId, provider, visibility: 'granted' }, home?.invitation)
-  await (await filesOf(session, strand)).put(name, new Blob([attestation.text], { type: 'application/dc+sd-jwt' }))
+  if (!strand) {
+    if (strandOf(session, linkStrandId)) throw new Problem('error.link.taken')
+    const provider = home?.provider ?? session.store.get('vault') ?? session.strands[0]?.strand.provider
+    if (!provider) throw new Problem('error.form.vault')
+    strand = await addStrand(session, { id: linkStrandId, provider, visibility: 'granted' }, home?.invitation)
+  }
+
+  const files = await filesOf(session, strand)
+  await files.put(name, new Blob([attestation.text], { type: 'application/dc+sd-jwt' }))
   return name
 }
 
 /** @param {Session} session @param {Link} link */
 export async function removeLink(session, { file }) {
   const strand = linkStrand(session)
-  if (strand) await (await filesOf(session, strand)).delete(file)
+  if (!strand) return
+  const files = await filesOf(session, strand)
+  await files.delete(file)
 }
 
 /**
@@ -118,14 +152,22 @@ export async function removeLink(session, { file }) {
  * @param {Link[]} links
  */
 export function presentLinks({ shown = [] }, links) {
-  const canon = (/** @type {unknown} */ value) =>
-    JSON.stringify(typeof value === 'object' ? Object.entries(value ?? {}).sort() : value)
-  const texts = shown.flatMap((old) => {
-    const present = links.filter(isUsable).find((link) => link.file === fileOf(old))?.attestation
+  const usable = links.filter(isUsable)
+  const texts = []
+  for (const old of shown) {
+    const present = usable.find((link) => link.file === fileOf(old))?.attestation
+    if (!present || present.content.assurance !== old.content.assurance) return undefined
+
     const claims = Object.keys(old.claims)
-    const same = present?.content.assurance === old.content.assurance &&
-      claims.every((claim) => canon(present.claims[claim]) === canon(old.claims[claim]))
-    return same ? [showClaims(present, claims)] : []
-  })
-  return texts.length === shown.length ? texts : undefined
+    const unchanged = claims.every((claim) => canonical(present.claims[claim]) === canonical(old.claims[claim]))
+    if (!unchanged) return undefined
+    texts.push(showClaims(present, claims))
+  }
+  return texts
+}
+
+/** A claim's value as a string that does not depend on the order of its members. @param {unknown} value */
+function canonical(value) {
+  if (typeof value !== 'object') return JSON.stringify(value)
+  return JSON.stringify(Object.entries(value ?? {}).sort())
 }

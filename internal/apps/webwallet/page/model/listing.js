@@ -1,4 +1,5 @@
-// The grants that her vaults list. To verify a thousand takes a second, so a screen verifies first those that it shows.
+// Lists the grants at all vaults, and verifies them on demand. Verifying a thousand takes a second, so a screen starts
+// with those that it shows.
 import { atEachVault, gateOf } from './parties.js'
 import { keepEnds, link, permitOf } from './permissions.js'
 import { peek, unreadableOf } from './unreadable.js'
@@ -13,7 +14,7 @@ import { peek, unreadableOf } from './unreadable.js'
 
 const atOnce = 50
 
-/** Each method but of returns all grants that are verified by then, newest first, and a grant is always the same object. */
+/** The methods `named`, `newest` and `all` return every grant that is verified so far, newest first. A grant is always the same object. */
 export class Listing {
   #session
   /** @type {Listed[]} */
@@ -25,26 +26,37 @@ export class Listing {
   lost = []
   /** A vault says that the move of one of her strands is not finished. */
   moving = false
-  /** @type {Unreached[]} the silent ones of the vaults that she has left */
+  /** @type {Unreached[]} the former vaults that did not answer */
   former = []
   /** @type {Unreadable[]} among the grants that the methods have looked at so far */
   unreadable = []
 
   /** @param {Session} session @param {(part: Listing) => void} [onPart] gets the first page of a vault that has more */
   static async open(session, onPart) {
-    if (session.store.get('endings')) import('./endings.js').then(({ tryEndings }) => tryEndings(session)).catch(() => {})
+    if (session.store.get('endings')) {
+      // Retries in the background to end the grants at vaults that were unreachable.
+      import('./endings.js').then(({ tryEndings }) => tryEndings(session)).catch(() => {})
+    }
     const { results, unreached, former } = await atEachVault(session, async (provider) => {
       const gate = await gateOf(session, provider)
-      return { ...(await gate.holder((grants) => onPart?.(new Listing(session, [{ grants, provider }], [])))), provider }
+      const holdings = await gate.holder((grants) => onPart?.(new Listing(session, [{ grants, provider }], [])))
+      return { ...holdings, provider }
     })
     const listing = new Listing(session, results, unreached)
     listing.former = former
-    listing.lost = results.flatMap(({ lost = [], provider }) => lost.map(({ from, to }) => ({ from, to, provider })))
-    const inForce = results.flatMap(({ places, provider }) => places.map((place) => ({ ...place, provider })))
-      .filter(({ provider, path }) => session.strands.some(({ strand }) => strand.provider === provider && strand.path === path))
-    listing.moving = inForce.some(({ provider, from, arrived, to }) => (to && to.provider !== provider) || (from && !arrived))
-    // A device has frozen a place to close the passport. This one then offers to go on, or to keep the passport.
-    if (inForce.some(({ provider, to }) => to?.provider === provider)) session.steps.begin('leave')
+    for (const { provider, places, lost = [] } of results) {
+      for (const { from, to } of lost) listing.lost.push({ from, to, provider })
+
+      for (const { path, from, arrived, to } of places) {
+        const inPassport = session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)
+        if (!inPassport) continue
+
+        if (from && !arrived) listing.moving = true
+        if (to && to.provider !== provider) listing.moving = true
+        // A move to the same vault means that a device has begun to close the passport. This one offers to resume.
+        if (to?.provider === provider) session.steps.begin('leave')
+      }
+    }
     return listing
   }
 
@@ -57,7 +69,7 @@ export class Listing {
     this.unreached = unreached
   }
 
-  /** Whether all are verified in a moment. */
+  /** Whether there are so few grants that verifying all takes only a moment. */
   get short() {
     return this.#listed.length <= 2 * atOnce
   }
@@ -66,21 +78,27 @@ export class Listing {
   named(names) {
     const kin = new Set(names)
     const successors = this.#listed.filter((held) => held.replaces)
-    for (const name of kin)
-      for (const held of successors)
-        if (held.name === name || held.replaces === name) kin.add(held.name).add(String(held.replaces))
+    // The loop also visits the names that it adds.
+    for (const name of kin) {
+      for (const held of successors) {
+        if (held.name !== name && held.replaces !== name) continue
+        kin.add(held.name)
+        kin.add(String(held.replaces))
+      }
+    }
     return this.#verify(this.#listed.filter((held) => kin.has(held.name)))
   }
 
   /** Verifies the newest grants that are live, and the newest that need her attention. @param {number} count */
   newest(count) {
     const now = this.#session.now()
-    const status = (/** @type {Listed} */ held) => (held.exp <= now || held.receipt ? 'ended' : held.status === 'live')
-    return this.named([true, false].flatMap((wanted) =>
-      this.#listed.filter((held) => status(held) === wanted).slice(0, count).map((held) => held.name)))
+    const open = this.#listed.filter((held) => held.exp > now && !held.receipt)
+    const live = open.filter((held) => held.status === 'live').slice(0, count)
+    const needAttention = open.filter((held) => held.status !== 'live').slice(0, count)
+    return this.named([...live, ...needAttention].map((held) => held.name))
   }
 
-  /** Verifies all. @param {AbortSignal} signal ends that early */
+  /** Verifies all grants. @param {AbortSignal} signal */
   all(signal) {
     return this.#verify(this.#listed, signal)
   }
@@ -101,15 +119,21 @@ export class Listing {
   /** @param {Listed} held */
   async #read(held) {
     const permit = await permitOf(this.#session, held.provider, held, this.#noted)
-    const unreadable = !permit && (await unreadableOf(this.#session, held.provider, held))
+    if (permit) return permit
+
+    const unreadable = await unreadableOf(this.#session, held.provider, held)
     if (unreadable) this.unreadable.push(unreadable)
-    return permit
+    return undefined
   }
 
-  /** It takes a few at a time, so that the page keeps answering. @param {Listed[]} some @param {AbortSignal} [signal] */
+  /** Verifies in batches, so that the page stays responsive. @param {Listed[]} some @param {AbortSignal} [signal] */
   async #verify(some, signal) {
-    for (let at = 0; at < some.length && !signal?.aborted; at += atOnce)
-      await Promise.all(some.slice(at, at + atOnce).map((held) => this.#permit(held)))
-    return keepEnds(this.#session, link((await Promise.all(this.#permits.values())).filter((grant) => grant !== undefined)))
+    for (let start = 0; start < some.length && !signal?.aborted; start += atOnce) {
+      const batch = some.slice(start, start + atOnce)
+      await Promise.all(batch.map((held) => this.#permit(held)))
+    }
+    const results = await Promise.all(this.#permits.values())
+    const grants = link(results.filter((grant) => grant !== undefined))
+    return keepEnds(this.#session, grants)
   }
 }

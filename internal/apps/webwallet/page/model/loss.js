@@ -1,4 +1,5 @@
-// Compares the registry's history with the passport that this browser has stored. A restore can lose the last changes.
+// Detects that a registry, restored from a backup, has lost a passport's last changes. It compares the registry's
+// history with the passport that this browser has stored. repair.js signs the lost changes again.
 
 /** @import { Passport } from './passport.js' */
 
@@ -12,11 +13,11 @@
 
 /**
  * @typedef {object} Loss
- * @property {Passport & Remembered} [kept] absent if only the host's resolver has seen the lost changes
+ * @property {Passport & Remembered} [kept] the stored passport; absent if only the host's resolver has seen the lost changes
  * @property {number} from the first seq at which the registry may have another change than this browser has seen
  * @property {PassportRecord} backup the record that the restore brought back
  * @property {PassportRecord} wanted the record that a repair signs
- * @property {'deactivate' | 'transfer'} [end] the lost act that follows it
+ * @property {'deactivate' | 'transfer'} [end] a lost operation that must be signed after that record
  * @property {boolean} resumed she has signed since the restore, on some device, so nothing of that is to be undone
  */
 
@@ -35,9 +36,7 @@ export const sameRecord = (a, b) => sameKeys(a, b) && same(a.strands, b.strands)
 /** Whether a history lacks the last change of a stored passport. @type {(passport: Passport, kept?: Passport) => boolean} */
 export const lacks = (passport, kept) => kept?.head !== undefined && passport.changes[kept.seq]?.name !== kept.head
 
-/**
- * What waits for her repair, or undefined.
- * @param {Passport} passport as the registry has it now
+/** Returns the loss that needs a repair, or undefined if there is none. @param {Passport} passport as the registry has it now
  * @param {Loss['kept']} kept
  * @param {string} own the rotation key of this device
  * @returns {Loss | undefined}
@@ -45,12 +44,17 @@ export const lacks = (passport, kept) => kept?.head !== undefined && passport.ch
 export function lossOf(passport, kept, own) {
   const { changes, record, refused } = passport
   if (!kept || !lacks(passport, kept))
-    return refused ? { from: changes.length, backup: record, wanted: record, resumed: false } : undefined
+  {
+    // The host's resolver may have seen a change that this browser has not.
+    if (refused) return { from: changes.length, backup: record, wanted: record, resumed: false }
+    return undefined
+  }
 
   const from = firstUnseen(passport, kept, own)
   const backup = /** @type {PassportRecord} */ (changes[from - 1].record)
   const since = changes.slice(from).filter((change) => !change.undone)
-  const resumed = !refused && [own, ...kept.record.rotation].includes(since.at(-1)?.signer ?? '')
+  const lastSigner = since.at(-1)?.signer ?? ''
+  const resumed = !refused && [own, ...kept.record.rotation].includes(lastSigner)
   const end = lostEnd(passport, kept)
   if (!resumed) return { kept, from, backup, wanted: kept.record, end, resumed }
 
@@ -72,20 +76,18 @@ export function firstUnseen({ changes }, { names = [], seq }, own) {
   return (seen?.seq ?? 0) + 1
 }
 
-/** @type {(passport: Passport, kept: Passport) => Loss['end']} */
+/** The deactivation or transfer that the registry has lost, if any. @type {(passport: Passport, kept: Passport) => Loss['end']} */
 function lostEnd(passport, kept) {
   if (kept.status === 'deactivated' && passport.status === 'active') return 'deactivate'
   if (kept.to && !passport.to && kept.to !== passport.country) return 'transfer'
   return undefined
 }
 
-/**
- * Applies the lost changes to a record that she has changed since. If she has changed its keys, none is added: a recovery has
- * locked her other devices out on purpose.
- * @type {(backup: PassportRecord, kept: PassportRecord, now: PassportRecord) => PassportRecord}
+/** A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed, no key is added, because a recovery locks other devices out on purpose. @type {(backup: PassportRecord, kept: PassportRecord, now: PassportRecord) => PassportRecord}
  */
 function merged(backup, kept, now) {
-  const staying = without(now.strands, without(backup.strands, kept.strands))
+  const removed = without(backup.strands, kept.strands)
+  const staying = without(now.strands, removed)
   const added = without(kept.strands, [...backup.strands, ...staying])
   const strands = [...staying, ...added].sort((a, b) => (a['...'] < b['...'] ? -1 : 1))
   if (sameKeys(now, backup)) return { ...kept, strands }

@@ -1,4 +1,4 @@
-// Ends a move without finishing it.
+// Cancels or abandons an unfinished move between two vaults. move-vault.js describes the steps of a move.
 import { Copier, noFindings } from './copier.js'
 import { forget, stillAt, task } from './move-state.js'
 import { drain, hasOnlyCopies } from './move-vault.js'
@@ -20,64 +20,80 @@ import { revokeGrantsOf, samePlace, setStrands } from './vaults.js'
  * @property {Agree} agree
  */
 
-/**
- * Cancels a move that the passport does not have, or no longer has. The strands take writes again, and the places at the other
- * vault are deleted. done is false if she has kept one.
- * @param {Session} session
+/** Cancels a move while the passport names the old vault. The strands become writable again, and their places at the other vault are deleted. `done` is false if she has chosen to keep one. @param {Session} session
  * @param {Unfinished} move
  * @param {Questions} ask
  */
 export const cancel = (session, move, ask) =>
   session.exclusive(task, async () => {
-    await session.change(() => {}) // a swap that an interrupted move has sent may still take effect, so it is settled first
-    const findings = noFindings()
+    // An interrupted move may have sent a swap that can still take effect. An empty change waits for its outcome.
+    await session.change(() => {})
+
+    // Unfreeze all places first, so that an unreachable vault cannot leave any of them read-only.
     const places = []
-    for (const { strand } of move.traces) { // all first, so that a silent vault does not lock her out
+    for (const { strand } of move.traces) {
       await stillAt(session, strand)
       const here = await reopened(session, strand)
       const { to, frozen } = (await here.state()) ?? {}
       if (frozen) await here.tell({ to })
       places.push({ here, to })
     }
-    if (move.traces.some((trace) => trace.unreached) && !(await ask.leave(move.to))) return { done: false, findings }
+    const findings = noFindings()
+    if (move.traces.some((trace) => trace.unreached)) {
+      const confirmed = await ask.leave(move.to)
+      if (!confirmed) return { done: false, findings }
+    }
     for (const [at, trace] of move.traces.entries()) {
       const { here, to } = places[at]
-      if (!trace.gone && !trace.unreached && !(await dropOther(session, here, trace, ask, findings)))
-        return { done: false, findings }
+      if (!trace.gone && !trace.unreached) {
+        const deleted = await dropOther(session, here, trace, ask, findings)
+        if (!deleted) return { done: false, findings }
+      }
       if (!to || to.provider === trace.other.provider) await here.tell({ cancel: true })
     }
     forget(session, move)
     return { done: true, findings }
   })
 
-/** The place of a strand. A move that was undone has deleted it, so it is brought back or, after four days, made anew.
- * @param {Session} session @param {Strand} strand */
+/** Opens the place of a strand. If an undone move has deleted it, it is restored, or after four days created anew. @param {Session} session @param {Strand} strand */
 async function reopened(session, strand) {
   const here = await Place.open(session, strand)
   if (await here.state()) return here
-  const path = (await here.reopen()) ? strand.path : (await (await gateOf(session, strand.provider)).place(strand.id)).path
-  await setStrands(session, [{ ...strand, path }], (now) => {
-    if (!now || !(samePlace(now, strand) || samePlace(now, { ...strand, path }))) throw new Problem('error.move.elsewhere')
+
+  const updated = { ...strand }
+  const restored = await here.reopen()
+  if (!restored) {
+    const gate = await gateOf(session, strand.provider)
+    const created = await gate.place(strand.id)
+    updated.path = created.path
+  }
+  await setStrands(session, [updated], (now) => {
+    if (!now || !(samePlace(now, strand) || samePlace(now, updated))) throw new Problem('error.move.elsewhere')
   })
-  return Place.open(session, { ...strand, path })
+  return Place.open(session, updated)
 }
 
-/**
- * Deletes the place to which a strand was to move, or had moved, and returns whether it has.
- * @param {Session} session @param {Place} here @param {Trace} trace @param {Questions} ask @param {Findings} findings
+/** Deletes the target place of a move, after offering the files that only it has. Returns whether it was deleted. @param {Session} session @param {Place} here @param {Trace} trace @param {Questions} ask @param {Findings} findings
  */
 async function dropOther(session, here, { other: end }, ask, findings) {
   const other = await Place.open(session, { ...here.strand, ...end })
   const guard = () => stillAt(session, here.strand)
   const lossy = await here.lossy(await here.list()) // the copies may then be all that is left
   const onlyCopies = await hasOnlyCopies(session, here, other)
+
   if (lossy || !onlyCopies) {
-    if (onlyCopies) await Object.assign(new Copier(here, other, { guard }), { onlyCopies }).updateLeftovers()
-    const back = Object.assign(new Copier(other, here, { guard, findings }), { swapped: true })
+    if (onlyCopies) {
+      const forward = new Copier(here, other, { guard })
+      forward.onlyCopies = true
+      await forward.updateLeftovers()
+    }
+    const back = new Copier(other, here, { guard, findings })
+    back.swapped = true
     const names = await back.differences()
-    const final = other.keepsNoDeleted
-    const choice = names.length > 0 ? await ask.offer({ vault: other.vault, folder: here.strand.id, names, final }) : 'fetch'
+    const question = { vault: other.vault, folder: here.strand.id, names, final: other.keepsNoDeleted }
+    const choice = names.length > 0 ? await ask.offer(question) : 'fetch'
     if (!choice) return false
+
     await guard()
     await revokeGrantsOf(session, other.strand)
     if (choice === 'fetch') return drain(other, back, ask)
@@ -90,6 +106,9 @@ async function dropOther(session, here, { other: end }, ask, findings) {
 /** Gives up a move after the swap. The old places stay as they are. @param {Session} session @param {Unfinished} move */
 export const abandon = (session, move) =>
   session.exclusive(task, async () => {
-    for (const { strand } of move.traces) await (await Place.open(session, strand)).tell({ arrived: true })
+    for (const { strand } of move.traces) {
+      const place = await Place.open(session, strand)
+      await place.tell({ arrived: true })
+    }
     forget(session, move)
   })

@@ -1,4 +1,4 @@
-// Moves strands from her copy, away from a vault that does not answer (FORMAT.md, "Her copy").
+// Moves strands away from an unreachable vault, with the files of the holder's backup (FORMAT.md, "Her copy").
 import { successorOf } from '../../../../../registry/client/js/index.js'
 import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
 import { Copier, noFindings } from './copier.js'
@@ -14,7 +14,7 @@ import { Problem } from './problem.js'
 import { samePlace, strandOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
-/** @import { Progress } from './copier.js' */
+/** @import { Findings, Progress } from './copier.js' */
 /** @import { Copy } from './copy-read.js' */
 /** @import { Ending } from './endings.js' */
 /** @import { Pair } from './move-grants.js' */
@@ -22,83 +22,123 @@ import { samePlace, strandOf } from './vaults.js'
 /** @import { Permit } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
-/** The strands that a copy can bring, as they are in her passport. One that she has taken out is as the copy has it, but private.
- * @param {Session} session @param {Copy} copy @returns {Strand[]} */
-export const strandsIn = (session, copy) =>
-  copy.strands.flatMap(({ id, provider, path, class: classes, tags }) =>
-    strandOf(session, id) ?? (provider && path ? { id, provider, path, visibility: 'granted', class: classes, tags } : []))
+/** The strands that a backup can restore, as the passport has them. One that the passport lacks is taken from the backup, and made private. @param {Session} session @param {Copy} copy @returns {Strand[]} */
+export function strandsIn(session, copy) {
+  /** @type {Strand[]} */
+  const strands = []
+  for (const { id, provider, path, class: classes, tags } of copy.strands) {
+    const current = strandOf(session, id)
+    if (current) strands.push(current)
+    else if (provider && path) strands.push({ id, provider, path, visibility: 'granted', class: classes, tags })
+  }
+  return strands
+}
 
 /** The grants of these strands that this browser or the copy knows, sorted as by sortGrants.
  * @param {Session} session @param {Copy} copy @param {Strand[]} strands @param {string} to */
 export async function grantsIn(session, copy, strands, to) {
-  const all = (await keptGrants(session, copy.grants)).filter(({ content }) => strands.some((old) => belongsTo(content, old)))
+  const known = await keptGrants(session, copy.grants)
+  const all = known.filter(({ content }) => strands.some((old) => belongsTo(content, old)))
   const renewed = new Set(all.map(({ content }) => content.replaces))
-  return sortGrants(session, all.filter(({ name }) => !renewed.has(name)), to)
+  const latest = all.filter(({ name }) => !renewed.has(name))
+  return sortGrants(session, latest, to)
 }
 
-/**
- * It can be repeated. It returns how many grants could not go on, what it found among the files, and the ending that is left
- * if the old vault has not answered.
- * @param {Session} session
+/** Uploads the backup's files to the new vault, updates the passport, and gives the grants successors. It can be repeated. Returns the number of grants without a successor, the findings about files, and the pending task to end the old grants, if the old vault has not answered. @param {Session} session
  * @param {Copy} copy
  * @param {Omit<Note, 'keep'> & { grants: Permit[] }} plan grants get successors
  * @param {{ signer?: Signer, progress: Progress }} options signer is needed if the plan has grants
  */
 export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progress }) =>
   session.exclusive(task, async () => {
-    const { from, to, strands, invitation } = plan
-    const [findings, keep] = [noFindings(), grants.map(({ name }) => name)]
+    const { from, to, strands } = plan
+    const findings = noFindings()
+    const keep = grants.map(({ name }) => name)
+
     await session.refresh()
-    const gate = await activeGateOf(session, to)
-    /** @type {(Pair & { copier?: Copier })[]} */
-    const pairs = []
-    for (const old of strands) {
-      const [present, source] = [strandOf(session, old.id), copy.strands.find(({ id }) => id === old.id)?.source]
-      if (present?.provider === to) pairs.push({ old, strand: present })
-      else if (!source || (present && !samePlace(present, old))) throw new Problem('error.move.elsewhere')
-      else {
-        const step = gate.gate.has('moves') && { from: { provider: from, path: old.path }, room: roomFor(await source.list()) }
-        const { path } = await gate.place(old.id, { invitation: invitation || undefined, ...step })
-        session.steps.begin(task, { ...plan, keep })
-        const strand = { ...old, provider: to, path }
-        const guard = () => stillAt(session, old, !present)
-        await clearGrants(session, strand, guard)
-        const copier = new Copier(source, await Place.open(session, strand), { guard, progress, findings })
-        pairs.push({ old, strand, copier: Object.assign(copier, { swapped: true }) }) // what the place has already stays as it is
-      }
+    const pairs = await createPlaces(session, copy, { ...plan, keep }, { progress, findings })
+    for (const { copier } of pairs) {
+      if (!copier) continue
+      await copier.pass()
+      await copier.untilEqual()
     }
-    for (const { copier } of pairs) await copier?.pass().then(() => copier.untilEqual())
     /** @type {Ending} */
     const ending = { from, to, strands, waiting: keep, uninformed: [], until: session.now() + maxLifeDays * day }
     noteEnding(session, ending)
     progress('swap')
     await swap(session, pairs, { add: true })
+
     const uninformed = await depositSuccessors(session, grants, pairs, { to, signer, progress })
     noteEnding(session, { ...ending, waiting: [], uninformed })
-    for (const { strand } of pairs) await (await Place.open(session, strand)).tell({ arrived: true })
+
+    for (const { strand } of pairs) {
+      const place = await Place.open(session, strand)
+      await place.tell({ arrived: true })
+    }
     session.store.set('vault', to)
     forget(session, plan)
+
     progress('end')
-    const left = (await tryEndings(session)).findLast((e) => e.from === from && e.to === to)
+    const pending = await tryEndings(session)
+    const left = pending.findLast((other) => other.from === from && other.to === to)
     return { dropped: grants.length - uninformed.length, findings, left }
   })
 
-/**
- * Gives each grant a successor, unless the new vault lists one, and returns those that hold.
- * @param {Session} session
+/** Creates a place at the new vault for each strand, with a Copier to fill it. A strand that is already there gets no Copier.
+ * @param {Session} session @param {Copy} copy @param {Note} plan @param {{ progress: Progress, findings: Findings }} report */
+async function createPlaces(session, copy, plan, report) {
+  const gate = await activeGateOf(session, plan.to)
+  /** @type {(Pair & { copier?: Copier })[]} */
+  const pairs = []
+  for (const old of plan.strands) {
+    const present = strandOf(session, old.id)
+    if (present?.provider === plan.to) {
+      pairs.push({ old, strand: present })
+      continue
+    }
+
+    const source = copy.strands.find(({ id }) => id === old.id)?.source
+    if (!source || (present && !samePlace(present, old))) throw new Problem('error.move.elsewhere')
+
+    /** @type {import('../../../../../registry/client/js/session.js').PlaceRequest} */
+    const request = { invitation: plan.invitation || undefined }
+    if (gate.gate.has('moves')) {
+      request.from = { provider: plan.from, path: old.path }
+      request.room = roomFor(await source.list())
+    }
+    const { path } = await gate.place(old.id, request)
+    session.steps.begin(task, plan)
+
+    const strand = { ...old, provider: plan.to, path }
+    const guard = () => stillAt(session, old, !present)
+    await clearGrants(session, strand, guard)
+
+    const target = await Place.open(session, strand)
+    const copier = new Copier(source, target, { guard, ...report })
+    copier.swapped = true // preserves the files that the place already has
+    pairs.push({ old, strand, copier })
+  }
+  return pairs
+}
+
+/** Gives each grant a successor, unless the new vault already lists one. Returns the successors that are in force. @param {Session} session
  * @param {Permit[]} grants
  * @param {Pair[]} pairs
  * @param {{ to: string, signer?: Signer, progress: Progress }} options
  */
 async function depositSuccessors(session, grants, pairs, { to, signer, progress }) {
-  const [{ gate }, there] = [await activeGateOf(session, to), await grantsAt(session, to)]
+  const { gate } = await activeGateOf(session, to)
+  const there = await grantsAt(session, to)
+
   const successors = []
   for (const [at, old] of grants.entries()) {
     progress('grants', { at: at + 1, of: grants.length })
     const begun = there.find(({ content }) => content.replaces === old.name)
     const draft = { ...successorOf(old, gate.now()), aud: to, paths: newPaths(old, pairs) }
     const { exp, ok } = expiry(old.content, draft.iat)
-    if (begun?.ended || !ok || (draft.paths.length === 0 && old.content.paths.length > 0)) continue
+    const lostAllPaths = draft.paths.length === 0 && old.content.paths.length > 0
+    if (begun?.ended || !ok || lostAllPaths) continue
+
     try {
       const { name } = begun ?? (await give(session, /** @type {Signer} */ (signer), { ...draft, exp }))
       successors.push({ company: old.company, successor: name, exp })

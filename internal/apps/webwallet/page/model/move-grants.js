@@ -1,4 +1,4 @@
-// The grants of strands that move: which can go on, their successors, and the end of the others.
+// Handles grants when strands move to another vault. Each gets a successor at the new vault, or is revoked.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { gateOf } from './parties.js'
 import { belongsTo, describe, grantsAt, revokeAll, revokeStrays, succeed } from './permissions.js'
@@ -14,26 +14,35 @@ import { Problem } from './problem.js'
 /** Reasons for which no vault would take a successor. */
 const lapsed = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-accredited', 'class-changed']
 
-/** Whether no successor can be had. @param {unknown} error */
+/** Whether an error means that a grant can have no successor. @param {unknown} error */
 export const hasLapsed = (error) => error instanceof Refusal && lapsed.includes(error.reason)
 
 /**
- * Sorts the grants that have not ended. movable ones can go on at the vault to. shaped ones have shapes or the action subscribe,
- * which that vault lacks. ending counts the others.
+ * Classifies the grants that have not ended:
+ * - movable: they can continue at the vault `to`
+ * - shaped: they need shapes or the action "subscribe", which that vault lacks
+ * - ending: the number of the others
  * @param {Session} session
  * @param {Permit[]} all
  * @param {string} to
  */
 export async function sortGrants(session, all, to) {
-  const grants = await describe(session, all.filter((grant) => !grant.ended))
-  // After the swap, a grant's strands are gone from the old vault. The new vault then judges it.
-  const isLeft = (/** @type {Permit} */ { status, content }) => ['strand-gone', 'provider-inactive'].includes(status) &&
-    !session.strands.some(({ strand }) => belongsTo(content, strand))
-  const live = grants.filter((grant) => grant.movable || isLeft(grant))
+  const grants = all.filter((grant) => !grant.ended)
+  await describe(session, grants)
+  const live = grants.filter((grant) => grant.movable || isLeftBehind(session, grant))
+
   const { gate } = await gateOf(session, to)
-  const shaped = live.filter(({ content }) =>
-    content.shapes && !gate.has('shapes') || content.actions.includes('subscribe') && !gate.has('subscribe'))
+  const shaped = live.filter(({ content }) => {
+    if (content.shapes && !gate.has('shapes')) return true
+    return content.actions.includes('subscribe') && !gate.has('subscribe')
+  })
   return { movable: live.filter((grant) => !shaped.includes(grant)), shaped, ending: grants.length - live.length }
+}
+
+/** Whether a grant's strands have already left its vault, as in a resumed move. The new vault then decides whether it accepts a successor. @param {Session} session @param {Permit} grant */
+function isLeftBehind(session, { status, content }) {
+  if (!['strand-gone', 'provider-inactive'].includes(status)) return false
+  return !session.strands.some(({ strand }) => belongsTo(content, strand))
 }
 
 /** The paths of a successor. They keep their order, by which a company tells them apart.
@@ -41,10 +50,7 @@ export async function sortGrants(session, all, to) {
 export const newPaths = ({ content }, pairs) =>
   content.paths.flatMap((path) => pairs.find(({ old }) => old.path === path)?.strand.path ?? [])
 
-/**
- * Gives the confirmed grants successors, and ends the others. So nothing is appended after the last comparison. It returns how
- * many could not go on.
- * @param {Session} session
+/** Gives the grants in `keep` successors and revokes the others, so that no company can append after the last comparison of files. Returns how many in `keep` could not get a successor. @param {Session} session
  * @param {{ from: string, to: string, keep: string[] }} plan
  * @param {Pair[]} pairs
  * @param {{ signer?: Signer, progress: Progress }} options
@@ -54,6 +60,7 @@ export async function carryGrants(session, { from, to, keep }, pairs, { signer, 
   const affected = here.filter((grant) => pairs.some(({ old }) => belongsTo(grant.content, old)))
   const successors = Map.groupBy(there, (grant) => grant.content.replaces)
   for (const grant of affected) grant.successors = successors.get(grant.name) ?? []
+
   const kept = affected.filter((grant) => keep.includes(grant.name) && !grant.ended && !grant.end)
   let dropped = 0
   for (const [at, grant] of kept.entries()) {

@@ -1,4 +1,5 @@
-// The offers of all companies. The whole list is fetched, and nothing after it depends on what is in it or on her wishes.
+// Loads and ranks the offers of all companies. The whole list is fetched and ranked locally, so that no request
+// reveals the holder's wishes or which offers she opens.
 import { readOffers, rankOffers } from '../../../../../registry/client/js/matching.js'
 import { Offer } from '../../../../../registry/client/js/offer.js'
 import { accepts } from './answer.js'
@@ -10,11 +11,14 @@ import { dayOf, readWishes } from './wishes.js'
 /** @import { Listed } from '../../../../../registry/client/js/matching.js' */
 /** @import { Session } from './session.js' */
 
+const cacheMs = 60_000
+const timeoutMs = 300_000
+
 /** @param {Session} session */
 const listOf = (session) =>
-  remember(session, 'offers', 60_000, async () => {
+  remember(session, 'offers', cacheMs, async () => {
     try {
-      const response = await fetch('/v1/offers', { signal: AbortSignal.timeout(300_000) })
+      const response = await fetch('/v1/offers', { signal: AbortSignal.timeout(timeoutMs) })
       if (!response.ok) throw new Error(`status ${response.status}`)
       return readOffers(await response.json(), session.now())
     } catch (cause) {
@@ -29,26 +33,33 @@ const last = new WeakMap()
 async function load(session) {
   /** @type {unknown} */
   let wishError
-  const wishes = readWishes(session).catch((error) => ((wishError = error), []))
+  const loadingWishes = readWishes(session).catch((error) => {
+    wishError = error
+    return []
+  })
   const [offers, { grants }, { classes }] =
     await Promise.all([listOf(session), allGrants(session), session.host.file('vocabulary.json')])
   const tags = session.strands.flatMap((d) => d.strand.tags ?? [])
-  const ranked = rankOffers(offers, { tags, wishes: await wishes, today: dayOf(new Date(session.now() * 1000)) })
-  /** The grant by which she has accepted an offer, as far as is known without a request. Ask earlierYes before acting on it. */
-  const grantOf = (/** @type {Listed} */ { company, id }) => grants.find((grant) =>
-    accepts(grant, company.id, id) && session.now() < grant.content.exp && !session.store.get('ends')?.[grant.name])
+  const wishes = await loadingWishes
+  const today = dayOf(new Date(session.now() * 1000))
+  const ranked = rankOffers(offers, { tags, wishes, today })
+
+  /** The grant that has accepted an offer, as far as is known without a request. Call earlierYes before acting on it. @param {Listed} offer */
+  function grantOf({ company, id }) {
+    const ends = session.store.get('ends') ?? {}
+    return grants.find((grant) => accepts(grant, company.id, id) && session.now() < grant.content.exp && !ends[grant.name])
+  }
   return { ranked, grantOf, classes, wishError }
 }
 
-/** All offers in their order, with all that their screens need. @param {Session} session */
+/** Loads all offers, best first, with the data that their screens need. @param {Session} session */
 export async function offersOf(session) {
   const loaded = await load(session)
   last.set(session, loaded)
   return loaded
 }
 
-/** As offersOf, but without a request if she has seen the list. One would tell that she has opened an offer.
- * @param {Session} session */
+/** Like offersOf, but reuses the last result. A new request would reveal that an offer was opened. @param {Session} session */
 export const lastOffers = async (session) => last.get(session) ?? offersOf(session)
 
 /** Checks an offer with the record that came with the list. @param {Session} session @param {Listed} listed */
@@ -66,6 +77,11 @@ export async function checked(session, { text, company }) {
  */
 export async function findOffer(session, company, id) {
   const { ranked } = await lastOffers(session)
-  const listed = ranked.find(({ offer }) => offer.company.id === company && (id ?? offer.id) === offer.id)?.offer
-  return listed && { offer: await checked(session, listed), company: /** @type {Required<Listed['company']>} */ (listed.company) }
+  const ofCompany = ranked.map(({ offer }) => offer).filter((offer) => offer.company.id === company)
+  const wantedId = id ?? ofCompany[0]?.id
+  const listed = ofCompany.find((offer) => offer.id === wantedId)
+  if (!listed) return undefined
+
+  const offer = await checked(session, listed)
+  return { offer, company: /** @type {Required<Listed['company']>} */ (listed.company) }
 }

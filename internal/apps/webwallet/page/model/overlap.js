@@ -1,27 +1,40 @@
-// What her imports have in common with each other. These functions do no I/O.
+// Decides which records to delete when an import is undone, since several imports may contain the same record.
 
-/** @typedef {Map<string, string[]>} Ids by month */
-/** @typedef {{ added: Ids, had: Ids }} Noted what an import has added, and what its export had that she had already */
-
-/** @param {Ids} ids @param {string} month @param {string[]} more */
-const extend = (ids, month, more) => more.length > 0 && ids.set(month, more.concat(ids.get(month) ?? []))
+/** @typedef {Map<string, string[]>} Ids the ids of records, by month */
 
 /**
- * Returns the ids that go when an import is taken back. An id that a later export had too stays: it is put among the added
- * ones of the first such import, which is then among the heirs. An id that a later import has added stays too: this import
- * never stored it, or she has deleted it since.
+ * @typedef {object} Noted the records of one import
+ * @property {Ids} added those that it has added
+ * @property {Ids} had those that the vault already had
+ */
+
+/**
+ * Returns the ids to delete when an import is undone (`gone`). An id that a later import contained too is not deleted, but becomes one of the `added` ids of the first such import. `heirs` has the imports that were modified in that way.
  * @template {Noted} N
- * @param {Noted} own @param {N[]} later oldest first
+ * @param {Noted} own the import to undo @param {N[]} later the imports after it, oldest first
  */
 export function handOver(own, later) {
   /** @type {Set<N>} */
   const heirs = new Set()
-  const gone = new Map([...own.added].map(([month, noted]) => {
-    const ids = new Set(noted)
-    for (const id of later.flatMap(({ added }) => added.get(month) ?? [])) ids.delete(id)
-    for (const note of later)
-      if (extend(note.added, month, (note.had.get(month) ?? []).filter((id) => ids.delete(id)))) heirs.add(note)
-    return [month, ids]
-  }))
+  /** @type {Map<string, Set<string>>} */
+  const gone = new Map()
+
+  for (const [month, added] of own.added) {
+    const ids = new Set(added)
+
+    // If a later import has added an id, this import never stored it, or the holder had deleted it.
+    const addedLater = later.flatMap((note) => note.added.get(month) ?? [])
+    for (const id of addedLater) ids.delete(id)
+
+    for (const note of later) {
+      const inherited = [...new Set(note.had.get(month))].filter((id) => ids.has(id))
+      if (inherited.length === 0) continue
+
+      for (const id of inherited) ids.delete(id)
+      note.added.set(month, inherited.concat(note.added.get(month) ?? []))
+      heirs.add(note)
+    }
+    gone.set(month, ids)
+  }
   return { gone, heirs }
 }

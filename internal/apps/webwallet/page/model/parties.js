@@ -1,4 +1,5 @@
-// Companies and providers as the host's resolver proves them, and her sessions at their gates.
+// Looks up companies and providers through the host's resolver, and opens the holder's sessions at the providers'
+// gates. A gate is the server that guards a vault.
 import {
   ends, Gate, GateSession, isActive, readReceipt, Refusal, verifyReceipt,
 } from '../../../../../registry/client/js/index.js'
@@ -9,14 +10,14 @@ import { isOutage, Problem } from './problem.js'
 /** @import { Session } from './session.js' */
 
 const minute = 60_000
-const patience = 15_000 // a silent vault must not hide the others for long
+const partyCacheMs = 10_000
+const patience = 15_000 // an unreachable vault must not delay the others for long
+const shortTimeoutMs = 3000
 
 /** @type {WeakMap<Session, Map<string, { until: number, value: Promise<any> }>>} */
 const caches = new WeakMap()
 
-/**
- * Shares the result of a task within a session, for some ms. A failure is not kept.
- * @template T
+/** Caches the result of a task within a session. A failure is not cached. @template T
  * @param {Session} session
  * @param {string} key
  * @param {number} life
@@ -26,21 +27,22 @@ const caches = new WeakMap()
 export function remember(session, key, life, task) {
   const cache = caches.get(session) ?? new Map()
   caches.set(session, cache)
-  if (cache.get(key)?.until > Date.now()) return cache.get(key).value
+
+  const entry = cache.get(key)
+  if (entry && entry.until > Date.now()) return entry.value
+
   const value = task()
   cache.set(key, { until: Date.now() + life, value })
   value.catch(() => cache.delete(key))
   return value
 }
 
-/**
- * An organisation. It has no record if it is proved to be absent or closed. With stale, its country was not reached.
- * @param {Session} session
+/** Looks up an organisation. It has no `record` if it is proved to be absent or closed. `stale` is set if its country was not reached. @param {Session} session
  * @param {string} id
  * @returns {Promise<Party & { stale?: boolean }>}
  */
 export const party = (session, id) =>
-  remember(session, `party ${id}`, minute / 6, async () => {
+  remember(session, `party ${id}`, partyCacheMs, async () => {
     try {
       const shown = /** @type {any} */ (await session.host.resolver.record(id))
       return shown.kind === 'organisation' ? { ...shown, stale: shown.proof?.stale } : { id }
@@ -50,9 +52,7 @@ export const party = (session, id) =>
     }
   })
 
-/**
- * As party, for one that is to get something new. An old proof is not enough for that.
- * @param {Session} session
+/** Like `party`, but refuses a stale proof. Use it before giving the organisation anything new. @param {Session} session
  * @param {string} id
  */
 export async function currentParty(session, id) {
@@ -66,7 +66,10 @@ export async function currentParty(session, id) {
  * @param {Session} session
  * @param {string} id
  */
-export const nameOf = async (session, id) => (await party(session, id).catch(() => undefined))?.record?.name ?? id
+export async function nameOf(session, id) {
+  const found = await party(session, id).catch(() => undefined)
+  return found?.record?.name ?? id
+}
 
 /**
  * Her session at a provider's gate. The provider need not be active, and may have closed its record.
@@ -77,19 +80,17 @@ export const gateOf = (session, provider) =>
   remember(session, `gate ${provider}`, 5 * minute, async () => {
     const found = await party(session, provider)
     const options = { now: () => session.now(), patience, retryFor: minute }
-    const gate = await (found.record ? Gate.discover(found, options).catch(suspectNoGate) : closedGate(provider, options))
+    const gate = found.record ? await Gate.discover(found, options).catch(suspectNoGate) : await closedGate(provider, options)
     return new GateSession(gate, session.authSigner())
   })
 
-/**
- * Marks the failed search for a gate whose provider may run none. A plain web server sends no CORS headers, so a browser
- * cannot tell its answer from an outage. An error with a status is a proxy's report of an outage.
- * @param {unknown} error
+/** Rethrows a failed discovery, with `mayHaveNoGate` set if the provider may run no gate. A plain web server sends no CORS headers, so a browser cannot tell its answer from an outage. An error with a status is a proxy's report of an outage. @param {unknown} error
  * @returns {never}
  */
 function suspectNoGate(error) {
   const unanswered = error instanceof Refusal && error.reason === 'unreachable' && error.status === undefined
-  throw unanswered ? Object.assign(error, { mayHaveNoGate: true }) : error
+  if (unanswered) Object.assign(error, { mayHaveNoGate: true })
+  throw error
 }
 
 /**
@@ -100,60 +101,74 @@ function suspectNoGate(error) {
 async function closedGate(id, options) {
   const { lastEndpoints: endpoints } = await fetchKeyring(`/keyrings/${id}`)
   const gate = await Gate.discover(/** @type {Party} */ ({ id, record: { endpoints } }), options)
+
   const send = gate.send.bind(gate)
   gate.send = async (address, call) => {
-    if (call?.method === 'PUT' && !address.startsWith(`${gate.issuer}dcann/`))
+    const isUpload = call?.method === 'PUT' && !address.startsWith(`${gate.issuer}dcann/`)
+    if (isUpload)
       throw new Refusal('provider-inactive', `${id} has closed its record`)
     return send(address, call)
   }
   return gate
 }
 
-/**
- * As gateOf, for a provider that is to get something new.
- * @param {Session} session
+/** Like gateOf, but requires an active provider. Use it before giving the provider anything new. @param {Session} session
  * @param {string} provider
  */
 export async function activeGateOf(session, provider) {
-  if (!isActive(await currentParty(session, provider), 'provider'))
+  const found = await currentParty(session, provider)
+  if (!isActive(found, 'provider'))
     throw new Refusal('provider-inactive', `${provider} is not an active, accredited provider`)
   return gateOf(session, provider)
 }
 
-/**
- * Whether a provider has signed a receipt. It may have taken up a new key since the host last looked.
- * @param {Session} session
+/** Whether a provider has signed a receipt. If the cached keys fail, it tries fresh ones. @param {Session} session
  * @param {string} provider
  * @param {Receipt} receipt
  */
 export async function isSignedBy(session, provider, receipt) {
   for (const fresh of [false, true]) {
     const keys = await keyringOf(session, provider, fresh)
-    if (await verifyReceipt(receipt, provider, keys).then(() => true, () => false)) return true
+    if (await verifies(receipt, provider, keys)) return true
   }
   return false
+}
+
+/** @param {Receipt} receipt @param {string} provider @param {KeySpan[]} keys */
+async function verifies(receipt, provider, keys) {
+  try {
+    await verifyReceipt(receipt, provider, keys)
+    return true
+  } catch {
+    return false
+  }
 }
 
 /** What a receipt says, if it proves the end of a grant.
  * @param {Session} session @param {string} provider @param {string} name of the grant @param {string} text */
 export async function provedEnd(session, provider, name, text) {
   const receipt = await readReceipt(text).catch(() => undefined)
-  const fits = receipt?.content.grant === name && ends(receipt.content.event)
-  return fits && (await isSignedBy(session, provider, receipt).catch(() => false)) ? receipt.content : undefined
+  if (!receipt || receipt.content.grant !== name || !ends(receipt.content.event)) return undefined
+
+  const isSigned = await isSignedBy(session, provider, receipt).catch(() => false)
+  return isSigned ? receipt.content : undefined
 }
 
-/** As isSignedBy, also with a key that did not count then. @param {Session} session @param {string} provider
+/** Like isSignedBy, but also accepts a key that was not valid at the receipt's time. @param {Session} session @param {string} provider
  * @param {Receipt} receipt */
 export async function wasSignedBy(session, provider, receipt) {
-  const keys = (await keyringOf(session, provider, false)).map(({ id, key }) => ({ id, key }))
-  return verifyReceipt(receipt, provider, keys).then(() => true, () => false)
+  const keyring = await keyringOf(session, provider, false)
+  const withoutValidity = keyring.map(({ id, key }) => ({ id, key }))
+  return verifies(receipt, provider, withoutValidity)
 }
 
-/** All keys that an organisation has and had. With fresh, the host proves them anew, and there are none if it cannot.
- * @param {Session} session @param {string} id @param {boolean} fresh */
+/** All current and former keys of an organisation. With `fresh`, the host verifies them again, and a failure gives an empty list. @param {Session} session @param {string} id @param {boolean} fresh */
 export function keyringOf(session, id, fresh) {
   const address = `/keyrings/${id}${fresh ? '?fresh=true' : ''}`
-  const keyring = remember(session, address, minute, async () => (await fetchKeyring(address)).keyring ?? [])
+  const keyring = remember(session, address, minute, async () => {
+    const answer = await fetchKeyring(address)
+    return answer.keyring ?? []
+  })
   return fresh ? keyring.catch(() => []) : keyring
 }
 
@@ -166,10 +181,7 @@ async function fetchKeyring(address) {
 
 /** @typedef {{ provider: string, name: string, error: unknown }} Unreached */
 
-/**
- * Runs a task for each of her vaults, and for those that she has left. One that she has left may be gone for good, so
- * it gets little time, and its failure counts only in former.
- * @template T
+/** Runs a task for each current and former vault. Failures of current vaults are returned in `unreached`. A former vault may be gone for good, so it gets a short timeout, and its failure is returned in `former`. @template T
  * @param {Session} session
  * @param {(provider: string) => Promise<T>} task
  */
@@ -178,34 +190,50 @@ export async function atEachVault(session, task) {
   /** @type {{ results: T[], unreached: Unreached[], former: Unreached[] }} */
   const all = { results: [], unreached: [], former: [] }
   const asked = new Set()
-  const ask = async (/** @type {string} */ provider) => {
+
+  /** @param {string} provider */
+  async function ask(provider) {
     if (asked.has(provider)) return
     asked.add(provider)
+
+    const isCurrent = present.has(provider)
     try {
-      all.results.push(await (present.has(provider) ? task(provider) : Promise.race([task(provider), giveUp(3000)])))
+      const running = task(provider)
+      const result = isCurrent ? await running : await withShortTimeout(running)
+      all.results.push(result)
     } catch (error) {
-      all[present.has(provider) ? 'unreached' : 'former'].push({ provider, name: await nameOf(session, provider), error })
+      const failures = isCurrent ? all.unreached : all.former
+      const name = await nameOf(session, provider)
+      failures.push({ provider, name, error })
     }
   }
-  await Promise.all([
-    ...session.known.map((d) => ask(d.strand.provider)),
-    ...[...present].map(async (provider) =>
-      Promise.all((await arrivals(session, provider)).map(({ from }) => ask(from.provider)))),
-  ])
+
+  /** Asks the vaults from which strands have moved to this one. @param {string} provider */
+  async function askOrigins(provider) {
+    const moved = await arrivals(session, provider)
+    await Promise.all(moved.map(({ from }) => ask(from.provider)))
+  }
+
+  const known = session.known.map((d) => d.strand.provider)
+  await Promise.all([...known.map(ask), ...[...present].map(askOrigins)])
   return all
 }
 
-/**
- * The places at a vault that have come by a move. Only so does a device learn of a vault that another device has left.
- * @param {Session} session
+/** The places that have moved to a vault, with their origins. This is how a device learns of a vault that another device has left. @param {Session} session
  * @param {string} provider
  */
 export const arrivals = (session, provider) =>
   remember(session, `arrivals ${provider} ${session.passport.head}`, Infinity, async () => {
     const gate = await gateOf(session, provider)
-    return (gate.gate.has('moves') ? await gate.places() : []).flatMap(({ path, from }) => (from ? { path, from } : []))
-  }).catch(() => []) // the caller's own request tells of a silent vault
+    if (!gate.gate.has('moves')) return []
+    const places = await gate.places()
+    return places.flatMap(({ path, from }) => (from ? { path, from } : []))
+  }).catch(() => []) // the caller's own request reports an unreachable vault
 
-/** @param {number} ms @returns {Promise<never>} */
-export const giveUp = (ms) =>
-  new Promise((_, reject) => setTimeout(() => reject(new Refusal('unreachable', 'no answer in time')), ms))
+/** Limits the wait for a vault that may be gone for good. @template T @param {Promise<T>} request @returns {Promise<T>} */
+export function withShortTimeout(request) {
+  const timeout = new Promise((_, reject) => {
+    setTimeout(() => reject(new Refusal('unreachable', 'no answer in time')), shortTimeoutMs)
+  })
+  return Promise.race([request, timeout])
+}

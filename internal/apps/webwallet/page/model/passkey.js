@@ -1,4 +1,4 @@
-// Passkeys, and the keys that come from them (FORMAT.md, "Keys from a passkey").
+// Creates and uses passkeys, and derives a device's keys from their PRF secret (FORMAT.md, "Keys from a passkey").
 import { toBase64 } from '../../../../../registry/client/js/bytes.js'
 import {
   deriveDeviceKeys, fromCryptoKeys, passportOfHandle, prfInput, userHandle,
@@ -30,6 +30,13 @@ import { Problem } from './problem.js'
  * @property {string} [expected] the rotation key of the secret that it has given, if any
  */
 
+const algorithms = [-7, -8, -257] // ES256, EdDSA, RS256
+const immediateMs = 2000 // a prompt that fails sooner may never have been shown
+
+// In the authenticator data (WebAuthn, section 6.1).
+const flagsOffset = 32
+const backupStateFlag = 0x10
+
 // No server checks these signatures. The proof is the key that only the passkey can give.
 const random = () => crypto.getRandomValues(new Uint8Array(32))
 const extensions = () => ({ prf: { eval: { first: prfInput() } } })
@@ -39,15 +46,19 @@ let askForTap = async () => false
 
 /**
  * Safari opens a prompt only right after a tap, and only one for each tap.
- * @param {() => Promise<boolean>} ask has her tap a button, and says whether she wants to go on
+ * @param {() => Promise<boolean>} ask shows a button to tap, and returns whether to continue
  */
-export const whenTapNeeded = (ask) => void (askForTap = ask)
+export function whenTapNeeded(ask) {
+  askForTap = ask
+}
 
 let onBlocked = () => {}
 let hasWorked = false // a passkey has answered on this page
 
 /** @param {() => void} listener is called when a prompt fails as it does in an app's embedded browser */
-export const whenBlocked = (listener) => void (onBlocked = listener)
+export function whenBlocked(listener) {
+  onBlocked = listener
+}
 
 /**
  * Runs one prompt. A browser that wants a tap gives the error of a cancelled prompt, but at once. So does an app's embedded
@@ -60,14 +71,18 @@ async function ceremony(prompt, tapped = navigator.userActivation?.isActive) {
   const began = performance.now()
   try {
     const credential = /** @type {PublicKeyCredential} */ (await prompt())
+    const { prf } = credential.getClientExtensionResults()
     // 1Password gives a plain array of numbers.
-    const secret = new Uint8Array(/** @type {ArrayBuffer} */ (credential.getClientExtensionResults().prf?.results?.first ?? []))
+    const secret = new Uint8Array(/** @type {ArrayBuffer} */ (prf?.results?.first ?? []))
     hasWorked = true
     return { credential, secret }
   } catch (cause) {
     const declined = cause instanceof DOMException && ['NotAllowedError', 'AbortError'].includes(cause.name)
-    const atOnce = performance.now() - began < 2000
-    if (declined && !tapped && atOnce && (await askForTap())) return ceremony(prompt, true)
+    const atOnce = performance.now() - began < immediateMs
+    if (declined && !tapped && atOnce) {
+      const retry = await askForTap()
+      if (retry) return ceremony(prompt, true)
+    }
 
     const mayBeEmbedded = atOnce && !hasWorked
     if (mayBeEmbedded) onBlocked()
@@ -103,13 +118,16 @@ export async function makePasskey(id, name) {
         rp: { name },
         user: { id: userHandle(id), name, displayName: name },
         challenge: random(),
-        pubKeyCredParams: [-7, -8, -257].map((alg) => ({ type: 'public-key', alg })),
+        pubKeyCredParams: algorithms.map((alg) => ({ type: 'public-key', alg })),
         authenticatorSelection: { residentKey: 'required', requireResidentKey: true, userVerification: 'required' },
         extensions: extensions(),
       },
     }))
-  const key = isUsable(secret) ? await fromCryptoKeys((await deriveDeviceKeys(secret)).rotation) : undefined
-  return { id, credential: credential.rawId, expected: key?.multikey }
+  if (!isUsable(secret)) return { id, credential: credential.rawId }
+
+  const keys = await deriveDeviceKeys(secret)
+  const rotation = await fromCryptoKeys(keys.rotation)
+  return { id, credential: credential.rawId, expected: rotation.multikey }
 }
 
 /**
@@ -121,14 +139,16 @@ export async function makePasskey(id, name) {
 export async function provePasskey({ id, credential, expected }) {
   const answer = await ceremony(get(credential), false)
   const stored = await storedKeys(credential)
-  if (stored) return device(id, answer.credential, stored, true)
+  if (stored) return device(id, answer.credential, stored, { inBrowser: true })
+
   if (!isUsable(answer.secret)) {
     const keys = await deriveKeys(random())
     await inDatabase('readwrite', (store) => store.put(keys, nameOf(credential)))
     navigator.storage?.persist?.().catch(() => {})
-    return device(id, answer.credential, keys, true)
+    return device(id, answer.credential, keys, { inBrowser: true })
   }
-  const proved = await device(id, answer.credential, await deriveKeys(answer.secret), false)
+  const keys = await deriveKeys(answer.secret)
+  const proved = await device(id, answer.credential, keys, { inBrowser: false })
   if (expected && proved.rotation.multikey !== expected) throw new Problem('error.passkey.unsteady')
   return proved
 }
@@ -156,11 +176,14 @@ export async function usePasskey(only) {
   const { userHandle: handle } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
   const id = only?.id ?? passportOfHandle(new Uint8Array(handle ?? new ArrayBuffer(0)))
   if (!id) throw new Problem('error.passkey.foreign')
+
   // Stored keys come first: a passkey may have learned the PRF since it was made.
   const stored = await storedKeys(credential.rawId)
-  if (stored) return device(id, credential, stored, true)
+  if (stored) return device(id, credential, stored, { inBrowser: true })
+
   if (secret.length === 0) throw new Problem('error.passkey.noKeys')
-  return device(id, credential, await deriveKeys(secret), false)
+  const keys = await deriveKeys(secret)
+  return device(id, credential, keys, { inBrowser: false })
 }
 
 /**
@@ -191,13 +214,15 @@ const storedKeys = (credential) => inDatabase('readonly', (store) => store.get(n
  * @param {string} id
  * @param {PublicKeyCredential} credential the answer of a get
  * @param {Keys} keys
- * @param {boolean} inBrowser
+ * @param {{ inBrowser: boolean }} options
  */
-async function device(id, credential, keys, inBrowser) {
+async function device(id, credential, keys, { inBrowser }) {
   const [rotation, grantEd25519, auth] = await Promise.all([keys.rotation, keys.grant, keys.auth].map(fromCryptoKeys))
   const grant = keys.grantP256 ? await fromCryptoKeys(keys.grantP256) : grantEd25519
+
   const { authenticatorData } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
-  const backedUp = !inBrowser && (new Uint8Array(authenticatorData)[32] & 0x10) !== 0 // the flag BS of WebAuthn, section 6.1
+  const flags = new Uint8Array(authenticatorData)[flagsOffset]
+  const backedUp = !inBrowser && (flags & backupStateFlag) !== 0
   return { id, credential: credential.rawId, inBrowser, backedUp, rotation, grant, grantEd25519, auth, decoys: keys.decoys }
 }
 

@@ -13,20 +13,24 @@ import { Store } from './store.js'
 
 const patience = 12_000 // for one node, in ms
 const proofPatience = 60_000
+const resolverTimeoutMs = 5000
+const maxAttempts = 3
+
+/** How many names of changes this browser stores in a list. */
+export const maxStoredChanges = 100
 
 /** @type {(error: unknown, ...kinds: string[]) => boolean} */
 export const refused = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
 
-/**
- * What the host's resolver has proved of a passport. proved is absent if it cannot tell now, or if a restore has lost a change.
- * @param {Host} host
+/** Asks the host's resolver for a passport. `proved` is absent if it cannot answer now. `lost` is set if a restore of the registry has lost a change. @param {Host} host
  * @param {string} id
- * @param {boolean} [fresh] passes its cache
+ * @param {boolean} [fresh] bypasses its cache
  */
 export async function askHost(host, id, fresh) {
   try {
     const consistency = fresh ? 'linearizable' : undefined
-    return { proved: await host.resolver.record(id, { consistency, signal: AbortSignal.timeout(5000) }), lost: false }
+    const proved = await host.resolver.record(id, { consistency, signal: AbortSignal.timeout(resolverTimeoutMs) })
+    return { proved, lost: false }
   } catch (error) {
     const lost = error instanceof RegistryError && error.lost === true
     if (refused(error, 'unverifiable') && !lost) throw new Problem('error.unverifiable', {}, { cause: error })
@@ -34,9 +38,7 @@ export async function askHost(host, id, fresh) {
   }
 }
 
-/**
- * Whether the host's resolver waits for a repair. Neither a cached answer nor a silence counts as no.
- * @param {Host} host
+/** Whether the host's resolver waits for a repair. It retries until it gets a fresh answer. @param {Host} host
  * @param {string} id
  */
 export async function awaitsRepair(host, id) {
@@ -57,11 +59,24 @@ export async function awaitsRepair(host, id) {
  */
 export async function readPassport(host, id) {
   let answer = await askHost(host, id)
-  const seen = [answer.proved?.proof?.origin.split('/')[1], new Store(id).get('passport')?.country]
-  const country = seen.find((code) => host.countries.some((c) => c.code === code))
-  let passport
+  const provedCountry = answer.proved?.proof?.origin.split('/')[1]
+  const storedCountry = new Store(id).get('passport')?.country
+  const country = [provedCountry, storedCountry].find((hint) => host.countries.some(({ code }) => code === hint))
+  const passport = await fetchPassport(host, id, country)
+
+  /** @param {typeof answer.proved} proved */
+  const isInHistory = (proved) => !proved?.head || passport.changes[proved.seq]?.name === proved.head
+  if (!isInHistory(answer.proved)) answer = await askHost(host, id, true)
+  if (!isInHistory(answer.proved)) throw new Problem('error.unverifiable')
+
+  if (passport.kind !== 'passport') throw new Problem('error.sheet.identifier')
+  return /** @type {Passport} */ ({ ...passport, refused: answer.lost })
+}
+
+/** @param {Host} host @param {string} id @param {string} [country] where to look first */
+async function fetchPassport(host, id, country) {
   try {
-    passport = await host.withEachNode(
+    return await host.withEachNode(
       () => findPassport(id, host.registry, { country, signal: AbortSignal.timeout(patience) }),
       isOutage,
     )
@@ -70,11 +85,6 @@ export async function readPassport(host, id) {
     if (cause instanceof Problem || cause instanceof RegistryError || isOutage(cause)) throw cause
     throw new Problem('error.unverifiable', {}, { cause })
   }
-  const has = (/** @type {typeof answer.proved} */ p) => !p?.head || passport.changes[p.seq]?.name === p.head
-  if (!has(answer.proved)) answer = await askHost(host, id, true)
-  if (!has(answer.proved)) throw new Problem('error.unverifiable')
-  if (passport.kind !== 'passport') throw new Problem('error.sheet.identifier')
-  return /** @type {Passport} */ ({ ...passport, refused: answer.lost })
 }
 
 /**
@@ -83,9 +93,7 @@ export async function readPassport(host, id) {
  */
 export const sheetOf = ({ rotation, keys }) => (rotation.length > 1 || keys.length === 0 ? rotation[0] : undefined)
 
-/**
- * Whether a change is that by which a throw-away key gave a new passport to her passkey.
- * @param {Change} change
+/** Whether a change is the one by which a throw-away key gave a new passport to the passkey. @param {Change} change
  */
 export const isHandover = ({ seq, signer, base, record }) =>
   seq === 1 && base.keys.length === 0 && !record.rotation.includes(signer)
@@ -97,13 +105,14 @@ export const isHandover = ({ seq, signer, base, record }) =>
  */
 export const finalAt = (passport, change) => change.time + passport.recoveryWindowSeconds * 1000
 
-/**
- * Whether a weaker key has taken the first place from the sheet of a passport that listed this passkey. No wallet does that.
- * @param {Change} change
+/** Whether a weaker key has removed the recovery sheet from the first place. No wallet does that, so it suggests a thief. @param {Change} change
  * @param {string} passkey its rotation key
  */
-export const displacesSheet = ({ signer, base, record }, passkey) =>
-  signer !== base.rotation[0] && base.rotation.indexOf(passkey) > 0 && record.rotation[0] !== base.rotation[0]
+export function displacesSheet({ signer, base, record }, passkey) {
+  const [sheet] = base.rotation
+  const passkeyWasBelow = base.rotation.indexOf(passkey) > 0
+  return passkeyWasBelow && signer !== sheet && record.rotation[0] !== sheet
+}
 
 /**
  * Sends an operation. It is stored first, and stays until the registry has answered, because the answer may get lost.
@@ -113,8 +122,11 @@ export const displacesSheet = ({ signer, base, record }, passkey) =>
  */
 export async function send(host, country, operation) {
   const store = new Store(operation.id)
-  store.set('made', [...new Set([...(store.get('made') ?? []), operation.head])].slice(-100))
-  store.set('hers', [...(store.get('hers') ?? []), operation.head].slice(-100)) // unlike made, it never goes by the signer
+  const made = new Set(store.get('made')).add(operation.head)
+  store.set('made', [...made].slice(-maxStoredChanges))
+  // Unlike 'made', this list never gets a change just because this device's key has signed it.
+  store.append('hers', [operation.head], maxStoredChanges)
+
   store.set('outbox', { country, operation })
   try {
     const submit = () => host.registry(country).submit(operation, { signal: AbortSignal.timeout(patience) })
@@ -127,9 +139,7 @@ export async function send(host, country, operation) {
   store.remove('outbox')
 }
 
-/**
- * Sends again what was not answered. A registry takes an operation once, and none that is over ten minutes old.
- * @param {Host} host
+/** Resends the stored operation that got no answer. A registry accepts an operation only once, and only for ten minutes. @param {Host} host
  * @param {string} id
  */
 export async function resend(host, id) {
@@ -140,10 +150,7 @@ export async function resend(host, id) {
   })
 }
 
-/**
- * Sends the one operation that sign makes, and waits until gates can see it. Tabs take turns. sign runs again if
- * somebody else was faster. It returns nothing if the passport is as it should be, perhaps by an earlier attempt.
- * @param {Host} host
+/** Sends the operation that `sign` returns, and waits until gates can see it. Tabs take turns. After a conflict, `sign` runs again. It returns undefined if the passport needs no change. @param {Host} host
  * @param {string} id
  * @param {(passport: Passport, when: { iat: number }) => Promise<Operation | undefined>} sign
  * @returns {Promise<Passport>}
@@ -153,11 +160,12 @@ export const commit = (host, id, sign) =>
     await resend(host, id)
     for (let attempt = 1; ; attempt++) {
       const passport = await readPassport(host, id)
-      const operation = await sign(passport, { get iat() { return host.registry(passport.country).now() } })
+      const when = { get iat() { return host.registry(passport.country).now() } }
+      const operation = await sign(passport, when)
       try {
         if (operation) await send(host, passport.country, operation)
       } catch (error) {
-        if (refused(error, 'conflict') && attempt < 3) continue
+        if (refused(error, 'conflict') && attempt < maxAttempts) continue
         throw error
       }
       await untilProved(host, passport.country, operation ?? passport)
@@ -165,8 +173,7 @@ export const commit = (host, id, sign) =>
     }
   })
 
-/**
- * @param {Host} host
+/** Polls until the host's resolver has verified a change. @param {Host} host
  * @param {string} country
  * @param {{ id: string, seq: number }} head
  */

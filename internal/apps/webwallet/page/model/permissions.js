@@ -1,4 +1,5 @@
-// Her grants: what her vaults list, how each stands, and how they end or go on.
+// Lists, creates, revokes and renews the holder's grants. A grant is deposited at a vault's gate, and ends when the
+// gate signs a receipt. A renewal or a move replaces it with a successor.
 import { isOpen, readGrant, Refusal, signGrant, successorOf, verifyGrant } from '../../../../../registry/client/js/index.js'
 import { expiry, isFinal, judge, nextStep, strays } from './lifecycle.js'
 import { activeGateOf, atEachVault, gateOf, isSignedBy, party, provedEnd, remember } from './parties.js'
@@ -16,20 +17,23 @@ import { revokeByName, unreadableOf } from './unreadable.js'
 /**
  * @typedef {object} Standing
  * @property {string} key the Multikey that has signed it
- * @property {string} held its status by the vault's unsigned word
- * @property {Pick<ReceiptContent, 'event' | 'iat' | 'provider' | 'successor'>} [end] of the verified receipt that has ended it
+ * @property {string} held the status that the vault reports, without a signature
+ * @property {Pick<ReceiptContent, 'event' | 'iat' | 'provider' | 'successor'>} [end] from the receipt that has ended it
  * @property {boolean} ended for good, and its vault agrees
- * @property {string} status live; unconfirmed or disputed, if the vault's word and its receipts differ; or a gate's reason
- * @property {boolean} [superseded] a newer yes in this browser has revoked it
- * @property {boolean} movable another vault would take a successor of it
- * @property {string} company the name in the registry. Only describe sets it
+ * @property {string} status "live"; "unconfirmed" or "disputed" if the vault contradicts its receipts; or a gate's reason for refusing
+ * @property {boolean} [superseded] a newer approval in this browser has revoked it
+ * @property {boolean} movable another vault would accept a successor
+ * @property {string} company the name in the registry. Only `describe` sets it
  * @property {Permit[]} successors among the grants that were listed with it
- * @property {Permit} [replaced] likewise
+ * @property {Permit} [replaced] its predecessor among those grants
  *
  * @typedef {Grant & Standing} Permit a grant that a key of her passport has signed
  */
 
 export const day = 86400
+
+const batchSize = 50
+const mostKept = 500 // the browser's storage is small
 
 /** The id of the strand with her identity links. It has no class, so no grant can name it. */
 export const linkStrandId = 'identity-links'
@@ -37,72 +41,85 @@ export const linkStrandId = 'identity-links'
 /** @param {Strand} strand */
 export const isLinkStrand = (strand) => strand.id === linkStrandId && !strand.class?.length
 
-/** Whether a grant goes where a strand goes. One for links alone belongs to the strand with her links.
- * @param {Draft} content @param {Strand} strand */
-export const belongsTo = ({ aud, paths }, strand) =>
-  aud === strand.provider && (paths.length > 0 ? paths.includes(strand.path) : isLinkStrand(strand))
+/** Whether a grant is for a strand. A grant of identity links alone belongs to the strand with the links. @param {Draft} content @param {Strand} strand */
+export function belongsTo({ aud, paths }, strand) {
+  if (aud !== strand.provider) return false
+  return paths.length > 0 ? paths.includes(strand.path) : isLinkStrand(strand)
+}
 
 /** Her grants at one vault, newest first. @param {Session} session @param {string} provider */
 export const grantsAt = async (session, provider) => (await listedAt(session, provider)).grants
 
-/** As grantsAt, with those beside them that this wallet cannot read. @param {Session} session @param {string} provider */
+/** Like grantsAt, but also returns the grants that this wallet cannot read. @param {Session} session @param {string} provider */
 export async function listedAt(session, provider) {
-  const { grants: listed } = await (await gateOf(session, provider)).holder()
+  const gate = await gateOf(session, provider)
+  const { grants: listed } = await gate.holder()
   const noted = session.store.get('ends') ?? {}
   const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, noted)))
-  const others = await Promise.all(listed.filter((_, i) => !all[i]).map((held) => unreadableOf(session, provider, held)))
-  return {
-    grants: keepEnds(session, link(all.filter((grant) => grant !== undefined))),
-    unreadable: others.filter((grant) => grant !== undefined),
-  }
+  const rejected = listed.filter((_, i) => !all[i])
+  const unreadable = await Promise.all(rejected.map((held) => unreadableOf(session, provider, held)))
+
+  const grants = link(all.filter((grant) => grant !== undefined))
+  keepEnds(session, grants)
+  return { grants, unreadable: unreadable.filter((grant) => grant !== undefined) }
 }
 
-/**
- * Notes the ends of grants in this browser until they expire, in case a vault should list one as live again.
- * @param {Session} session
+/** Updates this browser's cache of grants and their ends. An end is stored until the grant expires, in case a vault lists it as live again. @param {Session} session
  * @param {Permit[]} grants
  */
 export function keepEnds(session, grants) {
-  const [noted, now] = [session.store.get('ends') ?? {}, session.now()]
-  const added = grants.flatMap(({ name, end, content: { exp } }) => end && exp > now && !noted[name]
-    ? [[name, { event: end.event, iat: end.iat, provider: end.provider, successor: end.successor, exp }]]
-    : [])
-  if (added.length > 0)
-    session.store.set('ends', Object.fromEntries([...Object.entries(noted).filter(([, { exp }]) => exp > now), ...added]))
-  keepGrants(session, grants.filter(({ ended }) => !ended))
+  const noted = session.store.get('ends') ?? {}
+  const now = session.now()
+
+  const added = []
+  for (const { name, end, content } of grants) {
+    if (!end || content.exp <= now || noted[name]) continue
+    const { event, iat, provider, successor } = end
+    added.push([name, { event, iat, provider, successor, exp: content.exp }])
+  }
+  if (added.length > 0) {
+    const unexpired = Object.entries(noted).filter(([, { exp }]) => exp > now)
+    session.store.set('ends', Object.fromEntries([...unexpired, ...added]))
+  }
+
+  const open = grants.filter(({ ended }) => !ended)
+  keepGrants(session, open)
   noteCoalitions(session, grants)
   return grants
 }
 
-/** The id of a strand with her answer ends like its coalition's. Only a grant tells such an id from one that she has typed.
- * @param {Session} session @param {Grant[]} grants */
+/** Stores the last letters of the coalitions that have grants. The id of a strand with an answer ends in them, which tells it from an id that the holder has typed. @param {Session} session @param {Grant[]} grants */
 function noteCoalitions(session, grants) {
   const ends = grants.filter(({ content }) => content.terms?.uri.endsWith('/.well-known/dcann-questions'))
     .map(({ content }) => content.grantee.id.slice(-6))
-  if (ends.length > 0) session.store.set('coalitions', [...new Set([...(session.store.get('coalitions') ?? []), ...ends])])
+  if (ends.length === 0) return
+
+  const stored = session.store.get('coalitions') ?? []
+  session.store.set('coalitions', [...new Set([...stored, ...ends])])
 }
 
 /** Whether these are the last letters of a coalition that the open passport has answered. @param {string} end */
-export const isCoalitionEnd = (end) => Boolean(new Store(new Store('settings').get('passport')).get('coalitions')?.includes(end))
+export function isCoalitionEnd(end) {
+  const passport = new Store('settings').get('passport')
+  const stored = new Store(passport).get('coalitions') ?? []
+  return stored.includes(end)
+}
 
-const mostKept = 500 // the browser's storage is small
-
-/** Keeps her newest grants in this browser. After a vault's death, she can then give them successors.
- * @param {Session} session @param {Grant[]} grants */
+/** Caches the newest grants in this browser, so that they can get successors if their vault is lost. @param {Session} session @param {Grant[]} grants */
 function keepGrants(session, grants) {
   if (grants.length === 0) return
-  const [kept, noted] = [session.store.get('grants') ?? {}, session.store.get('ends') ?? {}]
+  const kept = session.store.get('grants') ?? {}
+  const noted = session.store.get('ends') ?? {}
   const added = grants.filter(({ name }) => !kept[name])
     .map(({ name, text, content: { iat, exp } }) => /** @type {const} */ ([name, { text, iat, exp }]))
   if (added.length === 0) return
+
   const live = [...Object.entries(kept), ...added].filter(([name, { exp }]) => exp > session.now() && !noted[name])
-  session.store.set('grants', Object.fromEntries(live.sort(([, a], [, b]) => b.iat - a.iat).slice(0, mostKept)))
+  live.sort(([, a], [, b]) => b.iat - a.iat)
+  session.store.set('grants', Object.fromEntries(live.slice(0, mostKept)))
 }
 
-/**
- * A grant that a vault lists, unless she has not signed it. Otherwise a vault could make one up, and have her sign its successor.
- * If it is alive after its end, the end is repeated.
- * @param {Session} session
+/** Verifies a grant that a vault lists. Returns undefined unless the holder has signed it, since a vault could otherwise invent a grant and get its successor signed. A grant that is listed as live after its end is ended again. @param {Session} session
  * @param {string} provider
  * @param {Held} held
  * @param {Record<string, Permit['end']>} noted the ends that this browser has seen
@@ -110,17 +127,22 @@ function keepGrants(session, grants) {
 export async function permitOf(session, provider, { grant: text, status, receipt }, noted) {
   const grant = await hers(session, text).catch(() => undefined)
   if (grant?.content.aud !== provider) return undefined
-  const end = noted[grant.name] ?? (receipt ? await provedEnd(session, provider, grant.name, receipt) : undefined)
+
+  let end = noted[grant.name]
+  if (!end && receipt) end = await provedEnd(session, provider, grant.name, receipt)
+
   const permit = { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] }
-  if (assess(session, permit).status === 'disputed') await endAgain(session, permit).catch(() => {}) // it stays disputed
+  assess(session, permit)
+  if (permit.status === 'disputed') await endAgain(session, permit).catch(() => {}) // on failure it stays disputed
   return /** @type {Permit} */ (permit)
 }
 
 /** Repeats the end of a grant, and touches no other. @param {Session} session @param {Permit} grant */
 async function endAgain(session, grant) {
   const { provider: aud, successor: name } = grant.end ?? {}
+  const successor = aud && name ? { name, content: { aud } } : undefined
   try {
-    await end(session, grant, aud && name ? { name, content: { aud } } : undefined)
+    await end(session, grant, successor)
   } catch (error) {
     // A vault refuses to name a successor that it has lost. The old grant must end all the same.
     if (!name || !(error instanceof Refusal) || !['conflict', 'not-found'].includes(error.reason)) throw error
@@ -128,7 +150,7 @@ async function endAgain(session, grant) {
   }
 }
 
-/** @param {Session} session @param {string} text */
+/** Parses a grant, and throws unless a key of this passport has signed it. @param {Session} session @param {string} text */
 const hers = (session, text) =>
   remember(session, text, Infinity, async () => {
     const grant = await readGrant(text)
@@ -136,16 +158,18 @@ const hers = (session, text) =>
     return { ...grant, key }
   })
 
-/** Sets successors and replaced, and returns the grants newest first. @param {Permit[]} grants */
+/** Sets `successors` and `replaced` of each grant, and returns the grants newest first. @param {Permit[]} grants */
 export function link(grants) {
-  const byName = new Map(grants.map((grant) => [grant.name, Object.assign(grant, { successors: /** @type {Permit[]} */ ([]) })]))
-  for (const grant of byName.values()) (grant.replaced = byName.get(grant.content.replaces ?? ''))?.successors.push(grant)
+  const byName = new Map(grants.map((grant) => [grant.name, grant]))
+  for (const grant of grants) grant.successors = []
+  for (const grant of byName.values()) {
+    grant.replaced = byName.get(grant.content.replaces ?? '')
+    grant.replaced?.successors.push(grant)
+  }
   return [...byName.values()].sort((a, b) => b.content.iat - a.content.iat || b.successors.length - a.successors.length)
 }
 
-/**
- * Sets status, ended and movable.
- * @param {Session} session
+/** Recomputes the members of a grant that describe its status. @param {Session} session
  * @param {Permit} grant
  * @param {Pick<Facts, 'provider' | 'company'>} [parties] those that are proved
  */
@@ -154,7 +178,9 @@ function assess(session, grant, parties) {
   const passport = { keys: session.record.keys, strands: session.strands.map((d) => d.strand) }
   const { status, disputed, movable } = judge(grant, { now: session.now(), held, end: end?.event, key, ...passport, ...parties })
   grant.superseded = status === 'revoked' && session.store.get('superseded')?.includes(grant.name)
-  return Object.assign(grant, { status: disputed ? 'disputed' : status, ended: isFinal(status) && !disputed, movable })
+  grant.status = disputed ? 'disputed' : status
+  grant.ended = isFinal(status) && !disputed
+  grant.movable = movable
 }
 
 /** The grants at all her vaults, newest first, without the names of companies. Silent vaults are as in atEachVault.
@@ -165,25 +191,28 @@ export async function allGrants(session) {
   return { grants, unreadable: results.flatMap((listed) => listed.unreadable), unreached, former }
 }
 
-/**
- * Proves the companies of grants. That gives their names, and tells if one was suspended or sold.
- * @param {Session} session
+/** Looks up the companies of grants. It sets their names, and updates the status if one was suspended or sold. @param {Session} session
  * @param {Permit[]} grants
  */
 export async function describe(session, grants) {
   const proved = (/** @type {string} */ id) => party(session, id).catch(() => undefined)
-  for (let at = 0; at < grants.length; at += 50)
-    await Promise.all(grants.slice(at, at + 50).map(async (grant) => {
+
+  /** @param {Permit} grant */
+  async function describeOne(grant) {
       const { content } = grant
       const company = isOpen(content) ? undefined : await proved(content.grantee.id)
       const provider = await proved(content.aud)
       grant.company = company?.record?.name ?? content.grantee.id
       assess(session, grant, { provider, company })
-    }))
+  }
+
+  for (let start = 0; start < grants.length; start += batchSize) {
+    await Promise.all(grants.slice(start, start + batchSize).map(describeOne))
+  }
   return grants
 }
 
-/** As allGrants, with all of them described. @param {Session} session */
+/** Like allGrants, with the companies looked up. @param {Session} session */
 export async function listGrants(session) {
   const all = await allGrants(session)
   await describe(session, all.grants)
@@ -200,13 +229,17 @@ export async function listGrants(session) {
 export async function give(session, signer, draft, note) {
   const grant = await signGrant(signer, draft)
   note?.(grant)
-  await (await gateOf(session, draft.aud)).deposit(grant)
+
+  const gate = await gateOf(session, draft.aud)
+  await gate.deposit(grant)
+
   keepGrants(session, [grant])
   noteCoalitions(session, [grant])
   return grant
 }
 
-export const longestWay = 86400 // seconds for which a deposit counts as on its way; a gate's clock may differ
+/** How long an unanswered deposit may still arrive. It is generous, since a gate's clock may differ. */
+export const longestWay = 86400
 
 /** Whether an error is a gate's final refusal. @param {{ status: number, reason: string }} error */
 const isRefused = ({ status, reason }) => status < 500 && !['unreachable', 'unauthorised', 'rate-limited'].includes(reason)
@@ -215,15 +248,18 @@ const isRefused = ({ status, reason }) => status < 500 && !['unreachable', 'unau
  * @param {Session} session @param {string} text */
 export async function depositAgain(session, text) {
   const grant = await readGrant(text)
-  await (await gateOf(session, grant.content.aud)).deposit(grant).catch((error) => {
+  const gate = await gateOf(session, grant.content.aud)
+  await gate.deposit(grant).catch((error) => {
     if (!isRefused(error)) throw error
   })
 }
 
-/** Notes the successor that is about to be deposited. Without one, it forgets the note.
- * @param {Session} session @param {Permit} old @param {Grant} [next] */
+/** Records the successor that is about to be deposited. Without `next`, it clears the record. @param {Session} session @param {Permit} old @param {Grant} [next] */
 function noteRenewal({ store }, old, next) {
-  const notes = { ...store.get('renewals'), [old.name]: next && { name: next.name, text: next.text, iat: next.content.iat } }
+  const notes = { ...store.get('renewals') }
+  if (next) notes[old.name] = { name: next.name, text: next.text, iat: next.content.iat }
+  else delete notes[old.name]
+
   if (Object.values(notes).some(Boolean)) store.set('renewals', notes)
   else store.remove('renewals')
 }
@@ -233,20 +269,23 @@ function noteRenewal({ store }, old, next) {
 async function settleRenewal(session, old) {
   const note = session.store.get('renewals')?.[old.name]
   if (!note) return undefined
+
   if (!old.successors.some(({ name }) => name === note.name)) {
     if (session.now() < note.iat + longestWay) await depositAgain(session, note.text)
-    old.successors.push(...(await grantsAt(session, old.content.aud)).filter(({ name }) => name === note.name))
+    const listed = await grantsAt(session, old.content.aud)
+    old.successors.push(...listed.filter(({ name }) => name === note.name))
   }
   noteRenewal(session, old)
   return old.successors.find(({ name }) => name === note.name)
 }
 
 /** Confirms a grant that a restored vault has paused. @param {Session} session @param {Permit} grant */
-export const confirmGrant = async (session, grant) => (await gateOf(session, grant.content.aud)).deposit(grant)
+export async function confirmGrant(session, grant) {
+  const gate = await gateOf(session, grant.content.aud)
+  return gate.deposit(grant)
+}
 
-/**
- * Has a gate end a grant.
- * @param {Session} session
+/** Ends one grant at its gate, and returns the content of the verified receipt. @param {Session} session
  * @param {Permit} grant
  * @param {{ name: string, content: { aud: string } }} [successor]
  */
@@ -254,14 +293,15 @@ async function end(session, grant, successor) {
   const gate = await gateOf(session, grant.content.aud)
   const receipt = await gate.revoke(grant.name, successor)
   if (!(await isSignedBy(session, grant.content.aud, receipt))) throw new Problem('error.grant.unsigned')
-  keepEnds(session, [Object.assign(grant, { end: receipt.content, held: receipt.content.event })])
+
+  grant.end = receipt.content
+  grant.held = receipt.content.event
+  keepEnds(session, [grant])
   assess(session, grant)
   return receipt.content
 }
 
-/**
- * Ends a grant for good, all that have succeeded it, and those before it that an interrupted renewal or move has left.
- * @param {Session} session
+/** Revokes a grant with all its successors, and with any predecessor that an interrupted renewal or move has left live. @param {Session} session
  * @param {Permit} grant
  */
 export async function revoke(session, grant) {
@@ -273,13 +313,14 @@ export async function revoke(session, grant) {
 async function revokeLine(session, grant) {
   const { provider, successor } = grant.ended && grant.end ? grant.end : await end(session, grant)
   await settleRenewal(session, grant)
+
   let next = grant.successors
-  if (provider && !next.some((g) => g.name === successor)) { // another tab or device has signed it since
+  if (provider && !next.some(({ name }) => name === successor)) { // another tab or device has signed it since
     const { grants, unreadable } = await listedAt(session, provider)
-    next = [...next, ...grants.filter((g) => g.content.replaces === grant.name)]
+    next = [...next, ...grants.filter(({ content }) => content.replaces === grant.name)]
     if (unreadable.some(({ name }) => name === successor)) await revokeByName(session, { provider, name: successor })
   }
-  for (const g of next) await revokeLine(session, g)
+  for (const later of next) await revokeLine(session, later)
 }
 
 /** @param {Permit} old */
@@ -302,10 +343,7 @@ export async function revokeAll(session, grants) {
   }
 }
 
-/**
- * Ends the grants of a place that a strand has left without its vault. One with a successor is replaced by it. One that had
- * ended otherwise, as by a revocation after her copy was made, takes its successor along.
- * @param {Session} session
+/** Ends the grants that stayed behind when a strand moved from an unreachable vault. A grant with a successor is replaced by it. If a grant was revoked meanwhile, its successor is revoked too. @param {Session} session
  * @param {Permit[]} grants
  * @param {Permit[]} later those at the vault to which the strand went
  */
@@ -313,7 +351,8 @@ export async function endLeft(session, grants, later) {
   const successors = Map.groupBy(later, (grant) => grant.content.replaces)
   for (const grant of grants) {
     grant.successors = successors.get(grant.name) ?? []
-    if (!grant.ended) await end(session, grant, grant.successors.find(({ status }) => status !== 'revoked'))
+    const successor = grant.successors.find(({ status }) => status !== 'revoked')
+    if (!grant.ended) await end(session, grant, successor)
     await revokeStrays(session, grant)
   }
 }
@@ -333,43 +372,55 @@ export async function succeed(session, old, signer, { life, ...changes } = {}) {
   const { exp, ok } = expiry(old.content, draft.iat, life)
   if (!ok) throw new Refusal('expired', `grant ${old.name} has expired`)
   draft.exp = exp
+
   await settleRenewal(session, old)
-  const next = () => nextStep(old.end, draft, successorsOf(old))
-  const first = next()
-  let { name } = first // none after stop, so that the old grant is revoked
-  if (first.step === 'deposit') {
-    const note = (/** @type {Grant} */ signed) => draft.aud === old.content.aud && noteRenewal(session, old, signed)
-    const deposited = await give(session, signer, draft, note).catch((error) => {
-      if (isRefused(error)) noteRenewal(session, old)
-      throw error
-    })
-    const given = { ...deposited, key: signer.key.multikey, held: 'live' }
-    noteRenewal(session, old)
-    old.successors.push({ ...given, ended: false, status: 'live', movable: true, company: '', successors: [] })
-    name = given.name
-  }
-  if (!old.end) await end(session, old, old.successors.find((g) => g.name === name))
+  const next = nextStep(old.end, draft, successorsOf(old))
+  const name = next.step === 'deposit' ? await depositSuccessor(session, old, signer, draft) : next.name
+
+  // After the step "stop" there is no replacement, so the old grant is revoked.
+  const replacement = old.successors.find((g) => g.name === name)
+  if (!old.end) await end(session, old, replacement)
   await revokeStrays(session, old)
-  const outcome = next()
+
+  const outcome = nextStep(old.end, draft, successorsOf(old))
   const successor = old.successors.find((g) => g.name === outcome.name)
   if (!successor) throw new Problem('error.grant.changed')
   return successor
 }
 
-/** The life that she gave at first, in seconds. A move shortens that of a successor. @param {Permit} grant @returns {number} */
-export const firstLife = (grant) =>
-  grant.replaced ? firstLife(grant.replaced) : Math.max(1, Math.floor((grant.content.exp - grant.content.iat) / day)) * day
+/** Signs and deposits a draft, adds it to the successors of the old grant, and returns its name. @param {Session} session @param {Permit} old @param {Signer} signer @param {Draft} draft */
+async function depositSuccessor(session, old, signer, draft) {
+  /** @param {Grant} signed */
+  function beforeSend(signed) {
+    if (draft.aud === old.content.aud) noteRenewal(session, old, signed)
+  }
 
-/**
- * Gives a grant a successor with the first life, from now on.
- * @param {Session} session
+  const deposited = await give(session, signer, draft, beforeSend).catch((error) => {
+    if (isRefused(error)) noteRenewal(session, old)
+    throw error
+  })
+  noteRenewal(session, old)
+
+  old.successors.push({ ...deposited, key: signer.key.multikey, held: 'live', ended: false, status: 'live', movable: true, company: '', successors: [] })
+  return deposited.name
+}
+
+/** The lifetime of the original grant in seconds, rounded to whole days. A move shortens that of a successor. @param {Permit} grant @returns {number} */
+export function firstLife(grant) {
+  if (grant.replaced) return firstLife(grant.replaced)
+  const days = Math.floor((grant.content.exp - grant.content.iat) / day)
+  return Math.max(1, days) * day
+}
+
+/** Replaces a grant with one that has the original lifetime, counted from now. @param {Session} session
  * @param {Permit} grant
  * @param {Signer} signer
  * @param {string[]} [links] if it shows some
  */
 export const renew = (session, grant, signer, links) =>
   session.exclusive('grant', async () => {
-    const present = (await grantsAt(session, grant.content.aud)).find((g) => g.name === grant.name)
+    const listed = await grantsAt(session, grant.content.aud)
+    const present = listed.find(({ name }) => name === grant.name)
     if (!present) throw new Problem('error.grant.changed')
     return succeed(session, present, signer, { life: firstLife(grant), links })
   })

@@ -1,4 +1,5 @@
-// One place of a strand, with her session at its gate.
+// A place is where a vault stores the files of one strand. This class wraps the gate's operations on it, for moves,
+// backups and deletions.
 import { toHex } from '../../../../../registry/client/js/bytes.js'
 import { sha256Of } from '../../../../../registry/client/js/digest.js'
 import { Files, Refusal } from '../../../../../registry/client/js/index.js'
@@ -11,6 +12,8 @@ import { keepsNoDeleted } from './vaults.js'
 /** @import { Deleted, GateSession, PlaceRequest } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
+const maxProbes = 16 // files that are tried to tell a lost file from an outage
+
 /** @type {(error: unknown, reason: string) => boolean} */
 export const refusedAs = (error, reason) => error instanceof Refusal && error.reason === reason
 
@@ -20,11 +23,13 @@ const isInternal = (error) => error instanceof Refusal && error.status === 500
 /** The SHA-256 as listings have it. @param {Blob} content @returns {Promise<string>} */
 export const digestOf = async (content) => toHex(await sha256Of(content))
 
-/** Tells later whether a place still has the same files. @param {Item[]} files */
-export const fingerprint = (files) => digestOf(new Blob(
-  files.map(({ name, size, sha256, modified }) => JSON.stringify([name, size, sha256 ?? modified])).sort()))
+/** A digest of a listing, which shows later whether the files have changed. @param {Item[]} files */
+export function fingerprint(files) {
+  const lines = files.map(({ name, size, sha256, modified }) => JSON.stringify([name, size, sha256 ?? modified]))
+  return digestOf(new Blob(lines.sort()))
+}
 
-/** What a vault needs for some files. @param {Item[]} files */
+/** The space that a vault needs for some files. @param {Item[]} files */
 export const roomFor = (files) => ({
   files: files.length,
   bytes: files.reduce((sum, file) => sum + Math.max(file.size, 0), 0),
@@ -34,7 +39,9 @@ export const roomFor = (files) => ({
 export class Place {
   /** @param {Session} session @param {Strand} strand */
   static async open(session, strand) {
-    return new Place(strand, await gateOf(session, strand.provider), await nameOf(session, strand.provider))
+    const gate = await gateOf(session, strand.provider)
+    const vault = await nameOf(session, strand.provider)
+    return new Place(strand, gate, vault)
   }
 
   /** @param {Strand} strand @param {GateSession} gate @param {string} vault the provider's name in the registry */
@@ -42,44 +49,48 @@ export class Place {
     this.strand = strand
     this.gate = gate
     this.vault = vault
+    /** How a move refers to this place, as its source or target. */
     this.end = { provider: strand.provider, path: strand.path }
     this.files = new Files(gate, strand.path)
     this.keepsMoves = gate.gate.has('moves')
     this.keepsNoDeleted = keepsNoDeleted(gate)
   }
 
-  /** What the gate says of the place, if it has it. */
+  /** The gate's entry for the place, or undefined if it has none. */
   async state() {
-    return (await this.gate.places()).find(({ id, path }) => id === this.strand.id && path === this.strand.path)
+    const places = await this.gate.places()
+    return places.find(({ id, path }) => id === this.strand.id && path === this.strand.path)
   }
 
-  /** Tells the gate of a step of a move. An earlier gate keeps none. @param {PlaceRequest} step */
+  /** Records a step of a move at the gate, if the gate supports that. @param {PlaceRequest} step */
   async tell(step) {
     if (this.keepsMoves) await this.gate.place(this.strand.id, { path: this.strand.path, ...step })
   }
 
-  /** It refuses a list that is not whole, since a move ends with a deletion. */
+  /** Lists the files. It throws if the list is incomplete, since a move ends with a deletion. */
   async list() {
     const { files, omitted } = await this.files.list()
     if (omitted > 0) throw new Problem('error.move.omitted', { count: omitted })
     return files
   }
 
-  /** Whether the gate says that it may have lost files: one of these is damaged, or its store has gone back. An upstream
-   * without any file may not be mounted.
-   * @param {Item[]} files */
+  /** Whether the gate may have lost files: one is damaged, or its store was rolled back. @param {Item[]} files */
   async lossy(files) {
-    if (this.keepsNoDeleted && files.length === 0) return true
-    return files.some((file) => file.damaged) || Boolean((await this.gate.holder()).lost?.length)
+    if (this.keepsNoDeleted && files.length === 0) return true // its upstream storage may not be mounted
+    if (files.some((file) => file.damaged)) return true
+
+    const { lost } = await this.gate.holder()
+    return Boolean(lost?.length)
   }
 
   /** Its deleted files, oldest first. It is undefined if the gate does not keep or serve them. */
   async deletedFiles() {
     if (!this.keepsMoves || this.keepsNoDeleted) return undefined
-    return (await this.gate.deleted()).filter(({ name, path }) => name && path === this.strand.path)
+    const deleted = await this.gate.deleted()
+    return deleted.filter(({ name, path }) => name && path === this.strand.path)
   }
 
-  /** A listed file. One that is shorter than listed is damaged, which an earlier gate lets pass. @param {Item} file */
+  /** Downloads a listed file. It checks the size, since an older gate does not detect a truncated file. @param {Item} file */
   async read({ name, size, sha256 }) {
     const { content } = await this.files.get(name)
     if (!sha256 && content.size < size) throw new Refusal('damaged', `${name} has ${content.size} bytes: expected ${size}`)
@@ -93,18 +104,28 @@ export class Place {
    */
   async lacksOnly(error, file, all) {
     if (!isInternal(error) || this.gate.gate.has('digests')) return false
-    for (const { name } of all.toSorted((a, b) => a.size - b.size).slice(0, 16))
-      if (await this.files.get(name).catch(() => false)) return this.files.get(file.name).then(() => false, isInternal)
+
+    const smallest = all.toSorted((a, b) => a.size - b.size).slice(0, maxProbes)
+    for (const { name } of smallest) {
+      const served = await this.files.get(name).catch(() => undefined)
+      if (!served) continue
+      try {
+        await this.files.get(file.name)
+        return false
+      } catch (secondError) {
+        return isInternal(secondError)
+      }
+    }
     return false
   }
 
   /** The SHA-256 of a listed file. It reads the file unless the gate itself stores it and knows its digest. @param {Item} file */
   async digest(file) {
-    return file.sha256 && !this.keepsNoDeleted ? file.sha256 : digestOf(await this.read(file))
+    if (file.sha256 && !this.keepsNoDeleted) return file.sha256
+    return digestOf(await this.read(file))
   }
 
-  /** Stores a copy under its exact name. The reason damaged is left to the file that was read.
-   * @param {string} name @param {Blob} content @param {{ isNew: boolean, modified?: Date }} options */
+  /** Uploads a file under its exact name. A "damaged" refusal becomes a Problem, so that callers do not blame the source. @param {string} name @param {Blob} content @param {{ isNew: boolean, modified?: Date }} options */
   async store(name, content, options) {
     try {
       await this.files.put(name, content, { ...options, exact: true })
@@ -113,10 +134,10 @@ export class Place {
     }
   }
 
-  /** Brings the place back if it is deleted, and returns whether it has.
-   * @param {(gone: Deleted) => boolean} [only] */
+  /** Restores the place if it is deleted, and returns whether it did. @param {(gone: Deleted) => boolean} [only] */
   async reopen(only = () => true) {
-    const gone = (await this.gate.deleted()).findLast(({ name, path }) => !name && path === this.strand.path)
+    const deleted = await this.gate.deleted()
+    const gone = deleted.findLast(({ name, path }) => !name && path === this.strand.path)
     if (!gone || !only(gone)) return false
     await this.gate.undelete(gone.id)
     return true

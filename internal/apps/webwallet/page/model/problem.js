@@ -1,6 +1,6 @@
-// Errors that the wallet has words for.
+// Errors that are shown to the user.
 
-/** An error whose words are a text of texts/. */
+/** An error whose message is the key of a text in texts/. */
 export class Problem extends Error {
   /**
    * @param {string} key
@@ -19,8 +19,10 @@ export class Problem extends Error {
  * Whether a server did not answer, so that the same request may work later.
  * @param {any} error
  */
-export const isOutage = (error) =>
-  (error instanceof TypeError && /fetch|network|load failed/i.test(error.message)) || // browsers tell no more than this
-  error?.kind === 'unavailable' || // also a proxy's answer, whatever its status
-  error?.name === 'TimeoutError' ||
-  (error?.status >= 500 && error.kind !== 'unverifiable')
+export function isOutage(error) {
+  // Browsers report a network failure only in the message.
+  if (error instanceof TypeError && /fetch|network|load failed/i.test(error.message)) return true
+  if (error?.kind === 'unavailable') return true // also a proxy's answer, whatever its status
+  if (error?.name === 'TimeoutError') return true
+  return error?.status >= 500 && error.kind !== 'unverifiable'
+}

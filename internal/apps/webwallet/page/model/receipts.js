@@ -10,8 +10,10 @@ import { atEachVault, gateOf, isSignedBy, nameOf, wasSignedBy } from './parties.
 /** @typedef {Pick<ReceiptContent, 'iss' | 'grant' | 'event' | 'iat' | 'path' | 'file'>} Entry */
 /** @typedef {{ kind: 'forged' | 'void' | 'missing' | 'forked' | 'after-end', provider: string, grant?: string }} Fault */
 
-/** So many receipts are checked without being asked. More would keep a phone busy for long. */
+/** How many receipts are verified automatically. More would keep a phone busy for long. */
 export const checkedUnasked = 5000
+
+const clockSkewSeconds = 60
 
 /** The receipts of one vault. */
 class Source {
@@ -33,28 +35,51 @@ class Source {
     this.pages = pages
   }
 
+  /** Fetches and verifies the next page. */
   async read() {
-    const { session, provider } = this
+    const { provider } = this
     const { value: lines } = await this.pages.next()
     if (!lines) {
       this.done = true
       this.faults.push(...this.#chains.finish().map((fault) => ({ ...fault, provider })))
       return
     }
-    const receipts = await Promise.all(lines.map(async (line) => {
-      const receipt = await readReceipt(line.receipt).catch(() => undefined)
-      if (receipt && (await isSignedBy(session, provider, receipt))) return { receipt, counts: true }
-      return receipt && (await wasSignedBy(session, provider, receipt)) ? { receipt } : {}
-    }))
-    for (const { receipt, counts } of receipts) {
-      const fault = receipt && this.#chains.add(receipt) // a void one still fills its place in the chain
-      if (!counts) this.faults.push({ kind: receipt ? 'void' : 'forged', provider })
-      else if (fault) this.faults.push({ ...fault, provider })
-      if (receipt && counts) this.waiting.push(receipt)
+    const results = await Promise.all(lines.map((line) => this.#verify(line.receipt)))
+    for (const { receipt, isValid } of results) {
+      if (!receipt) {
+        this.faults.push({ kind: 'forged', provider })
+        continue
+      }
+      const fault = this.#chains.add(receipt) // a void one still fills its place in the chain
+      if (!isValid) {
+        this.faults.push({ kind: 'void', provider })
+        continue
+      }
+      if (fault) this.faults.push({ ...fault, provider })
+      this.waiting.push(receipt)
     }
+  }
+
+  /** Returns the receipt if the provider has signed it, and whether the key was valid at that time. @param {string} text */
+  async #verify(text) {
+    const receipt = await readReceipt(text).catch(() => undefined)
+    if (!receipt) return { isValid: false }
+    if (await isSignedBy(this.session, this.provider, receipt)) return { receipt, isValid: true }
+    if (await wasSignedBy(this.session, this.provider, receipt)) return { receipt, isValid: false }
+    return { isValid: false }
+  }
+
+  get needsPage() {
+    return !this.done && this.waiting.length === 0
+  }
+
+  /** The time of the next waiting receipt, or -1. */
+  get nextTime() {
+    return this.waiting[0]?.content.iat ?? -1
   }
 }
 
+/** Merges the receipts of all vaults into one list. */
 export class Ledger {
   /** @type {Entry[]} newest first. No unchecked receipt is newer than the last of them */
   entries = []
@@ -76,7 +101,8 @@ export class Ledger {
   static async open(session, each) {
     const ledger = new Ledger(session, each)
     const { results, unreached, former } = await atEachVault(session, async (provider) => {
-      const source = new Source(session, provider, (await gateOf(session, provider)).receipts())
+      const gate = await gateOf(session, provider)
+      const source = new Source(session, provider, gate.receipts())
       await source.read()
       return source
     })
@@ -104,12 +130,15 @@ export class Ledger {
 
   /** Whether the entries have all receipts since a time, in seconds. @param {number} time */
   reaches(time) {
-    return this.unreached.length === 0 && (this.done || (this.entries.at(-1)?.iat ?? Infinity) < time)
+    if (this.unreached.length > 0) return false
+    const oldest = this.entries.at(-1)?.iat ?? Infinity
+    return this.done || oldest < time
   }
 
   /** Adds a page or so of older entries. */
   more() {
-    return (this.#reading = this.#reading.then(() => this.#merge()))
+    this.#reading = this.#reading.then(() => this.#merge())
+    return this.#reading
   }
 
   /**
@@ -126,8 +155,7 @@ export class Ledger {
   }
 
   async #merge() {
-    const dry = (/** @type {Source} */ source) => !source.done && source.waiting.length === 0
-    for (const source of this.#sources.filter(dry)) {
+    for (const source of this.#sources.filter(({ needsPage }) => needsPage)) {
       try {
         await source.read()
       } catch (error) {
@@ -135,9 +163,10 @@ export class Ledger {
         this.unreached.push({ provider: source.provider, name: await nameOf(this.#session, source.provider), error })
       }
     }
-    while (!this.#sources.some(dry) && !this.done) {
-      const time = (/** @type {Source} */ source) => source.waiting[0]?.content.iat ?? -1
-      const receipt = /** @type {Receipt} */ (this.#sources.reduce((a, b) => (time(b) > time(a) ? b : a)).waiting.shift())
+    // It stops when a source runs out, since that source's next page may have the next receipt.
+    while (!this.done && !this.#sources.some(({ needsPage }) => needsPage)) {
+      const newest = this.#sources.reduce((a, b) => (b.nextTime > a.nextTime ? b : a))
+      const receipt = /** @type {Receipt} */ (newest.waiting.shift())
       const { iss, grant, event, iat, path, file } = receipt.content
       this.entries.push({ iss, grant, event, iat, path, file })
       if (isAccess(event)) this.accesses.set(grant, (this.accesses.get(grant) ?? 0) + 1)
@@ -146,8 +175,8 @@ export class Ledger {
   }
 }
 
-/** Whether only receipts tell what a grant has earned. @param {Permit} grant */
-export const paysForAccess = ({ content: { consideration: c } }) => c?.kind === 'money' && c.per === 'access'
+/** Whether a grant pays for each access, so that its earnings depend on the receipts. @param {Permit} grant */
+export const paysForAccess = ({ content }) => content.consideration?.kind === 'money' && content.consideration.per === 'access'
 
 /**
  * What grants have earned so far, by currency, in ten-thousandths. With partial, some accesses are not counted yet.
@@ -160,8 +189,11 @@ export function earned(grants, now, ledger) {
   const sums = new Map()
   for (const { name, content, end } of grants) {
     if (content.consideration?.kind !== 'money') continue
-    const amount = owed(content, { until: Math.min(now, end?.iat ?? now), accesses: ledger?.accesses.get(name) ?? 0 })
-    sums.set(content.consideration.currency, (sums.get(content.consideration.currency) ?? 0n) + amount)
+    const { currency } = content.consideration
+    const until = Math.min(now, end?.iat ?? now)
+    const accesses = ledger?.accesses.get(name) ?? 0
+    sums.set(currency, (sums.get(currency) ?? 0n) + owed(content, { until, accesses }))
   }
-  return { sums, partial: grants.some((grant) => paysForAccess(grant) && !ledger?.reaches(grant.content.iat - 60)) }
+  const partial = grants.some((grant) => paysForAccess(grant) && !ledger?.reaches(grant.content.iat - clockSkewSeconds))
+  return { sums, partial }
 }

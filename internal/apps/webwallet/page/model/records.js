@@ -1,4 +1,5 @@
-// Her records: the strands of each shape, and their files (docs/records.md).
+// Reads and writes the holder's records (docs/records.md). A shape is a type of record, such as "purchase". Its records
+// are stored as NDJSON files in the strands that have its class.
 import { parseName, parseRecords, shapes } from '../../../../../registry/client/js/shapes.js'
 import { gateOf } from './parties.js'
 import { Problem } from './problem.js'
@@ -16,6 +17,8 @@ import { addStrands, filesOf, strandOf } from './vaults.js'
 
 const readsAtOnce = 4
 const attempts = 5
+const byteOrderMark = [0xef, 0xbb, 0xbf]
+const newline = 0x0a
 
 const isAbsent = (/** @type {any} */ error) => error?.status === 404
 
@@ -35,21 +38,26 @@ export const usualVault = (session) => session.strands[0]?.strand.provider ?? se
 export async function findStrand(session, shape) {
   const hidden = strandsOf(session, shape).filter((strand) => strand.visibility !== 'public')
   const own = hidden.find((strand) => strand.id.startsWith(`records-${shape}`))
-  return own ?? (await listFiles(session, shape, hidden))[0]?.strand
+  if (own) return own
+
+  const files = await listFiles(session, shape, hidden)
+  return files[0]?.strand
 }
 
 /** @typedef {{ provider?: string, invitation?: string }} Home of new strands; by default usualVault */
 
 /** As ensureStrands, for one shape. @param {Session} session @param {string} shape @param {Home} [home] */
-export const ensureStrand = async (session, shape, home) => (await ensureStrands(session, [shape], home))[0]
+export async function ensureStrand(session, shape, home) {
+  const [strand] = await ensureStrands(session, [shape], home)
+  return strand
+}
 
-/**
- * As findStrand for each shape, and makes the missing strands with one operation. Those come last. It can be repeated.
- * @param {Session} session @param {string[]} wanted shapes @param {Home} [home]
+/** Finds the strand of each shape, and creates the missing ones with one operation. Those come last. It can be repeated. @param {Session} session @param {string[]} wanted shapes @param {Home} [home]
  */
 export async function ensureStrands(session, wanted, { provider = usualVault(session), invitation } = {}) {
   const found = await Promise.all(wanted.map((shape) => findStrand(session, shape)))
-  const missing = wanted.filter((_, i) => !found[i]).map((shape) => {
+  const missingShapes = wanted.filter((_, i) => !found[i])
+  const missing = missingShapes.map((shape) => {
     if (!provider) throw new Problem('error.form.vault')
     let id = `records-${shape}`
     for (let n = 2; strandOf(session, id); n++) id = `records-${shape}-${n}`
@@ -62,7 +70,9 @@ export async function ensureStrands(session, wanted, { provider = usualVault(ses
 /** The files in a folder of a strand. @param {Session} session @param {Strand} strand @param {string} folder without a slash */
 export async function listFolder(session, strand, folder) {
   try {
-    return (await (await filesOf(session, strand)).list(`${folder}/`)).files
+    const place = await filesOf(session, strand)
+    const { files } = await place.list(`${folder}/`)
+    return files
   } catch (error) {
     if (isAbsent(error)) return [] // an upstream has no folder before its first file
     throw error
@@ -76,9 +86,11 @@ export async function listFolder(session, strand, folder) {
  */
 export async function listFiles(session, shape, strands = strandsOf(session, shape)) {
   const lists = await Promise.all(strands.map(async (strand) => {
-    return (await listFolder(session, strand, shape)).flatMap(({ name, size, sha256 }) => {
+    const files = await listFolder(session, strand, shape)
+    return files.flatMap(({ name, size, sha256 }) => {
       const parts = parseName(name)
-      return parts ? [{ strand, name, size, sha256, shape, month: parts.month ?? '', source: parts.source ?? '' }] : []
+      if (!parts) return []
+      return [{ strand, name, size, sha256, shape, month: parts.month ?? '', source: parts.source ?? '' }]
     })
   }))
   return lists.flat().sort((a, b) => b.month.localeCompare(a.month) || a.source.localeCompare(b.source))
@@ -87,7 +99,8 @@ export async function listFiles(session, shape, strands = strandsOf(session, sha
 /** @param {Session} session @param {Location} file @returns undefined if there is no such file */
 async function fetchFile(session, { strand, name }) {
   try {
-    return await (await filesOf(session, strand)).get(name)
+    const place = await filesOf(session, strand)
+    return await place.get(name)
   } catch (error) {
     if (isAbsent(error)) return undefined
     throw error
@@ -103,15 +116,26 @@ function parse(name, text) {
 /** The valid records of a file, and the number of its bad lines. A file that is gone has none.
  * @param {Session} session @param {Location} file */
 export async function readFile(session, file) {
-  const content = (await fetchFile(session, file))?.content ?? new Blob()
-  return { ...parse(file.name, await content.text()), content }
+  const fetched = await fetchFile(session, file)
+  const content = fetched?.content ?? new Blob()
+  const text = await content.text()
+  return { ...parse(file.name, text), content }
 }
 
-/** Returns a filter for the files of one count. A company repeats an append after a time-out, and its records count once. */
+/** Returns a filter that drops the appended records that it has already seen. A company may repeat an append after a timeout. */
 export function withoutRepeats() {
   const seen = new Set()
-  return (/** @type {{ source: string }} */ { source }, /** @type {Entry[]} */ records) =>
-    (source.startsWith('added-') ? records.filter((record) => seen.size < seen.add(JSON.stringify(record)).size) : records)
+
+  /** @param {{ source: string }} file @param {Entry[]} records */
+  return function dropRepeats({ source }, records) {
+    if (!source.startsWith('added-')) return records
+    return records.filter((record) => {
+      const key = JSON.stringify(record)
+      if (seen.has(key)) return false
+      seen.add(key)
+      return true
+    })
+  }
 }
 
 /**
@@ -123,21 +147,43 @@ export function withoutRepeats() {
 export async function eachFile(files, task, { signal, onProgress } = {}) {
   /** @type {T[]} */
   const results = []
-  let [next, done, failed] = [0, 0, false]
-  const work = async () => {
-    while (next < files.length && !failed) {
-      signal?.throwIfAborted()
-      const at = next++
-      results[at] = await task(files[at])
-      onProgress?.(++done, files.length)
+  let next = 0
+  let done = 0
+  let failed = false
+
+  async function work() {
+    try {
+      while (next < files.length && !failed) {
+        signal?.throwIfAborted()
+        const at = next
+        next++
+        results[at] = await task(files[at])
+        done++
+        onProgress?.(done, files.length)
+      }
+    } catch (error) {
+      failed = true
+      throw error
     }
   }
-  const ends = await Promise.allSettled(Array.from({ length: readsAtOnce }, () => work().catch((error) => {
-    failed = true
-    throw error
-  })))
-  for (const end of ends) if (end.status === 'rejected') throw end.reason
+
+  const workers = Array.from({ length: readsAtOnce }, work)
+  const outcomes = await Promise.allSettled(workers)
+  const failure = outcomes.find((outcome) => outcome.status === 'rejected')
+  if (failure) throw failure.reason
   return results
+}
+
+/** Splits bytes into lines, after a byte order mark if there is one. @param {Uint8Array<ArrayBuffer>} bytes */
+function* splitLines(bytes) {
+  const hasMark = byteOrderMark.every((byte, i) => bytes[i] === byte)
+  let start = hasMark ? byteOrderMark.length : 0
+  while (start < bytes.length) {
+    let end = bytes.indexOf(newline, start)
+    if (end < 0) end = bytes.length
+    yield bytes.subarray(start, end)
+    start = end + 1
+  }
 }
 
 /**
@@ -150,44 +196,44 @@ export function rewrite(name, bytes, edit) {
   const lines = new Map()
   const badLines = []
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
-  for (let from = bytes.subarray(0, 3).join() === '239,187,191' ? 3 : 0; from < bytes.length;) {
-    const end = bytes.indexOf(0x0a, from)
-    const line = bytes.subarray(from, end < 0 ? bytes.length : end)
+  for (const line of splitLines(bytes)) {
     const { records, bad } = parse(name, decoder.decode(line))
     if (records.length > 0) lines.set(records[0], line)
     else if (bad > 0) badLines.push(line)
-    from += line.length + 1
   }
   const before = [...lines.keys()]
   const after = edit([...before])
-  if (after.length === before.length && after.every((record, i) => record === before[i])) return undefined
+  const unchanged = after.length === before.length && after.every((record, i) => record === before[i])
+  if (unchanged) return undefined
+
   const all = [...after.map((record) => lines.get(record) ?? JSON.stringify(record)), ...badLines]
   return new Blob(all.flatMap((line) => [line, '\n']), { type: 'application/x-ndjson' })
 }
 
-/**
- * Stores what edit makes of a file's records (see rewrite). It makes a missing file, and deletes one that has no line left.
- * If another device writes meanwhile, edit runs again on what that has stored.
- * @param {Session} session @param {Location} file @param {(records: Entry[]) => Entry[]} edit
+/** Applies `edit` to the records of a file, and stores the result. It creates a missing file, and deletes one that has no line left. If another device writes meanwhile, `edit` runs again on the new content. @param {Session} session @param {Location} file @param {(records: Entry[]) => Entry[]} edit
  */
 export async function changeFile(session, file, edit) {
   const place = await filesOf(session, file.strand)
   for (let attempt = 1; ; attempt++) {
     const old = await fetchFile(session, file)
-    const content = rewrite(file.name, new Uint8Array((await old?.content.arrayBuffer()) ?? []), edit)
+    const bytes = old ? new Uint8Array(await old.content.arrayBuffer()) : new Uint8Array()
+    const content = rewrite(file.name, bytes, edit)
+    if (!content) return
+
     try {
-      if (content?.size === 0) await place.delete(file.name, { ifMatch: old?.version })
-      else if (content) await place.put(file.name, content, { isNew: !old, ifMatch: old?.version })
+      if (content.size === 0) await place.delete(file.name, { ifMatch: old?.version })
+      else await place.put(file.name, content, { isNew: !old, ifMatch: old?.version })
       return
     } catch (error) {
-      if (/** @type {any} */ (error).reason !== 'precondition' && !(old && isAbsent(error))) throw error
+      const changedMeanwhile = /** @type {any} */ (error).reason === 'precondition'
+      const deletedMeanwhile = old !== undefined && isAbsent(error)
+      if (!changedMeanwhile && !deletedMeanwhile) throw error
       if (attempt === attempts) throw new Problem('error.folder.changed', {}, { cause: error })
     }
   }
 }
 
-/** An edit that takes out one record. Another with the same id stays, since nothing makes a writer keep ids apart.
- * @param {Entry[]} records @param {Entry} gone */
+/** Returns the records without one of them. Others with the same id stay, since ids need not be unique. @param {Entry[]} records @param {Entry} gone */
 export function without(records, gone) {
   const at = records.findIndex((record) => record.id === gone.id && JSON.stringify(record) === JSON.stringify(gone))
   return records.filter((_, i) => i !== at)
@@ -195,7 +241,8 @@ export function without(records, gone) {
 
 /** Deletes a file with all its lines. It can be repeated. @param {Session} session @param {Location} file */
 export async function deleteFile(session, { strand, name }) {
-  await (await filesOf(session, strand)).delete(name).catch((error) => {
+  const place = await filesOf(session, strand)
+  await place.delete(name).catch((error) => {
     if (!isAbsent(error)) throw error
   })
 }
@@ -204,6 +251,9 @@ export async function deleteFile(session, { strand, name }) {
  * @param {Session} session @param {{ strand: Strand }[]} files */
 export async function keepsDeleted(session, files) {
   const providers = [...new Set(files.map((file) => file.strand.provider))]
-  const all = await Promise.all(providers.map(async (provider) => (await gateOf(session, provider)).gate.metadata()))
+  const all = await Promise.all(providers.map(async (provider) => {
+    const { gate } = await gateOf(session, provider)
+    return gate.metadata()
+  }))
   return all.every((metadata) => metadata.dcann_features?.includes('deleted'))
 }

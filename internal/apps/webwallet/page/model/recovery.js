@@ -1,4 +1,4 @@
-// What the key of the recovery sheet does: it makes a passport, lists a device, and undoes what a thief did.
+// The operations that the recovery sheet's key signs: creating a passport, adding a device, undoing a thief's changes.
 import {
   Draft, create, finishMove, newRecoveryKey, recover, undoable, update,
 } from '../../../../../registry/client/js/index.js'
@@ -13,50 +13,57 @@ import { Store } from './store.js'
 /** @import { Device } from './passkey.js' */
 /** @import { Passport } from './passport.js' */
 
+const timeoutMs = 12_000
+
+/** Throws unless a node of the country's registry answers. @param {Host} host @param {string} country */
+async function requireRegistry(host, country) {
+  try {
+    await host.withEachNode(() => host.registry(country).info({ signal: AbortSignal.timeout(timeoutMs) }), isOutage)
+  } catch (cause) {
+    if (isOutage(cause)) throw new Problem('error.registry.unavailable', {}, { cause })
+    throw cause
+  }
+}
+
 /**
  * Makes a passport that only its sheet owns. If she gives up before listDevice, it stays empty, and nothing is lost.
  * @param {Host} host
  * @param {string} country
  */
 export async function createPassport(host, country) {
-  const [list] = await Promise.all([
-    host.words(),
-    host.withEachNode(() => host.registry(country).info({ signal: AbortSignal.timeout(12_000) }), isOutage).catch((cause) => {
-      throw isOutage(cause) ? new Problem('error.registry.unavailable', {}, { cause }) : cause
-    }),
-  ])
+  const [list] = await Promise.all([host.words(), requireRegistry(host, country)])
   const { key, words } = await newRecoveryKey(list)
+
   const when = { iat: host.registry(country).now() }
   const operation = await create(key, country, { kind: 'passport', rotation: [key.multikey], keys: [], strands: [] }, [], when)
   await send(host, country, operation)
   return { id: operation.id, key, words }
 }
 
-/**
- * Reads a sheet, and checks it against its passport. A passport between two countries is brought to the new one
- * first, because nothing can change it before. With mended, the number on the sheet has a mistake.
- * @param {Host} host
+/** Reads a sheet, and checks it against its passport. A passport between two countries is first brought to the new one, because it cannot be changed before. `open` has the changes that the sheet can undo. `mended` is set if a typo in the sheet's identifier was corrected. @param {Host} host
  * @param {string | Uint8Array} source
  */
 export async function openSheet(host, source) {
   const sheet = readSheet(source, await host.words())
   const { key, passport: found } = await passportOf(host, sheet)
   const { id } = found
+
   let passport = found
   if (passport.closed && passport.to && passport.record.rotation.includes(key.multikey)) {
     await finishMove(key, { id, from: passport.country, to: passport.to }, host.registry)
     passport = await readPassport(host, id)
   }
   const open = undoableNow(host, passport, key)
-  if (open.length === 0) baseFor(passport, key) // says now, before a passkey is made, if the sheet is of no use
+  if (open.length === 0) baseFor(passport, key) // throws for a useless sheet, before a passkey is created
   return { key, passport, open, mended: id !== sheet.id }
 }
 
-/** @type {(host: Host, passport: Passport, key: Key) => Change[]} */
-const undoableNow = (host, passport, key) =>
-  passport.closed
-    ? []
-    : undoable(passport, key.multikey, (host.registry(passport.country).now() - passport.recoveryWindowSeconds) * 1000)
+/** The changes that a key can still undo. @param {Host} host @param {Passport} passport @param {Key} key @returns {Change[]} */
+function undoableNow(host, passport, key) {
+  if (passport.closed) return []
+  const windowStart = host.registry(passport.country).now() - passport.recoveryWindowSeconds
+  return undoable(passport, key.multikey, windowStart * 1000)
+}
 
 /**
  * The record that the sheet builds on. It throws if a registry would refuse that.
@@ -72,30 +79,37 @@ export function baseFor(passport, key, undo) {
   return record
 }
 
-/**
- * Lists a device in a passport, with one operation of the sheet's key. All changes that it does not undo become final.
- * @param {Host} host
+/** Adds a device to a passport, with one operation of the sheet's key. All changes that it does not undo become final. @param {Host} host
  * @param {Key} key
  * @param {Device} device
- * @param {{ seen?: string, undo?: Change, alone?: boolean }} choice seen is the head that she has looked at; undo the
- *   first change that was not hers; with alone, all other devices are taken out
+ * @param {object} choice
+ * @param {string} [choice.seen] the head of the history that the holder has reviewed
+ * @param {Change} [choice.undo] the first change to undo
+ * @param {boolean} [choice.alone] removes all other devices
  */
 export async function listDevice(host, key, device, { seen, undo, alone }) {
   const own = { rotation: device.rotation.multikey, auth: device.auth.multikey }
   const after = await commit(host, device.id, async (passport, when) => {
     // The sheet's signature would make readers accept the keys that the lost change has removed.
     if (!alone && passport.seq > 0 && (await awaitsRepair(host, device.id))) throw new Problem('error.repair.first')
-    const undone = !undo || passport.changes[undo.seq].undone
-    if (undone && passport.record.rotation.includes(own.rotation) && passport.status === 'active' && !passport.to) return
+
+    const nothingToUndo = !undo || passport.changes[undo.seq].undone
+    const isListed = passport.record.rotation.includes(own.rotation)
+    if (nothingToUndo && isListed && passport.status === 'active' && !passport.to) return undefined
+
+    // The passport may have changed since it was reviewed.
     const open = undoableNow(host, passport, key)
-    if (undo ? !open.some((c) => c.name === undo.name) : open.length > 0 && passport.head !== seen)
-      throw new Problem('error.sheet.changed')
+    if (undo && !open.some((c) => c.name === undo.name)) throw new Problem('error.sheet.changed')
+    if (!undo && open.length > 0 && passport.head !== seen) throw new Problem('error.sheet.changed')
+
     const draft = new Draft(baseFor(passport, key, undo), device.decoys)
-    const taken = passport.changes.flatMap((change) => change.record.keys.map((k) => k.id))
+    const taken = passport.changes.flatMap((change) => change.record.keys.map(({ id }) => id))
     const grant = grantKeyOf(device, draft.record).multikey
     draft.addDevice({ ...own, grant }, { after: alone ? key.multikey : undefined, taken })
     if (draft.record.strands.length === 0) await draft.pad()
-    return undo ? recover(key, passport, undo.name, draft.record, [], when) : update(key, passport, draft.record, [], when)
+
+    if (undo) return recover(key, passport, undo.name, draft.record, [], when)
+    return update(key, passport, draft.record, [], when)
   })
   const signed = after.changes.findLast((change) => change.signer === key.multikey)
   new Store(device.id).set('seen', signed?.seq) // she has just gone through the history

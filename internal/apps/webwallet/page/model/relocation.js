@@ -6,20 +6,20 @@ import { Problem, isOutage } from './problem.js'
 
 const step = 'move-country'
 const maxMoves = 4
+const timeoutMs = 12_000
 
-/** @param {Session} session */
+/** How many more times the passport can change its country. @param {Session} session */
 export const movesLeft = ({ passport }) => maxMoves - passport.changes.filter((c) => c.to && !c.undone).length
 
-/**
- * Signs the transfer. Once that is final there is no way back, so the other country must take passports now.
- * @param {Session} session
+/** Signs the transfer. A final transfer cannot be undone, so it first checks that the other country accepts passports. @param {Session} session
  * @param {string} to
  */
 export async function beginMove(session, to) {
   const { host } = session
-  const info = await host.withEachNode(() => host.registry(to).info({ signal: AbortSignal.timeout(12_000) }), isOutage)
-    .catch(() => undefined)
+  const fetchInfo = () => host.registry(to).info({ signal: AbortSignal.timeout(timeoutMs) })
+  const info = await host.withEachNode(fetchInfo, isOutage).catch(() => undefined)
   if (info?.country !== to || !info.federated) throw new Problem('error.move.recipient')
+
   await session.askPasskey()
   await session.operate(async (passport, when) => {
     if (passport.to === to || passport.country === to) return undefined
@@ -33,8 +33,11 @@ export async function beginMove(session, to) {
  * @param {Session} session
  * @returns {{ from: string, to: string } | undefined}
  */
-export const moveToEnd = ({ passport: { closed, country, to }, steps }) =>
-  closed && to ? { from: country, to } : steps.get(step)
+export function moveToEnd(session) {
+  const { closed, country, to } = session.passport
+  if (closed && to) return { from: country, to }
+  return session.steps.get(step)
+}
 
 /**
  * Brings a closed passport to its new country.
@@ -45,7 +48,9 @@ export const endMove = (session, move) =>
   session.exclusive(step, async () => {
     session.steps.begin(step, move)
     const { host, id, device, strands } = session
-    await host.withEachNode(() => finishMove(device.rotation, { id, ...move, disclosures: strands }, host.registry), isOutage)
+    const finish = () => finishMove(device.rotation, { id, ...move, disclosures: strands }, host.registry)
+    await host.withEachNode(finish, isOutage)
     session.steps.end(step)
-    await session.operate(async () => undefined) // waits until gates can see it
+
+    await session.operate(async () => undefined) // signs nothing, but waits until gates can see the move
   })

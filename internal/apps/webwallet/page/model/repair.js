@@ -1,4 +1,4 @@
-// Signs again what a restore of the registry has lost.
+// Signs again the changes that a registry has lost when it was restored from a backup. loss.js detects that.
 import { deactivate, recover, transfer, undoable, update } from '../../../../../registry/client/js/index.js'
 import { sameRecord } from './loss.js'
 import { send } from './passport.js'
@@ -8,15 +8,17 @@ import { setStrands } from './vaults.js'
 /** @import { Loss } from './loss.js' */
 /** @import { Session } from './session.js' */
 
-/**
- * The first change that this device can undo, and that she had undone or has not called hers.
- * @param {Session} session
+const firstPauseMs = 500
+const maxPauseMs = 16_000
+
+/** The first change that the repair must undo, if this device can: one that was already undone before the loss, or a later one that she has not confirmed. @param {Session} session
  * @param {Loss} loss
  */
 function firstUnwanted(session, { kept, from, resumed }) {
   if (!kept || resumed) return undefined
   const { passport, device, news } = session
-  const open = undoable(passport, device.rotation.multikey, (session.now() - passport.recoveryWindowSeconds) * 1000)
+  const windowStart = session.now() - passport.recoveryWindowSeconds
+  const open = undoable(passport, device.rotation.multikey, windowStart * 1000)
   return open.find((change) => (change.seq < from ? kept.undone.includes(change.seq) : news.includes(change)))
 }
 
@@ -41,39 +43,41 @@ export async function repair(session, shown) {
   const present = session.passport.record.strands.map((s) => s['...'])
   const disclosures = session.strands.filter((d) => !present.includes(d.digest))
 
-  await session.operate(async (passport, when) => {
-    const { loss, host, device: { rotation: key } } = session
+  /** @type {Parameters<Session['operate']>[0]} */
+  async function sign(passport, when) {
+    const { loss, host } = session
+    const key = session.device.rotation
     if (!loss) return undefined
     if (passport.head !== shown) throw new Problem('error.repair.changed')
 
     const undo = firstUnwanted(session, loss)
-    const restoring = await (undo
-      ? recover(key, passport, undo.name, loss.wanted, disclosures, when)
-      : update(key, passport, loss.wanted, disclosures, when))
+    const restoring = undo
+      ? await recover(key, passport, undo.name, loss.wanted, disclosures, when)
+      : await update(key, passport, loss.wanted, disclosures, when)
     if (!loss.end) return restoring
 
+    // A deactivation or transfer was lost too. It follows the restored record, if that differs from the registry's.
     const needsBoth = undo !== undefined || !sameRecord(loss.wanted, passport.record)
     if (needsBoth) await send(host, passport.country, restoring)
     const head = needsBoth ? restoring : passport
-    return loss.end === 'deactivate' ? deactivate(key, head, when) : transfer(key, head, loss.kept?.to ?? '', loss.wanted, when)
-  }, { repairs: true })
+    if (loss.end === 'deactivate') return deactivate(key, head, when)
+    return transfer(key, head, loss.kept?.to ?? '', loss.wanted, when)
+  }
+  await session.operate(sign, { repairs: true })
 
   const listed = disclosures.map((d) => d.strand).filter((strand) => strand.visibility === 'public')
   if (listed.length > 0 && session.state === 'active') await acceptAgain(session, listed)
 }
 
-/**
- * Has the vaults accept public strands again, since their statements were lost too. A gate repeats its refusal of the passport
- * for up to 20 seconds.
- * @param {Session} session
+/** Asks the vaults to accept public strands again, since their acceptances were lost too. It retries, because a gate caches its refusal of the passport for up to 20 seconds. @param {Session} session
  * @param {Parameters<typeof setStrands>[1]} strands
  */
 async function acceptAgain(session, strands) {
-  for (let pause = 500; ; pause *= 2) {
+  for (let pause = firstPauseMs; ; pause *= 2) {
     try {
       return await setStrands(session, strands, () => {})
     } catch (cause) {
-      if (pause > 16_000) throw new Problem('error.repair.unaccepted', {}, { cause })
+      if (pause > maxPauseMs) throw new Problem('error.repair.unaccepted', {}, { cause })
     }
     await new Promise((resolve) => setTimeout(resolve, pause))
   }

@@ -1,14 +1,29 @@
-// Finds her records, newest first, and reads only as many months as the rows that are shown need.
+// Searches the holder's records, newest first. It reads only as many months as it needs for the visible rows.
 import { eachFile } from './records.js'
 
 /** @import { Entry, RecordFile } from './records.js' */
 
-/** @typedef {{ record: Entry, file: RecordFile, repeats?: RecordFile[] }} Found repeats have the record too */
+/**
+ * @typedef {object} Found
+ * @property {Entry} record
+ * @property {RecordFile} file
+ * @property {RecordFile[]} [repeats] other files with the same record
+ */
 
 const monthsAtOnce = 4
 
 /** The date of a record, or its time. @param {string} shape @param {Entry} record @returns {string} */
-export const timeOf = (shape, record) => record[{ purchase: 'orderDate', transaction: 'bookingDate' }[shape] ?? 'endTime']
+export function timeOf(shape, record) {
+  if (shape === 'purchase') return record.orderDate
+  if (shape === 'transaction') return record.bookingDate
+  return record.endTime
+}
+
+/** @param {{ time: string }} a @param {{ time: string }} b */
+function newestFirst(a, b) {
+  if (a.time === b.time) return 0
+  return a.time < b.time ? 1 : -1
+}
 
 /** @type {Record<string, (record: Entry) => unknown[]>} */
 const searched = {
@@ -18,16 +33,19 @@ const searched = {
   viewing: (r) => [r.name],
 }
 
-/** Without case and accents, and with a decimal point for a comma. @param {string} text */
-const fold = (text) =>
-  (/[^ -~]/.test(text) ? text.normalize('NFKD').replace(/\p{M}/gu, '').replace(/ß/giu, 'ss').replaceAll('’', "'") : text)
-    .toLowerCase().replace(/(?<=\d),(?=\d)/g, '.')
+/** Removes case and accents, and turns a decimal comma into a point. @param {string} text */
+function fold(text) {
+  const isASCII = !/[^ -~]/.test(text)
+  if (!isASCII) text = text.normalize('NFKD').replace(/\p{M}/gu, '').replace(/ß/giu, 'ss').replaceAll('’', "'")
+  return text.toLowerCase().replace(/(?<=\d),(?=\d)/g, '.')
+}
 
-/** A test for the records that have every word of a query. @param {string} shape @param {string} query */
+/** Returns a predicate for the records that contain every word of a query. @param {string} shape @param {string} query */
 export function matcher(shape, query) {
   const words = fold(query).split(/\s+/).filter(Boolean)
   return (/** @type {Entry} */ record) => {
-    const text = words.length > 0 ? fold(searched[shape](record).join(' ')) : ''
+    if (words.length === 0) return true
+    const text = fold(searched[shape](record).join(' '))
     return words.every((word) => text.includes(word))
   }
 }
@@ -38,17 +56,23 @@ function foldRepeats(found) {
   const seen = new Map()
   return found.filter((item) => {
     if (!item.file.source.startsWith('added-')) return true
-    const text = JSON.stringify(item.record), repeats = seen.get(text)
-    if (repeats) repeats.push(item.file)
-    else seen.set(text, (item.repeats = []))
-    return !repeats
+
+    const key = JSON.stringify(item.record)
+    const repeats = seen.get(key)
+    if (repeats) {
+      repeats.push(item.file)
+      return false
+    }
+    item.repeats = []
+    seen.set(key, item.repeats)
+    return true
   })
 }
 
 export class Search {
   /** @type {Found[]} */
   found = []
-  /** The bad lines in the files that were read. */
+  /** The number of invalid lines in the files that were read. */
   bad = 0
   #months
   #query
@@ -60,7 +84,8 @@ export class Search {
    * @param {(file: RecordFile) => Promise<{ records: Entry[], bad: number }>} read
    */
   constructor(files, query, read) {
-    this.#months = [...new Set(files.map((file) => file.month))].map((month) => files.filter((file) => file.month === month))
+    const months = new Set(files.map((file) => file.month))
+    this.#months = [...months].map((month) => files.filter((file) => file.month === month))
     this.#query = query
     this.#read = read
   }
@@ -75,18 +100,22 @@ export class Search {
   async reach(count, { signal, onMonth } = {}) {
     while (this.found.length < count && !this.complete) {
       const files = this.#months.slice(0, monthsAtOnce).flat()
-      const { shape, month } = files[0]
-      onMonth?.(month)
-      const matches = matcher(shape, this.#query)
-      const read = await eachFile(files, async (file) => {
-        const { records, bad } = await this.#read(file)
-        return { bad, found: records.filter(matches).map((record) => ({ record, file, time: timeOf(shape, record) })) }
-      }, { signal })
+      onMonth?.(files[0].month)
+      const results = await eachFile(files, (file) => this.#searchFile(file), { signal })
       this.#months.splice(0, monthsAtOnce)
-      const found = foldRepeats(read.flatMap((r) => r.found))
-        .sort((a, b) => Number(a.time < b.time) - Number(a.time > b.time))
+
+      const found = foldRepeats(results.flatMap((result) => result.found))
+      found.sort(newestFirst)
       this.found = this.found.concat(found)
-      this.bad += read.reduce((n, r) => n + r.bad, 0)
+      for (const { bad } of results) this.bad += bad
     }
+  }
+
+  /** @param {RecordFile} file */
+  async #searchFile(file) {
+    const { records, bad } = await this.#read(file)
+    const matching = records.filter(matcher(file.shape, this.#query))
+    const found = matching.map((record) => ({ record, file, time: timeOf(file.shape, record) }))
+    return { bad, found }
   }
 }

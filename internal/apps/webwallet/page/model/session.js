@@ -1,9 +1,10 @@
-// A passport that she has opened on this device.
+// The state of an unlocked wallet: the passport, its strands, and this device's keys. It keeps them up to date, and
+// signs changes to the passport.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
 import { grantKeyOf } from './grant-key.js'
 import { firstUnseen, lacks, lossOf } from './loss.js'
 import { usePasskey } from './passkey.js'
-import { askHost, commit, displacesSheet, finalAt, readPassport, refused, resend, sheetOf } from './passport.js'
+import { askHost, commit, displacesSheet, finalAt, maxStoredChanges, readPassport, refused, resend, sheetOf } from './passport.js'
 import { Problem, isOutage } from './problem.js'
 import { Steps, Store } from './store.js'
 
@@ -13,9 +14,18 @@ import { Steps, Store } from './store.js'
 /** @import { Passport } from './passport.js' */
 
 /** @typedef {{ id: string, keyId: string, key: Key }} Signer */
-/** @typedef {(strands: Disclosure[]) => Promise<boolean>} AskComplete asks her whether these are all her strands */
+/** @typedef {(strands: Disclosure[]) => Promise<boolean>} AskComplete asks the holder whether these are all her strands */
 
 const watchInterval = 15_000
+
+/** @param {ListedKey} key */
+const isGrantKey = (key) => key.use.includes('grant')
+
+/** @param {ListedKey[]} keys */
+function uniqueKeys(keys) {
+  const byIdentity = new Map(keys.map((listed) => [listed.id + listed.key, listed]))
+  return [...byIdentity.values()]
+}
 
 export class Session {
   /** @type {Passport} without changes while offline */
@@ -24,24 +34,24 @@ export class Session {
   known = []
   /** @type {ListedKey[]} every key for grants that the history has listed. Several may have had one id */
   grantKeys = []
-  /** The registry cannot be reached, and the last passport that was seen stands in, so that she can still revoke. */
+  /** The registry is unreachable. The last known passport is used, so that grants can still be revoked. */
   offline = false
 
   /** @type {import('./loss.js').Loss | undefined} what a restore of the registry has lost, until she has repaired it */
   loss
 
-  /** The registry has shown her strands for the present head, so those of her other devices are known. */
+  /** The registry has listed the private strands for the current head, so those from other devices are known. */
   strandsListed = false
 
   /** The passport was made in this visit. */
   isNew = false
 
-  /** @type {Promise<unknown> | undefined} the try at this opening to end what she has taken back earlier */
+  /** @type {Promise<unknown> | undefined} the retry of pending revocations that began when the wallet was opened */
   retrying
 
   #askComplete
-  #shown = new Set() // the digests in that answer
-  #complete = false // she has said that the registry shows all her strands
+  #shown = new Set() // the digests of the private strands that the registry has listed
+  #complete = false // the holder has confirmed that this list is complete
   #events = new EventTarget()
   #closed = new AbortController()
 
@@ -60,8 +70,11 @@ export class Session {
     })
     const { changes, record, seq } = session.passport
     const records = [session.record, ...changes.map((change) => change.record)]
-    if (!session.loss && !records.some(({ rotation }) => rotation.includes(device.rotation.multikey)))
-      throw new Problem(seq === 0 && record.keys.length === 0 ? 'error.passkey.unfinished' : 'error.passkey.unlisted')
+    const wasEverListed = records.some(({ rotation }) => rotation.includes(device.rotation.multikey))
+    if (!session.loss && !wasEverListed) {
+      const isEmpty = seq === 0 && record.keys.length === 0
+      throw new Problem(isEmpty ? 'error.passkey.unfinished' : 'error.passkey.unlisted')
+    }
     const settings = new Store('settings')
     settings.set('passport', device.id)
     if (settings.get('begun') === device.id) settings.remove('begun')
@@ -83,35 +96,44 @@ export class Session {
     this.#askComplete = askComplete
   }
 
-  /** The record in force. During a loss it is the one that she had, by which her vaults still let her revoke. */
+  /** The current record. During a loss it is the one from before, by which the vaults still accept revocations. */
   get record() {
     return this.loss?.wanted ?? this.passport.record
   }
 
-  /** Whether a key is stronger than this passkey. */
+  /** Whether the passport has a recovery sheet: a key that is stronger than this passkey. */
   get hasSheet() {
-    return (sheetOf(this.record) ?? this.device.rotation.multikey) !== this.device.rotation.multikey
+    const sheet = sheetOf(this.record)
+    return sheet !== undefined && sheet !== this.device.rotation.multikey
   }
 
-  /** Whether her sheet was taken out so recently that it can undo that. */
+  /** Whether the recovery sheet was removed so recently that it can still undo that. */
   get sheetTaken() {
-    const { passport, device } = this
-    return !this.hasSheet && passport.changes.some((c) =>
-      !c.undone && displacesSheet(c, device.rotation.multikey) && finalAt(passport, c) > this.now() * 1000)
+    if (this.hasSheet) return false
+    const own = this.device.rotation.multikey
+    return this.passport.changes.some((c) => !c.undone && displacesSheet(c, own) && this.#canBeUndone(c))
   }
 
-  /** The strands in force, by name. */
+  /** @param {Change} change */
+  #canBeUndone(change) {
+    return finalAt(this.passport, change) > this.now() * 1000
+  }
+
+  /** The disclosures of the current strands, sorted by id. */
   get strands() {
     const digests = new Set(this.record.strands.map((s) => s['...']))
     return this.known.filter((d) => digests.has(d.digest)).sort((a, b) => a.strand.id.localeCompare(b.strand.id))
   }
 
-  /** removed: the passport no longer lists this device. leaving, between: before and after its country closes it. */
+  /** The state of the passport, as this device sees it. */
   get state() {
     if (this.loss) return 'lost'
     const { record, status, closed, to } = this.passport
     if (!record.rotation.includes(this.device.rotation.multikey)) return 'removed'
-    return status !== 'active' ? 'deactivated' : closed ? 'between' : to ? 'leaving' : 'active'
+    if (status !== 'active') return 'deactivated'
+    if (closed) return 'between' // its old country has closed it, and the new one does not have it yet
+    if (to) return 'leaving'
+    return 'active'
   }
 
   /** The registry's time in seconds. The clock of her device may be wrong. */
@@ -119,7 +141,7 @@ export class Session {
     return this.host.registry(this.passport.country).now()
   }
 
-  /** The changes that were not made in this browser, and that she has not called hers. */
+  /** The changes that were made elsewhere, and that she has not confirmed. */
   get news() {
     const seen = this.store.get('seen') ?? Infinity
     const made = [...(this.store.get('made') ?? []), ...(this.store.get('hers') ?? [])]
@@ -129,19 +151,21 @@ export class Session {
   /** @param {Change} last the newest change that she has looked at */
   acceptNews(last) {
     const accepted = this.news.filter((c) => c.seq <= last.seq).map((c) => c.name)
-    this.store.set('hers', [...(this.store.get('hers') ?? []), ...accepted].slice(-100))
+    this.store.append('hers', accepted, maxStoredChanges)
     this.store.set('seen', last.seq)
   }
 
-  /** A browser that remembers nothing warns of what other keys have signed, and of a lost sheet, while that can be undone. */
+  /** Initialises `news` in a new browser, with the changes that can still be undone and that another key has signed or that remove the sheet. */
   #beginNews() {
     const { changes, seq } = this.passport
     const own = this.device.rotation.multikey
     const since = changes.findIndex((c) => c.record.rotation.includes(own))
     if (since < 0) return
+
     const isOwn = (/** @type {Change} */ c) => c.signer === own && !displacesSheet(c, own)
-    const foreign = changes.find((c) => c.seq > since && !isOwn(c) && finalAt(this.passport, c) > this.now() * 1000)
-    this.store.set('made', [...(this.store.get('made') ?? []), ...changes.filter(isOwn).map((c) => c.name)])
+    const foreign = changes.find((c) => c.seq > since && !isOwn(c) && this.#canBeUndone(c))
+    const ownNames = changes.filter(isOwn).map((c) => c.name)
+    this.store.append('made', ownNames)
     this.store.set('seen', foreign ? foreign.seq - 1 : seq)
   }
 
@@ -155,20 +179,19 @@ export class Session {
     }
   }
 
-  /** @param {Passport} passport */
+  /** Adopts a passport that was just read, and checks it for lost changes. @param {Passport} passport */
   async #take(passport) {
     // A change may have overtaken a slow read. Only a read that begins after it can show that it is lost.
     const kept = this.store.get('passport') ?? this.passport
     if (lacks(passport, kept)) passport = await readPassport(this.host, this.id)
+
     const loss = lossOf(passport, kept, this.device.rotation.multikey)
     if (lacks(passport, kept)) this.#rewindNews(passport, kept)
     if (loss) await this.#takeLoss(passport, loss)
     else await this.#takeWhole(passport)
   }
 
-  /**
-   * Makes news of the changes that have taken the numbers of lost ones.
-   * @param {Passport} passport
+  /** Marks as unseen the changes that have reused the sequence numbers of lost ones. @param {Passport} passport
    * @param {Passport} kept
    */
   #rewindNews(passport, kept) {
@@ -176,15 +199,14 @@ export class Session {
     this.store.set('seen', Math.min(this.store.get('seen') ?? common, common))
   }
 
-  /**
-   * Leaves the stored passport as it is, which may be the only copy of the lost changes.
-   * @param {Passport} passport
+  /** Enters the state "lost". The stored passport is not overwritten, since it may be the only copy of the lost changes. @param {Passport} passport
    * @param {import('./loss.js').Loss} loss
    */
   async #takeLoss(passport, loss) {
     await this.#learn(passport)
     const changed = !this.loss || this.offline || passport.head !== this.passport.head ||
       passport.refused !== this.passport.refused
+
     this.passport = passport
     this.loss = loss
     this.offline = false
@@ -193,14 +215,12 @@ export class Session {
     if (changed) this.#events.dispatchEvent(new Event('change'))
   }
 
-  /** Goes on with the passport as the registry has it. */
+  /** Accepts the passport as the registry has it, without the lost changes. */
   giveUpLoss() {
     return this.#takeWhole(this.passport)
   }
 
-  /**
-   * Notes the strands and the keys for grants that a history has.
-   * @param {Passport} passport
+  /** Collects the strands and the grant keys of a history. @param {Passport} passport
    */
   async #learn(passport) {
     let shown
@@ -215,9 +235,10 @@ export class Session {
     const records = passport.changes.map((change) => /** @type {Passport['record']} */ (change.record))
     const signed = new Set(records.flatMap((record) => record.strands.map((s) => s['...'])))
     await this.#keep([...passport.disclosures, ...(shown ?? [])].filter((d) => signed.has(d.digest)))
-    const keys = records.flatMap((record) => record.keys).filter((k) => k.use.includes('grant'))
-    keys.push(...(this.store.get('passport')?.grantKeys ?? [])) // a restore may have lost some
-    this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
+
+    const keys = records.flatMap((record) => record.keys).filter(isGrantKey)
+    const storedKeys = this.store.get('passport')?.grantKeys ?? [] // a restore may have lost some
+    this.grantKeys = uniqueKeys([...keys, ...storedKeys])
   }
 
   /** @param {Passport} passport */
@@ -226,12 +247,13 @@ export class Session {
     await this.#learn(passport)
     const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed ||
       wasListed !== this.strandsListed || this.loss !== undefined
+
     this.passport = passport
     this.loss = undefined
     this.offline = false
     if (this.store.get('seen') === undefined) this.#beginNews()
     this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys,
-      names: passport.changes.slice(-100).map((change) => change.name), hadNews: this.news.length > 0 })
+      names: passport.changes.slice(-maxStoredChanges).map((change) => change.name), hadNews: this.news.length > 0 })
     if (changed) this.#events.dispatchEvent(new Event('change'))
   }
 
@@ -240,12 +262,13 @@ export class Session {
    * @param {Disclosure[]} more
    */
   async #keep(more) {
-    const texts = new Set([...(this.store.get('strands') ?? []), ...[...this.known, ...more].map((d) => d.text)])
+    const texts = new Set(this.store.get('strands'))
+    for (const { text } of [...this.known, ...more]) texts.add(text)
     this.store.set('strands', [...texts])
     this.known = await Promise.all([...texts].map(readDisclosure))
   }
 
-  /** @param {unknown} cause */
+  /** Falls back to the last known passport, or to the host's if that is newer. @param {unknown} cause is thrown if there is neither */
   async #standIn(cause) {
     const kept = /** @type {any} */ (this.passport ?? this.store.get('passport'))
     const { proved } = await askHost(this.host, this.id)
@@ -254,9 +277,11 @@ export class Session {
       this.passport = { undone: [], disclosures: [], recoveryWindowSeconds: 0, ...kept, ...proved, country, changes: [] }
     } else if (kept) this.passport = kept
     else throw cause
-    const keys = [...this.grantKeys, ...(kept?.grantKeys ?? []), ...this.record.keys.filter((k) => k.use.includes('grant'))]
-    this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
+
+    const storedKeys = kept?.grantKeys ?? []
+    this.grantKeys = uniqueKeys([...this.grantKeys, ...storedKeys, ...this.record.keys.filter(isGrantKey)])
     await this.#keep([])
+
     const changed = !this.offline
     this.offline = true
     if (changed) this.#events.dispatchEvent(new Event('change'))
@@ -264,7 +289,7 @@ export class Session {
 
   /**
    * @param {() => unknown} changed is called when the passport has changed, or the registry has gone or come back
-   * @param {AbortSignal} signal ends that
+   * @param {AbortSignal} signal removes the listener
    */
   onChange(changed, signal) {
     this.#events.addEventListener('change', changed, { signal })
@@ -278,9 +303,12 @@ export class Session {
     this.onChange(changed, this.#closed.signal)
     const look = async () => {
       const signal = AbortSignal.timeout(watchInterval)
-      const shown = await this.host.registry(this.passport.country).record(this.id, { signal }).catch(() => undefined)
-      const same = shown?.head === this.passport.head && (shown.status === 'moved') === this.passport.closed
-      if (!same || this.offline || (!this.strandsListed && this.state !== 'removed')) await this.refresh().catch(() => {})
+      const registry = this.host.registry(this.passport.country)
+      const shown = await registry.record(this.id, { signal }).catch(() => undefined)
+      const hasMoved = shown?.status === 'moved'
+      const same = shown?.head === this.passport.head && hasMoved === this.passport.closed
+      const lacksStrands = !this.strandsListed && this.state !== 'removed'
+      if (!same || this.offline || lacksStrands) await this.refresh().catch(() => {})
     }
     const timer = setInterval(look, watchInterval)
     const { signal } = this.#closed
@@ -304,30 +332,26 @@ export class Session {
     return { id: this.id, keyId: listed.id, key }
   }
 
-  /** Signs in at vaults. */
+  /** The signer for logins at vaults. */
   authSigner() {
     return this.#signer(this.device.auth, 'auth')
   }
 
-  /** Asks the passkey, and signs grants and sign-ins. Do not keep it.
-   * @param {Device} [asked] what the passkey has given for this same action, so that it is not asked again */
+  /** Prompts for the passkey, and returns the signer for grants and sign-ins. Do not store it. @param {Device} [asked] what the passkey has given for this same action, so that it is not asked again */
   async grantSigner(asked) {
     if (this.loss) throw new Problem('error.lost')
     const device = asked ?? (await this.askPasskey())
     return this.#signer(grantKeyOf(device, this.record), 'grant')
   }
 
-  /** Has her confirm with the passkey that opened this session. */
+  /** Prompts for the passkey that opened this session. */
   async askPasskey() {
     const again = await usePasskey(this.device)
     if (again.grant.multikey !== this.device.grant) throw new Problem('error.passkey.unlisted')
     return again
   }
 
-  /**
-   * Signs one operation with all that edit changes, and waits until it is proved. edit may run more than once, each
-   * time on the newest record. If it changes nothing, nothing is signed.
-   * @param {(draft: Draft) => unknown} edit
+  /** Applies `edit` to the record, signs the result as one operation, and waits until it is proved. `edit` may run more than once, each time on the newest record. If it changes nothing, nothing is signed. @param {(draft: Draft) => unknown} edit
    */
   change(edit) {
     return this.operate(async (passport, when) => {
@@ -335,14 +359,13 @@ export class Session {
       await edit(draft)
       if (JSON.stringify(draft.record) === JSON.stringify(passport.record)) return undefined
       if (this.state !== 'active') throw new Problem(`error.${this.state}`)
+
       await this.#keep(draft.disclosures)
       return update(this.device.rotation, passport, draft.record, draft.disclosures, when)
     })
   }
 
-  /**
-   * As change, for the other acts. When sign runs, the session has the newest passport.
-   * @param {Parameters<typeof commit>[2]} sign
+  /** Like `change`, for any kind of operation. When `sign` runs, the session has the newest passport. @param {Parameters<typeof commit>[2]} sign
    * @param {{ repairs?: boolean }} [options] during a loss, nothing else is signed
    */
   async operate(sign, { repairs = false } = {}) {
@@ -355,14 +378,16 @@ export class Session {
     await this.#take(after)
   }
 
-  /**
-   * A decoy that another device has made (FORMAT.md, "Decoys").
-   * @param {string[]} digests
+  /** Finds a decoy digest that another device has made, and that a new strand can replace (FORMAT.md, "Decoys"). @param {string[]} digests
    */
   async #spare(digests) {
-    const decoy = likelyDecoy(this.passport, digests.filter((digest) => !this.known.some((d) => d.digest === digest)))
-    if (!decoy || !this.strandsListed || this.strands.some((d) => !this.#shown.has(d.digest))) return undefined
-    this.#complete ||= await this.#askComplete(this.strands)
+    const unknown = digests.filter((digest) => !this.known.some((d) => d.digest === digest))
+    const decoy = likelyDecoy(this.passport, unknown)
+    if (!decoy || !this.strandsListed) return undefined
+
+    // If the registry withholds strands, the supposed decoy may be one of them.
+    if (this.strands.some((d) => !this.#shown.has(d.digest))) return undefined
+    if (!this.#complete) this.#complete = await this.#askComplete(this.strands)
     return this.#complete ? decoy : undefined
   }
 

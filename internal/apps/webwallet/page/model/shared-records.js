@@ -1,4 +1,4 @@
-// The records that a permission gives. Files are chosen by their names, as the gate chooses them.
+// Finds and counts the records that a grant would share. Like the gate, it selects files by their names.
 import { readFileName } from '../../../../../registry/client/js/permission.js'
 import { parseName, shapes } from '../../../../../registry/client/js/shapes.js'
 import { fitting } from './answer.js'
@@ -12,14 +12,15 @@ import { samePlace } from './vaults.js'
 
 /** @typedef {{ strand: Strand, name: string, shape: string, month?: string }} ShapedFile of any shape, known or not */
 
-/** Throws unless a vault enforces shapes and since. @param {Session} session @param {string} provider */
+/** Throws unless a vault can limit a grant by `shapes` and `since`. @param {Session} session @param {string} provider */
 export async function demandShapes(session, provider) {
-  const { dcann_features: features } = await (await gateOf(session, provider)).gate.metadata()
+  const { gate } = await gateOf(session, provider)
+  const { dcann_features: features } = await gate.metadata()
   if (!Array.isArray(features) || !features.includes('shapes'))
     throw new Problem('error.request.noShapes', { vault: await nameOf(session, provider) })
 }
 
-/** Throws unless a vault can tell a company of changes. @param {Session} session @param {string} provider */
+/** Throws unless a vault can notify a company of changes. @param {Session} session @param {string} provider */
 export async function demandSubscribe(session, provider) {
   const { gate } = await gateOf(session, provider)
   await gate.metadata()
@@ -28,18 +29,19 @@ export async function demandSubscribe(session, provider) {
 
 /** @param {Session} session @param {Strand} strand @param {string} shape @returns {Promise<ShapedFile[]>} */
 async function shapedFiles(session, strand, shape) {
-  return (await listFolder(session, strand, shape)).flatMap(({ name }) => {
+  const files = await listFolder(session, strand, shape)
+  return files.flatMap(({ name }) => {
     const parts = readFileName(name)
     return parts ? [{ strand, name, shape, month: parts.month }] : []
   })
 }
 
 /**
- * What she has for a request with shapes.
- * - strands have such files, or would get them from an import.
- * - files are theirs, of all months, newest first.
- * - homeless are the shapes that she has no strand for. A yes makes those strands.
- * - errors say why other strands cannot be shared now.
+ * What the holder can share for a request with shapes:
+ * - strands: those that have such files, or would get them from an import
+ * - files: their files of all months, newest first
+ * - homeless: the shapes without a strand, for which an approval creates one
+ * - errors: why other strands cannot be shared now
  * @param {Session} session @param {GrantRequest} request
  */
 export async function holdings(session, request) {
@@ -48,53 +50,82 @@ export async function holdings(session, request) {
   /** @type {unknown[]} */
   const errors = []
   const fit = fitting(session, request)
-  const homes = await Promise.all(known.map((shape) => findStrand(session, shape).catch((error) => {
-    errors.push(error)
-    return null
-  })))
-  if (homes.some((home) => home && !fit.some((strand) => samePlace(strand, home))))
-    errors.push(new Problem('error.request.otherKinds'))
-  const held = await Promise.all(fit.map(async (strand) => {
+
+  // For each shape, the strand that its new records go to.
+  const lookups = await Promise.all(known.map(async (shape) => {
     try {
-      const files = (await Promise.all(asked.map((shape) => shapedFiles(session, strand, shape)))).flat()
-      if (files.length === 0 && !homes.some((home) => home && samePlace(home, strand))) return []
-      await demandShapes(session, strand.provider)
-      return [{ strand, files }]
+      return { shape, strand: await findStrand(session, shape), failed: false }
     } catch (error) {
       errors.push(error)
-      return []
+      return { shape, failed: true }
     }
   }))
-  return {
-    strands: held.flat().map(({ strand }) => strand),
-    files: held.flat().flatMap(({ files }) => files).sort((a, b) => (b.month ?? '').localeCompare(a.month ?? '')),
-    homeless: known.filter((_, i) => homes[i] === undefined),
-    errors,
+  const homes = lookups.flatMap(({ strand }) => strand ?? [])
+  const homeless = lookups.filter(({ strand, failed }) => !strand && !failed).map(({ shape }) => shape)
+  const allCovered = homes.every((home) => fit.some((strand) => samePlace(strand, home)))
+  if (!allCovered) errors.push(new Problem('error.request.otherKinds'))
+
+  /** @param {Strand} strand */
+  async function listShareable(strand) {
+    try {
+      const lists = await Promise.all(asked.map((shape) => shapedFiles(session, strand, shape)))
+      const files = lists.flat()
+      if (files.length === 0 && !homes.some((home) => samePlace(home, strand))) return undefined
+      await demandShapes(session, strand.provider)
+      return { strand, files }
+    } catch (error) {
+      errors.push(error)
+      return undefined
+    }
   }
+
+  const results = await Promise.all(fit.map(listShareable))
+  const shareable = results.filter((result) => result !== undefined)
+  const files = shareable.flatMap((result) => result.files)
+  files.sort((a, b) => (b.month ?? '').localeCompare(a.month ?? ''))
+  return { strands: shareable.map(({ strand }) => strand), files, homeless, errors }
 }
 
-/** Returns a function that counts what files hold. It reads each file once. other counts files that it cannot read as records.
+/** Returns a function that counts the records in some files, their invalid lines (`bad`), and the files of unknown shapes (`other`). It reads each file only once.
  * @param {Session} session */
 export function counter(session) {
   /** @type {Map<ShapedFile, { records: number, bad: number, appended: import('./records.js').Entry[] }>} */
   const counted = new Map()
-  return async (/** @type {ShapedFile[]} */ files, /** @type {AbortSignal} */ signal) => {
+
+  /** @param {ShapedFile} file */
+  async function countFile(file) {
+    const { records, bad } = await readFile(session, file)
+    // Records that a company has appended may be repeated in other files, so they are counted at the end.
+    const isAppended = parseName(file.name)?.source?.startsWith('added-')
+    if (isAppended) counted.set(file, { records: 0, bad, appended: records })
+    else counted.set(file, { records: records.length, bad, appended: [] })
+  }
+
+  /** @param {ShapedFile[]} files @param {AbortSignal} signal */
+  return async function count(files, signal) {
     const readable = files.filter(({ name }) => parseName(name))
-    await eachFile(readable.filter((file) => !counted.has(file)), async (file) => {
-      const { records, bad } = await readFile(session, file)
-      const appended = parseName(file.name)?.source?.startsWith('added-') ? records : []
-      counted.set(file, { records: records.length - appended.length, bad, appended })
-    }, { signal })
-    const sum = (/** @type {'records' | 'bad'} */ what) => readable.reduce((n, file) => n + (counted.get(file)?.[what] ?? 0), 0)
-    const appended = withoutRepeats()({ source: 'added-' }, readable.flatMap((file) => counted.get(file)?.appended ?? []))
-    return { records: sum('records') + appended.length, bad: sum('bad'), other: files.length - readable.length }
+    const unread = readable.filter((file) => !counted.has(file))
+    await eachFile(unread, countFile, { signal })
+
+    const total = { records: 0, bad: 0, other: files.length - readable.length }
+    const dropRepeats = withoutRepeats()
+    for (const { records, bad, appended } of readable.flatMap((file) => counted.get(file) ?? [])) {
+      total.records += records + dropRepeats({ source: 'added-' }, appended).length
+      total.bad += bad
+    }
+    return total
   }
 }
 
-/** The first month of which strands hold records, if they do. @param {Session} session @param {Strand[]} strands */
+/** The earliest month with records in some strands, if any. @param {Session} session @param {Strand[]} strands */
 export async function firstMonth(session, strands) {
-  const lists = strands.flatMap((strand) => Object.keys(shapes)
-    .filter((shape) => shapes[shape].dated && strand.class?.includes(shapes[shape].class))
-    .map((shape) => listFiles(session, shape, [strand])))
-  return (await Promise.all(lists)).flat().map((file) => file.month).sort().at(0)
+  const requests = []
+  for (const strand of strands) {
+    for (const [name, shape] of Object.entries(shapes)) {
+      if (shape.dated && strand.class?.includes(shape.class)) requests.push(listFiles(session, name, [strand]))
+    }
+  }
+  const lists = await Promise.all(requests)
+  const months = lists.flat().map((file) => file.month)
+  return months.sort().at(0)
 }

@@ -1,4 +1,5 @@
-// A recovery sheet as she gives it: typed, pasted, saved or photographed, and perhaps with a mistake in its number.
+// Reads a recovery sheet, which has a passport's identifier (its "number") and 24 words. The sheet may be typed,
+// pasted, saved or photographed, and its identifier may have a typo.
 import {
   SheetError, isIdentifier, maxSheet, nearIdentifiers, parseSheet, sheetKey,
 } from '../../../../../registry/client/js/index.js'
@@ -8,16 +9,23 @@ import { Problem } from './problem.js'
 /** @import { Sheet } from '../../../../../registry/client/js/index.js' */
 /** @import { Host } from './host.js' */
 
-/**
- * She may have typed the number with spaces, or pasted the whole sheet into either field.
- * @param {string} id
+const wordCount = 24
+const maxTypedId = 200 // a longer text is taken for a whole sheet
+const maxCandidates = 2 // for each country
+const knownStatuses = [200, 410, 421] // found, erased, moved
+const timeoutMs = 20_000
+
+/** Builds the text of a sheet from the two fields of the form. The identifier may contain spaces, and the whole sheet may be pasted into either field. @param {string} id
  * @param {string} words
  */
 export function typedSheet(id, words) {
   if (/did:/i.test(words)) return words
-  if (/dcann-recovery/i.test(id) || id.length > 200) return `${id}\n${words}`
-  const number = id.toLowerCase().replace(/^\W+|\W+$|\s/g, '').replace(/[^a-z0-9:]/g, '9')
-    .replace(/^.{0,11}?(?=[a-z]{2}:bciq)/, 'did:dcann:')
+  if (/dcann-recovery/i.test(id) || id.length > maxTypedId) return `${id}\n${words}`
+
+  const number = id.toLowerCase()
+    .replace(/^\W+|\W+$|\s/g, '') // surrounding punctuation, and spaces
+    .replace(/[^a-z0-9:]/g, '9') // no identifier has a 9, so this is corrected later like any typo
+    .replace(/^.{0,11}?(?=[a-z]{2}:bciq)/, 'did:dcann:') // a missing or mistyped prefix
   if (number && !number.startsWith('did:')) throw new Problem('error.sheet.identifier')
   return `${number}\n${words}`
 }
@@ -28,9 +36,14 @@ export function typedSheet(id, words) {
  * @returns {Promise<string | Uint8Array>}
  */
 export async function savedSheet(file) {
-  if (!file.type.startsWith('image/')) return new Uint8Array(await file.slice(0, maxSheet + 1).arrayBuffer())
+  if (!file.type.startsWith('image/')) {
+    const buffer = await file.slice(0, maxSheet + 1).arrayBuffer()
+    return new Uint8Array(buffer)
+  }
   const Detector = /** @type {any} */ (globalThis).BarcodeDetector
-  if (!(await Detector?.getSupportedFormats())?.includes('qr_code')) throw new Problem('error.sheet.noScanner')
+  const formats = await Detector?.getSupportedFormats()
+  if (!formats?.includes('qr_code')) throw new Problem('error.sheet.noScanner')
+
   /** @type {{ rawValue: string }[]} */
   const codes = await createImageBitmap(file).then((picture) => new Detector({ formats: ['qr_code'] }).detect(picture))
     .catch(() => [])
@@ -51,27 +64,38 @@ export function readSheet(source, list) {
     return parseSheet(source, list, { mistyped: true })
   } catch (error) {
     if (!(error instanceof SheetError) || error.fault === 'version') throw error
-    const text = (typeof source === 'string' ? source : new TextDecoder().decode(source)).replaceAll('\0', '').toLowerCase()
-    const id = /did:dcann:[a-z]{2}:[a-z0-9]{56}/.exec(text.replace(/\s/g, ''))?.[0]
-    const words = Array(24).fill('')
-    for (const [, place, word] of text.matchAll(/(?<![\d:])(\d\d?)[.)]?\s+([a-z]+)/g))
-      if (list.includes(word) && words[Number(place) - 1] === '') words[Number(place) - 1] = word
-    if (!id || words.includes('')) throw error
-    return { id, words }
+    const sheet = findSheetInText(source, list)
+    if (!sheet) throw error
+    return sheet
   }
 }
 
-/**
- * The passport of a sheet, and the sheet's key. If the number names no passport, it tries those with one mistake, and takes
- * one only if the words are its key.
- * @param {Host} host
+/** @param {string | Uint8Array} source @param {string[]} list @returns {Sheet | undefined} */
+function findSheetInText(source, list) {
+  const decoded = typeof source === 'string' ? source : new TextDecoder().decode(source)
+  const text = decoded.replaceAll('\0', '').toLowerCase()
+  const id = /did:dcann:[a-z]{2}:[a-z0-9]{56}/.exec(text.replace(/\s/g, ''))?.[0]
+
+  const numberedWord = /(?<![\d:])(\d\d?)[.)]?\s+([a-z]+)/g // such as "7. apple"
+  const words = Array(wordCount).fill('')
+  for (const [, position, word] of text.matchAll(numberedWord)) {
+    const index = Number(position) - 1
+    if (list.includes(word) && words[index] === '') words[index] = word
+  }
+  if (!id || words.includes('')) return undefined
+  return { id, words }
+}
+
+/** Finds the passport of a sheet, and derives the sheet's key. If the identifier is unknown, it tries those that differ by one typo, and accepts one only if the words match its key. @param {Host} host
  * @param {Sheet} sheet
  */
 export async function passportOf(host, sheet) {
   const list = await host.words()
   const open = async (/** @type {string} */ id) => {
     const passport = await readPassport(host, id)
-    return { passport, key: await sheetKey(sheet, passport.changes.flatMap((change) => change.record.rotation), list) }
+    const rotationKeys = passport.changes.flatMap((change) => change.record.rotation)
+    const key = await sheetKey(sheet, rotationKeys, list)
+    return { passport, key }
   }
   let failure = new Problem('error.sheet.identifier')
   try {
@@ -80,9 +104,13 @@ export async function passportOf(host, sheet) {
     if (error instanceof Problem && ['error.country', 'error.testOnly'].includes(error.key)) failure = error
     else if (!refused(error, 'not-found')) throw error
   }
-  for (const id of await existing(host, nearIdentifiers(sheet.id))) {
-    const found = await open(id).catch((error) => (error instanceof SheetError ? undefined : Promise.reject(error)))
-    if (found) return found
+  const candidates = await existing(host, nearIdentifiers(sheet.id))
+  for (const id of candidates) {
+    try {
+      return await open(id)
+    } catch (error) {
+      if (!(error instanceof SheetError)) throw error
+    }
   }
   throw failure
 }
@@ -95,8 +123,9 @@ export async function passportOf(host, sheet) {
 async function existing(host, ids) {
   const asked = await Promise.allSettled(host.countries.map(async ({ code }) => {
     const here = ids.filter((id) => id.split(':')[2] === code)
-    const lines = here.length > 0 ? await host.registry(code).records(here, { signal: AbortSignal.timeout(20_000) }) : []
-    return here.filter((_, i) => [200, 410, 421].includes(lines[i]?.status)).slice(0, 2) // found, erased or moved
+    if (here.length === 0) return []
+    const lines = await host.registry(code).records(here, { signal: AbortSignal.timeout(timeoutMs) })
+    return here.filter((_, i) => knownStatuses.includes(lines[i]?.status)).slice(0, maxCandidates)
   }))
   const found = asked.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
   const failed = asked.find((answer) => answer.status === 'rejected')

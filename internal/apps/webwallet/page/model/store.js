@@ -1,9 +1,9 @@
-// What the wallet keeps in the browser. None of it is secret, and the wallet works without it: browsers delete it.
+// The wallet's storage in the browser. None of it is secret or essential, since browsers may delete it.
 import { Problem } from './problem.js'
 
 const version = 1
 
-/** @type {Map<string, string>} what the browser would not store lasts as long as the page */
+/** @type {Map<string, string>} the fallback for values that the browser refuses to store */
 const memory = new Map()
 
 /** JSON values under names, shared by all tabs. */
@@ -22,7 +22,8 @@ export class Store {
   get(name) {
     let stored
     try {
-      stored = JSON.parse(memory.get(this.#prefix + name) ?? localStorage.getItem(this.#prefix + name) ?? '')
+      const key = this.#prefix + name
+      stored = JSON.parse(memory.get(key) ?? localStorage.getItem(key) ?? '')
     } catch {
       return undefined
     }
@@ -42,6 +43,12 @@ export class Store {
     } catch {
       memory.set(this.#prefix + name, text)
     }
+  }
+
+  /** Appends to a list, and keeps its last `max` items. @param {string} name @param {unknown[]} items */
+  append(name, items, max = Infinity) {
+    const list = this.get(name) ?? []
+    this.set(name, [...list, ...items].slice(-max))
   }
 
   /** @param {string} name */
@@ -65,7 +72,7 @@ export class Store {
   }
 }
 
-/** Tasks of several steps that she has begun. The frame links to #/NAME with the text unfinished.NAME. */
+/** Unfinished tasks of several steps. The frame links to #/NAME with the text unfinished.NAME. */
 export class Steps {
   #store
 
@@ -88,9 +95,7 @@ export class Steps {
     return this.#all()[name]
   }
 
-  /**
-   * Notes a task, or how far it has come.
-   * @param {string} name
+  /** Stores a task, or its progress. @param {string} name
    * @param {unknown} [data]
    */
   begin(name, data = true) {
@@ -124,7 +129,7 @@ export const tabStore = {
   },
 }
 
-/** What she has entered for her first yes to one company. */
+/** The entries of the sign-up form, for one company. */
 export const tabDraft = {
   /** @param {string} company @returns {Record<string, any> | undefined} */
   get: (company) => tabStore.get('draft')[company],

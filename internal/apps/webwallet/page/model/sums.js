@@ -1,4 +1,4 @@
-// What her records add up to. Amounts are decimal texts, and no sum passes through a floating-point number.
+// Sums up records of spending, listening and viewing. Amounts are decimal strings, and are added without floating point.
 
 /** @import { Entry } from './records.js' */
 
@@ -7,18 +7,21 @@
 /** @typedef {Map<string, { months: Totals, sellers: Totals }>} Spending by currency */
 /** @typedef {{ months: Totals, titles: Totals, artists: Totals }} Plays */
 
-/** @param {string} amount */
+/** The number of decimals. @param {string} amount */
 const scaleOf = (amount) => amount.split('.')[1]?.length ?? 0
 
-/** @param {string} amount @param {number} scale */
+/** An amount times 10 to the power of `scale`. @param {string} amount @param {number} scale */
 const unitsOf = (amount, scale) => BigInt(amount.replace('.', '') + '0'.repeat(scale - scaleOf(amount)))
 
 /** The exact sum, with the decimals of the longer term. @param {string} a @param {string} b */
 export function add(a, b) {
   const scale = Math.max(scaleOf(a), scaleOf(b))
   const sum = unitsOf(a, scale) + unitsOf(b, scale)
+
+  const sign = sum < 0n ? '-' : ''
   const digits = String(sum < 0n ? -sum : sum).padStart(scale + 1, '0')
-  return (sum < 0n ? '-' : '') + (scale > 0 ? `${digits.slice(0, -scale)}.${digits.slice(-scale)}` : digits)
+  if (scale === 0) return sign + digits
+  return `${sign}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
 }
 
 /** @param {Iterable<Total>} totals */
@@ -28,7 +31,7 @@ export const sumOf = (totals) => [...totals].reduce((sum, { value }) => add(sum,
 export const ranked = (totals) =>
   [...totals.values()].sort((a, b) => Number(b.value) - Number(a.value) || (a.name < b.name ? -1 : 1))
 
-/** Names that differ only in case or spacing are one. @param {Totals} totals @param {Total} total */
+/** Adds a value to the total of its name. Names that differ only in case or spacing share a total. @param {Totals} totals @param {Total} total */
 function tally(totals, total) {
   const key = `${total.name.trim()}\0${total.by?.trim() ?? ''}`.toLowerCase().replace(/\s+/g, ' ')
   const old = totals.get(key)
@@ -36,9 +39,7 @@ function tally(totals, total) {
   else totals.set(key, total)
 }
 
-/**
- * What she has paid, or undefined for money that has come in. A purchase with a negative price is a refund, and counts.
- * @param {string} shape purchase or transaction @param {Entry} record
+/** The payment in a record, or undefined for income. A purchase with a negative price is a refund, and counts. @param {string} shape purchase or transaction @param {Entry} record
  * @returns {{ date: string, seller: string, amount: string, currency: string } | undefined}
  */
 export function paymentOf(shape, record) {
@@ -67,7 +68,10 @@ export function addSpending(spending, shape, records) {
 
 /** The series of a title such as "Series: Season 1: Episode". A title with one colon is taken for a film.
  * @param {string} title */
-const seriesOf = (title) => (/^(.+?): (?:Season|Staffel) \d/.exec(title) ?? /^(.+?): .+: ./.exec(title))?.[1] ?? title
+function seriesOf(title) {
+  const match = /^(.+?): (?:Season|Staffel) \d/.exec(title) ?? /^(.+?): .+: ./.exec(title)
+  return match ? match[1] : title
+}
 
 /** Counts plays. The episodes of a series count together. @param {Plays} plays @param {string} shape @param {Entry[]} records */
 export function addPlays(plays, shape, records) {

@@ -11,29 +11,29 @@ import { paymentOf } from './sums.js'
  * @typedef {object} Rule
  * @property {string} tag
  * @property {string} shape
- * @property {number} least records in a year
+ * @property {number} least the minimum number of matching records in a year
  * @property {string[]} words one must be in the name of a purchase, or of a transaction's payee. With none, every record counts
  */
 
 /** @type {Rule[]} */
-export const rules = /** @type {[string, string, number, string][]} */ ([
-  ['coffee', 'purchase', 6, 'coffee espresso kaffee kaffeebohnen'],
-  ['tea', 'purchase', 6, 'tea teabags oolong rooibos teebeutel'],
-  ['books', 'purchase', 5, 'paperback hardcover hardback novel taschenbuch'],
-  ['bicycle', 'purchase', 3, 'bicycle bike cycling fahrrad'],
-  ['garden', 'purchase', 4, 'garden gardening compost garten blumenerde'],
-  ['pets', 'purchase', 4, 'dog cat hundefutter katzenfutter katzenstreu'],
-  ['games', 'purchase', 4, 'playstation xbox nintendo brettspiel'],
-  ['outdoors', 'purchase', 3, 'camping hiking tent zelt wanderschuhe'],
-  ['cafes', 'transaction', 12, 'cafe coffee starbucks'],
-  ['cinema', 'transaction', 4, 'cinema cineworld odeon kino cinemaxx'],
-  ['rail', 'transaction', 6, 'rail railway trainline amtrak bahn sncf sbb'],
-  ['travel', 'transaction', 4, 'airline airways lufthansa ryanair easyjet hotel airbnb'],
-  ['music', 'listening', 500, ''],
-  ['films', 'viewing', 50, ''],
-]).map(([tag, shape, least, words]) => ({ tag, shape, least, words: words.split(' ').filter(Boolean) }))
+export const rules = [
+  { tag: 'coffee', shape: 'purchase', least: 6, words: ['coffee', 'espresso', 'kaffee', 'kaffeebohnen'] },
+  { tag: 'tea', shape: 'purchase', least: 6, words: ['tea', 'teabags', 'oolong', 'rooibos', 'teebeutel'] },
+  { tag: 'books', shape: 'purchase', least: 5, words: ['paperback', 'hardcover', 'hardback', 'novel', 'taschenbuch'] },
+  { tag: 'bicycle', shape: 'purchase', least: 3, words: ['bicycle', 'bike', 'cycling', 'fahrrad'] },
+  { tag: 'garden', shape: 'purchase', least: 4, words: ['garden', 'gardening', 'compost', 'garten', 'blumenerde'] },
+  { tag: 'pets', shape: 'purchase', least: 4, words: ['dog', 'cat', 'hundefutter', 'katzenfutter', 'katzenstreu'] },
+  { tag: 'games', shape: 'purchase', least: 4, words: ['playstation', 'xbox', 'nintendo', 'brettspiel'] },
+  { tag: 'outdoors', shape: 'purchase', least: 3, words: ['camping', 'hiking', 'tent', 'zelt', 'wanderschuhe'] },
+  { tag: 'cafes', shape: 'transaction', least: 12, words: ['cafe', 'coffee', 'starbucks'] },
+  { tag: 'cinema', shape: 'transaction', least: 4, words: ['cinema', 'cineworld', 'odeon', 'kino', 'cinemaxx'] },
+  { tag: 'rail', shape: 'transaction', least: 6, words: ['rail', 'railway', 'trainline', 'amtrak', 'bahn', 'sncf', 'sbb'] },
+  { tag: 'travel', shape: 'transaction', least: 4, words: ['airline', 'airways', 'lufthansa', 'ryanair', 'easyjet', 'hotel', 'airbnb'] },
+  { tag: 'music', shape: 'listening', least: 500, words: [] },
+  { tag: 'films', shape: 'viewing', least: 50, words: [] },
+]
 
-/** @type {Record<string, (record: Entry) => string>} */
+/** The text of a record in which the words are searched, by shape. @type {Record<string, (record: Entry) => string>} */
 const textOf = {
   purchase: (record) => (Number(record.price) < 0 ? '' : record.name),
   transaction: (record) => paymentOf('transaction', record)?.seller ?? '',

@@ -1,4 +1,4 @@
-// Tags from her records. A tag that she confirms becomes a tag of a private strand, where offers are matched with it.
+// Suggests tags from the holder's records. A confirmed tag is added to a private strand, and is used to rank offers.
 import { Problem } from './problem.js'
 import { eachFile, ensureStrand, listFiles, readFile, withoutRepeats } from './records.js'
 import { yearUpTo } from './sums.js'
@@ -18,14 +18,23 @@ export const taggedWith = (session, tag) => session.strands.map((d) => d.strand)
 export async function suggestTags(session, options) {
   const now = new Date(session.now() * 1000).toISOString().slice(0, 7)
   const open = rules.filter((rule) => taggedWith(session, rule.tag).length === 0)
-  const files = await Promise.all([...new Set(open.map((rule) => rule.shape))].map((shape) => listFiles(session, shape)))
-  const counts = new Map(), once = withoutRepeats()
-  await eachFile(files.flat().filter(({ month }) => month >= yearUpTo(now) && month <= now),
-    async (file) => countMatches(counts, file.shape, once(file, (await readFile(session, file)).records)), options)
+  const shapes = new Set(open.map((rule) => rule.shape))
+  const lists = await Promise.all([...shapes].map((shape) => listFiles(session, shape)))
+  const files = lists.flat().filter(({ month }) => month >= yearUpTo(now) && month <= now)
+
+  const counts = new Map()
+  const dropRepeats = withoutRepeats()
+
+  /** @param {import('./records.js').RecordFile} file */
+  async function countFile(file) {
+    const { records } = await readFile(session, file)
+    countMatches(counts, file.shape, dropRepeats(file, records))
+  }
+  await eachFile(files, countFile, options)
   return suggestions(counts).filter(({ rule }) => open.includes(rule))
 }
 
-/** @param {Session} session @param {Rule} rule */
+/** Adds the tag of a rule to the strand of its shape. @param {Session} session @param {Rule} rule */
 export async function confirmTag(session, { tag, shape }) {
   const strand = await ensureStrand(session, shape)
   const tags = [...new Set([...(strand.tags ?? []), tag])]
@@ -33,7 +42,7 @@ export async function confirmTag(session, { tag, shape }) {
   await editStrand(session, strand, { tags })
 }
 
-/** Takes a tag from all her strands. @param {Session} session @param {string} tag */
+/** Removes a tag from all strands. @param {Session} session @param {string} tag */
 export async function removeTag(session, tag) {
   for (const strand of taggedWith(session, tag))
     await editStrand(session, strand, { tags: strand.tags?.filter((other) => other !== tag) })

@@ -14,10 +14,12 @@ import { Problem } from './problem.js'
  * @typedef {Claims & { name: string, provider: string }} Unreadable
  */
 
-/** What a grant says of itself, as far as that can be made out. @param {string} text @returns {Claims} */
+/** Extracts what it can from a grant's payload, without verifying anything. @param {string} text @returns {Claims} */
 export function peek(text) {
   try {
-    const { iat, exp, replaces, grantee, paths } = JSON.parse(atob(text.split('.')[1].replaceAll('-', '+').replaceAll('_', '/')))
+    const [, payload] = text.split('.')
+    const base64 = payload.replaceAll('-', '+').replaceAll('_', '/')
+    const { iat, exp, replaces, grantee, paths } = JSON.parse(atob(base64))
     return {
       iat: Number(iat) || 0,
       exp: Number(exp) || 0,
@@ -33,11 +35,14 @@ export function peek(text) {
 /** A listed grant, if it cannot be read and no receipt proves its end.
  * @param {Session} session @param {string} provider @param {Held} held @returns {Promise<Unreadable | undefined>} */
 export async function unreadableOf(session, provider, { name, grant: text, receipt }) {
-  const readable = await readGrant(text).then(() => true, () => false)
-  if (readable || !isName(name)) return undefined
+  const parsed = await readGrant(text).catch(() => undefined)
+  if (parsed || !isName(name)) return undefined
 
-  const end = receipt && (await provedEnd(session, provider, name, receipt))
-  return end ? undefined : { ...peek(text), name, provider }
+  if (receipt) {
+    const end = await provedEnd(session, provider, name, receipt)
+    if (end) return undefined
+  }
+  return { ...peek(text), name, provider }
 }
 
 /** Whether a grant may give access to one of these strands. @param {Unreadable} grant @param {Strand[]} strands */

@@ -1,24 +1,32 @@
-// Her strands and their places at vaults. The screens call a strand a folder.
+// Adds, edits and deletes strands. A strand is an entry of the passport that points to a place with files at a vault.
+// The screens call it a folder.
 import { disclose, Files, Gate, isOpen, readDisclosure } from '../../../../../registry/client/js/index.js'
 import { activeGateOf, gateOf, nameOf } from './parties.js'
 import { belongsTo, listedAt, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
 import { revokeNaming } from './unreadable.js'
 
-/** @import { Disclosure, Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Change, Disclosure, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { GateSession } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
 /** @typedef {{ id: string, name: string, country: string, domain?: string, endpoint?: string, suggested?: boolean }} Vault */
 /** @typedef {Awaited<ReturnType<typeof readOffer>>} VaultOffer */
 
+const timeoutMs = 15_000
+const firstPauseMs = 250
+const maxPauseMs = 16_000
+
 /** The accredited vaults of all countries, by name. @param {Pick<Session, 'host'>} session @returns {Promise<Vault[]>} */
-export const activeVaults = async ({ host }) => (await host.file('providers.json')).providers ?? []
+export async function activeVaults({ host }) {
+  const { providers } = await host.file('providers.json')
+  return providers ?? []
+}
 
 /** @type {WeakMap<Vault, Promise<VaultOffer>>} */
 const offers = new WeakMap()
 
-/** What a vault's gate says that it offers. It is asked once, unless that fails. @param {Vault} vault */
+/** A vault's space, price and terms. The answer is cached, unless it fails. @param {Vault} vault */
 export function offerOf(vault) {
   const offer = offers.get(vault) ?? readOffer(vault)
   offers.set(vault, offer)
@@ -26,19 +34,30 @@ export function offerOf(vault) {
   return offer
 }
 
-/** A member of the wrong form counts as not said. @param {Vault} vault */
+/** Reads a gate's metadata. Malformed members are ignored. @param {Vault} vault */
 async function readOffer({ id, endpoint = '' }) {
-  const gate = new Gate(id, endpoint, { patience: 15_000 })
-  const { dcann_provider: provider, dcann_space: space, dcann_price: price, op_tos_uri: terms, ...said } = await gate.metadata()
-  if (provider !== id) throw new Problem('error.gate.unavailable')
-  const [, amount, currency, per] = /^(\d{1,7}(?:\.\d\d?)?) ([A-Z]{3})\/(month|year)$/.exec(price) ?? []
+  const gate = new Gate(id, endpoint, { patience: timeoutMs })
+  const metadata = await gate.metadata()
+  if (metadata.dcann_provider !== id) throw new Problem('error.gate.unavailable')
+
+  const { dcann_space: space, op_tos_uri: terms } = metadata
   return {
     gate,
     space: Number.isSafeInteger(space) && space > 0 ? Number(space) : undefined,
-    price: price === 'free' ? /** @type {const} */ ('free') : amount ? { amount: Number(amount), currency, per } : undefined,
+    price: parsePrice(metadata.dcann_price),
     terms: /^https:\/\//.test(terms) && URL.canParse(terms) ? String(terms) : undefined,
-    invitations: said.dcann_invitations === true,
+    invitations: metadata.dcann_invitations === true,
   }
+}
+
+/** @param {string} text "free", or such as "2.50 EUR/month" */
+function parsePrice(text) {
+  if (text === 'free') return /** @type {const} */ ('free')
+
+  const match = /^(\d{1,7}(?:\.\d\d?)?) ([A-Z]{3})\/(month|year)$/.exec(text)
+  if (!match) return undefined
+  const [, amount, currency, per] = match
+  return { amount: Number(amount), currency, per }
 }
 
 /** The strand in force with this id. @param {Session} session @param {string} id */
@@ -60,7 +79,10 @@ function tidy({ id, provider, path, visibility, class: classes, tags }) {
 export const same = (a, b) => JSON.stringify(tidy(a)) === JSON.stringify(tidy(b))
 
 /** As addStrands, for one. @param {Session} session @param {Omit<Strand, 'path'>} wanted @param {string} [invitation] */
-export const addStrand = async (session, wanted, invitation) => (await addStrands(session, [wanted], invitation))[0]
+export async function addStrand(session, wanted, invitation) {
+  const [strand] = await addStrands(session, [wanted], invitation)
+  return strand
+}
 
 /**
  * Gets places from a provider, and adds their strands to the passport with one operation. It can be repeated.
@@ -70,18 +92,21 @@ export const addStrand = async (session, wanted, invitation) => (await addStrand
  */
 export async function addStrands(session, all, invitation) {
   const checkFree = (/** @type {Strand | undefined} */ old) => {
-    const taken = old && !all.some((wanted) => same(old, { ...wanted, path: old.path }))
-    if (taken || session.record.keys.some((key) => all.some(({ id }) => id === key.id))) throw new Problem('error.folder.taken')
+    const takenByStrand = old !== undefined && !all.some((wanted) => same(old, { ...wanted, path: old.path }))
+    const takenByKey = session.record.keys.some((key) => all.some(({ id }) => id === key.id))
+    if (takenByStrand || takenByKey) throw new Problem('error.folder.taken')
   }
   for (const { id } of all) checkFree(strandOf(session, id))
+
   const strands = []
   for (const wanted of all) {
     const gate = await activeGateOf(session, wanted.provider)
     const { path, disclosure } = await gate.place(wanted.id, invitation ? { invitation } : {})
     const strand = { ...wanted, path }
-    // A place that she took out of her passport while its vault was silent still has its grants.
-    if (!strandOf(session, wanted.id) && (disclosure || session.known.some((d) => samePlace(d.strand, strand))))
-      await revokeGrantsOf(session, strand)
+
+    // A place that was removed from the passport while its vault was unreachable still has its grants.
+    const wasUsed = Boolean(disclosure) || session.known.some((d) => samePlace(d.strand, strand))
+    if (wasUsed && !strandOf(session, wanted.id)) await revokeGrantsOf(session, strand)
     strands.push(strand)
   }
   await setStrands(session, strands, checkFree)
@@ -102,18 +127,17 @@ export async function editStrand(session, seen, changes) {
     if (!now || !(same(now, seen) || same(now, strand))) throw new Problem('error.folder.changed')
   }
   await session.refresh()
-  check(strandOf(session, strand.id))
-  if (strandOf(session, strand.id)?.visibility !== strand.visibility) await revokeGrantsOf(session, strand, { onlyOpen: true })
+  const stored = strandOf(session, strand.id)
+  check(stored)
+
+  if (stored?.visibility !== strand.visibility) await revokeGrantsOf(session, strand, { onlyOpen: true })
   await setStrands(session, [strand], check)
   return strand
 }
 
-/**
- * Puts strands into the passport with one operation, each in the place of the one with its id. A gate gets a disclosure
- * before the registry does, so no grant stops. It returns when the gates have seen the new record.
- * @param {Session} session
+/** Writes strands to the passport with one operation, each replacing the one with its id. A gate gets a disclosure before the registry does, so no grant is interrupted. It returns when the gates have seen the new record. @param {Session} session
  * @param {Strand[]} strands
- * @param {(old: Strand | undefined) => void} check throws if another tab or device has done something that stands against it
+ * @param {(old: Strand | undefined) => void} check throws if another tab or device has made a conflicting change
  */
 export async function setStrands(session, strands, check) {
   const disclosures = await Promise.all(strands.map((strand) => disclose(tidy(strand))))
@@ -122,29 +146,42 @@ export async function setStrands(session, strands, check) {
       const old = session.strands.find((d) => d.strand.id === disclosure.strand.id)
       check(old?.strand)
       if (old && same(old.strand, disclosure.strand)) continue
+
       await showToGate(session, disclosure)
       if (old) await draft.removeStrand(old.digest)
       await draft.addStrand(disclosure)
     }
   })
-  for (const disclosure of session.strands.filter((d) => strands.some((strand) => strand.id === d.strand.id))) {
-    // The gate may ask a node that lags.
-    for (let pause = 250; (await showToGate(session, disclosure)).state !== 'ready'; pause *= 2) {
-      if (pause > 16_000) throw new Problem('error.folder.notReady')
-      await new Promise((resolve) => setTimeout(resolve, pause))
-    }
+  const written = session.strands.filter((d) => strands.some((strand) => strand.id === d.strand.id))
+  for (const disclosure of written) await waitUntilReady(session, disclosure)
+}
+
+/** Polls until a gate has seen a strand in the passport. The gate may ask a node that lags. @param {Session} session @param {Disclosure} disclosure */
+async function waitUntilReady(session, disclosure) {
+  for (let pause = firstPauseMs; ; pause *= 2) {
+    const { state } = await showToGate(session, disclosure)
+    if (state === 'ready') return
+    if (pause > maxPauseMs) throw new Problem('error.folder.notReady')
+    await new Promise((resolve) => setTimeout(resolve, pause))
   }
 }
 
 /** @param {Session} session @param {Disclosure} disclosure */
-const showToGate = async (session, { strand, text }) =>
-  (await gateOf(session, strand.provider)).place(strand.id, { disclosure: text })
+async function showToGate(session, { strand, text }) {
+  const gate = await gateOf(session, strand.provider)
+  return gate.place(strand.id, { disclosure: text })
+}
 
-/** @param {Session} session @param {Strand} strand @param {{ onlyOpen?: boolean }} [options] */
+/** Revokes the grants of a strand. With `onlyOpen`, only those that let anyone read. @param {Session} session @param {Strand} strand @param {{ onlyOpen?: boolean }} [options] */
 export async function revokeGrantsOf(session, strand, { onlyOpen } = {}) {
-  const { grants, unreadable } = await listedAt(session, strand.provider)
-  await revokeAll(session, grants.filter(({ content }) => belongsTo(content, strand) && (!onlyOpen || isOpen(content))))
-  await revokeNaming(session, unreadable.filter(({ company }) => !onlyOpen || company === 'anyone'), strand)
+  let { grants, unreadable } = await listedAt(session, strand.provider)
+  grants = grants.filter(({ content }) => belongsTo(content, strand))
+  if (onlyOpen) {
+    grants = grants.filter(({ content }) => isOpen(content))
+    unreadable = unreadable.filter(({ company }) => company === 'anyone')
+  }
+  await revokeAll(session, grants)
+  await revokeNaming(session, unreadable, strand)
 }
 
 /**
@@ -155,7 +192,8 @@ export async function revokeGrantsOf(session, strand, { onlyOpen } = {}) {
  */
 export async function deleteStrand(session, strand) {
   await revokeGrantsOf(session, strand)
-  await (await gateOf(session, strand.provider)).deletePlace(strand)
+  const gate = await gateOf(session, strand.provider)
+  await gate.deletePlace(strand)
   await takeOut(session, [strand])
 }
 
@@ -173,8 +211,13 @@ export const takeOut = (session, places) =>
 export const keepsNoDeleted = ({ gate }) => gate.has('moves') && !gate.has('deleted')
 
 /** The name of a strand's vault, if that keeps no deleted files. @param {Session} session @param {Strand} strand */
-export const finalVault = async (session, { provider }) =>
-  keepsNoDeleted(await gateOf(session, provider)) ? nameOf(session, provider) : undefined
+export async function finalVault(session, { provider }) {
+  const gate = await gateOf(session, provider)
+  return keepsNoDeleted(gate) ? nameOf(session, provider) : undefined
+}
+
+/** The digests that stand for a record's strands. @param {Change['record']} record */
+const digestsOf = (record) => ('strands' in record ? record.strands.map((s) => s['...']) : [])
 
 /**
  * The strand that she signed last for a place. The vault's copy counts only if she has signed it. Otherwise a vault could
@@ -185,8 +228,10 @@ export const finalVault = async (session, { provider }) =>
  */
 export async function lastSigned(session, place, shown = '', changes = session.passport.changes) {
   const theirs = await readDisclosure(shown).catch(() => undefined)
-  const candidates = [...session.known, ...(theirs ? [theirs] : [])].filter((d) => d.strand && samePlace(d.strand, place))
-  const signed = changes.flatMap((c) => ('strands' in c.record ? c.record.strands.map((s) => s['...']) : []))
+  const disclosures = theirs ? [...session.known, theirs] : session.known
+  const candidates = disclosures.filter((d) => d.strand && samePlace(d.strand, place))
+
+  const signed = changes.flatMap(({ record }) => digestsOf(record))
   const digest = signed.findLast((digest) => candidates.some((d) => d.digest === digest))
   return candidates.find((d) => d.digest === digest)?.strand
 }
@@ -202,9 +247,14 @@ export function placesBefore(session, strand) {
   const places = { earlier: [], undone: [] }
   const known = session.known.filter((d) => d.strand.id === strand.id)
   for (const { record } of session.passport.changes.toReversed()) {
-    const then = known.find((d) => 'strands' in record && record.strands.some((s) => s['...'] === d.digest))?.strand
+    const digests = digestsOf(record)
+    const then = known.find((d) => digests.includes(d.digest))?.strand
     if (!then) break // a strand before this gap only had the same name
-    if (samePlace(then, strand)) places.undone.push(...places.earlier.splice(0))
+
+    if (samePlace(then, strand)) {
+      places.undone.push(...places.earlier)
+      places.earlier = []
+    }
     else if (!places.earlier.some((place) => samePlace(place, then))) places.earlier.push(then)
   }
   return places
