@@ -1,4 +1,4 @@
-// The wallet's CSV stays text, by the same vectors as in Go.
+// Tests that no cell of the wallet's CSV can become a spreadsheet formula. The Go code runs the same vectors.
 import { doesNotMatch, strictEqual } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { csvLine } from '../page/model/export.js'
@@ -8,5 +8,6 @@ for (const [cell, want] of vectors) {
   const line = csvLine(['first', cell])
   strictEqual(line, `"first","${want.replaceAll('"', '""')}"\r\n`)
 
+  // Some spreadsheets split a line at semicolons or tabs.
   for (const piece of line.split(/[;\t\r\n]/)) doesNotMatch(piece, /^[\s"]*[=+@-]/)
 }

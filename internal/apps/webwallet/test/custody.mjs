@@ -1,9 +1,11 @@
-// A move brings back no deleted file unasked and passes a lost one, and her copy is read as it was written.
-// The argument is a directory, which gets two files in ZIP64 for another reader.
+// Tests the copying of files between vaults, and the ZIP backup.
+//
+//   node custody.mjs DIRECTORY    writes two ZIP64 archives there, which the calling Go test reads
 import { deepStrictEqual as same, rejects } from 'node:assert'
 import { createHash } from 'node:crypto'
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
+import { test } from 'node:test'
 import { Refusal } from '../../../../registry/client/js/index.js'
 import { Copier } from '../page/model/copier.js'
 import { readCopy } from '../page/model/copy-read.js'
@@ -11,75 +13,127 @@ import { drain } from '../page/model/move-vault.js'
 import { Place } from '../page/model/place.js'
 import { ZipWriter } from '../page/model/zip-writer.js'
 
-Map.groupBy ??= (items, keyOf) => // Node.js 20
-  [...items].reduce((map, item) => map.set(keyOf(item), [...(map.get(keyOf(item)) ?? []), item]), new Map())
+// Node.js 20 lacks Map.groupBy.
+Map.groupBy ??= (items, keyOf) => {
+  const groups = new Map()
+  for (const item of items) {
+    const key = keyOf(item)
+    if (!groups.has(key)) groups.set(key, [])
+    groups.get(key).push(item)
+  }
+  return groups
+}
 
 const sha256 = (text) => createHash('sha256').update(text).digest('hex')
 
-/** A place whose gate has these features and keeps these texts by name. It fails to read one that is null. */
+/** The features of a gate from an older release. */
+const olderGate = []
+
+/** An in-memory Place with the given contents by file name. Reading a file whose content is null fails. */
 function placeWith(texts, features = ['moves', 'deleted', 'digests']) {
-  const gate = { gate: { has: (f) => features.includes(f) }, holder: async () => ({}), deleted: async () => [] }
-  const item = ([name, text]) => ({ name, size: text?.length ?? 1, sha256: features.includes('digests') && sha256(text ?? '') })
-  const files = {
-    list: async () => ({ files: Object.entries(texts).map(item), omitted: 0 }),
-    put: async (name, content) => (texts[name] = await content.text()),
-    delete: async (name) => delete texts[name],
+  const gate = { gate: { has: (feature) => features.includes(feature) }, holder: async () => ({}), deleted: async () => [] }
+  const place = new Place({ id: 'purchases', path: 's/1' }, gate, 'Vault')
+  place.texts = texts
+  place.removed = false
+  place.tell = async () => {}
+  place.remove = async () => { place.removed = true }
+  place.files = {
+    async list() {
+      const files = Object.entries(texts).map(([name, text]) => ({ name, size: text?.length ?? 1, sha256: features.includes('digests') ? sha256(text ?? '') : undefined }))
+      return { files, omitted: 0 }
+    },
+    async put(name, content) { texts[name] = await content.text() },
+    async delete(name) { delete texts[name] },
     async get(name) {
       if (texts[name] === null) throw new Refusal('internal', 'the gate has failed', { status: 500 })
       return { content: new Blob([texts[name]]) }
     },
   }
-  const place = new Place({ id: 'purchases', path: 's/1' }, gate, 'Vault')
-  return Object.assign(place, { files, texts, removed: false, tell: async () => {}, remove: async () => (place.removed = true) })
+  return place
 }
 
-const copierOf = (source, target, more) => Object.assign(new Copier(source, target, { guard: async () => {} }), more)
-
-for (const [late, choice, asked, has, removed] of [
-  [true, undefined, [['gone']], ['kept'], false],
-  [true, 'drop', [['gone']], ['kept'], true],
-  [true, 'fetch', [['gone']], ['kept', 'gone'], true],
-  [false, undefined, [], ['kept', 'gone'], true],
-]) {
-  const [source, target, offers] = [placeWith({ kept: 'k', gone: 'g' }), placeWith({ kept: 'k' }), []]
-  const offer = async ({ names }) => offers.push(names) && choice
-  await drain(source, copierOf(source, target, { swapped: true, late }), { offer })
-  same([offers, Object.keys(target.texts), source.removed], [asked, has, removed])
+function copierOf(source, target, settings) {
+  const copier = new Copier(source, target, { guard: async () => {} })
+  return Object.assign(copier, settings)
 }
 
-{
-  // A file that an earlier gate has lost stops no other. Once it is restored, it is copied without a question.
-  const [source, target] = [placeWith({ lost: null, good: 'g' }, []), placeWith({})]
+// When a move is resumed late, the holder may have deleted the missing file on purpose, and must be asked.
+const missingFileCases = [
+  { late: true, choice: undefined, want: { asked: [['gone']], atTarget: ['kept'], sourceRemoved: false } },
+  { late: true, choice: 'drop', want: { asked: [['gone']], atTarget: ['kept'], sourceRemoved: true } },
+  { late: true, choice: 'fetch', want: { asked: [['gone']], atTarget: ['kept', 'gone'], sourceRemoved: true } },
+  { late: false, choice: undefined, want: { asked: [], atTarget: ['kept', 'gone'], sourceRemoved: true } },
+]
+for (const { late, choice, want } of missingFileCases) {
+  test(`drain handles a file that the target lacks (late: ${late}, choice: ${choice})`, async () => {
+    const source = placeWith({ kept: 'k', gone: 'g' })
+    const target = placeWith({ kept: 'k' })
+    const asked = []
+    async function offer({ names }) {
+      asked.push(names)
+      return choice
+    }
+
+    await drain(source, copierOf(source, target, { swapped: true, late }), { offer })
+
+    same({ asked, atTarget: Object.keys(target.texts), sourceRemoved: source.removed }, want)
+  })
+}
+
+test('a file that an older gate has lost is skipped, and copied once it is restored', async () => {
+  const source = placeWith({ lost: null, good: 'g' }, olderGate)
+  const target = placeWith({})
   const copier = copierOf(source, target)
+
   await copier.untilEqual()
-  same([copier.damaged, target.texts], [['lost'], { good: 'g' }])
+  same(copier.damaged, ['lost'])
+  same(target.texts, { good: 'g' })
+
   source.texts.lost = 'l'
-  await Object.assign(copier, { swapped: true, late: true }).untilEqual()
+  copier.swapped = true
+  copier.late = true
+  await copier.untilEqual()
   same(target.texts, { good: 'g', lost: 'l' })
-  await rejects(copierOf(placeWith({ a: null, b: null }, []), placeWith({})).pass(), { status: 500 }) // its storage is down
-  await rejects(copierOf(placeWith({ a: null, b: 'b' }), placeWith({})).pass(), { status: 500 }) // this gate names damage
-}
+})
 
-{
-  // An upstream that lists nothing may not be mounted. The copy stays, under a name that does not claim to be her last version.
+test('copying fails if an older gate serves no file at all', async () => {
+  const source = placeWith({ a: null, b: null }, olderGate)
+  await rejects(copierOf(source, placeWith({})).pass(), { status: 500 })
+})
+
+test('copying fails at an internal error of a gate that can report damage', async () => {
+  const source = placeWith({ a: null, b: 'b' })
+  await rejects(copierOf(source, placeWith({})).pass(), { status: 500 })
+})
+
+test('a copy is kept as a conflict if the source is empty, since its storage may not be mounted', async () => {
+  const source = placeWith({}, ['moves'])
   const target = placeWith({ a: 'copied' })
-  await copierOf(placeWith({}, ['moves']), target, { onlyCopies: true }).untilEqual()
-  same(target.texts, { [`a.conflict-${sha256('copied').slice(0, 8)}`]: 'copied' })
-}
 
-{
-  // She has stored what a Mac's archive had.
+  await copierOf(source, target, { onlyCopies: true }).untilEqual()
+
+  const conflictName = `a.conflict-${sha256('copied').slice(0, 8)}`
+  same(target.texts, { [conflictName]: 'copied' })
+})
+
+test('a backup preserves a stored file whose name starts with __MACOSX', async () => {
   const id = 'did:dcann:xz:bciqbmvalvjbk3jm4jvduubjtax72lipmltyxwbmcs4ho4smqclv3xha'
-  const [name, zip] = ['__MACOSX/._a', new ZipWriter()]
+  const name = '__MACOSX/._a'
   const files = [{ name, entry: `photos/${name}`, size: 4, sha256: sha256('fork') }]
   const index = { v: 1, passport: id, made: new Date(), strands: [{ id: 'photos', provider: id, path: 's/1', files }] }
+  const zip = new ZipWriter()
   await zip.add(files[0].entry, new Blob(['fork']), new Date())
   await zip.add('dcann.copy/index.json', new Blob([JSON.stringify(index)]), new Date())
-  const [{ source }] = (await readCopy(zip.finish(), id, () => {})).strands
-  same(await (await source.read((await source.list())[0])).text(), 'fork')
-}
 
-/** Stands in for a Blob, and takes no memory for zeros. A part is bytes, a Sparse, or a count of zeros. */
+  const copy = await readCopy(zip.finish(), id, () => {})
+
+  const { source } = copy.strands[0]
+  const [file] = await source.list()
+  const content = await source.read(file)
+  same(await content.text(), 'fork')
+})
+
+/** A fake Blob that needs no memory for zeros. A part is bytes, another such Blob, or a number of zeros. */
 class Sparse {
   constructor(parts) {
     this.parts = parts.flatMap((part) => part.parts ?? part)
@@ -89,18 +143,32 @@ class Sparse {
   /** It leaves out each run of 2^32 - 1 zeros. At the start of a file, such a run does not change the CRC-32. */
   stream() {
     const chunks = this.parts.map((part) => (typeof part === 'number' ? new Uint8Array(part % (2 ** 32 - 1)) : part))
-    return { getReader: () => ({ read: async () => ({ value: chunks.shift() }) }) }
+    const reader = { read: async () => ({ value: chunks.shift() }) }
+    return { getReader: () => reader }
   }
 }
 
+/** Writes an archive as a sparse file. `entries` has a part for each name. */
 async function save(name, entries) {
   const zip = new ZipWriter()
-  for (const [entry, part] of entries) await zip.add(entry, new Sparse([part]), new Date())
+  for (const [entry, part] of Object.entries(entries)) await zip.add(entry, new Sparse([part]), new Date())
+
   const file = openSync(join(process.argv[2], name), 'w')
-  zip.finish().parts.reduce((at, part) => at + (typeof part === 'number' ? part : writeSync(file, part, 0, part.length, at)), 0)
+  let offset = 0
+  for (const part of zip.finish().parts) {
+    if (typeof part === 'number') offset += part
+    else offset += writeSync(file, part, 0, part.length, offset)
+  }
   closeSync(file)
 }
 
-globalThis.Blob = Sparse
-await save('large.zip', [['first', Buffer.from('first')], ['zeros', 2 ** 32 + 4], ['last', Buffer.from('last')]])
-await save('many.zip', [...Array.from({ length: 0xffff }, (_, n) => [`${n}`, 0]), ['last', Buffer.from('last')]])
+test('ZipWriter writes archives with over 4 GiB and over 65,535 entries', async (t) => {
+  const realBlob = Blob
+  globalThis.Blob = Sparse
+  t.after(() => { globalThis.Blob = realBlob })
+
+  await save('large.zip', { first: Buffer.from('first'), zeros: 2 ** 32 + 4, last: Buffer.from('last') })
+
+  const emptyFiles = Object.fromEntries(Array.from({ length: 0xffff }, (_, i) => [i, 0]))
+  await save('many.zip', { ...emptyFiles, last: Buffer.from('last') })
+})

@@ -1,4 +1,4 @@
-// The page derives the grant keys that Go derives, and they sign.
+// Tests that the wallet derives the same grant keys as Go, that they can sign, and that they cannot be exported.
 //
 //   node grant-key.mjs SECRET=MULTIKEY…    each secret in hexadecimal
 import { ok, rejects, strictEqual as is } from 'node:assert'
@@ -10,8 +10,11 @@ ok(vectors.length > 0, 'expected vectors as arguments')
 
 const message = new Uint8Array(8)
 for (const [secret, multikey] of vectors) {
-  const key = await fromCryptoKeys(await deriveGrantKey(Buffer.from(secret, 'hex')))
+  const pair = await deriveGrantKey(Buffer.from(secret, 'hex'))
+  const key = await fromCryptoKeys(pair)
   is(key.multikey, multikey, `the secret ${secret} gives ${key.multikey}, want ${multikey}`)
-  ok(await verify(multikey, 'ES256', await key.sign(message), message), `the signature of ${multikey} is wrong`)
+
+  const signature = await key.sign(message)
+  ok(await verify(multikey, 'ES256', signature, message), `the signature of ${multikey} is wrong`)
   await rejects(key.export())
 }

@@ -1,90 +1,153 @@
-// Two tabs get a passport at once. Neither may delete a passkey that has the passport, nor give it to a deleted one.
+// Tests two tabs that create a passport at the same time. Neither may delete a passkey that owns the passport, nor
+// hand the passport over to a deleted passkey.
 import { deepStrictEqual as same, notStrictEqual as differs, rejects, strictEqual as is } from 'node:assert'
+import { beforeEach, test } from 'node:test'
 import { Store } from '../page/model/store.js'
 
-let disk = new Map()
-let deleted = []
-let storage = 'works'
-let cancels = false
+/** The state of the fake browser, which all tabs share. `storage` is "works", "full" or "none". */
+let browser
+beforeEach(() => {
+  browser = { database: new Map(), deletedPasskeys: [], storage: 'works', cancelsPrompts: false }
+})
 
-const answer = (rawId) => ({
+const backedUpFlag = 0x10
+
+/** A passkey whose PRF secret is its id. */
+const fakeCredential = (rawId) => ({
   rawId,
-  response: { authenticatorData: new Uint8Array(37).fill(0x10) },
+  response: { authenticatorData: new Uint8Array(37).fill(backedUpFlag) },
   getClientExtensionResults: () => ({ prf: { results: { first: rawId } } }),
 })
+
 const credentials = {
-  create: async () => answer(crypto.getRandomValues(new Uint8Array(32)).buffer),
-  get: async ({ publicKey }) =>
-    (cancels ? Promise.reject(new DOMException('', 'NotAllowedError')) : answer(publicKey.allowCredentials[0].id)),
+  async create() { return fakeCredential(crypto.getRandomValues(new Uint8Array(32)).buffer) },
+  async get({ publicKey }) {
+    if (browser.cancelsPrompts) throw new DOMException('', 'NotAllowedError')
+    return fakeCredential(publicKey.allowCredentials[0].id)
+  },
 }
-const soon = (handler, result) => {
-  const request = { result }
+
+/** An IndexedDB request or transaction, which calls the named handler on the next turn. */
+function fakeRequest(handler, members) {
+  const request = { ...members }
   setImmediate(() => request[handler]())
   return request
 }
+
 const objectStore = () => ({
-  get: (key) => ({ result: disk.get(key) }),
-  put: (value, key) => disk.set(key, value),
-  delete: (key) => disk.delete(key),
+  get: (key) => ({ result: browser.database.get(key) }),
+  put: (value, key) => browser.database.set(key, value),
+  delete: (key) => browser.database.delete(key),
 })
-const transaction = (_, mode) => {
-  if (storage === 'full' && mode === 'readwrite') throw new Error('the disk is full')
-  return Object.assign(soon('oncomplete'), { objectStore })
+
+function transaction(_, mode) {
+  if (browser.storage === 'full' && mode === 'readwrite') throw new Error('the disk is full')
+  return fakeRequest('oncomplete', { objectStore })
 }
+
+function openDatabase() {
+  const handler = browser.storage === 'none' ? 'onerror' : 'onsuccess'
+  return fakeRequest(handler, { result: { transaction, close() {} } })
+}
+
 Object.defineProperty(globalThis, 'navigator', { value: { credentials, locks: { request: (_, task) => task() } } })
 Object.assign(globalThis, {
-  indexedDB: { open: () => soon(storage === 'none' ? 'onerror' : 'onsuccess', { transaction, close() {} }) },
+  indexedDB: { open: openDatabase },
   location: { hostname: 'wallet.example' },
-  PublicKeyCredential: { signalUnknownCredential: ({ credentialId }) => deleted.push(credentialId) },
+  PublicKeyCredential: { signalUnknownCredential: ({ credentialId }) => browser.deletedPasskeys.push(credentialId) },
 })
 
-// The registry takes each create, and fails when a handover begins to read.
-const registry = { now: () => 1_800_000_000, submit: async () => {} }
-const failure = { key: 'the handover has begun' }
-const host = { countries: [], registry: () => registry, withEachNode: (task) => task() }
-const reading = { countries: [], resolver: { record: async () => undefined }, withEachNode: () => { throw failure } }
+let tabCount = 0
 
-let tabs = 0
-async function twoTabs(mode = 'works') {
-  [disk, deleted, storage, cancels] = [new Map(), [], mode, false]
-  return [await import(`../page/model/handover.js?${tabs++}`), await import(`../page/model/handover.js?${tabs++}`)]
+/** Loads a separate instance of the module, as a new tab does. */
+function openTab() {
+  tabCount++
+  return import(`../page/model/handover.js?${tabCount}`)
 }
-const begin = (tab) => tab.beginPassport(host, 'xz', () => 'passkey')
-const handOver = (tab, { begun, device }) => tab.handOver(reading, begun, device).catch((error) => (error.cause ?? error).key)
 
-{ // The second tab finishes what the first has begun, and she tries again in the first.
-  const [one, two] = await twoTabs()
-  const { begun } = await begin(one)
-  const resumed = await begin(two)
+/** Begins a passport at a registry that accepts every operation. */
+function begin(tab) {
+  const registry = { now: () => 1_800_000_000, submit: async () => {} }
+  const host = { countries: [], registry: () => registry, withEachNode: (task) => task() }
+  return tab.beginPassport(host, 'xz', () => 'passkey')
+}
+
+const reachedRegistry = 'the handover has reached the registry'
+
+/** Runs a handover up to its first request. Returns reachedRegistry, or the key of the error that stopped it before. */
+function handOver(tab, { begun, device }) {
+  const host = { countries: [], resolver: { record: async () => undefined }, withEachNode() { throw { key: reachedRegistry } } }
+  return tab.handOver(host, begun, device).catch((error) => (error.cause ?? error).key)
+}
+
+test('after a second tab has finished the passport, the first tab begins a new one', async () => {
+  const first = await openTab()
+  const second = await openTab()
+  const { begun } = await begin(first)
+
+  const resumed = await begin(second)
   is(resumed.begun.id, begun.id)
-  is(await handOver(two, resumed), failure.key)
+  is(await handOver(second, resumed), reachedRegistry)
   new Store('settings').set('passport', begun.id)
-  await two.endBegun()
-  differs((await begin(one)).begun.id, begun.id)
-  same(deleted, [])
-}
-for (const handoverFirst of [true, false]) { // She cancels the prompt of the second tab.
-  const [one, two] = await twoTabs()
-  const made = await begin(one)
-  if (handoverFirst) is(await handOver(one, made), failure.key)
-  cancels = true
-  await rejects(begin(two), { key: 'error.passkey.declined' })
-  is(deleted.length, handoverFirst ? 0 : 1)
-  is(await handOver(one, made), handoverFirst ? failure.key : 'error.begin.stopped')
-  cancels = false
-  const again = await begin(two).catch(() => made) // a handover that has begun needs a real registry
-  same([again.begun.id, again.device.rotation.multikey === made.device.rotation.multikey], [made.begun.id, handoverFirst])
-  if (!handoverFirst) same([await handOver(one, made), await handOver(two, again)], ['error.begin.stopped', failure.key])
-}
-{ // The stored attempt would still say that the passkey can be deleted.
-  const [one] = await twoTabs()
-  const made = await begin(one)
-  storage = 'full'
-  is(await handOver(one, made), 'error.passkey.noStorage')
-}
-for (const mode of ['none', 'full']) {
-  const [one] = await twoTabs(mode)
-  const { begun } = await begin(one)
-  const again = await begin(one)
-  same([again.begun.id, await handOver(one, again)], [begun.id, failure.key])
+  await second.endBegun()
+
+  const retry = await begin(first)
+  differs(retry.begun.id, begun.id)
+  same(browser.deletedPasskeys, [])
+})
+
+test('a prompt that is cancelled after the handover has started keeps the passkey', async () => {
+  const first = await openTab()
+  const second = await openTab()
+  const attempt = await begin(first)
+  is(await handOver(first, attempt), reachedRegistry)
+
+  browser.cancelsPrompts = true
+  await rejects(begin(second), { key: 'error.passkey.declined' })
+  is(browser.deletedPasskeys.length, 0)
+  is(await handOver(first, attempt), reachedRegistry)
+
+  // Resuming a handover needs a real registry, so the retry may fail. It must not create another passkey.
+  browser.cancelsPrompts = false
+  const retry = await begin(second).catch(() => attempt)
+  is(retry.begun.id, attempt.begun.id)
+  is(retry.device.rotation.multikey, attempt.device.rotation.multikey)
+})
+
+test('a prompt that is cancelled before the handover deletes the passkey, and stops the other tab', async () => {
+  const first = await openTab()
+  const second = await openTab()
+  const attempt = await begin(first)
+
+  browser.cancelsPrompts = true
+  await rejects(begin(second), { key: 'error.passkey.declined' })
+  is(browser.deletedPasskeys.length, 1)
+  is(await handOver(first, attempt), 'error.begin.stopped')
+
+  browser.cancelsPrompts = false
+  const retry = await begin(second)
+  is(retry.begun.id, attempt.begun.id)
+  differs(retry.device.rotation.multikey, attempt.device.rotation.multikey)
+  is(await handOver(first, attempt), 'error.begin.stopped')
+  is(await handOver(second, retry), reachedRegistry)
+})
+
+test('a handover fails if it cannot record that the passkey must not be deleted', async () => {
+  const tab = await openTab()
+  const attempt = await begin(tab)
+
+  browser.storage = 'full'
+  is(await handOver(tab, attempt), 'error.passkey.noStorage')
+})
+
+for (const storage of ['none', 'full']) {
+  test(`a tab resumes its attempt from memory (storage: ${storage})`, async () => {
+    browser.storage = storage
+    const tab = await openTab()
+    const { begun } = await begin(tab)
+
+    const retry = await begin(tab)
+    is(retry.begun.id, begun.id)
+    is(await handOver(tab, retry), reachedRegistry)
+  })
 }

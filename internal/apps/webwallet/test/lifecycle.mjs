@@ -1,20 +1,43 @@
-// The wallet judges grants and their successors as the vectors say, which the Go code runs too.
+// Tests the status of grants and the steps to their successors. The Go code runs the same vectors.
+//
+//   node lifecycle.mjs VECTORS.json
 import { deepStrictEqual as same } from 'node:assert'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 import { expiry, judge, nextStep, strays } from '../page/model/lifecycle.js'
 
 const vectors = JSON.parse(readFileSync(process.argv[2], 'utf8'))
 
-const party = (o, role) =>
-  o && { id: role, record: { roles: [role] }, organisation: { status: o.status, epoch: o.epoch }, accreditedUses: o.uses }
-
-for (const { name, grant, facts, want } of vectors.standings) {
-  const parties = { provider: party(facts.provider, 'provider'), company: party(facts.company, 'recipient') }
-  same(judge({ content: { ...vectors.grant, ...grant } }, { ...vectors.facts, ...facts, ...parties }), want, name)
+/** Converts an organisation of the vectors to the form that the resolver returns. */
+function party(organisation, role) {
+  if (!organisation) return undefined
+  const { status, epoch, uses } = organisation
+  return { id: role, record: { roles: [role] }, organisation: { status, epoch }, accreditedUses: uses }
 }
-for (const { name, now, life, exp, ok } of vectors.expiries) same(expiry(vectors.grant, now, life), { exp, ok }, name)
-for (const v of vectors.successions) {
-  const successors = v.successors.map((s) => ({ ...s, content: { ...vectors.successor, ...s.content } }))
-  const { step, name = '' } = nextStep(v.end, vectors.successor, successors)
-  same([step, name, strays(v.end, successors)], [v.step, v.next, v.strays], v.name)
+
+// Each case overrides the defaults in vectors.grant, vectors.facts or vectors.successor.
+for (const { name, grant, facts, want } of vectors.standings) {
+  test(`status: ${name}`, () => {
+    const content = { ...vectors.grant, ...grant }
+    const provider = party(facts.provider, 'provider')
+    const company = party(facts.company, 'recipient')
+    same(judge({ content }, { ...vectors.facts, ...facts, provider, company }), want)
+  })
+}
+
+for (const { name, now, life, exp, ok } of vectors.expiries) {
+  test(`expiry: ${name}`, () => {
+    same(expiry(vectors.grant, now, life), { exp, ok })
+  })
+}
+
+for (const vector of vectors.successions) {
+  test(`succession: ${vector.name}`, () => {
+    const successors = vector.successors.map((successor) => ({ ...successor, content: { ...vectors.successor, ...successor.content } }))
+
+    const { step, name = '' } = nextStep(vector.end, vectors.successor, successors)
+    same(step, vector.step)
+    same(name, vector.next)
+    same(strays(vector.end, successors), vector.strays)
+  })
 }

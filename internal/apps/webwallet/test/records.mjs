@@ -1,7 +1,7 @@
-// Sums are exact, a rewrite keeps what the wallet does not understand, search reads what it must, and the rules suggest
-// what the manual says.
-import { deepStrictEqual as same, ok, rejects, throws } from 'node:assert'
+// Tests the wallet's work on records: imports, sums, rewriting files, personal details, search, and suggested tags.
+import { deepStrictEqual as same, fail, ok, rejects, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 import { Known } from '../../../../registry/client/js/import/known.js'
 import { withChanges } from '../page/model/details.js'
 import { handOver } from '../page/model/overlap.js'
@@ -21,144 +21,253 @@ const purchase = (more) => ({
 const transaction = (amount, more) =>
   ({ id: 't', bookingDate: '2026-03-14', transactionAmount: { amount, currency: 'EUR' }, ...more })
 const play = (name, byArtist) => ({ id: 'l', endTime: '2026-03-14T20:15:00Z', name, byArtist })
-const pairs = (totals) => ranked(totals).map(({ name, value }) => [name, value])
 
-// An export is compared with her records. A transaction that she may have under another id is counted, each of hers once.
-{
+/** Totals as "NAME: VALUE", largest first. */
+const ranking = (totals) => ranked(totals).map(({ name, value }) => `${name}: ${value}`)
+
+test('an import counts new transactions, and those that resemble a stored one under another id', () => {
   const paid = (id, amount = '-3.20') => transaction(amount, { id })
   const part = (source, ...records) => ({ shape: 'transaction', source, months: new Map([['2026-03', records]]) })
-  const compared = (...parts) => {
+
+  /** Compares the parts of an export with a vault that has only the transaction "a". */
+  function compare(...parts) {
     const known = new Known()
     known.add({ shape: 'transaction', month: '2026-03', source: 'bank' }, [paid('a')])
     const { counts, batches } = known.compare(parts)
-    return [...[...counts.values()].map(({ fresh, alike }) => [fresh, alike]), batches.map(({ had }) => [...had.values()].flat())]
+    return {
+      fresh: [...counts.values()].map(({ fresh }) => fresh),
+      alike: [...counts.values()].map(({ alike }) => alike),
+      had: batches.map(({ had }) => [...had.values()].flat()),
+    }
   }
-  same(compared(part('bank', paid('a'))), [[0, 0], []])
-  same(compared(part('bank', paid('a'), paid('a-2'))), [[1, 0], [['a']]])
-  same(compared(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), [[3, 1], [[]]])
-  same(compared(part('bank-visa', paid('a'))), [[1, 1], [[]]])
-  same(compared(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), [[1, 0], [1, 1], [[]]])
-}
+  same(compare(part('bank', paid('a'))), { fresh: [0], alike: [0], had: [] })
+  same(compare(part('bank', paid('a'), paid('a-2'))), { fresh: [1], alike: [0], had: [['a']] })
+  same(compare(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), { fresh: [3], alike: [1], had: [[]] })
+  same(compare(part('bank-visa', paid('a'))), { fresh: [1], alike: [1], had: [[]] })
+  same(compare(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), { fresh: [1, 1], alike: [0, 1], had: [[]] })
+})
 
-// Taking an import back leaves what a later one has added or had. The first that had a record takes it over.
-{
-  const noted = (added, had) => ({ added: new Map([['2026-03', [...added]]]), had: new Map([['2026-03', [...had]]]) })
-  const own = noted('abcd', 'z'), later = [noted('e', 'bz'), noted('c', 'bd'), noted('f', 'c')]
-  for (const heirs of [later.slice(0, 2), []]) { // the second time is after an error
-    same(handOver(own, later), { gone: new Map([['2026-03', new Set('a')]]), heirs: new Set(heirs) })
-    same(later.map(({ added }) => added.get('2026-03').join('')), ['be', 'dc', 'f'])
-  }
-}
+test('undoing an import passes each shared record to the first later import that had it', () => {
+  const month = '2026-03'
+  // Each letter is the id of a record.
+  const note = ({ added, had }) => ({ added: new Map([[month, [...added]]]), had: new Map([[month, [...had]]]) })
+  const undone = note({ added: 'abcd', had: 'z' })
+  const later = [note({ added: 'e', had: 'bz' }), note({ added: 'c', had: 'bd' }), note({ added: 'f', had: 'c' })]
+  const addedByLater = () => later.map(({ added }) => added.get(month).join(''))
+  const gone = new Map([[month, new Set('a')]])
 
-// An append that a company has repeated counts once.
-{
-  const once = withoutRepeats(), records = [purchase(), purchase({ id: 'q' })]
-  same(['added-a', 'added-b', 'amazon'].map((source) => once({ source }, structuredClone(records)).length), [2, 0, 2])
+  same(handOver(undone, later), { gone, heirs: new Set(later.slice(0, 2)) })
+  same(addedByLater(), ['be', 'dc', 'f'])
+
+  // A retry changes nothing more.
+  same(handOver(undone, later), { gone, heirs: new Set() })
+  same(addedByLater(), ['be', 'dc', 'f'])
+})
+
+test('an append that a company has repeated is counted once', () => {
+  const dropRepeats = withoutRepeats()
+  const countFrom = (source) => dropRepeats({ source }, [purchase(), purchase({ id: 'q' })]).length
+  same(countFrom('added-a'), 2)
+  same(countFrom('added-b'), 0)
+  same(countFrom('amazon'), 2)
+})
+
+test('an append that a company has repeated is found once', async () => {
   const files = ['added-a', 'added-b', 'amazon'].map((source) => ({ shape: 'purchase', month: '2026-03', source }))
   const search = new Search(files, '', async () => ({ records: [purchase()], bad: 0 }))
   await search.reach(9)
-  same(search.found.map(({ file, repeats }) => [file, repeats]), [[files[0], [files[1]]], [files[2], undefined]])
-}
 
-// Sums.
-for (const [a, b, sum] of [
-  ['0.1', '0.2', '0.3'], ['12', '0.05', '12.05'], ['-0.50', '0.25', '-0.25'], ['-0.5', '0.50', '0.00'], ['1200', '300', '1500'],
-  ['999999999999999.99999999', '0.00000002', '1000000000000000.00000001'], ['-0', '0', '0'],
-]) same([add(a, b), add(b, a)], [sum, sum])
-same(money('999999999999999.99', 'EUR'), '€999,999,999,999,999.99')
-same([money('0.125', 'USD'), money('3', 'EUR'), money('1200', 'JPY')], ['$0.125', '€3.00', '¥1,200'])
-same(['2026-12', '2026-11', '2026-01'].map(yearUpTo), ['2026-01', '2025-12', '2025-02'])
-
-const bought = new Map()
-addSpending(bought, 'purchase', [
-  ...Array.from({ length: 1000 }, () => purchase({ price: '0.10', orderQuantity: 3 })),
-  purchase({ seller: ' SHOP', price: '-20.00', orderDate: '2026-04-01' }), purchase({ seller: '__proto__', price: '90' }),
-  purchase({ price: '1200', priceCurrency: 'JPY' }),
-])
-same(pairs(bought.get('EUR').sellers), [['__proto__', '90'], ['Shop', '80.00']])
-same(pairs(bought.get('EUR').months), [['2026-03', '190.00'], ['2026-04', '-20.00']])
-same([...bought].map(([currency, { months }]) => [currency, sumOf(months.values())]), [['EUR', '170.00'], ['JPY', '1200']])
-
-const paid = new Map()
-addSpending(paid, 'transaction', [transaction('-12.50', { creditorName: 'Shop' }), transaction('2000.00'), transaction('-1'),
-  transaction('-2', { remittanceInformationUnstructured: 'SHOP' })])
-same(pairs(paid.get('EUR').sellers), [['Shop', '14.50'], ['', '1']])
-
-const [heard, seen] = [0, 1].map(() => ({ months: new Map(), titles: new Map(), artists: new Map() }))
-addPlays(heard, 'listening', [play('One', 'A'), play('one', 'A'), play('One', 'B'), play('Rain')])
-same([pairs(heard.titles).map(([, n]) => n), pairs(heard.artists)], [['2', '1', '1'], [['A', '2'], ['B', '1']]])
-addPlays(seen, 'viewing', ['Far: Away: Season 1: Pilot', 'Far: Away: Season 2: End', 'Far: The Film', 'Sea: Part 1: Fog']
-  .map((name) => play(name, { not: 'a member of viewing' })))
-same([pairs(seen.titles), seen.artists.size], [[['Far: Away', '2'], ['Far: The Film', '1'], ['Sea', '1']], 0])
-
-// A rewrite.
-const name = 'purchase/2026-03.amazon.ndjson'
-const line = (more) => JSON.stringify(purchase(more))
-const odd = line({ id: 'odd' }).replace('}', ', "points": 12345678901234567890.10}\r')
-const bad = Buffer.concat([Buffer.from([0xff, 0x0a]), Buffer.from(`${line({ orderDate: '2025-01-01' })}\n{"cut\n`)])
-const file = Buffer.concat([Buffer.from(`\ufeff${odd}\n\n${line()}\n`), bad, Buffer.from('{"dcann_signature":"a.b.c"}')])
-const after = async (bytes, edit) => Buffer.from(await rewrite(name, bytes, edit).arrayBuffer())
-same(await after(file, (all) => without(all, purchase())), Buffer.concat([Buffer.from(`${odd}\n`), bad]))
-same(await after(file, () => []), bad)
-same(rewrite(name, file, (all) => without(all, purchase({ id: 'gone' }))), undefined)
-same(String(await after(new Uint8Array(), (all) => [...all, purchase()])), `${line()}\n`)
-same(without([purchase({ name: 'Other' }), purchase(), purchase()], purchase()), [purchase({ name: 'Other' }), purchase()])
-
-// Her name and addresses.
-const address = { id: 'mine', floor: 2, address: { locality: 'Bonn', region: 'NRW', plus: 'code' } }
-same(withChanges('address', address, { locality: 'Köln', region: '', name: 'Ada' }),
-  { id: 'mine', floor: 2, address: { locality: 'Köln', plus: 'code' } })
-same(withChanges('address', address, { locality: '', region: '' }), undefined)
-same(withChanges('name', undefined, { name: 'Ada', given_name: '' }), { id: 'name', name: 'Ada' })
-throws(() => withChanges('name', undefined, { given_name: 'Ada' }), { key: 'error.details.name' })
-throws(() => withChanges('email', undefined, { email: 'ada' }), { key: 'error.details.email' })
-same(recordSummary('address', { address: { postal_code: '53111', locality: 'Bonn', country: 'DE' } }).title, '53111 Bonn, DE')
-same(['records-purchase', 'records-email-2', 'records-old'].map(folderName), ['Purchases', 'Email address 2', 'Records old'])
-
-// Search.
-const cake = purchase({ name: 'Süße Crêpes', seller: 'Ada’s', price: '12.50' })
-for (const query of ['', ' CREPES  süsse ', 'SÜẞE', "ada's", '12,50']) ok(matcher('purchase', query)(cake), query)
-for (const query of ['crepes tea', '.*', 'undefined']) ok(!matcher('purchase', query)(cake), query)
-
-const files = Array.from({ length: 9 }, (_, i) =>
-  ['a', 'b'].map((source) => ({ shape: 'purchase', month: `2026-0${9 - i}`, source })))
-let [reads, down] = [0, false]
-const search = new Search(files.flat(), '', async ({ month, source }) => {
-  if (down) throw new Error('down')
-  reads++
-  return { records: [purchase({ orderDate: `${month}-${source === 'a' ? 10 : 20}` })], bad: 1 }
+  const found = search.found.map(({ file, repeats }) => ({ file, repeats }))
+  same(found, [{ file: files[0], repeats: [files[1]] }, { file: files[2], repeats: undefined }])
 })
-await search.reach(2)
-same([reads, search.complete, search.found.slice(0, 2).map((f) => f.record.orderDate)], [8, false, ['2026-09-20', '2026-09-10']])
-down = true
-await rejects(search.reach(100), /down/)
-down = false
-await search.reach(100)
-same([search.found.length, search.bad, search.complete], [18, 18, true])
-await rejects(eachFile([1], async () => same(1, 2), { signal: AbortSignal.abort() }), { name: 'AbortError' })
 
-// Tags.
+test('decimal amounts are added exactly', () => {
+  const cases = [
+    { a: '0.1', b: '0.2', sum: '0.3' }, { a: '12', b: '0.05', sum: '12.05' }, { a: '-0.50', b: '0.25', sum: '-0.25' }, { a: '-0.5', b: '0.50', sum: '0.00' }, { a: '1200', b: '300', sum: '1500' },
+    { a: '999999999999999.99999999', b: '0.00000002', sum: '1000000000000000.00000001' }, { a: '-0', b: '0', sum: '0' },
+  ]
+  for (const { a, b, sum } of cases) {
+    same(add(a, b), sum)
+    same(add(b, a), sum)
+  }
+})
+
+test('money is formatted without rounding', () => {
+  same(money('999999999999999.99', 'EUR'), '€999,999,999,999,999.99')
+  same(money('0.125', 'USD'), '$0.125')
+  same(money('3', 'EUR'), '€3.00')
+  same(money('1200', 'JPY'), '¥1,200')
+})
+
+test('yearUpTo goes back eleven months', () => {
+  same(yearUpTo('2026-12'), '2026-01')
+  same(yearUpTo('2026-11'), '2025-12')
+  same(yearUpTo('2026-01'), '2025-02')
+})
+
+test('purchases are summed by currency, seller and month', () => {
+  const spending = new Map()
+  addSpending(spending, 'purchase', [
+    ...Array.from({ length: 1000 }, () => purchase({ price: '0.10', orderQuantity: 3 })),
+    purchase({ seller: ' SHOP', price: '-20.00', orderDate: '2026-04-01' }), purchase({ seller: '__proto__', price: '90' }),
+    purchase({ price: '1200', priceCurrency: 'JPY' }),
+  ])
+
+  same([...spending.keys()], ['EUR', 'JPY'])
+  same(ranking(spending.get('EUR').sellers), ['__proto__: 90', 'Shop: 80.00'])
+  same(ranking(spending.get('EUR').months), ['2026-03: 190.00', '2026-04: -20.00'])
+  same(sumOf(spending.get('EUR').months.values()), '170.00')
+  same(sumOf(spending.get('JPY').months.values()), '1200')
+})
+
+test('transactions are summed by payee, without income', () => {
+  const spending = new Map()
+  addSpending(spending, 'transaction', [transaction('-12.50', { creditorName: 'Shop' }), transaction('2000.00'), transaction('-1'),
+    transaction('-2', { remittanceInformationUnstructured: 'SHOP' })])
+  same(ranking(spending.get('EUR').sellers), ['Shop: 14.50', ': 1'])
+})
+
+const noPlays = () => ({ months: new Map(), titles: new Map(), artists: new Map() })
+
+test('tracks are counted by title and artist', () => {
+  const plays = noPlays()
+  addPlays(plays, 'listening', [play('One', 'A'), play('one', 'A'), play('One', 'B'), play('Rain')])
+  same(ranking(plays.titles), ['One: 2', 'One: 1', 'Rain: 1'])
+  same(ranking(plays.artists), ['A: 2', 'B: 1'])
+})
+
+test('episodes are counted by series', () => {
+  const titles = ['Far: Away: Season 1: Pilot', 'Far: Away: Season 2: End', 'Far: The Film', 'Sea: Part 1: Fog']
+  const records = titles.map((title) => play(title, { not: 'a member of viewing' }))
+  const plays = noPlays()
+  addPlays(plays, 'viewing', records)
+
+  same(ranking(plays.titles), ['Far: Away: 2', 'Far: The Film: 1', 'Sea: 1'])
+  same(plays.artists.size, 0)
+})
+
+test('rewrite preserves the bytes of untouched and invalid lines, and drops the signature', async () => {
+  const name = 'purchase/2026-03.amazon.ndjson'
+  const line = (more) => JSON.stringify(purchase(more))
+  const unusualLine = line({ id: 'odd' }).replace('}', ', "points": 12345678901234567890.10}\r')
+  const badLines = Buffer.concat([
+    Buffer.from([0xff, 0x0a]), // not UTF-8
+    Buffer.from(`${line({ orderDate: '2025-01-01' })}\n`), // of another month
+    Buffer.from('{"cut\n')])
+  const file = Buffer.concat([Buffer.from(`\ufeff${unusualLine}\n\n${line()}\n`), badLines, Buffer.from('{"dcann_signature":"a.b.c"}')])
+  const rewritten = async (bytes, edit) => Buffer.from(await rewrite(name, bytes, edit).arrayBuffer())
+
+  const oneRemoved = await rewritten(file, (records) => without(records, purchase()))
+  same(oneRemoved, Buffer.concat([Buffer.from(`${unusualLine}\n`), badLines]))
+
+  const allRemoved = await rewritten(file, () => [])
+  same(allRemoved, badLines)
+
+  const unchanged = rewrite(name, file, (records) => without(records, purchase({ id: 'gone' })))
+  same(unchanged, undefined)
+
+  const created = await rewritten(new Uint8Array(), (records) => [...records, purchase()])
+  same(String(created), `${line()}\n`)
+})
+
+test('without removes only one of several records with the same id', () => {
+  const other = purchase({ name: 'Other' })
+  same(without([other, purchase(), purchase()], purchase()), [other, purchase()])
+})
+
+test('withChanges keeps unknown members, and removes empty ones', () => {
+  const address = { id: 'mine', floor: 2, address: { locality: 'Bonn', region: 'NRW', plus: 'code' } }
+  same(withChanges('address', address, { locality: 'Köln', region: '', name: 'Ada' }),
+    { id: 'mine', floor: 2, address: { locality: 'Köln', plus: 'code' } })
+  same(withChanges('address', address, { locality: '', region: '' }), undefined)
+  same(withChanges('name', undefined, { name: 'Ada', given_name: '' }), { id: 'name', name: 'Ada' })
+})
+
+test('withChanges refuses invalid details', () => {
+  throws(() => withChanges('name', undefined, { given_name: 'Ada' }), { key: 'error.details.name' })
+  throws(() => withChanges('email', undefined, { email: 'ada' }), { key: 'error.details.email' })
+})
+
+test('addresses and folders get readable titles', () => {
+  const address = { postal_code: '53111', locality: 'Bonn', country: 'DE' }
+  same(describe('address', { address }).title, '53111 Bonn, DE')
+  same(folderName('records-purchase'), 'Purchases')
+  same(folderName('records-email-2'), 'Email address 2')
+  same(folderName('records-old'), 'Records old')
+})
+
+test('a query ignores case and accents, and all its words must match', () => {
+  const cake = purchase({ name: 'Süße Crêpes', seller: 'Ada’s', price: '12.50' })
+  const matches = (query) => matcher('purchase', query)(cake)
+  for (const query of ['', ' CREPES  süsse ', 'SÜẞE', "ada's", '12,50']) ok(matches(query), `"${query}" should match`)
+  for (const query of ['crepes tea', '.*', 'undefined']) ok(!matches(query), `"${query}" should not match`)
+})
+
+test('a search reads only the months that it needs, and resumes after a failure', async () => {
+  const months = Array.from({ length: 9 }, (_, i) => `2026-0${9 - i}`)
+  const files = months.flatMap((month) => ['a', 'b'].map((source) => ({ shape: 'purchase', month, source })))
+  let reads = 0
+  let vaultIsDown = false
+  const search = new Search(files, '', async ({ month, source }) => {
+    if (vaultIsDown) throw new Error('down')
+    reads++
+    const day = source === 'a' ? 10 : 20
+    return { records: [purchase({ orderDate: `${month}-${day}` })], bad: 1 }
+  })
+
+  await search.reach(2)
+  same(reads, 8) // one batch of four months
+  same(search.complete, false)
+  same(search.found[0].record.orderDate, '2026-09-20')
+  same(search.found[1].record.orderDate, '2026-09-10')
+
+  vaultIsDown = true
+  await rejects(search.reach(100), /down/)
+
+  vaultIsDown = false
+  await search.reach(100)
+  same(search.found.length, 18)
+  same(search.bad, 18)
+  same(search.complete, true)
+})
+
+test('eachFile runs no task after an abort', async () => {
+  const task = async () => fail('the task has run')
+  await rejects(eachFile([1], task, { signal: AbortSignal.abort() }), { name: 'AbortError' })
+})
+
+/** The suggestions for `count` copies of a record, each as "TAG COUNT". */
 function suggested(shape, count, record) {
   const counts = new Map()
   for (let i = 0; i < count; i++) countMatches(counts, shape, [record])
   return suggestions(counts).map(({ rule, count }) => `${rule.tag} ${count}`)
 }
-same(suggested('purchase', 23, purchase({ name: 'COFFEE beans, espresso' })), ['coffee 23'])
-same(suggested('purchase', 5, purchase({ name: 'Coffee' })), [])
-same(suggested('purchase', 6, purchase({ name: 'Kaffeebohnen' })), ['coffee 6'])
-same(suggested('purchase', 99, purchase({ name: 'Teapot catalogue', seller: 'Coffee House' })), [])
-same(suggested('purchase', 99, purchase({ name: 'Coffee', price: '-1' })), [])
-same(suggested('transaction', 12, transaction('-3', { creditorName: 'Café Rose' })), ['cafes 12'])
-same(suggested('transaction', 12, transaction('3', { creditorName: 'Café Rose' })), [])
-same(suggested('listening', 500, play('One')), ['music 500'])
-for (const text of ['Insulin', 'Pregnancy test', 'Nappies baby', 'Pharmacy', 'Clinic', 'Wine', 'Vegan', 'Halal', 'Kosher',
-  'Bible', 'Church', 'Mosque', 'Green Party', 'Trade union', 'Pride', 'Dating']) {
-  same(suggested('purchase', 999, purchase({ name: text })), [], text)
-  same(suggested('transaction', 999, transaction('-1', { creditorName: text })), [], text)
-}
-const design = readFileSync(new URL('../DESIGN.md', import.meta.url), 'utf8')
-for (const { tag, shape, least, words } of rules) {
-  ok(hasText(`tags.reason.${tag}`), `${tag} has no reason`)
-  const row = `| \`${tag}\` | ${least} | \`${shape}\` | ${words.join(', ') || 'any'} |`
-  ok(design.includes(row), `DESIGN.md lacks the rule ${tag}`)
-}
+
+test('a tag is suggested if enough records match its rule', () => {
+  same(suggested('purchase', 23, purchase({ name: 'COFFEE beans, espresso' })), ['coffee 23'])
+  same(suggested('purchase', 5, purchase({ name: 'Coffee' })), [])
+  same(suggested('purchase', 6, purchase({ name: 'Kaffeebohnen' })), ['coffee 6'])
+  same(suggested('purchase', 99, purchase({ name: 'Teapot catalogue', seller: 'Coffee House' })), [])
+  same(suggested('purchase', 99, purchase({ name: 'Coffee', price: '-1' })), [])
+  same(suggested('transaction', 12, transaction('-3', { creditorName: 'Café Rose' })), ['cafes 12'])
+  same(suggested('transaction', 12, transaction('3', { creditorName: 'Café Rose' })), [])
+  same(suggested('listening', 500, play('One')), ['music 500'])
+})
+
+test('no tag is suggested from sensitive records', () => {
+  const texts = ['Insulin', 'Pregnancy test', 'Nappies baby', 'Pharmacy', 'Clinic', 'Wine', 'Vegan', 'Halal', 'Kosher',
+  'Bible', 'Church', 'Mosque', 'Green Party', 'Trade union', 'Pride', 'Dating']
+  for (const text of texts) {
+    same(suggested('purchase', 999, purchase({ name: text })), [], text)
+    same(suggested('transaction', 999, transaction('-1', { creditorName: text })), [], text)
+  }
+})
+
+test('every rule has a text for its reason, and a row in DESIGN.md', () => {
+  const design = readFileSync(new URL('../DESIGN.md', import.meta.url), 'utf8')
+  for (const { tag, shape, least, words } of rules) {
+    ok(hasText(`tags.reason.${tag}`), `${tag} has no reason`)
+    const row = `| \`${tag}\` | ${least} | \`${shape}\` | ${words.join(', ') || 'any'} |`
+    ok(design.includes(row), `DESIGN.md lacks the rule ${tag}`)
+  }
+})

@@ -1,8 +1,9 @@
-// How the wallet reads a sheet, and what it makes of recent changes.
+// Tests the reading of recovery sheets, and the detection of a thief's changes. The argument is the BIP 39 word list.
 //
 //   node recovery.mjs 'abandon ability …'
 import { deepStrictEqual as same, ok, strictEqual as is, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 import { nearIdentifiers, parseSheet, sheetText } from '../../../../registry/client/js/index.js'
 import { effects, ownKeys, ownSheets } from '../page/model/history.js'
 import { firstSuspect, isFamiliar } from '../page/model/recent.js'
@@ -11,76 +12,123 @@ import german from '../page/texts/de.js'
 
 const list = process.argv[2].split(' ')
 
-// Release 443de071 has written this file. All releases with sheets, and their browsers, wrote the same form.
+// Release 443de071 wrote this file. All releases with sheets wrote the same format.
 const released = readFileSync(new URL('released-sheet.txt', import.meta.url))
 const sheet = readSheet(released, list)
 const { id, words } = sheet
-is(sheetText(sheet), String(released))
+  const saved = sheetText(sheet, [german['sheet.warning'], german['sheet.use'], 'two\nlines: zoo 3', 'x'.repeat(200)])
+  const numbered = words.map((word, i) => `${i + 1} ${word}`).join('\n')
 
-const saved = sheetText(sheet, [german['sheet.warning'], german['sheet.use'], 'two\nlines: zoo 3', 'x'.repeat(200)])
-same(parseSheet(saved, list), sheet)
-const numbered = words.map((word, i) => `${i + 1} ${word}`).join('\n')
-for (const [name, source] of Object.entries({
-  'UTF-16': Buffer.from(`\ufeff${saved.replaceAll('\n', '\r\n')}`, 'utf16le'),
-  'rich text': Buffer.from(`{\\rtf1\\ansi\\f0\\fs24 \\cf0 ${saved.replaceAll('\n', '\\\n')}}`),
-  'a mail that wraps the notes': `Subject: my sheet\n\nHello!\n${saved.replaceAll('# ', '')}`,
-  'copied from a PDF': `26/12/2026, 23:14 Keep your recovery sheet\nNumber\n${id.replace(/.{23}/g, '$&\n')}${numbered}\nKeep it. 1/1`,
-  'typed in groups': typedSheet(` “${id.toUpperCase().replace(/.{4}/g, '$& ')}”`, words.join(', ')),
-})) same(readSheet(source, list), sheet, name)
-throws(() => readSheet(saved.replace('recovery-1', 'recovery-2'), list), { fault: 'version' })
-throws(() => readSheet(Buffer.from('%PDF-1.7'), list), { fault: 'not-text' })
+test('the sheet of an earlier release is written back unchanged', () => { is(sheetText(sheet), String(released)) })
 
-for (let i = 0; i < id.length; i++) {
-  const [before, here, after] = [id.slice(0, i), id[i], id.slice(i + 1)]
-  for (const mistake of [`9${after}`, `-${after}`, after, `${here}x${after}`, after.slice(0, 1) + here + after.slice(1)]) {
-    const typed = readSheet(typedSheet(before + mistake, numbered), list).id
-    const near = [typed, ...nearIdentifiers(typed)]
-    ok(near.includes(id) && near.length <= 1800, `${before + mistake}: ${near.length}`)
-  }
+test('notes on a sheet are ignored', () => { same(parseSheet(saved, list), sheet) })
+
+const sources = {
+    'UTF-16': Buffer.from(`\ufeff${saved.replaceAll('\n', '\r\n')}`, 'utf16le'),
+    'rich text': Buffer.from(`{\\rtf1\\ansi\\f0\\fs24 \\cf0 ${saved.replaceAll('\n', '\\\n')}}`),
+    'a mail that wraps the notes': `Subject: my sheet\n\nHello!\n${saved.replaceAll('# ', '')}`,
+    'copied from a PDF': `26/12/2026, 23:14 Keep your recovery sheet\nNumber\n${id.replace(/.{23}/g, '$&\n')}${numbered}\nKeep it. 1/1`,
+    'typed in groups': typedSheet(` “${id.toUpperCase().replace(/.{4}/g, '$& ')}”`, words.join(', ')),
+}
+for (const [name, source] of Object.entries(sources)) {
+  test(`readSheet accepts: ${name}`, () => { same(readSheet(source, list), sheet) })
 }
 
-/** A history of changes, each [signer, rotation, strands]. Its first two are those of a passport without a sheet. */
-function history(...later) {
+test('readSheet refuses a newer version and a binary file', () => {
+  throws(() => readSheet(saved.replace('recovery-1', 'recovery-2'), list), { fault: 'version' })
+  throws(() => readSheet(Buffer.from('%PDF-1.7'), list), { fault: 'not-text' })
+})
+
+test('any single typo in the identifier can be corrected', () => {
+  const maxCandidates = 1800
+  for (let i = 0; i < id.length; i++) {
+    const before = id.slice(0, i)
+    const after = id.slice(i + 1)
+    const typos = [
+      `${before}9${after}`, // replaced
+      `${before}-${after}`, // replaced by punctuation
+      before + after, // omitted
+      `${before}${id[i]}x${after}`, // inserted
+      before + after.slice(0, 1) + id[i] + after.slice(1), // transposed
+    ]
+    for (const typo of typos) {
+      const typed = readSheet(typedSheet(typo, numbered), list).id
+      const candidates = [typed, ...nearIdentifiers(typed)]
+      ok(candidates.includes(id), `${typo}: the candidates lack ${id}`)
+      ok(candidates.length <= maxCandidates, `${typo}: ${candidates.length} candidates, want at most ${maxCandidates}`)
+    }
+  }
+})
+
+/** Builds the changes c0, c1, … of a passport. The first two create it and hand it to the phone. Each step has the signing key, and the rotation keys and the digests of strands that result. */
+function history(...steps) {
+  const setUp = [{ signer: 'throwaway', rotation: ['throwaway'] }, { signer: 'throwaway', rotation: ['phone'] }]
   const changes = []
-  for (const [signer, rotation, strands = []] of [['once', ['once']], ['once', ['phone']], ...later]) {
+  for (const { signer, rotation, strands = [] } of [...setUp, ...steps]) {
     const seq = changes.length
-    const record = { rotation, keys: seq ? ['grant'] : [], strands: strands.map((digest) => ({ '...': digest })) }
-    changes.push({ name: `c${seq}`, seq, act: seq ? 'update' : 'create', signer, time: 1, base: changes.at(-1)?.record ?? record, record })
+    const record = { rotation, keys: seq > 0 ? ['grant'] : [], strands: strands.map((digest) => ({ '...': digest })) }
+    const base = changes.at(-1)?.record ?? record
+    changes.push({ name: `c${seq}`, seq, act: seq > 0 ? 'update' : 'create', signer, time: 1, base, record })
   }
   return changes
 }
-const strand = (digest, more) => ({ digest, strand: { id: 'diary', provider: 'one', path: 'a', visibility: 'granted', ...more } })
-const known = [strand('d'), strand('moved', { provider: 'two' }), strand('far', { provider: 'his' }), strand('tagged'),
-  strand('public', { visibility: 'public' }), strand('swapped', { path: 'b' })]
-const both = ['sheet', 'phone']
 
-for (const [last, kinds, suspect, familiar] of [
-  [['phone', both, ['tagged']], 'strand.edited', false, true],
-  [['phone', both, ['moved']], 'strand.moved', false, true],
-  [['phone', both, ['far']], 'strand.moved', true, true],
-  [['phone', both, ['public']], 'strand.published', true, true],
-  [['phone', both, ['swapped']], 'strand.replaced', true, true],
-  [['phone', both, ['decoy']], 'strand.removed', true, true],
-  [['phone', [...both, 'his'], ['d']], 'device.added', true, false],
-  [['phone', ['phone'], ['d']], 'sheet', true, false],
-  [['his', both, ['tagged']], 'strand.edited', true, false],
-]) {
-  const changes = history(['phone', both], ['phone', both, ['d']], last)
-  const evidence = { known, vaults: new Map([['one'], ['two']]), own: ownKeys(changes), hers: [] }
-  same(changes.slice(1).map((c) => effects(c, known).map((e) => e.kind).join()), ['device.added', 'sheet.added', 'strand.added', kinds])
-  same([firstSuspect(changes.slice(3), evidence)?.name, isFamiliar(changes[4], evidence)], [suspect ? 'c4' : undefined, familiar], kinds)
-  is(firstSuspect(changes.slice(3), { ...evidence, hers: ['c4'] }), undefined)
-  is(isFamiliar(changes[4], { ...evidence, seen: 3 }), false)
+/** One version of the strand "diary". */
+const disclosure = (digest, more) => ({ digest, strand: { id: 'diary', provider: 'one', path: 'a', visibility: 'granted', ...more } })
+
+const known = [disclosure('original'), disclosure('moved', { provider: 'two' }), disclosure('unaccredited', { provider: 'thief' }), disclosure('tagged'),
+  disclosure('public', { visibility: 'public' }), disclosure('swapped', { path: 'b' })]
+const accreditedVaults = new Map([['one'], ['two']])
+
+const addSheet = { signer: 'phone', rotation: ['sheet', 'phone'] }
+const addDiary = { ...addSheet, strands: ['original'] }
+
+// `step` is the last change, as it differs from addDiary.
+const cases = [
+  { step: { strands: ['tagged'] }, kind: 'strand.edited', suspect: false, familiar: true },
+  { step: { strands: ['moved'] }, kind: 'strand.moved', suspect: false, familiar: true },
+  { step: { strands: ['unaccredited'] }, kind: 'strand.moved', suspect: true, familiar: true },
+  { step: { strands: ['public'] }, kind: 'strand.published', suspect: true, familiar: true },
+  { step: { strands: ['swapped'] }, kind: 'strand.replaced', suspect: true, familiar: true },
+  { step: { strands: ['decoy'] }, kind: 'strand.removed', suspect: true, familiar: true },
+  { step: { rotation: ['sheet', 'phone', 'thief'] }, kind: 'device.added', suspect: true, familiar: false },
+  { step: { rotation: ['phone'] }, kind: 'sheet', suspect: true, familiar: false },
+  { step: { signer: 'thief', strands: ['tagged'] }, kind: 'strand.edited', suspect: true, familiar: false },
+]
+
+const kindsOf = (change) => effects(change, known).map(({ kind }) => kind)
+
+for (const { step, kind, suspect, familiar } of cases) {
+  test(`the change ${JSON.stringify(step)} is classified`, () => {
+    const changes = history(addSheet, addDiary, { ...addDiary, ...step })
+    const undoable = changes.slice(-2)
+    const last = changes.at(-1)
+    const evidence = { known, vaults: accreditedVaults, own: ownKeys(changes), hers: [] }
+
+    same(changes.slice(1).map(kindsOf), [['device.added'], ['sheet.added'], ['strand.added'], [kind]])
+    is(firstSuspect(undoable, evidence), suspect ? last : undefined)
+    is(isFamiliar(last, evidence), familiar)
+
+    // A confirmed change is never suspect, and an unseen one is never familiar.
+    is(firstSuspect(undoable, { ...evidence, hers: [last.name] }), undefined)
+    is(isFamiliar(last, { ...evidence, seen: last.seq - 1 }), false)
+  })
 }
 
-// A thief takes her sheet out, adds one of his own, and lists a device with that.
-const forged = history(['phone', both], ['sheet', [...both, 'tablet']], ['phone', ['phone']], ['phone', ['forged', 'phone']],
-  ['forged', ['forged', 'phone', 'his']])
-same([...ownKeys(forged).keys()], ['once', 'phone', 'sheet', 'tablet'])
+test("a thief's replacement sheet is not trusted, nor is the device that it adds", () => {
+  const changes = history(addSheet, { signer: 'sheet', rotation: ['sheet', 'phone', 'tablet'] }, { signer: 'phone', rotation: ['phone'] }, { signer: 'phone', rotation: ['forged', 'phone'] }, { signer: 'forged', rotation: ['forged', 'phone', 'thief'] })
+  same([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
+})
 
-// Her passkey is no sheet when a thief lists his keys below it, whether he has taken her sheet out or she has none yet.
-const stolen = history(['phone', both], ['phone', ['phone', 'his']], ['phone', ['phone', 'his', 'second']])
-same([[...ownKeys(stolen).keys()], [...ownSheets(stolen)]], [['once', 'phone', 'sheet'], ['sheet']])
-const early = history(['phone', ['phone', 'his']], ['phone', [...both, 'his']], ['sheet', [...both, 'his', 'tablet']])
-same([...ownKeys(early).keys()], ['once', 'phone', 'sheet', 'tablet'])
-same(early.slice(2, 4).map((c) => effects(c, known)[0].kind), ['device.added', 'sheet.added'])
+test('a passkey does not become a sheet when a thief removes the sheet and adds keys', () => {
+  const changes = history(addSheet, { signer: 'phone', rotation: ['phone', 'thief'] }, { signer: 'phone', rotation: ['phone', 'thief', 'second'] })
+  same([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet'])
+  same([...ownSheets(changes)], ['sheet'])
+})
+
+test('a passkey does not become a sheet when a thief adds a key before the first sheet', () => {
+  const changes = history({ signer: 'phone', rotation: ['phone', 'thief'] }, { signer: 'phone', rotation: ['sheet', 'phone', 'thief'] }, { signer: 'sheet', rotation: ['sheet', 'phone', 'thief', 'tablet'] })
+  same([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
+  is(kindsOf(changes[2])[0], 'device.added')
+  is(kindsOf(changes[3])[0], 'sheet.added')
+})

@@ -1,37 +1,74 @@
-// Every language has the keys of English, with the same parameters, and every key that the page names exists.
+// Tests that every language has the English keys with the same parameters, and that every key in the code exists.
 import { deepStrictEqual as same, match, ok } from 'node:assert'
 import { readFileSync, readdirSync } from 'node:fs'
+import { test } from 'node:test'
 import { languages, loadMoreTexts } from '../page/ui/text.js'
 import { reviewed } from '../page/ui/words.js'
 
 const page = new URL('../page/', import.meta.url)
-const read = (name) => readFileSync(new URL(name, page), 'utf8')
-const parameters = (text) => [typeof text, ...new Set((text.other ?? text).match(/\{\w+\}/g))].sort()
-const load = async (folder, code) => (await import(new URL(`${folder}/${code}.js`, page))).default
+const codes = Object.keys(languages)
 
-const english = {}
+async function load(folder, code) {
+  const module = await import(new URL(`${folder}/${code}.js`, page))
+  return module.default
+}
+
+/** What a translation must preserve. A text is a string, or an object with plural forms. */
+function signatureOf(text) {
+  const parameters = new Set((text.other ?? text).match(/\{\w+\}/g))
+  return { type: typeof text, parameters: [...parameters].sort() }
+}
+
+/** The keys in calls such as t('key'), Problem('key') and t(condition ? 'key' : 'other'). */
+function keysUsedIn(name) {
+  const source = readFileSync(new URL(name, page), 'utf8')
+  const calls = source.matchAll(/\b(?:t|Problem)\(\s*(?:[^()'`]+\? )?'([^']+)'(?:\s+: '([^']+)')?[,)]/g)
+  return [...calls].flatMap((call) => call.slice(1).filter(Boolean))
+}
+
 for (const folder of ['texts', 'texts/more']) {
-  const files = readdirSync(new URL(folder, page)).filter((name) => name !== 'more')
-  same(files.sort(), Object.keys(languages).map((code) => `${code}.js`).sort())
-  const original = await load(folder, 'en')
-  same(Object.keys(original).filter((key) => key in english), [], 'texts that stand in both files')
-  Object.assign(english, original)
-  for (const code of Object.keys(languages)) {
-    const texts = await load(folder, code)
-    same(Object.keys(original).filter((key) => !(key in texts)), [], `${folder}/${code}.js lacks texts`)
-    same(Object.keys(texts).filter((key) => !(key in original)), [], `${folder}/${code}.js has texts that English lacks`)
-    for (const key in texts) same(parameters(texts[key]), parameters(original[key]), `${code}: the parameters of ${key}`)
+  test(`${folder} has one file for each language`, () => {
+    const files = readdirSync(new URL(folder, page)).filter((name) => name !== 'more')
+    const want = codes.map((code) => `${code}.js`)
+    same(files.sort(), want.sort())
+  })
+
+  for (const code of codes) {
+    test(`${folder}/${code}.js has the English keys and parameters`, async () => {
+      const english = await load(folder, 'en')
+      const texts = await load(folder, code)
+
+      const missing = Object.keys(english).filter((key) => !(key in texts))
+      const extra = Object.keys(texts).filter((key) => !(key in english))
+      same({ missing, extra }, { missing: [], extra: [] })
+
+      for (const key of Object.keys(texts)) {
+        same({ key, ...signatureOf(texts[key]) }, { key, ...signatureOf(english[key]) })
+      }
+    })
   }
 }
 
-const named = readdirSync(page, { recursive: true })
-  .filter((name) => name.endsWith('.js'))
-  .flatMap((name) => [...read(name).matchAll(/\b(?:t|Problem)\((?:[^()'`]+\? )?'([^']+)'(?: : '([^']+)')?[,)]/g)])
-  .flatMap((match) => match.slice(1).filter(Boolean))
-ok(named.length > 100, `only ${named.length} texts were found in the sources`)
-same(named.filter((key) => !(key in english)), [], 'texts that the page names, and English lacks')
+test('no key is in both texts and texts/more', async () => {
+  const first = await load('texts', 'en')
+  const more = await load('texts/more', 'en')
+  const duplicates = Object.keys(more).filter((key) => key in first)
+  same(duplicates, [])
+})
 
-// The review does not call a successor's time that of her yes.
-await loadMoreTexts()
-match(reviewed({ content: { iat: 1, exp: 2 } }, 'Purchases'), /^Purchases · given /)
-match(reviewed({ content: { iat: 1, exp: 2, replaces: 'old' } }, 'Purchases'), /^Purchases · renewed or moved /)
+test('every key in the code has an English text', async () => {
+  const files = readdirSync(page, { recursive: true }).filter((name) => name.endsWith('.js'))
+  const keys = files.flatMap(keysUsedIn)
+  ok(keys.length > 100, `found ${keys.length} keys in the code, want over 100`)
+
+  const first = await load('texts', 'en')
+  const more = await load('texts/more', 'en')
+  const missing = keys.filter((key) => !(key in first) && !(key in more))
+  same(missing, [])
+})
+
+test('the review tells a renewed grant from a newly given one', async () => {
+  await loadMoreTexts()
+  match(reviewed({ content: { iat: 1, exp: 2 } }, 'Purchases'), /^Purchases · given /)
+  match(reviewed({ content: { iat: 1, exp: 2, replaces: 'old' } }, 'Purchases'), /^Purchases · renewed or moved /)
+})
