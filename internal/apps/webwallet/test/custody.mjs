@@ -1,7 +1,7 @@
 // Tests the copying of files between vaults, and the ZIP backup.
 //
 //   node custody.mjs DIRECTORY    writes two ZIP64 archives there, which the calling Go test reads
-import { deepStrictEqual as same, rejects } from 'node:assert'
+import { deepStrictEqual, rejects } from 'node:assert'
 import { createHash } from 'node:crypto'
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
@@ -30,7 +30,7 @@ const sha256 = (text) => createHash('sha256').update(text).digest('hex')
 const olderGate = []
 
 /** An in-memory Place with the given contents by file name. Reading a file whose content is null fails. */
-function placeWith(texts, features = ['moves', 'deleted', 'digests']) {
+function fakePlace(texts, features = ['moves', 'deleted', 'digests']) {
   const gate = { gate: { has: (feature) => features.includes(feature) }, holder: async () => ({}), deleted: async () => [] }
   const place = new Place({ id: 'purchases', path: 's/1' }, gate, 'Vault')
   place.texts = texts
@@ -66,8 +66,8 @@ const missingFileCases = [
 ]
 for (const { late, choice, want } of missingFileCases) {
   test(`drain handles a file that the target lacks (late: ${late}, choice: ${choice})`, async () => {
-    const source = placeWith({ kept: 'k', gone: 'g' })
-    const target = placeWith({ kept: 'k' })
+    const source = fakePlace({ kept: 'k', gone: 'g' })
+    const target = fakePlace({ kept: 'k' })
     const asked = []
     async function offer({ names }) {
       asked.push(names)
@@ -76,44 +76,44 @@ for (const { late, choice, want } of missingFileCases) {
 
     await drain(source, copierOf(source, target, { swapped: true, late }), { offer })
 
-    same({ asked, atTarget: Object.keys(target.texts), sourceRemoved: source.removed }, want)
+    deepStrictEqual({ asked, atTarget: Object.keys(target.texts), sourceRemoved: source.removed }, want)
   })
 }
 
 test('a file that an older gate has lost is skipped, and copied once it is restored', async () => {
-  const source = placeWith({ lost: null, good: 'g' }, olderGate)
-  const target = placeWith({})
+  const source = fakePlace({ lost: null, good: 'g' }, olderGate)
+  const target = fakePlace({})
   const copier = copierOf(source, target)
 
   await copier.untilEqual()
-  same(copier.damaged, ['lost'])
-  same(target.texts, { good: 'g' })
+  deepStrictEqual(copier.damaged, ['lost'])
+  deepStrictEqual(target.texts, { good: 'g' })
 
   source.texts.lost = 'l'
   copier.swapped = true
   copier.late = true
   await copier.untilEqual()
-  same(target.texts, { good: 'g', lost: 'l' })
+  deepStrictEqual(target.texts, { good: 'g', lost: 'l' })
 })
 
 test('copying fails if an older gate serves no file at all', async () => {
-  const source = placeWith({ a: null, b: null }, olderGate)
-  await rejects(copierOf(source, placeWith({})).pass(), { status: 500 })
+  const source = fakePlace({ a: null, b: null }, olderGate)
+  await rejects(copierOf(source, fakePlace({})).pass(), { status: 500 })
 })
 
 test('copying fails at an internal error of a gate that can report damage', async () => {
-  const source = placeWith({ a: null, b: 'b' })
-  await rejects(copierOf(source, placeWith({})).pass(), { status: 500 })
+  const source = fakePlace({ a: null, b: 'b' })
+  await rejects(copierOf(source, fakePlace({})).pass(), { status: 500 })
 })
 
 test('a copy is kept as a conflict if the source is empty, since its storage may not be mounted', async () => {
-  const source = placeWith({}, ['moves'])
-  const target = placeWith({ a: 'copied' })
+  const source = fakePlace({}, ['moves'])
+  const target = fakePlace({ a: 'copied' })
 
   await copierOf(source, target, { onlyCopies: true }).untilEqual()
 
   const conflictName = `a.conflict-${sha256('copied').slice(0, 8)}`
-  same(target.texts, { [conflictName]: 'copied' })
+  deepStrictEqual(target.texts, { [conflictName]: 'copied' })
 })
 
 test('a backup preserves a stored file whose name starts with __MACOSX', async () => {
@@ -130,11 +130,11 @@ test('a backup preserves a stored file whose name starts with __MACOSX', async (
   const { source } = copy.strands[0]
   const [file] = await source.list()
   const content = await source.read(file)
-  same(await content.text(), 'fork')
+  deepStrictEqual(await content.text(), 'fork')
 })
 
 /** A fake Blob that needs no memory for zeros. A part is bytes, another such Blob, or a number of zeros. */
-class Sparse {
+class SparseBlob {
   constructor(parts) {
     this.parts = parts.flatMap((part) => part.parts ?? part)
     this.size = this.parts.reduce((sum, part) => sum + (part.length ?? part), 0)
@@ -151,7 +151,7 @@ class Sparse {
 /** Writes an archive as a sparse file. `entries` has a part for each name. */
 async function save(name, entries) {
   const zip = new ZipWriter()
-  for (const [entry, part] of Object.entries(entries)) await zip.add(entry, new Sparse([part]), new Date())
+  for (const [entry, part] of Object.entries(entries)) await zip.add(entry, new SparseBlob([part]), new Date())
 
   const file = openSync(join(process.argv[2], name), 'w')
   let offset = 0
@@ -164,7 +164,7 @@ async function save(name, entries) {
 
 test('ZipWriter writes archives with over 4 GiB and over 65,535 entries', async (t) => {
   const realBlob = Blob
-  globalThis.Blob = Sparse
+  globalThis.Blob = SparseBlob
   t.after(() => { globalThis.Blob = realBlob })
 
   await save('large.zip', { first: Buffer.from('first'), zeros: 2 ** 32 + 4, last: Buffer.from('last') })

@@ -1,5 +1,5 @@
 // Tests how the choices on the consent screen are stored, and which earlier grants an approval revokes.
-import { deepStrictEqual as same, strictEqual as is } from 'node:assert'
+import { deepStrictEqual, strictEqual } from 'node:assert'
 import { test } from 'node:test'
 import { isWider } from '../page/model/companies.js'
 import { Decision } from '../page/model/decision.js'
@@ -12,16 +12,16 @@ const request = { company: 'shop', nonce: 'new', permission, links: [], days: 90
 test('a Decision applies to identical requests until it is forgotten', () => {
   const decision = new Decision(request)
   decision.change({ days: 7, since: '2026-05' })
-  same(new Decision({ ...request, nonce: 'again' }).chosen, decision.chosen)
-  is(decision.permission.since, '2026-05')
+  deepStrictEqual(new Decision({ ...request, nonce: 'again' }).chosen, decision.chosen)
+  strictEqual(decision.permission.since, '2026-05')
 
   const differences = [{ company: 'club' }, { days: 30 }, { permission: { ...permission, purpose: 'q' } }]
   for (const difference of differences) {
-    is(new Decision({ ...request, ...difference }).chosen.since, '2026-02')
+    strictEqual(new Decision({ ...request, ...difference }).chosen.since, '2026-02')
   }
 
   decision.forget()
-  is(new Decision(request).chosen.days, 90)
+  strictEqual(new Decision(request).chosen.days, 90)
 })
 
 const phone = { kind: 'mobile', assurance: 'low', claims: [], optional: ['name'] }
@@ -53,6 +53,6 @@ for (const { name, want, chosen, old, asked, links } of cases) {
   test(`isWider is ${want} for ${name}`, () => {
     const content = { ...permission, grantee: { id: 'shop' }, nonce: 'old', paths: ['a', 'b'], exp: now + 90 * day, ...old }
     const approval = { paths: ['a', 'b'], since: '2026-02', days: 90, claims: {}, ...chosen }
-    is(isWider({ content, shown: links }, { ...request, ...asked }, approval, now), want)
+    strictEqual(isWider({ content, shown: links }, { ...request, ...asked }, approval, now), want)
   })
 }

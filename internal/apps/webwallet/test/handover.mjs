@@ -1,6 +1,6 @@
 // Tests two tabs that create a passport at the same time. Neither may delete a passkey that owns the passport, nor
 // hand the passport over to a deleted passkey.
-import { deepStrictEqual as same, notStrictEqual as differs, rejects, strictEqual as is } from 'node:assert'
+import { deepStrictEqual, notStrictEqual, rejects, strictEqual } from 'node:assert'
 import { beforeEach, test } from 'node:test'
 import { Store } from '../page/model/store.js'
 
@@ -86,32 +86,32 @@ test('after a second tab has finished the passport, the first tab begins a new o
   const { begun } = await begin(first)
 
   const resumed = await begin(second)
-  is(resumed.begun.id, begun.id)
-  is(await handOver(second, resumed), reachedRegistry)
+  strictEqual(resumed.begun.id, begun.id)
+  strictEqual(await handOver(second, resumed), reachedRegistry)
   new Store('settings').set('passport', begun.id)
   await second.endBegun()
 
   const retry = await begin(first)
-  differs(retry.begun.id, begun.id)
-  same(browser.deletedPasskeys, [])
+  notStrictEqual(retry.begun.id, begun.id)
+  deepStrictEqual(browser.deletedPasskeys, [])
 })
 
 test('a prompt that is cancelled after the handover has started keeps the passkey', async () => {
   const first = await openTab()
   const second = await openTab()
   const attempt = await begin(first)
-  is(await handOver(first, attempt), reachedRegistry)
+  strictEqual(await handOver(first, attempt), reachedRegistry)
 
   browser.cancelsPrompts = true
   await rejects(begin(second), { key: 'error.passkey.declined' })
-  is(browser.deletedPasskeys.length, 0)
-  is(await handOver(first, attempt), reachedRegistry)
+  strictEqual(browser.deletedPasskeys.length, 0)
+  strictEqual(await handOver(first, attempt), reachedRegistry)
 
   // Resuming a handover needs a real registry, so the retry may fail. It must not create another passkey.
   browser.cancelsPrompts = false
   const retry = await begin(second).catch(() => attempt)
-  is(retry.begun.id, attempt.begun.id)
-  is(retry.device.rotation.multikey, attempt.device.rotation.multikey)
+  strictEqual(retry.begun.id, attempt.begun.id)
+  strictEqual(retry.device.rotation.multikey, attempt.device.rotation.multikey)
 })
 
 test('a prompt that is cancelled before the handover deletes the passkey, and stops the other tab', async () => {
@@ -121,15 +121,15 @@ test('a prompt that is cancelled before the handover deletes the passkey, and st
 
   browser.cancelsPrompts = true
   await rejects(begin(second), { key: 'error.passkey.declined' })
-  is(browser.deletedPasskeys.length, 1)
-  is(await handOver(first, attempt), 'error.begin.stopped')
+  strictEqual(browser.deletedPasskeys.length, 1)
+  strictEqual(await handOver(first, attempt), 'error.begin.stopped')
 
   browser.cancelsPrompts = false
   const retry = await begin(second)
-  is(retry.begun.id, attempt.begun.id)
-  differs(retry.device.rotation.multikey, attempt.device.rotation.multikey)
-  is(await handOver(first, attempt), 'error.begin.stopped')
-  is(await handOver(second, retry), reachedRegistry)
+  strictEqual(retry.begun.id, attempt.begun.id)
+  notStrictEqual(retry.device.rotation.multikey, attempt.device.rotation.multikey)
+  strictEqual(await handOver(first, attempt), 'error.begin.stopped')
+  strictEqual(await handOver(second, retry), reachedRegistry)
 })
 
 test('a handover fails if it cannot record that the passkey must not be deleted', async () => {
@@ -137,7 +137,7 @@ test('a handover fails if it cannot record that the passkey must not be deleted'
   const attempt = await begin(tab)
 
   browser.storage = 'full'
-  is(await handOver(tab, attempt), 'error.passkey.noStorage')
+  strictEqual(await handOver(tab, attempt), 'error.passkey.noStorage')
 })
 
 for (const storage of ['none', 'full']) {
@@ -147,7 +147,7 @@ for (const storage of ['none', 'full']) {
     const { begun } = await begin(tab)
 
     const retry = await begin(tab)
-    is(retry.begun.id, begun.id)
-    is(await handOver(tab, retry), reachedRegistry)
+    strictEqual(retry.begun.id, begun.id)
+    strictEqual(await handOver(tab, retry), reachedRegistry)
   })
 }

@@ -1,7 +1,7 @@
 // Tests the status of grants and the steps to their successors. The Go code runs the same vectors.
 //
 //   node lifecycle.mjs VECTORS.json
-import { deepStrictEqual as same } from 'node:assert'
+import { deepStrictEqual } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { expiry, judge, nextStep, strays } from '../page/model/lifecycle.js'
@@ -21,13 +21,13 @@ for (const { name, grant, facts, want } of vectors.standings) {
     const content = { ...vectors.grant, ...grant }
     const provider = party(facts.provider, 'provider')
     const company = party(facts.company, 'recipient')
-    same(judge({ content }, { ...vectors.facts, ...facts, provider, company }), want)
+    deepStrictEqual(judge({ content }, { ...vectors.facts, ...facts, provider, company }), want)
   })
 }
 
 for (const { name, now, life, exp, ok } of vectors.expiries) {
   test(`expiry: ${name}`, () => {
-    same(expiry(vectors.grant, now, life), { exp, ok })
+    deepStrictEqual(expiry(vectors.grant, now, life), { exp, ok })
   })
 }
 
@@ -36,8 +36,8 @@ for (const vector of vectors.successions) {
     const successors = vector.successors.map((successor) => ({ ...successor, content: { ...vectors.successor, ...successor.content } }))
 
     const { step, name = '' } = nextStep(vector.end, vectors.successor, successors)
-    same(step, vector.step)
-    same(name, vector.next)
-    same(strays(vector.end, successors), vector.strays)
+    deepStrictEqual(step, vector.step)
+    deepStrictEqual(name, vector.next)
+    deepStrictEqual(strays(vector.end, successors), vector.strays)
   })
 }

@@ -1,6 +1,6 @@
 // Tests the checking and ranking of offers, the statement of what companies owe, and the encryption of wishes. The Go
 // code runs the same vectors.
-import { deepStrictEqual as same, notStrictEqual, ok, rejects, throws } from 'node:assert'
+import { deepStrictEqual, notStrictEqual, ok, rejects, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as client from '../../../../registry/client/js/index.js'
@@ -35,7 +35,7 @@ async function sign({ detail, by = key, typ = 'dcann-offer+jwt', ...claims } = {
 }
 
 for (const [text, want] of Object.entries(words)) {
-  test(`wordsOf splits "${text}"`, () => { same(client.wordsOf(text), want) })
+  test(`wordsOf splits "${text}"`, () => { deepStrictEqual(client.wordsOf(text), want) })
 }
 
 test('offers are ranked in the order of the vectors, and invalid ones are skipped', async () => {
@@ -48,7 +48,7 @@ test('offers are ranked in the order of the vectors, and invalid ones are skippe
 
   const got = ranked.map(({ offer, wishes, tags }) => ({ id: offer.id, title: offer.title, wishes, tags }))
   const want = rank.offers.map(({ id, title, wishes = [], hers: tags = [] }) => ({ id, title, wishes, tags }))
-  same(got, want)
+  deepStrictEqual(got, want)
 })
 
 test('a list of offers in a newer version is refused', () => {
@@ -92,8 +92,8 @@ test('a valid offer gets a new nonce each time, and its grant refers to it', asy
   notStrictEqual(offer.nonce, new client.Offer(offer.text).nonce)
 
   const draft = offer.approve({ provider: id, paths: ['s/1'], epoch: 1, now })
-  same(client.offerIdOf(draft), 'bike')
-  same(offer.approved({ name: 'g', content: { aud: 'p' } }), 'https://shop.example/back?provider=p&grant=g')
+  deepStrictEqual(client.offerIdOf(draft), 'bike')
+  deepStrictEqual(offer.approved({ name: 'g', content: { aud: 'p' } }), 'https://shop.example/back?provider=p&grant=g')
 })
 
 /** Converts a grant of the vectors, whose times are in days, to the input of linesOf. */
@@ -106,12 +106,12 @@ function useOf({ name, company, id, nonce, replaces, days, gives, end, accesses 
 
 test('the statement has the CSV and the totals of the vectors', () => {
   const lines = linesOf(statement.grants.map(useOf), statement.now)
-  same(csvOf(lines), `\ufeff${statement.csv.join('\r\n')}\r\n`)
+  deepStrictEqual(csvOf(lines), `\ufeff${statement.csv.join('\r\n')}\r\n`)
 
   for (const total of statement.totals) {
     const [debtor, amount, currency] = total.split(' ')
     const { sums } = totalOf(lines.filter((line) => line.content.grantee.id === debtor))
-    same(sums.get(currency), BigInt(Math.round(amount * 10000)))
+    deepStrictEqual(sums.get(currency), BigInt(Math.round(amount * 10000)))
   }
 })
 
@@ -120,11 +120,11 @@ test('sealed wishes hide their length, and open only with their key and version'
   const { decoys: otherSecret } = await client.deriveDeviceKeys(new Uint8Array(32).fill(8))
 
   const file = await seal(secret, rank.wishes)
-  same(await unseal(secret, file), rank.wishes)
+  deepStrictEqual(await unseal(secret, file), rank.wishes)
   await rejects(unseal(otherSecret, file), { key: 'error.wishes.damaged' })
 
   const emptyFile = await seal(secret, [])
-  same(file.size, emptyFile.size)
+  deepStrictEqual(file.size, emptyFile.size)
 
   const newerFile = new Blob([Uint8Array.of(2), file.slice(1)])
   await rejects(unseal(secret, newerFile), { key: 'error.newer' })

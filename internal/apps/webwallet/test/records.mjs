@@ -1,5 +1,5 @@
 // Tests the wallet's work on records: imports, sums, rewriting files, personal details, search, and suggested tags.
-import { deepStrictEqual as same, fail, ok, rejects, throws } from 'node:assert'
+import { deepStrictEqual, fail, ok, rejects, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Known } from '../../../../registry/client/js/import/known.js'
@@ -40,11 +40,11 @@ test('an import counts new transactions, and those that resemble a stored one un
       had: batches.map(({ had }) => [...had.values()].flat()),
     }
   }
-  same(compare(part('bank', paid('a'))), { fresh: [0], alike: [0], had: [] })
-  same(compare(part('bank', paid('a'), paid('a-2'))), { fresh: [1], alike: [0], had: [['a']] })
-  same(compare(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), { fresh: [3], alike: [1], had: [[]] })
-  same(compare(part('bank-visa', paid('a'))), { fresh: [1], alike: [1], had: [[]] })
-  same(compare(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), { fresh: [1, 1], alike: [0, 1], had: [[]] })
+  deepStrictEqual(compare(part('bank', paid('a'))), { fresh: [0], alike: [0], had: [] })
+  deepStrictEqual(compare(part('bank', paid('a'), paid('a-2'))), { fresh: [1], alike: [0], had: [['a']] })
+  deepStrictEqual(compare(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), { fresh: [3], alike: [1], had: [[]] })
+  deepStrictEqual(compare(part('bank-visa', paid('a'))), { fresh: [1], alike: [1], had: [[]] })
+  deepStrictEqual(compare(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), { fresh: [1, 1], alike: [0, 1], had: [[]] })
 })
 
 test('undoing an import passes each shared record to the first later import that had it', () => {
@@ -56,20 +56,20 @@ test('undoing an import passes each shared record to the first later import that
   const addedByLater = () => later.map(({ added }) => added.get(month).join(''))
   const gone = new Map([[month, new Set('a')]])
 
-  same(handOver(undone, later), { gone, heirs: new Set(later.slice(0, 2)) })
-  same(addedByLater(), ['be', 'dc', 'f'])
+  deepStrictEqual(handOver(undone, later), { gone, heirs: new Set(later.slice(0, 2)) })
+  deepStrictEqual(addedByLater(), ['be', 'dc', 'f'])
 
   // A retry changes nothing more.
-  same(handOver(undone, later), { gone, heirs: new Set() })
-  same(addedByLater(), ['be', 'dc', 'f'])
+  deepStrictEqual(handOver(undone, later), { gone, heirs: new Set() })
+  deepStrictEqual(addedByLater(), ['be', 'dc', 'f'])
 })
 
 test('an append that a company has repeated is counted once', () => {
   const dropRepeats = withoutRepeats()
   const countFrom = (source) => dropRepeats({ source }, [purchase(), purchase({ id: 'q' })]).length
-  same(countFrom('added-a'), 2)
-  same(countFrom('added-b'), 0)
-  same(countFrom('amazon'), 2)
+  deepStrictEqual(countFrom('added-a'), 2)
+  deepStrictEqual(countFrom('added-b'), 0)
+  deepStrictEqual(countFrom('amazon'), 2)
 })
 
 test('an append that a company has repeated is found once', async () => {
@@ -78,7 +78,7 @@ test('an append that a company has repeated is found once', async () => {
   await search.reach(9)
 
   const found = search.found.map(({ file, repeats }) => ({ file, repeats }))
-  same(found, [{ file: files[0], repeats: [files[1]] }, { file: files[2], repeats: undefined }])
+  deepStrictEqual(found, [{ file: files[0], repeats: [files[1]] }, { file: files[2], repeats: undefined }])
 })
 
 test('decimal amounts are added exactly', () => {
@@ -87,22 +87,22 @@ test('decimal amounts are added exactly', () => {
     { a: '999999999999999.99999999', b: '0.00000002', sum: '1000000000000000.00000001' }, { a: '-0', b: '0', sum: '0' },
   ]
   for (const { a, b, sum } of cases) {
-    same(add(a, b), sum)
-    same(add(b, a), sum)
+    deepStrictEqual(add(a, b), sum)
+    deepStrictEqual(add(b, a), sum)
   }
 })
 
 test('money is formatted without rounding', () => {
-  same(money('999999999999999.99', 'EUR'), '€999,999,999,999,999.99')
-  same(money('0.125', 'USD'), '$0.125')
-  same(money('3', 'EUR'), '€3.00')
-  same(money('1200', 'JPY'), '¥1,200')
+  deepStrictEqual(money('999999999999999.99', 'EUR'), '€999,999,999,999,999.99')
+  deepStrictEqual(money('0.125', 'USD'), '$0.125')
+  deepStrictEqual(money('3', 'EUR'), '€3.00')
+  deepStrictEqual(money('1200', 'JPY'), '¥1,200')
 })
 
 test('yearUpTo goes back eleven months', () => {
-  same(yearUpTo('2026-12'), '2026-01')
-  same(yearUpTo('2026-11'), '2025-12')
-  same(yearUpTo('2026-01'), '2025-02')
+  deepStrictEqual(yearUpTo('2026-12'), '2026-01')
+  deepStrictEqual(yearUpTo('2026-11'), '2025-12')
+  deepStrictEqual(yearUpTo('2026-01'), '2025-02')
 })
 
 test('purchases are summed by currency, seller and month', () => {
@@ -113,18 +113,18 @@ test('purchases are summed by currency, seller and month', () => {
     purchase({ price: '1200', priceCurrency: 'JPY' }),
   ])
 
-  same([...spending.keys()], ['EUR', 'JPY'])
-  same(ranking(spending.get('EUR').sellers), ['__proto__: 90', 'Shop: 80.00'])
-  same(ranking(spending.get('EUR').months), ['2026-03: 190.00', '2026-04: -20.00'])
-  same(sumOf(spending.get('EUR').months.values()), '170.00')
-  same(sumOf(spending.get('JPY').months.values()), '1200')
+  deepStrictEqual([...spending.keys()], ['EUR', 'JPY'])
+  deepStrictEqual(ranking(spending.get('EUR').sellers), ['__proto__: 90', 'Shop: 80.00'])
+  deepStrictEqual(ranking(spending.get('EUR').months), ['2026-03: 190.00', '2026-04: -20.00'])
+  deepStrictEqual(sumOf(spending.get('EUR').months.values()), '170.00')
+  deepStrictEqual(sumOf(spending.get('JPY').months.values()), '1200')
 })
 
 test('transactions are summed by payee, without income', () => {
   const spending = new Map()
   addSpending(spending, 'transaction', [transaction('-12.50', { creditorName: 'Shop' }), transaction('2000.00'), transaction('-1'),
     transaction('-2', { remittanceInformationUnstructured: 'SHOP' })])
-  same(ranking(spending.get('EUR').sellers), ['Shop: 14.50', ': 1'])
+  deepStrictEqual(ranking(spending.get('EUR').sellers), ['Shop: 14.50', ': 1'])
 })
 
 const noPlays = () => ({ months: new Map(), titles: new Map(), artists: new Map() })
@@ -132,8 +132,8 @@ const noPlays = () => ({ months: new Map(), titles: new Map(), artists: new Map(
 test('tracks are counted by title and artist', () => {
   const plays = noPlays()
   addPlays(plays, 'listening', [play('One', 'A'), play('one', 'A'), play('One', 'B'), play('Rain')])
-  same(ranking(plays.titles), ['One: 2', 'One: 1', 'Rain: 1'])
-  same(ranking(plays.artists), ['A: 2', 'B: 1'])
+  deepStrictEqual(ranking(plays.titles), ['One: 2', 'One: 1', 'Rain: 1'])
+  deepStrictEqual(ranking(plays.artists), ['A: 2', 'B: 1'])
 })
 
 test('episodes are counted by series', () => {
@@ -142,8 +142,8 @@ test('episodes are counted by series', () => {
   const plays = noPlays()
   addPlays(plays, 'viewing', records)
 
-  same(ranking(plays.titles), ['Far: Away: 2', 'Far: The Film: 1', 'Sea: 1'])
-  same(plays.artists.size, 0)
+  deepStrictEqual(ranking(plays.titles), ['Far: Away: 2', 'Far: The Film: 1', 'Sea: 1'])
+  deepStrictEqual(plays.artists.size, 0)
 })
 
 test('rewrite preserves the bytes of untouched and invalid lines, and drops the signature', async () => {
@@ -158,29 +158,29 @@ test('rewrite preserves the bytes of untouched and invalid lines, and drops the 
   const rewritten = async (bytes, edit) => Buffer.from(await rewrite(name, bytes, edit).arrayBuffer())
 
   const oneRemoved = await rewritten(file, (records) => without(records, purchase()))
-  same(oneRemoved, Buffer.concat([Buffer.from(`${unusualLine}\n`), badLines]))
+  deepStrictEqual(oneRemoved, Buffer.concat([Buffer.from(`${unusualLine}\n`), badLines]))
 
   const allRemoved = await rewritten(file, () => [])
-  same(allRemoved, badLines)
+  deepStrictEqual(allRemoved, badLines)
 
   const unchanged = rewrite(name, file, (records) => without(records, purchase({ id: 'gone' })))
-  same(unchanged, undefined)
+  deepStrictEqual(unchanged, undefined)
 
   const created = await rewritten(new Uint8Array(), (records) => [...records, purchase()])
-  same(String(created), `${line()}\n`)
+  deepStrictEqual(String(created), `${line()}\n`)
 })
 
 test('without removes only one of several records with the same id', () => {
   const other = purchase({ name: 'Other' })
-  same(without([other, purchase(), purchase()], purchase()), [other, purchase()])
+  deepStrictEqual(without([other, purchase(), purchase()], purchase()), [other, purchase()])
 })
 
 test('withChanges keeps unknown members, and removes empty ones', () => {
   const address = { id: 'mine', floor: 2, address: { locality: 'Bonn', region: 'NRW', plus: 'code' } }
-  same(withChanges('address', address, { locality: 'Köln', region: '', name: 'Ada' }),
+  deepStrictEqual(withChanges('address', address, { locality: 'Köln', region: '', name: 'Ada' }),
     { id: 'mine', floor: 2, address: { locality: 'Köln', plus: 'code' } })
-  same(withChanges('address', address, { locality: '', region: '' }), undefined)
-  same(withChanges('name', undefined, { name: 'Ada', given_name: '' }), { id: 'name', name: 'Ada' })
+  deepStrictEqual(withChanges('address', address, { locality: '', region: '' }), undefined)
+  deepStrictEqual(withChanges('name', undefined, { name: 'Ada', given_name: '' }), { id: 'name', name: 'Ada' })
 })
 
 test('withChanges refuses invalid details', () => {
@@ -190,10 +190,10 @@ test('withChanges refuses invalid details', () => {
 
 test('addresses and folders get readable titles', () => {
   const address = { postal_code: '53111', locality: 'Bonn', country: 'DE' }
-  same(describe('address', { address }).title, '53111 Bonn, DE')
-  same(folderName('records-purchase'), 'Purchases')
-  same(folderName('records-email-2'), 'Email address 2')
-  same(folderName('records-old'), 'Records old')
+  deepStrictEqual(describe('address', { address }).title, '53111 Bonn, DE')
+  deepStrictEqual(folderName('records-purchase'), 'Purchases')
+  deepStrictEqual(folderName('records-email-2'), 'Email address 2')
+  deepStrictEqual(folderName('records-old'), 'Records old')
 })
 
 test('a query ignores case and accents, and all its words must match', () => {
@@ -216,19 +216,19 @@ test('a search reads only the months that it needs, and resumes after a failure'
   })
 
   await search.reach(2)
-  same(reads, 8) // one batch of four months
-  same(search.complete, false)
-  same(search.found[0].record.orderDate, '2026-09-20')
-  same(search.found[1].record.orderDate, '2026-09-10')
+  deepStrictEqual(reads, 8) // one batch of four months
+  deepStrictEqual(search.complete, false)
+  deepStrictEqual(search.found[0].record.orderDate, '2026-09-20')
+  deepStrictEqual(search.found[1].record.orderDate, '2026-09-10')
 
   vaultIsDown = true
   await rejects(search.reach(100), /down/)
 
   vaultIsDown = false
   await search.reach(100)
-  same(search.found.length, 18)
-  same(search.bad, 18)
-  same(search.complete, true)
+  deepStrictEqual(search.found.length, 18)
+  deepStrictEqual(search.bad, 18)
+  deepStrictEqual(search.complete, true)
 })
 
 test('eachFile runs no task after an abort', async () => {
@@ -244,22 +244,22 @@ function suggested(shape, count, record) {
 }
 
 test('a tag is suggested if enough records match its rule', () => {
-  same(suggested('purchase', 23, purchase({ name: 'COFFEE beans, espresso' })), ['coffee 23'])
-  same(suggested('purchase', 5, purchase({ name: 'Coffee' })), [])
-  same(suggested('purchase', 6, purchase({ name: 'Kaffeebohnen' })), ['coffee 6'])
-  same(suggested('purchase', 99, purchase({ name: 'Teapot catalogue', seller: 'Coffee House' })), [])
-  same(suggested('purchase', 99, purchase({ name: 'Coffee', price: '-1' })), [])
-  same(suggested('transaction', 12, transaction('-3', { creditorName: 'Café Rose' })), ['cafes 12'])
-  same(suggested('transaction', 12, transaction('3', { creditorName: 'Café Rose' })), [])
-  same(suggested('listening', 500, play('One')), ['music 500'])
+  deepStrictEqual(suggested('purchase', 23, purchase({ name: 'COFFEE beans, espresso' })), ['coffee 23'])
+  deepStrictEqual(suggested('purchase', 5, purchase({ name: 'Coffee' })), [])
+  deepStrictEqual(suggested('purchase', 6, purchase({ name: 'Kaffeebohnen' })), ['coffee 6'])
+  deepStrictEqual(suggested('purchase', 99, purchase({ name: 'Teapot catalogue', seller: 'Coffee House' })), [])
+  deepStrictEqual(suggested('purchase', 99, purchase({ name: 'Coffee', price: '-1' })), [])
+  deepStrictEqual(suggested('transaction', 12, transaction('-3', { creditorName: 'Café Rose' })), ['cafes 12'])
+  deepStrictEqual(suggested('transaction', 12, transaction('3', { creditorName: 'Café Rose' })), [])
+  deepStrictEqual(suggested('listening', 500, play('One')), ['music 500'])
 })
 
 test('no tag is suggested from sensitive records', () => {
   const texts = ['Insulin', 'Pregnancy test', 'Nappies baby', 'Pharmacy', 'Clinic', 'Wine', 'Vegan', 'Halal', 'Kosher',
   'Bible', 'Church', 'Mosque', 'Green Party', 'Trade union', 'Pride', 'Dating']
   for (const text of texts) {
-    same(suggested('purchase', 999, purchase({ name: text })), [], text)
-    same(suggested('transaction', 999, transaction('-1', { creditorName: text })), [], text)
+    deepStrictEqual(suggested('purchase', 999, purchase({ name: text })), [], text)
+    deepStrictEqual(suggested('transaction', 999, transaction('-1', { creditorName: text })), [], text)
   }
 })
 

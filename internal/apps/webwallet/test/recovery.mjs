@@ -1,7 +1,7 @@
 // Tests the reading of recovery sheets, and the detection of a thief's changes. The argument is the BIP 39 word list.
 //
 //   node recovery.mjs 'abandon ability …'
-import { deepStrictEqual as same, ok, strictEqual as is, throws } from 'node:assert'
+import { deepStrictEqual, ok, strictEqual, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { nearIdentifiers, parseSheet, sheetText } from '../../../../registry/client/js/index.js'
@@ -10,33 +10,33 @@ import { firstSuspect, isFamiliar } from '../page/model/recent.js'
 import { readSheet, typedSheet } from '../page/model/sheet-input.js'
 import german from '../page/texts/de.js'
 
-const list = process.argv[2].split(' ')
+const wordList = process.argv[2].split(' ')
 
 // Release 443de071 wrote this file. All releases with sheets wrote the same format.
 const released = readFileSync(new URL('released-sheet.txt', import.meta.url))
-const sheet = readSheet(released, list)
+const sheet = readSheet(released, wordList)
 const { id, words } = sheet
-  const saved = sheetText(sheet, [german['sheet.warning'], german['sheet.use'], 'two\nlines: zoo 3', 'x'.repeat(200)])
+  const withNotes = sheetText(sheet, [german['sheet.warning'], german['sheet.use'], 'two\nlines: zoo 3', 'x'.repeat(200)])
   const numbered = words.map((word, i) => `${i + 1} ${word}`).join('\n')
 
-test('the sheet of an earlier release is written back unchanged', () => { is(sheetText(sheet), String(released)) })
+test('the sheet of an earlier release is written back unchanged', () => { strictEqual(sheetText(sheet), String(released)) })
 
-test('notes on a sheet are ignored', () => { same(parseSheet(saved, list), sheet) })
+test('notes on a sheet are ignored', () => { deepStrictEqual(parseSheet(withNotes, wordList), sheet) })
 
 const sources = {
-    'UTF-16': Buffer.from(`\ufeff${saved.replaceAll('\n', '\r\n')}`, 'utf16le'),
-    'rich text': Buffer.from(`{\\rtf1\\ansi\\f0\\fs24 \\cf0 ${saved.replaceAll('\n', '\\\n')}}`),
-    'a mail that wraps the notes': `Subject: my sheet\n\nHello!\n${saved.replaceAll('# ', '')}`,
+    'UTF-16': Buffer.from(`\ufeff${withNotes.replaceAll('\n', '\r\n')}`, 'utf16le'),
+    'rich text': Buffer.from(`{\\rtf1\\ansi\\f0\\fs24 \\cf0 ${withNotes.replaceAll('\n', '\\\n')}}`),
+    'a mail that wraps the notes': `Subject: my sheet\n\nHello!\n${withNotes.replaceAll('# ', '')}`,
     'copied from a PDF': `26/12/2026, 23:14 Keep your recovery sheet\nNumber\n${id.replace(/.{23}/g, '$&\n')}${numbered}\nKeep it. 1/1`,
     'typed in groups': typedSheet(` “${id.toUpperCase().replace(/.{4}/g, '$& ')}”`, words.join(', ')),
 }
 for (const [name, source] of Object.entries(sources)) {
-  test(`readSheet accepts: ${name}`, () => { same(readSheet(source, list), sheet) })
+  test(`readSheet accepts: ${name}`, () => { deepStrictEqual(readSheet(source, wordList), sheet) })
 }
 
 test('readSheet refuses a newer version and a binary file', () => {
-  throws(() => readSheet(saved.replace('recovery-1', 'recovery-2'), list), { fault: 'version' })
-  throws(() => readSheet(Buffer.from('%PDF-1.7'), list), { fault: 'not-text' })
+  throws(() => readSheet(withNotes.replace('recovery-1', 'recovery-2'), wordList), { fault: 'version' })
+  throws(() => readSheet(Buffer.from('%PDF-1.7'), wordList), { fault: 'not-text' })
 })
 
 test('any single typo in the identifier can be corrected', () => {
@@ -52,7 +52,7 @@ test('any single typo in the identifier can be corrected', () => {
       before + after.slice(0, 1) + id[i] + after.slice(1), // transposed
     ]
     for (const typo of typos) {
-      const typed = readSheet(typedSheet(typo, numbered), list).id
+      const typed = readSheet(typedSheet(typo, numbered), wordList).id
       const candidates = [typed, ...nearIdentifiers(typed)]
       ok(candidates.includes(id), `${typo}: the candidates lack ${id}`)
       ok(candidates.length <= maxCandidates, `${typo}: ${candidates.length} candidates, want at most ${maxCandidates}`)
@@ -105,30 +105,30 @@ for (const { step, kind, suspect, familiar } of cases) {
     const last = changes.at(-1)
     const evidence = { known, vaults: accreditedVaults, own: ownKeys(changes), hers: [] }
 
-    same(changes.slice(1).map(kindsOf), [['device.added'], ['sheet.added'], ['strand.added'], [kind]])
-    is(firstSuspect(undoable, evidence), suspect ? last : undefined)
-    is(isFamiliar(last, evidence), familiar)
+    deepStrictEqual(changes.slice(1).map(kindsOf), [['device.added'], ['sheet.added'], ['strand.added'], [kind]])
+    strictEqual(firstSuspect(undoable, evidence), suspect ? last : undefined)
+    strictEqual(isFamiliar(last, evidence), familiar)
 
     // A confirmed change is never suspect, and an unseen one is never familiar.
-    is(firstSuspect(undoable, { ...evidence, hers: [last.name] }), undefined)
-    is(isFamiliar(last, { ...evidence, seen: last.seq - 1 }), false)
+    strictEqual(firstSuspect(undoable, { ...evidence, hers: [last.name] }), undefined)
+    strictEqual(isFamiliar(last, { ...evidence, seen: last.seq - 1 }), false)
   })
 }
 
 test("a thief's replacement sheet is not trusted, nor is the device that it adds", () => {
   const changes = history(addSheet, { signer: 'sheet', rotation: ['sheet', 'phone', 'tablet'] }, { signer: 'phone', rotation: ['phone'] }, { signer: 'phone', rotation: ['forged', 'phone'] }, { signer: 'forged', rotation: ['forged', 'phone', 'thief'] })
-  same([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
+  deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
 })
 
 test('a passkey does not become a sheet when a thief removes the sheet and adds keys', () => {
   const changes = history(addSheet, { signer: 'phone', rotation: ['phone', 'thief'] }, { signer: 'phone', rotation: ['phone', 'thief', 'second'] })
-  same([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet'])
-  same([...ownSheets(changes)], ['sheet'])
+  deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet'])
+  deepStrictEqual([...ownSheets(changes)], ['sheet'])
 })
 
 test('a passkey does not become a sheet when a thief adds a key before the first sheet', () => {
   const changes = history({ signer: 'phone', rotation: ['phone', 'thief'] }, { signer: 'phone', rotation: ['sheet', 'phone', 'thief'] }, { signer: 'sheet', rotation: ['sheet', 'phone', 'thief', 'tablet'] })
-  same([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
-  is(kindsOf(changes[2])[0], 'device.added')
-  is(kindsOf(changes[3])[0], 'sheet.added')
+  deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
+  strictEqual(kindsOf(changes[2])[0], 'device.added')
+  strictEqual(kindsOf(changes[3])[0], 'sheet.added')
 })

@@ -1,5 +1,5 @@
 // Tests that every language has the English keys with the same parameters, and that every key in the code exists.
-import { deepStrictEqual as same, match, ok } from 'node:assert'
+import { deepStrictEqual, match, ok } from 'node:assert'
 import { readFileSync, readdirSync } from 'node:fs'
 import { test } from 'node:test'
 import { languages, loadMoreTexts } from '../page/ui/text.js'
@@ -30,7 +30,7 @@ for (const folder of ['texts', 'texts/more']) {
   test(`${folder} has one file for each language`, () => {
     const files = readdirSync(new URL(folder, page)).filter((name) => name !== 'more')
     const want = codes.map((code) => `${code}.js`)
-    same(files.sort(), want.sort())
+    deepStrictEqual(files.sort(), want.sort())
   })
 
   for (const code of codes) {
@@ -40,10 +40,10 @@ for (const folder of ['texts', 'texts/more']) {
 
       const missing = Object.keys(english).filter((key) => !(key in texts))
       const extra = Object.keys(texts).filter((key) => !(key in english))
-      same({ missing, extra }, { missing: [], extra: [] })
+      deepStrictEqual({ missing, extra }, { missing: [], extra: [] })
 
       for (const key of Object.keys(texts)) {
-        same({ key, ...signatureOf(texts[key]) }, { key, ...signatureOf(english[key]) })
+        deepStrictEqual({ key, ...signatureOf(texts[key]) }, { key, ...signatureOf(english[key]) })
       }
     })
   }
@@ -53,7 +53,7 @@ test('no key is in both texts and texts/more', async () => {
   const first = await load('texts', 'en')
   const more = await load('texts/more', 'en')
   const duplicates = Object.keys(more).filter((key) => key in first)
-  same(duplicates, [])
+  deepStrictEqual(duplicates, [])
 })
 
 test('every key in the code has an English text', async () => {
@@ -64,7 +64,7 @@ test('every key in the code has an English text', async () => {
   const first = await load('texts', 'en')
   const more = await load('texts/more', 'en')
   const missing = keys.filter((key) => !(key in first) && !(key in more))
-  same(missing, [])
+  deepStrictEqual(missing, [])
 })
 
 test('the review tells a renewed grant from a newly given one', async () => {

@@ -27,7 +27,7 @@ export async function checkRequest(session, request) {
 
 /** The strands whose classes of data the request covers. @param {Session} session @param {GrantRequest} request */
 export const fitting = (session, request) =>
-  session.strands.map((d) => d.strand).filter((s) => covers(request.permission, s.class))
+  session.strands.map((disclosure) => disclosure.strand).filter((strand) => covers(request.permission, strand.class))
 
 /** Creates an empty strand for the first class of data in a request, or returns the one that an earlier attempt created. @param {Session} session @param {GrantRequest} request
  * @param {string} name its id, unless that is taken
@@ -38,14 +38,14 @@ export async function emptyStrand(session, request, name, { provider, invitation
   // A folder that she has taken out of her passport still has its files, and the vault would return it for the same id.
   const gate = await gateOf(session, provider)
   const { places } = await gate.holder()
-  const known = session.known.map((d) => d.strand).filter((strand) => strand.provider === provider)
+  const known = session.known.map((disclosure) => disclosure.strand).filter((strand) => strand.provider === provider)
   const used = [...known, ...places.filter((place) => place.disclosure)]
 
   /** @param {string} id */
   function isAvailable(id) {
-    const old = strandOf(session, id)
-    if (!old) return !used.some((place) => place.id === id)
-    return old.provider === provider && old.visibility === 'granted' && !old.tags && old.class?.join() === kind
+    const existing = strandOf(session, id)
+    if (!existing) return !used.some((place) => place.id === id)
+    return existing.provider === provider && existing.visibility === 'granted' && !existing.tags && existing.class?.join() === kind
   }
 
   let id = name
@@ -91,8 +91,8 @@ async function findAcceptance(session, offer, required) {
   })
   if (found) return found
 
-  const silent = unreached.find((vault) => required.has(vault.provider))
-  if (silent) throw silent.error
+  const failure = unreached.find((vault) => required.has(vault.provider))
+  if (failure) throw failure.error
   return undefined
 }
 
@@ -133,8 +133,8 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
     const grant = await give(session, signer, draft, (signed) => noteYes(session, request, signed))
     confirmYes(session, grant)
 
-    const asked = request.permission.since
-    if (asked) session.store.append('asked', [[grant.name, asked]], maxAskedMonths)
+    const requestedMonth = request.permission.since
+    if (requestedMonth) session.store.append('asked', [[grant.name, requestedMonth]], maxAskedMonths)
     await supersede(session, wider)
     return { grant }
   })

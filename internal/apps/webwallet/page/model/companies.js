@@ -15,9 +15,9 @@ import { isEnding, settle, takeBack } from './unsettled.js'
 /** @import { Session } from './session.js' */
 /** @import { Unreadable } from './unreadable.js' */
 
-const atOnce = 8
+const batchSize = 8
 const maxSuperseded = 200
-const slack = 3600 // seconds by which a gate's clock may differ; the lifetimes on offer differ by a day or more
+const clockSkew = 3600 // seconds by which a gate's clock may differ; the lifetimes on offer differ by a day or more
 
 /** The cached grants of unreachable vaults, except those that have ended. @param {Session} session @param {import('./parties.js').Unreached[]} unreached */
 export async function keptAt(session, unreached) {
@@ -56,17 +56,17 @@ export function withdrawals(session) {
 }
 
 /** @param {Session} session @param {string} company @param {Withdrawal | undefined} withdrawal */
-const noteWithdrawal = (session, company, withdrawal) =>
+const saveWithdrawal = (session, company, withdrawal) =>
   session.store.set('withdrawals', { ...withdrawals(session), [company]: withdrawal })
 
 /** Whether a withdrawal applies to a grant. @param {Withdrawal} withdrawal @param {{ name: string, provider: string, iat: number }} grant */
-const means = ({ time, done, names }, { name, provider, iat }) => names.includes(name) || (iat < time && !done.includes(provider))
+const appliesTo = ({ time, done, names }, { name, provider, iat }) => names.includes(name) || (iat < time && !done.includes(provider))
 
 /** Whether she has taken back a grant, or one that it succeeds. @param {Session} session @param {Permit} grant
  * @returns {boolean} */
 export function isWithdrawn(session, { name, content, replaced }) {
-  const noted = withdrawals(session)[content.grantee.id]
-  if (noted && means(noted, { name, provider: content.aud, iat: content.iat })) return true
+  const pending = withdrawals(session)[content.grantee.id]
+  if (pending && appliesTo(pending, { name, provider: content.aud, iat: content.iat })) return true
   if (isEnding(session, name)) return true
   return replaced !== undefined && isWithdrawn(session, replaced)
 }
@@ -99,15 +99,15 @@ class WithdrawalAttempt {
     let grants = listed.grants.filter(({ ended, content }) => !ended && content.grantee.id === company)
     if (retried) grants = grants.filter((grant) => isWithdrawn(session, grant))
 
-    for (let start = 0; start < grants.length; start += atOnce) {
-      const batch = grants.slice(start, start + atOnce)
+    for (let start = 0; start < grants.length; start += batchSize) {
+      const batch = grants.slice(start, start + batchSize)
       await Promise.all(batch.map((grant) => this.#tryAt(grant.content.aud, () => this.#revoke(grant))))
     }
 
     this.unreadable.push(...listed.unreadable.filter((grant) => !grant.company))
     for (const grant of listed.unreadable) {
       if (grant.company !== company) continue
-      if (retried && !means(retried, grant)) continue
+      if (retried && !appliesTo(retried, grant)) continue
       const ended = await this.#tryAt(grant.provider, () => revokeByName(session, grant))
       if (!ended) this.unreadable.push(grant)
     }
@@ -136,17 +136,17 @@ class WithdrawalAttempt {
 
 /** Revokes all grants of a company, at all current and former vaults. One failure does not stop the rest. The withdrawal is stored first, and stays until each vault has listed its grants and signed the end of each. @param {Session} session
  * @param {string} company
- * @param {Withdrawal} [noted] the stored withdrawal, if this is a retry
+ * @param {Withdrawal} [pending] the stored withdrawal, if this is a retry
  * @returns the grants that remain (`left`, `unreadable`), the number revoked, the first error, and the unreachable vaults
  */
-export async function endAll(session, company, noted) {
-  const vaults = [...new Set(session.known.map((d) => d.strand.provider))]
-  const withdrawal = noted ?? { time: session.now(), names: [], vaults, done: [] }
-  if (!noted) noteWithdrawal(session, company, withdrawal)
+export async function endAll(session, company, pending) {
+  const vaults = [...new Set(session.known.map((disclosure) => disclosure.strand.provider))]
+  const withdrawal = pending ?? { time: session.now(), names: [], vaults, done: [] }
+  if (!pending) saveWithdrawal(session, company, withdrawal)
 
   const held = await heldBy(session, company)
   const { unreached, former } = held
-  const attempt = new WithdrawalAttempt(session, company, noted)
+  const attempt = new WithdrawalAttempt(session, company, pending)
   for (const { provider, error } of unreached) attempt.markUnreachable(provider, error)
 
   // The listing gave former vaults only a short timeout. They are asked again, without delaying the others.
@@ -163,31 +163,31 @@ export async function endAll(session, company, noted) {
 
   const { error, unreadable } = attempt
   const left = open.filter(({ ended }) => !ended)
-  const failed = [...left.map(({ name, content }) => ({ name, provider: content.aud })), ...unreadable.filter((g) => g.company)]
+  const failed = [...left.map(({ name, content }) => ({ name, provider: content.aud })), ...unreadable.filter((grant) => grant.company)]
   const waiting = new Set([...attempt.unreachable, ...failed.map(({ provider }) => provider)])
   const done = new Set([...withdrawal.done, ...vaults.filter((vault) => !waiting.has(vault))])
   const rest = { ...withdrawal, names: failed.map(({ name }) => name), vaults: [...waiting], done: [...done] }
 
   const isLatest = withdrawals(session)[company]?.time === withdrawal.time
-  if (isLatest) noteWithdrawal(session, company, error ? rest : undefined)
+  if (isLatest) saveWithdrawal(session, company, error ? rest : undefined)
   return { left, unreadable, count: open.length - left.length, error, unreached }
 }
 
 /** Retries all pending withdrawals, and all pending revocations of single grants. @param {Session} session */
 export const retryWithdrawals = (session) => Promise.allSettled([
   settle(session),
-  ...Object.entries(withdrawals(session)).map(([company, noted]) => endAll(session, company, noted)),
+  ...Object.entries(withdrawals(session)).map(([company, pending]) => endAll(session, company, pending)),
 ])
 
 /**
- * @typedef {object} Yes what a grant is about to give
+ * @typedef {object} Approval what a grant is about to give
  * @property {string[]} paths
  * @property {string} since
  * @property {number} days
  * @property {Record<string, string[]>} claims as in her decision
  */
 
-/** Whether an earlier grant at the same vault has the same terms as a new approval, but gives more. Only such a grant is revoked: an equal or narrower one may still be in use by a login. @param {Pick<Grant, 'content' | 'shown'>} old @param {GrantRequest} request @param {Yes} yes @param {number} now
+/** Whether an earlier grant at the same vault has the same terms as a new approval, but gives more. Only such a grant is revoked: an equal or narrower one may still be in use by a login. @param {Pick<Grant, 'content' | 'shown'>} old @param {GrantRequest} request @param {Approval} yes @param {number} now
  */
 export function isWider({ content, shown = [] }, request, { paths, since, days, claims }, now) {
   const { permission, links, signIn } = request
@@ -210,7 +210,7 @@ export function isWider({ content, shown = [] }, request, { paths, since, days, 
   if (hasMorePaths || hasMoreClaims) return true
 
   const startsEarlier = since > (content.since ?? '')
-  const lastsLonger = now + days * day + slack < content.exp
+  const lastsLonger = now + days * day + clockSkew < content.exp
   if (!signIn) return startsEarlier || lastsLonger
 
   // At a sign-in, only the limits that the holder has added to the request count.
@@ -218,11 +218,11 @@ export function isWider({ content, shown = [] }, request, { paths, since, days, 
 }
 
 /** The grants at a vault that an approval would revoke.
- * @param {Session} session @param {GrantRequest} request @param {string} provider @param {Yes} yes */
-export async function widerThan(session, request, provider, yes) {
+ * @param {Session} session @param {GrantRequest} request @param {string} provider @param {Approval} approval */
+export async function widerThan(session, request, provider, approval) {
   const grants = await grantsAt(session, provider)
   const others = grants.filter(({ ended, content }) => !ended && content.nonce !== request.nonce)
-  return others.filter((grant) => isWider(grant, request, yes, session.now()))
+  return others.filter((grant) => isWider(grant, request, approval, session.now()))
 }
 
 /**

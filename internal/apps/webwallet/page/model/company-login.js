@@ -21,25 +21,25 @@ function hasStrand(session, { permission }, { content }) {
 }
 
 /** The strands that existed when a grant was first approved. Renewals and moves do not count as approvals. @param {Session} session @param {Permit} grant @returns {import('../../../../../registry/client/js/index.js').Strand[]} */
-function strandsAtYes(session, { replaced, content }) {
-  if (replaced) return strandsAtYes(session, replaced)
+function strandsAtApproval(session, { replaced, content }) {
+  if (replaced) return strandsAtApproval(session, replaced)
 
   // While the registry is unreachable there is no history, so the current record is used.
   const change = session.passport.changes.findLast(({ time }) => time < (content.iat + 1) * 1000)
   const record = change?.record ?? session.record
-  const digests = new Set('strands' in record ? record.strands.map((s) => s['...']) : [])
-  return session.known.filter((d) => digests.has(d.digest)).map((d) => d.strand)
+  const digests = new Set('strands' in record ? record.strands.map((entry) => entry['...']) : [])
+  return session.known.filter((disclosure) => digests.has(disclosure.digest)).map((disclosure) => disclosure.strand)
 }
 
 /** Whether she now has a requested class of data, at any vault, that she did not have when she approved the grant. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
 function hasNewKind(session, request, grant) {
-  const given = session.strands.map((d) => d.strand).filter((strand) => belongsTo(grant.content, strand))
-  const decided = new Set([...strandsAtYes(session, grant), ...given].flatMap((strand) => strand.class ?? []))
+  const granted = session.strands.map((disclosure) => disclosure.strand).filter((strand) => belongsTo(grant.content, strand))
+  const decided = new Set([...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []))
   return fitting(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
 }
 
 /** Whether the company requests earlier months than it did when the grant was approved. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
-function asksEarlier(session, request, grant) {
+function asksForEarlierMonths(session, request, grant) {
   const { shapes, since = '' } = request.permission
   if (!shapes) return false
   return since < askedSince(session, grant)
@@ -53,14 +53,14 @@ export async function leftOut(session, { company, permission }) {
     !ended && content.grantee.id === company && content.purpose === permission.purpose && content.paths.length > 0)
   if (!grant) return { folders: [], since: '' }
 
-  const given = session.strands.filter(({ strand }) => belongsTo(grant.content, strand)).map(({ strand }) => strand.id)
-  const left = strandsAtYes(session, grant).filter(({ id, class: kinds }) => covers(grant.content, kinds) && !given.includes(id))
+  const granted = session.strands.filter(({ strand }) => belongsTo(grant.content, strand)).map(({ strand }) => strand.id)
+  const excluded = strandsAtApproval(session, grant).filter(({ id, class: kinds }) => covers(grant.content, kinds) && !granted.includes(id))
   const { since = '' } = grant.content
-  return { folders: left.map(({ id }) => id), since: since > askedSince(session, grant) ? since : '' }
+  return { folders: excluded.map(({ id }) => id), since: since > askedSince(session, grant) ? since : '' }
 }
 
 /** Whether the grant's identity links of the requested kinds are still valid. @param {Session} session @param {GrantRequest} request @param {Grant} grant */
-async function linksCount(session, { links }, { shown = [] }) {
+async function linksAreValid(session, { links }, { shown = [] }) {
   const requested = shown.filter(({ kind }) => links.some((ask) => ask.kind === kind))
   try {
     await Promise.all(requested.map((link) => checkLink(session, link)))
@@ -75,7 +75,7 @@ function isReusable(session, request, grant) {
   if (grant.content.grantee.id !== request.company || grant.ended) return false
   if (!coveredBy(request, grant) || !hasStrand(session, request, grant)) return false
   if (nearItsEnd(grant.content, session.now()) || isWithdrawn(session, grant)) return false
-  return !hasNewKind(session, request, grant) && !asksEarlier(session, request, grant)
+  return !hasNewKind(session, request, grant) && !asksForEarlierMonths(session, request, grant)
 }
 
 /** Decides whether a sign-in can skip the consent screen. Returns undefined if it cannot, and otherwise the grant to refer to, if one is needed. Of several grants it takes the one that ends last. It asks the vaults, so it finds the grants of other devices too. @param {Session} session @param {GrantRequest} request
@@ -86,13 +86,13 @@ export async function withoutConsent(session, request) {
   if (!request.signIn) return undefined
 
   const { grants } = await allGrants(session)
-  const fit = grants.filter((grant) => isReusable(session, request, grant))
-  await describe(session, fit) // the status then also reflects the company's epoch
-  fit.sort((a, b) => b.content.exp - a.content.exp)
+  const candidates = grants.filter((grant) => isReusable(session, request, grant))
+  await describe(session, candidates) // the status then also reflects the company's epoch
+  candidates.sort((a, b) => b.content.exp - a.content.exp)
 
-  for (const grant of fit) {
+  for (const grant of candidates) {
     if (grant.status !== 'live') continue
-    if (await linksCount(session, request, grant)) return { grant }
+    if (await linksAreValid(session, request, grant)) return { grant }
   }
   return undefined
 }
@@ -106,26 +106,26 @@ export async function signedIn(session, request, signer, grant) {
   return request.signedIn(token)
 }
 
-const keyKept = 2 * 60_000
+const keyCacheMs = 2 * 60_000
 
 /** @type {WeakMap<Session, { request: string, device: Device, until: number }>} */
-const kept = new WeakMap()
+const keyCache = new WeakMap()
 
 /** Caches the keys from the passkey prompt that opened the session, so that approving this request needs no second prompt. They can be used once, and only for a short time. @param {Session} session @param {GrantRequest} request @param {Device} device */
 export function keepKey(session, request, device) {
-  kept.set(session, { request: request.text, device, until: Date.now() + keyKept })
-  setTimeout(() => kept.delete(session), keyKept)
+  keyCache.set(session, { request: request.text, device, until: Date.now() + keyCacheMs })
+  setTimeout(() => keyCache.delete(session), keyCacheMs)
 }
 
 /** Whether keys are cached for a request. It checks the time itself, because timers pause while a phone sleeps. @param {Session} session @param {GrantRequest} request */
 export function hasKey(session, request) {
-  const entry = kept.get(session)
+  const entry = keyCache.get(session)
   return entry?.request === request.text && Date.now() < entry.until
 }
 
 /** Returns the signer for the answer to a request. It prompts for the passkey unless keys are cached. @param {Session} session @param {GrantRequest} request */
 export function signerFor(session, request) {
-  const device = hasKey(session, request) ? kept.get(session)?.device : undefined
-  kept.delete(session)
+  const device = hasKey(session, request) ? keyCache.get(session)?.device : undefined
+  keyCache.delete(session)
   return session.grantSigner(device)
 }

@@ -19,7 +19,7 @@ const cacheMs = 10_000
 const maxAnswerBytes = 1024
 
 /** Rethrows a Refusal as a Problem with a text for the user. @param {unknown} error @returns {never} */
-function inWords(error) {
+function throwAsProblem(error) {
   if (!(error instanceof Refusal)) throw error
   throw new Problem(error.reason === 'unreachable' ? 'error.compare.away' : 'error.compare.false', {}, { cause: error })
 }
@@ -28,17 +28,17 @@ function inWords(error) {
 export const coalitionOf = (session, id) =>
   remember(session, `coalition ${id}`, cacheMs, async () => {
     const company = await currentParty(session, id)
-    const found = await fetchCoalition(company, session.now()).catch(inWords)
-    return { ...found, table: () => found.table().catch(inWords), company: /** @type {Required<typeof company>} */ (company) }
+    const found = await fetchCoalition(company, session.now()).catch(throwAsProblem)
+    return { ...found, table: () => found.table().catch(throwAsProblem), company: /** @type {Required<typeof company>} */ (company) }
   })
 
 /** The strands of her answers to a coalition, whatever its questions were. @param {Session} session @param {string} id */
 export const answerStrands = (session, id) =>
-  session.strands.map((d) => d.strand).filter((strand) => strand.id.endsWith(answerStrandId({ id: '' }, id)))
+  session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.id.endsWith(answerStrandId({ id: '' }, id)))
 
 /** Whether the coalition counts what it reads under a grant. @param {Session} session @param {Coalition} coalition
  * @param {Permit} grant */
-function counts(session, { offer, company }, { status, content, shown = [] }) {
+function isCounted(session, { offer, company }, { status, content, shown = [] }) {
   if (status !== 'live' || content.grantee.epoch !== company.organisation.epoch) return false
   if (termsKey(content) !== termsKey(offer.permission)) return false
   if (content.exp - content.iat > offer.days * day) return false
@@ -63,15 +63,15 @@ export async function membership(session, coalition) {
   const strand = strandOf(session, answerStrandId(questions, company.id))
   if (!strand) return { grants: [] }
 
-  const allGrants = await grantsAt(session, strand.provider)
-  const grants = allGrants.filter(({ ended, content }) =>
+  const listed = await grantsAt(session, strand.provider)
+  const grants = listed.filter(({ ended, content }) =>
     !ended && content.grantee.id === company.id && content.paths.includes(strand.path))
   const files = await filesOf(session, strand)
   const file = await files.get(answerFile, { most: maxAnswerBytes + 1 }).catch((error) => {
     if (!['not-found', 'range'].includes(error.reason)) throw error
   })
   const answer = file ? readAnswer(questions, await file.content.text()) : undefined
-  return { strand, grants, answer, grant: grants.find((grant) => counts(session, coalition, grant)) }
+  return { strand, grants, answer, grant: grants.find((grant) => isCounted(session, coalition, grant)) }
 }
 
 /**

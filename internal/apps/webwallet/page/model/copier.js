@@ -63,12 +63,12 @@ export class Copier {
   bytes = 0
 
   /** @type {Map<string, string>} the digests of this attempt's uploads, by their name at the target */
-  #sent = new Map()
+  #uploaded = new Map()
   /** @type {Map<string, Item>} the target's files */
-  #have = new Map()
+  #targetFiles = new Map()
   /** @type {Map<string | undefined, Deleted[]> | undefined} the target's deleted versions, once they are needed */
   #trash
-  #lossy = false // the source may have lost files, so a copy may be all that is left of one
+  #sourceIsLossy = false // the source may have lost files, so a copy may be all that is left of one
   #guard
   #progress
   #findings
@@ -89,7 +89,7 @@ export class Copier {
 
   /** Repeats passes until one has compared all names, sizes and digests, and found nothing to do. */
   async untilEqual() {
-    this.#sent.clear()
+    this.#uploaded.clear()
     for (let pass = 0; pass < maxPasses; pass++) {
       const changed = await this.pass('compare')
       if (!changed) return
@@ -105,13 +105,13 @@ export class Copier {
     try {
       if (!this.swapped) changed = await this.#dropStale(files)
 
-      for (const [at, file] of files.entries()) {
-        this.#progress(step, { folder: this.target.strand.id, at: at + 1, of: files.length })
+      for (const [index, file] of files.entries()) {
+        this.#progress(step, { folder: this.target.strand.id, at: index + 1, of: files.length })
         this.bytes += file.size
         try {
-          const copied = this.swapped ? await this.#after(file) : await this.#before(file)
+          const copied = this.swapped ? await this.#syncAfterSwap(file) : await this.#syncBeforeSwap(file)
           if (!copied) continue
-          if (at % saveInterval === 0) this.save()
+          if (index % saveInterval === 0) this.save()
           changed = true
         } catch (error) {
           const isDamaged = refusedAs(error, 'damaged') || (await this.source.lacksOnly(error, file, files))
@@ -131,18 +131,18 @@ export class Copier {
   /** @param {string} name */
   #markDamaged(name) {
     this.damaged.push(name)
-    if (!this.#have.has(name) && !this.copied.has(name)) this.copied.set(name, { sha256: neverCopied })
+    if (!this.#targetFiles.has(name) && !this.copied.has(name)) this.copied.set(name, { sha256: neverCopied })
   }
 
   /** The names of the source's files that the target lacks, or has with other content. */
   async differences() {
     const names = []
     for (const file of await this.#list()) {
-      const { want, there } = await this.#digests(file).catch((error) => {
+      const { sourceDigest, targetDigest } = await this.#digests(file).catch((error) => {
         if (!refusedAs(error, 'damaged')) throw error
-        return { want: unreadable, there: '' }
+        return { sourceDigest: unreadable, targetDigest: '' }
       })
-      if (want !== there) names.push(file.name)
+      if (sourceDigest !== targetDigest) names.push(file.name)
     }
     return names
   }
@@ -150,9 +150,9 @@ export class Copier {
   /** Lists both places, and returns the source's files. */
   async #list() {
     const files = await this.source.list()
-    this.#lossy = await this.source.lossy(files)
+    this.#sourceIsLossy = await this.source.lossy(files)
     const targetListing = await this.target.files.list()
-    this.#have = new Map(targetListing.files.map((file) => [file.name, file]))
+    this.#targetFiles = new Map(targetListing.files.map((file) => [file.name, file]))
 
     this.#trash = undefined
     this.damaged = []
@@ -167,145 +167,145 @@ export class Copier {
   /** Deletes the copies of files that she has deleted at the source since. @param {Item[]} files */
   async #dropStale(files) {
     let changed = false
-    const staying = []
-    for (const name of this.#unlisted(files)) {
+    const orphans = []
+    for (const name of this.#onlyAtTarget(files)) {
       const spared = this.#findings.spared.has(`${this.target.strand.id}/${name}`)
-      const isStale = !this.#lossy && !spared && (await this.#isCopy(name))
+      const isStale = !this.#sourceIsLossy && !spared && (await this.#isCopy(name))
       if (isStale) {
         await this.#drop(name)
         changed = true
-      } else staying.push(name)
+      } else orphans.push(name)
     }
-    const updated = await this.#updateStaying(staying)
+    const updated = await this.#updateOrphans(orphans)
     return changed || updated
   }
 
   /** Updates the files that only the target has to their last versions, before a cancelled move offers them. */
   async updateLeftovers() {
     const files = await this.#list()
-    await this.#updateStaying(this.#unlisted(files))
+    await this.#updateOrphans(this.#onlyAtTarget(files))
   }
 
   /** The target's files that the source does not list. @param {Item[]} files */
-  #unlisted(files) {
+  #onlyAtTarget(files) {
     const listed = new Set(files.map((file) => file.name))
-    return [...this.#have.keys()].filter((name) => !listed.has(name))
+    return [...this.#targetFiles.keys()].filter((name) => !listed.has(name))
   }
 
   /** @param {string} name */
   async #isCopy(name) {
-    return this.onlyCopies || this.#noted(name, await this.#there(name))
+    return this.onlyCopies || this.#hasCopied(name, await this.#targetDigest(name))
   }
 
   /** @param {string} name */
   async #drop(name) {
     await this.target.files.delete(name)
     this.copied.delete(name)
-    this.#sent.delete(name)
+    this.#uploaded.delete(name)
   }
 
   /** Updates copies whose originals were deleted, since an original may have changed after it was copied. If the source cannot supply the last version, the copy is renamed as a conflict. Returns whether anything has changed. @param {string[]} names
    */
-  async #updateStaying(names) {
+  async #updateOrphans(names) {
     const { source } = this
     if (names.length === 0 || !(source instanceof Place)) return false
 
     const deleted = await source.deletedFiles()
-    const byName = Map.groupBy(deleted ?? [], (d) => d.name)
+    const byName = Map.groupBy(deleted ?? [], (version) => version.name)
     let changed = false
     for (const name of names) {
-      const there = await this.#there(name)
+      const targetDigest = await this.#targetDigest(name)
       const isCopy = await this.#isCopy(name)
       const versions = byName.get(name) ?? []
       const last = versions[versions.length - 1]
-      const outdated = versions.some((d) => d.sha256 === there) && last.sha256 !== there
+      const outdated = versions.some((version) => version.sha256 === targetDigest) && last.sha256 !== targetDigest
       const newer = outdated ? await source.files.getDeleted(last).catch(ignoreDamaged) : undefined
 
       const mayBeOutdated = outdated || (!deleted && isCopy)
-      const canRename = there !== unreadable && !name.endsWith(conflictName('', there))
-      let kept = name
+      const canRename = targetDigest !== unreadable && !name.endsWith(conflictName('', targetDigest))
+      let finalName = name
       if (newer) {
         await this.target.store(name, newer.content, { isNew: false, modified: newer.modified })
         this.copied.set(name, { sha256: last.sha256 })
         changed = true
       } else if (mayBeOutdated && canRename) {
-        kept = conflictName(name, there)
-        await this.#transfer(this.target, /** @type {Item} */ (this.#have.get(name)), kept)
+        finalName = conflictName(name, targetDigest)
+        await this.#transfer(this.target, /** @type {Item} */ (this.#targetFiles.get(name)), finalName)
         await this.#drop(name)
         changed = true
       }
-      if (isCopy) this.#found('spared', kept)
+      if (isCopy) this.#report('spared', finalName)
     }
     return changed
   }
 
   /** Synchronises one file before the swap, and returns whether it was copied. @param {Item} file */
-  async #before(file) {
+  async #syncBeforeSwap(file) {
     const { name } = file
-    const twin = this.#have.get(name)
-    if (!twin) return this.#copy(file, name)
+    const targetFile = this.#targetFiles.get(name)
+    if (!targetFile) return this.#copy(file, name)
 
-    const { want, there } = await this.#digests(file)
-    if (there === want) {
-      this.copied.set(name, { sha256: want })
+    const { sourceDigest, targetDigest } = await this.#digests(file)
+    if (targetDigest === sourceDigest) {
+      this.copied.set(name, { sha256: sourceDigest })
       return false
     }
-    const isCopy = !this.#lossy && (this.onlyCopies || this.#sent.has(name) || (await this.#noted(name, there)))
-    const other = conflictName(name, there)
-    if (there !== unreadable && !isCopy && !this.#have.has(other)) {
-      await this.#transfer(this.target, twin, other)
-      this.#found('conflicts', other)
+    const isCopy = !this.#sourceIsLossy && (this.onlyCopies || this.#uploaded.has(name) || (await this.#hasCopied(name, targetDigest)))
+    const conflict = conflictName(name, targetDigest)
+    if (targetDigest !== unreadable && !isCopy && !this.#targetFiles.has(conflict)) {
+      await this.#transfer(this.target, targetFile, conflict)
+      this.#report('conflicts', conflict)
     }
     return this.#copy(file, name)
   }
 
   /** Synchronises one file after the swap, and returns whether it was copied. She may have changed or deleted it at the target since. @param {Item} file */
-  async #after(file) {
+  async #syncAfterSwap(file) {
     const { name } = file
-    const { want, there } = await this.#digests(file)
-    if (there === want || (await this.#replacedByHer(file, want))) return false
+    const { sourceDigest, targetDigest } = await this.#digests(file)
+    if (targetDigest === sourceDigest || (await this.#wasReplacedAtTarget(file, sourceDigest))) return false
 
-    const wasDamaged = file.damaged || (await this.#noted(name, neverCopied))
-    const isMissing = !there && !wasDamaged
+    const wasDamaged = file.damaged || (await this.#hasCopied(name, neverCopied))
+    const isMissing = !targetDigest && !wasDamaged
     if (isMissing && this.late && this.decided.get(name) !== 'fetch') {
       if (!this.decided.has(name)) this.withheld.push(name)
       return false
     }
     if (isMissing && !this.late) {
-      const wasCopied = this.unchanged || (await this.#noted(name, want))
-      if (wasCopied) this.#found('again', name)
+      const wasCopied = this.unchanged || (await this.#hasCopied(name, sourceDigest))
+      if (wasCopied) this.#report('again', name)
     }
 
-    const damagedCopy = this.#have.get(name)?.sha256 === want
-    if (!there || damagedCopy) return this.#copy(file, name)
-    const isOlderCopy = !this.#lossy && (await this.#noted(name, there))
+    const damagedCopy = this.#targetFiles.get(name)?.sha256 === sourceDigest
+    if (!targetDigest || damagedCopy) return this.#copy(file, name)
+    const isOlderCopy = !this.#sourceIsLossy && (await this.#hasCopied(name, targetDigest))
     if (isOlderCopy) return this.#copy(file, name)
 
     // Both sides have changed, so both versions are kept.
-    const other = conflictName(name, want)
-    if ((await this.#there(other)) === want) return false
-    await this.#copy(file, other)
-    this.#found('conflicts', other)
+    const conflict = conflictName(name, sourceDigest)
+    if ((await this.#targetDigest(conflict)) === sourceDigest) return false
+    await this.#copy(file, conflict)
+    this.#report('conflicts', conflict)
     return true
   }
 
   /** Whether the target has had this version, and keeps it as deleted. Without that evidence, it may have lost the copy.
-   * @param {Item} file @param {string} want */
-  async #replacedByHer({ name, size }, want) {
-    const noted = await this.#noted(name, want)
-    if (!noted && !this.unchanged) return false
+   * @param {Item} file @param {string} sourceDigest */
+  async #wasReplacedAtTarget({ name, size }, sourceDigest) {
+    const wasCopied = await this.#hasCopied(name, sourceDigest)
+    if (!wasCopied && !this.unchanged) return false
 
     if (!this.#trash) {
       const deleted = await this.target.gate.deleted()
-      const ofStrand = deleted.filter((d) => d.path === this.target.strand.path)
-      this.#trash = Map.groupBy(ofStrand, (d) => d.name)
+      const ofStrand = deleted.filter((version) => version.path === this.target.strand.path)
+      this.#trash = Map.groupBy(ofStrand, (version) => version.name)
     }
     const versions = this.#trash.get(name) ?? []
-    return versions.some((d) => d.size === size && (d.sha256 ? d.sha256 === want : noted))
+    return versions.some((version) => version.size === size && (version.sha256 ? version.sha256 === sourceDigest : wasCopied))
   }
 
   /** Whether this browser has copied a file with this digest. @param {string} name @param {string} digest */
-  async #noted(name, digest) {
+  async #hasCopied(name, digest) {
     const version = this.copied.get(name)
     if (!version?.digest) return version?.sha256 === digest
     // An earlier wallet noted the hash of the hashes of parts. That matches for files of up to 16 MiB; others count as changed.
@@ -315,45 +315,45 @@ export class Copier {
 
   /** The digests of a file at the source and at the target. A copy with the right digest but the wrong size counts as damaged. @param {Item} file */
   async #digests(file) {
-    const want = await this.source.digest(file)
-    const there = await this.#there(file.name)
-    const twin = this.#have.get(file.name)
-    if (there === want && twin?.sha256 && file.sha256 && twin.size !== file.size) return { want, there: unreadable }
-    return { want, there }
+    const sourceDigest = await this.source.digest(file)
+    const targetDigest = await this.#targetDigest(file.name)
+    const targetFile = this.#targetFiles.get(file.name)
+    if (targetDigest === sourceDigest && targetFile?.sha256 && file.sha256 && targetFile.size !== file.size) return { sourceDigest, targetDigest: unreadable }
+    return { sourceDigest, targetDigest }
   }
 
   /** The digest of the target's file with this name, or '' if it has none. @param {string} name */
-  async #there(name) {
-    const file = this.#have.get(name)
+  async #targetDigest(name) {
+    const file = this.#targetFiles.get(name)
     if (!file) return ''
     if (file.damaged) return unreadable
     const digest = await this.target.digest(file).catch(ignoreDamaged)
     return digest ?? unreadable
   }
 
-  /** Copies a file of the source, and notes its version. @param {Item} file @param {string} as */
-  async #copy(file, as) {
-    const notKept = () => new Problem('error.move.notKept', { name: as, vault: this.target.vault })
-    const digest = await this.#transfer(this.source, file, as).catch((error) => {
-      throw refusedAs(error, 'precondition') ? notKept() : error
+  /** Copies a file of the source, and notes its version. @param {Item} file @param {string} targetName */
+  async #copy(file, targetName) {
+    const notStored = () => new Problem('error.move.notKept', { name: targetName, vault: this.target.vault })
+    const digest = await this.#transfer(this.source, file, targetName).catch((error) => {
+      throw refusedAs(error, 'precondition') ? notStored() : error
     })
-    if (this.#sent.get(as) === digest) throw notKept()
-    this.#sent.set(as, digest)
-    if (as === file.name) this.copied.set(as, { sha256: digest })
+    if (this.#uploaded.get(targetName) === digest) throw notStored()
+    this.#uploaded.set(targetName, digest)
+    if (targetName === file.name) this.copied.set(targetName, { sha256: digest })
     return true
   }
 
   /** Stores a file of either place at the target, with its time. It overwrites only a file that was listed.
-   * @param {Source} from @param {Item} file @param {string} as */
-  async #transfer(from, file, as) {
+   * @param {Source} from @param {Item} file @param {string} targetName */
+  async #transfer(from, file, targetName) {
     const content = await from.read(file)
     const modified = file.modified ? new Date(file.modified) : undefined
-    await this.target.store(as, content, { isNew: !this.#have.has(as), modified })
+    await this.target.store(targetName, content, { isNew: !this.#targetFiles.has(targetName), modified })
     return digestOf(content)
   }
 
   /** @param {keyof Findings} kind @param {string} name */
-  #found(kind, name) {
+  #report(kind, name) {
     this.#findings[kind].add(`${this.target.strand.id}/${name}`)
   }
 }

@@ -19,7 +19,7 @@ import { Problem } from './problem.js'
  */
 
 const indexName = 'dcann.copy/index.json'
-const mostJSON = 256 * 1024 * 1024
+const maxJSONBytes = 256 * 1024 * 1024
 const limits = { entries: 5_000_000, ratio: 1100 } // deflate itself reaches 1,032
 
 // Values in the header of a ZIP entry.
@@ -43,21 +43,21 @@ export async function readCopy(blob, passport, progress) {
   const entries = await entriesOf(blob)
   const found = [...entries.keys()].filter((name) => name === indexName || name.endsWith(`/${indexName}`))
   // The index is the match nearest to the root. A deeper one is an ordinary file in the backup.
-  const [indexAt] = found.sort((a, b) => a.split('/').length - b.split('/').length)
-  if (!indexAt) return earlierCopy(entries, progress)
+  const [indexPath] = found.sort((a, b) => a.split('/').length - b.split('/').length)
+  if (!indexPath) return readLegacyCopy(entries, progress)
 
-  const root = indexAt.slice(0, -indexName.length)
-  const index = checkIndex(await jsonIn(entries, indexAt), passport)
+  const root = indexPath.slice(0, -indexName.length)
+  const index = checkIndex(await readJSON(entries, indexPath), passport)
   const findEntry = entryFinder(entries)
 
   const count = index.strands.reduce((sum, { files }) => sum + files.length, 0)
-  let at = 0
+  let position = 0
   const strands = []
   for (const strand of index.strands) {
     const files = []
     for (const file of strand.files) {
-      at++
-      progress(at, count)
+      position++
+      progress(position, count)
       const entry = await findEntry(root + file.entry, file)
       if (!entry) throw damaged(`${strand.id}/${file.name}`)
       const modified = Date.parse(file.modified ?? '') ? file.modified : undefined
@@ -67,7 +67,7 @@ export async function readCopy(blob, passport, progress) {
   }
   const grants = []
   for (const name of index.grants) {
-    const { grant, receipts } = await jsonIn(entries, `${root}dcann.copy/grants/${name}.json`)
+    const { grant, receipts } = await readJSON(entries, `${root}dcann.copy/grants/${name}.json`)
     if (typeof grant !== 'string' || !isList(receipts ?? [], isText)) throw damaged(`dcann.copy/grants/${name}.json`)
     grants.push({ grant, receipts: receipts ?? [] })
   }
@@ -82,11 +82,11 @@ async function entriesOf(blob) {
   })
   /** @type {Map<string, Entry>} */
   const entries = new Map()
-  let end = 0 // of the entry before
+  let previousEnd = 0 // of the entry before
   all.sort((a, b) => a.header.offset - b.header.offset)
   for (const entry of all) {
-    const overlaps = entry.header.offset < end
-    end = entry.header.offset + entry.packedSize
+    const overlaps = entry.header.offset < previousEnd
+    previousEnd = entry.header.offset + entry.packedSize
     const name = entry.name.replaceAll('\\', '/')
     const regular = [0, regularFile].includes(entry.header.mode & fileTypeMask)
     if (name.endsWith('/') && entry.size === 0) continue // a folder, as some programs on Windows write it
@@ -102,9 +102,9 @@ async function entriesOf(blob) {
 const contentOf = (entry) => new Response(entry.stream()).blob().catch(() => Promise.reject(damaged(entry.name)))
 
 /** @param {Map<string, Entry>} entries @param {string} name @returns {Promise<any>} */
-async function jsonIn(entries, name) {
+async function readJSON(entries, name) {
   const entry = entries.get(name)
-  if (!entry || entry.size > mostJSON) throw damaged(name)
+  if (!entry || entry.size > maxJSONBytes) throw damaged(name)
 
   const content = await contentOf(entry)
   const value = await new Response(content).json().catch(() => undefined)
@@ -140,10 +140,10 @@ function entryFinder(entries) {
 
 /** @type {(value: unknown) => boolean} */
 const isText = (value) => typeof value === 'string'
-/** @type {(list: unknown, fits: (item: any) => unknown) => boolean} */
-const isList = (list, fits) => Array.isArray(list) && list.every(fits)
+/** @type {(list: unknown, isValid: (item: any) => unknown) => boolean} */
+const isList = (list, isValid) => Array.isArray(list) && list.every(isValid)
 /** @type {(list: any[], member: string) => boolean} */
-const differ = (list, member) => new Set(list.map((item) => item[member])).size === list.length
+const isUniqueBy = (list, member) => new Set(list.map((item) => item[member])).size === list.length
 
 /** @param {any} file */
 function isFile(file) {
@@ -156,7 +156,7 @@ function isStrand(strand) {
   if (!isLabel(strand?.id) || !isID(strand.provider) || !isPath(strand.path)) return false
   if (![strand.class, strand.tags, strand.missing].every((list) => isList(list ?? [], isText))) return false
   const files = strand.files ?? []
-  return isList(files, isFile) && differ(files, 'name')
+  return isList(files, isFile) && isUniqueBy(files, 'name')
 }
 
 /** Validates the index, and fills in the lists that it may omit. @param {any} index @param {string} passport @returns {Index} */
@@ -166,7 +166,7 @@ function checkIndex(index, passport) {
 
   const hasValidHeader = index.v === 1 && index.passport === passport && Boolean(Date.parse(index.made))
   if (!hasValidHeader || !isList(index.grants ?? [], isName)) throw damaged(indexName)
-  if (!isList(index.strands, isStrand) || !differ(index.strands, 'id')) throw damaged(indexName)
+  if (!isList(index.strands, isStrand) || !isUniqueBy(index.strands, 'id')) throw damaged(indexName)
 
   index.grants ??= []
   for (const strand of index.strands) strand.files ??= []
@@ -174,11 +174,11 @@ function checkIndex(index, passport) {
 }
 
 /** Reads the archive of an earlier release. It has no index, and its entries are named STRAND/FILE. @param {Map<string, Entry>} entries @param {(at: number, of: number) => void} progress */
-async function earlierCopy(entries, progress) {
+async function readLegacyCopy(entries, progress) {
   const all = [...entries].map(([path, entry]) => ({ id: path.split('/')[0], name: path.replace(/^[^/]*\/?/, ''), entry }))
-  const fits = all.every(({ id, name, entry: { header } }) =>
+  const isValid = all.every(({ id, name, entry: { header } }) =>
     isLabel(id) && isFileName(name) && header.method === methodStored && header.flags === flagUTF8)
-  if (!fits || all.length === 0) throw new Problem('error.copy.unreadable')
+  if (!isValid || all.length === 0) throw new Problem('error.copy.unreadable')
 
   const files = []
   for (const { id, name, entry } of all) {

@@ -35,36 +35,36 @@ const maxFailures = 3
  * @param {(at: number, of: number) => void} progress
  */
 export async function makeCopy(session, strands, progress) {
-  const made = new Date(Math.floor(session.now()) * 1000)
-  const lists = await Promise.all(strands.map((strand) => listed(session, strand)))
-  if (lists.every(({ error }) => error)) throw lists[0].error
+  const created = new Date(Math.floor(session.now()) * 1000)
+  const listings = await Promise.all(strands.map((strand) => listStrand(session, strand)))
+  if (listings.every(({ error }) => error)) throw listings[0].error
 
-  const count = lists.reduce((sum, { files }) => sum + files.length, 0)
-  const archive = new Archive(made, (at) => progress(at, count))
+  const count = listings.reduce((sum, { files }) => sum + files.length, 0)
+  const archive = new Archive(created, (at) => progress(at, count))
   // Before the passport is closed, these show whether a strand has changed since its backup.
-  const prints = { ...session.store.get('fingerprints') }
+  const fingerprints = { ...session.store.get('fingerprints') }
   const copied = []
-  for (const listing of lists) {
+  for (const listing of listings) {
     const strand = await archive.addStrand(listing)
     copied.push(strand)
-    if (strand.missing || listing.error) prints[strand.id] ??= ''
-    else prints[strand.id] = await fingerprint(listing.files)
+    if (strand.missing || listing.error) fingerprints[strand.id] ??= ''
+    else fingerprints[strand.id] = await fingerprint(listing.files)
   }
 
-  const all = strands.length === session.strands.length
-  const { files, unreadable, unreached } = await grantFiles(session, all ? undefined : strands)
+  const isFullBackup = strands.length === session.strands.length
+  const { files, unreadable, unreached } = await grantFiles(session, isFullBackup ? undefined : strands)
   for (const [name, file] of files) await archive.addJSON(`dcann.copy/grants/${name}.json`, file)
-  await archive.addJSON('dcann.copy/index.json', { v: 1, passport: session.id, made: made.toISOString().replace('.000', ''), grants: [...files.keys()], strands: copied })
+  await archive.addJSON('dcann.copy/index.json', { v: 1, passport: session.id, made: created.toISOString().replace('.000', ''), grants: [...files.keys()], strands: copied })
 
   const { failedProviders } = archive
   for (const { provider } of unreached) if (strands.some((strand) => strand.provider === provider)) failedProviders.add(provider)
-  session.store.set('fingerprints', prints)
-  if (all && failedProviders.size === 0) session.store.set('lastCopy', made.getTime())
+  session.store.set('fingerprints', fingerprints)
+  if (isFullBackup && failedProviders.size === 0) session.store.set('lastCopy', created.getTime())
 
   return {
     content: archive.zip.finish(),
     missing: copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`)),
-    omitted: lists.reduce((sum, list) => sum + list.omitted, 0),
+    omitted: listings.reduce((sum, list) => sum + list.omitted, 0),
     unreadable,
     silent: await Promise.all([...failedProviders].map((provider) => nameOf(session, provider))),
   }
@@ -136,7 +136,7 @@ function whyIncomplete({ error, omitted }) {
 }
 
 /** @param {Session} session @param {Strand} strand @returns {Promise<StrandListing>} */
-async function listed(session, strand) {
+async function listStrand(session, strand) {
   try {
     const place = await Place.open(session, strand)
     const listing = await place.files.list()
@@ -148,8 +148,8 @@ async function listed(session, strand) {
 
 /** The grants with their receipts, by name. For an unreachable vault, the cached grants are used. @param {Session} session @param {Strand[]} [only] */
 async function grantFiles(session, only) {
-  const [{ grants, unreadable }, kept] = await Promise.all([allGrants(session), keptGrants(session)])
-  let wanted = [...kept, ...grants]
+  const [{ grants, unreadable }, cached] = await Promise.all([allGrants(session), keptGrants(session)])
+  let wanted = [...cached, ...grants]
   if (only) wanted = wanted.filter(({ content }) => only.some((strand) => belongsTo(content, strand)))
   await describe(session, wanted)
 
@@ -166,7 +166,7 @@ async function grantFiles(session, only) {
 }
 
 /** Makes one segment of a path valid on any system. @param {string} segment */
-function safe(segment) {
+function safeSegment(segment) {
   return segment
     .replace(/[\p{Cc}<>:"|?*\\]/gu, '_') // forbidden characters
     .replace(/^(?=(con|prn|aux|nul|com\d|lpt\d)(\.|$))/i, '_') // the device names of Windows
@@ -180,16 +180,16 @@ class EntryNames {
 
   /** @param {string} strand @param {string} name */
   take(strand, name) {
-    for (let n = 1; ; n++) {
-      const root = n > 1 ? `${strand}~${n}` : strand
-      const entry = [root, ...name.split('/')].map(safe).join('/')
+    for (let attempt = 1; ; attempt++) {
+      const root = attempt > 1 ? `${strand}~${attempt}` : strand
+      const entry = [root, ...name.split('/')].map(safeSegment).join('/')
       const folded = entry.normalize().toLowerCase()
-      const above = [...folded.matchAll(/\//g)].map(({ index }) => folded.slice(0, index))
+      const parents = [...folded.matchAll(/\//g)].map(({ index }) => folded.slice(0, index))
       if (this.#files.has(folded) || this.#folders.has(folded)) continue
-      if (above.some((folder) => this.#files.has(folder))) continue
+      if (parents.some((folder) => this.#files.has(folder))) continue
 
       this.#files.add(folded)
-      for (const folder of above) this.#folders.add(folder)
+      for (const folder of parents) this.#folders.add(folder)
       return entry
     }
   }

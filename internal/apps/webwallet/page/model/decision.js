@@ -40,23 +40,23 @@ export class Decision {
   /** @param {Partial<Choices>} changes */
   change(changes) {
     this.chosen = { ...this.chosen, ...changes }
-    this.#keep(this.chosen)
+    this.#save(this.chosen)
     this.#events.dispatchEvent(new Event('change'))
   }
 
-  /** Runs draw at once, and after each change. @param {() => unknown} draw */
-  follow(draw) {
-    this.#events.addEventListener('change', draw)
-    draw()
+  /** Runs draw at once, and after each change. @param {() => unknown} listener */
+  follow(listener) {
+    this.#events.addEventListener('change', listener)
+    listener()
   }
 
   /** Call it when she has answered. */
   forget() {
-    this.#keep(undefined)
+    this.#save(undefined)
   }
 
   /** @param {Choices | undefined} chosen */
-  #keep(chosen) {
+  #save(chosen) {
     tabStore.set('decisions', { ...tabStore.get('decisions'), [this.#key]: chosen })
   }
 }

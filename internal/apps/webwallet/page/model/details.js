@@ -15,16 +15,16 @@ export const fields = {
   address: ['street_address', 'postal_code', 'locality', 'region', 'country', 'formatted'],
 }
 
-/** @typedef {keyof typeof fields} Small */
+/** @typedef {keyof typeof fields} DetailShape */
 
-const small = /** @type {Small[]} */ (Object.keys(fields))
+const detailShapes = /** @type {DetailShape[]} */ (Object.keys(fields))
 
-/** @param {Small} shape @param {Entry | undefined} record @returns {Entry} */
+/** @param {DetailShape} shape @param {Entry | undefined} record @returns {Entry} */
 const membersOf = (shape, record) => (shape === 'address' ? record?.address : record) ?? {}
 
 /** Returns the values of all fields, and the number of invalid lines in their files. @param {Session} session */
 export async function readDetails(session) {
-  const results = await Promise.all(small.map((shape) => readShape(session, shape)))
+  const results = await Promise.all(detailShapes.map((shape) => readShape(session, shape)))
 
   /** @type {Details} */
   const details = {}
@@ -38,7 +38,7 @@ export async function readDetails(session) {
   return { details, bad }
 }
 
-/** @param {Session} session @param {Small} shape */
+/** @param {Session} session @param {DetailShape} shape */
 async function readShape(session, shape) {
   const files = await listFiles(session, shape)
   const contents = await Promise.all(files.map((file) => readFile(session, file)))
@@ -47,7 +47,7 @@ async function readShape(session, shape) {
 
 /**
  * A record with some members changed, or undefined if none of her fields is left. An empty text removes a member.
- * @param {Small} shape @param {Entry | undefined} record @param {Details} changes
+ * @param {DetailShape} shape @param {Entry | undefined} record @param {Details} changes
  */
 export function withChanges(shape, record, changes) {
   const members = { ...membersOf(shape, record) }
@@ -64,17 +64,17 @@ export function withChanges(shape, record, changes) {
 
 /**
  * Stores the fields that she has changed, in every strand that has their record. It stores nothing if one is invalid.
- * @param {Session} session @param {Details} seen the values that the form showed @param {Details} typed the values that were submitted
+ * @param {Session} session @param {Details} original the values that the form showed @param {Details} submitted the values that were submitted
  * @param {{ provider?: string, invitation?: string }} vault for the strands that she lacks
  */
-export async function saveDetails(session, seen, typed, vault) {
-  const changes = Object.fromEntries(Object.entries(typed).filter(([field, text]) => text !== seen[field]))
-  const changed = small.filter((shape) => fields[shape].some((field) => field in changes))
-  for (const shape of changed) withChanges(shape, undefined, typed) // throws if a field is invalid
+export async function saveDetails(session, original, submitted, vault) {
+  const changes = Object.fromEntries(Object.entries(submitted).filter(([field, text]) => text !== original[field]))
+  const changed = detailShapes.filter((shape) => fields[shape].some((field) => field in changes))
+  for (const shape of changed) withChanges(shape, undefined, submitted) // throws if a field is invalid
 
   // New strands go to the vault of the existing ones: a grant covers one vault, and a login asks for all three shapes.
-  const beside = small.flatMap((shape) => strandsOf(session, shape)).find((strand) => strand.visibility !== 'public')
-  const home = { ...vault, provider: vault.provider ?? beside?.provider }
+  const sibling = detailShapes.flatMap((shape) => strandsOf(session, shape)).find((strand) => strand.visibility !== 'public')
+  const home = { ...vault, provider: vault.provider ?? sibling?.provider }
 
   for (const shape of changed) {
     /** @type {import('./records.js').Location[]} */
@@ -85,7 +85,7 @@ export async function saveDetails(session, seen, typed, vault) {
     }
     for (const file of files) {
       await changeFile(session, file, ([first, ...others]) => {
-        const record = withChanges(shape, first, first ? changes : typed)
+        const record = withChanges(shape, first, first ? changes : submitted)
         return record ? [record, ...others] : []
       })
     }

@@ -22,24 +22,24 @@ import { samePlace } from './vaults.js'
 /**
  * Returns the cached grants and those of a backup, if their signatures are the holder's. No vault is asked.
  * @param {Session} session
- * @param {import('./copy-read.js').Copy['grants']} [copied] the grants of the backup
+ * @param {import('./copy-read.js').Copy['grants']} [fromBackup] the grants of the backup
  * @param {string[]} [names] limits the cached grants to these
  */
-export async function keptGrants(session, copied = [], names) {
-  const noted = session.store.get('ends') ?? {}
-  const kept = Object.entries(session.store.get('grants') ?? {}).filter(([name]) => !names || names.includes(name))
+export async function keptGrants(session, fromBackup = [], names) {
+  const knownEnds = session.store.get('ends') ?? {}
+  const cached = Object.entries(session.store.get('grants') ?? {}).filter(([name]) => !names || names.includes(name))
     .map(([, { text }]) => ({ grant: text, receipts: [] }))
   /** @type {Map<string, Permit>} */
   const grants = new Map()
-  for (const { grant: text, receipts } of [...kept, ...copied]) {
+  for (const { grant: text, receipts } of [...cached, ...fromBackup]) {
     const grant = await readGrant(text).catch(() => undefined)
     if (!grant) continue
 
-    const read = await Promise.all(receipts.map((receipt) => readReceipt(receipt).catch(() => undefined)))
-    const receipt = read.findLast((r) => r && ends(r.content.event))?.text
-    const status = receipt || noted[grant.name] ? 'revoked' : 'live'
+    const parsed = await Promise.all(receipts.map((receipt) => readReceipt(receipt).catch(() => undefined)))
+    const receipt = parsed.findLast((candidate) => candidate && ends(candidate.content.event))?.text
+    const status = receipt || knownEnds[grant.name] ? 'revoked' : 'live'
     const held = { name: grant.name, grant: text, status, receipt }
-    const permit = await permitOf(session, grant.content.aud, held, noted)
+    const permit = await permitOf(session, grant.content.aud, held, knownEnds)
     if (permit) grants.set(grant.name, permit)
   }
   return [...grants.values()]
@@ -47,7 +47,7 @@ export async function keptGrants(session, copied = [], names) {
 
 /** The stored endings whose grants may still be live. @param {Session} session @returns {Ending[]} */
 export const endingsOf = (session) =>
-  (session.store.get('endings') ?? []).filter((/** @type {Ending} */ e) => e.until > session.now())
+  (session.store.get('endings') ?? []).filter((/** @type {Ending} */ ending) => ending.until > session.now())
 
 /** @param {Ending} ending */
 const keyOf = ({ from, to, strands }) => [from, to, ...strands.map(({ path }) => path).sort()].join()
@@ -64,19 +64,19 @@ export function noteEnding(session, ending, done = false) {
 /** Tries to end the old grants, and returns the endings that are left. @param {Session} session */
 export async function tryEndings(session) {
   await Promise.allSettled(endingsOf(session).map((ending) =>
-    remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => carryOut(session, ending))))
+    remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => endOldGrants(session, ending))))
   return endingsOf(session)
 }
 
 /** Ends the grants at the old vault, and removes the ending. It throws if any grant remains. @param {Session} session @param {Ending} ending */
-async function carryOut(session, ending) {
+async function endOldGrants(session, ending) {
   await gateOf(session, ending.from) // first, since it fails as long as the vault is dead
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Error('the passport may have these places again')
 
-  const left = ending.strands.filter((old) => !session.strands.some(({ strand }) => samePlace(strand, old)))
+  const movedAway = ending.strands.filter((old) => !session.strands.some(({ strand }) => samePlace(strand, old)))
   const atOldVault = await grantsAt(session, ending.from)
-  const grants = atOldVault.filter(({ name, content }) => !ending.waiting.includes(name) && left.some((old) => belongsTo(content, old)))
+  const grants = atOldVault.filter(({ name, content }) => !ending.waiting.includes(name) && movedAway.some((old) => belongsTo(content, old)))
   const atNewVault = await grantsAt(session, ending.to)
   await endLeft(session, grants, atNewVault)
 

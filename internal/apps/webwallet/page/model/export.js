@@ -1,6 +1,6 @@
 // Writes CSV that is safe to open in a spreadsheet.
 
-const number = /^ *-[.,]*\d[\d.,]*$/
+const negativeNumber = /^ *-[.,]*\d[\d.,]*$/
 
 // A formula starts with =, +, @ or -, or their full-width forms, possibly after quotes, spaces or control characters.
 const formulaAtStart = /^["\p{Z}\p{C}]*[=+@＝＋－＠-]/u
@@ -12,7 +12,7 @@ const breakBeforeFormula = /[;\t\r\n](?=(?:["\p{Z}]|[^\P{C}\t\r\n])*[=+@＝＋�
  * @param {string} cell
  */
 function asText(cell) {
-  if (number.test(cell)) return cell
+  if (negativeNumber.test(cell)) return cell
 
   const text = cell.replace(breakBeforeFormula, "$&'")
   return formulaAtStart.test(cell) ? `'${text}` : text

@@ -18,11 +18,11 @@ export const shapesAsked = ({ permission }) =>
 /** Throws if a vault lacks a feature that the request needs, or requires an invitation. This is checked before the passport is created. @param {import('./vaults.js').Vault} vault @param {GrantRequest} request @param {string} invitation */
 export async function demandFit(vault, { permission }, invitation) {
   const { gate, invitations } = await offerOf(vault)
-  const words = { vault: vault.name }
+  const parameters = { vault: vault.name }
   const lacksShapes = Boolean(permission.shapes) && !gate.has('shapes')
   const lacksSubscribe = permission.actions.includes('subscribe') && !gate.has('subscribe')
-  if (lacksShapes || lacksSubscribe) throw new Problem('error.first.unfit', words)
-  if (invitations && !invitation) throw new Problem('error.first.invitation', words)
+  if (lacksShapes || lacksSubscribe) throw new Problem('error.first.unfit', parameters)
+  if (invitations && !invitation) throw new Problem('error.first.invitation', parameters)
 }
 
 /**

@@ -46,6 +46,6 @@ const encode = (number) => toBase64(toBytes(number, 32))
  * @returns {Key}
  */
 export function grantKeyOf(device, record) {
-  const inUse = record.keys.filter((k) => k.use.includes('grant') && k.retired === undefined).map((k) => k.key)
+  const inUse = record.keys.filter((entry) => entry.use.includes('grant') && entry.retired === undefined).map((entry) => entry.key)
   return [device.grant, device.grantEd25519].find((key) => inUse.includes(key.multikey)) ?? device.grant
 }

@@ -27,12 +27,12 @@ import { Store } from './store.js'
 let inMemory
 
 /** @param {Begun | undefined} begun */
-const store = (begun) => inDatabase('readwrite', (keys) => (begun ? keys.put(begun, 'begun') : keys.delete('begun')))
+const writePending = (begun) => inDatabase('readwrite', (keys) => (begun ? keys.put(begun, 'begun') : keys.delete('begun')))
 
 /** @param {Begun | undefined} begun */
-async function keep(begun) {
+async function savePending(begun) {
   try {
-    await store(begun)
+    await writePending(begun)
     inMemory = undefined
   } catch {
     inMemory = begun
@@ -40,10 +40,10 @@ async function keep(begun) {
 }
 
 /** @returns {Promise<Begun | undefined>} */
-const kept = async () => inMemory ?? inDatabase('readonly', (keys) => keys.get('begun')).catch(() => undefined)
+const loadPending = async () => inMemory ?? inDatabase('readonly', (keys) => keys.get('begun')).catch(() => undefined)
 
 /** Deletes the throw-away key. The next beginPassport makes another passport. */
-export const endBegun = () => keep(undefined)
+export const endBegun = () => savePending(undefined)
 
 /**
  * Gives up an empty passport. Its passkey is deleted only if it cannot have got the passport.
@@ -51,25 +51,25 @@ export const endBegun = () => keep(undefined)
  */
 const abandon = (begun) =>
   navigator.locks.request('begun', async () => {
-    const now = await kept() // another tab may have gone on
-    if (now?.id !== begun.id) return
+    const stored = await loadPending() // another tab may have gone on
+    if (stored?.id !== begun.id) return
     await endBegun()
-    if (!now.signed) await forgetPasskey(begun)
+    if (!stored.signed) await forgetPasskey(begun)
   })
 
-/** Whether the stored attempt still has the passkey of this one. @param {Begun | undefined} now @param {Begun} begun */
-function isSame(now, begun) {
-  if (now?.id !== begun.id || now.dropped) return false
-  return toBase64(new Uint8Array(now.credential)) === toBase64(new Uint8Array(begun.credential))
+/** Whether the stored attempt still has the passkey of this one. @param {Begun | undefined} stored @param {Begun} begun */
+function hasSamePasskey(stored, begun) {
+  if (stored?.id !== begun.id || stored.dropped) return false
+  return toBase64(new Uint8Array(stored.credential)) === toBase64(new Uint8Array(begun.credential))
 }
 
 /** Deletes the passkey of a pending passport, unless a handover may have happened. The passport stays for the next try. @param {Begun} begun
  */
 export const dropPasskey = (begun) =>
   navigator.locks.request('begun', async () => {
-    const now = await kept()
-    if (!now || !isSame(now, begun) || now.signed) return
-    await keep({ ...now, dropped: true })
+    const stored = await loadPending()
+    if (!stored || !hasSamePasskey(stored, begun) || stored.signed) return
+    await savePending({ ...stored, dropped: true })
     await forgetPasskey(begun)
   })
 
@@ -80,13 +80,13 @@ export const dropPasskey = (begun) =>
  */
 const renewPasskey = (begun, name) =>
   navigator.locks.request('begun', async () => {
-    const now = await kept()
-    if (now?.id !== begun.id) throw new Problem('error.begin.stopped')
-    if (!now.dropped) return now
+    const stored = await loadPending()
+    if (stored?.id !== begun.id) throw new Problem('error.begin.stopped')
+    if (!stored.dropped) return stored
 
-    const passkey = await makePasskey(now.id, name)
-    const renewed = { ...now, ...passkey, dropped: false }
-    await keep(renewed)
+    const passkey = await makePasskey(stored.id, name)
+    const renewed = { ...stored, ...passkey, dropped: false }
+    await savePending(renewed)
     return renewed
   })
 
@@ -94,9 +94,9 @@ const renewPasskey = (begun, name) =>
  */
 const markSigned = (begun) =>
   navigator.locks.request('begun', async () => {
-    if (!isSame(await kept(), begun)) throw new Problem('error.begin.stopped')
+    if (!hasSamePasskey(await loadPending(), begun)) throw new Problem('error.begin.stopped')
     if (inMemory) inMemory.signed = true
-    else await store({ ...begun, signed: true })
+    else await writePending({ ...begun, signed: true })
   })
 
 /** Signs the operation that creates the passport, without sending it, and then creates the passkey, which needs the passport's identifier. @param {Host} host
@@ -112,7 +112,7 @@ async function start(host, country, name) {
 
   const passkey = await makePasskey(operation.id, name(operation.id))
   const begun = { ...passkey, country, pair, create: operation }
-  await keep(begun)
+  await savePending(begun)
   return begun
 }
 
@@ -122,7 +122,7 @@ async function start(host, country, name) {
  * @returns {Promise<{ begun: Begun, device: Device, given: boolean }>}
  */
 export async function beginPassport(host, country, name) {
-  const earlier = await kept()
+  const earlier = await loadPending()
   const resumed = earlier?.country === country && earlier.id !== new Store('settings').get('passport')
   if (earlier && !resumed) await abandon(earlier)
 

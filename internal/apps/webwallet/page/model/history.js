@@ -15,13 +15,13 @@ import { isHandover, sheetOf } from './passport.js'
  */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
-const same = (a, b) => JSON.stringify(a) === JSON.stringify(b)
+const deepEqual = (a, b) => JSON.stringify(a) === JSON.stringify(b)
 
 /** @type {<T>(list: T[], others: T[]) => T[]} */
 const without = (list, others) => list.filter((item) => !others.includes(item))
 
 /** The digests that stand for a record's strands. @param {Change['record']} record */
-const digestsOf = (record) => ('strands' in record ? record.strands.map((s) => s['...']) : [])
+const digestsOf = (record) => ('strands' in record ? record.strands.map((entry) => entry['...']) : [])
 
 /** The rotation keys of a record's devices. @param {Change['record']} record */
 const devicesOf = (record) => record.rotation.slice(sheetOf(record) ? 1 : 0)
@@ -31,7 +31,7 @@ const devicesOf = (record) => record.rotation.slice(sheetOf(record) ? 1 : 0)
  * @param {Change} change
  */
 export const isSerious = ({ act, base, record }) =>
-  act !== 'update' || !same(base.rotation, record.rotation) || !same(base.keys, record.keys)
+  act !== 'update' || !deepEqual(base.rotation, record.rotation) || !deepEqual(base.keys, record.keys)
 
 /**
  * What a change did.
@@ -55,7 +55,7 @@ export function effects(change, known) {
   if (added > 0) found.push({ kind: 'device.added', count: added })
   if (removed > 0) found.push({ kind: 'device.removed', count: removed })
 
-  const keysChanged = !same(base.keys, record.keys) || !same(devicesOf(base), devicesOf(record))
+  const keysChanged = !deepEqual(base.keys, record.keys) || !deepEqual(devicesOf(base), devicesOf(record))
   if (keysChanged && added === 0 && removed === 0) found.push({ kind: 'keys' })
 
   found.push(...strandEffects(base, record, known))
@@ -72,8 +72,8 @@ export function effects(change, known) {
 export function strandEffects(base, record, known) {
   const before = digestsOf(base)
   const after = digestsOf(record)
-  const came = lookUpStrands(without(after, before), known)
-  const went = lookUpStrands(without(before, after), known)
+  const added = lookUpStrands(without(after, before), known)
+  const removed = lookUpStrands(without(before, after), known)
 
   /** @type {Map<string, Effect>} */
   const groups = new Map()
@@ -83,22 +83,22 @@ export function strandEffects(base, record, known) {
     const names = [...(groups.get(key)?.names ?? []), id].sort()
     groups.set(key, { kind: `strand.${kind}`, names, vault: provider, from })
   }
-  for (const strand of came) {
-    const old = went.find(({ id }) => id === strand.id)
+  for (const strand of added) {
+    const old = removed.find(({ id }) => id === strand.id)
     const kind = kindOfChange(old, strand)
     const published = strand.visibility === 'public' && old?.visibility !== 'public'
     if (kind !== 'edited' || !published) add(kind, strand, old?.provider)
     if (published) add('published', strand)
   }
-  for (const strand of went) if (!came.some(({ id }) => id === strand.id)) add('removed', strand)
+  for (const strand of removed) if (!added.some(({ id }) => id === strand.id)) add('removed', strand)
 
-  const onlyUnknownChanged = groups.size === 0 && before.length > 0 && !same(before, after)
+  const onlyUnknownChanged = groups.size === 0 && before.length > 0 && !deepEqual(before, after)
   return onlyUnknownChanged ? [{ kind: 'strands' }] : [...groups.values()]
 }
 
 /** The strands of some digests. Unknown ones are skipped. @param {string[]} digests @param {Disclosure[]} known */
 function lookUpStrands(digests, known) {
-  return digests.flatMap((digest) => known.find((d) => d.digest === digest)?.strand ?? [])
+  return digests.flatMap((digest) => known.find((disclosure) => disclosure.digest === digest)?.strand ?? [])
 }
 
 /** @param {Disclosure['strand'] | undefined} old @param {Disclosure['strand']} strand */
@@ -155,11 +155,11 @@ const keysOf = (record) => record.keys.map(({ key }) => key)
  */
 export function devices({ record, changes }) {
   return devicesOf(record).map((rotation) => {
-    const listed = changes.findLast(
-      (c) => !c.undone && c.record.rotation.includes(rotation) && !c.base.rotation.includes(rotation))
-    if (!listed) return { rotation, keys: keysOf(changes[0]?.record ?? record), time: changes[0]?.time }
+    const addedBy = changes.findLast(
+      (change) => !change.undone && change.record.rotation.includes(rotation) && !change.base.rotation.includes(rotation))
+    if (!addedBy) return { rotation, keys: keysOf(changes[0]?.record ?? record), time: changes[0]?.time }
 
-    const keys = without(keysOf(listed.record), keysOf(listed.base))
-    return { rotation, keys, time: listed.time }
+    const keys = without(keysOf(addedBy.record), keysOf(addedBy.base))
+    return { rotation, keys, time: addedBy.time }
   })
 }

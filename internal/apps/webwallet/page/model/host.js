@@ -6,12 +6,12 @@ import { Problem } from './problem.js'
 
 export class Host {
   #origin
-  #ahead
+  #clockOffset
   /** @type {Map<string, Registry>} */
   #registries = new Map()
   /** @type {Map<string, Promise<any>>} */
   #files = new Map()
-  #turn = 0
+  #nodeIndex = 0
 
   /** @param {string} origin */
   static async load(origin) {
@@ -25,7 +25,7 @@ export class Host {
    */
   constructor(origin, { time, countries }) {
     this.#origin = origin
-    this.#ahead = time - Date.now()
+    this.#clockOffset = time - Date.now()
 
     const { hostname } = new URL(origin)
     /** Whether other programs on this machine can serve a page that may ask for the passkey. */
@@ -41,7 +41,7 @@ export class Host {
   }
 
   /** The host's time in seconds. The device's clock may be wrong. */
-  now = () => (Date.now() + this.#ahead) / 1000
+  now = () => (Date.now() + this.#clockOffset) / 1000
 
   /**
    * A node of a country's registry.
@@ -52,24 +52,24 @@ export class Host {
     if (addresses.length === 0)
       throw new Problem(this.testOnly ? 'error.testOnly' : 'error.country', { code: code.toUpperCase() })
 
-    const address = addresses[this.#turn % addresses.length]
-    const registry = this.#registries.get(address) ?? new Registry(address, { ahead: this.#ahead })
+    const address = addresses[this.#nodeIndex % addresses.length]
+    const registry = this.#registries.get(address) ?? new Registry(address, { ahead: this.#clockOffset })
     this.#registries.set(address, registry)
     return registry
   }
 
-  /** Runs a task, and retries it with the next node of each country while `again` allows it and nodes are left. @template T
+  /** Runs a task, and retries it with the next node of each country while `shouldRetry` allows it and nodes are left. @template T
    * @param {() => Promise<T>} task
-   * @param {(error: unknown) => boolean} again
+   * @param {(error: unknown) => boolean} shouldRetry
    */
-  async withEachNode(task, again) {
+  async withEachNode(task, shouldRetry) {
     const attempts = Math.max(...this.countries.map((country) => country.registries.length))
     for (let attempt = 1; ; attempt++) {
       try {
         return await task()
       } catch (error) {
-        if (attempt >= attempts || !again(error)) throw error
-        this.#turn++
+        if (attempt >= attempts || !shouldRetry(error)) throw error
+        this.#nodeIndex++
       }
     }
   }

@@ -99,7 +99,7 @@ export class Import {
   store(vault, { signal, onProgress }) {
     const session = this.#session
     return session.exclusive('import', async () => {
-      session.steps.begin('import', begun(session))
+      session.steps.begin('import', pendingImports(session))
       for (const batch of this.#batches) {
         signal?.throwIfAborted()
         if (!batch.strand) {
@@ -110,9 +110,9 @@ export class Import {
         await this.#storeBatch(batch, batch.strand, { signal, onProgress })
       }
 
-      unmark(session, this.#notes)
+      clearPending(session, this.#notes)
       // This import may have completed an interrupted one. If the check fails, that one stays pending.
-      if (begun(session).length > 0) await unfinishedImports(session).catch(() => {})
+      if (pendingImports(session).length > 0) await unfinishedImports(session).catch(() => {})
     })
   }
 
@@ -133,18 +133,18 @@ export class Import {
 }
 
 /** @param {Noted} noted */
-function noteText({ added, had }) {
+function encodeNote({ added, had }) {
   const note = { v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) }
   return new Blob([JSON.stringify(note)], { type: 'application/json' })
 }
 
 /** The names of the notes whose imports this browser has begun and not seen finished. @param {Session} session
  * @returns {string[]} */
-const begun = (session) => [session.steps.get('import')].flat().filter((name) => typeof name === 'string')
+const pendingImports = (session) => [session.steps.get('import')].flat().filter((name) => typeof name === 'string')
 
 /** @param {Session} session @param {string[]} names */
-function unmark(session, names) {
-  const left = begun(session).filter((name) => !names.includes(name))
+function clearPending(session, names) {
+  const left = pendingImports(session).filter((name) => !names.includes(name))
   if (left.length > 0) session.steps.begin('import', left)
   else session.steps.end('import')
 }
@@ -152,19 +152,19 @@ function unmark(session, names) {
 /** The names of the notes whose imports still lack records. Imports that were completed or undone stop being pending.
  * @param {Session} session @param {Note[]} [notes] the result of listImports, if the caller has it */
 export async function unfinishedImports(session, notes) {
-  const marked = begun(session)
-  const open = new Set()
+  const pending = pendingImports(session)
+  const unfinished = new Set()
   notes ??= await listImports(session)
-  for (const note of notes.filter(({ name }) => marked.includes(name))) {
+  for (const note of notes.filter(({ name }) => pending.includes(name))) {
     const { added } = await readNote(session, note)
     await eachFile([...added], async ([month, ids]) => {
       const { records } = await readFile(session, { strand: note.strand, name: fileName(note.shape, month, note.source) })
       const stored = new Set(records.map(({ id }) => id))
-      if (ids.some((id) => !stored.has(id))) open.add(note.name)
+      if (ids.some((id) => !stored.has(id))) unfinished.add(note.name)
     })
   }
-  unmark(session, marked.filter((name) => !open.has(name)))
-  return open
+  clearPending(session, pending.filter((name) => !unfinished.has(name)))
+  return unfinished
 }
 
 /** Stores the note of a batch, and marks it as pending. @param {Session} session @param {Strand} strand @param {Batch} batch @param {string[]} names the note's name is appended to it */
@@ -176,9 +176,9 @@ async function writeNote(session, strand, { shape, source, months, had }, names)
   const name = `imports/${time}.${shape}.${source}.json`
 
   names.push(name)
-  session.steps.begin('import', [...begun(session), name])
+  session.steps.begin('import', [...pendingImports(session), name])
   const files = await filesOf(session, strand)
-  await files.put(name, noteText({ added, had }), { isNew: true })
+  await files.put(name, encodeNote({ added, had }), { isNew: true })
 }
 
 /** @param {Session} session @param {Strand} strand @returns {Promise<Note[]>} oldest first */
@@ -240,21 +240,21 @@ export const takeBack = (session, note, options) =>
     const { gone, heirs } = handOver(own, others)
     for (const heir of heirs) {
       const files = await filesOf(session, strand)
-      await files.put(heir.name, noteText(heir), { ifMatch: heir.version })
+      await files.put(heir.name, encodeNote(heir), { ifMatch: heir.version })
     }
 
     /** @param {[string, Set<string>]} entry */
     async function removeFromMonth([month, ids]) {
       let removed = 0
       await changeFile(session, { strand, name: fileName(shape, month, source) }, (records) => {
-        const kept = records.filter(({ id }) => !ids.has(id))
-        removed = records.length - kept.length
-        return kept
+        const remaining = records.filter(({ id }) => !ids.has(id))
+        removed = records.length - remaining.length
+        return remaining
       })
       return removed
     }
     const counts = await eachFile([...gone], removeFromMonth, options)
     await deleteFile(session, note)
-    unmark(session, [note.name])
+    clearPending(session, [note.name])
     return counts.reduce((sum, count) => sum + count, 0)
   })

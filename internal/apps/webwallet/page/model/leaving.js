@@ -12,19 +12,19 @@ import { samePlace } from './vaults.js'
 /** @import { End } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
-/** @typedef {{ place: Place, to?: End, frozen?: boolean }} Found a place, with what its gate said before this attempt */
-/** @typedef {(strands: string[]) => Promise<boolean>} Agree asks before it deletes strands that differ from her last copy */
+/** @typedef {{ place: Place, to?: End, frozen?: boolean }} PlaceState a place, with what its gate said before this attempt */
+/** @typedef {(strands: string[]) => Promise<boolean>} ConfirmDeletion asks before it deletes strands that differ from her last copy */
 
-const mostVaults = 64 // a limit, since each gate can refer to further vaults
+const maxVaults = 64 // a limit, since each gate can refer to further vaults
 
 /** Lists all places by provider, including vaults that only a move refers to. `failed` has the providers that did not answer. @param {Session} session */
 async function allPlaces(session) {
-  const providers = new Set(session.known.map((d) => d.strand.provider))
-  const moving = session.steps.get('move-vault')?.to // an earlier gate does not say where copies went
-  if (moving) providers.add(moving)
+  const providers = new Set(session.known.map((disclosure) => disclosure.strand.provider))
+  const moveTarget = session.steps.get('move-vault')?.to // an earlier gate does not say where copies went
+  if (moveTarget) providers.add(moveTarget)
 
-  /** @type {Map<string, Found[]>} */
-  const found = new Map()
+  /** @type {Map<string, PlaceState[]>} */
+  const byProvider = new Map()
   /** @type {string[]} */
   const failed = []
   for (const provider of providers) {
@@ -35,73 +35,73 @@ async function allPlaces(session) {
         const place = await Place.open(session, { id, provider, path, visibility: 'granted' })
         return { place, to, frozen }
       })
-      found.set(provider, await Promise.all(opening))
+      byProvider.set(provider, await Promise.all(opening))
 
       // The outer loop also visits the providers that are added here.
       for (const end of listed.flatMap(({ from, to }) => [from, to]))
-        if (end && providers.size < mostVaults) providers.add(end.provider)
+        if (end && providers.size < maxVaults) providers.add(end.provider)
     } catch {
       failed.push(provider)
     }
   }
-  return { found, failed }
+  return { byProvider, failed }
 }
 
-/** Whether a place was frozen for closing. That is recorded as a move to itself. @param {Found} found */
+/** Whether a place was frozen for closing. That is recorded as a move to itself. @param {PlaceState} byProvider */
 const isClosing = ({ place, to }) => Boolean(to && samePlace(to, place.end))
 
-/** Makes a place writable again. A move to another vault stays recorded. @param {Found} found */
-function thaw(found) {
-  if (!found.to || isClosing(found)) return found.place.tell({ cancel: true })
-  return found.place.tell({ to: found.to })
+/** Makes a place writable again. A move to another vault stays recorded. @param {PlaceState} state */
+function unfreeze(state) {
+  if (!state.to || isClosing(state)) return state.place.tell({ cancel: true })
+  return state.place.tell({ to: state.to })
 }
 
 /** Whether a backup was downloaded, and the files of a place have changed since. @param {Session} session @param {Place} place */
 async function differsFromCopy(session, place) {
   const fingerprints = new Map(Object.entries(session.store.get('fingerprints') ?? {}))
-  const copied = fingerprints.get(place.strand.id)
-  if (copied === undefined && !session.store.get('lastCopy')) return false
+  const atBackup = fingerprints.get(place.strand.id)
+  if (atBackup === undefined && !session.store.get('lastCopy')) return false
 
   const { files } = await place.files.list()
-  return files.length > 0 && copied !== (await fingerprint(files))
+  return files.length > 0 && atBackup !== (await fingerprint(files))
 }
 
-/** Freezes all places, so that no other device adds files after the confirmation. Then it deletes them and revokes their grants. A failing vault does not stop the others. Places that remain are made writable again. @param {Session} session @param {Agree} agree
+/** Freezes all places, so that no other device adds files after the confirmation. Then it deletes them and revokes their grants. A failing vault does not stop the others. Places that remain are made writable again. @param {Session} session @param {ConfirmDeletion} confirm
  */
-async function deleteAll(session, agree) {
-  const { found, failed } = await allPlaces(session)
+async function deleteAll(session, confirm) {
+  const { byProvider, failed } = await allPlaces(session)
 
-  /** Runs a step at each vault that has not failed yet. @param {(places: Found[], provider: string) => Promise<void>} step */
+  /** Runs a step at each vault that has not failed yet. @param {(places: PlaceState[], provider: string) => Promise<void>} step */
   async function atEach(step) {
-    const working = [...found].filter(([provider]) => !failed.includes(provider))
+    const working = [...byProvider].filter(([provider]) => !failed.includes(provider))
     await Promise.all(working.map(([provider, places]) => step(places, provider).catch(() => failed.push(provider))))
   }
 
-  /** @type {Set<Found>} */
-  const toThaw = new Set()
+  /** @type {Set<PlaceState>} */
+  const toUnfreeze = new Set()
   /** @type {Set<string>} */
   const changed = new Set()
   try {
     await atEach(async (places) => {
-      for (const one of places) {
-        if (!one.frozen || isClosing(one)) toThaw.add(one)
-        if (!one.frozen) await one.place.tell({ to: one.to ?? one.place.end, freeze: true })
-        if (await differsFromCopy(session, one.place)) changed.add(one.place.strand.id)
+      for (const state of places) {
+        if (!state.frozen || isClosing(state)) toUnfreeze.add(state)
+        if (!state.frozen) await state.place.tell({ to: state.to ?? state.place.end, freeze: true })
+        if (await differsFromCopy(session, state.place)) changed.add(state.place.strand.id)
       }
     })
     if (changed.size > 0) {
-      const confirmed = await agree([...changed])
+      const confirmed = await confirm([...changed])
       if (!confirmed) return false
     }
     await atEach(async (places, provider) => {
-      for (const one of places) {
-        toThaw.delete(one) // a deletion without an answer may still take effect
-        await one.place.remove()
+      for (const state of places) {
+        toUnfreeze.delete(state) // a deletion without an answer may still take effect
+        await state.place.remove()
       }
       await revokeAll(session, await grantsAt(session, provider))
     })
   } finally {
-    await Promise.allSettled([...toThaw].map(thaw)) // keepPassport tries again
+    await Promise.allSettled([...toUnfreeze].map(unfreeze)) // keepPassport tries again
   }
   if (failed.length > 0) throw new Problem('error.vault.undeleted', { vault: await nameOf(session, failed[0]) })
   return true
@@ -110,24 +110,24 @@ async function deleteAll(session, agree) {
 /** Cancels the closing. The places that an interrupted attempt has frozen become writable again. @param {Session} session */
 export const keepPassport = (session) =>
   session.exclusive('leave', async () => {
-    const { found } = await allPlaces(session) // frozen places at an unreachable vault are noticed by a later listing
-    const frozen = [...found.values()].flat().filter(isClosing)
-    for (const one of frozen) await thaw(one)
+    const { byProvider } = await allPlaces(session) // frozen places at an unreachable vault are noticed by a later listing
+    const frozen = [...byProvider.values()].flat().filter(isClosing)
+    for (const state of frozen) await unfreeze(state)
     session.steps.end('leave')
   })
 
 /**
  * Deletes her data at all vaults. That must come first: no vault lets a deactivated passport in. It can be repeated, and
  * returns false if she has not agreed.
- * @param {Session} session @param {Agree} agree
+ * @param {Session} session @param {ConfirmDeletion} confirm
  */
-export async function deleteData(session, agree) {
+export async function deleteData(session, confirm) {
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Problem('error.registry.unavailable')
   if (session.state !== 'active') throw new Problem(`error.${session.state}`)
 
   session.steps.begin('leave')
-  return session.exclusive('leave', () => deleteAll(session, agree))
+  return session.exclusive('leave', () => deleteAll(session, confirm))
 }
 
 /** Deactivates the passport. @param {Session} session */

@@ -20,7 +20,7 @@ import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../
  * @property {Party} [provider] not judged if absent
  * @property {Party} [company] not judged if absent
  *
- * @typedef {Pick<Grant, 'shown'> & { content: Draft }} Judged
+ * @typedef {Pick<Grant, 'shown'> & { content: Draft }} GrantTerms
  * @typedef {{ successor?: string }} End of the receipt that has ended the old grant
  * @typedef {{ name: string, content: Draft, status: string }} Successor status is as judge gives it
  */
@@ -33,7 +33,7 @@ export const isFinal = (status) => ['revoked', 'replaced', 'expired', 'dropped']
  * - status: "live", or the reason why the grant allows nothing
  * - disputed: a receipt has ended the grant, but its vault still lists it as live or paused
  * - movable: another vault would accept a successor
- * @param {Judged} grant
+ * @param {GrantTerms} grant
  * @param {Facts} facts
  */
 export const judge = (grant, facts) => ({
@@ -42,7 +42,7 @@ export const judge = (grant, facts) => ({
   movable: statusOf(grant, { ...facts, provider: undefined }) === 'live',
 })
 
-/** @param {Judged} grant @param {Facts} facts */
+/** @param {GrantTerms} grant @param {Facts} facts */
 function statusOf(grant, facts) {
   const { end, held } = facts
   if (end) return end
@@ -56,7 +56,7 @@ function statusOf(grant, facts) {
   return partyRefusal(grant, facts) ?? passportRefusal(grant.content, facts) ?? 'live'
 }
 
-/** The first reason for a gate's refusal that concerns the provider or the company, if any. @param {Judged} grant @param {Facts} facts */
+/** The first reason for a gate's refusal that concerns the provider or the company, if any. @param {GrantTerms} grant @param {Facts} facts */
 function partyRefusal({ content, shown = [] }, { provider, company }) {
   if (provider && !isActive(provider, 'provider')) return 'provider-inactive'
   if (!company || isOpen(content)) return undefined
@@ -81,12 +81,12 @@ function passportRefusal(content, facts) {
 
   // A grant of identity links alone is valid while the holder has any strand at the vault.
   const linksOnly = content.paths.length === 0
-  let strands = facts.strands.filter((s) => s.provider === content.aud)
-  if (!linksOnly) strands = strands.filter((s) => content.paths.includes(s.path))
-  if (isOpen(content)) strands = strands.filter((s) => s.visibility === 'public')
+  let strands = facts.strands.filter((strand) => strand.provider === content.aud)
+  if (!linksOnly) strands = strands.filter((strand) => content.paths.includes(strand.path))
+  if (isOpen(content)) strands = strands.filter((strand) => strand.visibility === 'public')
 
   if (strands.length === 0) return 'strand-gone'
-  if (!linksOnly && !strands.some((s) => covers(content, s.class))) return 'class-changed'
+  if (!linksOnly && !strands.some((strand) => covers(content, strand.class))) return 'class-changed'
   return undefined
 }
 
@@ -112,19 +112,19 @@ export function expiry(old, now, life = 0) {
  * @returns {{ step: 'deposit' | 'replace' | 'done' | 'stop', name?: string }}
  */
 export function nextStep(end, want, successors) {
-  const wanted = successors.filter(({ content }) => saysSame(content, want))
+  const matching = successors.filter(({ content }) => isSameSuccessor(content, want))
   if (end) {
-    const isDone = wanted.some(({ name }) => name === end.successor)
+    const isDone = matching.some(({ name }) => name === end.successor)
     return isDone ? { step: 'done', name: end.successor } : { step: 'stop' }
   }
   if (successors.some(({ status }) => status === 'revoked')) return { step: 'stop' }
 
-  const begun = wanted.find(({ status }) => status === 'live' || status === 'replaced')
-  return begun ? { step: 'replace', name: begun.name } : { step: 'deposit' }
+  const deposited = matching.find(({ status }) => status === 'live' || status === 'replaced')
+  return deposited ? { step: 'replace', name: deposited.name } : { step: 'deposit' }
 }
 
 /** Whether two drafts are attempts at the same successor: the same scope, and the same expiry or lifetime. @param {Draft} a @param {Draft} b */
-const saysSame = (a, b) =>
+const isSameSuccessor = (a, b) =>
   JSON.stringify([a.aud, a.paths, a.links ?? []]) === JSON.stringify([b.aud, b.paths, b.links ?? []]) &&
   (a.exp === b.exp || a.exp - a.iat === b.exp - b.iat)
 

@@ -20,20 +20,20 @@ import { Problem } from './problem.js'
  */
 
 const task = 'identity-login'
-const kept = 86400
+const maxAgeSeconds = 86400
 const maxLogins = 10
 
 /** The stored logins that are recent, or still hold an attestation. @param {Session} session */
-function all(session) {
+function loadLogins(session) {
   /** @type {Begun[]} */
   const logins = session.store.get('logins') ?? []
-  return logins.filter(({ attestation, time }) => attestation || time > session.now() - kept)
+  return logins.filter(({ attestation, time }) => attestation || time > session.now() - maxAgeSeconds)
 }
 
-/** @param {Session} session @param {Begun} begun */
-function note(session, begun) {
-  const others = all(session).filter(({ login }) => login.state !== begun.login.state)
-  const logins = [...others, begun].slice(-maxLogins)
+/** @param {Session} session @param {Begun} pending */
+function saveLogin(session, pending) {
+  const others = loadLogins(session).filter(({ login }) => login.state !== pending.login.state)
+  const logins = [...others, pending].slice(-maxLogins)
   session.store.set('logins', logins)
 
   if (logins.some(({ attestation }) => attestation)) session.steps.begin(task)
@@ -51,15 +51,15 @@ async function attestorOf(session, id) {
  */
 export async function beginLogin(session, { attestor, kind, home, next }) {
   const redirect = `${location.origin}/`
-  const found = await attestorOf(session, attestor)
-  const { login, url } = await found.begin({ passport: session.id, kind, redirect }).catch(inLinkWords)
-  note(session, { login, time: session.now(), home, next })
+  const client = await attestorOf(session, attestor)
+  const { login, url } = await client.begin({ passport: session.id, kind, redirect }).catch(inLinkWords)
+  saveLogin(session, { login, time: session.now(), home, next })
   return url
 }
 
 /** Finds the login that an attestor's answer belongs to. If the answer has no state, it finds one whose attestation is not in the vault yet. @param {Session} session @param {URLSearchParams} answer */
 export function begunFor(session, answer) {
-  const logins = all(session)
+  const logins = loadLogins(session)
   if (answer.has('state')) return logins.find(({ login }) => login.state === answer.get('state'))
   return logins.find(({ attestation }) => attestation)
 }
@@ -67,27 +67,27 @@ export function begunFor(session, answer) {
 /** Fetches the attestation, stores it in the vault, and returns the name of its file. It can be repeated. @param {Session} session @param {URLSearchParams} answer */
 export const finishLogin = (session, answer) =>
   navigator.locks.request(`${session.id}/${task}`, async () => {
-    const begun = begunFor(session, answer)
-    if (!begun) throw new Problem('error.link.foreign-login')
-    if (begun.file) return begun.file
+    const pending = begunFor(session, answer)
+    if (!pending) throw new Problem('error.link.foreign-login')
+    if (pending.file) return pending.file
 
-    if (!begun.attestation) {
-      const attestor = await attestorOf(session, begun.login.attestor)
-      const attestation = await attestor.finish(begun.login, answer, session.authSigner()).catch(inLinkWords)
-      begun.attestation = attestation.text
-      note(session, begun)
+    if (!pending.attestation) {
+      const attestor = await attestorOf(session, pending.login.attestor)
+      const attestation = await attestor.finish(pending.login, answer, session.authSigner()).catch(inLinkWords)
+      pending.attestation = attestation.text
+      saveLogin(session, pending)
     }
     try {
-      const attestation = await readAttestation(begun.attestation)
-      begun.file = await keepLink(session, attestation, begun.home)
+      const attestation = await readAttestation(pending.attestation)
+      pending.file = await keepLink(session, attestation, pending.home)
     } catch (error) {
-      const useless = error instanceof Problem && /^error\.link\.(not-yours|false-link|link-expired|older)$/.test(error.key)
-      if (useless) forgetAttestation(session, begun)
+      const isPermanent = error instanceof Problem && /^error\.link\.(not-yours|false-link|link-expired|older)$/.test(error.key)
+      if (isPermanent) forgetAttestation(session, pending)
       throw error
     }
-    forgetAttestation(session, begun)
-    return begun.file
+    forgetAttestation(session, pending)
+    return pending.file
   })
 
-/** Removes the attestation of a login from the browser's storage. @param {Session} session @param {Begun} begun */
-export const forgetAttestation = (session, begun) => note(session, { ...begun, attestation: undefined })
+/** Removes the attestation of a login from the browser's storage. @param {Session} session @param {Begun} pending */
+export const forgetAttestation = (session, pending) => saveLogin(session, { ...pending, attestation: undefined })

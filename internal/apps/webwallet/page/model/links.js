@@ -21,30 +21,30 @@ import { addStrand, filesOf, strandOf } from './vaults.js'
  * @typedef {{ provider: string, invitation?: string }} Home the vault for her first link
  */
 
-const mostFiles = 64
-const mostBytes = 16384
-const warning = 14 * day
+const maxFiles = 64
+const maxBytes = 16384
+const expiryWarning = 14 * day
 
 /** The strand with her links, if she has one. @param {Session} session */
-export const linkStrand = (session) => session.strands.map((d) => d.strand).find(isLinkStrand)
+export const linkStrand = (session) => session.strands.map((disclosure) => disclosure.strand).find(isLinkStrand)
 
 /** @param {Link} link @returns {link is Usable} */
 export const isUsable = (link) => link.status === 'good' || link.status === 'ending'
 
-const reasons = ['invalid', 'too-large', 'false-link', 'not-yours', 'attestor-inactive', 'not-yet-valid', 'link-expired',
+const reasonsWithText = ['invalid', 'too-large', 'false-link', 'not-yours', 'attestor-inactive', 'not-yet-valid', 'link-expired',
   'no-login', 'other-kind', 'foreign-redirect', 'foreign-login', 'login-denied', 'login-failed', 'account-linked']
 
 /** Rethrows a Refusal as a Problem with a text about identity links. The default texts speak of a vault. @param {unknown} error @returns {never} */
 export function inLinkWords(error) {
   if (!(error instanceof Refusal)) throw error
-  const reason = reasons.includes(error.reason) ? error.reason : 'unreachable'
+  const reason = reasonsWithText.includes(error.reason) ? error.reason : 'unreachable'
   throw new Problem(`error.link.${reason}`, {}, { cause: error })
 }
 
 /** Reads an attestation as people save or paste it. @param {Blob | string} saved */
 export async function readSaved(saved) {
   const blob = new Blob([saved])
-  if (blob.size > mostBytes) throw new Problem('error.link.too-large')
+  if (blob.size > maxBytes) throw new Problem('error.link.too-large')
 
   const raw = await blob.text()
   const text = raw
@@ -77,11 +77,11 @@ async function statusOf(session, attestation) {
   } catch (error) {
     return error instanceof Refusal ? error.reason : 'unproved'
   }
-  return attestation.content.exp - session.now() < warning ? 'ending' : 'good'
+  return attestation.content.exp - session.now() < expiryWarning ? 'ending' : 'good'
 }
 
 /** @param {Session} session @param {string} file @param {Blob} content @returns {Promise<Link>} */
-async function judge(session, file, content) {
+async function readLink(session, file, content) {
   const attestation = await readSaved(content).catch(() => undefined)
   if (!attestation) return { file, status: 'unreadable', attestor: '' }
 
@@ -99,11 +99,11 @@ export async function listLinks(session) {
 
   const place = await filesOf(session, strand)
   const listing = await place.list()
-  const files = listing.files.filter(({ name }) => name.endsWith('.sd-jwt')).slice(0, mostFiles)
+  const files = listing.files.filter(({ name }) => name.endsWith('.sd-jwt')).slice(0, maxFiles)
   const links = await Promise.all(files.map(async ({ name, size }) => {
-    if (size > mostBytes) return judge(session, name, new Blob()) // shown as unreadable
+    if (size > maxBytes) return readLink(session, name, new Blob()) // shown as unreadable
     const { content } = await place.get(name)
-    return judge(session, name, content)
+    return readLink(session, name, content)
   }))
   return links.sort((a, b) => (b.attestation?.content.exp ?? 0) - (a.attestation?.content.exp ?? 0))
 }

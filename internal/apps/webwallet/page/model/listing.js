@@ -12,14 +12,14 @@ import { peek, unreadableOf } from './unreadable.js'
 
 /** @typedef {Held & Claims & { provider: string }} Listed Nothing in it is verified. It serves to choose which to verify. */
 
-const atOnce = 50
+const batchSize = 50
 
 /** The methods `named`, `newest` and `all` return every grant that is verified so far, newest first. A grant is always the same object. */
 export class Listing {
   #session
   /** @type {Listed[]} */
   #listed
-  #noted
+  #knownEnds
   /** @type {Map<Listed, Promise<Permit | undefined>>} */
   #permits = new Map()
   /** @type {{ provider: string, from: string, to: string }[]} the spans of time whose files a vault may have lost */
@@ -63,39 +63,39 @@ export class Listing {
   /** @param {Session} session @param {{ provider: string, grants: Held[] }[]} vaults @param {Unreached[]} unreached */
   constructor(session, vaults, unreached) {
     this.#session = session
-    this.#listed = vaults.flatMap(({ grants, provider }) => grants.map((held) => ({ ...held, ...peek(held.grant), provider })))
+    this.#listed = vaults.flatMap(({ grants, provider }) => grants.map((entry) => ({ ...entry, ...peek(entry.grant), provider })))
       .sort((a, b) => b.iat - a.iat)
-    this.#noted = session.store.get('ends') ?? {}
+    this.#knownEnds = session.store.get('ends') ?? {}
     this.unreached = unreached
   }
 
   /** Whether there are so few grants that verifying all takes only a moment. */
   get short() {
-    return this.#listed.length <= 2 * atOnce
+    return this.#listed.length <= 2 * batchSize
   }
 
   /** Verifies these grants, with all that they have replaced and all that have replaced them. @param {string[]} names */
   named(names) {
-    const kin = new Set(names)
-    const successors = this.#listed.filter((held) => held.replaces)
+    const related = new Set(names)
+    const successors = this.#listed.filter((entry) => entry.replaces)
     // The loop also visits the names that it adds.
-    for (const name of kin) {
-      for (const held of successors) {
-        if (held.name !== name && held.replaces !== name) continue
-        kin.add(held.name)
-        kin.add(String(held.replaces))
+    for (const name of related) {
+      for (const entry of successors) {
+        if (entry.name !== name && entry.replaces !== name) continue
+        related.add(entry.name)
+        related.add(String(entry.replaces))
       }
     }
-    return this.#verify(this.#listed.filter((held) => kin.has(held.name)))
+    return this.#verify(this.#listed.filter((entry) => related.has(entry.name)))
   }
 
   /** Verifies the newest grants that are live, and the newest that need her attention. @param {number} count */
   newest(count) {
     const now = this.#session.now()
-    const open = this.#listed.filter((held) => held.exp > now && !held.receipt)
-    const live = open.filter((held) => held.status === 'live').slice(0, count)
-    const needAttention = open.filter((held) => held.status !== 'live').slice(0, count)
-    return this.named([...live, ...needAttention].map((held) => held.name))
+    const open = this.#listed.filter((entry) => entry.exp > now && !entry.receipt)
+    const live = open.filter((entry) => entry.status === 'live').slice(0, count)
+    const needAttention = open.filter((entry) => entry.status !== 'live').slice(0, count)
+    return this.named([...live, ...needAttention].map((entry) => entry.name))
   }
 
   /** Verifies all grants. @param {AbortSignal} signal */
@@ -106,31 +106,31 @@ export class Listing {
   /** Verifies the grants of one company, and returns only these. It also looks at those that name no company.
    * @param {string} company */
   async of(company) {
-    const verified = await this.#verify(this.#listed.filter((held) => !held.company || held.company === company))
+    const verified = await this.#verify(this.#listed.filter((entry) => !entry.company || entry.company === company))
     return verified.filter(({ content }) => content.grantee.id === company)
   }
 
-  /** @param {Listed} held */
-  #permit(held) {
-    if (!this.#permits.has(held)) this.#permits.set(held, this.#read(held))
-    return this.#permits.get(held)
+  /** @param {Listed} entry */
+  #permit(entry) {
+    if (!this.#permits.has(entry)) this.#permits.set(entry, this.#read(entry))
+    return this.#permits.get(entry)
   }
 
-  /** @param {Listed} held */
-  async #read(held) {
-    const permit = await permitOf(this.#session, held.provider, held, this.#noted)
+  /** @param {Listed} entry */
+  async #read(entry) {
+    const permit = await permitOf(this.#session, entry.provider, entry, this.#knownEnds)
     if (permit) return permit
 
-    const unreadable = await unreadableOf(this.#session, held.provider, held)
+    const unreadable = await unreadableOf(this.#session, entry.provider, entry)
     if (unreadable) this.unreadable.push(unreadable)
     return undefined
   }
 
-  /** Verifies in batches, so that the page stays responsive. @param {Listed[]} some @param {AbortSignal} [signal] */
-  async #verify(some, signal) {
-    for (let start = 0; start < some.length && !signal?.aborted; start += atOnce) {
-      const batch = some.slice(start, start + atOnce)
-      await Promise.all(batch.map((held) => this.#permit(held)))
+  /** Verifies in batches, so that the page stays responsive. @param {Listed[]} entries @param {AbortSignal} [signal] */
+  async #verify(entries, signal) {
+    for (let start = 0; start < entries.length && !signal?.aborted; start += batchSize) {
+      const batch = entries.slice(start, start + batchSize)
+      await Promise.all(batch.map((entry) => this.#permit(entry)))
     }
     const results = await Promise.all(this.#permits.values())
     const grants = link(results.filter((grant) => grant !== undefined))

@@ -22,26 +22,26 @@
  */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
-const same = (a, b) => JSON.stringify(a) === JSON.stringify(b)
+const deepEqual = (a, b) => JSON.stringify(a) === JSON.stringify(b)
 
 /** @type {<T>(list: T[], others: T[]) => T[]} */
-const without = (list, others) => list.filter((item) => !others.some((other) => same(item, other)))
+const without = (list, others) => list.filter((item) => !others.some((other) => deepEqual(item, other)))
 
 /** @type {(a: PassportRecord, b: PassportRecord) => boolean} */
-const sameKeys = (a, b) => same(a.rotation, b.rotation) && same(a.keys, b.keys)
+const sameKeys = (a, b) => deepEqual(a.rotation, b.rotation) && deepEqual(a.keys, b.keys)
 
 /** @type {(a: PassportRecord, b: PassportRecord) => boolean} */
-export const sameRecord = (a, b) => sameKeys(a, b) && same(a.strands, b.strands)
+export const sameRecord = (a, b) => sameKeys(a, b) && deepEqual(a.strands, b.strands)
 
 /** Whether a history lacks the last change of a stored passport. @type {(passport: Passport, kept?: Passport) => boolean} */
 export const lacks = (passport, kept) => kept?.head !== undefined && passport.changes[kept.seq]?.name !== kept.head
 
 /** Returns the loss that needs a repair, or undefined if there is none. @param {Passport} passport as the registry has it now
  * @param {Loss['kept']} kept
- * @param {string} own the rotation key of this device
+ * @param {string} deviceKey the rotation key of this device
  * @returns {Loss | undefined}
  */
-export function lossOf(passport, kept, own) {
+export function lossOf(passport, kept, deviceKey) {
   const { changes, record, refused } = passport
   if (!kept || !lacks(passport, kept))
   {
@@ -50,29 +50,29 @@ export function lossOf(passport, kept, own) {
     return undefined
   }
 
-  const from = firstUnseen(passport, kept, own)
+  const from = firstUnseen(passport, kept, deviceKey)
   const backup = /** @type {PassportRecord} */ (changes[from - 1].record)
-  const since = changes.slice(from).filter((change) => !change.undone)
-  const lastSigner = since.at(-1)?.signer ?? ''
-  const resumed = !refused && [own, ...kept.record.rotation].includes(lastSigner)
+  const sinceRestore = changes.slice(from).filter((change) => !change.undone)
+  const lastSigner = sinceRestore.at(-1)?.signer ?? ''
+  const resumed = !refused && [deviceKey, ...kept.record.rotation].includes(lastSigner)
   const end = lostEnd(passport, kept)
   if (!resumed) return { kept, from, backup, wanted: kept.record, end, resumed }
 
   const wanted = merged(backup, kept.record, record)
-  const repeated = since.some((change) => sameRecord(/** @type {PassportRecord} */ (change.record), kept.record))
+  const repeated = sinceRestore.some((change) => sameRecord(/** @type {PassportRecord} */ (change.record), kept.record))
   if (!end && (repeated || sameRecord(wanted, record))) return undefined
   return { kept, from, backup, wanted, end, resumed }
 }
 
 /**
  * The seq after the last change that both histories have. Without stored names, that is taken to be this device's last one.
- * @type {(passport: Passport, kept: Passport & Remembered, own: string) => number}
+ * @type {(passport: Passport, kept: Passport & Remembered, deviceKey: string) => number}
  */
-export function firstUnseen({ changes }, { names = [], seq }, own) {
+export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
   const earlier = changes.slice(0, seq)
-  const listsOwn = earlier.find((change) => change.record.rotation.includes(own))
+  const listsOwn = earlier.find((change) => change.record.rotation.includes(deviceKey))
   const seen = earlier.findLast((change) => names.includes(change.name)) ??
-    earlier.findLast((change) => change.signer === own || change === listsOwn)
+    earlier.findLast((change) => change.signer === deviceKey || change === listsOwn)
   return (seen?.seq ?? 0) + 1
 }
 
@@ -83,16 +83,16 @@ function lostEnd(passport, kept) {
   return undefined
 }
 
-/** A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed, no key is added, because a recovery locks other devices out on purpose. @type {(backup: PassportRecord, kept: PassportRecord, now: PassportRecord) => PassportRecord}
+/** A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed, no key is added, because a recovery locks other devices out on purpose. @type {(backup: PassportRecord, kept: PassportRecord, current: PassportRecord) => PassportRecord}
  */
-function merged(backup, kept, now) {
+function merged(backup, kept, current) {
   const removed = without(backup.strands, kept.strands)
-  const staying = without(now.strands, removed)
+  const staying = without(current.strands, removed)
   const added = without(kept.strands, [...backup.strands, ...staying])
   const strands = [...staying, ...added].sort((a, b) => (a['...'] < b['...'] ? -1 : 1))
-  if (sameKeys(now, backup)) return { ...kept, strands }
+  if (sameKeys(current, backup)) return { ...kept, strands }
 
-  const rotation = without(now.rotation, without(backup.rotation, kept.rotation))
-  const keys = without(now.keys, without(backup.keys, kept.keys))
-  return { ...now, rotation, keys, strands }
+  const rotation = without(current.rotation, without(backup.rotation, kept.rotation))
+  const keys = without(current.keys, without(backup.keys, kept.keys))
+  return { ...current, rotation, keys, strands }
 }

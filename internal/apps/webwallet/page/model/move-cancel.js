@@ -33,20 +33,20 @@ export const cancel = (session, move, ask) =>
     const places = []
     for (const { strand } of move.traces) {
       await stillAt(session, strand)
-      const here = await reopened(session, strand)
-      const { to, frozen } = (await here.state()) ?? {}
-      if (frozen) await here.tell({ to })
-      places.push({ here, to })
+      const current = await openOrRestore(session, strand)
+      const { to, frozen } = (await current.state()) ?? {}
+      if (frozen) await current.tell({ to })
+      places.push({ here: current, to })
     }
     const findings = noFindings()
     if (move.traces.some((trace) => trace.unreached)) {
       const confirmed = await ask.leave(move.to)
       if (!confirmed) return { done: false, findings }
     }
-    for (const [at, trace] of move.traces.entries()) {
-      const { here, to } = places[at]
+    for (const [index, trace] of move.traces.entries()) {
+      const { here, to } = places[index]
       if (!trace.gone && !trace.unreached) {
-        const deleted = await dropOther(session, here, trace, ask, findings)
+        const deleted = await deleteTarget(session, here, trace, ask, findings)
         if (!deleted) return { done: false, findings }
       }
       if (!to || to.provider === trace.other.provider) await here.tell({ cancel: true })
@@ -56,41 +56,41 @@ export const cancel = (session, move, ask) =>
   })
 
 /** Opens the place of a strand. If an undone move has deleted it, it is restored, or after four days created anew. @param {Session} session @param {Strand} strand */
-async function reopened(session, strand) {
-  const here = await Place.open(session, strand)
-  if (await here.state()) return here
+async function openOrRestore(session, strand) {
+  const current = await Place.open(session, strand)
+  if (await current.state()) return current
 
   const updated = { ...strand }
-  const restored = await here.reopen()
+  const restored = await current.reopen()
   if (!restored) {
     const gate = await gateOf(session, strand.provider)
     const created = await gate.place(strand.id)
     updated.path = created.path
   }
-  await setStrands(session, [updated], (now) => {
-    if (!now || !(samePlace(now, strand) || samePlace(now, updated))) throw new Problem('error.move.elsewhere')
+  await setStrands(session, [updated], (stored) => {
+    if (!stored || !(samePlace(stored, strand) || samePlace(stored, updated))) throw new Problem('error.move.elsewhere')
   })
   return Place.open(session, updated)
 }
 
-/** Deletes the target place of a move, after offering the files that only it has. Returns whether it was deleted. @param {Session} session @param {Place} here @param {Trace} trace @param {Questions} ask @param {Findings} findings
+/** Deletes the target place of a move, after offering the files that only it has. Returns whether it was deleted. @param {Session} session @param {Place} current @param {Trace} trace @param {Questions} ask @param {Findings} findings
  */
-async function dropOther(session, here, { other: end }, ask, findings) {
-  const other = await Place.open(session, { ...here.strand, ...end })
-  const guard = () => stillAt(session, here.strand)
-  const lossy = await here.lossy(await here.list()) // the copies may then be all that is left
-  const onlyCopies = await hasOnlyCopies(session, here, other)
+async function deleteTarget(session, current, { other: end }, ask, findings) {
+  const other = await Place.open(session, { ...current.strand, ...end })
+  const guard = () => stillAt(session, current.strand)
+  const lossy = await current.lossy(await current.list()) // the copies may then be all that is left
+  const onlyCopies = await hasOnlyCopies(session, current, other)
 
   if (lossy || !onlyCopies) {
     if (onlyCopies) {
-      const forward = new Copier(here, other, { guard })
+      const forward = new Copier(current, other, { guard })
       forward.onlyCopies = true
       await forward.updateLeftovers()
     }
-    const back = new Copier(other, here, { guard, findings })
+    const back = new Copier(other, current, { guard, findings })
     back.swapped = true
     const names = await back.differences()
-    const question = { vault: other.vault, folder: here.strand.id, names, final: other.keepsNoDeleted }
+    const question = { vault: other.vault, folder: current.strand.id, names, final: other.keepsNoDeleted }
     const choice = names.length > 0 ? await ask.offer(question) : 'fetch'
     if (!choice) return false
 

@@ -128,19 +128,19 @@ async function createPlaces(session, copy, plan, report) {
  */
 async function depositSuccessors(session, grants, pairs, { to, signer, progress }) {
   const { gate } = await activeGateOf(session, to)
-  const there = await grantsAt(session, to)
+  const atTarget = await grantsAt(session, to)
 
   const successors = []
-  for (const [at, old] of grants.entries()) {
-    progress('grants', { at: at + 1, of: grants.length })
-    const begun = there.find(({ content }) => content.replaces === old.name)
+  for (const [index, old] of grants.entries()) {
+    progress('grants', { at: index + 1, of: grants.length })
+    const existing = atTarget.find(({ content }) => content.replaces === old.name)
     const draft = { ...successorOf(old, gate.now()), aud: to, paths: newPaths(old, pairs) }
     const { exp, ok } = expiry(old.content, draft.iat)
     const lostAllPaths = draft.paths.length === 0 && old.content.paths.length > 0
-    if (begun?.ended || !ok || lostAllPaths) continue
+    if (existing?.ended || !ok || lostAllPaths) continue
 
     try {
-      const { name } = begun ?? (await give(session, /** @type {Signer} */ (signer), { ...draft, exp }))
+      const { name } = existing ?? (await give(session, /** @type {Signer} */ (signer), { ...draft, exp }))
       successors.push({ company: old.company, successor: name, exp })
     } catch (error) {
       if (!hasLapsed(error)) throw error

@@ -12,10 +12,10 @@ import { Problem } from './problem.js'
 /** @typedef {{ old: Strand, strand: Strand }} Pair a strand at its old place and at its new one */
 
 /** Reasons for which no vault would take a successor. */
-const lapsed = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-accredited', 'class-changed']
+const finalReasons = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-accredited', 'class-changed']
 
 /** Whether an error means that a grant can have no successor. @param {unknown} error */
-export const hasLapsed = (error) => error instanceof Refusal && lapsed.includes(error.reason)
+export const hasLapsed = (error) => error instanceof Refusal && finalReasons.includes(error.reason)
 
 /**
  * Classifies the grants that have not ended:
@@ -56,20 +56,20 @@ export const newPaths = ({ content }, pairs) =>
  * @param {{ signer?: Signer, progress: Progress }} options
  */
 export async function carryGrants(session, { from, to, keep }, pairs, { signer, progress }) {
-  const [here, there] = await Promise.all([grantsAt(session, from), grantsAt(session, to)])
-  const affected = here.filter((grant) => pairs.some(({ old }) => belongsTo(grant.content, old)))
-  const successors = Map.groupBy(there, (grant) => grant.content.replaces)
+  const [atSource, atTarget] = await Promise.all([grantsAt(session, from), grantsAt(session, to)])
+  const affected = atSource.filter((grant) => pairs.some(({ old }) => belongsTo(grant.content, old)))
+  const successors = Map.groupBy(atTarget, (grant) => grant.content.replaces)
   for (const grant of affected) grant.successors = successors.get(grant.name) ?? []
 
-  const kept = affected.filter((grant) => keep.includes(grant.name) && !grant.ended && !grant.end)
+  const toCarry = affected.filter((grant) => keep.includes(grant.name) && !grant.ended && !grant.end)
   let dropped = 0
-  for (const [at, grant] of kept.entries()) {
-    progress('grants', { at: at + 1, of: kept.length })
+  for (const [index, grant] of toCarry.entries()) {
+    progress('grants', { at: index + 1, of: toCarry.length })
     try {
       await succeed(session, grant, /** @type {Signer} */ (signer), { aud: to, paths: newPaths(grant, pairs) })
     } catch (error) {
-      const overtaken = error instanceof Problem && error.key === 'error.grant.changed' // on another device
-      if (!overtaken && !hasLapsed(error)) throw error
+      const changedElsewhere = error instanceof Problem && error.key === 'error.grant.changed' // on another device
+      if (!changedElsewhere && !hasLapsed(error)) throw error
       dropped++
     }
   }

@@ -45,13 +45,13 @@ export function forget(session, { from, to }) {
   for (const { id } of note.strands) session.store.remove(`copied/${id}`)
 }
 
-/** Throws unless the newest passport has the strand at this place. With `absent`, the passport may also lack the strand. @param {Session} session @param {Strand} strand */
-export async function stillAt(session, strand, absent = false) {
+/** Throws unless the newest passport has the strand at this place. With `mayBeAbsent`, the passport may also lack the strand. @param {Session} session @param {Strand} strand */
+export async function stillAt(session, strand, mayBeAbsent = false) {
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Problem('error.registry.unavailable')
 
-  const now = strandOf(session, strand.id)
-  const isExpected = now ? samePlace(now, strand) : absent
+  const current = strandOf(session, strand.id)
+  const isExpected = current ? samePlace(current, strand) : mayBeAbsent
   if (!isExpected) throw new Problem('error.move.elsewhere')
 }
 
@@ -95,7 +95,7 @@ async function tracesOf(session, strand) {
   const { from, arrived, to } = (await current.state()) ?? {}
   const { earlier, undone } = placesBefore(session, strand)
   const note = noteOf(session)
-  const noted = note?.strands.find(({ id }) => id === strand.id)
+  const recorded = note?.strands.find(({ id }) => id === strand.id)
 
   /** @type {Trace[]} */
   const traces = []
@@ -111,10 +111,10 @@ async function tracesOf(session, strand) {
   add(to, 'before')
 
   // An older gate stores no moves, so this browser's record comes next.
-  if (note && noted) {
-    if (samePlace(noted, strand)) add({ provider: note.to, path: '' }, 'before')
-    const knownToGate = from ? samePlace(from, noted) : false
-    if (note.to === strand.provider && !knownToGate) add(noted, 'after')
+  if (note && recorded) {
+    if (samePlace(recorded, strand)) add({ provider: note.to, path: '' }, 'before')
+    const knownToGate = from ? samePlace(from, recorded) : false
+    if (note.to === strand.provider && !knownToGate) add(recorded, 'after')
   }
 
   // The last resort is the passport's history.
@@ -128,8 +128,8 @@ async function tracesOf(session, strand) {
 async function checkOther(session, trace) {
   const { strand, other, inferred } = trace
   try {
-    const asking = gateOf(session, other.provider).then((gate) => gate.places())
-    const places = await (inferred ? withShortTimeout(asking) : asking)
+    const request = gateOf(session, other.provider).then((gate) => gate.places())
+    const places = await (inferred ? withShortTimeout(request) : request)
     const place = places.find(({ id, path }) => id === strand.id && (!other.path || path === other.path))
     if (!place) {
       if (inferred || !other.path) return undefined

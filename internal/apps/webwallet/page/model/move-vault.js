@@ -89,16 +89,16 @@ export async function survey(session, { from, to, strands: chosen }) {
 export const move = (session, plan, options) =>
   session.exclusive(task, async () => {
     const { progress } = options
-    const last = noteOf(session)
-    if (last?.from === plan.from && last.to === plan.to) plan = { ...plan, fresh: last.fresh }
-    else if (last) forget(session, last)
+    const previous = noteOf(session)
+    if (previous?.from === plan.from && previous.to === plan.to) plan = { ...plan, fresh: previous.fresh }
+    else if (previous) forget(session, previous)
 
     const findings = noFindings()
     await session.refresh()
     /** @type {Leg[]} */
     const legs = []
     try {
-      for (const old of plan.strands) await begin(session, plan, old, { legs, progress, findings })
+      for (const old of plan.strands) await prepareLeg(session, plan, old, { legs, progress, findings })
 
       const waiting = legs.filter(({ copier }) => !copier.swapped)
       for (const { copier } of waiting) await copier.pass()
@@ -108,7 +108,7 @@ export const move = (session, plan, options) =>
       progress('swap')
       await swap(session, legs)
     } catch (error) {
-      await thaw(session, legs)
+      await unfreeze(session, legs)
       throw error
     }
     const dropped = await carryGrants(session, plan, legs, options)
@@ -116,7 +116,7 @@ export const move = (session, plan, options) =>
     const stay = []
     for (const leg of legs) {
       progress('leave')
-      const deleted = await leave(leg, options)
+      const deleted = await deleteSource(leg, options)
       if (deleted) await leg.copier.target.tell({ arrived: true })
       else stay.push({ folder: leg.old.id, damaged: leg.copier.damaged })
     }
@@ -130,7 +130,7 @@ export const move = (session, plan, options) =>
  * @param {Strand} old
  * @param {{ legs: Leg[], progress: Progress, findings: Findings }} move
  */
-async function begin(session, plan, old, { legs, ...report }) {
+async function prepareLeg(session, plan, old, { legs, ...report }) {
   const present = strandOf(session, old.id)
   if (!present) return // it was deleted since
   const swapped = present.provider === plan.to
@@ -165,9 +165,9 @@ async function begin(session, plan, old, { legs, ...report }) {
   }
   await source.tell({ to: target.end })
   const targetFiles = await target.list()
-  const there = new Set(targetFiles.map((file) => file.name))
-  legs.push({ old, strand, source, copier, lacking: files.filter((file) => !there.has(file.name)) })
-  if (there.size === 0) {
+  const targetNames = new Set(targetFiles.map((file) => file.name))
+  legs.push({ old, strand, source, copier, lacking: files.filter((file) => !targetNames.has(file.name)) })
+  if (targetNames.size === 0) {
     plan.fresh = [...new Set([...(plan.fresh ?? []), strand.path])]
     session.steps.begin(task, plan)
   }
@@ -181,16 +181,16 @@ async function begin(session, plan, old, { legs, ...report }) {
  * @param {Session} session
  * @param {Strand} strand
  * @param {() => Promise<void>} guard fails after the swap
- * @param {() => Promise<Permit[]>} [present] lists the strand's present vault, which may have their successors
+ * @param {() => Promise<Permit[]>} [listCurrentGrants] lists the strand's present vault, which may have their successors
  */
-export async function clearGrants(session, strand, guard, present) {
+export async function clearGrants(session, strand, guard, listCurrentGrants) {
   const { grants, unreadable } = await listedAt(session, strand.provider)
-  const left = grants.filter((grant) => belongsTo(grant.content, strand))
+  const stale = grants.filter((grant) => belongsTo(grant.content, strand))
   await guard() // after a swap on another device, these would be its successors
 
-  if (left.length > 0) {
-    const possibleSuccessors = present ? await present() : []
-    await endLeft(session, left, possibleSuccessors)
+  if (stale.length > 0) {
+    const possibleSuccessors = listCurrentGrants ? await listCurrentGrants() : []
+    await endLeft(session, stale, possibleSuccessors)
   }
   await revokeNaming(session, unreadable, strand)
 }
@@ -211,28 +211,28 @@ export async function hasOnlyCopies(session, source, target) {
 /** Points all strands to their new places with one operation. Edits that another device has made meanwhile are preserved. @param {Session} session @param {Pair[]} pairs
  * @param {{ add?: boolean }} [options] with `add`, a strand that the passport lacks is added */
 export async function swap(session, pairs, { add } = {}) {
-  /** @type {(now: Strand, place: Strand) => Strand} */
-  const placed = (now, { provider, path }) => ({ ...now, provider, path })
-  const wanted = pairs.map(({ strand }) => placed(strandOf(session, strand.id) ?? strand, strand))
+  /** @type {(current: Strand, place: Strand) => Strand} */
+  const withPlace = (current, { provider, path }) => ({ ...current, provider, path })
+  const wanted = pairs.map(({ strand }) => withPlace(strandOf(session, strand.id) ?? strand, strand))
 
-  await setStrands(session, wanted, (now) => {
-    if (add && !now) return
-    if (!now) throw new Problem('error.move.elsewhere')
+  await setStrands(session, wanted, (current) => {
+    if (add && !current) return
+    if (!current) throw new Problem('error.move.elsewhere')
 
-    const at = pairs.findIndex(({ old, strand }) => samePlace(now, old) || samePlace(now, strand))
-    const isExpected = at >= 0 && same(placed(now, wanted[at]), wanted[at])
+    const index = pairs.findIndex(({ old, strand }) => samePlace(current, old) || samePlace(current, strand))
+    const isExpected = index >= 0 && same(withPlace(current, wanted[index]), wanted[index])
     if (!isExpected) throw new Problem('error.move.elsewhere')
   })
 }
 
 /** Makes the old places writable again after a failure. If the swap takes effect later, no write is lost, since the files are compared again before the deletion. @param {Session} session @param {Leg[]} legs */
-async function thaw(session, legs) {
+async function unfreeze(session, legs) {
   const unswapped = legs.filter(({ old }) => session.strands.some(({ strand }) => samePlace(strand, old)))
   await Promise.allSettled(unswapped.map(({ source, copier }) => source.tell({ to: copier.target.end })))
 }
 
 /** Deletes the old place, and returns whether it is gone. @param {Leg} leg @param {{ agree: Agree, offer: Offer }} ask */
-async function leave({ source, copier }, ask) {
+async function deleteSource({ source, copier }, ask) {
   const place = await source.state()
   const exists = Boolean(place) || (await reopenAfterLoss(source, copier.target))
   if (exists) {

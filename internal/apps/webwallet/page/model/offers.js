@@ -15,7 +15,7 @@ const cacheMs = 60_000
 const timeoutMs = 300_000
 
 /** @param {Session} session */
-const listOf = (session) =>
+const fetchOffers = (session) =>
   remember(session, 'offers', cacheMs, async () => {
     try {
       const response = await fetch('/v1/offers', { signal: AbortSignal.timeout(timeoutMs) })
@@ -27,7 +27,7 @@ const listOf = (session) =>
   })
 
 /** @type {WeakMap<Session, Awaited<ReturnType<typeof load>>>} */
-const last = new WeakMap()
+const lastLoaded = new WeakMap()
 
 /** @param {Session} session */
 async function load(session) {
@@ -38,8 +38,8 @@ async function load(session) {
     return []
   })
   const [offers, { grants }, { classes }] =
-    await Promise.all([listOf(session), allGrants(session), session.host.file('vocabulary.json')])
-  const tags = session.strands.flatMap((d) => d.strand.tags ?? [])
+    await Promise.all([fetchOffers(session), allGrants(session), session.host.file('vocabulary.json')])
+  const tags = session.strands.flatMap((disclosure) => disclosure.strand.tags ?? [])
   const wishes = await loadingWishes
   const today = dayOf(new Date(session.now() * 1000))
   const ranked = rankOffers(offers, { tags, wishes, today })
@@ -55,12 +55,12 @@ async function load(session) {
 /** Loads all offers, best first, with the data that their screens need. @param {Session} session */
 export async function offersOf(session) {
   const loaded = await load(session)
-  last.set(session, loaded)
+  lastLoaded.set(session, loaded)
   return loaded
 }
 
 /** Like offersOf, but reuses the last result. A new request would reveal that an offer was opened. @param {Session} session */
-export const lastOffers = async (session) => last.get(session) ?? offersOf(session)
+export const lastOffers = async (session) => lastLoaded.get(session) ?? offersOf(session)
 
 /** Checks an offer with the record that came with the list. @param {Session} session @param {Listed} listed */
 export async function checked(session, { text, company }) {

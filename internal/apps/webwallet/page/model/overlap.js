@@ -11,15 +11,15 @@
 /**
  * Returns the ids to delete when an import is undone (`gone`). An id that a later import contained too is not deleted, but becomes one of the `added` ids of the first such import. `heirs` has the imports that were modified in that way.
  * @template {Noted} N
- * @param {Noted} own the import to undo @param {N[]} later the imports after it, oldest first
+ * @param {Noted} undone the import to undo @param {N[]} later the imports after it, oldest first
  */
-export function handOver(own, later) {
+export function handOver(undone, later) {
   /** @type {Set<N>} */
   const heirs = new Set()
   /** @type {Map<string, Set<string>>} */
   const gone = new Map()
 
-  for (const [month, added] of own.added) {
+  for (const [month, added] of undone.added) {
     const ids = new Set(added)
 
     // If a later import has added an id, this import never stored it, or the holder had deleted it.

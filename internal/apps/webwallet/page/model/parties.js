@@ -11,7 +11,7 @@ import { isOutage, Problem } from './problem.js'
 
 const minute = 60_000
 const partyCacheMs = 10_000
-const patience = 15_000 // an unreachable vault must not delay the others for long
+const timeoutMs = 15_000 // an unreachable vault must not delay the others for long
 const shortTimeoutMs = 3000
 
 /** @type {WeakMap<Session, Map<string, { until: number, value: Promise<any> }>>} */
@@ -20,11 +20,11 @@ const caches = new WeakMap()
 /** Caches the result of a task within a session. A failure is not cached. @template T
  * @param {Session} session
  * @param {string} key
- * @param {number} life
+ * @param {number} ttlMs
  * @param {() => Promise<T>} task
  * @returns {Promise<T>}
  */
-export function remember(session, key, life, task) {
+export function remember(session, key, ttlMs, task) {
   const cache = caches.get(session) ?? new Map()
   caches.set(session, cache)
 
@@ -32,7 +32,7 @@ export function remember(session, key, life, task) {
   if (entry && entry.until > Date.now()) return entry.value
 
   const value = task()
-  cache.set(key, { until: Date.now() + life, value })
+  cache.set(key, { until: Date.now() + ttlMs, value })
   value.catch(() => cache.delete(key))
   return value
 }
@@ -44,8 +44,8 @@ export function remember(session, key, life, task) {
 export const party = (session, id) =>
   remember(session, `party ${id}`, partyCacheMs, async () => {
     try {
-      const shown = /** @type {any} */ (await session.host.resolver.record(id))
-      return shown.kind === 'organisation' ? { ...shown, stale: shown.proof?.stale } : { id }
+      const answer = /** @type {any} */ (await session.host.resolver.record(id))
+      return answer.kind === 'organisation' ? { ...answer, stale: answer.proof?.stale } : { id }
     } catch (error) {
       if (!isOutage(error) && [404, 410].includes(/** @type {any} */ (error).status)) return { id }
       throw error
@@ -79,7 +79,7 @@ export async function nameOf(session, id) {
 export const gateOf = (session, provider) =>
   remember(session, `gate ${provider}`, 5 * minute, async () => {
     const found = await party(session, provider)
-    const options = { now: () => session.now(), patience, retryFor: minute }
+    const options = { now: () => session.now(), patience: timeoutMs, retryFor: minute }
     const gate = found.record ? await Gate.discover(found, options).catch(suspectNoGate) : await closedGate(provider, options)
     return new GateSession(gate, session.authSigner())
   })
@@ -174,7 +174,7 @@ export function keyringOf(session, id, fresh) {
 
 /** @param {string} address @returns {Promise<{ keyring?: KeySpan[], lastEndpoints?: { url: string }[] }>} */
 async function fetchKeyring(address) {
-  const response = await fetch(address, { signal: AbortSignal.timeout(patience) })
+  const response = await fetch(address, { signal: AbortSignal.timeout(timeoutMs) })
   if (!response.ok) throw new Problem('error.gate.country-unreachable')
   return response.json()
 }
@@ -186,7 +186,7 @@ async function fetchKeyring(address) {
  * @param {(provider: string) => Promise<T>} task
  */
 export async function atEachVault(session, task) {
-  const present = new Set(session.strands.map((d) => d.strand.provider))
+  const present = new Set(session.strands.map((disclosure) => disclosure.strand.provider))
   /** @type {{ results: T[], unreached: Unreached[], former: Unreached[] }} */
   const all = { results: [], unreached: [], former: [] }
   const asked = new Set()
@@ -214,7 +214,7 @@ export async function atEachVault(session, task) {
     await Promise.all(moved.map(({ from }) => ask(from.provider)))
   }
 
-  const known = session.known.map((d) => d.strand.provider)
+  const known = session.known.map((disclosure) => disclosure.strand.provider)
   await Promise.all([...known.map(ask), ...[...present].map(askOrigins)])
   return all
 }

@@ -38,7 +38,7 @@ const flagsOffset = 32
 const backupStateFlag = 0x10
 
 // No server checks these signatures. The proof is the key that only the passkey can give.
-const random = () => crypto.getRandomValues(new Uint8Array(32))
+const randomBytes = () => crypto.getRandomValues(new Uint8Array(32))
 const extensions = () => ({ prf: { eval: { first: prfInput() } } })
 
 /** @type {() => Promise<boolean>} */
@@ -67,7 +67,7 @@ export function whenBlocked(listener) {
  * @param {boolean} [tapped] whether a tap has come since the last prompt, and still counts
  * @returns {Promise<{ credential: PublicKeyCredential, secret: Uint8Array<ArrayBuffer> }>} secret is empty without a PRF
  */
-async function ceremony(prompt, tapped = navigator.userActivation?.isActive) {
+async function runPrompt(prompt, tapped = navigator.userActivation?.isActive) {
   const began = performance.now()
   try {
     const credential = /** @type {PublicKeyCredential} */ (await prompt())
@@ -78,13 +78,13 @@ async function ceremony(prompt, tapped = navigator.userActivation?.isActive) {
     return { credential, secret }
   } catch (cause) {
     const declined = cause instanceof DOMException && ['NotAllowedError', 'AbortError'].includes(cause.name)
-    const atOnce = performance.now() - began < immediateMs
-    if (declined && !tapped && atOnce) {
+    const failedImmediately = performance.now() - began < immediateMs
+    if (declined && !tapped && failedImmediately) {
       const retry = await askForTap()
-      if (retry) return ceremony(prompt, true)
+      if (retry) return runPrompt(prompt, true)
     }
 
-    const mayBeEmbedded = atOnce && !hasWorked
+    const mayBeEmbedded = failedImmediately && !hasWorked
     if (mayBeEmbedded) onBlocked()
     const problem = new Problem(declined ? 'error.passkey.declined' : 'error.passkey.failed', {}, { cause })
     throw Object.assign(problem, { mayBeEmbedded })
@@ -92,10 +92,10 @@ async function ceremony(prompt, tapped = navigator.userActivation?.isActive) {
 }
 
 /** @param {ArrayBuffer} [id] of the one passkey that may answer */
-const get = (id) => () =>
+const assertionPrompt = (id) => () =>
   navigator.credentials.get({
     publicKey: {
-      challenge: random(),
+      challenge: randomBytes(),
       userVerification: 'required',
       allowCredentials: id ? [{ type: 'public-key', id }] : [],
       extensions: extensions(),
@@ -112,12 +112,12 @@ const isUsable = (secret) => secret.length >= 32 && secret.some((byte) => byte !
  * @returns {Promise<Unproved>}
  */
 export async function makePasskey(id, name) {
-  const { credential, secret } = await ceremony(() =>
+  const { credential, secret } = await runPrompt(() =>
     navigator.credentials.create({
       publicKey: {
         rp: { name },
         user: { id: userHandle(id), name, displayName: name },
-        challenge: random(),
+        challenge: randomBytes(),
         pubKeyCredParams: algorithms.map((alg) => ({ type: 'public-key', alg })),
         authenticatorSelection: { residentKey: 'required', requireResidentKey: true, userVerification: 'required' },
         extensions: extensions(),
@@ -137,18 +137,18 @@ export async function makePasskey(id, name) {
  * @returns {Promise<Device>}
  */
 export async function provePasskey({ id, credential, expected }) {
-  const answer = await ceremony(get(credential), false)
+  const answer = await runPrompt(assertionPrompt(credential), false)
   const stored = await storedKeys(credential)
-  if (stored) return device(id, answer.credential, stored, { inBrowser: true })
+  if (stored) return toDevice(id, answer.credential, stored, { inBrowser: true })
 
   if (!isUsable(answer.secret)) {
-    const keys = await deriveKeys(random())
+    const keys = await deriveKeys(randomBytes())
     await inDatabase('readwrite', (store) => store.put(keys, nameOf(credential)))
     navigator.storage?.persist?.().catch(() => {})
-    return device(id, answer.credential, keys, { inBrowser: true })
+    return toDevice(id, answer.credential, keys, { inBrowser: true })
   }
   const keys = await deriveKeys(answer.secret)
-  const proved = await device(id, answer.credential, keys, { inBrowser: false })
+  const proved = await toDevice(id, answer.credential, keys, { inBrowser: false })
   if (expected && proved.rotation.multikey !== expected) throw new Problem('error.passkey.unsteady')
   return proved
 }
@@ -159,9 +159,9 @@ export async function provePasskey({ id, credential, expected }) {
  * @param {string} name as for makePasskey
  */
 export async function createPasskey(id, name) {
-  const made = await makePasskey(id, name)
-  return provePasskey(made).catch(async (error) => {
-    await forgetPasskey(made)
+  const passkey = await makePasskey(id, name)
+  return provePasskey(passkey).catch(async (error) => {
+    await forgetPasskey(passkey)
     throw error
   })
 }
@@ -172,18 +172,18 @@ export async function createPasskey(id, name) {
  * @returns {Promise<Device>}
  */
 export async function usePasskey(only) {
-  const { credential, secret } = await ceremony(get(only?.credential))
+  const { credential, secret } = await runPrompt(assertionPrompt(only?.credential))
   const { userHandle: handle } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
   const id = only?.id ?? passportOfHandle(new Uint8Array(handle ?? new ArrayBuffer(0)))
   if (!id) throw new Problem('error.passkey.foreign')
 
   // Stored keys come first: a passkey may have learned the PRF since it was made.
   const stored = await storedKeys(credential.rawId)
-  if (stored) return device(id, credential, stored, { inBrowser: true })
+  if (stored) return toDevice(id, credential, stored, { inBrowser: true })
 
   if (secret.length === 0) throw new Problem('error.passkey.noKeys')
   const keys = await deriveKeys(secret)
-  return device(id, credential, keys, { inBrowser: false })
+  return toDevice(id, credential, keys, { inBrowser: false })
 }
 
 /**
@@ -191,10 +191,10 @@ export async function usePasskey(only) {
  * @param {Pick<Device, 'credential'>} device
  */
 export async function forgetPasskey({ credential }) {
-  const signal = /** @type {any} */ (PublicKeyCredential).signalUnknownCredential?.bind(PublicKeyCredential)
+  const signalUnknown = /** @type {any} */ (PublicKeyCredential).signalUnknownCredential?.bind(PublicKeyCredential)
   await Promise.allSettled([
     inDatabase('readwrite', (store) => store.delete(nameOf(credential))),
-    signal?.({ rpId: location.hostname, credentialId: nameOf(credential) }),
+    signalUnknown?.({ rpId: location.hostname, credentialId: nameOf(credential) }),
   ])
 }
 
@@ -216,7 +216,7 @@ const storedKeys = (credential) => inDatabase('readonly', (store) => store.get(n
  * @param {Keys} keys
  * @param {{ inBrowser: boolean }} options
  */
-async function device(id, credential, keys, { inBrowser }) {
+async function toDevice(id, credential, keys, { inBrowser }) {
   const [rotation, grantEd25519, auth] = await Promise.all([keys.rotation, keys.grant, keys.auth].map(fromCryptoKeys))
   const grant = keys.grantP256 ? await fromCryptoKeys(keys.grantP256) : grantEd25519
 
@@ -229,10 +229,10 @@ async function device(id, credential, keys, { inBrowser }) {
 /**
  * Runs one request on the stored keys, and waits until it is on disk.
  * @param {IDBTransactionMode} mode
- * @param {(store: IDBObjectStore) => IDBRequest} act
+ * @param {(store: IDBObjectStore) => IDBRequest} makeRequest
  * @returns {Promise<any>}
  */
-export const inDatabase = (mode, act) =>
+export const inDatabase = (mode, makeRequest) =>
   new Promise((resolve, reject) => {
     const fail = () => reject(new Problem('error.passkey.noStorage'))
     const opening = indexedDB.open('dcann-wallet', 1)
@@ -241,7 +241,7 @@ export const inDatabase = (mode, act) =>
     opening.onsuccess = () => {
       try {
         const transaction = opening.result.transaction('keys', mode, { durability: 'strict' })
-        const request = act(transaction.objectStore('keys'))
+        const request = makeRequest(transaction.objectStore('keys'))
         transaction.oncomplete = () => resolve(request.result)
         transaction.onabort = fail
       } catch {

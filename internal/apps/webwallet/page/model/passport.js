@@ -11,8 +11,8 @@ import { Store } from './store.js'
  * @typedef {Proved & { record: PassportRecord, closed: boolean, recoveryWindowSeconds: number, refused?: boolean }} Passport
  */
 
-const patience = 12_000 // for one node, in ms
-const proofPatience = 60_000
+const nodeTimeoutMs = 12_000 // for one node, in ms
+const proofTimeoutMs = 60_000
 const resolverTimeoutMs = 5000
 const maxAttempts = 3
 
@@ -42,7 +42,7 @@ export async function askHost(host, id, fresh) {
  * @param {string} id
  */
 export async function awaitsRepair(host, id) {
-  const signal = AbortSignal.timeout(proofPatience)
+  const signal = AbortSignal.timeout(proofTimeoutMs)
   while (!signal.aborted) {
     const { proved, lost } = await askHost(host, id, true)
     if (proved || lost) return lost
@@ -77,7 +77,7 @@ export async function readPassport(host, id) {
 async function fetchPassport(host, id, country) {
   try {
     return await host.withEachNode(
-      () => findPassport(id, host.registry, { country, signal: AbortSignal.timeout(patience) }),
+      () => findPassport(id, host.registry, { country, signal: AbortSignal.timeout(nodeTimeoutMs) }),
       isOutage,
     )
   } catch (cause) {
@@ -129,7 +129,7 @@ export async function send(host, country, operation) {
 
   store.set('outbox', { country, operation })
   try {
-    const submit = () => host.registry(country).submit(operation, { signal: AbortSignal.timeout(patience) })
+    const submit = () => host.registry(country).submit(operation, { signal: AbortSignal.timeout(nodeTimeoutMs) })
     await host.withEachNode(submit, isOutage)
   } catch (cause) {
     if (isOutage(cause)) throw new Problem('error.unanswered', {}, { cause })
@@ -143,9 +143,9 @@ export async function send(host, country, operation) {
  * @param {string} id
  */
 export async function resend(host, id) {
-  const left = new Store(id).get('outbox')
-  if (!left) return
-  await send(host, left.country, left.operation).catch((error) => {
+  const pending = new Store(id).get('outbox')
+  if (!pending) return
+  await send(host, pending.country, pending.operation).catch((error) => {
     if (!(error instanceof RegistryError)) throw error
   })
 }
@@ -168,7 +168,7 @@ export const commit = (host, id, sign) =>
         if (refused(error, 'conflict') && attempt < maxAttempts) continue
         throw error
       }
-      await untilProved(host, passport.country, operation ?? passport)
+      await waitUntilProved(host, passport.country, operation ?? passport)
       return operation ? readPassport(host, id) : passport
     }
   })
@@ -177,8 +177,8 @@ export const commit = (host, id, sign) =>
  * @param {string} country
  * @param {{ id: string, seq: number }} head
  */
-async function untilProved(host, country, { id, seq }) {
-  const signal = AbortSignal.timeout(proofPatience)
+async function waitUntilProved(host, country, { id, seq }) {
+  const signal = AbortSignal.timeout(proofTimeoutMs)
   let lost = false
   for (let pause = 100; !signal.aborted; pause = Math.min(2 * pause, 3000)) {
     await host.registry(country).published(id, { consistency: 'linearizable', signal }).catch(() => {})

@@ -33,7 +33,7 @@ import { revokeByName, unreadableOf } from './unreadable.js'
 export const day = 86400
 
 const batchSize = 50
-const mostKept = 500 // the browser's storage is small
+const maxCachedGrants = 500 // the browser's storage is small
 
 /** The id of the strand with her identity links. It has no class, so no grant can name it. */
 export const linkStrandId = 'identity-links'
@@ -54,8 +54,8 @@ export const grantsAt = async (session, provider) => (await listedAt(session, pr
 export async function listedAt(session, provider) {
   const gate = await gateOf(session, provider)
   const { grants: listed } = await gate.holder()
-  const noted = session.store.get('ends') ?? {}
-  const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, noted)))
+  const knownEnds = session.store.get('ends') ?? {}
+  const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, knownEnds)))
   const rejected = listed.filter((_, i) => !all[i])
   const unreadable = await Promise.all(rejected.map((held) => unreadableOf(session, provider, held)))
 
@@ -68,71 +68,71 @@ export async function listedAt(session, provider) {
  * @param {Permit[]} grants
  */
 export function keepEnds(session, grants) {
-  const noted = session.store.get('ends') ?? {}
+  const knownEnds = session.store.get('ends') ?? {}
   const now = session.now()
 
   const added = []
   for (const { name, end, content } of grants) {
-    if (!end || content.exp <= now || noted[name]) continue
+    if (!end || content.exp <= now || knownEnds[name]) continue
     const { event, iat, provider, successor } = end
     added.push([name, { event, iat, provider, successor, exp: content.exp }])
   }
   if (added.length > 0) {
-    const unexpired = Object.entries(noted).filter(([, { exp }]) => exp > now)
+    const unexpired = Object.entries(knownEnds).filter(([, { exp }]) => exp > now)
     session.store.set('ends', Object.fromEntries([...unexpired, ...added]))
   }
 
   const open = grants.filter(({ ended }) => !ended)
-  keepGrants(session, open)
-  noteCoalitions(session, grants)
+  cacheGrants(session, open)
+  rememberCoalitions(session, grants)
   return grants
 }
 
 /** Stores the last letters of the coalitions that have grants. The id of a strand with an answer ends in them, which tells it from an id that the holder has typed. @param {Session} session @param {Grant[]} grants */
-function noteCoalitions(session, grants) {
-  const ends = grants.filter(({ content }) => content.terms?.uri.endsWith('/.well-known/dcann-questions'))
+function rememberCoalitions(session, grants) {
+  const suffixes = grants.filter(({ content }) => content.terms?.uri.endsWith('/.well-known/dcann-questions'))
     .map(({ content }) => content.grantee.id.slice(-6))
-  if (ends.length === 0) return
+  if (suffixes.length === 0) return
 
   const stored = session.store.get('coalitions') ?? []
-  session.store.set('coalitions', [...new Set([...stored, ...ends])])
+  session.store.set('coalitions', [...new Set([...stored, ...suffixes])])
 }
 
-/** Whether these are the last letters of a coalition that the open passport has answered. @param {string} end */
-export function isCoalitionEnd(end) {
+/** Whether these are the last letters of a coalition that the open passport has answered. @param {string} suffix */
+export function isCoalitionEnd(suffix) {
   const passport = new Store('settings').get('passport')
   const stored = new Store(passport).get('coalitions') ?? []
-  return stored.includes(end)
+  return stored.includes(suffix)
 }
 
 /** Caches the newest grants in this browser, so that they can get successors if their vault is lost. @param {Session} session @param {Grant[]} grants */
-function keepGrants(session, grants) {
+function cacheGrants(session, grants) {
   if (grants.length === 0) return
-  const kept = session.store.get('grants') ?? {}
-  const noted = session.store.get('ends') ?? {}
-  const added = grants.filter(({ name }) => !kept[name])
+  const cached = session.store.get('grants') ?? {}
+  const knownEnds = session.store.get('ends') ?? {}
+  const added = grants.filter(({ name }) => !cached[name])
     .map(({ name, text, content: { iat, exp } }) => /** @type {const} */ ([name, { text, iat, exp }]))
   if (added.length === 0) return
 
-  const live = [...Object.entries(kept), ...added].filter(([name, { exp }]) => exp > session.now() && !noted[name])
+  const live = [...Object.entries(cached), ...added].filter(([name, { exp }]) => exp > session.now() && !knownEnds[name])
   live.sort(([, a], [, b]) => b.iat - a.iat)
-  session.store.set('grants', Object.fromEntries(live.slice(0, mostKept)))
+  session.store.set('grants', Object.fromEntries(live.slice(0, maxCachedGrants)))
 }
 
 /** Verifies a grant that a vault lists. Returns undefined unless the holder has signed it, since a vault could otherwise invent a grant and get its successor signed. A grant that is listed as live after its end is ended again. @param {Session} session
  * @param {string} provider
  * @param {Held} held
- * @param {Record<string, Permit['end']>} noted the ends that this browser has seen
+ * @param {Record<string, Permit['end']>} knownEnds the ends that this browser has seen
  */
-export async function permitOf(session, provider, { grant: text, status, receipt }, noted) {
-  const grant = await hers(session, text).catch(() => undefined)
+export async function permitOf(session, provider, { grant: text, status, receipt }, knownEnds) {
+  const grant = await verifyOwnGrant(session, text).catch(() => undefined)
   if (grant?.content.aud !== provider) return undefined
 
-  let end = noted[grant.name]
+  let end = knownEnds[grant.name]
   if (!end && receipt) end = await provedEnd(session, provider, grant.name, receipt)
 
   const permit = { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] }
-  assess(session, permit)
+  updateStatus(session, permit)
   if (permit.status === 'disputed') await endAgain(session, permit).catch(() => {}) // on failure it stays disputed
   return /** @type {Permit} */ (permit)
 }
@@ -142,16 +142,16 @@ async function endAgain(session, grant) {
   const { provider: aud, successor: name } = grant.end ?? {}
   const successor = aud && name ? { name, content: { aud } } : undefined
   try {
-    await end(session, grant, successor)
+    await endGrant(session, grant, successor)
   } catch (error) {
     // A vault refuses to name a successor that it has lost. The old grant must end all the same.
     if (!name || !(error instanceof Refusal) || !['conflict', 'not-found'].includes(error.reason)) throw error
-    await end(session, grant)
+    await endGrant(session, grant)
   }
 }
 
 /** Parses a grant, and throws unless a key of this passport has signed it. @param {Session} session @param {string} text */
-const hers = (session, text) =>
+const verifyOwnGrant = (session, text) =>
   remember(session, text, Infinity, async () => {
     const grant = await readGrant(text)
     const { key } = await verifyGrant(grant, grant.content.iss === session.id ? session.grantKeys : [])
@@ -173,9 +173,9 @@ export function link(grants) {
  * @param {Permit} grant
  * @param {Pick<Facts, 'provider' | 'company'>} [parties] those that are proved
  */
-function assess(session, grant, parties) {
+function updateStatus(session, grant, parties) {
   const { held, key, end } = grant
-  const passport = { keys: session.record.keys, strands: session.strands.map((d) => d.strand) }
+  const passport = { keys: session.record.keys, strands: session.strands.map((disclosure) => disclosure.strand) }
   const { status, disputed, movable } = judge(grant, { now: session.now(), held, end: end?.event, key, ...passport, ...parties })
   grant.superseded = status === 'revoked' && session.store.get('superseded')?.includes(grant.name)
   grant.status = disputed ? 'disputed' : status
@@ -195,15 +195,15 @@ export async function allGrants(session) {
  * @param {Permit[]} grants
  */
 export async function describe(session, grants) {
-  const proved = (/** @type {string} */ id) => party(session, id).catch(() => undefined)
+  const lookUp = (/** @type {string} */ id) => party(session, id).catch(() => undefined)
 
   /** @param {Permit} grant */
   async function describeOne(grant) {
       const { content } = grant
-      const company = isOpen(content) ? undefined : await proved(content.grantee.id)
-      const provider = await proved(content.aud)
+      const company = isOpen(content) ? undefined : await lookUp(content.grantee.id)
+      const provider = await lookUp(content.aud)
       grant.company = company?.record?.name ?? content.grantee.id
-      assess(session, grant, { provider, company })
+      updateStatus(session, grant, { provider, company })
   }
 
   for (let start = 0; start < grants.length; start += batchSize) {
@@ -224,17 +224,17 @@ export async function listGrants(session) {
  * @param {Session} session
  * @param {Signer} signer
  * @param {Draft} draft
- * @param {(grant: Grant) => void} [note] gets it before it is sent
+ * @param {(grant: Grant) => void} [beforeSend] gets it before it is sent
  */
-export async function give(session, signer, draft, note) {
+export async function give(session, signer, draft, beforeSend) {
   const grant = await signGrant(signer, draft)
-  note?.(grant)
+  beforeSend?.(grant)
 
   const gate = await gateOf(session, draft.aud)
   await gate.deposit(grant)
 
-  keepGrants(session, [grant])
-  noteCoalitions(session, [grant])
+  cacheGrants(session, [grant])
+  rememberCoalitions(session, [grant])
   return grant
 }
 
@@ -242,7 +242,7 @@ export async function give(session, signer, draft, note) {
 export const longestWay = 86400
 
 /** Whether an error is a gate's final refusal. @param {{ status: number, reason: string }} error */
-const isRefused = ({ status, reason }) => status < 500 && !['unreachable', 'unauthorised', 'rate-limited'].includes(reason)
+const isFinalRefusal = ({ status, reason }) => status < 500 && !['unreachable', 'unauthorised', 'rate-limited'].includes(reason)
 
 /** Repeats an unanswered deposit, since a gate can end only a grant that it has. The gate's final refusal is no error.
  * @param {Session} session @param {string} text */
@@ -250,33 +250,33 @@ export async function depositAgain(session, text) {
   const grant = await readGrant(text)
   const gate = await gateOf(session, grant.content.aud)
   await gate.deposit(grant).catch((error) => {
-    if (!isRefused(error)) throw error
+    if (!isFinalRefusal(error)) throw error
   })
 }
 
 /** Records the successor that is about to be deposited. Without `next`, it clears the record. @param {Session} session @param {Permit} old @param {Grant} [next] */
-function noteRenewal({ store }, old, next) {
-  const notes = { ...store.get('renewals') }
-  if (next) notes[old.name] = { name: next.name, text: next.text, iat: next.content.iat }
-  else delete notes[old.name]
+function setPendingRenewal({ store }, old, next) {
+  const renewals = { ...store.get('renewals') }
+  if (next) renewals[old.name] = { name: next.name, text: next.text, iat: next.content.iat }
+  else delete renewals[old.name]
 
-  if (Object.values(notes).some(Boolean)) store.set('renewals', notes)
+  if (Object.values(renewals).some(Boolean)) store.set('renewals', renewals)
   else store.remove('renewals')
 }
 
 /** Adds an unanswered renewal to the successors of a grant, so that it cannot arrive after the grant's end. It returns
  * that renewal, if the gate has it. @param {Session} session @param {Permit} old */
 async function settleRenewal(session, old) {
-  const note = session.store.get('renewals')?.[old.name]
-  if (!note) return undefined
+  const pending = session.store.get('renewals')?.[old.name]
+  if (!pending) return undefined
 
-  if (!old.successors.some(({ name }) => name === note.name)) {
-    if (session.now() < note.iat + longestWay) await depositAgain(session, note.text)
+  if (!old.successors.some(({ name }) => name === pending.name)) {
+    if (session.now() < pending.iat + longestWay) await depositAgain(session, pending.text)
     const listed = await grantsAt(session, old.content.aud)
-    old.successors.push(...listed.filter(({ name }) => name === note.name))
+    old.successors.push(...listed.filter(({ name }) => name === pending.name))
   }
-  noteRenewal(session, old)
-  return old.successors.find(({ name }) => name === note.name)
+  setPendingRenewal(session, old)
+  return old.successors.find(({ name }) => name === pending.name)
 }
 
 /** Confirms a grant that a restored vault has paused. @param {Session} session @param {Permit} grant */
@@ -289,7 +289,7 @@ export async function confirmGrant(session, grant) {
  * @param {Permit} grant
  * @param {{ name: string, content: { aud: string } }} [successor]
  */
-async function end(session, grant, successor) {
+async function endGrant(session, grant, successor) {
   const gate = await gateOf(session, grant.content.aud)
   const receipt = await gate.revoke(grant.name, successor)
   if (!(await isSignedBy(session, grant.content.aud, receipt))) throw new Problem('error.grant.unsigned')
@@ -297,7 +297,7 @@ async function end(session, grant, successor) {
   grant.end = receipt.content
   grant.held = receipt.content.event
   keepEnds(session, [grant])
-  assess(session, grant)
+  updateStatus(session, grant)
   return receipt.content
 }
 
@@ -305,13 +305,13 @@ async function end(session, grant, successor) {
  * @param {Permit} grant
  */
 export async function revoke(session, grant) {
-  await revokeLine(session, grant)
+  await revokeWithSuccessors(session, grant)
   for (let old = grant.replaced; old; old = old.replaced) await revokeAll(session, [old])
 }
 
 /** Ends a grant, and all that have succeeded it. @param {Session} session @param {Permit} grant */
-async function revokeLine(session, grant) {
-  const { provider, successor } = grant.ended && grant.end ? grant.end : await end(session, grant)
+async function revokeWithSuccessors(session, grant) {
+  const { provider, successor } = grant.ended && grant.end ? grant.end : await endGrant(session, grant)
   await settleRenewal(session, grant)
 
   let next = grant.successors
@@ -320,7 +320,7 @@ async function revokeLine(session, grant) {
     next = [...next, ...grants.filter(({ content }) => content.replaces === grant.name)]
     if (unreadable.some(({ name }) => name === successor)) await revokeByName(session, { provider, name: successor })
   }
-  for (const later of next) await revokeLine(session, later)
+  for (const later of next) await revokeWithSuccessors(session, later)
 }
 
 /** @param {Permit} old */
@@ -331,15 +331,15 @@ const successorsOf = (old) =>
 export async function revokeStrays(session, old) {
   await settleRenewal(session, old)
   const names = strays(old.end, successorsOf(old))
-  for (const grant of old.successors) if (names.includes(grant.name)) await revokeLine(session, grant)
+  for (const grant of old.successors) if (names.includes(grant.name)) await revokeWithSuccessors(session, grant)
 }
 
 /** Ends grants and their unanswered renewals, but no other successors. @param {Session} session @param {Permit[]} grants */
 export async function revokeAll(session, grants) {
   for (const grant of grants) {
-    if (!grant.ended) await end(session, grant)
+    if (!grant.ended) await endGrant(session, grant)
     const renewal = await settleRenewal(session, grant)
-    if (renewal && !renewal.ended && renewal.name !== grant.end?.successor) await end(session, renewal)
+    if (renewal && !renewal.ended && renewal.name !== grant.end?.successor) await endGrant(session, renewal)
   }
 }
 
@@ -352,7 +352,7 @@ export async function endLeft(session, grants, later) {
   for (const grant of grants) {
     grant.successors = successors.get(grant.name) ?? []
     const successor = grant.successors.find(({ status }) => status !== 'revoked')
-    if (!grant.ended) await end(session, grant, successor)
+    if (!grant.ended) await endGrant(session, grant, successor)
     await revokeStrays(session, grant)
   }
 }
@@ -378,12 +378,12 @@ export async function succeed(session, old, signer, { life, ...changes } = {}) {
   const name = next.step === 'deposit' ? await depositSuccessor(session, old, signer, draft) : next.name
 
   // After the step "stop" there is no replacement, so the old grant is revoked.
-  const replacement = old.successors.find((g) => g.name === name)
-  if (!old.end) await end(session, old, replacement)
+  const replacement = old.successors.find((grant) => grant.name === name)
+  if (!old.end) await endGrant(session, old, replacement)
   await revokeStrays(session, old)
 
   const outcome = nextStep(old.end, draft, successorsOf(old))
-  const successor = old.successors.find((g) => g.name === outcome.name)
+  const successor = old.successors.find((grant) => grant.name === outcome.name)
   if (!successor) throw new Problem('error.grant.changed')
   return successor
 }
@@ -392,14 +392,14 @@ export async function succeed(session, old, signer, { life, ...changes } = {}) {
 async function depositSuccessor(session, old, signer, draft) {
   /** @param {Grant} signed */
   function beforeSend(signed) {
-    if (draft.aud === old.content.aud) noteRenewal(session, old, signed)
+    if (draft.aud === old.content.aud) setPendingRenewal(session, old, signed)
   }
 
   const deposited = await give(session, signer, draft, beforeSend).catch((error) => {
-    if (isRefused(error)) noteRenewal(session, old)
+    if (isFinalRefusal(error)) setPendingRenewal(session, old)
     throw error
   })
-  noteRenewal(session, old)
+  setPendingRenewal(session, old)
 
   old.successors.push({ ...deposited, key: signer.key.multikey, held: 'live', ended: false, status: 'live', movable: true, company: '', successors: [] })
   return deposited.name

@@ -33,7 +33,7 @@ export function fingerprint(files) {
 export const roomFor = (files) => ({
   files: files.length,
   bytes: files.reduce((sum, file) => sum + Math.max(file.size, 0), 0),
-  largest: files.reduce((most, file) => Math.max(most, file.size), 0),
+  largest: files.reduce((max, file) => Math.max(max, file.size), 0),
 })
 
 export class Place {
@@ -134,12 +134,12 @@ export class Place {
     }
   }
 
-  /** Restores the place if it is deleted, and returns whether it did. @param {(gone: Deleted) => boolean} [only] */
-  async reopen(only = () => true) {
+  /** Restores the place if it is deleted, and returns whether it did. @param {(gone: Deleted) => boolean} [shouldRestore] */
+  async reopen(shouldRestore = () => true) {
     const deleted = await this.gate.deleted()
-    const gone = deleted.findLast(({ name, path }) => !name && path === this.strand.path)
-    if (!gone || !only(gone)) return false
-    await this.gate.undelete(gone.id)
+    const entry = deleted.findLast(({ name, path }) => !name && path === this.strand.path)
+    if (!entry || !shouldRestore(entry)) return false
+    await this.gate.undelete(entry.id)
     return true
   }
 

@@ -90,16 +90,16 @@ export class Ledger {
   /** @type {Source[]} */
   #sources = []
   #session
-  #each
+  #onReceipt
   #reading = Promise.resolve()
 
   /**
    * Reads the newest receipts.
    * @param {Session} session
-   * @param {(receipt: Receipt) => void} [each] gets the signed receipt of each entry; the ledger does not keep it
+   * @param {(receipt: Receipt) => void} [onReceipt] gets the signed receipt of each entry; the ledger does not keep it
    */
-  static async open(session, each) {
-    const ledger = new Ledger(session, each)
+  static async open(session, onReceipt) {
+    const ledger = new Ledger(session, onReceipt)
     const { results, unreached, former } = await atEachVault(session, async (provider) => {
       const gate = await gateOf(session, provider)
       const source = new Source(session, provider, gate.receipts())
@@ -112,10 +112,10 @@ export class Ledger {
     return ledger
   }
 
-  /** @param {Session} session @param {(receipt: Receipt) => void} [each] */
-  constructor(session, each) {
+  /** @param {Session} session @param {(receipt: Receipt) => void} [onReceipt] */
+  constructor(session, onReceipt) {
     this.#session = session
-    this.#each = each
+    this.#onReceipt = onReceipt
     this.opened = session.now()
   }
 
@@ -170,7 +170,7 @@ export class Ledger {
       const { iss, grant, event, iat, path, file } = receipt.content
       this.entries.push({ iss, grant, event, iat, path, file })
       if (isAccess(event)) this.accesses.set(grant, (this.accesses.get(grant) ?? 0) + 1)
-      this.#each?.(receipt)
+      this.#onReceipt?.(receipt)
     }
   }
 }

@@ -22,18 +22,18 @@ import { Store } from './store.js'
 /** Collects what this browser knows, and what the registry shows to a rotation key. Failed requests are ignored. @param {Host} host
  * @param {Passport} passport
  * @param {Key} key
- * @param {Disclosure[]} [more]
+ * @param {Disclosure[]} [extra]
  * @returns {Promise<Evidence>}
  */
-export async function gatherEvidence(host, { id, country, changes, disclosures }, key, more = []) {
+export async function gatherEvidence(host, { id, country, changes, disclosures }, key, extra = []) {
   const options = /** @type {const} */ ({ earlier: true, consistency: 'linearizable', signal: AbortSignal.timeout(12_000) })
-  const shown = await host.registry(country).privateStrands(id, country, key, options).catch(() => [])
+  const fromRegistry = await host.registry(country).privateStrands(id, country, key, options).catch(() => [])
 
   // A disclosure counts only if its digest is in a signed record.
   const signed = JSON.stringify(changes.map((change) => change.record))
-  const known = [...more, ...disclosures, ...shown].filter((d) => signed.includes(`"${d.digest}"`))
+  const known = [...extra, ...disclosures, ...fromRegistry].filter((disclosure) => signed.includes(`"${disclosure.digest}"`))
 
-  const providers = new Set(known.map((d) => d.strand.provider))
+  const providers = new Set(known.map((disclosure) => disclosure.strand.provider))
   const vaults = new Map()
   await Promise.all([...providers].map(async (provider) => {
     const found = await party(/** @type {Session} */ ({ host }), provider).catch(() => undefined)
@@ -43,18 +43,18 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
   return { known, vaults, own: ownKeys(changes), sheets: ownSheets(changes), hers: store.get('hers') ?? [], seen: store.get('seen') }
 }
 
-/** The first change that looks like a thief's: it is not confirmed, and it is harmful or signed by an unknown key. A move to an accredited vault is harmless, and undoing the holder's own move would hide newer files. @param {Change[]} open the changes that can be undone, oldest first
+/** The first change that looks like a thief's: it is not confirmed, and it is harmful or signed by an unknown key. A move to an accredited vault is harmless, and undoing the holder's own move would hide newer files. @param {Change[]} undoable the changes that can be undone, oldest first
  * @param {Evidence} evidence
  */
-export function firstSuspect(open, { known, vaults, own, hers }) {
+export function firstSuspect(undoable, { known, vaults, own, hers }) {
   /** @param {import('./history.js').Effect} effect */
-  function harms({ kind, vault }) {
+  function isHarmful({ kind, vault }) {
     if (kind === 'strand.moved') return !vaults.has(vault ?? '')
     return /removed|published|replaced/.test(kind)
   }
-  return open.find((c) => {
-    if (hers.includes(c.name)) return false
-    return !own.has(c.signer) || isSerious(c) || effects(c, known).some(harms)
+  return undoable.find((change) => {
+    if (hers.includes(change.name)) return false
+    return !own.has(change.signer) || isSerious(change) || effects(change, known).some(isHarmful)
   })
 }
 

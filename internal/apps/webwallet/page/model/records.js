@@ -15,8 +15,8 @@ import { addStrands, filesOf, strandOf } from './vaults.js'
  *   month and source are empty for SHAPE/current.ndjson
  */
 
-const readsAtOnce = 4
-const attempts = 5
+const concurrency = 4
+const maxAttempts = 5
 const byteOrderMark = [0xef, 0xbb, 0xbf]
 const newline = 0x0a
 
@@ -24,7 +24,7 @@ const isAbsent = (/** @type {any} */ error) => error?.status === 404
 
 /** The strands that have the class of a shape. @param {Session} session @param {string} shape */
 export const strandsOf = (session, shape) =>
-  session.strands.map((d) => d.strand).filter((strand) => strand.class?.includes(shapes[shape].class))
+  session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.class?.includes(shapes[shape].class))
 
 /** The vault that a new strand goes to: one that she has, or has chosen.
  * @param {Session} session @returns {string | undefined} */
@@ -36,11 +36,11 @@ export const usualVault = (session) => session.strands[0]?.strand.provider ?? se
  * @param {Session} session @param {string} shape
  */
 export async function findStrand(session, shape) {
-  const hidden = strandsOf(session, shape).filter((strand) => strand.visibility !== 'public')
-  const own = hidden.find((strand) => strand.id.startsWith(`records-${shape}`))
+  const privateStrands = strandsOf(session, shape).filter((strand) => strand.visibility !== 'public')
+  const own = privateStrands.find((strand) => strand.id.startsWith(`records-${shape}`))
   if (own) return own
 
-  const files = await listFiles(session, shape, hidden)
+  const files = await listFiles(session, shape, privateStrands)
   return files[0]?.strand
 }
 
@@ -60,11 +60,11 @@ export async function ensureStrands(session, wanted, { provider = usualVault(ses
   const missing = missingShapes.map((shape) => {
     if (!provider) throw new Problem('error.form.vault')
     let id = `records-${shape}`
-    for (let n = 2; strandOf(session, id); n++) id = `records-${shape}-${n}`
+    for (let suffix = 2; strandOf(session, id); suffix++) id = `records-${shape}-${suffix}`
     return { id, provider, visibility: /** @type {const} */ ('granted'), class: [shapes[shape].class] }
   })
-  const made = missing.length > 0 ? await addStrands(session, missing, invitation) : []
-  return [...found.filter((strand) => strand !== undefined), ...made]
+  const created = missing.length > 0 ? await addStrands(session, missing, invitation) : []
+  return [...found.filter((strand) => strand !== undefined), ...created]
 }
 
 /** The files in a folder of a strand. @param {Session} session @param {Strand} strand @param {string} folder without a slash */
@@ -155,9 +155,9 @@ export async function eachFile(files, task, { signal, onProgress } = {}) {
     try {
       while (next < files.length && !failed) {
         signal?.throwIfAborted()
-        const at = next
+        const index = next
         next++
-        results[at] = await task(files[at])
+        results[index] = await task(files[index])
         done++
         onProgress?.(done, files.length)
       }
@@ -167,7 +167,7 @@ export async function eachFile(files, task, { signal, onProgress } = {}) {
     }
   }
 
-  const workers = Array.from({ length: readsAtOnce }, work)
+  const workers = Array.from({ length: concurrency }, work)
   const outcomes = await Promise.allSettled(workers)
   const failure = outcomes.find((outcome) => outcome.status === 'rejected')
   if (failure) throw failure.reason
@@ -228,15 +228,15 @@ export async function changeFile(session, file, edit) {
       const changedMeanwhile = /** @type {any} */ (error).reason === 'precondition'
       const deletedMeanwhile = old !== undefined && isAbsent(error)
       if (!changedMeanwhile && !deletedMeanwhile) throw error
-      if (attempt === attempts) throw new Problem('error.folder.changed', {}, { cause: error })
+      if (attempt === maxAttempts) throw new Problem('error.folder.changed', {}, { cause: error })
     }
   }
 }
 
-/** Returns the records without one of them. Others with the same id stay, since ids need not be unique. @param {Entry[]} records @param {Entry} gone */
-export function without(records, gone) {
-  const at = records.findIndex((record) => record.id === gone.id && JSON.stringify(record) === JSON.stringify(gone))
-  return records.filter((_, i) => i !== at)
+/** Returns the records without one of them. Others with the same id stay, since ids need not be unique. @param {Entry[]} records @param {Entry} unwanted */
+export function without(records, unwanted) {
+  const index = records.findIndex((record) => record.id === unwanted.id && JSON.stringify(record) === JSON.stringify(unwanted))
+  return records.filter((_, i) => i !== index)
 }
 
 /** Deletes a file with all its lines. It can be repeated. @param {Session} session @param {Location} file */

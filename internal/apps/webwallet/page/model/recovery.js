@@ -31,8 +31,8 @@ async function requireRegistry(host, country) {
  * @param {string} country
  */
 export async function createPassport(host, country) {
-  const [list] = await Promise.all([host.words(), requireRegistry(host, country)])
-  const { key, words } = await newRecoveryKey(list)
+  const [wordList] = await Promise.all([host.words(), requireRegistry(host, country)])
+  const { key, words } = await newRecoveryKey(wordList)
 
   const when = { iat: host.registry(country).now() }
   const operation = await create(key, country, { kind: 'passport', rotation: [key.multikey], keys: [], strands: [] }, [], when)
@@ -88,29 +88,29 @@ export function baseFor(passport, key, undo) {
  * @param {boolean} [choice.alone] removes all other devices
  */
 export async function listDevice(host, key, device, { seen, undo, alone }) {
-  const own = { rotation: device.rotation.multikey, auth: device.auth.multikey }
-  const after = await commit(host, device.id, async (passport, when) => {
+  const deviceKeys = { rotation: device.rotation.multikey, auth: device.auth.multikey }
+  const updated = await commit(host, device.id, async (passport, when) => {
     // The sheet's signature would make readers accept the keys that the lost change has removed.
     if (!alone && passport.seq > 0 && (await awaitsRepair(host, device.id))) throw new Problem('error.repair.first')
 
     const nothingToUndo = !undo || passport.changes[undo.seq].undone
-    const isListed = passport.record.rotation.includes(own.rotation)
+    const isListed = passport.record.rotation.includes(deviceKeys.rotation)
     if (nothingToUndo && isListed && passport.status === 'active' && !passport.to) return undefined
 
     // The passport may have changed since it was reviewed.
     const open = undoableNow(host, passport, key)
-    if (undo && !open.some((c) => c.name === undo.name)) throw new Problem('error.sheet.changed')
+    if (undo && !open.some((change) => change.name === undo.name)) throw new Problem('error.sheet.changed')
     if (!undo && open.length > 0 && passport.head !== seen) throw new Problem('error.sheet.changed')
 
     const draft = new Draft(baseFor(passport, key, undo), device.decoys)
     const taken = passport.changes.flatMap((change) => change.record.keys.map(({ id }) => id))
     const grant = grantKeyOf(device, draft.record).multikey
-    draft.addDevice({ ...own, grant }, { after: alone ? key.multikey : undefined, taken })
+    draft.addDevice({ ...deviceKeys, grant }, { after: alone ? key.multikey : undefined, taken })
     if (draft.record.strands.length === 0) await draft.pad()
 
     if (undo) return recover(key, passport, undo.name, draft.record, [], when)
     return update(key, passport, draft.record, [], when)
   })
-  const signed = after.changes.findLast((change) => change.signer === key.multikey)
+  const signed = updated.changes.findLast((change) => change.signer === key.multikey)
   new Store(device.id).set('seen', signed?.seq) // she has just gone through the history
 }

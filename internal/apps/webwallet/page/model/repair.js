@@ -18,8 +18,8 @@ function firstUnwanted(session, { kept, from, resumed }) {
   if (!kept || resumed) return undefined
   const { passport, device, news } = session
   const windowStart = session.now() - passport.recoveryWindowSeconds
-  const open = undoable(passport, device.rotation.multikey, windowStart * 1000)
-  return open.find((change) => (change.seq < from ? kept.undone.includes(change.seq) : news.includes(change)))
+  const candidates = undoable(passport, device.rotation.multikey, windowStart * 1000)
+  return candidates.find((change) => (change.seq < from ? kept.undone.includes(change.seq) : news.includes(change)))
 }
 
 /**
@@ -29,26 +29,26 @@ function firstUnwanted(session, { kept, from, resumed }) {
  */
 export function canRepair(session, loss) {
   const { record, status, to } = session.passport
-  const own = session.device.rotation.multikey
-  const mayUpdate = record.rotation.includes(own) && status === 'active' && !to
-  return loss.wanted.rotation.includes(own) && (mayUpdate || firstUnwanted(session, loss) !== undefined)
+  const deviceKey = session.device.rotation.multikey
+  const mayUpdate = record.rotation.includes(deviceKey) && status === 'active' && !to
+  return loss.wanted.rotation.includes(deviceKey) && (mayUpdate || firstUnwanted(session, loss) !== undefined)
 }
 
 /**
  * Signs the lost changes, and waits until the host's resolver has taken them.
  * @param {Session} session
- * @param {string} shown the head of the history that she has looked at
+ * @param {string} reviewedHead the head of the history that she has looked at
  */
-export async function repair(session, shown) {
-  const present = session.passport.record.strands.map((s) => s['...'])
-  const disclosures = session.strands.filter((d) => !present.includes(d.digest))
+export async function repair(session, reviewedHead) {
+  const present = session.passport.record.strands.map((entry) => entry['...'])
+  const disclosures = session.strands.filter((disclosure) => !present.includes(disclosure.digest))
 
   /** @type {Parameters<Session['operate']>[0]} */
   async function sign(passport, when) {
     const { loss, host } = session
     const key = session.device.rotation
     if (!loss) return undefined
-    if (passport.head !== shown) throw new Problem('error.repair.changed')
+    if (passport.head !== reviewedHead) throw new Problem('error.repair.changed')
 
     const undo = firstUnwanted(session, loss)
     const restoring = undo
@@ -65,8 +65,8 @@ export async function repair(session, shown) {
   }
   await session.operate(sign, { repairs: true })
 
-  const listed = disclosures.map((d) => d.strand).filter((strand) => strand.visibility === 'public')
-  if (listed.length > 0 && session.state === 'active') await acceptAgain(session, listed)
+  const publicStrands = disclosures.map((disclosure) => disclosure.strand).filter((strand) => strand.visibility === 'public')
+  if (publicStrands.length > 0 && session.state === 'active') await acceptAgain(session, publicStrands)
 }
 
 /** Asks the vaults to accept public strands again, since their acceptances were lost too. It retries, because a gate caches its refusal of the passport for up to 20 seconds. @param {Session} session

@@ -10,7 +10,7 @@ import { eachFile } from './records.js'
  * @property {RecordFile[]} [repeats] other files with the same record
  */
 
-const monthsAtOnce = 4
+const monthsPerBatch = 4
 
 /** The date of a record, or its time. @param {string} shape @param {Entry} record @returns {string} */
 export function timeOf(shape, record) {
@@ -26,15 +26,15 @@ function newestFirst(a, b) {
 }
 
 /** @type {Record<string, (record: Entry) => unknown[]>} */
-const searched = {
-  purchase: (r) => [r.name, r.seller, r.price, r.orderNumber],
-  transaction: (r) => [r.creditorName, r.debtorName, r.remittanceInformationUnstructured, r.transactionAmount.amount],
-  listening: (r) => [r.name, r.byArtist, r.inAlbum],
-  viewing: (r) => [r.name],
+const searchedFields = {
+  purchase: (record) => [record.name, record.seller, record.price, record.orderNumber],
+  transaction: (record) => [record.creditorName, record.debtorName, record.remittanceInformationUnstructured, record.transactionAmount.amount],
+  listening: (record) => [record.name, record.byArtist, record.inAlbum],
+  viewing: (record) => [record.name],
 }
 
 /** Removes case and accents, and turns a decimal comma into a point. @param {string} text */
-function fold(text) {
+function normalise(text) {
   const isASCII = !/[^ -~]/.test(text)
   if (!isASCII) text = text.normalize('NFKD').replace(/\p{M}/gu, '').replace(/ß/giu, 'ss').replaceAll('’', "'")
   return text.toLowerCase().replace(/(?<=\d),(?=\d)/g, '.')
@@ -42,16 +42,16 @@ function fold(text) {
 
 /** Returns a predicate for the records that contain every word of a query. @param {string} shape @param {string} query */
 export function matcher(shape, query) {
-  const words = fold(query).split(/\s+/).filter(Boolean)
+  const words = normalise(query).split(/\s+/).filter(Boolean)
   return (/** @type {Entry} */ record) => {
     if (words.length === 0) return true
-    const text = fold(searched[shape](record).join(' '))
+    const text = normalise(searchedFields[shape](record).join(' '))
     return words.every((word) => text.includes(word))
   }
 }
 
 /** Shows a record once if a company has repeated its append. @template {Found} F @param {F[]} found */
-function foldRepeats(found) {
+function mergeRepeats(found) {
   /** @type {Map<string, RecordFile[]>} */
   const seen = new Map()
   return found.filter((item) => {
@@ -99,12 +99,12 @@ export class Search {
    * @param {number} count @param {{ signal?: AbortSignal, onMonth?: (month: string) => void }} [options] */
   async reach(count, { signal, onMonth } = {}) {
     while (this.found.length < count && !this.complete) {
-      const files = this.#months.slice(0, monthsAtOnce).flat()
+      const files = this.#months.slice(0, monthsPerBatch).flat()
       onMonth?.(files[0].month)
       const results = await eachFile(files, (file) => this.#searchFile(file), { signal })
-      this.#months.splice(0, monthsAtOnce)
+      this.#months.splice(0, monthsPerBatch)
 
-      const found = foldRepeats(results.flatMap((result) => result.found))
+      const found = mergeRepeats(results.flatMap((result) => result.found))
       found.sort(newestFirst)
       this.found = this.found.concat(found)
       for (const { bad } of results) this.bad += bad

@@ -50,8 +50,8 @@ export class Session {
   retrying
 
   #askComplete
-  #shown = new Set() // the digests of the private strands that the registry has listed
-  #complete = false // the holder has confirmed that this list is complete
+  #listedDigests = new Set() // the digests of the private strands that the registry has listed
+  #confirmedComplete = false // the holder has confirmed that this list is complete
   #events = new EventTarget()
   #closed = new AbortController()
 
@@ -110,8 +110,8 @@ export class Session {
   /** Whether the recovery sheet was removed so recently that it can still undo that. */
   get sheetTaken() {
     if (this.hasSheet) return false
-    const own = this.device.rotation.multikey
-    return this.passport.changes.some((c) => !c.undone && displacesSheet(c, own) && this.#canBeUndone(c))
+    const deviceKey = this.device.rotation.multikey
+    return this.passport.changes.some((change) => !change.undone && displacesSheet(change, deviceKey) && this.#canBeUndone(change))
   }
 
   /** @param {Change} change */
@@ -121,8 +121,8 @@ export class Session {
 
   /** The disclosures of the current strands, sorted by id. */
   get strands() {
-    const digests = new Set(this.record.strands.map((s) => s['...']))
-    return this.known.filter((d) => digests.has(d.digest)).sort((a, b) => a.strand.id.localeCompare(b.strand.id))
+    const digests = new Set(this.record.strands.map((entry) => entry['...']))
+    return this.known.filter((disclosure) => digests.has(disclosure.digest)).sort((a, b) => a.strand.id.localeCompare(b.strand.id))
   }
 
   /** The state of the passport, as this device sees it. */
@@ -145,26 +145,26 @@ export class Session {
   get news() {
     const seen = this.store.get('seen') ?? Infinity
     const made = [...(this.store.get('made') ?? []), ...(this.store.get('hers') ?? [])]
-    return this.passport.changes.filter((c) => c.seq > seen && !c.undone && !made.includes(c.name))
+    return this.passport.changes.filter((change) => change.seq > seen && !change.undone && !made.includes(change.name))
   }
 
   /** @param {Change} last the newest change that she has looked at */
   acceptNews(last) {
-    const accepted = this.news.filter((c) => c.seq <= last.seq).map((c) => c.name)
+    const accepted = this.news.filter((change) => change.seq <= last.seq).map((change) => change.name)
     this.store.append('hers', accepted, maxStoredChanges)
     this.store.set('seen', last.seq)
   }
 
   /** Initialises `news` in a new browser, with the changes that can still be undone and that another key has signed or that remove the sheet. */
-  #beginNews() {
+  #initNews() {
     const { changes, seq } = this.passport
-    const own = this.device.rotation.multikey
-    const since = changes.findIndex((c) => c.record.rotation.includes(own))
+    const deviceKey = this.device.rotation.multikey
+    const since = changes.findIndex((change) => change.record.rotation.includes(deviceKey))
     if (since < 0) return
 
-    const isOwn = (/** @type {Change} */ c) => c.signer === own && !displacesSheet(c, own)
-    const foreign = changes.find((c) => c.seq > since && !isOwn(c) && this.#canBeUndone(c))
-    const ownNames = changes.filter(isOwn).map((c) => c.name)
+    const isOwn = (/** @type {Change} */ change) => change.signer === deviceKey && !displacesSheet(change, deviceKey)
+    const foreign = changes.find((change) => change.seq > since && !isOwn(change) && this.#canBeUndone(change))
+    const ownNames = changes.filter(isOwn).map((change) => change.name)
     this.store.append('made', ownNames)
     this.store.set('seen', foreign ? foreign.seq - 1 : seq)
   }
@@ -172,38 +172,38 @@ export class Session {
   /** Reads the passport and its strands again. */
   async refresh() {
     try {
-      await this.#take(await readPassport(this.host, this.id))
+      await this.#adopt(await readPassport(this.host, this.id))
     } catch (error) {
       if (!isOutage(error) && !refused(error, 'suspended')) throw error
-      await this.#standIn(error)
+      await this.#goOffline(error)
     }
   }
 
   /** Adopts a passport that was just read, and checks it for lost changes. @param {Passport} passport */
-  async #take(passport) {
+  async #adopt(passport) {
     // A change may have overtaken a slow read. Only a read that begins after it can show that it is lost.
-    const kept = this.store.get('passport') ?? this.passport
-    if (lacks(passport, kept)) passport = await readPassport(this.host, this.id)
+    const stored = this.store.get('passport') ?? this.passport
+    if (lacks(passport, stored)) passport = await readPassport(this.host, this.id)
 
-    const loss = lossOf(passport, kept, this.device.rotation.multikey)
-    if (lacks(passport, kept)) this.#rewindNews(passport, kept)
-    if (loss) await this.#takeLoss(passport, loss)
-    else await this.#takeWhole(passport)
+    const loss = lossOf(passport, stored, this.device.rotation.multikey)
+    if (lacks(passport, stored)) this.#rewindNews(passport, stored)
+    if (loss) await this.#adoptWithLoss(passport, loss)
+    else await this.#adoptIntact(passport)
   }
 
   /** Marks as unseen the changes that have reused the sequence numbers of lost ones. @param {Passport} passport
-   * @param {Passport} kept
+   * @param {Passport} stored
    */
-  #rewindNews(passport, kept) {
-    const common = firstUnseen(passport, kept, this.device.rotation.multikey) - 1
+  #rewindNews(passport, stored) {
+    const common = firstUnseen(passport, stored, this.device.rotation.multikey) - 1
     this.store.set('seen', Math.min(this.store.get('seen') ?? common, common))
   }
 
   /** Enters the state "lost". The stored passport is not overwritten, since it may be the only copy of the lost changes. @param {Passport} passport
    * @param {import('./loss.js').Loss} loss
    */
-  async #takeLoss(passport, loss) {
-    await this.#learn(passport)
+  async #adoptWithLoss(passport, loss) {
+    await this.#collectFromHistory(passport)
     const changed = !this.loss || this.offline || passport.head !== this.passport.head ||
       passport.refused !== this.passport.refused
 
@@ -211,30 +211,30 @@ export class Session {
     this.loss = loss
     this.offline = false
     this.strandsListed = false
-    if (this.store.get('seen') === undefined) this.#beginNews()
+    if (this.store.get('seen') === undefined) this.#initNews()
     if (changed) this.#events.dispatchEvent(new Event('change'))
   }
 
   /** Accepts the passport as the registry has it, without the lost changes. */
   giveUpLoss() {
-    return this.#takeWhole(this.passport)
+    return this.#adoptIntact(this.passport)
   }
 
   /** Collects the strands and the grant keys of a history. @param {Passport} passport
    */
-  async #learn(passport) {
-    let shown
+  async #collectFromHistory(passport) {
+    let privateStrands
     if (!this.strandsListed || passport.head !== this.passport?.head) {
       const registry = this.host.registry(passport.country)
       const options = /** @type {const} */ ({ consistency: 'linearizable', signal: AbortSignal.timeout(watchInterval) })
-      shown = await registry.privateStrands(this.id, passport.country, this.device.rotation, options)
+      privateStrands = await registry.privateStrands(this.id, passport.country, this.device.rotation, options)
         .catch(() => undefined) // only those of her other devices are missing then, until the next look
-      this.strandsListed = shown !== undefined
-      this.#shown = new Set(shown?.map((d) => d.digest))
+      this.strandsListed = privateStrands !== undefined
+      this.#listedDigests = new Set(privateStrands?.map((disclosure) => disclosure.digest))
     }
     const records = passport.changes.map((change) => /** @type {Passport['record']} */ (change.record))
-    const signed = new Set(records.flatMap((record) => record.strands.map((s) => s['...'])))
-    await this.#keep([...passport.disclosures, ...(shown ?? [])].filter((d) => signed.has(d.digest)))
+    const signed = new Set(records.flatMap((record) => record.strands.map((entry) => entry['...'])))
+    await this.#storeDisclosures([...passport.disclosures, ...(privateStrands ?? [])].filter((disclosure) => signed.has(disclosure.digest)))
 
     const keys = records.flatMap((record) => record.keys).filter(isGrantKey)
     const storedKeys = this.store.get('passport')?.grantKeys ?? [] // a restore may have lost some
@@ -242,16 +242,16 @@ export class Session {
   }
 
   /** @param {Passport} passport */
-  async #takeWhole(passport) {
+  async #adoptIntact(passport) {
     const wasListed = this.strandsListed
-    await this.#learn(passport)
+    await this.#collectFromHistory(passport)
     const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed ||
       wasListed !== this.strandsListed || this.loss !== undefined
 
     this.passport = passport
     this.loss = undefined
     this.offline = false
-    if (this.store.get('seen') === undefined) this.#beginNews()
+    if (this.store.get('seen') === undefined) this.#initNews()
     this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys,
       names: passport.changes.slice(-maxStoredChanges).map((change) => change.name), hadNews: this.news.length > 0 })
     if (changed) this.#events.dispatchEvent(new Event('change'))
@@ -261,7 +261,7 @@ export class Session {
    * Adds to the disclosures that this browser keeps, because a registry may withhold them.
    * @param {Disclosure[]} more
    */
-  async #keep(more) {
+  async #storeDisclosures(more) {
     const texts = new Set(this.store.get('strands'))
     for (const { text } of [...this.known, ...more]) texts.add(text)
     this.store.set('strands', [...texts])
@@ -269,18 +269,18 @@ export class Session {
   }
 
   /** Falls back to the last known passport, or to the host's if that is newer. @param {unknown} cause is thrown if there is neither */
-  async #standIn(cause) {
-    const kept = /** @type {any} */ (this.passport ?? this.store.get('passport'))
+  async #goOffline(cause) {
+    const stored = /** @type {any} */ (this.passport ?? this.store.get('passport'))
     const { proved } = await askHost(this.host, this.id)
-    if (proved?.record && proved.seq > (kept?.seq ?? -1)) {
+    if (proved?.record && proved.seq > (stored?.seq ?? -1)) {
       const country = proved.proof?.origin.split('/')[1]
-      this.passport = { undone: [], disclosures: [], recoveryWindowSeconds: 0, ...kept, ...proved, country, changes: [] }
-    } else if (kept) this.passport = kept
+      this.passport = { undone: [], disclosures: [], recoveryWindowSeconds: 0, ...stored, ...proved, country, changes: [] }
+    } else if (stored) this.passport = stored
     else throw cause
 
-    const storedKeys = kept?.grantKeys ?? []
+    const storedKeys = stored?.grantKeys ?? []
     this.grantKeys = uniqueKeys([...this.grantKeys, ...storedKeys, ...this.record.keys.filter(isGrantKey)])
-    await this.#keep([])
+    await this.#storeDisclosures([])
 
     const changed = !this.offline
     this.offline = true
@@ -288,33 +288,33 @@ export class Session {
   }
 
   /**
-   * @param {() => unknown} changed is called when the passport has changed, or the registry has gone or come back
+   * @param {() => unknown} listener is called when the passport has changed, or the registry has gone or come back
    * @param {AbortSignal} signal removes the listener
    */
-  onChange(changed, signal) {
-    this.#events.addEventListener('change', changed, { signal })
+  onChange(listener, signal) {
+    this.#events.addEventListener('change', listener, { signal })
   }
 
   /**
    * Looks for changes until the session is closed.
-   * @param {() => unknown} changed as for onChange
+   * @param {() => unknown} listener as for onChange
    */
-  watch(changed) {
-    this.onChange(changed, this.#closed.signal)
-    const look = async () => {
+  watch(listener) {
+    this.onChange(listener, this.#closed.signal)
+    const poll = async () => {
       const signal = AbortSignal.timeout(watchInterval)
       const registry = this.host.registry(this.passport.country)
-      const shown = await registry.record(this.id, { signal }).catch(() => undefined)
-      const hasMoved = shown?.status === 'moved'
-      const same = shown?.head === this.passport.head && hasMoved === this.passport.closed
+      const latest = await registry.record(this.id, { signal }).catch(() => undefined)
+      const hasMoved = latest?.status === 'moved'
+      const same = latest?.head === this.passport.head && hasMoved === this.passport.closed
       const lacksStrands = !this.strandsListed && this.state !== 'removed'
       if (!same || this.offline || lacksStrands) await this.refresh().catch(() => {})
     }
-    const timer = setInterval(look, watchInterval)
+    const timer = setInterval(poll, watchInterval)
     const { signal } = this.#closed
     signal.addEventListener('abort', () => clearInterval(timer))
-    addEventListener('focus', look, { signal })
-    addEventListener('online', look, { signal })
+    addEventListener('focus', poll, { signal })
+    addEventListener('online', poll, { signal })
   }
 
   close() {
@@ -327,7 +327,7 @@ export class Session {
    * @returns {Signer}
    */
   #signer(key, use) {
-    const listed = this.record.keys.find((k) => k.key === key.multikey && k.use.includes(use) && k.retired === undefined)
+    const listed = this.record.keys.find((entry) => entry.key === key.multikey && entry.use.includes(use) && entry.retired === undefined)
     if (!listed) throw new Problem('error.removed')
     return { id: this.id, keyId: listed.id, key }
   }
@@ -337,30 +337,30 @@ export class Session {
     return this.#signer(this.device.auth, 'auth')
   }
 
-  /** Prompts for the passkey, and returns the signer for grants and sign-ins. Do not store it. @param {Device} [asked] what the passkey has given for this same action, so that it is not asked again */
-  async grantSigner(asked) {
+  /** Prompts for the passkey, and returns the signer for grants and sign-ins. Do not store it. @param {Device} [unlocked] what the passkey has given for this same action, so that it is not asked again */
+  async grantSigner(unlocked) {
     if (this.loss) throw new Problem('error.lost')
-    const device = asked ?? (await this.askPasskey())
+    const device = unlocked ?? (await this.askPasskey())
     return this.#signer(grantKeyOf(device, this.record), 'grant')
   }
 
   /** Prompts for the passkey that opened this session. */
   async askPasskey() {
-    const again = await usePasskey(this.device)
-    if (again.grant.multikey !== this.device.grant) throw new Problem('error.passkey.unlisted')
-    return again
+    const device = await usePasskey(this.device)
+    if (device.grant.multikey !== this.device.grant) throw new Problem('error.passkey.unlisted')
+    return device
   }
 
   /** Applies `edit` to the record, signs the result as one operation, and waits until it is proved. `edit` may run more than once, each time on the newest record. If it changes nothing, nothing is signed. @param {(draft: Draft) => unknown} edit
    */
   change(edit) {
     return this.operate(async (passport, when) => {
-      const draft = new Draft(passport.record, this.device.decoys, (digests) => this.#spare(digests))
+      const draft = new Draft(passport.record, this.device.decoys, (digests) => this.#findSpareDecoy(digests))
       await edit(draft)
       if (JSON.stringify(draft.record) === JSON.stringify(passport.record)) return undefined
       if (this.state !== 'active') throw new Problem(`error.${this.state}`)
 
-      await this.#keep(draft.disclosures)
+      await this.#storeDisclosures(draft.disclosures)
       return update(this.device.rotation, passport, draft.record, draft.disclosures, when)
     })
   }
@@ -370,25 +370,25 @@ export class Session {
    */
   async operate(sign, { repairs = false } = {}) {
     const after = await commit(this.host, this.id, async (passport, when) => {
-      await this.#take(passport)
+      await this.#adopt(passport)
       if (this.state === 'removed') throw new Problem('error.removed')
       if (this.loss && !repairs) throw new Problem('error.lost')
       return sign(this.passport, when)
     })
-    await this.#take(after)
+    await this.#adopt(after)
   }
 
   /** Finds a decoy digest that another device has made, and that a new strand can replace (FORMAT.md, "Decoys"). @param {string[]} digests
    */
-  async #spare(digests) {
-    const unknown = digests.filter((digest) => !this.known.some((d) => d.digest === digest))
+  async #findSpareDecoy(digests) {
+    const unknown = digests.filter((digest) => !this.known.some((disclosure) => disclosure.digest === digest))
     const decoy = likelyDecoy(this.passport, unknown)
     if (!decoy || !this.strandsListed) return undefined
 
     // If the registry withholds strands, the supposed decoy may be one of them.
-    if (this.strands.some((d) => !this.#shown.has(d.digest))) return undefined
-    if (!this.#complete) this.#complete = await this.#askComplete(this.strands)
-    return this.#complete ? decoy : undefined
+    if (this.strands.some((disclosure) => !this.#listedDigests.has(disclosure.digest))) return undefined
+    if (!this.#confirmedComplete) this.#confirmedComplete = await this.#askComplete(this.strands)
+    return this.#confirmedComplete ? decoy : undefined
   }
 
   /**

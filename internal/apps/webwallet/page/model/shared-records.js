@@ -45,11 +45,11 @@ async function shapedFiles(session, strand, shape) {
  * @param {Session} session @param {GrantRequest} request
  */
 export async function holdings(session, request) {
-  const { shapes: asked = [], class: classes } = request.permission
-  const known = asked.filter((shape) => classes.includes(shapes[shape]?.class))
+  const { shapes: requested = [], class: classes } = request.permission
+  const known = requested.filter((shape) => classes.includes(shapes[shape]?.class))
   /** @type {unknown[]} */
   const errors = []
-  const fit = fitting(session, request)
+  const covered = fitting(session, request)
 
   // For each shape, the strand that its new records go to.
   const lookups = await Promise.all(known.map(async (shape) => {
@@ -62,13 +62,13 @@ export async function holdings(session, request) {
   }))
   const homes = lookups.flatMap(({ strand }) => strand ?? [])
   const homeless = lookups.filter(({ strand, failed }) => !strand && !failed).map(({ shape }) => shape)
-  const allCovered = homes.every((home) => fit.some((strand) => samePlace(strand, home)))
+  const allCovered = homes.every((home) => covered.some((strand) => samePlace(strand, home)))
   if (!allCovered) errors.push(new Problem('error.request.otherKinds'))
 
   /** @param {Strand} strand */
   async function listShareable(strand) {
     try {
-      const lists = await Promise.all(asked.map((shape) => shapedFiles(session, strand, shape)))
+      const lists = await Promise.all(requested.map((shape) => shapedFiles(session, strand, shape)))
       const files = lists.flat()
       if (files.length === 0 && !homes.some((home) => samePlace(home, strand))) return undefined
       await demandShapes(session, strand.provider)
@@ -79,7 +79,7 @@ export async function holdings(session, request) {
     }
   }
 
-  const results = await Promise.all(fit.map(listShareable))
+  const results = await Promise.all(covered.map(listShareable))
   const shareable = results.filter((result) => result !== undefined)
   const files = shareable.flatMap((result) => result.files)
   files.sort((a, b) => (b.month ?? '').localeCompare(a.month ?? ''))

@@ -56,22 +56,22 @@ export async function savedSheet(file) {
  * As parseSheet, but it also finds the number and the 24 numbered words amid other text. That is how a sheet comes out of
  * a PDF, a mail or an editor of rich text.
  * @param {string | Uint8Array} source
- * @param {string[]} list
+ * @param {string[]} wordList
  * @returns {Sheet}
  */
-export function readSheet(source, list) {
+export function readSheet(source, wordList) {
   try {
-    return parseSheet(source, list, { mistyped: true })
+    return parseSheet(source, wordList, { mistyped: true })
   } catch (error) {
     if (!(error instanceof SheetError) || error.fault === 'version') throw error
-    const sheet = findSheetInText(source, list)
+    const sheet = findSheetInText(source, wordList)
     if (!sheet) throw error
     return sheet
   }
 }
 
-/** @param {string | Uint8Array} source @param {string[]} list @returns {Sheet | undefined} */
-function findSheetInText(source, list) {
+/** @param {string | Uint8Array} source @param {string[]} wordList @returns {Sheet | undefined} */
+function findSheetInText(source, wordList) {
   const decoded = typeof source === 'string' ? source : new TextDecoder().decode(source)
   const text = decoded.replaceAll('\0', '').toLowerCase()
   const id = /did:dcann:[a-z]{2}:[a-z0-9]{56}/.exec(text.replace(/\s/g, ''))?.[0]
@@ -80,7 +80,7 @@ function findSheetInText(source, list) {
   const words = Array(wordCount).fill('')
   for (const [, position, word] of text.matchAll(numberedWord)) {
     const index = Number(position) - 1
-    if (list.includes(word) && words[index] === '') words[index] = word
+    if (wordList.includes(word) && words[index] === '') words[index] = word
   }
   if (!id || words.includes('')) return undefined
   return { id, words }
@@ -90,11 +90,11 @@ function findSheetInText(source, list) {
  * @param {Sheet} sheet
  */
 export async function passportOf(host, sheet) {
-  const list = await host.words()
+  const wordList = await host.words()
   const open = async (/** @type {string} */ id) => {
     const passport = await readPassport(host, id)
     const rotationKeys = passport.changes.flatMap((change) => change.record.rotation)
-    const key = await sheetKey(sheet, rotationKeys, list)
+    const key = await sheetKey(sheet, rotationKeys, wordList)
     return { passport, key }
   }
   let failure = new Problem('error.sheet.identifier')
@@ -104,7 +104,7 @@ export async function passportOf(host, sheet) {
     if (error instanceof Problem && ['error.country', 'error.testOnly'].includes(error.key)) failure = error
     else if (!refused(error, 'not-found')) throw error
   }
-  const candidates = await existing(host, nearIdentifiers(sheet.id))
+  const candidates = await filterExisting(host, nearIdentifiers(sheet.id))
   for (const id of candidates) {
     try {
       return await open(id)
@@ -120,15 +120,15 @@ export async function passportOf(host, sheet) {
  * @param {Host} host
  * @param {string[]} ids
  */
-async function existing(host, ids) {
-  const asked = await Promise.allSettled(host.countries.map(async ({ code }) => {
-    const here = ids.filter((id) => id.split(':')[2] === code)
-    if (here.length === 0) return []
-    const lines = await host.registry(code).records(here, { signal: AbortSignal.timeout(timeoutMs) })
-    return here.filter((_, i) => knownStatuses.includes(lines[i]?.status)).slice(0, maxCandidates)
+async function filterExisting(host, ids) {
+  const answers = await Promise.allSettled(host.countries.map(async ({ code }) => {
+    const inCountry = ids.filter((id) => id.split(':')[2] === code)
+    if (inCountry.length === 0) return []
+    const lines = await host.registry(code).records(inCountry, { signal: AbortSignal.timeout(timeoutMs) })
+    return inCountry.filter((_, i) => knownStatuses.includes(lines[i]?.status)).slice(0, maxCandidates)
   }))
-  const found = asked.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
-  const failed = asked.find((answer) => answer.status === 'rejected')
+  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
+  const failed = answers.find((answer) => answer.status === 'rejected')
   if (found.length === 0 && failed) throw failed.reason
   return found
 }

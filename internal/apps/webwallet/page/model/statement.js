@@ -101,19 +101,19 @@ export async function statementOf(session, signal, progress) {
   if (grants.length === 0) return { lines: [], unreached }
 
   /** @type {Map<string, { provider: string, granted: boolean, accesses: Set<string> }>} a receipt sent twice counts once */
-  const seen = new Map(grants.map(({ name, content }) => [name, { provider: content.aud, granted: false, accesses: new Set() }]))
+  const usage = new Map(grants.map(({ name, content }) => [name, { provider: content.aud, granted: false, accesses: new Set() }]))
   const ledger = await Ledger.open(session, ({ name, content: { iss, grant, event } }) => {
-    const use = seen.get(grant)
+    const use = usage.get(grant)
     if (use?.provider !== iss) return
     if (isAccess(event)) use.accesses.add(name)
     if (event === 'granted') use.granted = true
   })
   await ledger.readTo(Infinity, signal, () => progress(ledger.entries.length))
 
-  const doubted = new Set([...ledger.faults, ...ledger.unreached].map(({ provider }) => provider))
+  const unreliable = new Set([...ledger.faults, ...ledger.unreached].map(({ provider }) => provider))
   const uses = grants.map(({ name, content, company, end }) => ({
-    name, content, company, end: end?.iat, accesses: seen.get(name)?.accesses.size ?? 0,
-    complete: Boolean(seen.get(name)?.granted) && !doubted.has(content.aud),
+    name, content, company, end: end?.iat, accesses: usage.get(name)?.accesses.size ?? 0,
+    complete: Boolean(usage.get(name)?.granted) && !unreliable.has(content.aud),
   }))
   return { lines: linesOf(uses, session.now()), unreached }
 }

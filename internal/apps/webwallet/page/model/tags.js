@@ -8,19 +8,19 @@ import { editStrand } from './vaults.js'
 /** @import { Session } from './session.js' */
 /** @import { Rule } from './tag-rules.js' */
 
-const mostTags = 16 // of one strand
+const maxTags = 16 // of one strand
 
 /** The strands that have a tag. @param {Session} session @param {string} tag */
-export const taggedWith = (session, tag) => session.strands.map((d) => d.strand).filter((strand) => strand.tags?.includes(tag))
+export const taggedWith = (session, tag) => session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.tags?.includes(tag))
 
 /** What the rules suggest from this month and the eleven before, without the tags that she has.
  * @param {Session} session @param {Parameters<typeof eachFile>[2]} options */
 export async function suggestTags(session, options) {
-  const now = new Date(session.now() * 1000).toISOString().slice(0, 7)
-  const open = rules.filter((rule) => taggedWith(session, rule.tag).length === 0)
-  const shapes = new Set(open.map((rule) => rule.shape))
+  const thisMonth = new Date(session.now() * 1000).toISOString().slice(0, 7)
+  const unusedRules = rules.filter((rule) => taggedWith(session, rule.tag).length === 0)
+  const shapes = new Set(unusedRules.map((rule) => rule.shape))
   const lists = await Promise.all([...shapes].map((shape) => listFiles(session, shape)))
-  const files = lists.flat().filter(({ month }) => month >= yearUpTo(now) && month <= now)
+  const files = lists.flat().filter(({ month }) => month >= yearUpTo(thisMonth) && month <= thisMonth)
 
   const counts = new Map()
   const dropRepeats = withoutRepeats()
@@ -31,14 +31,14 @@ export async function suggestTags(session, options) {
     countMatches(counts, file.shape, dropRepeats(file, records))
   }
   await eachFile(files, countFile, options)
-  return suggestions(counts).filter(({ rule }) => open.includes(rule))
+  return suggestions(counts).filter(({ rule }) => unusedRules.includes(rule))
 }
 
 /** Adds the tag of a rule to the strand of its shape. @param {Session} session @param {Rule} rule */
 export async function confirmTag(session, { tag, shape }) {
   const strand = await ensureStrand(session, shape)
   const tags = [...new Set([...(strand.tags ?? []), tag])]
-  if (tags.length > mostTags) throw new Problem('error.tags.full', { count: mostTags })
+  if (tags.length > maxTags) throw new Problem('error.tags.full', { count: maxTags })
   await editStrand(session, strand, { tags })
 }
 

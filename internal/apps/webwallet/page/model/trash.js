@@ -14,7 +14,7 @@ import { filesOf, keepsNoDeleted, lastSigned, placesBefore, revokeGrantsOf, same
  */
 
 /** The places that a strand has moved from. @param {Session} session @param {Strand} strand */
-async function placesLeft(session, strand) {
+async function formerPlaces(session, strand) {
   const { earlier } = placesBefore(session, strand)
   const moved = await arrivals(session, strand.provider)
   const origins = moved.filter(({ path }) => path === strand.path).map(({ from }) => from)
@@ -24,8 +24,8 @@ async function placesLeft(session, strand) {
 /** Lists what can be restored, newest first. `final` names the vaults that keep no deleted files. `unreached` and `former` are as in atEachVault. @param {Session} session
  */
 export async function listGone(session) {
-  const strands = session.strands.map((d) => d.strand)
-  const left = (await Promise.all(strands.map((strand) => placesLeft(session, strand)))).flat()
+  const strands = session.strands.map((entry) => entry.strand)
+  const formerLocations = (await Promise.all(strands.map((strand) => formerPlaces(session, strand)))).flat()
 
   /** @type {string[]} */
   const final = []
@@ -34,15 +34,15 @@ export async function listGone(session) {
     const [deleted, places, vault] = await Promise.all([gate.deleted(), gate.places(), nameOf(session, provider)])
     if (keepsNoDeleted(gate) && strands.some((strand) => strand.provider === provider)) final.push(vault)
 
-    const inForce = (/** @type {string} */ path) => strands.some((strand) => samePlace(strand, { provider, path }))
-    const wasLeft = (/** @type {string} */ path) => left.some((end) => samePlace(end, { provider, path }))
-    const restorable = deleted.filter((d) => {
-      if (inForce(d.path)) return true
-      if (d.name) return wasLeft(d.path)
-      return !strandOf(session, d.place)
+    const isCurrent = (/** @type {string} */ path) => strands.some((strand) => samePlace(strand, { provider, path }))
+    const isFormer = (/** @type {string} */ path) => formerLocations.some((end) => samePlace(end, { provider, path }))
+    const restorable = deleted.filter((entry) => {
+      if (isCurrent(entry.path)) return true
+      if (entry.name) return isFormer(entry.path)
+      return !strandOf(session, entry.place)
     })
     const removedFromPassport = places
-      .filter(({ id, path, disclosure }) => disclosure && !inForce(path) && !strandOf(session, id))
+      .filter(({ id, path, disclosure }) => disclosure && !isCurrent(path) && !strandOf(session, id))
       .map(({ id, path }) => ({ place: id, path }))
 
     const items = [...restorable, ...removedFromPassport].reverse()
@@ -57,7 +57,7 @@ export async function listGone(session) {
  */
 export async function bringBack(session, gone) {
   const present = strandOf(session, gone.place)
-  if (gone.name && present && !samePlace(present, gone)) return fetchLeft(session, present, /** @type {Gone & Deleted} */ (gone))
+  if (gone.name && present && !samePlace(present, gone)) return restoreFromFormerPlace(session, present, /** @type {Gone & Deleted} */ (gone))
 
   const gate = await gateOf(session, gone.provider)
   if (gone.id) await undelete(session, gone, gone.id)
@@ -81,14 +81,14 @@ async function undelete(session, gone, id) {
   try {
     await gate.undelete(id)
   } catch (error) {
-    const alreadyRestored = refusedAs(error, 'not-found') && (await isBack(session, gone))
+    const alreadyRestored = refusedAs(error, 'not-found') && (await isRestored(session, gone))
     if (!alreadyRestored) throw error
   }
   session.store.remove('undeleting')
 }
 
 /** Whether a deleted place or version exists again. @param {Session} session @param {Gone} gone */
-async function isBack(session, { provider, path, name, size, sha256 }) {
+async function isRestored(session, { provider, path, name, size, sha256 }) {
   if (!name) {
     const gate = await gateOf(session, provider)
     const places = await gate.places()
@@ -102,25 +102,25 @@ async function isBack(session, { provider, path, name, size, sha256 }) {
 /** Finds a file that was restored although the request seemed to fail. The trash now has the replaced version under the same name, so she must be warned before she tries again. @param {Session} session @param {Gone[]} listed @returns {Promise<Gone | undefined>}
  */
 export async function cameBack(session, listed) {
-  const noted = session.store.get('undeleting')
-  if (!noted) return undefined
+  const pending = session.store.get('undeleting')
+  if (!pending) return undefined
 
-  const versions = listed.filter((gone) => samePlace(gone, noted) && gone.name === noted.name)
-  const inForce = session.strands.some(({ strand }) => samePlace(strand, noted))
-  if (!inForce || versions.length === 0 || versions.some(({ id }) => id === noted.id)) return undefined
-  return (await isBack(session, noted)) ? noted : undefined
+  const versions = listed.filter((gone) => samePlace(gone, pending) && gone.name === pending.name)
+  const isCurrent = session.strands.some(({ strand }) => samePlace(strand, pending))
+  if (!isCurrent || versions.length === 0 || versions.some(({ id }) => id === pending.id)) return undefined
+  return (await isRestored(session, pending)) ? pending : undefined
 }
 
 /** Copies a deleted version from a place that the strand has left.
  * @param {Session} session @param {Strand} strand @param {Gone & Deleted} gone */
-async function fetchLeft(session, strand, gone) {
+async function restoreFromFormerPlace(session, strand, gone) {
   const { provider, path, name = '' } = gone
-  const [here, old] = await Promise.all([Place.open(session, strand), Place.open(session, { ...strand, provider, path })])
+  const [current, old] = await Promise.all([Place.open(session, strand), Place.open(session, { ...strand, provider, path })])
 
   /** @param {{ content: Blob, modified?: Date }} version */
   const store = ({ content, modified }) =>
-    here.store(name, content, { modified, isNew: !here.gate.gate.has('deleted') }).catch((error) => {
-      throw refusedAs(error, 'precondition') ? new Problem('error.deleted.present', { name, vault: here.vault }) : error
+    current.store(name, content, { modified, isNew: !current.gate.gate.has('deleted') }).catch((error) => {
+      throw refusedAs(error, 'precondition') ? new Problem('error.deleted.present', { name, vault: current.vault }) : error
     })
   if (old.keepsMoves) return store(await old.files.getDeleted(gone))
 
@@ -157,23 +157,23 @@ function lastStoredBy(versions, time) {
  * - moved: the strand may have moved since. That resets the timestamps, so a file without a version of that time gets its oldest
  * @param {Session} session
  * @param {Strand} strand
- * @param {number} at in ms
+ * @param {number} time in ms
  */
-export async function versionsAt(session, strand, at) {
+export async function versionsAt(session, strand, time) {
   const place = await Place.open(session, strand)
   const { files } = await place.files.list()
   const { gone, unreached } = await listGone(session)
-  const silent = unreached.find(({ provider }) => provider === strand.provider)
-  if (silent) throw silent.error
+  const failure = unreached.find(({ provider }) => provider === strand.provider)
+  if (failure) throw failure.error
 
-  const deleted = gone.filter((d) => d.name && d.place === strand.id).reverse()
+  const deleted = gone.filter((version) => version.name && version.place === strand.id).reverse()
   const live = new Map(files.map((file) => [file.name, Date.parse(file.stored ?? file.modified ?? '') || 0]))
-  const inUse = [...live.values()].some((stored) => stored <= at) ||
-    deleted.some((d) => samePlace(d, strand) && d.stored && storedAt(d) <= at)
-  const moved = !inUse && (await placesLeft(session, strand)).length > 0
+  const inUse = [...live.values()].some((stored) => stored <= time) ||
+    deleted.some((version) => samePlace(version, strand) && version.stored && storedAt(version) <= time)
+  const moved = !inUse && (await formerPlaces(session, strand)).length > 0
 
-  const deletedSince = deleted.filter((d) => Date.parse(d.deleted ?? '') > at)
-  const versionsByName = Map.groupBy(deletedSince, (d) => String(d.name))
+  const deletedSince = deleted.filter((version) => Date.parse(version.deleted ?? '') > time)
+  const versionsByName = Map.groupBy(deletedSince, (version) => String(version.name))
   const names = new Set([...live.keys(), ...versionsByName.keys()])
 
   const chosen = []
@@ -183,8 +183,8 @@ export async function versionsAt(session, strand, at) {
     const versions = versionsByName.get(name) ?? []
     versions.sort((a, b) => storedAt(a) - storedAt(b))
 
-    const candidate = lastStoredBy(versions, at)
-    if (stored <= at) {
+    const candidate = lastStoredBy(versions, time)
+    if (stored <= time) {
       // The current file is old enough, but a later version may have been the current one then.
       if (candidate && storedAt(candidate) > stored) chosen.push(candidate)
     } else if (candidate) {

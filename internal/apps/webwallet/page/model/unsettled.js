@@ -25,27 +25,27 @@ import { allGrants, depositAgain, grantsAt, link, longestWay, revoke } from './p
 export const keyOf = (request) => request.text.slice(-22)
 
 /** @param {Store} store @returns {Unsettled[]} */
-const notesIn = (store) => store.get('unsettled') ?? []
+const loadEntries = (store) => store.get('unsettled') ?? []
 
-/** Adds or replaces the entry of a grant. @param {Store} store @param {Unsettled} note */
-function saveEntry(store, note) {
-  const others = notesIn(store).filter((other) => other.name !== note.name)
-  store.set('unsettled', [...others, note])
+/** Adds or replaces the entry of a grant. @param {Store} store @param {Unsettled} entry */
+function saveEntry(store, entry) {
+  const others = loadEntries(store).filter((other) => other.name !== entry.name)
+  store.set('unsettled', [...others, entry])
 }
 
 /** @param {Store} store @param {string} name of the grant */
 function removeEntry(store, name) {
-  const others = notesIn(store).filter((other) => other.name !== name)
+  const others = loadEntries(store).filter((other) => other.name !== name)
   if (others.length > 0) store.set('unsettled', others)
   else store.remove('unsettled')
 }
 
 /** @param {Grant} grant @returns {Unsettled} */
-const noteOf = ({ name, content: { aud, grantee, iat, exp } }) => ({ name, provider: aud, company: grantee.id, iat, exp })
+const entryOf = ({ name, content: { aud, grantee, iat, exp } }) => ({ name, provider: aud, company: grantee.id, iat, exp })
 
 /** Records a grant that is about to be deposited. @param {Session} session @param {GrantRequest} request @param {Grant} grant */
 export const noteYes = ({ store }, request, grant) =>
-  saveEntry(store, { ...noteOf(grant), text: grant.text, request: keyOf(request) })
+  saveEntry(store, { ...entryOf(grant), text: grant.text, request: keyOf(request) })
 
 /** Removes the entry of a deposit that has succeeded, unless the grant is to be revoked. @param {Session} session @param {Grant} grant */
 export function confirmYes(session, { name }) {
@@ -54,47 +54,47 @@ export function confirmYes(session, { name }) {
 
 /** Records that a request was declined: the grants of earlier, unanswered approvals are to be revoked. Returns whether there are any. @param {Store} store of her passport, whose wallet may be locked @param {GrantRequest} request */
 export function noteNo(store, request) {
-  const tries = notesIn(store).filter((note) => note.request === keyOf(request))
-  for (const note of tries) saveEntry(store, { ...note, ending: true })
-  return tries.length > 0
+  const attempts = loadEntries(store).filter((entry) => entry.request === keyOf(request))
+  for (const entry of attempts) saveEntry(store, { ...entry, ending: true })
+  return attempts.length > 0
 }
 
 /** Whether the revocation of a grant is pending. @param {Session} session @param {string} name */
-export const isEnding = ({ store }, name) => notesIn(store).some((note) => note.name === name && note.ending)
+export const isEnding = ({ store }, name) => loadEntries(store).some((entry) => entry.name === name && entry.ending)
 
 /** The pending revocations whose grants may still be live. @param {Session} session */
-export const unconfirmedEnds = (session) => notesIn(session.store).filter(({ ending, absent }) => ending && !absent)
+export const unconfirmedEnds = (session) => loadEntries(session.store).filter(({ ending, absent }) => ending && !absent)
 
 /** Revokes a grant. If that fails, the journal keeps it for `settle` to retry.
  * @param {Session} session @param {Permit} grant @param {GrantRequest} [request] the request that is being declined */
 export async function takeBack(session, grant, request) {
-  saveEntry(session.store, { ...noteOf(grant), ending: true, request: request ? keyOf(request) : undefined })
+  saveEntry(session.store, { ...entryOf(grant), ending: true, request: request ? keyOf(request) : undefined })
   await revoke(session, grant)
   removeEntry(session.store, grant.name)
 }
 
-/** Retries the pending revocations. It tries all, and then throws the first failure. @param {Session} session @param {(note: Unsettled) => boolean} [only] */
-export async function settle(session, only = () => true) {
-  for (const { name, exp } of notesIn(session.store)) if (exp <= session.now()) removeEntry(session.store, name)
-  const due = notesIn(session.store).filter((note) => note.ending && only(note))
-  const results = await Promise.allSettled(due.map((note) => settleOne(session, note)))
+/** Retries the pending revocations. It tries all, and then throws the first failure. @param {Session} session @param {(note: Unsettled) => boolean} [filter] */
+export async function settle(session, filter = () => true) {
+  for (const { name, exp } of loadEntries(session.store)) if (exp <= session.now()) removeEntry(session.store, name)
+  const due = loadEntries(session.store).filter((entry) => entry.ending && filter(entry))
+  const results = await Promise.allSettled(due.map((entry) => settleOne(session, entry)))
   const failure = results.find((result) => result.status === 'rejected')
   if (failure) throw failure.reason
 }
 
-/** @param {Session} session @param {Unsettled} note */
-async function settleOne(session, note) {
-  const recent = session.now() < note.iat + longestWay
-  let here = await grantsAt(session, note.provider)
-  if (note.text && recent && !here.some(({ name }) => name === note.name)) {
-    await depositAgain(session, note.text) // a gate can revoke only a grant that it has
-    here = await grantsAt(session, note.provider)
+/** @param {Session} session @param {Unsettled} entry */
+async function settleOne(session, entry) {
+  const recent = session.now() < entry.iat + longestWay
+  let atVault = await grantsAt(session, entry.provider)
+  if (entry.text && recent && !atVault.some(({ name }) => name === entry.name)) {
+    await depositAgain(session, entry.text) // a gate can revoke only a grant that it has
+    atVault = await grantsAt(session, entry.provider)
   }
-  const elsewhere = note.request ? [] : (await allGrants(session)).grants // an interrupted move may have left a successor
-  const grant = link([...elsewhere, ...here]).find(({ name }) => name === note.name)
+  const elsewhere = entry.request ? [] : (await allGrants(session)).grants // an interrupted move may have left a successor
+  const grant = link([...elsewhere, ...atVault]).find(({ name }) => name === entry.name)
   if (grant) await revoke(session, grant)
 
-  const mayStillArrive = !grant && Boolean(note.request) && recent
-  if (mayStillArrive) saveEntry(session.store, { ...note, absent: true })
-  else removeEntry(session.store, note.name)
+  const mayStillArrive = !grant && Boolean(entry.request) && recent
+  if (mayStillArrive) saveEntry(session.store, { ...entry, absent: true })
+  else removeEntry(session.store, entry.name)
 }

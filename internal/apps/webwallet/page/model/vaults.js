@@ -61,7 +61,7 @@ function parsePrice(text) {
 }
 
 /** The strand in force with this id. @param {Session} session @param {string} id */
-export const strandOf = (session, id) => session.strands.find((d) => d.strand.id === id)?.strand
+export const strandOf = (session, id) => session.strands.find((disclosure) => disclosure.strand.id === id)?.strand
 
 /** @param {Session} session @param {Pick<Strand, 'provider' | 'path'>} strand */
 export const filesOf = async (session, { provider, path }) => new Files(await gateOf(session, provider), path)
@@ -70,13 +70,13 @@ export const filesOf = async (session, { provider, path }) => new Files(await ga
 export const samePlace = (a, b) => a.provider === b.provider && a.path === b.path
 
 /** A strand with its members in one order, and without empty lists. @param {Strand} strand @returns {Strand} */
-function tidy({ id, provider, path, visibility, class: classes, tags }) {
+function normalise({ id, provider, path, visibility, class: classes, tags }) {
   const sorted = (/** @type {string[] | undefined} */ list) => (list?.length ? [...new Set(list)].sort() : undefined)
   return { id, provider, path, visibility, class: sorted(classes), tags: sorted(tags) }
 }
 
 /** @type {(a: Strand, b: Strand) => boolean} */
-export const same = (a, b) => JSON.stringify(tidy(a)) === JSON.stringify(tidy(b))
+export const same = (a, b) => JSON.stringify(normalise(a)) === JSON.stringify(normalise(b))
 
 /** As addStrands, for one. @param {Session} session @param {Omit<Strand, 'path'>} wanted @param {string} [invitation] */
 export async function addStrand(session, wanted, invitation) {
@@ -105,7 +105,7 @@ export async function addStrands(session, all, invitation) {
     const strand = { ...wanted, path }
 
     // A place that was removed from the passport while its vault was unreachable still has its grants.
-    const wasUsed = Boolean(disclosure) || session.known.some((d) => samePlace(d.strand, strand))
+    const wasUsed = Boolean(disclosure) || session.known.some((known) => samePlace(known.strand, strand))
     if (wasUsed && !strandOf(session, wanted.id)) await revokeGrantsOf(session, strand)
     strands.push(strand)
   }
@@ -118,13 +118,13 @@ export async function addStrands(session, all, invitation) {
  * visibility ends its open grants: they would otherwise open the files again whenever it is public. It fails if another
  * device has changed the strand since she saw it.
  * @param {Session} session
- * @param {Strand} seen
+ * @param {Strand} original
  * @param {Partial<Pick<Strand, 'class' | 'tags' | 'visibility'>>} changes
  */
-export async function editStrand(session, seen, changes) {
-  const strand = { ...seen, ...changes }
-  const check = (/** @type {Strand | undefined} */ now) => {
-    if (!now || !(same(now, seen) || same(now, strand))) throw new Problem('error.folder.changed')
+export async function editStrand(session, original, changes) {
+  const strand = { ...original, ...changes }
+  const check = (/** @type {Strand | undefined} */ current) => {
+    if (!current || !(same(current, original) || same(current, strand))) throw new Problem('error.folder.changed')
   }
   await session.refresh()
   const stored = strandOf(session, strand.id)
@@ -140,10 +140,10 @@ export async function editStrand(session, seen, changes) {
  * @param {(old: Strand | undefined) => void} check throws if another tab or device has made a conflicting change
  */
 export async function setStrands(session, strands, check) {
-  const disclosures = await Promise.all(strands.map((strand) => disclose(tidy(strand))))
+  const disclosures = await Promise.all(strands.map((strand) => disclose(normalise(strand))))
   await session.change(async (draft) => {
     for (const disclosure of disclosures) {
-      const old = session.strands.find((d) => d.strand.id === disclosure.strand.id)
+      const old = session.strands.find((current) => current.strand.id === disclosure.strand.id)
       check(old?.strand)
       if (old && same(old.strand, disclosure.strand)) continue
 
@@ -152,7 +152,7 @@ export async function setStrands(session, strands, check) {
       await draft.addStrand(disclosure)
     }
   })
-  const written = session.strands.filter((d) => strands.some((strand) => strand.id === d.strand.id))
+  const written = session.strands.filter((current) => strands.some((strand) => strand.id === current.strand.id))
   for (const disclosure of written) await waitUntilReady(session, disclosure)
 }
 
@@ -204,7 +204,7 @@ export async function deleteStrand(session, strand) {
  */
 export const takeOut = (session, places) =>
   session.change(async (draft) => {
-    for (const d of session.strands) if (places.some((place) => samePlace(place, d.strand))) await draft.removeStrand(d.digest)
+    for (const disclosure of session.strands) if (places.some((place) => samePlace(place, disclosure.strand))) await draft.removeStrand(disclosure.digest)
   })
 
 /** Whether a gate says that a deletion is final. An earlier gate does not say. @param {GateSession} session */
@@ -217,7 +217,7 @@ export async function finalVault(session, { provider }) {
 }
 
 /** The digests that stand for a record's strands. @param {Change['record']} record */
-const digestsOf = (record) => ('strands' in record ? record.strands.map((s) => s['...']) : [])
+const digestsOf = (record) => ('strands' in record ? record.strands.map((entry) => entry['...']) : [])
 
 /**
  * The strand that she signed last for a place. The vault's copy counts only if she has signed it. Otherwise a vault could
@@ -227,13 +227,13 @@ const digestsOf = (record) => ('strands' in record ? record.strands.map((s) => s
  * @param {string} [shown] the disclosure that the vault has
  */
 export async function lastSigned(session, place, shown = '', changes = session.passport.changes) {
-  const theirs = await readDisclosure(shown).catch(() => undefined)
-  const disclosures = theirs ? [...session.known, theirs] : session.known
-  const candidates = disclosures.filter((d) => d.strand && samePlace(d.strand, place))
+  const fromVault = await readDisclosure(shown).catch(() => undefined)
+  const disclosures = fromVault ? [...session.known, fromVault] : session.known
+  const candidates = disclosures.filter((disclosure) => disclosure.strand && samePlace(disclosure.strand, place))
 
   const signed = changes.flatMap(({ record }) => digestsOf(record))
-  const digest = signed.findLast((digest) => candidates.some((d) => d.digest === digest))
-  return candidates.find((d) => d.digest === digest)?.strand
+  const digest = signed.findLast((digest) => candidates.some((disclosure) => disclosure.digest === digest))
+  return candidates.find((disclosure) => disclosure.digest === digest)?.strand
 }
 
 /**
@@ -245,17 +245,17 @@ export async function lastSigned(session, place, shown = '', changes = session.p
 export function placesBefore(session, strand) {
   /** @type {Record<'earlier' | 'undone', Strand[]>} */
   const places = { earlier: [], undone: [] }
-  const known = session.known.filter((d) => d.strand.id === strand.id)
+  const known = session.known.filter((disclosure) => disclosure.strand.id === strand.id)
   for (const { record } of session.passport.changes.toReversed()) {
     const digests = digestsOf(record)
-    const then = known.find((d) => digests.includes(d.digest))?.strand
-    if (!then) break // a strand before this gap only had the same name
+    const past = known.find((disclosure) => digests.includes(disclosure.digest))?.strand
+    if (!past) break // a strand before this gap only had the same name
 
-    if (samePlace(then, strand)) {
+    if (samePlace(past, strand)) {
       places.undone.push(...places.earlier)
       places.earlier = []
     }
-    else if (!places.earlier.some((place) => samePlace(place, then))) places.earlier.push(then)
+    else if (!places.earlier.some((place) => samePlace(place, past))) places.earlier.push(past)
   }
   return places
 }

@@ -9,12 +9,12 @@ import { addStrand, filesOf, strandOf } from './vaults.js'
 export const maxWishes = 100
 export const maxWish = 100
 
-const folder = 'sealed-wishes' // without a class, so no grant can cover it
+const strandId = 'sealed-wishes' // without a class, so no grant can cover it
 const version = 1
 const ivLength = 12
-const block = 4096 // the text is padded with spaces to a multiple of this, to hide its length
+const blockSize = 4096 // the text is padded with spaces to a multiple of this, to hide its length
 const space = 0x20
-const maxFileBytes = 32 * block
+const maxFileBytes = 32 * blockSize
 
 const utf8 = (/** @type {string} */ text) => new TextEncoder().encode(text)
 
@@ -27,7 +27,7 @@ async function keyOf(secret) {
 /** Encrypts wishes. The file has a version byte, the IV, and the ciphertext. @param {CryptoKey} secret @param {Wish[]} wishes */
 export async function seal(secret, wishes) {
   const text = utf8(JSON.stringify(wishes))
-  const padded = new Uint8Array(Math.ceil(text.length / block) * block).fill(space)
+  const padded = new Uint8Array(Math.ceil(text.length / blockSize) * blockSize).fill(space)
   padded.set(text)
 
   const iv = crypto.getRandomValues(new Uint8Array(ivLength))
@@ -56,11 +56,11 @@ export async function unseal(secret, file) {
 const fileOf = (session) => `${session.device.auth.multikey.slice(-12)}.sealed`
 
 /** The vault that stores the wishes. If there are none yet, the vault of the first strand. @param {Session} session */
-export const wishVault = (session) => (strandOf(session, folder) ?? session.strands[0]?.strand)?.provider
+export const wishVault = (session) => (strandOf(session, strandId) ?? session.strands[0]?.strand)?.provider
 
 /** @param {Session} session @returns {Promise<Wish[]>} */
 export async function readWishes(session) {
-  const strand = strandOf(session, folder)
+  const strand = strandOf(session, strandId)
   if (!strand) return []
   try {
     const files = await filesOf(session, strand)
@@ -81,8 +81,8 @@ export const changeWishes = (session, edit, { provider, invitation }) =>
     const wishes = edit(await readWishes(session))
     if (wishes.length > maxWishes) throw new Problem('error.wishes.full', { count: maxWishes })
 
-    let strand = strandOf(session, folder)
-    if (!strand) strand = await addStrand(session, { id: folder, provider, visibility: 'granted' }, invitation)
+    let strand = strandOf(session, strandId)
+    if (!strand) strand = await addStrand(session, { id: strandId, provider, visibility: 'granted' }, invitation)
 
     const files = await filesOf(session, strand)
     const sealed = await seal(session.device.decoys, wishes)
