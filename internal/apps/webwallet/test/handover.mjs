@@ -1,5 +1,5 @@
-// Tests two tabs that create a passport at the same time. Neither may delete a passkey that owns the passport, nor
-// hand the passport over to a deleted passkey.
+// Tests two tabs that create a passport at the same time. Neither may delete a passkey that owns the passport, nor hand
+// the passport over to a deleted passkey.
 import { deepStrictEqual, notStrictEqual, rejects, strictEqual } from 'node:assert'
 import { beforeEach, test } from 'node:test'
 import { Store } from '../page/model/store.js'

@@ -60,7 +60,10 @@ test('any single typo in the identifier can be corrected', () => {
   }
 })
 
-/** Builds the changes c0, c1, … of a passport. The first two create it and hand it to the phone. Each step has the signing key, and the rotation keys and the digests of strands that result. */
+/**
+ * Builds the changes c0, c1, … of a passport. The first two create it and hand it to the phone. Each step has the
+ * signing key, and the rotation keys and the digests of strands that result.
+ */
 function history(...steps) {
   const setUp = [{ signer: 'throwaway', rotation: ['throwaway'] }, { signer: 'throwaway', rotation: ['phone'] }]
   const changes = []

@@ -18,24 +18,36 @@ import { addStrand, editStrand, revokeGrantsOf, samePlace, strandOf } from './va
 const maxAnswers = 21
 const maxAskedMonths = 500
 
-/** Verifies a request, and returns the company that has signed it. It throws if the request must not be shown. @param {Session} session @param {GrantRequest} request */
+/**
+ * Verifies a request, and returns the company that has signed it. It throws if the request must not be shown.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ */
 export async function checkRequest(session, request) {
   const company = await currentParty(session, request.company)
   await request.check(company, session.now())
   return /** @type {Required<typeof company>} */ (company)
 }
 
-/** The strands whose classes of data the request covers. @param {Session} session @param {GrantRequest} request */
+/**
+ * The strands whose classes of data the request covers.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ */
 export const fitting = (session, request) =>
   session.strands.map((disclosure) => disclosure.strand).filter((strand) => covers(request.permission, strand.class))
 
-/** Creates an empty strand for the first class of data in a request, or returns the one that an earlier attempt created. @param {Session} session @param {GrantRequest} request
+/**
+ * Creates an empty strand for the first class of data in a request, or returns the one that an earlier attempt created.
+ * @param {Session} session
+ * @param {GrantRequest} request
  * @param {string} name its id, unless that is taken
  * @param {{ provider: string, invitation: string }} home
  */
 export async function emptyStrand(session, request, name, { provider, invitation }) {
   const [kind] = request.permission.class
-  // A folder that she has taken out of her passport still has its files, and the vault would return it for the same id.
+  // A folder that the holder has taken out of her passport still has its files, and the vault would return it for the
+  // same id.
   const gate = await gateOf(session, provider)
   const { places } = await gate.holder()
   const known = session.known.map((disclosure) => disclosure.strand).filter((strand) => strand.provider === provider)
@@ -53,14 +65,24 @@ export async function emptyStrand(session, request, name, { provider, invitation
   return addStrand(session, { id, provider, class: [kind], visibility: 'granted' }, invitation)
 }
 
-/** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
+/**
+ * A coalition's offer comes with questions, which another screen asks.
+ * @param {Offer} offer
+ */
 export const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsWith('/.well-known/dcann-questions'))
 
-/** Whether a grant is in force, and accepts an offer. @param {Permit} grant @param {string} company @param {string} id */
+/**
+ * Whether a grant is in force, and accepts an offer.
+ * @param {Permit} grant
+ * @param {string} company
+ * @param {string} id
+ */
 export const accepts = ({ ended, end, status, content }, company, id) =>
   !ended && !end && status !== 'strand-gone' && content.grantee.id === company && offerIdOf(content) === id
 
-/** Finds the grant that has already answered a request: before a reload, in another tab, or at the given provider. @param {Session} session
+/**
+ * Finds the grant that has already answered a request: before a reload, in another tab, or at the given provider.
+ * @param {Session} session
  * @param {GrantRequest} request
  * @param {string} [provider]
  */
@@ -79,8 +101,11 @@ export async function earlierYes(session, request, provider) {
 }
 
 /**
- * Finds the grant that has accepted an offer. An offer has a new nonce each time, and may have been accepted on another device, so all vaults are asked.
- * @param {Session} session @param {Offer} offer @param {Set<string>} required the providers that must answer before the grant counts as absent
+ * Finds the grant that has accepted an offer. An offer has a new nonce each time, and may have been accepted on another
+ * device, so all vaults are asked.
+ * @param {Session} session
+ * @param {Offer} offer
+ * @param {Set<string>} required the providers that must answer before the grant counts as absent
  */
 async function findAcceptance(session, offer, required) {
   const { grants, unreached } = await allGrants(session)
@@ -139,7 +164,12 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
     return { grant }
   })
 
-/** The first month that the company requested when a grant was approved. The grant itself has only the month that she chose. Returns '' if all months were requested, or if this browser has no record of the approval. @param {Session} session @param {Permit} grant @returns {string}
+/**
+ * The first month that the company requested when a grant was approved. The grant itself has only the month that the
+ * holder chose. Returns '' if all months were requested, or if this browser has no record of the approval.
+ * @param {Session} session
+ * @param {Permit} grant
+ * @returns {string}
  */
 export function askedSince(session, { name, content, replaced }) {
   if (replaced) return askedSince(session, replaced)
@@ -148,7 +178,7 @@ export function askedSince(session, { name, content, replaced }) {
 }
 
 /**
- * Makes a strand public, and lets anyone read it under a licence, which replaces any earlier one. It can be repeated.
+ * Makes a strand public, and lets anyone read it under a licence, which replaces any earlier one. It is safe to retry.
  * @param {Session} session
  * @param {Strand} strand
  * @param {{ signer: Signer, licence: string, days: number }} choice

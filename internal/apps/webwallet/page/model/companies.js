@@ -19,7 +19,11 @@ const batchSize = 8
 const maxSuperseded = 200
 const clockSkew = 3600 // seconds by which a gate's clock may differ; the lifetimes on offer differ by a day or more
 
-/** The cached grants of unreachable vaults, except those that have ended. @param {Session} session @param {import('./parties.js').Unreached[]} unreached */
+/**
+ * The cached grants of unreachable vaults, except those that have ended.
+ * @param {Session} session
+ * @param {import('./parties.js').Unreached[]} unreached
+ */
 export async function keptAt(session, unreached) {
   if (unreached.length === 0) return []
   const providers = unreached.map((vault) => vault.provider)
@@ -27,7 +31,10 @@ export async function keptAt(session, unreached) {
   return grants.filter(({ ended, content }) => !ended && providers.includes(content.aud))
 }
 
-/** A company's grants that have not ended, newest first. For an unreachable vault, the cached grants are used. `unreadable` has the unreadable grants that name this company or none. @param {Session} session
+/**
+ * A company's grants that have not ended, newest first. For an unreachable vault, the cached grants are used.
+ * `unreadable` has the unreadable grants that name this company or none.
+ * @param {Session} session
  * @param {string} company
  */
 export async function heldBy(session, company) {
@@ -45,25 +52,42 @@ export async function heldBy(session, company) {
  * @property {number} time in seconds. Later grants are not affected
  * @property {string[]} names of the grants that were known then
  * @property {string[]} vaults the providers that have not confirmed it
- * @property {string[]} done the providers that have. A grant there is a later one, even if a gate's clock dates it earlier
+ * @property {string[]} done the providers that have. A grant there is a later one, even if a gate's clock dates it
+ *   earlier
  */
 
-/** The pending withdrawals by company, except those whose grants must all have expired. @param {Session} session @returns {Record<string, Withdrawal>} */
+/**
+ * The pending withdrawals by company, except those whose grants must all have expired.
+ * @param {Session} session
+ * @returns {Record<string, Withdrawal>}
+ */
 export function withdrawals(session) {
   const stored = Object.entries(session.store.get('withdrawals') ?? {})
   const current = stored.filter(([, { time }]) => time + maxLifeDays * day > session.now())
   return Object.fromEntries(current)
 }
 
-/** @param {Session} session @param {string} company @param {Withdrawal | undefined} withdrawal */
+/**
+ * @param {Session} session
+ * @param {string} company
+ * @param {Withdrawal | undefined} withdrawal
+ */
 const saveWithdrawal = (session, company, withdrawal) =>
   session.store.set('withdrawals', { ...withdrawals(session), [company]: withdrawal })
 
-/** Whether a withdrawal applies to a grant. @param {Withdrawal} withdrawal @param {{ name: string, provider: string, iat: number }} grant */
+/**
+ * Whether a withdrawal applies to a grant.
+ * @param {Withdrawal} withdrawal
+ * @param {{ name: string, provider: string, iat: number }} grant
+ */
 const appliesTo = ({ time, done, names }, { name, provider, iat }) => names.includes(name) || (iat < time && !done.includes(provider))
 
-/** Whether she has taken back a grant, or one that it succeeds. @param {Session} session @param {Permit} grant
- * @returns {boolean} */
+/**
+ * Whether the holder has taken back a grant, or one that it succeeds.
+ * @param {Session} session
+ * @param {Permit} grant
+ * @returns {boolean}
+ */
 export function isWithdrawn(session, { name, content, replaced }) {
   const pending = withdrawals(session)[content.grantee.id]
   if (pending && appliesTo(pending, { name, provider: content.aud, iat: content.iat })) return true
@@ -80,20 +104,30 @@ class WithdrawalAttempt {
   /** @type {Unreadable[]} the unreadable grants that were not revoked */
   unreadable = []
 
-  /** @param {Session} session @param {string} company @param {Withdrawal} [retried] limits the attempt to the grants of this earlier withdrawal */
+  /**
+   * @param {Session} session
+   * @param {string} company
+   * @param {Withdrawal} [retried] limits the attempt to the grants of this earlier withdrawal
+   */
   constructor(session, company, retried) {
     this.session = session
     this.company = company
     this.retried = retried
   }
 
-  /** @param {string} provider @param {unknown} error */
+  /**
+   * @param {string} provider
+   * @param {unknown} error
+   */
   markUnreachable(provider, error) {
     this.error ??= error
     this.unreachable.add(provider)
   }
 
-  /** Revokes the company's grants in a listing, and returns the readable ones that it has tried. @param {{ grants: Permit[], unreadable: Unreadable[] }} listed */
+  /**
+   * Revokes the company's grants in a listing, and returns the readable ones that it has tried.
+   * @param {{ grants: Permit[], unreadable: Unreadable[] }} listed
+   */
   async revokeListed(listed) {
     const { session, company, retried } = this
     let grants = listed.grants.filter(({ ended, content }) => !ended && content.grantee.id === company)
@@ -120,7 +154,11 @@ class WithdrawalAttempt {
     return revoke(this.session, grant)
   }
 
-  /** Sends a request unless the provider is unreachable, and returns whether it has succeeded. @param {string} provider @param {() => Promise<unknown>} send */
+  /**
+   * Sends a request unless the provider is unreachable, and returns whether it has succeeded.
+   * @param {string} provider
+   * @param {() => Promise<unknown>} send
+   */
   async #tryAt(provider, send) {
     if (this.unreachable.has(provider)) return false
     try {
@@ -134,10 +172,14 @@ class WithdrawalAttempt {
   }
 }
 
-/** Revokes all grants of a company, at all current and former vaults. One failure does not stop the rest. The withdrawal is stored first, and stays until each vault has listed its grants and signed the end of each. @param {Session} session
+/**
+ * Revokes all grants of a company, at all current and former vaults. One failure does not stop the rest. The withdrawal
+ * is stored first, and stays until each vault has listed its grants and signed the end of each.
+ * @param {Session} session
  * @param {string} company
  * @param {Withdrawal} [pending] the stored withdrawal, if this is a retry
- * @returns the grants that remain (`left`, `unreadable`), the number revoked, the first error, and the unreachable vaults
+ * @returns the grants that remain (`left`, `unreadable`), the number revoked, the first error, and the unreachable
+ *   vaults
  */
 export async function endAll(session, company, pending) {
   const vaults = [...new Set(session.known.map((disclosure) => disclosure.strand.provider))]
@@ -173,7 +215,10 @@ export async function endAll(session, company, pending) {
   return { left, unreadable, count: open.length - left.length, error, unreached }
 }
 
-/** Retries all pending withdrawals, and all pending revocations of single grants. @param {Session} session */
+/**
+ * Retries all pending withdrawals, and all pending revocations of single grants.
+ * @param {Session} session
+ */
 export const retryWithdrawals = (session) => Promise.allSettled([
   settle(session),
   ...Object.entries(withdrawals(session)).map(([company, pending]) => endAll(session, company, pending)),
@@ -184,10 +229,16 @@ export const retryWithdrawals = (session) => Promise.allSettled([
  * @property {string[]} paths
  * @property {string} since
  * @property {number} days
- * @property {Record<string, string[]>} claims as in her decision
+ * @property {Record<string, string[]>} claims as in the holder's decision
  */
 
-/** Whether an earlier grant at the same vault has the same terms as a new approval, but gives more. Only such a grant is revoked: an equal or narrower one may still be in use by a login. @param {Pick<Grant, 'content' | 'shown'>} old @param {GrantRequest} request @param {Approval} yes @param {number} now
+/**
+ * Whether an earlier grant at the same vault has the same terms as a new approval, but gives more. Only such a grant is
+ * revoked: an equal or narrower one may still be in use by a login.
+ * @param {Pick<Grant, 'content' | 'shown'>} old
+ * @param {GrantRequest} request
+ * @param {Approval} yes
+ * @param {number} now
  */
 export function isWider({ content, shown = [] }, request, { paths, since, days, claims }, now) {
   const { permission, links, signIn } = request
@@ -217,8 +268,13 @@ export function isWider({ content, shown = [] }, request, { paths, since, days, 
   return (startsEarlier && since !== permission.since) || (lastsLonger && days !== request.days)
 }
 
-/** The grants at a vault that an approval would revoke.
- * @param {Session} session @param {GrantRequest} request @param {string} provider @param {Approval} approval */
+/**
+ * The grants at a vault that an approval would revoke.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {string} provider
+ * @param {Approval} approval
+ */
 export async function widerThan(session, request, provider, approval) {
   const grants = await grantsAt(session, provider)
   const others = grants.filter(({ ended, content }) => !ended && content.nonce !== request.nonce)
@@ -226,9 +282,10 @@ export async function widerThan(session, request, provider, approval) {
 }
 
 /**
- * Revokes the grants that her latest yes narrows. The new grant cannot be their successor, because it has the nonce of another
- * request. It can be repeated.
- * @param {Session} session @param {Permit[]} wider
+ * Revokes the grants that the latest approval narrows. The new grant cannot be their successor, because it has the
+ * nonce of another request. It is safe to retry.
+ * @param {Session} session
+ * @param {Permit[]} wider
  */
 export async function supersede(session, wider) {
   try {

@@ -12,15 +12,24 @@ import { confirmYes } from './unsettled.js'
 /** @import { Permit } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
-/** Whether a grant has a strand with data that is asked for. A wider grant may lack it.
- * @param {Session} session @param {GrantRequest} request @param {Grant} grant */
+/**
+ * Whether a grant has a strand with data that is asked for. A wider grant may lack it.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Grant} grant
+ */
 function hasStrand(session, { permission }, { content }) {
   if (permission.class.length === 0) return true
   const granted = session.strands.filter(({ strand }) => belongsTo(content, strand))
   return granted.some(({ strand }) => strand.class?.some((kind) => permission.class.includes(kind)))
 }
 
-/** The strands that existed when a grant was first approved. Renewals and moves do not count as approvals. @param {Session} session @param {Permit} grant @returns {import('../../../../../registry/client/js/index.js').Strand[]} */
+/**
+ * The strands that existed when a grant was first approved. Renewals and moves do not count as approvals.
+ * @param {Session} session
+ * @param {Permit} grant
+ * @returns {import('../../../../../registry/client/js/index.js').Strand[]}
+ */
 function strandsAtApproval(session, { replaced, content }) {
   if (replaced) return strandsAtApproval(session, replaced)
 
@@ -31,22 +40,37 @@ function strandsAtApproval(session, { replaced, content }) {
   return session.known.filter((disclosure) => digests.has(disclosure.digest)).map((disclosure) => disclosure.strand)
 }
 
-/** Whether she now has a requested class of data, at any vault, that she did not have when she approved the grant. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+/**
+ * Whether the holder now has a requested class of data, at any vault, that she did not have when she approved the
+ * grant.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Permit} grant
+ */
 function hasNewKind(session, request, grant) {
   const granted = session.strands.map((disclosure) => disclosure.strand).filter((strand) => belongsTo(grant.content, strand))
   const decided = new Set([...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []))
   return fitting(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
 }
 
-/** Whether the company requests earlier months than it did when the grant was approved. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+/**
+ * Whether the company requests earlier months than it did when the grant was approved.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Permit} grant
+ */
 function asksForEarlierMonths(session, request, grant) {
   const { shapes, since = '' } = request.permission
   if (!shapes) return false
   return since < askedSince(session, grant)
 }
 
-/** What her newest grant for a company's purpose leaves out: the ids of strands that she could have given, and the months
- * before since, if she chose that. @param {Session} session @param {GrantRequest} request */
+/**
+ * What the holder's newest grant for a company's purpose leaves out: the ids of strands that she could have given, and
+ * the months before since, if she chose that.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ */
 export async function leftOut(session, { company, permission }) {
   const { grants } = await allGrants(session)
   const grant = grants.find(({ ended, content }) =>
@@ -59,7 +83,12 @@ export async function leftOut(session, { company, permission }) {
   return { folders: excluded.map(({ id }) => id), since: since > askedSince(session, grant) ? since : '' }
 }
 
-/** Whether the grant's identity links of the requested kinds are still valid. @param {Session} session @param {GrantRequest} request @param {Grant} grant */
+/**
+ * Whether the grant's identity links of the requested kinds are still valid.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Grant} grant
+ */
 async function linksAreValid(session, { links }, { shown = [] }) {
   const requested = shown.filter(({ kind }) => links.some((ask) => ask.kind === kind))
   try {
@@ -70,7 +99,12 @@ async function linksAreValid(session, { links }, { shown = [] }) {
   }
 }
 
-/** Whether a grant already gives all that a request asks for. @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+/**
+ * Whether a grant already gives all that a request asks for.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Permit} grant
+ */
 function isReusable(session, request, grant) {
   if (grant.content.grantee.id !== request.company || grant.ended) return false
   if (!coveredBy(request, grant) || !hasStrand(session, request, grant)) return false
@@ -78,7 +112,12 @@ function isReusable(session, request, grant) {
   return !hasNewKind(session, request, grant) && !asksForEarlierMonths(session, request, grant)
 }
 
-/** Decides whether a sign-in can skip the consent screen. Returns undefined if it cannot, and otherwise the grant to refer to, if one is needed. Of several grants it takes the one that ends last. It asks the vaults, so it finds the grants of other devices too. @param {Session} session @param {GrantRequest} request
+/**
+ * Decides whether a sign-in can skip the consent screen. Returns undefined if it cannot, and otherwise the grant to
+ * refer to, if one is needed. Of several grants it takes the one that ends last. It asks the vaults, so it finds the
+ * grants of other devices too.
+ * @param {Session} session
+ * @param {GrantRequest} request
  * @returns {Promise<{ grant?: Grant } | undefined>}
  */
 export async function withoutConsent(session, request) {
@@ -97,8 +136,13 @@ export async function withoutConsent(session, request) {
   return undefined
 }
 
-/** The address that signs her in. It checks the request again, which may have expired on her screen.
- * @param {Session} session @param {GrantRequest} request @param {Signer} signer @param {Grant} [grant] */
+/**
+ * The address that signs the holder's in. It checks the request again, which may have expired on her screen.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Signer} signer
+ * @param {Grant} [grant]
+ */
 export async function signedIn(session, request, signer, grant) {
   await checkRequest(session, request)
   if (grant) confirmYes(session, grant)
@@ -111,19 +155,33 @@ const keyCacheMs = 2 * 60_000
 /** @type {WeakMap<Session, { request: string, device: Device, until: number }>} */
 const keyCache = new WeakMap()
 
-/** Caches the keys from the passkey prompt that opened the session, so that approving this request needs no second prompt. They can be used once, and only for a short time. @param {Session} session @param {GrantRequest} request @param {Device} device */
+/**
+ * Caches the keys from the passkey prompt that opened the session, so that approving this request needs no second
+ * prompt. They can be used once, and only for a short time.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Device} device
+ */
 export function keepKey(session, request, device) {
   keyCache.set(session, { request: request.text, device, until: Date.now() + keyCacheMs })
   setTimeout(() => keyCache.delete(session), keyCacheMs)
 }
 
-/** Whether keys are cached for a request. It checks the time itself, because timers pause while a phone sleeps. @param {Session} session @param {GrantRequest} request */
+/**
+ * Whether keys are cached for a request. It checks the time itself, because timers pause while a phone sleeps.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ */
 export function hasKey(session, request) {
   const entry = keyCache.get(session)
   return entry?.request === request.text && Date.now() < entry.until
 }
 
-/** Returns the signer for the answer to a request. It prompts for the passkey unless keys are cached. @param {Session} session @param {GrantRequest} request */
+/**
+ * Returns the signer for the answer to a request. It prompts for the passkey unless keys are cached.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ */
 export function signerFor(session, request) {
   const device = hasKey(session, request) ? keyCache.get(session)?.device : undefined
   keyCache.delete(session)

@@ -18,13 +18,21 @@ import { addStrand, deleteStrand, editStrand, filesOf, strandOf } from './vaults
 const cacheMs = 10_000
 const maxAnswerBytes = 1024
 
-/** Rethrows a Refusal as a Problem with a text for the user. @param {unknown} error @returns {never} */
+/**
+ * Rethrows a Refusal as a Problem with a text for the user.
+ * @param {unknown} error
+ * @returns {never}
+ */
 function throwAsProblem(error) {
   if (!(error instanceof Refusal)) throw error
   throw new Problem(error.reason === 'unreachable' ? 'error.compare.away' : 'error.compare.false', {}, { cause: error })
 }
 
-/** A coalition with its checked offer and its questions. @param {Session} session @param {string} id */
+/**
+ * A coalition with its checked offer and its questions.
+ * @param {Session} session
+ * @param {string} id
+ */
 export const coalitionOf = (session, id) =>
   remember(session, `coalition ${id}`, cacheMs, async () => {
     const company = await currentParty(session, id)
@@ -32,12 +40,20 @@ export const coalitionOf = (session, id) =>
     return { ...found, table: () => found.table().catch(throwAsProblem), company: /** @type {Required<typeof company>} */ (company) }
   })
 
-/** The strands of her answers to a coalition, whatever its questions were. @param {Session} session @param {string} id */
+/**
+ * The strands of the holder's answers to a coalition, whatever its questions were.
+ * @param {Session} session
+ * @param {string} id
+ */
 export const answerStrands = (session, id) =>
   session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.id.endsWith(answerStrandId({ id: '' }, id)))
 
-/** Whether the coalition counts what it reads under a grant. @param {Session} session @param {Coalition} coalition
- * @param {Permit} grant */
+/**
+ * Whether the coalition counts what it reads under a grant.
+ * @param {Session} session
+ * @param {Coalition} coalition
+ * @param {Permit} grant
+ */
 function isCounted(session, { offer, company }, { status, content, shown = [] }) {
   if (status !== 'live' || content.grantee.epoch !== company.organisation.epoch) return false
   if (termsKey(content) !== termsKey(offer.permission)) return false
@@ -48,13 +64,17 @@ function isCounted(session, { offer, company }, { status, content, shown = [] })
   return offer.links.every(({ kind }) => validKinds.includes(kind))
 }
 
-/** A string that is equal for permissions with equal terms. @param {Coalition['offer']['permission']} permission */
+/**
+ * A string that is equal for permissions with equal terms.
+ * @param {Coalition['offer']['permission']} permission
+ */
 function termsKey({ class: classes, purpose, terms, retention, onward }) {
   return JSON.stringify([classes.toSorted(), purpose, terms?.s256, retention, onward])
 }
 
 /**
- * Returns her answer to a coalition's current questions, if any, with its strand and its grants. `grant` is the one under which the coalition counts the answer.
+ * Returns the holder's answer to a coalition's current questions, if any, with its strand and its grants. `grant` is
+ * the one under which the coalition counts the answer.
  * @param {Session} session
  * @param {Coalition} coalition
  */
@@ -75,7 +95,7 @@ export async function membership(session, coalition) {
 }
 
 /**
- * Stores her answer. With consent, it also grants the answer, unless she has done so. It can be repeated.
+ * Stores the holder's answer. With consent, it also grants the answer, unless she has done so. It is safe to retry.
  * @param {Session} session
  * @param {Coalition} coalition
  * @param {Answer} answer
@@ -105,7 +125,11 @@ export const giveAnswer = (session, coalition, answer, consent) =>
     if (consent && !grant) await sayYes(session, offer, { ...consent, strands: [strand], days: offer.days })
   })
 
-/** Revokes and deletes her answers. It does not ask the coalition, which may be gone. @param {Session} session @param {string} id */
+/**
+ * Revokes and deletes the holder's answers. It does not ask the coalition, which may be gone.
+ * @param {Session} session
+ * @param {string} id
+ */
 export async function withdraw(session, id) {
   for (const strand of answerStrands(session, id)) await deleteStrand(session, strand)
 }

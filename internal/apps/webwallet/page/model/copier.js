@@ -1,5 +1,5 @@
-// Copies the files of a strand from its place at one vault to its place at another (FORMAT.md, "Moving a strand").
-// "The swap" is the change of the passport that replaces the source by the target: before it the holder writes to the
+// Copies the files of a strand from its place at one vault to its place at another (FORMAT.md, "Moving a strand"). "The
+// swap" is the change of the passport that replaces the source by the target: before it the holder writes to the
 // source, and after it to the target. internal/holder/move_files.go has the same in Go.
 import { sha256, toHex } from '../../../../../registry/client/js/bytes.js'
 import { digestOf, Place, refusedAs } from './place.js'
@@ -9,8 +9,10 @@ import { Problem } from './problem.js'
 /** @import { Deleted } from '../../../../../registry/client/js/session.js' */
 
 /**
- * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest' | 'lacksOnly'>} Source a place, or a strand in her copy
- * @typedef {{ sha256?: string, digest?: string }} Version what a file was when it was copied. Earlier wallets noted digest
+ * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest' | 'lacksOnly'>} Source a place, or a strand in the
+ *   holder's copy
+ * @typedef {{ sha256?: string, digest?: string }} Version what a file was when it was copied. Earlier wallets noted
+ *   digest
  * @typedef {(step: string, parameters?: Record<string, unknown>) => void} Progress
  *
  * @typedef {object} Findings The files to report after a move, each as FOLDER/NAME.
@@ -34,12 +36,18 @@ export const noFindings = () => ({ conflicts: new Set(), spared: new Set(), agai
 /** @type {(name: string, digest: string) => string} */
 const conflictName = (name, digest) => `${name}.conflict-${digest.slice(0, 8)}`
 
-/** @param {unknown} error @returns {undefined} */
+/**
+ * @param {unknown} error
+ * @returns {undefined}
+ */
 function ignoreDamaged(error) {
   if (!refusedAs(error, 'damaged')) throw error
 }
 
-/** Synchronises a target with a source. It overwrites and deletes only files that it knows to be copies. In any other conflict, the target keeps both versions. */
+/**
+ * Synchronises a target with a source. It overwrites and deletes only files that it knows to be copies. In any other
+ * conflict, the target keeps both versions.
+ */
 export class Copier {
   /** The passport already names the target, so changes at the target must be preserved. */
   swapped = false
@@ -47,9 +55,9 @@ export class Copier {
   onlyCopies = false
   /** After the swap: the source has been frozen since it was compared. */
   unchanged = false
-  /** An earlier attempt made the swap, so a file that the target lacks may be one that she has deleted there. */
+  /** An earlier attempt made the swap, so a file that the target lacks may be one that the holder has deleted there. */
   late = false
-  /** @type {Map<string, 'fetch' | 'drop'>} what she has decided about such files */
+  /** @type {Map<string, 'fetch' | 'drop'>} what the holder has decided about such files */
   decided = new Map()
   /** @type {Map<string, Version>} the files that this or an earlier attempt has copied, by their name at the source */
   copied = new Map()
@@ -57,7 +65,7 @@ export class Copier {
   save = () => {}
   /** @type {string[]} the source's files that the last pass could not copy */
   damaged = []
-  /** @type {string[]} the source's files that the last pass has left for her to decide */
+  /** @type {string[]} the source's files that the last pass has left for the holder to decide */
   withheld = []
   /** The total size of the source in the last pass. */
   bytes = 0
@@ -76,8 +84,8 @@ export class Copier {
   /**
    * @param {Source} source
    * @param {Place} target
-   * @param {{ guard: (swapped: boolean) => Promise<void>, progress?: Progress, findings?: Findings }} options guard fails if
-   *   another device has changed the passport's place
+   * @param {{ guard: (swapped: boolean) => Promise<void>, progress?: Progress, findings?: Findings }} options guard
+   *   fails if another device has changed the passport's place
    */
   constructor(source, target, { guard, progress = () => {}, findings = noFindings() }) {
     this.source = source
@@ -164,7 +172,10 @@ export class Copier {
     return files
   }
 
-  /** Deletes the copies of files that she has deleted at the source since. @param {Item[]} files */
+  /**
+   * Deletes the copies of files that the holder has deleted at the source since.
+   * @param {Item[]} files
+   */
   async #dropStale(files) {
     let changed = false
     const orphans = []
@@ -186,7 +197,10 @@ export class Copier {
     await this.#updateOrphans(this.#onlyAtTarget(files))
   }
 
-  /** The target's files that the source does not list. @param {Item[]} files */
+  /**
+   * The target's files that the source does not list.
+   * @param {Item[]} files
+   */
   #onlyAtTarget(files) {
     const listed = new Set(files.map((file) => file.name))
     return [...this.#targetFiles.keys()].filter((name) => !listed.has(name))
@@ -204,7 +218,10 @@ export class Copier {
     this.#uploaded.delete(name)
   }
 
-  /** Updates copies whose originals were deleted, since an original may have changed after it was copied. If the source cannot supply the last version, the copy is renamed as a conflict. Returns whether anything has changed. @param {string[]} names
+  /**
+   * Updates copies whose originals were deleted, since an original may have changed after it was copied. If the source
+   * cannot supply the last version, the copy is renamed as a conflict. Returns whether anything has changed.
+   * @param {string[]} names
    */
   async #updateOrphans(names) {
     const { source } = this
@@ -239,7 +256,10 @@ export class Copier {
     return changed
   }
 
-  /** Synchronises one file before the swap, and returns whether it was copied. @param {Item} file */
+  /**
+   * Synchronises one file before the swap, and returns whether it was copied.
+   * @param {Item} file
+   */
   async #syncBeforeSwap(file) {
     const { name } = file
     const targetFile = this.#targetFiles.get(name)
@@ -259,7 +279,11 @@ export class Copier {
     return this.#copy(file, name)
   }
 
-  /** Synchronises one file after the swap, and returns whether it was copied. She may have changed or deleted it at the target since. @param {Item} file */
+  /**
+   * Synchronises one file after the swap, and returns whether it was copied. The holder may have changed or deleted it
+   * at the target since.
+   * @param {Item} file
+   */
   async #syncAfterSwap(file) {
     const { name } = file
     const { sourceDigest, targetDigest } = await this.#digests(file)
@@ -289,8 +313,11 @@ export class Copier {
     return true
   }
 
-  /** Whether the target has had this version, and keeps it as deleted. Without that evidence, it may have lost the copy.
-   * @param {Item} file @param {string} sourceDigest */
+  /**
+   * Whether the target has had this version, and keeps it as deleted. Without that evidence, it may have lost the copy.
+   * @param {Item} file
+   * @param {string} sourceDigest
+   */
   async #wasReplacedAtTarget({ name, size }, sourceDigest) {
     const wasCopied = await this.#hasCopied(name, sourceDigest)
     if (!wasCopied && !this.unchanged) return false
@@ -304,16 +331,25 @@ export class Copier {
     return versions.some((version) => version.size === size && (version.sha256 ? version.sha256 === sourceDigest : wasCopied))
   }
 
-  /** Whether this browser has copied a file with this digest. @param {string} name @param {string} digest */
+  /**
+   * Whether this browser has copied a file with this digest.
+   * @param {string} name
+   * @param {string} digest
+   */
   async #hasCopied(name, digest) {
     const version = this.copied.get(name)
     if (!version?.digest) return version?.sha256 === digest
-    // An earlier wallet noted the hash of the hashes of parts. That matches for files of up to 16 MiB; others count as changed.
+    // An older wallet noted the hash of the hashes of parts. That matches for files of up to 16 MiB; others count as
+    // changed.
     const bytes = Uint8Array.from(digest.match(/../g) ?? [], (pair) => parseInt(pair, 16))
     return toHex(await sha256(bytes)).startsWith(version.digest)
   }
 
-  /** The digests of a file at the source and at the target. A copy with the right digest but the wrong size counts as damaged. @param {Item} file */
+  /**
+   * The digests of a file at the source and at the target. A copy with the right digest but the wrong size counts as
+   * damaged.
+   * @param {Item} file
+   */
   async #digests(file) {
     const sourceDigest = await this.source.digest(file)
     const targetDigest = await this.#targetDigest(file.name)
@@ -322,7 +358,10 @@ export class Copier {
     return { sourceDigest, targetDigest }
   }
 
-  /** The digest of the target's file with this name, or '' if it has none. @param {string} name */
+  /**
+   * The digest of the target's file with this name, or '' if it has none.
+   * @param {string} name
+   */
   async #targetDigest(name) {
     const file = this.#targetFiles.get(name)
     if (!file) return ''
@@ -331,7 +370,11 @@ export class Copier {
     return digest ?? unreadable
   }
 
-  /** Copies a file of the source, and notes its version. @param {Item} file @param {string} targetName */
+  /**
+   * Copies a file of the source, and notes its version.
+   * @param {Item} file
+   * @param {string} targetName
+   */
   async #copy(file, targetName) {
     const notStored = () => new Problem('error.move.notKept', { name: targetName, vault: this.target.vault })
     const digest = await this.#transfer(this.source, file, targetName).catch((error) => {
@@ -343,8 +386,12 @@ export class Copier {
     return true
   }
 
-  /** Stores a file of either place at the target, with its time. It overwrites only a file that was listed.
-   * @param {Source} from @param {Item} file @param {string} targetName */
+  /**
+   * Stores a file of either place at the target, with its time. It overwrites only a file that was listed.
+   * @param {Source} from
+   * @param {Item} file
+   * @param {string} targetName
+   */
   async #transfer(from, file, targetName) {
     const content = await from.read(file)
     const modified = file.modified ? new Date(file.modified) : undefined
@@ -352,7 +399,10 @@ export class Copier {
     return digestOf(content)
   }
 
-  /** @param {keyof Findings} kind @param {string} name */
+  /**
+   * @param {keyof Findings} kind
+   * @param {string} name
+   */
   #report(kind, name) {
     this.#findings[kind].add(`${this.target.strand.id}/${name}`)
   }

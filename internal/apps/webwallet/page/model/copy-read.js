@@ -13,7 +13,7 @@ import { Problem } from './problem.js'
 
 /**
  * @typedef {object} Copy
- * @property {Date} [made] An earlier wallet's archive has no time, no passport, no grants and only the ids of strands.
+ * @property {Date} [made] An older wallet's archive has no time, no passport, no grants and only the ids of strands.
  * @property {(Pick<CopiedStrand, 'id'> & Partial<CopiedStrand> & { source: Source })[]} strands
  * @property {{ grant: string, receipts: string[] }[]} grants not verified
  */
@@ -34,7 +34,9 @@ const escapingPath = /^\/|^[a-z]:|(^|\/)\.\.(\/|$)/i
 /** @param {string} name */
 const damaged = (name) => new Problem('error.copy.damaged', { name: name.slice(0, 200) })
 
-/** Verifies a backup of the given passport, and returns its contents. @param {Blob} blob
+/**
+ * Verifies a backup of the given passport, and returns its contents.
+ * @param {Blob} blob
  * @param {string} passport
  * @param {(at: number, of: number) => void} progress
  * @returns {Promise<Copy>}
@@ -74,7 +76,10 @@ export async function readCopy(blob, passport, progress) {
   return { made: new Date(index.made), strands, grants }
 }
 
-/** The entries by name. It refuses an archive that would do harm if she unpacked it. @param {Blob} blob */
+/**
+ * The entries by name. It refuses an archive that would do harm if the holder unpacked it.
+ * @param {Blob} blob
+ */
 async function entriesOf(blob) {
   const all = await readZip(blob, limits).catch((cause) => {
     if (!(cause instanceof Refusal)) throw cause
@@ -101,7 +106,11 @@ async function entriesOf(blob) {
 /** @param {Entry} entry */
 const contentOf = (entry) => new Response(entry.stream()).blob().catch(() => Promise.reject(damaged(entry.name)))
 
-/** @param {Map<string, Entry>} entries @param {string} name @returns {Promise<any>} */
+/**
+ * @param {Map<string, Entry>} entries
+ * @param {string} name
+ * @returns {Promise<any>}
+ */
 async function readJSON(entries, name) {
   const entry = entries.get(name)
   if (!entry || entry.size > maxJSONBytes) throw damaged(name)
@@ -112,13 +121,20 @@ async function readJSON(entries, name) {
   return value
 }
 
-/** Returns a function that finds the entry with a file's size and digest. It tries the expected name first, and then all other entries, since repacking may have changed the name. @param {Map<string, Entry>} entries */
+/**
+ * Returns a function that finds the entry with a file's size and digest. It tries the expected name first, and then all
+ * other entries, since repacking may have changed the name.
+ * @param {Map<string, Entry>} entries
+ */
 function entryFinder(entries) {
   const bySize = Map.groupBy(entries.values(), (entry) => entry.size)
   /** @type {Map<Entry, string | undefined>} */
   const digests = new Map()
 
-  /** @param {Entry} entry @param {string} sha256 */
+  /**
+   * @param {Entry} entry
+   * @param {string} sha256
+   */
   async function hasDigest(entry, sha256) {
     if (!digests.has(entry)) {
       const digest = await contentOf(entry).then(digestOf, () => undefined)
@@ -127,7 +143,10 @@ function entryFinder(entries) {
     return digests.get(entry) === sha256
   }
 
-  /** @param {string} name @param {{ size: number, sha256: string }} file */
+  /**
+   * @param {string} name
+   * @param {{ size: number, sha256: string }} file
+   */
   return async function findEntry(name, { size, sha256 }) {
     const named = entries.get(name)
     if (named?.size === size && (await hasDigest(named, sha256))) return named
@@ -159,7 +178,12 @@ function isStrand(strand) {
   return isList(files, isFile) && isUniqueBy(files, 'name')
 }
 
-/** Validates the index, and fills in the lists that it may omit. @param {any} index @param {string} passport @returns {Index} */
+/**
+ * Validates the index, and fills in the lists that it may omit.
+ * @param {any} index
+ * @param {string} passport
+ * @returns {Index}
+ */
 function checkIndex(index, passport) {
   if (index.v > 1) throw new Problem('error.copy.newer')
   if (isID(index.passport) && index.passport !== passport) throw new Problem('error.copy.foreign')
@@ -173,7 +197,11 @@ function checkIndex(index, passport) {
   return index
 }
 
-/** Reads the archive of an earlier release. It has no index, and its entries are named STRAND/FILE. @param {Map<string, Entry>} entries @param {(at: number, of: number) => void} progress */
+/**
+ * Reads the archive of an earlier release. It has no index, and its entries are named STRAND/FILE.
+ * @param {Map<string, Entry>} entries
+ * @param {(at: number, of: number) => void} progress
+ */
 async function readLegacyCopy(entries, progress) {
   const all = [...entries].map(([path, entry]) => ({ id: path.split('/')[0], name: path.replace(/^[^/]*\/?/, ''), entry }))
   const isValid = all.every(({ id, name, entry: { header } }) =>
@@ -192,7 +220,10 @@ async function readLegacyCopy(entries, progress) {
   return { strands, grants: [] }
 }
 
-/** Decodes the MS-DOS date and time of a ZIP entry, which are in local time. @param {number} packed */
+/**
+ * Decodes the MS-DOS date and time of a ZIP entry, which are in local time.
+ * @param {number} packed
+ */
 function fromDOSTime(packed) {
   const year = 1980 + (packed >>> 25)
   const month = (packed >>> 21) & 0x0f
@@ -203,7 +234,11 @@ function fromDOSTime(packed) {
   return new Date(year, month - 1, day, hours, minutes, seconds)
 }
 
-/** Presents the files of an archive as the source of a Copier. @param {(Item & { sha256: string, type?: string, entry: Entry })[]} files @returns {Source} */
+/**
+ * Presents the files of an archive as the source of a Copier.
+ * @param {(Item & { sha256: string, type?: string, entry: Entry })[]} files
+ * @returns {Source}
+ */
 const sourceOf = (files) => ({
   list: async () => files,
   lossy: async () => true,

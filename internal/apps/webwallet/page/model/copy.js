@@ -13,19 +13,40 @@ import { ZipWriter } from './zip-writer.js'
 /** @import { Session } from './session.js' */
 
 /**
- * @typedef {{ name: string, entry: string, size: number, sha256: string, modified?: string, stored?: string,
- *   type?: string }} CopiedFile
+ * @typedef {object} CopiedFile
+ * @property {string} name
+ * @property {string} entry
+ * @property {number} size
+ * @property {string} sha256
+ * @property {string} [modified]
+ * @property {string} [stored]
+ * @property {string} [type]
+ *
  * @typedef {Strand & { files: CopiedFile[], missing?: string[], incomplete?: string }} CopiedStrand
- * @typedef {{ v: 1, passport: string, made: string, grants: string[], strands: CopiedStrand[] }} Index
+ *
+ * @typedef {object} Index
+ * @property {1} v
+ * @property {string} passport
+ * @property {string} made
+ * @property {string[]} grants
+ * @property {CopiedStrand[]} strands
  */
 
-/** @typedef {{ strand: Strand, place?: Place, files: Item[], omitted: number, error?: unknown }} StrandListing */
+/**
+ * @typedef {object} StrandListing
+ * @property {Strand} strand
+ * @property {Place} [place]
+ * @property {Item[]} files
+ * @property {number} omitted
+ * @property {unknown} [error]
+ */
 
 /** After so many temporary failures in a row, the rest of a strand is skipped. Each may last a whole timeout. */
 const maxFailures = 3
 
 /**
- * Creates a backup of some strands. A file that cannot be read does not stop the others. Beside the content, it returns:
+ * Creates a backup of some strands. A file that cannot be read does not stop the others. Beside the content, it
+ * returns:
  * - missing: the files that could not be read
  * - omitted: the number of files that the vaults cannot pass on
  * - unreadable: the number of grants that are left out
@@ -78,13 +99,20 @@ class Archive {
   #names = new EntryNames()
   #fileCount = 0
 
-  /** @param {Date} created @param {(count: number) => void} onFile is called before each download */
+  /**
+   * @param {Date} created
+   * @param {(count: number) => void} onFile is called before each download
+   */
   constructor(created, onFile) {
     this.created = created
     this.onFile = onFile
   }
 
-  /** Downloads the files of a strand, and returns its part of the index. @param {StrandListing} listing @returns {Promise<CopiedStrand>} */
+  /**
+   * Downloads the files of a strand, and returns its part of the index.
+   * @param {StrandListing} listing
+   * @returns {Promise<CopiedStrand>}
+   */
   async addStrand(listing) {
     const { strand, place } = listing
     if (listing.error) this.failedProviders.add(strand.provider)
@@ -114,7 +142,12 @@ class Archive {
     return { ...strand, files, missing: missing.length > 0 ? missing : undefined, incomplete: whyIncomplete(listing) }
   }
 
-  /** @param {Strand} strand @param {Item} file @param {Blob} content @returns {Promise<CopiedFile>} */
+  /**
+   * @param {Strand} strand
+   * @param {Item} file
+   * @param {Blob} content
+   * @returns {Promise<CopiedFile>}
+   */
   async #addFile(strand, { name, modified, stored }, content) {
     const entry = this.#names.take(strand.id, name)
     await this.zip.add(entry, content, modified ? new Date(modified) : this.created)
@@ -122,7 +155,10 @@ class Archive {
     return { name, entry, size: content.size, sha256, modified, stored, type: content.type || undefined }
   }
 
-  /** @param {string} name @param {unknown} value */
+  /**
+   * @param {string} name
+   * @param {unknown} value
+   */
   addJSON(name, value) {
     return this.zip.add(name, new Blob([JSON.stringify(value)]), this.created)
   }
@@ -135,7 +171,11 @@ function whyIncomplete({ error, omitted }) {
   return undefined
 }
 
-/** @param {Session} session @param {Strand} strand @returns {Promise<StrandListing>} */
+/**
+ * @param {Session} session
+ * @param {Strand} strand
+ * @returns {Promise<StrandListing>}
+ */
 async function listStrand(session, strand) {
   try {
     const place = await Place.open(session, strand)
@@ -146,7 +186,11 @@ async function listStrand(session, strand) {
   }
 }
 
-/** The grants with their receipts, by name. For an unreachable vault, the cached grants are used. @param {Session} session @param {Strand[]} [only] */
+/**
+ * The grants with their receipts, by name. For an unreachable vault, the cached grants are used.
+ * @param {Session} session
+ * @param {Strand[]} [only]
+ */
 async function grantFiles(session, only) {
   const [{ grants, unreadable }, cached] = await Promise.all([allGrants(session), keptGrants(session)])
   let wanted = [...cached, ...grants]
@@ -165,7 +209,10 @@ async function grantFiles(session, only) {
   return { files, unreadable: leftOut.length, unreached: ledger.unreached }
 }
 
-/** Makes one segment of a path valid on any system. @param {string} segment */
+/**
+ * Makes one segment of a path valid on any system.
+ * @param {string} segment
+ */
 function safeSegment(segment) {
   return segment
     .replace(/[\p{Cc}<>:"|?*\\]/gu, '_') // forbidden characters
@@ -178,7 +225,10 @@ class EntryNames {
   #files = new Set()
   #folders = new Set()
 
-  /** @param {string} strand @param {string} name */
+  /**
+   * @param {string} strand
+   * @param {string} name
+   */
   take(strand, name) {
     for (let attempt = 1; ; attempt++) {
       const root = attempt > 1 ? `${strand}~${attempt}` : strand

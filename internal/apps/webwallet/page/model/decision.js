@@ -13,7 +13,10 @@ import { tabStore } from './store.js'
  * @property {string} [vault] for a new strand
  */
 
-/** The choices for one request, stored in this tab until it is answered. They also apply to an identical later request, since a request may expire while she is on another screen. */
+/**
+ * The choices for one request, stored in this tab until it is answered. They also apply to an identical later request,
+ * since a request may expire while the holder is on another screen.
+ */
 export class Decision {
   #key
   #events = new EventTarget()
@@ -23,13 +26,16 @@ export class Decision {
     const { company, permission, links, days } = request
     this.request = request
     this.#key = JSON.stringify([company, permission, links, days])
-    /** Each change makes a new object. @type {Readonly<Choices>} */
+    /**
+     * Each change makes a new object.
+     * @type {Readonly<Choices>}
+     */
     this.chosen = {
       days, since: permission.since ?? '', folders: {}, links: {}, claims: {}, ...tabStore.get('decisions')[this.#key],
     }
   }
 
-  /** The permission that a yes gives. */
+  /** The permission that an approval gives. */
   get permission() {
     const { since } = this.chosen
     const permission = { ...this.request.permission }
@@ -44,13 +50,16 @@ export class Decision {
     this.#events.dispatchEvent(new Event('change'))
   }
 
-  /** Runs draw at once, and after each change. @param {() => unknown} listener */
+  /**
+   * Runs draw at once, and after each change.
+   * @param {() => unknown} listener
+   */
   follow(listener) {
     this.#events.addEventListener('change', listener)
     listener()
   }
 
-  /** Call it when she has answered. */
+  /** Call it when the holder has answered. */
   forget() {
     this.#save(undefined)
   }

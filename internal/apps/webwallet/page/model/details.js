@@ -1,4 +1,5 @@
-// Her name, email address and postal address. Each is one record in a strand of its own, so that she can share them apart.
+// The holder's name, email address and postal address. Each is one record in a strand of its own, so that she can share
+// them apart.
 import { checkRecord } from '../../../../../registry/client/js/shapes.js'
 import { Problem } from './problem.js'
 import { changeFile, ensureStrand, listFiles, readFile, strandsOf } from './records.js'
@@ -8,7 +9,7 @@ import { changeFile, ensureStrand, listFiles, readFile, strandsOf } from './reco
 
 /** @typedef {Record<string, string>} Details by OpenID Connect's names */
 
-/** The members of each shape that she can edit. Those of an address lie in its member address. */
+/** The members of each shape that the holder can edit. Those of an address lie in its member address. */
 export const fields = {
   name: ['name', 'given_name', 'family_name'],
   email: ['email'],
@@ -19,10 +20,17 @@ export const fields = {
 
 const detailShapes = /** @type {DetailShape[]} */ (Object.keys(fields))
 
-/** @param {DetailShape} shape @param {Entry | undefined} record @returns {Entry} */
+/**
+ * @param {DetailShape} shape
+ * @param {Entry | undefined} record
+ * @returns {Entry}
+ */
 const membersOf = (shape, record) => (shape === 'address' ? record?.address : record) ?? {}
 
-/** Returns the values of all fields, and the number of invalid lines in their files. @param {Session} session */
+/**
+ * Returns the values of all fields, and the number of invalid lines in their files.
+ * @param {Session} session
+ */
 export async function readDetails(session) {
   const results = await Promise.all(detailShapes.map((shape) => readShape(session, shape)))
 
@@ -38,7 +46,10 @@ export async function readDetails(session) {
   return { details, bad }
 }
 
-/** @param {Session} session @param {DetailShape} shape */
+/**
+ * @param {Session} session
+ * @param {DetailShape} shape
+ */
 async function readShape(session, shape) {
   const files = await listFiles(session, shape)
   const contents = await Promise.all(files.map((file) => readFile(session, file)))
@@ -46,8 +57,11 @@ async function readShape(session, shape) {
 }
 
 /**
- * A record with some members changed, or undefined if none of her fields is left. An empty text removes a member.
- * @param {DetailShape} shape @param {Entry | undefined} record @param {Details} changes
+ * A record with some members changed, or undefined if none of the holder's fields is left. An empty text removes a
+ * member.
+ * @param {DetailShape} shape
+ * @param {Entry | undefined} record
+ * @param {Details} changes
  */
 export function withChanges(shape, record, changes) {
   const members = { ...membersOf(shape, record) }
@@ -63,9 +77,12 @@ export function withChanges(shape, record, changes) {
 }
 
 /**
- * Stores the fields that she has changed, in every strand that has their record. It stores nothing if one is invalid.
- * @param {Session} session @param {Details} original the values that the form showed @param {Details} submitted the values that were submitted
- * @param {{ provider?: string, invitation?: string }} vault for the strands that she lacks
+ * Stores the fields that the holder has changed, in every strand that has their record. It stores nothing if one is
+ * invalid.
+ * @param {Session} session
+ * @param {Details} original the values that the form showed
+ * @param {Details} submitted the values that were submitted
+ * @param {{ provider?: string, invitation?: string }} vault for the strands that the holder lacks
  */
 export async function saveDetails(session, original, submitted, vault) {
   const changes = Object.fromEntries(Object.entries(submitted).filter(([field, text]) => text !== original[field]))

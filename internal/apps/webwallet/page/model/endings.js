@@ -15,7 +15,8 @@ import { samePlace } from './vaults.js'
  * @property {string} to the new provider
  * @property {Strand[]} strands as they were at the old vault
  * @property {string[]} waiting the grants whose successors are not deposited yet
- * @property {{ company: string, successor: string, exp: number }[]} uninformed the companies that have not learned of the move
+ * @property {{ company: string, successor: string, exp: number }[]} uninformed the companies that have not learned of
+ *   the move
  * @property {number} until when all those grants have expired, in seconds
  */
 
@@ -45,14 +46,22 @@ export async function keptGrants(session, fromBackup = [], names) {
   return [...grants.values()]
 }
 
-/** The stored endings whose grants may still be live. @param {Session} session @returns {Ending[]} */
+/**
+ * The stored endings whose grants may still be live.
+ * @param {Session} session
+ * @returns {Ending[]}
+ */
 export const endingsOf = (session) =>
   (session.store.get('endings') ?? []).filter((/** @type {Ending} */ ending) => ending.until > session.now())
 
 /** @param {Ending} ending */
 const keyOf = ({ from, to, strands }) => [from, to, ...strands.map(({ path }) => path).sort()].join()
 
-/** Stores an ending, replacing that of an earlier attempt. With `done`, it removes the ending instead. @param {Session} session @param {Ending} ending */
+/**
+ * Stores an ending, replacing that of an earlier attempt. With `done`, it removes the ending instead.
+ * @param {Session} session
+ * @param {Ending} ending
+ */
 export function noteEnding(session, ending, done = false) {
   const all = endingsOf(session).filter((other) => keyOf(other) !== keyOf(ending))
   if (!done) all.push(ending)
@@ -61,14 +70,21 @@ export function noteEnding(session, ending, done = false) {
   else session.store.remove('endings')
 }
 
-/** Tries to end the old grants, and returns the endings that are left. @param {Session} session */
+/**
+ * Tries to end the old grants, and returns the endings that are left.
+ * @param {Session} session
+ */
 export async function tryEndings(session) {
   await Promise.allSettled(endingsOf(session).map((ending) =>
     remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => endOldGrants(session, ending))))
   return endingsOf(session)
 }
 
-/** Ends the grants at the old vault, and removes the ending. It throws if any grant remains. @param {Session} session @param {Ending} ending */
+/**
+ * Ends the grants at the old vault, and removes the ending. It throws if any grant remains.
+ * @param {Session} session
+ * @param {Ending} ending
+ */
 async function endOldGrants(session, ending) {
   await gateOf(session, ending.from) // first, since it fails as long as the vault is dead
   await session.refresh()

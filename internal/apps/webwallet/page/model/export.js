@@ -7,8 +7,8 @@ const formulaAtStart = /^["\p{Z}\p{C}]*[=+@＝＋－＠-]/u
 const breakBeforeFormula = /[;\t\r\n](?=(?:["\p{Z}]|[^\P{C}\t\r\n])*[=+@＝＋－＠-])/gu
 
 /**
- * Puts an apostrophe wherever a spreadsheet would find a formula, also one that splits lines at semicolons or tabs.
- * It is the rule of AsText in internal/plumbing/table.
+ * Puts an apostrophe wherever a spreadsheet would find a formula, also one that splits lines at semicolons or tabs. It
+ * is the rule of AsText in internal/plumbing/table.
  * @param {string} cell
  */
 function asText(cell) {
@@ -18,7 +18,10 @@ function asText(cell) {
   return formulaAtStart.test(cell) ? `'${text}` : text
 }
 
-/** A line of CSV (RFC 4180) in which no cell is a formula. @param {string[]} cells */
+/**
+ * A line of CSV (RFC 4180) in which no cell is a formula.
+ * @param {string[]} cells
+ */
 export function csvLine(cells) {
   const quoted = cells.map((cell) => `"${asText(cell).replaceAll('"', '""')}"`)
   return quoted.join(',') + '\r\n'

@@ -11,11 +11,20 @@ import { offerOf } from './vaults.js'
 /** @import { Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Session } from './session.js' */
 
-/** The shapes whose records a request covers. @param {GrantRequest} request */
+/**
+ * The shapes whose records a request covers.
+ * @param {GrantRequest} request
+ */
 export const shapesAsked = ({ permission }) =>
   (permission.shapes ?? Object.keys(shapes)).filter((shape) => permission.class.includes(shapes[shape]?.class))
 
-/** Throws if a vault lacks a feature that the request needs, or requires an invitation. This is checked before the passport is created. @param {import('./vaults.js').Vault} vault @param {GrantRequest} request @param {string} invitation */
+/**
+ * Throws if a vault lacks a feature that the request needs, or requires an invitation. This is checked before the
+ * passport is created.
+ * @param {import('./vaults.js').Vault} vault
+ * @param {GrantRequest} request
+ * @param {string} invitation
+ */
 export async function demandFit(vault, { permission }, invitation) {
   const { gate, invitations } = await offerOf(vault)
   const parameters = { vault: vault.name }
@@ -26,8 +35,9 @@ export async function demandFit(vault, { permission }, invitation) {
 }
 
 /**
- * Makes her strands, stores her records, and returns the strands for the grant.
- * @param {Session} session @param {GrantRequest} request
+ * Makes the holder's strands, stores her records, and returns the strands for the grant.
+ * @param {Session} session
+ * @param {GrantRequest} request
  * @param {object} form
  * @param {{ provider: string, invitation: string }} form.home the chosen vault
  * @param {string[]} form.filled the shapes for which there are records

@@ -16,7 +16,9 @@ const curve = {
   h: 1n,
 }
 
-/** Derives the key pair from a passkey's secret. The private key cannot be exported. @param {BufferSource} secret as for deriveDeviceKeys
+/**
+ * Derives the key pair from a passkey's secret. The private key cannot be exported.
+ * @param {BufferSource} secret as for deriveDeviceKeys
  * @returns {Promise<CryptoKeyPair>}
  */
 export async function deriveGrantKey(secret) {
@@ -25,8 +27,8 @@ export async function deriveGrantKey(secret) {
   const bytes = new Uint8Array(await crypto.subtle.deriveBits(hkdf, material, 384))
   const scalar = (toNumber(bytes) % (curve.n - 1n)) + 1n
 
-  // WebCrypto need not import a private key that lacks its public point. The library's own base point would first build a table,
-  // which pays only for many keys.
+  // WebCrypto need not import a private key that lacks its public point. The library's own base point would first build
+  // a table, which pays only for many keys.
   const base = weierstrass(curve).fromAffine({ x: curve.Gx, y: curve.Gy })
   const { x, y } = base.multiply(scalar).toAffine()
 
@@ -41,7 +43,9 @@ export async function deriveGrantKey(secret) {
 /** @param {bigint} number */
 const encode = (number) => toBase64(toBytes(number, 32))
 
-/** Returns whichever of a device's two grant keys the record has in use, or else the one to add to it. @param {{ grant: Key, grantEd25519: Key }} device
+/**
+ * Returns whichever of a device's two grant keys the record has in use, or else the one to add to it.
+ * @param {{ grant: Key, grantEd25519: Key }} device
  * @param {{ keys: ListedKey[] }} record
  * @returns {Key}
  */

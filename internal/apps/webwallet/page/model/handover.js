@@ -57,13 +57,19 @@ const abandon = (begun) =>
     if (!stored.signed) await forgetPasskey(begun)
   })
 
-/** Whether the stored attempt still has the passkey of this one. @param {Begun | undefined} stored @param {Begun} begun */
+/**
+ * Whether the stored attempt still has the passkey of this one.
+ * @param {Begun | undefined} stored
+ * @param {Begun} begun
+ */
 function hasSamePasskey(stored, begun) {
   if (stored?.id !== begun.id || stored.dropped) return false
   return toBase64(new Uint8Array(stored.credential)) === toBase64(new Uint8Array(begun.credential))
 }
 
-/** Deletes the passkey of a pending passport, unless a handover may have happened. The passport stays for the next try. @param {Begun} begun
+/**
+ * Deletes the passkey of a pending passport, unless a handover may have happened. The passport stays for the next try.
+ * @param {Begun} begun
  */
 export const dropPasskey = (begun) =>
   navigator.locks.request('begun', async () => {
@@ -74,9 +80,10 @@ export const dropPasskey = (begun) =>
   })
 
 /**
- * Makes another passkey for an empty passport. It takes the place of any that has the same identifier, so the lock is held
- * during the prompt: no other tab may give the passport to a passkey meanwhile.
- * @param {Begun} begun @param {string} name
+ * Makes another passkey for an empty passport. It takes the place of any that has the same identifier, so the lock is
+ * held during the prompt: no other tab may give the passport to a passkey meanwhile.
+ * @param {Begun} begun
+ * @param {string} name
  */
 const renewPasskey = (begun, name) =>
   navigator.locks.request('begun', async () => {
@@ -90,7 +97,9 @@ const renewPasskey = (begun, name) =>
     return renewed
   })
 
-/** Marks the start of the handover, after which no tab deletes the passkey. Throws if one may have done so already. @param {Begun} begun
+/**
+ * Marks the start of the handover, after which no tab deletes the passkey. Throws if one may have done so already.
+ * @param {Begun} begun
  */
 const markSigned = (begun) =>
   navigator.locks.request('begun', async () => {
@@ -99,7 +108,10 @@ const markSigned = (begun) =>
     else await writePending({ ...begun, signed: true })
   })
 
-/** Signs the operation that creates the passport, without sending it, and then creates the passkey, which needs the passport's identifier. @param {Host} host
+/**
+ * Signs the operation that creates the passport, without sending it, and then creates the passkey, which needs the
+ * passport's identifier.
+ * @param {Host} host
  * @param {string} country
  * @param {(id: string) => string} name of the passkey
  * @returns {Promise<Begun>}
@@ -116,7 +128,10 @@ async function start(host, country, name) {
   return begun
 }
 
-/** Creates a passkey and an empty passport, and tests the passkey. It resumes an earlier attempt, if there is one. `given` tells whether the handover of that attempt has reached the registry. @param {Host} host
+/**
+ * Creates a passkey and an empty passport, and tests the passkey. It resumes an earlier attempt, if there is one.
+ * `given` tells whether the handover of that attempt has reached the registry.
+ * @param {Host} host
  * @param {string} country
  * @param {(id: string) => string} name of the passkey
  * @returns {Promise<{ begun: Begun, device: Device, given: boolean }>}
@@ -153,7 +168,10 @@ export async function beginPassport(host, country, name) {
   }
 }
 
-/** Transfers the passport to the passkey's keys, ranked below the recovery sheet if there is one. The throw-away key is the strongest key and removes itself, so nobody can undo this, and that key can undo nothing later. @param {Host} host
+/**
+ * Transfers the passport to the passkey's keys, ranked below the recovery sheet if there is one. The throw-away key is
+ * the strongest key and removes itself, so nobody can undo this, and that key can undo nothing later.
+ * @param {Host} host
  * @param {Begun} begun
  * @param {Device} device
  * @param {string} [sheet] its Multikey
@@ -167,7 +185,8 @@ export async function handOver(host, begun, device, sheet) {
     await draft.pad()
     return update(await fromCryptoKeys(begun.pair), passport, draft.record, [], when)
   })
-  // Whoever else has used the throw-away key may have kept a way back. And an earlier attempt may have listed other keys.
+  // Whoever else has used the throw-away key may have kept a way back. And an earlier attempt may have listed other
+  // keys.
   const { name, record } = after.changes[1]
   const sentFromHere = new Store(begun.id).get('made')?.includes(name)
   if (!sentFromHere || !record.rotation.includes(device.rotation.multikey)) {
@@ -177,7 +196,9 @@ export async function handOver(host, begun, device, sheet) {
   if (sheet && after.record.rotation[0] !== sheet) throw new Problem('error.addSheet.another')
 }
 
-/** Adds a recovery sheet's key, ranked above the passkey. The strongest key signs this, so it is final at once. @param {Session} session
+/**
+ * Adds a recovery sheet's key, ranked above the passkey. The strongest key signs this, so it is final at once.
+ * @param {Session} session
  * @param {string} sheet its Multikey
  */
 export const addSheet = (session, sheet) =>

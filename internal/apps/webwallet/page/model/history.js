@@ -20,10 +20,16 @@ const deepEqual = (a, b) => JSON.stringify(a) === JSON.stringify(b)
 /** @type {<T>(list: T[], others: T[]) => T[]} */
 const without = (list, others) => list.filter((item) => !others.includes(item))
 
-/** The digests that stand for a record's strands. @param {Change['record']} record */
+/**
+ * The digests that stand for a record's strands.
+ * @param {Change['record']} record
+ */
 const digestsOf = (record) => ('strands' in record ? record.strands.map((entry) => entry['...']) : [])
 
-/** The rotation keys of a record's devices. @param {Change['record']} record */
+/**
+ * The rotation keys of a record's devices.
+ * @param {Change['record']} record
+ */
 const devicesOf = (record) => record.rotation.slice(sheetOf(record) ? 1 : 0)
 
 /**
@@ -36,7 +42,7 @@ export const isSerious = ({ act, base, record }) =>
 /**
  * What a change did.
  * @param {Change} change
- * @param {Disclosure[]} known her strands, as far as they are known
+ * @param {Disclosure[]} known the holder's strands, as far as they are known
  * @returns {Effect[]}
  */
 export function effects(change, known) {
@@ -96,12 +102,19 @@ export function strandEffects(base, record, known) {
   return onlyUnknownChanged ? [{ kind: 'strands' }] : [...groups.values()]
 }
 
-/** The strands of some digests. Unknown ones are skipped. @param {string[]} digests @param {Disclosure[]} known */
+/**
+ * The strands of some digests. Unknown ones are skipped.
+ * @param {string[]} digests
+ * @param {Disclosure[]} known
+ */
 function lookUpStrands(digests, known) {
   return digests.flatMap((digest) => known.find((disclosure) => disclosure.digest === digest)?.strand ?? [])
 }
 
-/** @param {Disclosure['strand'] | undefined} old @param {Disclosure['strand']} strand */
+/**
+ * @param {Disclosure['strand'] | undefined} old
+ * @param {Disclosure['strand']} strand
+ */
 function kindOfChange(old, strand) {
   if (!old) return 'added'
   if (old.provider !== strand.provider) return 'moved'
@@ -109,7 +122,10 @@ function kindOfChange(old, strand) {
   return 'edited'
 }
 
-/** The key that a change has added as a recovery sheet, if any. An existing key that has only moved up to the first place does not count. @param {Change} change
+/**
+ * The key that a change has added as a recovery sheet, if any. An existing key that has only moved up to the first
+ * place does not count.
+ * @param {Change} change
  */
 function newSheet({ seq, base, record }) {
   const sheet = sheetOf(record)
@@ -118,7 +134,9 @@ function newSheet({ seq, base, record }) {
   return isNew ? sheet : undefined
 }
 
-/** The keys of the trusted recovery sheets: the first one, and each one that a trusted sheet has added. @param {Change[]} changes
+/**
+ * The keys of the trusted recovery sheets: the first one, and each one that a trusted sheet has added.
+ * @param {Change[]} changes
  */
 export function ownSheets(changes) {
   /** @type {Set<string>} */
@@ -131,7 +149,10 @@ export function ownSheets(changes) {
   return sheets
 }
 
-/** The rotation keys that only the holder can have added, each with its time: those of the set-up, the trusted sheets, and all that such a sheet has added. A thief with a stolen device can add keys too, but none of these. @param {Change[]} changes
+/**
+ * The rotation keys that only the holder can have added, each with its time: those of the set-up, the trusted sheets,
+ * and all that such a sheet has added. A thief with a stolen device can add keys too, but none of these.
+ * @param {Change[]} changes
  */
 export function ownKeys(changes) {
   /** @type {Map<string, number>} */
@@ -150,7 +171,7 @@ export function ownKeys(changes) {
 const keysOf = (record) => record.keys.map(({ key }) => key)
 
 /**
- * The rotation keys of her devices, each with the time at which it was listed and the keys that came with it.
+ * The rotation keys of the holder's devices, each with the time at which it was listed and the keys that came with it.
  * @param {Passport} passport
  */
 export function devices({ record, changes }) {

@@ -2,7 +2,13 @@
 import { Registry } from '../../../../../registry/client/js/index.js'
 import { Problem } from './problem.js'
 
-/** @typedef {{ code: string, operator?: string, test?: boolean, registries: string[] }} Country */
+/**
+ * @typedef {object} Country
+ * @property {string} code
+ * @property {string} [operator]
+ * @property {boolean} [test]
+ * @property {string[]} registries
+ */
 
 export class Host {
   #origin
@@ -58,7 +64,9 @@ export class Host {
     return registry
   }
 
-  /** Runs a task, and retries it with the next node of each country while `shouldRetry` allows it and nodes are left. @template T
+  /**
+   * Runs a task, and retries it with the next node of each country while `shouldRetry` allows it and nodes are left.
+   * @template T
    * @param {() => Promise<T>} task
    * @param {(error: unknown) => boolean} shouldRetry
    */
@@ -85,13 +93,19 @@ export class Host {
     return file
   }
 
-  /** Begins to fetch a file that a screen will need. A failure shows then. @param {string} name */
+  /**
+   * Begins to fetch a file that a screen will need. A failure shows then.
+   * @param {string} name
+   */
   prefetch(name) {
     this.file(name).catch(() => {})
   }
 
-  /** The accredited attestors by name, and the countries whose list is not whole.
-   * @returns {Promise<{ attestors: { id: string, name: string, country: string, domain?: string }[], unreachable: string[] }>} */
+  /**
+   * The accredited attestors by name, and the countries whose list is not whole.
+   * @returns {Promise<{ attestors: { id: string, name: string, country: string, domain?: string }[], unreachable:
+   *   string[] }>}
+   */
   attestors() {
     return fetchJSON(`${this.#origin}/attestors.json`)
   }

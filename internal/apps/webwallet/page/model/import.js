@@ -19,30 +19,49 @@ import { filesOf } from './vaults.js'
 /** @import { Session } from './session.js' */
 
 /** @typedef {{ signal?: AbortSignal, onProgress?: (done: number, of: number) => void }} Options */
-/** @typedef {{ strand: Strand, name: string, time: number, shape: string, source: string }} Note time is in ms */
+/**
+ * @typedef {object} Note time is in ms
+ * @property {Strand} strand
+ * @property {string} name
+ * @property {number} time
+ * @property {string} shape
+ * @property {string} source
+ */
 
-/** The records of an export that her vault lacks. Get it from Import.plan. */
+/** The records of an export that the holder's vault lacks. Get it from Import.plan. */
 export class Import {
   /** The number of records that `store` has processed so far. */
   stored = 0
-  /** `store` removes each month that is done. @type {(Batch & { strand?: Strand })[]} */
+  /**
+   * `store` removes each month that is done.
+   * @type {(Batch & { strand?: Strand })[]}
+   */
   #batches
   #session
   /** @type {string[]} the names of its notes */
   #notes = []
 
-  /** @param {Session} session @param {ReturnType<Known['compare']>} compared */
+  /**
+   * @param {Session} session
+   * @param {ReturnType<Known['compare']>} compared
+   */
   constructor(session, { counts, batches }) {
     this.#session = session
     this.#batches = batches
-    /** For each part of the export, the number of new records and its overlap with the stored ones. See Known.compare. */
+    /**
+     * For each part of the export, the number of new records and its overlap with the stored ones. See Known.compare.
+     */
     this.counts = counts
     /** The number of all new records. */
     this.count = [...counts.values()].reduce((sum, { fresh }) => sum + fresh, 0)
   }
 
-  /** Compares an export with her records. It writes nothing. @param {Session} session @param {Part[]} parts
-   * @param {Options} [options] */
+  /**
+   * Compares an export with the holder's records. It writes nothing.
+   * @param {Session} session
+   * @param {Part[]} parts
+   * @param {Options} [options]
+   */
   static async plan(session, parts, options) {
     const { Known, neededFor } = await import('../../../../../registry/client/js/import/known.js')
     const known = new Known()
@@ -59,7 +78,10 @@ export class Import {
     return new Import(session, known.compare(parts))
   }
 
-  /** The imports that added transactions which this part lacks. @param {Part} part */
+  /**
+   * The imports that added transactions which this part lacks.
+   * @param {Part} part
+   */
   async earlier(part) {
     const ids = new Set(this.counts.get(part)?.lacking.map(({ id }) => id))
     if (ids.size === 0) return []
@@ -116,7 +138,11 @@ export class Import {
     })
   }
 
-  /** @param {Batch} batch @param {Strand} strand @param {Options} options */
+  /**
+   * @param {Batch} batch
+   * @param {Strand} strand
+   * @param {Options} options
+   */
   async #storeBatch({ shape, source, months }, strand, { signal, onProgress }) {
     /** @param {[string, import('./records.js').Entry[]]} entry */
     const storeMonth = async ([month, records]) => {
@@ -138,19 +164,28 @@ function encodeNote({ added, had }) {
   return new Blob([JSON.stringify(note)], { type: 'application/json' })
 }
 
-/** The names of the notes whose imports this browser has begun and not seen finished. @param {Session} session
- * @returns {string[]} */
+/**
+ * The names of the notes whose imports this browser has begun and not seen finished.
+ * @param {Session} session
+ * @returns {string[]}
+ */
 const pendingImports = (session) => [session.steps.get('import')].flat().filter((name) => typeof name === 'string')
 
-/** @param {Session} session @param {string[]} names */
+/**
+ * @param {Session} session
+ * @param {string[]} names
+ */
 function clearPending(session, names) {
   const left = pendingImports(session).filter((name) => !names.includes(name))
   if (left.length > 0) session.steps.begin('import', left)
   else session.steps.end('import')
 }
 
-/** The names of the notes whose imports still lack records. Imports that were completed or undone stop being pending.
- * @param {Session} session @param {Note[]} [notes] the result of listImports, if the caller has it */
+/**
+ * The names of the notes whose imports still lack records. Imports that were completed or undone stop being pending.
+ * @param {Session} session
+ * @param {Note[]} [notes] the result of listImports, if the caller has it
+ */
 export async function unfinishedImports(session, notes) {
   const pending = pendingImports(session)
   const unfinished = new Set()
@@ -167,9 +202,15 @@ export async function unfinishedImports(session, notes) {
   return unfinished
 }
 
-/** Stores the note of a batch, and marks it as pending. @param {Session} session @param {Strand} strand @param {Batch} batch @param {string[]} names the note's name is appended to it */
+/**
+ * Stores the note of a batch, and marks it as pending.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {Batch} batch
+ * @param {string[]} names the note's name is appended to it
+ */
 async function writeNote(session, strand, { shape, source, months, had }, names) {
-  // takeBack relies on the order of the notes, and the clocks of her devices may differ.
+  // takeBack relies on the order of the notes, and the clocks of the holder's devices may differ.
   const earlier = await notesIn(session, strand)
   const time = Math.max(Math.floor(session.now() * 1000), ...earlier.map((note) => note.time + 1))
   const added = new Map([...months].map(([month, records]) => [month, records.map(({ id }) => id)]))
@@ -181,7 +222,11 @@ async function writeNote(session, strand, { shape, source, months, had }, names)
   await files.put(name, encodeNote({ added, had }), { isNew: true })
 }
 
-/** @param {Session} session @param {Strand} strand @returns {Promise<Note[]>} oldest first */
+/**
+ * @param {Session} session
+ * @param {Strand} strand
+ * @returns {Promise<Note[]>} oldest first
+ */
 async function notesIn(session, strand) {
   const notes = []
   for (const { name } of await listFolder(session, strand, 'imports')) {
@@ -191,7 +236,11 @@ async function notesIn(session, strand) {
   return notes.sort((a, b) => a.time - b.time)
 }
 
-/** @param {Session} session @param {Note} note @returns {Promise<Noted & { name: string, version?: string }>} */
+/**
+ * @param {Session} session
+ * @param {Note} note
+ * @returns {Promise<Noted & { name: string, version?: string }>}
+ */
 async function readNote(session, { strand, name }) {
   const files = await filesOf(session, strand)
   const { content, version } = await files.get(name)
@@ -211,7 +260,10 @@ async function readNote(session, { strand, name }) {
   throw new Problem('error.import.note')
 }
 
-/** Her imports, newest first. @param {Session} session */
+/**
+ * The holder's imports, newest first.
+ * @param {Session} session
+ */
 export async function listImports(session) {
   const datedShapes = Object.keys(shapes).filter((shape) => shapes[shape].dated)
   const strands = new Set(datedShapes.flatMap((shape) => strandsOf(session, shape)))
@@ -219,7 +271,13 @@ export async function listImports(session) {
   return notes.flat().sort((a, b) => b.time - a.time)
 }
 
-/** Deletes the notes of a source whose records are deleted. An id is a hash of its record, so a leftover note could confirm a guess about that record. @param {Session} session @param {string} shape @param {string} source */
+/**
+ * Deletes the notes of a source whose records are deleted. An id is a hash of its record, so a leftover note could
+ * confirm a guess about that record.
+ * @param {Session} session
+ * @param {string} shape
+ * @param {string} source
+ */
 export async function forgetImports(session, shape, source) {
   const lists = await Promise.all(strandsOf(session, shape).map((strand) => notesIn(session, strand)))
   const notes = lists.flat().filter((note) => note.shape === shape && note.source === source)
@@ -227,8 +285,11 @@ export async function forgetImports(session, shape, source) {
 }
 
 /**
- * Removes the records that an import has added and no later one had, and returns their number. It can be repeated after an error.
- * @param {Session} session @param {Note} note @param {Options} [options]
+ * Removes the records that an import has added and no later one had, and returns their number. It is safe to retry
+ * after an error.
+ * @param {Session} session
+ * @param {Note} note
+ * @param {Options} [options]
  */
 export const takeBack = (session, note, options) =>
   session.exclusive('import', async () => {

@@ -12,15 +12,25 @@ import { samePlace } from './vaults.js'
 /** @import { End } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
-/** @typedef {{ place: Place, to?: End, frozen?: boolean }} PlaceState a place, with what its gate said before this attempt */
-/** @typedef {(strands: string[]) => Promise<boolean>} ConfirmDeletion asks before it deletes strands that differ from her last copy */
+/**
+ * @typedef {{ place: Place, to?: End, frozen?: boolean }} PlaceState a place, with what its gate said before this
+ *   attempt
+ */
+/**
+ * @typedef {(strands: string[]) => Promise<boolean>} ConfirmDeletion asks before it deletes strands that differ from
+ *   the holder's last copy
+ */
 
 const maxVaults = 64 // a limit, since each gate can refer to further vaults
 
-/** Lists all places by provider, including vaults that only a move refers to. `failed` has the providers that did not answer. @param {Session} session */
+/**
+ * Lists all places by provider, including vaults that only a move refers to. `failed` has the providers that did not
+ * answer.
+ * @param {Session} session
+ */
 async function allPlaces(session) {
   const providers = new Set(session.known.map((disclosure) => disclosure.strand.provider))
-  const moveTarget = session.steps.get('move-vault')?.to // an earlier gate does not say where copies went
+  const moveTarget = session.steps.get('move-vault')?.to // an older gate does not say where copies went
   if (moveTarget) providers.add(moveTarget)
 
   /** @type {Map<string, PlaceState[]>} */
@@ -47,16 +57,26 @@ async function allPlaces(session) {
   return { byProvider, failed }
 }
 
-/** Whether a place was frozen for closing. That is recorded as a move to itself. @param {PlaceState} byProvider */
+/**
+ * Whether a place was frozen for closing. That is recorded as a move to itself.
+ * @param {PlaceState} byProvider
+ */
 const isClosing = ({ place, to }) => Boolean(to && samePlace(to, place.end))
 
-/** Makes a place writable again. A move to another vault stays recorded. @param {PlaceState} state */
+/**
+ * Makes a place writable again. A move to another vault stays recorded.
+ * @param {PlaceState} state
+ */
 function unfreeze(state) {
   if (!state.to || isClosing(state)) return state.place.tell({ cancel: true })
   return state.place.tell({ to: state.to })
 }
 
-/** Whether a backup was downloaded, and the files of a place have changed since. @param {Session} session @param {Place} place */
+/**
+ * Whether a backup was downloaded, and the files of a place have changed since.
+ * @param {Session} session
+ * @param {Place} place
+ */
 async function differsFromCopy(session, place) {
   const fingerprints = new Map(Object.entries(session.store.get('fingerprints') ?? {}))
   const atBackup = fingerprints.get(place.strand.id)
@@ -66,12 +86,19 @@ async function differsFromCopy(session, place) {
   return files.length > 0 && atBackup !== (await fingerprint(files))
 }
 
-/** Freezes all places, so that no other device adds files after the confirmation. Then it deletes them and revokes their grants. A failing vault does not stop the others. Places that remain are made writable again. @param {Session} session @param {ConfirmDeletion} confirm
+/**
+ * Freezes all places, so that no other device adds files after the confirmation. Then it deletes them and revokes their
+ * grants. A failing vault does not stop the others. Places that remain are made writable again.
+ * @param {Session} session
+ * @param {ConfirmDeletion} confirm
  */
 async function deleteAll(session, confirm) {
   const { byProvider, failed } = await allPlaces(session)
 
-  /** Runs a step at each vault that has not failed yet. @param {(places: PlaceState[], provider: string) => Promise<void>} step */
+  /**
+   * Runs a step at each vault that has not failed yet.
+   * @param {(places: PlaceState[], provider: string) => Promise<void>} step
+   */
   async function atEach(step) {
     const working = [...byProvider].filter(([provider]) => !failed.includes(provider))
     await Promise.all(working.map(([provider, places]) => step(places, provider).catch(() => failed.push(provider))))
@@ -107,7 +134,10 @@ async function deleteAll(session, confirm) {
   return true
 }
 
-/** Cancels the closing. The places that an interrupted attempt has frozen become writable again. @param {Session} session */
+/**
+ * Cancels the closing. The places that an interrupted attempt has frozen become writable again.
+ * @param {Session} session
+ */
 export const keepPassport = (session) =>
   session.exclusive('leave', async () => {
     const { byProvider } = await allPlaces(session) // frozen places at an unreachable vault are noticed by a later listing
@@ -117,9 +147,10 @@ export const keepPassport = (session) =>
   })
 
 /**
- * Deletes her data at all vaults. That must come first: no vault lets a deactivated passport in. It can be repeated, and
- * returns false if she has not agreed.
- * @param {Session} session @param {ConfirmDeletion} confirm
+ * Deletes the holder's data at all vaults. That must come first: no vault lets a deactivated passport in. It is safe to
+ * retry, and returns false if she has not agreed.
+ * @param {Session} session
+ * @param {ConfirmDeletion} confirm
  */
 export async function deleteData(session, confirm) {
   await session.refresh()
@@ -130,7 +161,10 @@ export async function deleteData(session, confirm) {
   return session.exclusive('leave', () => deleteAll(session, confirm))
 }
 
-/** Deactivates the passport. @param {Session} session */
+/**
+ * Deactivates the passport.
+ * @param {Session} session
+ */
 export async function closePassport(session) {
   await session.operate(async (passport, when) => {
     if (session.state === 'deactivated') return undefined

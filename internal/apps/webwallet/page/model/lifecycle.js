@@ -12,10 +12,10 @@ import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../
  * @property {number} now in seconds
  * @property {string} held the status that its vault states without a signature, or unknown, or missing
  * @property {string} [end] the event of the verified receipt that has ended it
- * @property {boolean} [dropped] she has revoked it, but its vault had lost it and did not take it again
+ * @property {boolean} [dropped] the holder has revoked it, but its vault had lost it and did not take it again
  * @property {string} key the Multikey that has signed it
- * @property {ListedKey[]} keys of her passport
- * @property {Strand[]} strands of her passport
+ * @property {ListedKey[]} keys of the holder's passport
+ * @property {Strand[]} strands of the holder's passport
  * @property {boolean} [offline] no registry was reached, so strands may be out of date
  * @property {Party} [provider] not judged if absent
  * @property {Party} [company] not judged if absent
@@ -25,7 +25,10 @@ import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../
  * @typedef {{ name: string, content: Draft, status: string }} Successor status is as judge gives it
  */
 
-/** Whether a grant with this status never allows anything again. @param {string} status */
+/**
+ * Whether a grant with this status never allows anything again.
+ * @param {string} status
+ */
 export const isFinal = (status) => ['revoked', 'replaced', 'expired', 'dropped'].includes(status)
 
 /**
@@ -42,7 +45,10 @@ export const judge = (grant, facts) => ({
   movable: statusOf(grant, { ...facts, provider: undefined }) === 'live',
 })
 
-/** @param {GrantTerms} grant @param {Facts} facts */
+/**
+ * @param {GrantTerms} grant
+ * @param {Facts} facts
+ */
 function statusOf(grant, facts) {
   const { end, held } = facts
   if (end) return end
@@ -56,7 +62,11 @@ function statusOf(grant, facts) {
   return partyRefusal(grant, facts) ?? passportRefusal(grant.content, facts) ?? 'live'
 }
 
-/** The first reason for a gate's refusal that concerns the provider or the company, if any. @param {GrantTerms} grant @param {Facts} facts */
+/**
+ * The first reason for a gate's refusal that concerns the provider or the company, if any.
+ * @param {GrantTerms} grant
+ * @param {Facts} facts
+ */
 function partyRefusal({ content, shown = [] }, { provider, company }) {
   if (provider && !isActive(provider, 'provider')) return 'provider-inactive'
   if (!company || isOpen(content)) return undefined
@@ -73,7 +83,11 @@ function partyRefusal({ content, shown = [] }, { provider, company }) {
   }
 }
 
-/** The first reason for a gate's refusal that concerns the passport, if any. @param {Draft} content @param {Facts} facts */
+/**
+ * The first reason for a gate's refusal that concerns the passport, if any.
+ * @param {Draft} content
+ * @param {Facts} facts
+ */
 function passportRefusal(content, facts) {
   const entries = facts.keys.filter(({ key, use }) => key === facts.key && use.includes('grant'))
   const keyWasValid = entries.some(({ retired }) => (retired ?? Infinity) >= content.iat)
@@ -90,7 +104,10 @@ function passportRefusal(content, facts) {
   return undefined
 }
 
-/** The expiry of a successor that starts now and lasts for `life`. Without `life`, it expires when the old grant would have, and `ok` is false if that time has passed. All times are in seconds. @param {Draft} old
+/**
+ * The expiry of a successor that starts now and lasts for `life`. Without `life`, it expires when the old grant would
+ * have, and `ok` is false if that time has passed. All times are in seconds.
+ * @param {Draft} old
  * @param {number} now
  */
 export function expiry(old, now, life = 0) {
@@ -123,14 +140,18 @@ export function nextStep(end, want, successors) {
   return deposited ? { step: 'replace', name: deposited.name } : { step: 'deposit' }
 }
 
-/** Whether two drafts are attempts at the same successor: the same scope, and the same expiry or lifetime. @param {Draft} a @param {Draft} b */
+/**
+ * Whether two drafts are attempts at the same successor: the same scope, and the same expiry or lifetime.
+ * @param {Draft} a
+ * @param {Draft} b
+ */
 const isSameSuccessor = (a, b) =>
   JSON.stringify([a.aud, a.paths, a.links ?? []]) === JSON.stringify([b.aud, b.paths, b.links ?? []]) &&
   (a.exp === b.exp || a.exp - a.iat === b.exp - b.iat)
 
 /**
- * The names of the successors that must be revoked, each with its own successors: the old grant has ended, and its ending does
- * not name them. Otherwise a grant would outlive its revocation.
+ * The names of the successors that must be revoked, each with its own successors: the old grant has ended, and its
+ * ending does not name them. Otherwise a grant would outlive its revocation.
  * @param {End | undefined} end
  * @param {Successor[]} successors
  */

@@ -23,14 +23,20 @@ const task = 'identity-login'
 const maxAgeSeconds = 86400
 const maxLogins = 10
 
-/** The stored logins that are recent, or still hold an attestation. @param {Session} session */
+/**
+ * The stored logins that are recent, or still hold an attestation.
+ * @param {Session} session
+ */
 function loadLogins(session) {
   /** @type {Begun[]} */
   const logins = session.store.get('logins') ?? []
   return logins.filter(({ attestation, time }) => attestation || time > session.now() - maxAgeSeconds)
 }
 
-/** @param {Session} session @param {Begun} pending */
+/**
+ * @param {Session} session
+ * @param {Begun} pending
+ */
 function saveLogin(session, pending) {
   const others = loadLogins(session).filter(({ login }) => login.state !== pending.login.state)
   const logins = [...others, pending].slice(-maxLogins)
@@ -40,13 +46,18 @@ function saveLogin(session, pending) {
   else session.steps.end(task)
 }
 
-/** @param {Session} session @param {string} id */
+/**
+ * @param {Session} session
+ * @param {string} id
+ */
 async function attestorOf(session, id) {
   const party = await currentParty(session, id)
   return Attestor.discover(party, { now: () => session.now(), patience: 15_000 }).catch(inLinkWords)
 }
 
-/** Starts a login, and returns the URL to redirect to. Only the chosen attestor is contacted. @param {Session} session
+/**
+ * Starts a login, and returns the URL to redirect to. Only the chosen attestor is contacted.
+ * @param {Session} session
  * @param {Pick<Login, 'attestor' | 'kind'> & Pick<Begun, 'home' | 'next'>} wanted
  */
 export async function beginLogin(session, { attestor, kind, home, next }) {
@@ -57,14 +68,23 @@ export async function beginLogin(session, { attestor, kind, home, next }) {
   return url
 }
 
-/** Finds the login that an attestor's answer belongs to. If the answer has no state, it finds one whose attestation is not in the vault yet. @param {Session} session @param {URLSearchParams} answer */
+/**
+ * Finds the login that an attestor's answer belongs to. If the answer has no state, it finds one whose attestation is
+ * not in the vault yet.
+ * @param {Session} session
+ * @param {URLSearchParams} answer
+ */
 export function begunFor(session, answer) {
   const logins = loadLogins(session)
   if (answer.has('state')) return logins.find(({ login }) => login.state === answer.get('state'))
   return logins.find(({ attestation }) => attestation)
 }
 
-/** Fetches the attestation, stores it in the vault, and returns the name of its file. It can be repeated. @param {Session} session @param {URLSearchParams} answer */
+/**
+ * Fetches the attestation, stores it in the vault, and returns the name of its file. It is safe to retry.
+ * @param {Session} session
+ * @param {URLSearchParams} answer
+ */
 export const finishLogin = (session, answer) =>
   navigator.locks.request(`${session.id}/${task}`, async () => {
     const pending = begunFor(session, answer)
@@ -89,5 +109,9 @@ export const finishLogin = (session, answer) =>
     return pending.file
   })
 
-/** Removes the attestation of a login from the browser's storage. @param {Session} session @param {Begun} pending */
+/**
+ * Removes the attestation of a login from the browser's storage.
+ * @param {Session} session
+ * @param {Begun} pending
+ */
 export const forgetAttestation = (session, pending) => saveLogin(session, { ...pending, attestation: undefined })

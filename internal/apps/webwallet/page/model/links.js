@@ -18,30 +18,43 @@ import { addStrand, filesOf, strandOf } from './vaults.js'
  * @property {string} attestor the name in the registry, or ''
  *
  * @typedef {Link & { attestation: Attestation }} Usable
- * @typedef {{ provider: string, invitation?: string }} Home the vault for her first link
+ * @typedef {{ provider: string, invitation?: string }} Home the vault for the holder's first link
  */
 
 const maxFiles = 64
 const maxBytes = 16384
 const expiryWarning = 14 * day
 
-/** The strand with her links, if she has one. @param {Session} session */
+/**
+ * The strand with the holder's links, if she has one.
+ * @param {Session} session
+ */
 export const linkStrand = (session) => session.strands.map((disclosure) => disclosure.strand).find(isLinkStrand)
 
-/** @param {Link} link @returns {link is Usable} */
+/**
+ * @param {Link} link
+ * @returns {link is Usable}
+ */
 export const isUsable = (link) => link.status === 'good' || link.status === 'ending'
 
 const reasonsWithText = ['invalid', 'too-large', 'false-link', 'not-yours', 'attestor-inactive', 'not-yet-valid', 'link-expired',
   'no-login', 'other-kind', 'foreign-redirect', 'foreign-login', 'login-denied', 'login-failed', 'account-linked']
 
-/** Rethrows a Refusal as a Problem with a text about identity links. The default texts speak of a vault. @param {unknown} error @returns {never} */
+/**
+ * Rethrows a Refusal as a Problem with a text about identity links. The default texts speak of a vault.
+ * @param {unknown} error
+ * @returns {never}
+ */
 export function inLinkWords(error) {
   if (!(error instanceof Refusal)) throw error
   const reason = reasonsWithText.includes(error.reason) ? error.reason : 'unreachable'
   throw new Problem(`error.link.${reason}`, {}, { cause: error })
 }
 
-/** Reads an attestation as people save or paste it. @param {Blob | string} saved */
+/**
+ * Reads an attestation as people save or paste it.
+ * @param {Blob | string} saved
+ */
 export async function readSaved(saved) {
   const blob = new Blob([saved])
   if (blob.size > maxBytes) throw new Problem('error.link.too-large')
@@ -53,7 +66,11 @@ export async function readSaved(saved) {
   return readAttestation(text).catch(inLinkWords)
 }
 
-/** Throws a Refusal unless an attestation is valid for this passport now. @param {Session} session @param {Attestation} attestation */
+/**
+ * Throws a Refusal unless an attestation is valid for this passport now.
+ * @param {Session} session
+ * @param {Attestation} attestation
+ */
 export async function checkLink(session, attestation) {
   const { iss } = attestation.content
   const attestor = await party(session, iss)
@@ -70,7 +87,10 @@ export async function checkLink(session, attestation) {
   })
 }
 
-/** @param {Session} session @param {Attestation} attestation */
+/**
+ * @param {Session} session
+ * @param {Attestation} attestation
+ */
 async function statusOf(session, attestation) {
   try {
     await checkLink(session, attestation)
@@ -80,7 +100,12 @@ async function statusOf(session, attestation) {
   return attestation.content.exp - session.now() < expiryWarning ? 'ending' : 'good'
 }
 
-/** @param {Session} session @param {string} file @param {Blob} content @returns {Promise<Link>} */
+/**
+ * @param {Session} session
+ * @param {string} file
+ * @param {Blob} content
+ * @returns {Promise<Link>}
+ */
 async function readLink(session, file, content) {
   const attestation = await readSaved(content).catch(() => undefined)
   if (!attestation) return { file, status: 'unreadable', attestor: '' }
@@ -92,7 +117,10 @@ async function readLink(session, file, content) {
   return { file, status, attestor, attestation: signed ? attestation : undefined }
 }
 
-/** All identity links, the latest expiry first. @param {Session} session */
+/**
+ * All identity links, the latest expiry first.
+ * @param {Session} session
+ */
 export async function listLinks(session) {
   const strand = linkStrand(session)
   if (!strand) return []
@@ -108,10 +136,15 @@ export async function listLinks(session) {
   return links.sort((a, b) => (b.attestation?.content.exp ?? 0) - (a.attestation?.content.exp ?? 0))
 }
 
-/** The name of an attestation's file. There is one for each kind and attestor. @param {Attestation} attestation */
+/**
+ * The name of an attestation's file. There is one for each kind and attestor.
+ * @param {Attestation} attestation
+ */
 export const fileOf = ({ kind, content }) => `${kind}-${content.iss.slice(-16)}.sd-jwt`
 
-/** Verifies an attestation and stores it, replacing an earlier one of the same kind and attestor. It can be repeated. @param {Session} session
+/**
+ * Verifies an attestation and stores it, replacing an earlier one of the same kind and attestor. It is safe to retry.
+ * @param {Session} session
  * @param {Attestation} attestation
  * @param {Home} [home]
  */
@@ -137,7 +170,10 @@ export async function keepLink(session, attestation, home) {
   return name
 }
 
-/** @param {Session} session @param {Link} link */
+/**
+ * @param {Session} session
+ * @param {Link} link
+ */
 export async function removeLink(session, { file }) {
   const strand = linkStrand(session)
   if (!strand) return
@@ -146,8 +182,8 @@ export async function removeLink(session, { file }) {
 }
 
 /**
- * The links for the successor of a grant: her present ones of the same attestors, with the same claims. It is undefined if one
- * has ended, is removed, or says something else now, since she has not agreed to show that.
+ * The links for the successor of a grant: the holder's present ones of the same attestors, with the same claims. It is
+ * undefined if one has ended, is removed, or says something else now, since she has not agreed to show that.
  * @param {Permit} grant
  * @param {Link[]} links
  */
@@ -166,7 +202,10 @@ export function presentLinks({ shown = [] }, links) {
   return texts
 }
 
-/** A claim's value as a string that does not depend on the order of its members. @param {unknown} value */
+/**
+ * A claim's value as a string that does not depend on the order of its members.
+ * @param {unknown} value
+ */
 function canonical(value) {
   if (typeof value !== 'object') return JSON.stringify(value)
   return JSON.stringify(Object.entries(value ?? {}).sort())

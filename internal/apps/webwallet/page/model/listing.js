@@ -10,11 +10,17 @@ import { peek, unreadableOf } from './unreadable.js'
 /** @import { Session } from './session.js' */
 /** @import { Claims, Unreadable } from './unreadable.js' */
 
-/** @typedef {Held & Claims & { provider: string }} Listed Nothing in it is verified. It serves to choose which to verify. */
+/**
+ * @typedef {Held & Claims & { provider: string }} Listed Nothing in it is verified. It serves to choose which to
+ *   verify.
+ */
 
 const batchSize = 50
 
-/** The methods `named`, `newest` and `all` return every grant that is verified so far, newest first. A grant is always the same object. */
+/**
+ * The methods `named`, `newest` and `all` return every grant that is verified so far, newest first. A grant is always
+ * the same object.
+ */
 export class Listing {
   #session
   /** @type {Listed[]} */
@@ -24,14 +30,17 @@ export class Listing {
   #permits = new Map()
   /** @type {{ provider: string, from: string, to: string }[]} the spans of time whose files a vault may have lost */
   lost = []
-  /** A vault says that the move of one of her strands is not finished. */
+  /** A vault says that the move of one of the holder's strands is not finished. */
   moving = false
   /** @type {Unreached[]} the former vaults that did not answer */
   former = []
   /** @type {Unreadable[]} among the grants that the methods have looked at so far */
   unreadable = []
 
-  /** @param {Session} session @param {(part: Listing) => void} [onPart] gets the first page of a vault that has more */
+  /**
+   * @param {Session} session
+   * @param {(part: Listing) => void} [onPart] gets the first page of a vault that has more
+   */
   static async open(session, onPart) {
     if (session.store.get('endings')) {
       // Retries in the background to end the grants at vaults that were unreachable.
@@ -60,7 +69,11 @@ export class Listing {
     return listing
   }
 
-  /** @param {Session} session @param {{ provider: string, grants: Held[] }[]} vaults @param {Unreached[]} unreached */
+  /**
+   * @param {Session} session
+   * @param {{ provider: string, grants: Held[] }[]} vaults
+   * @param {Unreached[]} unreached
+   */
   constructor(session, vaults, unreached) {
     this.#session = session
     this.#listed = vaults.flatMap(({ grants, provider }) => grants.map((entry) => ({ ...entry, ...peek(entry.grant), provider })))
@@ -74,7 +87,10 @@ export class Listing {
     return this.#listed.length <= 2 * batchSize
   }
 
-  /** Verifies these grants, with all that they have replaced and all that have replaced them. @param {string[]} names */
+  /**
+   * Verifies these grants, with all that they have replaced and all that have replaced them.
+   * @param {string[]} names
+   */
   named(names) {
     const related = new Set(names)
     const successors = this.#listed.filter((entry) => entry.replaces)
@@ -89,7 +105,10 @@ export class Listing {
     return this.#verify(this.#listed.filter((entry) => related.has(entry.name)))
   }
 
-  /** Verifies the newest grants that are live, and the newest that need her attention. @param {number} count */
+  /**
+   * Verifies the newest grants that are live, and the newest that need the holder's attention.
+   * @param {number} count
+   */
   newest(count) {
     const now = this.#session.now()
     const open = this.#listed.filter((entry) => entry.exp > now && !entry.receipt)
@@ -98,13 +117,18 @@ export class Listing {
     return this.named([...live, ...needAttention].map((entry) => entry.name))
   }
 
-  /** Verifies all grants. @param {AbortSignal} signal */
+  /**
+   * Verifies all grants.
+   * @param {AbortSignal} signal
+   */
   all(signal) {
     return this.#verify(this.#listed, signal)
   }
 
-  /** Verifies the grants of one company, and returns only these. It also looks at those that name no company.
-   * @param {string} company */
+  /**
+   * Verifies the grants of one company, and returns only these. It also looks at those that name no company.
+   * @param {string} company
+   */
   async of(company) {
     const verified = await this.#verify(this.#listed.filter((entry) => !entry.company || entry.company === company))
     return verified.filter(({ content }) => content.grantee.id === company)
@@ -126,7 +150,11 @@ export class Listing {
     return undefined
   }
 
-  /** Verifies in batches, so that the page stays responsive. @param {Listed[]} entries @param {AbortSignal} [signal] */
+  /**
+   * Verifies in batches, so that the page stays responsive.
+   * @param {Listed[]} entries
+   * @param {AbortSignal} [signal]
+   */
   async #verify(entries, signal) {
     for (let start = 0; start < entries.length && !signal?.aborted; start += batchSize) {
       const batch = entries.slice(start, start + batchSize)

@@ -8,17 +8,19 @@
 /**
  * @typedef {object} Remembered what is stored beside a passport, except by earlier releases
  * @property {string[]} [names] of its last changes
- * @property {boolean} [hadNews] she had not confirmed all of them
+ * @property {boolean} [hadNews] the holder had not confirmed all of them
  */
 
 /**
  * @typedef {object} Loss
- * @property {Passport & Remembered} [kept] the stored passport; absent if only the host's resolver has seen the lost changes
+ * @property {Passport & Remembered} [kept] the stored passport; absent if only the host's resolver has seen the lost
+ *   changes
  * @property {number} from the first seq at which the registry may have another change than this browser has seen
  * @property {PassportRecord} backup the record that the restore brought back
  * @property {PassportRecord} wanted the record that a repair signs
  * @property {'deactivate' | 'transfer'} [end] a lost operation that must be signed after that record
- * @property {boolean} resumed she has signed since the restore, on some device, so nothing of that is to be undone
+ * @property {boolean} resumed the holder has signed since the restore, on some device, so nothing of that is to be
+ *   undone
  */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
@@ -33,10 +35,15 @@ const sameKeys = (a, b) => deepEqual(a.rotation, b.rotation) && deepEqual(a.keys
 /** @type {(a: PassportRecord, b: PassportRecord) => boolean} */
 export const sameRecord = (a, b) => sameKeys(a, b) && deepEqual(a.strands, b.strands)
 
-/** Whether a history lacks the last change of a stored passport. @type {(passport: Passport, kept?: Passport) => boolean} */
+/**
+ * Whether a history lacks the last change of a stored passport.
+ * @type {(passport: Passport, kept?: Passport) => boolean}
+ */
 export const lacks = (passport, kept) => kept?.head !== undefined && passport.changes[kept.seq]?.name !== kept.head
 
-/** Returns the loss that needs a repair, or undefined if there is none. @param {Passport} passport as the registry has it now
+/**
+ * Returns the loss that needs a repair, or undefined if there is none.
+ * @param {Passport} passport as the registry has it now
  * @param {Loss['kept']} kept
  * @param {string} deviceKey the rotation key of this device
  * @returns {Loss | undefined}
@@ -65,7 +72,8 @@ export function lossOf(passport, kept, deviceKey) {
 }
 
 /**
- * The seq after the last change that both histories have. Without stored names, that is taken to be this device's last one.
+ * The seq after the last change that both histories have. Without stored names, that is taken to be this device's last
+ * one.
  * @type {(passport: Passport, kept: Passport & Remembered, deviceKey: string) => number}
  */
 export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
@@ -76,14 +84,20 @@ export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
   return (seen?.seq ?? 0) + 1
 }
 
-/** The deactivation or transfer that the registry has lost, if any. @type {(passport: Passport, kept: Passport) => Loss['end']} */
+/**
+ * The deactivation or transfer that the registry has lost, if any.
+ * @type {(passport: Passport, kept: Passport) => Loss['end']}
+ */
 function lostEnd(passport, kept) {
   if (kept.status === 'deactivated' && passport.status === 'active') return 'deactivate'
   if (kept.to && !passport.to && kept.to !== passport.country) return 'transfer'
   return undefined
 }
 
-/** A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed, no key is added, because a recovery locks other devices out on purpose. @type {(backup: PassportRecord, kept: PassportRecord, current: PassportRecord) => PassportRecord}
+/**
+ * A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed,
+ * no key is added, because a recovery locks other devices out on purpose.
+ * @type {(backup: PassportRecord, kept: PassportRecord, current: PassportRecord) => PassportRecord}
  */
 function merged(backup, kept, current) {
   const removed = without(backup.strands, kept.strands)

@@ -20,7 +20,10 @@ import { revokeGrantsOf, samePlace, setStrands } from './vaults.js'
  * @property {Agree} agree
  */
 
-/** Cancels a move while the passport names the old vault. The strands become writable again, and their places at the other vault are deleted. `done` is false if she has chosen to keep one. @param {Session} session
+/**
+ * Cancels a move while the passport names the old vault. The strands become writable again, and their places at the
+ * other vault are deleted. `done` is false if the holder has chosen to keep one.
+ * @param {Session} session
  * @param {Unfinished} move
  * @param {Questions} ask
  */
@@ -55,7 +58,11 @@ export const cancel = (session, move, ask) =>
     return { done: true, findings }
   })
 
-/** Opens the place of a strand. If an undone move has deleted it, it is restored, or after four days created anew. @param {Session} session @param {Strand} strand */
+/**
+ * Opens the place of a strand. If an undone move has deleted it, it is restored, or after four days created anew.
+ * @param {Session} session
+ * @param {Strand} strand
+ */
 async function openOrRestore(session, strand) {
   const current = await Place.open(session, strand)
   if (await current.state()) return current
@@ -73,7 +80,13 @@ async function openOrRestore(session, strand) {
   return Place.open(session, updated)
 }
 
-/** Deletes the target place of a move, after offering the files that only it has. Returns whether it was deleted. @param {Session} session @param {Place} current @param {Trace} trace @param {Questions} ask @param {Findings} findings
+/**
+ * Deletes the target place of a move, after offering the files that only it has. Returns whether it was deleted.
+ * @param {Session} session
+ * @param {Place} current
+ * @param {Trace} trace
+ * @param {Questions} ask
+ * @param {Findings} findings
  */
 async function deleteTarget(session, current, { other: end }, ask, findings) {
   const other = await Place.open(session, { ...current.strand, ...end })
@@ -103,7 +116,11 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
   return true
 }
 
-/** Gives up a move after the swap. The old places stay as they are. @param {Session} session @param {Unfinished} move */
+/**
+ * Gives up a move after the swap. The old places stay as they are.
+ * @param {Session} session
+ * @param {Unfinished} move
+ */
 export const abandon = (session, move) =>
   session.exclusive(task, async () => {
     for (const { strand } of move.traces) {

@@ -22,7 +22,13 @@ import { samePlace, strandOf } from './vaults.js'
 /** @import { Permit } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
-/** The strands that a backup can restore, as the passport has them. One that the passport lacks is taken from the backup, and made private. @param {Session} session @param {Copy} copy @returns {Strand[]} */
+/**
+ * The strands that a backup can restore, as the passport has them. One that the passport lacks is taken from the
+ * backup, and made private.
+ * @param {Session} session
+ * @param {Copy} copy
+ * @returns {Strand[]}
+ */
 export function strandsIn(session, copy) {
   /** @type {Strand[]} */
   const strands = []
@@ -34,8 +40,13 @@ export function strandsIn(session, copy) {
   return strands
 }
 
-/** The grants of these strands that this browser or the copy knows, sorted as by sortGrants.
- * @param {Session} session @param {Copy} copy @param {Strand[]} strands @param {string} to */
+/**
+ * The grants of these strands that this browser or the copy knows, sorted as by sortGrants.
+ * @param {Session} session
+ * @param {Copy} copy
+ * @param {Strand[]} strands
+ * @param {string} to
+ */
 export async function grantsIn(session, copy, strands, to) {
   const known = await keptGrants(session, copy.grants)
   const all = known.filter(({ content }) => strands.some((old) => belongsTo(content, old)))
@@ -44,7 +55,11 @@ export async function grantsIn(session, copy, strands, to) {
   return sortGrants(session, latest, to)
 }
 
-/** Uploads the backup's files to the new vault, updates the passport, and gives the grants successors. It can be repeated. Returns the number of grants without a successor, the findings about files, and the pending task to end the old grants, if the old vault has not answered. @param {Session} session
+/**
+ * Uploads the backup's files to the new vault, updates the passport, and gives the grants successors. It is safe to
+ * retry. Returns the number of grants without a successor, the findings about files, and the pending task to end the
+ * old grants, if the old vault has not answered.
+ * @param {Session} session
  * @param {Copy} copy
  * @param {Omit<Note, 'keep'> & { grants: Permit[] }} plan grants get successors
  * @param {{ signer?: Signer, progress: Progress }} options signer is needed if the plan has grants
@@ -84,8 +99,14 @@ export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progr
     return { dropped: grants.length - uninformed.length, findings, left }
   })
 
-/** Creates a place at the new vault for each strand, with a Copier to fill it. A strand that is already there gets no Copier.
- * @param {Session} session @param {Copy} copy @param {Note} plan @param {{ progress: Progress, findings: Findings }} report */
+/**
+ * Creates a place at the new vault for each strand, with a Copier to fill it. A strand that is already there gets no
+ * Copier.
+ * @param {Session} session
+ * @param {Copy} copy
+ * @param {Note} plan
+ * @param {{ progress: Progress, findings: Findings }} report
+ */
 async function createPlaces(session, copy, plan, report) {
   const gate = await activeGateOf(session, plan.to)
   /** @type {(Pair & { copier?: Copier })[]} */
@@ -121,7 +142,9 @@ async function createPlaces(session, copy, plan, report) {
   return pairs
 }
 
-/** Gives each grant a successor, unless the new vault already lists one. Returns the successors that are in force. @param {Session} session
+/**
+ * Gives each grant a successor, unless the new vault already lists one. Returns the successors that are in force.
+ * @param {Session} session
  * @param {Permit[]} grants
  * @param {Pair[]} pairs
  * @param {{ to: string, signer?: Signer, progress: Progress }} options

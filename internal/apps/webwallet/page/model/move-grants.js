@@ -14,7 +14,10 @@ import { Problem } from './problem.js'
 /** Reasons for which no vault would take a successor. */
 const finalReasons = ['expired', 'grantee-inactive', 'epoch-changed', 'use-not-accredited', 'class-changed']
 
-/** Whether an error means that a grant can have no successor. @param {unknown} error */
+/**
+ * Whether an error means that a grant can have no successor.
+ * @param {unknown} error
+ */
 export const hasLapsed = (error) => error instanceof Refusal && finalReasons.includes(error.reason)
 
 /**
@@ -39,18 +42,29 @@ export async function sortGrants(session, all, to) {
   return { movable: live.filter((grant) => !shaped.includes(grant)), shaped, ending: grants.length - live.length }
 }
 
-/** Whether a grant's strands have already left its vault, as in a resumed move. The new vault then decides whether it accepts a successor. @param {Session} session @param {Permit} grant */
+/**
+ * Whether a grant's strands have already left its vault, as in a resumed move. The new vault then decides whether it
+ * accepts a successor.
+ * @param {Session} session
+ * @param {Permit} grant
+ */
 function isLeftBehind(session, { status, content }) {
   if (!['strand-gone', 'provider-inactive'].includes(status)) return false
   return !session.strands.some(({ strand }) => belongsTo(content, strand))
 }
 
-/** The paths of a successor. They keep their order, by which a company tells them apart.
- * @param {Permit} grant @param {Pair[]} pairs */
+/**
+ * The paths of a successor. They keep their order, by which a company tells them apart.
+ * @param {Permit} grant
+ * @param {Pair[]} pairs
+ */
 export const newPaths = ({ content }, pairs) =>
   content.paths.flatMap((path) => pairs.find(({ old }) => old.path === path)?.strand.path ?? [])
 
-/** Gives the grants in `keep` successors and revokes the others, so that no company can append after the last comparison of files. Returns how many in `keep` could not get a successor. @param {Session} session
+/**
+ * Gives the grants in `keep` successors and revokes the others, so that no company can append after the last comparison
+ * of files. Returns how many in `keep` could not get a successor.
+ * @param {Session} session
  * @param {{ from: string, to: string, keep: string[] }} plan
  * @param {Pair[]} pairs
  * @param {{ signer?: Signer, progress: Progress }} options

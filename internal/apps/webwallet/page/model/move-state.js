@@ -14,8 +14,8 @@ import { lastSigned, placesBefore, samePlace, strandOf } from './vaults.js'
  * @property {string} from the old provider
  * @property {string} to the new provider
  * @property {Strand[]} strands as they were at the old vault
- * @property {string[]} keep the names of the grants that she has confirmed
- * @property {number} [asked] when she did that, in seconds. Earlier wallets noted neither this nor fresh
+ * @property {string[]} keep the names of the grants that the holder has confirmed
+ * @property {number} [asked] when the holder did that, in seconds. Earlier wallets noted neither this nor fresh
  * @property {string[]} [fresh] the paths of the new places that were empty when the move began
  * @property {string} [invitation]
  *
@@ -29,15 +29,27 @@ import { lastSigned, placesBefore, samePlace, strandOf } from './vaults.js'
  * @property {boolean} [gone] the other vault no longer has the place
  * @property {unknown} [unreached] the error, if the other vault did not answer
  *
- * @typedef {{ from: string, to: string, stage: Stage, inferred: boolean, traces: Trace[] }} Unfinished between two vaults
+ * @typedef {object} Unfinished between two vaults
+ * @property {string} from
+ * @property {string} to
+ * @property {Stage} stage
+ * @property {boolean} inferred
+ * @property {Trace[]} traces
  */
 
 export const task = 'move-vault'
 
-/** @param {Session} session @returns {Note | undefined} */
+/**
+ * @param {Session} session
+ * @returns {Note | undefined}
+ */
 export const noteOf = (session) => session.steps.get(task)
 
-/** Deletes this browser's record of a move, if it is between these two vaults. @param {Session} session @param {{ from: string, to: string }} move */
+/**
+ * Deletes this browser's record of a move, if it is between these two vaults.
+ * @param {Session} session
+ * @param {{ from: string, to: string }} move
+ */
 export function forget(session, { from, to }) {
   const note = noteOf(session)
   if (note?.from !== from || note.to !== to) return
@@ -45,7 +57,12 @@ export function forget(session, { from, to }) {
   for (const { id } of note.strands) session.store.remove(`copied/${id}`)
 }
 
-/** Throws unless the newest passport has the strand at this place. With `mayBeAbsent`, the passport may also lack the strand. @param {Session} session @param {Strand} strand */
+/**
+ * Throws unless the newest passport has the strand at this place. With `mayBeAbsent`, the passport may also lack the
+ * strand.
+ * @param {Session} session
+ * @param {Strand} strand
+ */
 export async function stillAt(session, strand, mayBeAbsent = false) {
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Problem('error.registry.unavailable')
@@ -55,7 +72,10 @@ export async function stillAt(session, strand, mayBeAbsent = false) {
   if (!isExpected) throw new Problem('error.move.elsewhere')
 }
 
-/** The unfinished moves of all strands, and the vaults of her strands that did not answer. @param {Session} session */
+/**
+ * The unfinished moves of all strands, and the vaults of the holder's strands that did not answer.
+ * @param {Session} session
+ */
 export async function unfinished(session) {
   await session.refresh()
 
@@ -79,7 +99,11 @@ export async function unfinished(session) {
   return { moves, silent }
 }
 
-/** Groups the traces that have the same vaults and stage. @param {Trace[]} all @returns {Unfinished[]} */
+/**
+ * Groups the traces that have the same vaults and stage.
+ * @param {Trace[]} all
+ * @returns {Unfinished[]}
+ */
 function groupIntoMoves(all) {
   const groups = Map.groupBy(all, ({ strand, other, stage, inferred }) => [strand.provider, other.provider, stage, Boolean(inferred)].join())
   return [...groups.values()].map((traces) => {
@@ -89,7 +113,11 @@ function groupIntoMoves(all) {
   })
 }
 
-/** The moves of a strand that may be unfinished, at most one for each other vault. @param {Session} session @param {Strand} strand */
+/**
+ * The moves of a strand that may be unfinished, at most one for each other vault.
+ * @param {Session} session
+ * @param {Strand} strand
+ */
 async function tracesOf(session, strand) {
   const current = await Place.open(session, strand)
   const { from, arrived, to } = (await current.state()) ?? {}
@@ -123,8 +151,12 @@ async function tracesOf(session, strand) {
   return traces
 }
 
-/** Completes a trace by asking the other vault. Returns undefined if there is no move to finish. @param {Session} session @param {Trace} trace
- * @returns {Promise<Trace | undefined>} */
+/**
+ * Completes a trace by asking the other vault. Returns undefined if there is no move to finish.
+ * @param {Session} session
+ * @param {Trace} trace
+ * @returns {Promise<Trace | undefined>}
+ */
 async function checkOther(session, trace) {
   const { strand, other, inferred } = trace
   try {

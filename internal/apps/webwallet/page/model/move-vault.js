@@ -1,6 +1,6 @@
 // Moves strands from one vault to another (FORMAT.md, "Moving a strand"): it copies the files, freezes the old places,
-// swaps the places in the passport, carries the grants over, and deletes the old places. No step loses data if the
-// next one fails, and any of the holder's devices can resume.
+// swaps the places in the passport, carries the grants over, and deletes the old places. No step loses data if the next
+// one fails, and any of the holder's devices can resume.
 import { Copier, maxPasses, noFindings } from './copier.js'
 import { carryGrants, sortGrants } from './move-grants.js'
 import { forget, noteOf, stillAt, task } from './move-state.js'
@@ -82,9 +82,13 @@ export async function survey(session, { from, to, strands: chosen }) {
   }
 }
 
-/** Starts or resumes a move. Returns the number of grants without a successor, the findings about files, and the strands whose old place remains. @param {Session} session
+/**
+ * Starts or resumes a move. Returns the number of grants without a successor, the findings about files, and the strands
+ * whose old place remains.
+ * @param {Session} session
  * @param {Note} plan
- * @param {{ signer?: Signer, progress: Progress, agree: Agree, offer: Offer }} options signer is needed if the plan keeps grants
+ * @param {{ signer?: Signer, progress: Progress, agree: Agree, offer: Offer }} options signer is needed if the plan
+ *   keeps grants
  */
 export const move = (session, plan, options) =>
   session.exclusive(task, async () => {
@@ -125,7 +129,9 @@ export const move = (session, plan, options) =>
     return { dropped, findings, stay }
   })
 
-/** Creates the new place of a strand, announces the move to both gates, and appends it to `legs`. @param {Session} session
+/**
+ * Creates the new place of a strand, announces the move to both gates, and appends it to `legs`.
+ * @param {Session} session
  * @param {Note} plan
  * @param {Strand} old
  * @param {{ legs: Leg[], progress: Progress, findings: Findings }} move
@@ -181,7 +187,8 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
  * @param {Session} session
  * @param {Strand} strand
  * @param {() => Promise<void>} guard fails after the swap
- * @param {() => Promise<Permit[]>} [listCurrentGrants] lists the strand's present vault, which may have their successors
+ * @param {() => Promise<Permit[]>} [listCurrentGrants] lists the strand's present vault, which may have their
+ *   successors
  */
 export async function clearGrants(session, strand, guard, listCurrentGrants) {
   const { grants, unreadable } = await listedAt(session, strand.provider)
@@ -195,8 +202,12 @@ export async function clearGrants(session, strand, guard, listCurrentGrants) {
   await revokeNaming(session, unreadable, strand)
 }
 
-/** Whether nothing but this move has written to the new place.
- * @param {Session} session @param {Place} source @param {Place} target */
+/**
+ * Whether nothing but this move has written to the new place.
+ * @param {Session} session
+ * @param {Place} source
+ * @param {Place} target
+ */
 export async function hasOnlyCopies(session, source, target) {
   const place = await target.state()
   if (!place || place.used) return false
@@ -208,8 +219,13 @@ export async function hasOnlyCopies(session, source, target) {
   return place.from ? samePlace(place.from, source.end) : false
 }
 
-/** Points all strands to their new places with one operation. Edits that another device has made meanwhile are preserved. @param {Session} session @param {Pair[]} pairs
- * @param {{ add?: boolean }} [options] with `add`, a strand that the passport lacks is added */
+/**
+ * Points all strands to their new places with one operation. Edits that another device has made meanwhile are
+ * preserved.
+ * @param {Session} session
+ * @param {Pair[]} pairs
+ * @param {{ add?: boolean }} [options] with `add`, a strand that the passport lacks is added
+ */
 export async function swap(session, pairs, { add } = {}) {
   /** @type {(current: Strand, place: Strand) => Strand} */
   const withPlace = (current, { provider, path }) => ({ ...current, provider, path })
@@ -225,13 +241,22 @@ export async function swap(session, pairs, { add } = {}) {
   })
 }
 
-/** Makes the old places writable again after a failure. If the swap takes effect later, no write is lost, since the files are compared again before the deletion. @param {Session} session @param {Leg[]} legs */
+/**
+ * Makes the old places writable again after a failure. If the swap takes effect later, no write is lost, since the
+ * files are compared again before the deletion.
+ * @param {Session} session
+ * @param {Leg[]} legs
+ */
 async function unfreeze(session, legs) {
   const unswapped = legs.filter(({ old }) => session.strands.some(({ strand }) => samePlace(strand, old)))
   await Promise.allSettled(unswapped.map(({ source, copier }) => source.tell({ to: copier.target.end })))
 }
 
-/** Deletes the old place, and returns whether it is gone. @param {Leg} leg @param {{ agree: Agree, offer: Offer }} ask */
+/**
+ * Deletes the old place, and returns whether it is gone.
+ * @param {Leg} leg
+ * @param {{ agree: Agree, offer: Offer }} ask
+ */
 async function deleteSource({ source, copier }, ask) {
   const place = await source.state()
   const exists = Boolean(place) || (await reopenAfterLoss(source, copier.target))
@@ -244,14 +269,23 @@ async function deleteSource({ source, copier }, ask) {
   return true
 }
 
-/** Restores a deleted old place if the new vault was rolled back since, and may have lost its copies. @param {Place} source @param {Place} target */
+/**
+ * Restores a deleted old place if the new vault was rolled back since, and may have lost its copies.
+ * @param {Place} source
+ * @param {Place} target
+ */
 async function reopenAfterLoss(source, target) {
   const { places, lost = [] } = await target.gate.holder()
   if (lost.length === 0 || places.some(({ path, arrived }) => path === target.strand.path && arrived)) return false
   return source.reopen(({ deleted }) => lost.some(({ to }) => Date.parse(to) >= Date.parse(deleted)))
 }
 
-/** Deletes a place once the target has all its files. Returns false if the holder chooses to keep it. @param {Place} source @param {Copier} copier @param {{ agree: Agree, offer: Offer }} ask */
+/**
+ * Deletes a place once the target has all its files. Returns false if the holder chooses to keep it.
+ * @param {Place} source
+ * @param {Copier} copier
+ * @param {{ agree: Agree, offer: Offer }} ask
+ */
 export async function drain(source, copier, { agree, offer }) {
   const about = { vault: source.vault, folder: source.strand.id }
   for (let pass = 0; pass < maxPasses; pass++) {
@@ -269,7 +303,7 @@ export async function drain(source, copier, { agree, offer }) {
       const confirmed = await agree({ ...about, damaged })
       if (!confirmed) return false
 
-      await source.tell({ to: copier.target.end, freeze: true }) // she may have taken long to answer
+      await source.tell({ to: copier.target.end, freeze: true }) // the holder may have taken long to answer
       await copier.untilEqual()
       if (copier.withheld.length > 0 || copier.damaged.some((name) => !damaged.includes(name))) continue
     }

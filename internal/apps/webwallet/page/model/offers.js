@@ -1,5 +1,5 @@
-// Loads and ranks the offers of all companies. The whole list is fetched and ranked locally, so that no request
-// reveals the holder's wishes or which offers she opens.
+// Loads and ranks the offers of all companies. The whole list is fetched and ranked locally, so that no request reveals
+// the holder's wishes or which offers she opens.
 import { readOffers, rankOffers } from '../../../../../registry/client/js/matching.js'
 import { Offer } from '../../../../../registry/client/js/offer.js'
 import { accepts } from './answer.js'
@@ -44,7 +44,10 @@ async function load(session) {
   const today = dayOf(new Date(session.now() * 1000))
   const ranked = rankOffers(offers, { tags, wishes, today })
 
-  /** The grant that has accepted an offer, as far as is known without a request. Call earlierYes before acting on it. @param {Listed} offer */
+  /**
+   * The grant that has accepted an offer, as far as is known without a request. Call earlierYes before acting on it.
+   * @param {Listed} offer
+   */
   function grantOf({ company, id }) {
     const ends = session.store.get('ends') ?? {}
     return grants.find((grant) => accepts(grant, company.id, id) && session.now() < grant.content.exp && !ends[grant.name])
@@ -52,17 +55,27 @@ async function load(session) {
   return { ranked, grantOf, classes, wishError }
 }
 
-/** Loads all offers, best first, with the data that their screens need. @param {Session} session */
+/**
+ * Loads all offers, best first, with the data that their screens need.
+ * @param {Session} session
+ */
 export async function offersOf(session) {
   const loaded = await load(session)
   lastLoaded.set(session, loaded)
   return loaded
 }
 
-/** Like offersOf, but reuses the last result. A new request would reveal that an offer was opened. @param {Session} session */
+/**
+ * Like offersOf, but reuses the last result. A new request would reveal that an offer was opened.
+ * @param {Session} session
+ */
 export const lastOffers = async (session) => lastLoaded.get(session) ?? offersOf(session)
 
-/** Checks an offer with the record that came with the list. @param {Session} session @param {Listed} listed */
+/**
+ * Checks an offer with the record that came with the list.
+ * @param {Session} session
+ * @param {Listed} listed
+ */
 export async function checked(session, { text, company }) {
   const offer = new Offer(text)
   await offer.check(company, session.now())

@@ -9,9 +9,11 @@
  */
 
 /**
- * Returns the ids to delete when an import is undone (`gone`). An id that a later import contained too is not deleted, but becomes one of the `added` ids of the first such import. `heirs` has the imports that were modified in that way.
+ * Returns the ids to delete when an import is undone (`gone`). An id that a later import contained too is not deleted,
+ * but becomes one of the `added` ids of the first such import. `heirs` has the imports that were modified in that way.
  * @template {Noted} N
- * @param {Noted} undone the import to undo @param {N[]} later the imports after it, oldest first
+ * @param {Noted} undone the import to undo
+ * @param {N[]} later the imports after it, oldest first
  */
 export function handOver(undone, later) {
   /** @type {Set<N>} */

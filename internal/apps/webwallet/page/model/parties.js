@@ -17,7 +17,9 @@ const shortTimeoutMs = 3000
 /** @type {WeakMap<Session, Map<string, { until: number, value: Promise<any> }>>} */
 const caches = new WeakMap()
 
-/** Caches the result of a task within a session. A failure is not cached. @template T
+/**
+ * Caches the result of a task within a session. A failure is not cached.
+ * @template T
  * @param {Session} session
  * @param {string} key
  * @param {number} ttlMs
@@ -37,7 +39,10 @@ export function remember(session, key, ttlMs, task) {
   return value
 }
 
-/** Looks up an organisation. It has no `record` if it is proved to be absent or closed. `stale` is set if its country was not reached. @param {Session} session
+/**
+ * Looks up an organisation. It has no `record` if it is proved to be absent or closed. `stale` is set if its country
+ * was not reached.
+ * @param {Session} session
  * @param {string} id
  * @returns {Promise<Party & { stale?: boolean }>}
  */
@@ -52,7 +57,9 @@ export const party = (session, id) =>
     }
   })
 
-/** Like `party`, but refuses a stale proof. Use it before giving the organisation anything new. @param {Session} session
+/**
+ * Like `party`, but refuses a stale proof. Use it before giving the organisation anything new.
+ * @param {Session} session
  * @param {string} id
  */
 export async function currentParty(session, id) {
@@ -72,7 +79,7 @@ export async function nameOf(session, id) {
 }
 
 /**
- * Her session at a provider's gate. The provider need not be active, and may have closed its record.
+ * The holder's session at a provider's gate. The provider need not be active, and may have closed its record.
  * @param {Session} session
  * @param {string} provider
  */
@@ -84,7 +91,11 @@ export const gateOf = (session, provider) =>
     return new GateSession(gate, session.authSigner())
   })
 
-/** Rethrows a failed discovery, with `mayHaveNoGate` set if the provider may run no gate. A plain web server sends no CORS headers, so a browser cannot tell its answer from an outage. An error with a status is a proxy's report of an outage. @param {unknown} error
+/**
+ * Rethrows a failed discovery, with `mayHaveNoGate` set if the provider may run no gate. A plain web server sends no
+ * CORS headers, so a browser cannot tell its answer from an outage. An error with a status is a proxy's report of an
+ * outage.
+ * @param {unknown} error
  * @returns {never}
  */
 function suspectNoGate(error) {
@@ -112,7 +123,9 @@ async function closedGate(id, options) {
   return gate
 }
 
-/** Like gateOf, but requires an active provider. Use it before giving the provider anything new. @param {Session} session
+/**
+ * Like gateOf, but requires an active provider. Use it before giving the provider anything new.
+ * @param {Session} session
  * @param {string} provider
  */
 export async function activeGateOf(session, provider) {
@@ -122,7 +135,9 @@ export async function activeGateOf(session, provider) {
   return gateOf(session, provider)
 }
 
-/** Whether a provider has signed a receipt. If the cached keys fail, it tries fresh ones. @param {Session} session
+/**
+ * Whether a provider has signed a receipt. If the cached keys fail, it tries fresh ones.
+ * @param {Session} session
  * @param {string} provider
  * @param {Receipt} receipt
  */
@@ -134,7 +149,11 @@ export async function isSignedBy(session, provider, receipt) {
   return false
 }
 
-/** @param {Receipt} receipt @param {string} provider @param {KeySpan[]} keys */
+/**
+ * @param {Receipt} receipt
+ * @param {string} provider
+ * @param {KeySpan[]} keys
+ */
 async function verifies(receipt, provider, keys) {
   try {
     await verifyReceipt(receipt, provider, keys)
@@ -144,8 +163,13 @@ async function verifies(receipt, provider, keys) {
   }
 }
 
-/** What a receipt says, if it proves the end of a grant.
- * @param {Session} session @param {string} provider @param {string} name of the grant @param {string} text */
+/**
+ * What a receipt says, if it proves the end of a grant.
+ * @param {Session} session
+ * @param {string} provider
+ * @param {string} name of the grant
+ * @param {string} text
+ */
 export async function provedEnd(session, provider, name, text) {
   const receipt = await readReceipt(text).catch(() => undefined)
   if (!receipt || receipt.content.grant !== name || !ends(receipt.content.event)) return undefined
@@ -154,15 +178,25 @@ export async function provedEnd(session, provider, name, text) {
   return isSigned ? receipt.content : undefined
 }
 
-/** Like isSignedBy, but also accepts a key that was not valid at the receipt's time. @param {Session} session @param {string} provider
- * @param {Receipt} receipt */
+/**
+ * Like isSignedBy, but also accepts a key that was not valid at the receipt's time.
+ * @param {Session} session
+ * @param {string} provider
+ * @param {Receipt} receipt
+ */
 export async function wasSignedBy(session, provider, receipt) {
   const keyring = await keyringOf(session, provider, false)
   const withoutValidity = keyring.map(({ id, key }) => ({ id, key }))
   return verifies(receipt, provider, withoutValidity)
 }
 
-/** All current and former keys of an organisation. With `fresh`, the host verifies them again, and a failure gives an empty list. @param {Session} session @param {string} id @param {boolean} fresh */
+/**
+ * All current and former keys of an organisation. With `fresh`, the host verifies them again, and a failure gives an
+ * empty list.
+ * @param {Session} session
+ * @param {string} id
+ * @param {boolean} fresh
+ */
 export function keyringOf(session, id, fresh) {
   const address = `/keyrings/${id}${fresh ? '?fresh=true' : ''}`
   const keyring = remember(session, address, minute, async () => {
@@ -172,7 +206,10 @@ export function keyringOf(session, id, fresh) {
   return fresh ? keyring.catch(() => []) : keyring
 }
 
-/** @param {string} address @returns {Promise<{ keyring?: KeySpan[], lastEndpoints?: { url: string }[] }>} */
+/**
+ * @param {string} address
+ * @returns {Promise<{ keyring?: KeySpan[], lastEndpoints?: { url: string }[] }>}
+ */
 async function fetchKeyring(address) {
   const response = await fetch(address, { signal: AbortSignal.timeout(timeoutMs) })
   if (!response.ok) throw new Problem('error.gate.country-unreachable')
@@ -181,7 +218,10 @@ async function fetchKeyring(address) {
 
 /** @typedef {{ provider: string, name: string, error: unknown }} Unreached */
 
-/** Runs a task for each current and former vault. Failures of current vaults are returned in `unreached`. A former vault may be gone for good, so it gets a short timeout, and its failure is returned in `former`. @template T
+/**
+ * Runs a task for each current and former vault. Failures of current vaults are returned in `unreached`. A former vault
+ * may be gone for good, so it gets a short timeout, and its failure is returned in `former`.
+ * @template T
  * @param {Session} session
  * @param {(provider: string) => Promise<T>} task
  */
@@ -208,7 +248,10 @@ export async function atEachVault(session, task) {
     }
   }
 
-  /** Asks the vaults from which strands have moved to this one. @param {string} provider */
+  /**
+   * Asks the vaults from which strands have moved to this one.
+   * @param {string} provider
+   */
   async function askOrigins(provider) {
     const moved = await arrivals(session, provider)
     await Promise.all(moved.map(({ from }) => ask(from.provider)))
@@ -219,7 +262,10 @@ export async function atEachVault(session, task) {
   return all
 }
 
-/** The places that have moved to a vault, with their origins. This is how a device learns of a vault that another device has left. @param {Session} session
+/**
+ * The places that have moved to a vault, with their origins. This is how a device learns of a vault that another device
+ * has left.
+ * @param {Session} session
  * @param {string} provider
  */
 export const arrivals = (session, provider) =>
@@ -230,7 +276,12 @@ export const arrivals = (session, provider) =>
     return places.flatMap(({ path, from }) => (from ? { path, from } : []))
   }).catch(() => []) // the caller's own request reports an unreachable vault
 
-/** Limits the wait for a vault that may be gone for good. @template T @param {Promise<T>} request @returns {Promise<T>} */
+/**
+ * Limits the wait for a vault that may be gone for good.
+ * @template T
+ * @param {Promise<T>} request
+ * @returns {Promise<T>}
+ */
 export function withShortTimeout(request) {
   const timeout = new Promise((_, reject) => {
     setTimeout(() => reject(new Refusal('unreachable', 'no answer in time')), shortTimeoutMs)

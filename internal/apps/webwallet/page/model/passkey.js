@@ -21,7 +21,9 @@ import { Problem } from './problem.js'
  * @property {CryptoKey} decoys
  */
 
-/** @typedef {DeviceKeys & { grantP256?: CryptoKeyPair }} Keys those that an earlier release has stored lack grantP256 */
+/**
+ * @typedef {DeviceKeys & { grantP256?: CryptoKeyPair }} Keys those that an earlier release has stored lack grantP256
+ */
 
 /**
  * @typedef {object} Unproved a passkey that was made, and not used yet
@@ -61,11 +63,12 @@ export function whenBlocked(listener) {
 }
 
 /**
- * Runs one prompt. A browser that wants a tap gives the error of a cancelled prompt, but at once. So does an app's embedded
- * browser, even after a tap.
+ * Runs one prompt. A browser that wants a tap gives the error of a cancelled prompt, but at once. So does an app's
+ * embedded browser, even after a tap.
  * @param {() => Promise<Credential | null>} prompt
  * @param {boolean} [tapped] whether a tap has come since the last prompt, and still counts
- * @returns {Promise<{ credential: PublicKeyCredential, secret: Uint8Array<ArrayBuffer> }>} secret is empty without a PRF
+ * @returns {Promise<{ credential: PublicKeyCredential, secret: Uint8Array<ArrayBuffer> }>} secret is empty without a
+ *   PRF
  */
 async function runPrompt(prompt, tapped = navigator.userActivation?.isActive) {
   const began = performance.now()
@@ -102,7 +105,10 @@ const assertionPrompt = (id) => () =>
     },
   })
 
-/** Others could guess the keys of a short or blank secret. @param {Uint8Array} secret */
+/**
+ * Others could guess the keys of a short or blank secret.
+ * @param {Uint8Array} secret
+ */
 const isUsable = (secret) => secret.length >= 32 && secret.some((byte) => byte !== 0)
 
 /**
@@ -131,8 +137,9 @@ export async function makePasskey(id, name) {
 }
 
 /**
- * Uses a new passkey for the first time, and refuses one that now gives another secret. Some passkeys give a secret only
- * now, whatever they said when they were made. For one that gives none, this browser makes the keys and stores them.
+ * Uses a new passkey for the first time, and refuses one that now gives another secret. Some passkeys give a secret
+ * only now, whatever they said when they were made. For one that gives none, this browser makes the keys and stores
+ * them.
  * @param {Unproved} made
  * @returns {Promise<Device>}
  */
@@ -198,7 +205,10 @@ export async function forgetPasskey({ credential }) {
   ])
 }
 
-/** @param {BufferSource} secret @returns {Promise<Keys>} */
+/**
+ * @param {BufferSource} secret
+ * @returns {Promise<Keys>}
+ */
 async function deriveKeys(secret) {
   const [keys, grantP256] = await Promise.all([deriveDeviceKeys(secret), deriveGrantKey(secret)])
   return { ...keys, grantP256 }
@@ -207,7 +217,10 @@ async function deriveKeys(secret) {
 /** @param {ArrayBuffer} credential */
 const nameOf = (credential) => toBase64(new Uint8Array(credential))
 
-/** @param {ArrayBuffer} credential @returns {Promise<Keys | undefined>} */
+/**
+ * @param {ArrayBuffer} credential
+ * @returns {Promise<Keys | undefined>}
+ */
 const storedKeys = (credential) => inDatabase('readonly', (store) => store.get(nameOf(credential))).catch(() => undefined)
 
 /**

@@ -7,8 +7,10 @@ import { Store } from './store.js'
 /** @import { Host } from './host.js' */
 
 /**
- * refused: the host's resolver has seen a change that a restore has lost, and waits until she has signed it again.
- * @typedef {Proved & { record: PassportRecord, closed: boolean, recoveryWindowSeconds: number, refused?: boolean }} Passport
+ * refused: the host's resolver has seen a change that a restore has lost, and waits until the holder has signed it
+ * again.
+ * @typedef {Proved & { record: PassportRecord, closed: boolean, recoveryWindowSeconds: number, refused?: boolean }}
+ *   Passport
  */
 
 const nodeTimeoutMs = 12_000 // for one node, in ms
@@ -22,7 +24,10 @@ export const maxStoredChanges = 100
 /** @type {(error: unknown, ...kinds: string[]) => boolean} */
 export const refused = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
 
-/** Asks the host's resolver for a passport. `proved` is absent if it cannot answer now. `lost` is set if a restore of the registry has lost a change. @param {Host} host
+/**
+ * Asks the host's resolver for a passport. `proved` is absent if it cannot answer now. `lost` is set if a restore of
+ * the registry has lost a change.
+ * @param {Host} host
  * @param {string} id
  * @param {boolean} [fresh] bypasses its cache
  */
@@ -38,7 +43,9 @@ export async function askHost(host, id, fresh) {
   }
 }
 
-/** Whether the host's resolver waits for a repair. It retries until it gets a fresh answer. @param {Host} host
+/**
+ * Whether the host's resolver waits for a repair. It retries until it gets a fresh answer.
+ * @param {Host} host
  * @param {string} id
  */
 export async function awaitsRepair(host, id) {
@@ -73,7 +80,11 @@ export async function readPassport(host, id) {
   return /** @type {Passport} */ ({ ...passport, refused: answer.lost })
 }
 
-/** @param {Host} host @param {string} id @param {string} [country] where to look first */
+/**
+ * @param {Host} host
+ * @param {string} id
+ * @param {string} [country] where to look first
+ */
 async function fetchPassport(host, id, country) {
   try {
     return await host.withEachNode(
@@ -93,7 +104,9 @@ async function fetchPassport(host, id, country) {
  */
 export const sheetOf = ({ rotation, keys }) => (rotation.length > 1 || keys.length === 0 ? rotation[0] : undefined)
 
-/** Whether a change is the one by which a throw-away key gave a new passport to the passkey. @param {Change} change
+/**
+ * Whether a change is the one by which a throw-away key gave a new passport to the passkey.
+ * @param {Change} change
  */
 export const isHandover = ({ seq, signer, base, record }) =>
   seq === 1 && base.keys.length === 0 && !record.rotation.includes(signer)
@@ -105,7 +118,10 @@ export const isHandover = ({ seq, signer, base, record }) =>
  */
 export const finalAt = (passport, change) => change.time + passport.recoveryWindowSeconds * 1000
 
-/** Whether a weaker key has removed the recovery sheet from the first place. No wallet does that, so it suggests a thief. @param {Change} change
+/**
+ * Whether a weaker key has removed the recovery sheet from the first place. No wallet does that, so it suggests a
+ * thief.
+ * @param {Change} change
  * @param {string} passkey its rotation key
  */
 export function displacesSheet({ signer, base, record }, passkey) {
@@ -139,7 +155,9 @@ export async function send(host, country, operation) {
   store.remove('outbox')
 }
 
-/** Resends the stored operation that got no answer. A registry accepts an operation only once, and only for ten minutes. @param {Host} host
+/**
+ * Resends the stored operation that got no answer. A registry accepts an operation only once, and only for ten minutes.
+ * @param {Host} host
  * @param {string} id
  */
 export async function resend(host, id) {
@@ -150,7 +168,10 @@ export async function resend(host, id) {
   })
 }
 
-/** Sends the operation that `sign` returns, and waits until gates can see it. Tabs take turns. After a conflict, `sign` runs again. It returns undefined if the passport needs no change. @param {Host} host
+/**
+ * Sends the operation that `sign` returns, and waits until gates can see it. Tabs take turns. After a conflict, `sign`
+ * runs again. It returns undefined if the passport needs no change.
+ * @param {Host} host
  * @param {string} id
  * @param {(passport: Passport, when: { iat: number }) => Promise<Operation | undefined>} sign
  * @returns {Promise<Passport>}
@@ -173,7 +194,9 @@ export const commit = (host, id, sign) =>
     }
   })
 
-/** Polls until the host's resolver has verified a change. @param {Host} host
+/**
+ * Polls until the host's resolver has verified a change.
+ * @param {Host} host
  * @param {string} country
  * @param {{ id: string, seq: number }} head
  */

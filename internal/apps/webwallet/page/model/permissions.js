@@ -20,14 +20,15 @@ import { revokeByName, unreadableOf } from './unreadable.js'
  * @property {string} held the status that the vault reports, without a signature
  * @property {Pick<ReceiptContent, 'event' | 'iat' | 'provider' | 'successor'>} [end] from the receipt that has ended it
  * @property {boolean} ended for good, and its vault agrees
- * @property {string} status "live"; "unconfirmed" or "disputed" if the vault contradicts its receipts; or a gate's reason for refusing
+ * @property {string} status "live"; "unconfirmed" or "disputed" if the vault contradicts its receipts; or a gate's
+ *   reason for refusing
  * @property {boolean} [superseded] a newer approval in this browser has revoked it
  * @property {boolean} movable another vault would accept a successor
  * @property {string} company the name in the registry. Only `describe` sets it
  * @property {Permit[]} successors among the grants that were listed with it
  * @property {Permit} [replaced] its predecessor among those grants
  *
- * @typedef {Grant & Standing} Permit a grant that a key of her passport has signed
+ * @typedef {Grant & Standing} Permit a grant that a key of the holder's passport has signed
  */
 
 export const day = 86400
@@ -35,22 +36,34 @@ export const day = 86400
 const batchSize = 50
 const maxCachedGrants = 500 // the browser's storage is small
 
-/** The id of the strand with her identity links. It has no class, so no grant can name it. */
+/** The id of the strand with the holder's identity links. It has no class, so no grant can name it. */
 export const linkStrandId = 'identity-links'
 
 /** @param {Strand} strand */
 export const isLinkStrand = (strand) => strand.id === linkStrandId && !strand.class?.length
 
-/** Whether a grant is for a strand. A grant of identity links alone belongs to the strand with the links. @param {Draft} content @param {Strand} strand */
+/**
+ * Whether a grant is for a strand. A grant of identity links alone belongs to the strand with the links.
+ * @param {Draft} content
+ * @param {Strand} strand
+ */
 export function belongsTo({ aud, paths }, strand) {
   if (aud !== strand.provider) return false
   return paths.length > 0 ? paths.includes(strand.path) : isLinkStrand(strand)
 }
 
-/** Her grants at one vault, newest first. @param {Session} session @param {string} provider */
+/**
+ * The holder's grants at one vault, newest first.
+ * @param {Session} session
+ * @param {string} provider
+ */
 export const grantsAt = async (session, provider) => (await listedAt(session, provider)).grants
 
-/** Like grantsAt, but also returns the grants that this wallet cannot read. @param {Session} session @param {string} provider */
+/**
+ * Like grantsAt, but also returns the grants that this wallet cannot read.
+ * @param {Session} session
+ * @param {string} provider
+ */
 export async function listedAt(session, provider) {
   const gate = await gateOf(session, provider)
   const { grants: listed } = await gate.holder()
@@ -64,7 +77,10 @@ export async function listedAt(session, provider) {
   return { grants, unreadable: unreadable.filter((grant) => grant !== undefined) }
 }
 
-/** Updates this browser's cache of grants and their ends. An end is stored until the grant expires, in case a vault lists it as live again. @param {Session} session
+/**
+ * Updates this browser's cache of grants and their ends. An end is stored until the grant expires, in case a vault
+ * lists it as live again.
+ * @param {Session} session
  * @param {Permit[]} grants
  */
 export function keepEnds(session, grants) {
@@ -88,7 +104,12 @@ export function keepEnds(session, grants) {
   return grants
 }
 
-/** Stores the last letters of the coalitions that have grants. The id of a strand with an answer ends in them, which tells it from an id that the holder has typed. @param {Session} session @param {Grant[]} grants */
+/**
+ * Stores the last letters of the coalitions that have grants. The id of a strand with an answer ends in them, which
+ * tells it from an id that the holder has typed.
+ * @param {Session} session
+ * @param {Grant[]} grants
+ */
 function rememberCoalitions(session, grants) {
   const suffixes = grants.filter(({ content }) => content.terms?.uri.endsWith('/.well-known/dcann-questions'))
     .map(({ content }) => content.grantee.id.slice(-6))
@@ -98,14 +119,21 @@ function rememberCoalitions(session, grants) {
   session.store.set('coalitions', [...new Set([...stored, ...suffixes])])
 }
 
-/** Whether these are the last letters of a coalition that the open passport has answered. @param {string} suffix */
+/**
+ * Whether these are the last letters of a coalition that the open passport has answered.
+ * @param {string} suffix
+ */
 export function isCoalitionEnd(suffix) {
   const passport = new Store('settings').get('passport')
   const stored = new Store(passport).get('coalitions') ?? []
   return stored.includes(suffix)
 }
 
-/** Caches the newest grants in this browser, so that they can get successors if their vault is lost. @param {Session} session @param {Grant[]} grants */
+/**
+ * Caches the newest grants in this browser, so that they can get successors if their vault is lost.
+ * @param {Session} session
+ * @param {Grant[]} grants
+ */
 function cacheGrants(session, grants) {
   if (grants.length === 0) return
   const cached = session.store.get('grants') ?? {}
@@ -119,7 +147,10 @@ function cacheGrants(session, grants) {
   session.store.set('grants', Object.fromEntries(live.slice(0, maxCachedGrants)))
 }
 
-/** Verifies a grant that a vault lists. Returns undefined unless the holder has signed it, since a vault could otherwise invent a grant and get its successor signed. A grant that is listed as live after its end is ended again. @param {Session} session
+/**
+ * Verifies a grant that a vault lists. Returns undefined unless the holder has signed it, since a vault could otherwise
+ * invent a grant and get its successor signed. A grant that is listed as live after its end is ended again.
+ * @param {Session} session
  * @param {string} provider
  * @param {Held} held
  * @param {Record<string, Permit['end']>} knownEnds the ends that this browser has seen
@@ -137,7 +168,11 @@ export async function permitOf(session, provider, { grant: text, status, receipt
   return /** @type {Permit} */ (permit)
 }
 
-/** Repeats the end of a grant, and touches no other. @param {Session} session @param {Permit} grant */
+/**
+ * Repeats the end of a grant, and touches no other.
+ * @param {Session} session
+ * @param {Permit} grant
+ */
 async function endAgain(session, grant) {
   const { provider: aud, successor: name } = grant.end ?? {}
   const successor = aud && name ? { name, content: { aud } } : undefined
@@ -150,7 +185,11 @@ async function endAgain(session, grant) {
   }
 }
 
-/** Parses a grant, and throws unless a key of this passport has signed it. @param {Session} session @param {string} text */
+/**
+ * Parses a grant, and throws unless a key of this passport has signed it.
+ * @param {Session} session
+ * @param {string} text
+ */
 const verifyOwnGrant = (session, text) =>
   remember(session, text, Infinity, async () => {
     const grant = await readGrant(text)
@@ -158,7 +197,10 @@ const verifyOwnGrant = (session, text) =>
     return { ...grant, key }
   })
 
-/** Sets `successors` and `replaced` of each grant, and returns the grants newest first. @param {Permit[]} grants */
+/**
+ * Sets `successors` and `replaced` of each grant, and returns the grants newest first.
+ * @param {Permit[]} grants
+ */
 export function link(grants) {
   const byName = new Map(grants.map((grant) => [grant.name, grant]))
   for (const grant of grants) grant.successors = []
@@ -169,7 +211,9 @@ export function link(grants) {
   return [...byName.values()].sort((a, b) => b.content.iat - a.content.iat || b.successors.length - a.successors.length)
 }
 
-/** Recomputes the members of a grant that describe its status. @param {Session} session
+/**
+ * Recomputes the members of a grant that describe its status.
+ * @param {Session} session
  * @param {Permit} grant
  * @param {Pick<Facts, 'provider' | 'company'>} [parties] those that are proved
  */
@@ -183,15 +227,20 @@ function updateStatus(session, grant, parties) {
   grant.movable = movable
 }
 
-/** The grants at all her vaults, newest first, without the names of companies. Silent vaults are as in atEachVault.
- * @param {Session} session */
+/**
+ * The grants at all the holder's vaults, newest first, without the names of companies. Unreachable vaults are as in
+ * atEachVault.
+ * @param {Session} session
+ */
 export async function allGrants(session) {
   const { results, unreached, former } = await atEachVault(session, (provider) => listedAt(session, provider))
   const grants = link(results.flatMap((listed) => listed.grants))
   return { grants, unreadable: results.flatMap((listed) => listed.unreadable), unreached, former }
 }
 
-/** Looks up the companies of grants. It sets their names, and updates the status if one was suspended or sold. @param {Session} session
+/**
+ * Looks up the companies of grants. It sets their names, and updates the status if one was suspended or sold.
+ * @param {Session} session
  * @param {Permit[]} grants
  */
 export async function describe(session, grants) {
@@ -212,7 +261,10 @@ export async function describe(session, grants) {
   return grants
 }
 
-/** Like allGrants, with the companies looked up. @param {Session} session */
+/**
+ * Like allGrants, with the companies looked up.
+ * @param {Session} session
+ */
 export async function listGrants(session) {
   const all = await allGrants(session)
   await describe(session, all.grants)
@@ -241,11 +293,17 @@ export async function give(session, signer, draft, beforeSend) {
 /** How long an unanswered deposit may still arrive. It is generous, since a gate's clock may differ. */
 export const longestWay = 86400
 
-/** Whether an error is a gate's final refusal. @param {{ status: number, reason: string }} error */
+/**
+ * Whether an error is a gate's final refusal.
+ * @param {{ status: number, reason: string }} error
+ */
 const isFinalRefusal = ({ status, reason }) => status < 500 && !['unreachable', 'unauthorised', 'rate-limited'].includes(reason)
 
-/** Repeats an unanswered deposit, since a gate can end only a grant that it has. The gate's final refusal is no error.
- * @param {Session} session @param {string} text */
+/**
+ * Repeats an unanswered deposit, since a gate can end only a grant that it has. The gate's final refusal is no error.
+ * @param {Session} session
+ * @param {string} text
+ */
 export async function depositAgain(session, text) {
   const grant = await readGrant(text)
   const gate = await gateOf(session, grant.content.aud)
@@ -254,7 +312,12 @@ export async function depositAgain(session, text) {
   })
 }
 
-/** Records the successor that is about to be deposited. Without `next`, it clears the record. @param {Session} session @param {Permit} old @param {Grant} [next] */
+/**
+ * Records the successor that is about to be deposited. Without `next`, it clears the record.
+ * @param {Session} session
+ * @param {Permit} old
+ * @param {Grant} [next]
+ */
 function setPendingRenewal({ store }, old, next) {
   const renewals = { ...store.get('renewals') }
   if (next) renewals[old.name] = { name: next.name, text: next.text, iat: next.content.iat }
@@ -264,8 +327,12 @@ function setPendingRenewal({ store }, old, next) {
   else store.remove('renewals')
 }
 
-/** Adds an unanswered renewal to the successors of a grant, so that it cannot arrive after the grant's end. It returns
- * that renewal, if the gate has it. @param {Session} session @param {Permit} old */
+/**
+ * Adds an unanswered renewal to the successors of a grant, so that it cannot arrive after the grant's end. It returns
+ * that renewal, if the gate has it.
+ * @param {Session} session
+ * @param {Permit} old
+ */
 async function settleRenewal(session, old) {
   const pending = session.store.get('renewals')?.[old.name]
   if (!pending) return undefined
@@ -279,13 +346,19 @@ async function settleRenewal(session, old) {
   return old.successors.find(({ name }) => name === pending.name)
 }
 
-/** Confirms a grant that a restored vault has paused. @param {Session} session @param {Permit} grant */
+/**
+ * Confirms a grant that a restored vault has paused.
+ * @param {Session} session
+ * @param {Permit} grant
+ */
 export async function confirmGrant(session, grant) {
   const gate = await gateOf(session, grant.content.aud)
   return gate.deposit(grant)
 }
 
-/** Ends one grant at its gate, and returns the content of the verified receipt. @param {Session} session
+/**
+ * Ends one grant at its gate, and returns the content of the verified receipt.
+ * @param {Session} session
  * @param {Permit} grant
  * @param {{ name: string, content: { aud: string } }} [successor]
  */
@@ -301,7 +374,9 @@ async function endGrant(session, grant, successor) {
   return receipt.content
 }
 
-/** Revokes a grant with all its successors, and with any predecessor that an interrupted renewal or move has left live. @param {Session} session
+/**
+ * Revokes a grant with all its successors, and with any predecessor that an interrupted renewal or move has left live.
+ * @param {Session} session
  * @param {Permit} grant
  */
 export async function revoke(session, grant) {
@@ -309,7 +384,11 @@ export async function revoke(session, grant) {
   for (let old = grant.replaced; old; old = old.replaced) await revokeAll(session, [old])
 }
 
-/** Ends a grant, and all that have succeeded it. @param {Session} session @param {Permit} grant */
+/**
+ * Ends a grant, and all that have succeeded it.
+ * @param {Session} session
+ * @param {Permit} grant
+ */
 async function revokeWithSuccessors(session, grant) {
   const { provider, successor } = grant.ended && grant.end ? grant.end : await endGrant(session, grant)
   await settleRenewal(session, grant)
@@ -327,14 +406,22 @@ async function revokeWithSuccessors(session, grant) {
 const successorsOf = (old) =>
   old.successors.map(({ name, content, status, end }) => ({ name, content, status: end?.event ?? status }))
 
-/** Revokes the successors that the ending of a grant does not name. @param {Session} session @param {Permit} old */
+/**
+ * Revokes the successors that the ending of a grant does not name.
+ * @param {Session} session
+ * @param {Permit} old
+ */
 export async function revokeStrays(session, old) {
   await settleRenewal(session, old)
   const names = strays(old.end, successorsOf(old))
   for (const grant of old.successors) if (names.includes(grant.name)) await revokeWithSuccessors(session, grant)
 }
 
-/** Ends grants and their unanswered renewals, but no other successors. @param {Session} session @param {Permit[]} grants */
+/**
+ * Ends grants and their unanswered renewals, but no other successors.
+ * @param {Session} session
+ * @param {Permit[]} grants
+ */
 export async function revokeAll(session, grants) {
   for (const grant of grants) {
     if (!grant.ended) await endGrant(session, grant)
@@ -343,7 +430,10 @@ export async function revokeAll(session, grants) {
   }
 }
 
-/** Ends the grants that stayed behind when a strand moved from an unreachable vault. A grant with a successor is replaced by it. If a grant was revoked meanwhile, its successor is revoked too. @param {Session} session
+/**
+ * Ends the grants that stayed behind when a strand moved from an unreachable vault. A grant with a successor is
+ * replaced by it. If a grant was revoked meanwhile, its successor is revoked too.
+ * @param {Session} session
  * @param {Permit[]} grants
  * @param {Permit[]} later those at the vault to which the strand went
  */
@@ -358,9 +448,9 @@ export async function endLeft(session, grants, later) {
 }
 
 /**
- * Deposits a successor, and then ends the old grant, so that the company is never without one. It can be repeated with a
- * grant that is listed anew. Unless changes say otherwise, the successor ends when the old one would have. If she has ended
- * the old one elsewhere, that holds: the successor is revoked, and the error is error.grant.changed.
+ * Deposits a successor, and then ends the old grant, so that the company is never without one. It is safe to retry with
+ * a grant that is listed anew. Unless changes say otherwise, the successor ends when the old one would have. If the
+ * holder has ended the old one elsewhere, that holds: the successor is revoked, and the error is error.grant.changed.
  * @param {Session} session
  * @param {Permit} old
  * @param {Signer} signer
@@ -388,7 +478,13 @@ export async function succeed(session, old, signer, { life, ...changes } = {}) {
   return successor
 }
 
-/** Signs and deposits a draft, adds it to the successors of the old grant, and returns its name. @param {Session} session @param {Permit} old @param {Signer} signer @param {Draft} draft */
+/**
+ * Signs and deposits a draft, adds it to the successors of the old grant, and returns its name.
+ * @param {Session} session
+ * @param {Permit} old
+ * @param {Signer} signer
+ * @param {Draft} draft
+ */
 async function depositSuccessor(session, old, signer, draft) {
   /** @param {Grant} signed */
   function beforeSend(signed) {
@@ -405,14 +501,20 @@ async function depositSuccessor(session, old, signer, draft) {
   return deposited.name
 }
 
-/** The lifetime of the original grant in seconds, rounded to whole days. A move shortens that of a successor. @param {Permit} grant @returns {number} */
+/**
+ * The lifetime of the original grant in seconds, rounded to whole days. A move shortens that of a successor.
+ * @param {Permit} grant
+ * @returns {number}
+ */
 export function firstLife(grant) {
   if (grant.replaced) return firstLife(grant.replaced)
   const days = Math.floor((grant.content.exp - grant.content.iat) / day)
   return Math.max(1, days) * day
 }
 
-/** Replaces a grant with one that has the original lifetime, counted from now. @param {Session} session
+/**
+ * Replaces a grant with one that has the original lifetime, counted from now.
+ * @param {Session} session
  * @param {Permit} grant
  * @param {Signer} signer
  * @param {string[]} [links] if it shows some

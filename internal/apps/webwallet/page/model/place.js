@@ -20,16 +20,26 @@ export const refusedAs = (error, reason) => error instanceof Refusal && error.re
 /** @param {unknown} error */
 const isInternal = (error) => error instanceof Refusal && error.status === 500
 
-/** The SHA-256 as listings have it. @param {Blob} content @returns {Promise<string>} */
+/**
+ * The SHA-256 as listings have it.
+ * @param {Blob} content
+ * @returns {Promise<string>}
+ */
 export const digestOf = async (content) => toHex(await sha256Of(content))
 
-/** A digest of a listing, which shows later whether the files have changed. @param {Item[]} files */
+/**
+ * A digest of a listing, which shows later whether the files have changed.
+ * @param {Item[]} files
+ */
 export function fingerprint(files) {
   const lines = files.map(({ name, size, sha256, modified }) => JSON.stringify([name, size, sha256 ?? modified]))
   return digestOf(new Blob(lines.sort()))
 }
 
-/** The space that a vault needs for some files. @param {Item[]} files */
+/**
+ * The space that a vault needs for some files.
+ * @param {Item[]} files
+ */
 export const roomFor = (files) => ({
   files: files.length,
   bytes: files.reduce((sum, file) => sum + Math.max(file.size, 0), 0),
@@ -37,14 +47,21 @@ export const roomFor = (files) => ({
 })
 
 export class Place {
-  /** @param {Session} session @param {Strand} strand */
+  /**
+   * @param {Session} session
+   * @param {Strand} strand
+   */
   static async open(session, strand) {
     const gate = await gateOf(session, strand.provider)
     const vault = await nameOf(session, strand.provider)
     return new Place(strand, gate, vault)
   }
 
-  /** @param {Strand} strand @param {GateSession} gate @param {string} vault the provider's name in the registry */
+  /**
+   * @param {Strand} strand
+   * @param {GateSession} gate
+   * @param {string} vault the provider's name in the registry
+   */
   constructor(strand, gate, vault) {
     this.strand = strand
     this.gate = gate
@@ -62,7 +79,10 @@ export class Place {
     return places.find(({ id, path }) => id === this.strand.id && path === this.strand.path)
   }
 
-  /** Records a step of a move at the gate, if the gate supports that. @param {PlaceRequest} step */
+  /**
+   * Records a step of a move at the gate, if the gate supports that.
+   * @param {PlaceRequest} step
+   */
   async tell(step) {
     if (this.keepsMoves) await this.gate.place(this.strand.id, { path: this.strand.path, ...step })
   }
@@ -74,7 +94,10 @@ export class Place {
     return files
   }
 
-  /** Whether the gate may have lost files: one is damaged, or its store was rolled back. @param {Item[]} files */
+  /**
+   * Whether the gate may have lost files: one is damaged, or its store was rolled back.
+   * @param {Item[]} files
+   */
   async lossy(files) {
     if (this.keepsNoDeleted && files.length === 0) return true // its upstream storage may not be mounted
     if (files.some((file) => file.damaged)) return true
@@ -90,7 +113,10 @@ export class Place {
     return deleted.filter(({ name, path }) => name && path === this.strand.path)
   }
 
-  /** Downloads a listed file. It checks the size, since an older gate does not detect a truncated file. @param {Item} file */
+  /**
+   * Downloads a listed file. It checks the size, since an older gate does not detect a truncated file.
+   * @param {Item} file
+   */
   async read({ name, size, sha256 }) {
     const { content } = await this.files.get(name)
     if (!sha256 && content.size < size) throw new Refusal('damaged', `${name} has ${content.size} bytes: expected ${size}`)
@@ -98,9 +124,11 @@ export class Place {
   }
 
   /**
-   * Whether an earlier gate has lost a file. Such a gate answers with an internal error, as it does when its storage is down.
-   * So it must serve another file, and then fail at this one again.
-   * @param {unknown} error of the first attempt @param {Item} file @param {Item[]} all
+   * Whether an older gate has lost a file. Such a gate answers with an internal error, as it does when its storage is
+   * down. So it must serve another file, and then fail at this one again.
+   * @param {unknown} error of the first attempt
+   * @param {Item} file
+   * @param {Item[]} all
    */
   async lacksOnly(error, file, all) {
     if (!isInternal(error) || this.gate.gate.has('digests')) return false
@@ -119,13 +147,22 @@ export class Place {
     return false
   }
 
-  /** The SHA-256 of a listed file. It reads the file unless the gate itself stores it and knows its digest. @param {Item} file */
+  /**
+   * The SHA-256 of a listed file. It reads the file unless the gate itself stores it and knows its digest.
+   * @param {Item} file
+   */
   async digest(file) {
     if (file.sha256 && !this.keepsNoDeleted) return file.sha256
     return digestOf(await this.read(file))
   }
 
-  /** Uploads a file under its exact name. A "damaged" refusal becomes a Problem, so that callers do not blame the source. @param {string} name @param {Blob} content @param {{ isNew: boolean, modified?: Date }} options */
+  /**
+   * Uploads a file under its exact name. A "damaged" refusal becomes a Problem, so that callers do not blame the
+   * source.
+   * @param {string} name
+   * @param {Blob} content
+   * @param {{ isNew: boolean, modified?: Date }} options
+   */
   async store(name, content, options) {
     try {
       await this.files.put(name, content, { ...options, exact: true })
@@ -134,7 +171,10 @@ export class Place {
     }
   }
 
-  /** Restores the place if it is deleted, and returns whether it did. @param {(gone: Deleted) => boolean} [shouldRestore] */
+  /**
+   * Restores the place if it is deleted, and returns whether it did.
+   * @param {(gone: Deleted) => boolean} [shouldRestore]
+   */
   async reopen(shouldRestore = () => true) {
     const deleted = await this.gate.deleted()
     const entry = deleted.findLast(({ name, path }) => !name && path === this.strand.path)

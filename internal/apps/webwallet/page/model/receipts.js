@@ -1,4 +1,4 @@
-// The receipts of all her vaults, newest first. Each is checked before it is shown, a page at a time.
+// The receipts of all the holder's vaults, newest first. Each is checked before it is shown, a page at a time.
 import { Chains, isAccess, owed, readReceipt } from '../../../../../registry/client/js/index.js'
 import { atEachVault, gateOf, isSignedBy, nameOf, wasSignedBy } from './parties.js'
 
@@ -8,7 +8,9 @@ import { atEachVault, gateOf, isSignedBy, nameOf, wasSignedBy } from './parties.
 /** @import { Session } from './session.js' */
 
 /** @typedef {Pick<ReceiptContent, 'iss' | 'grant' | 'event' | 'iat' | 'path' | 'file'>} Entry */
-/** @typedef {{ kind: 'forged' | 'void' | 'missing' | 'forked' | 'after-end', provider: string, grant?: string }} Fault */
+/**
+ * @typedef {{ kind: 'forged' | 'void' | 'missing' | 'forked' | 'after-end', provider: string, grant?: string }} Fault
+ */
 
 /** How many receipts are verified automatically. More would keep a phone busy for long. */
 export const checkedUnasked = 5000
@@ -60,7 +62,10 @@ class Source {
     }
   }
 
-  /** Returns the receipt if the provider has signed it, and whether the key was valid at that time. @param {string} text */
+  /**
+   * Returns the receipt if the provider has signed it, and whether the key was valid at that time.
+   * @param {string} text
+   */
   async #verify(text) {
     const receipt = await readReceipt(text).catch(() => undefined)
     if (!receipt) return { isValid: false }
@@ -112,7 +117,10 @@ export class Ledger {
     return ledger
   }
 
-  /** @param {Session} session @param {(receipt: Receipt) => void} [onReceipt] */
+  /**
+   * @param {Session} session
+   * @param {(receipt: Receipt) => void} [onReceipt]
+   */
   constructor(session, onReceipt) {
     this.#session = session
     this.#onReceipt = onReceipt
@@ -128,7 +136,10 @@ export class Ledger {
     return this.#sources.flatMap((source) => source.faults)
   }
 
-  /** Whether the entries have all receipts since a time, in seconds. @param {number} time */
+  /**
+   * Whether the entries have all receipts since a time, in seconds.
+   * @param {number} time
+   */
   reaches(time) {
     if (this.unreached.length > 0) return false
     const oldest = this.entries.at(-1)?.iat ?? Infinity
@@ -175,7 +186,10 @@ export class Ledger {
   }
 }
 
-/** Whether a grant pays for each access, so that its earnings depend on the receipts. @param {Permit} grant */
+/**
+ * Whether a grant pays for each access, so that its earnings depend on the receipts.
+ * @param {Permit} grant
+ */
 export const paysForAccess = ({ content }) => content.consideration?.kind === 'money' && content.consideration.per === 'access'
 
 /**

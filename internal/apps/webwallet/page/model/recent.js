@@ -11,15 +11,18 @@ import { Store } from './store.js'
 
 /**
  * @typedef {object} Evidence
- * @property {Disclosure[]} known her strands, past ones too
+ * @property {Disclosure[]} known the holder's strands, past ones too
  * @property {Map<string, string>} vaults the names of their providers, if these are accredited
  * @property {Map<string, number>} own the trusted rotation keys, see ownKeys
  * @property {Set<string>} sheets the trusted recovery sheets, see ownSheets
- * @property {string[]} hers the changes that were sent or confirmed in this browser. A signature is not enough, because a stolen phone signs with the same key
+ * @property {string[]} hers the changes that were sent or confirmed in this browser. A signature is not enough, because
+ *   a stolen phone signs with the same key
  * @property {number} [seen] the newest change of which this browser does not warn
  */
 
-/** Collects what this browser knows, and what the registry shows to a rotation key. Failed requests are ignored. @param {Host} host
+/**
+ * Collects what this browser knows, and what the registry shows to a rotation key. Failed requests are ignored.
+ * @param {Host} host
  * @param {Passport} passport
  * @param {Key} key
  * @param {Disclosure[]} [extra]
@@ -43,7 +46,10 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
   return { known, vaults, own: ownKeys(changes), sheets: ownSheets(changes), hers: store.get('hers') ?? [], seen: store.get('seen') }
 }
 
-/** The first change that looks like a thief's: it is not confirmed, and it is harmful or signed by an unknown key. A move to an accredited vault is harmless, and undoing the holder's own move would hide newer files. @param {Change[]} undoable the changes that can be undone, oldest first
+/**
+ * The first change that looks like a thief's: it is not confirmed, and it is harmful or signed by an unknown key. A
+ * move to an accredited vault is harmless, and undoing the holder's own move would hide newer files.
+ * @param {Change[]} undoable the changes that can be undone, oldest first
  * @param {Evidence} evidence
  */
 export function firstSuspect(undoable, { known, vaults, own, hers }) {
@@ -58,7 +64,10 @@ export function firstSuspect(undoable, { known, vaults, own, hers }) {
   })
 }
 
-/** Whether a change needs no review, provided that no device was lost. Either it is confirmed, or a trusted device has changed only strands and this browser would not warn of it. @param {Change} change
+/**
+ * Whether a change needs no review, provided that no device was lost. Either it is confirmed, or a trusted device has
+ * changed only strands and this browser would not warn of it.
+ * @param {Change} change
  * @param {Evidence} evidence
  */
 export function isFamiliar(change, { own, hers, seen = Infinity }) {

@@ -22,18 +22,26 @@ const newline = 0x0a
 
 const isAbsent = (/** @type {any} */ error) => error?.status === 404
 
-/** The strands that have the class of a shape. @param {Session} session @param {string} shape */
+/**
+ * The strands that have the class of a shape.
+ * @param {Session} session
+ * @param {string} shape
+ */
 export const strandsOf = (session, shape) =>
   session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.class?.includes(shapes[shape].class))
 
-/** The vault that a new strand goes to: one that she has, or has chosen.
- * @param {Session} session @returns {string | undefined} */
+/**
+ * The vault that a new strand goes to: one that the holder has, or has chosen.
+ * @param {Session} session
+ * @returns {string | undefined}
+ */
 export const usualVault = (session) => session.strands[0]?.strand.provider ?? session.store.get('vault')
 
 /**
- * The private strand that new records of a shape go to, if she has one: one that has such files, or else the wallet's own.
- * An empty folder that she has made is not chosen, since she may have shared all of it.
- * @param {Session} session @param {string} shape
+ * The private strand that new records of a shape go to, if the holder has one: one that has such files, or else the
+ * wallet's own. An empty folder that she has made is not chosen, since she may have shared all of it.
+ * @param {Session} session
+ * @param {string} shape
  */
 export async function findStrand(session, shape) {
   const privateStrands = strandsOf(session, shape).filter((strand) => strand.visibility !== 'public')
@@ -46,13 +54,23 @@ export async function findStrand(session, shape) {
 
 /** @typedef {{ provider?: string, invitation?: string }} Home of new strands; by default usualVault */
 
-/** As ensureStrands, for one shape. @param {Session} session @param {string} shape @param {Home} [home] */
+/**
+ * Like ensureStrands, for one shape.
+ * @param {Session} session
+ * @param {string} shape
+ * @param {Home} [home]
+ */
 export async function ensureStrand(session, shape, home) {
   const [strand] = await ensureStrands(session, [shape], home)
   return strand
 }
 
-/** Finds the strand of each shape, and creates the missing ones with one operation. Those come last. It can be repeated. @param {Session} session @param {string[]} wanted shapes @param {Home} [home]
+/**
+ * Finds the strand of each shape, and creates the missing ones with one operation. Those come last. It is safe to
+ * retry.
+ * @param {Session} session
+ * @param {string[]} wanted shapes
+ * @param {Home} [home]
  */
 export async function ensureStrands(session, wanted, { provider = usualVault(session), invitation } = {}) {
   const found = await Promise.all(wanted.map((shape) => findStrand(session, shape)))
@@ -67,7 +85,12 @@ export async function ensureStrands(session, wanted, { provider = usualVault(ses
   return [...found.filter((strand) => strand !== undefined), ...created]
 }
 
-/** The files in a folder of a strand. @param {Session} session @param {Strand} strand @param {string} folder without a slash */
+/**
+ * The files in a folder of a strand.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {string} folder without a slash
+ */
 export async function listFolder(session, strand, folder) {
   try {
     const place = await filesOf(session, strand)
@@ -81,7 +104,9 @@ export async function listFolder(session, strand, folder) {
 
 /**
  * The files of a shape, newest month first.
- * @param {Session} session @param {string} shape @param {Strand[]} [strands]
+ * @param {Session} session
+ * @param {string} shape
+ * @param {Strand[]} [strands]
  * @returns {Promise<RecordFile[]>}
  */
 export async function listFiles(session, shape, strands = strandsOf(session, shape)) {
@@ -96,7 +121,11 @@ export async function listFiles(session, shape, strands = strandsOf(session, sha
   return lists.flat().sort((a, b) => b.month.localeCompare(a.month) || a.source.localeCompare(b.source))
 }
 
-/** @param {Session} session @param {Location} file @returns undefined if there is no such file */
+/**
+ * @param {Session} session
+ * @param {Location} file
+ * @returns undefined if there is no such file
+ */
 async function fetchFile(session, { strand, name }) {
   try {
     const place = await filesOf(session, strand)
@@ -107,14 +136,21 @@ async function fetchFile(session, { strand, name }) {
   }
 }
 
-/** @param {string} name of a file @param {string} text @returns {{ records: Entry[], bad: number }} */
+/**
+ * @param {string} name of a file
+ * @param {string} text
+ * @returns {{ records: Entry[], bad: number }}
+ */
 function parse(name, text) {
   const { shape, month } = /** @type {{ shape: string, month?: string }} */ (parseName(name))
   return parseRecords(shape, text, month)
 }
 
-/** The valid records of a file, and the number of its bad lines. A file that is gone has none.
- * @param {Session} session @param {Location} file */
+/**
+ * The valid records of a file, and the number of its bad lines. A file that is gone has none.
+ * @param {Session} session
+ * @param {Location} file
+ */
 export async function readFile(session, file) {
   const fetched = await fetchFile(session, file)
   const content = fetched?.content ?? new Blob()
@@ -122,11 +158,17 @@ export async function readFile(session, file) {
   return { ...parse(file.name, text), content }
 }
 
-/** Returns a filter that drops the appended records that it has already seen. A company may repeat an append after a timeout. */
+/**
+ * Returns a filter that drops the appended records that it has already seen. A company may repeat an append after a
+ * timeout.
+ */
 export function withoutRepeats() {
   const seen = new Set()
 
-  /** @param {{ source: string }} file @param {Entry[]} records */
+  /**
+   * @param {{ source: string }} file
+   * @param {Entry[]} records
+   */
   return function dropRepeats({ source }, records) {
     if (!source.startsWith('added-')) return records
     return records.filter((record) => {
@@ -141,7 +183,8 @@ export function withoutRepeats() {
 /**
  * Runs a task for each file, a few at a time, and returns the results in order. It stops at the first failure.
  * @template F, T
- * @param {F[]} files @param {(file: F) => Promise<T>} task
+ * @param {F[]} files
+ * @param {(file: F) => Promise<T>} task
  * @param {{ signal?: AbortSignal, onProgress?: (done: number, of: number) => void }} [options]
  */
 export async function eachFile(files, task, { signal, onProgress } = {}) {
@@ -174,7 +217,10 @@ export async function eachFile(files, task, { signal, onProgress } = {}) {
   return results
 }
 
-/** Splits bytes into lines, after a byte order mark if there is one. @param {Uint8Array<ArrayBuffer>} bytes */
+/**
+ * Splits bytes into lines, after a byte order mark if there is one.
+ * @param {Uint8Array<ArrayBuffer>} bytes
+ */
 function* splitLines(bytes) {
   const hasMark = byteOrderMark.every((byte, i) => bytes[i] === byte)
   let start = hasMark ? byteOrderMark.length : 0
@@ -187,9 +233,12 @@ function* splitLines(bytes) {
 }
 
 /**
- * The content of a file after an edit of its records, or undefined if the edit changes nothing. Bad lines, and records that
- * edit returns as the same objects, keep their bytes. A signature is dropped, because it does not hold for other lines.
- * @param {string} name @param {Uint8Array<ArrayBuffer>} bytes @param {(records: Entry[]) => Entry[]} edit
+ * The content of a file after an edit of its records, or undefined if the edit changes nothing. Bad lines, and records
+ * that edit returns as the same objects, keep their bytes. A signature is dropped, because it does not hold for other
+ * lines.
+ * @param {string} name
+ * @param {Uint8Array<ArrayBuffer>} bytes
+ * @param {(records: Entry[]) => Entry[]} edit
  */
 export function rewrite(name, bytes, edit) {
   /** @type {Map<Entry, Uint8Array<ArrayBuffer>>} */
@@ -210,7 +259,12 @@ export function rewrite(name, bytes, edit) {
   return new Blob(all.flatMap((line) => [line, '\n']), { type: 'application/x-ndjson' })
 }
 
-/** Applies `edit` to the records of a file, and stores the result. It creates a missing file, and deletes one that has no line left. If another device writes meanwhile, `edit` runs again on the new content. @param {Session} session @param {Location} file @param {(records: Entry[]) => Entry[]} edit
+/**
+ * Applies `edit` to the records of a file, and stores the result. It creates a missing file, and deletes one that has
+ * no line left. If another device writes meanwhile, `edit` runs again on the new content.
+ * @param {Session} session
+ * @param {Location} file
+ * @param {(records: Entry[]) => Entry[]} edit
  */
 export async function changeFile(session, file, edit) {
   const place = await filesOf(session, file.strand)
@@ -233,13 +287,21 @@ export async function changeFile(session, file, edit) {
   }
 }
 
-/** Returns the records without one of them. Others with the same id stay, since ids need not be unique. @param {Entry[]} records @param {Entry} unwanted */
+/**
+ * Returns the records without one of them. Others with the same id stay, since ids need not be unique.
+ * @param {Entry[]} records
+ * @param {Entry} unwanted
+ */
 export function without(records, unwanted) {
   const index = records.findIndex((record) => record.id === unwanted.id && JSON.stringify(record) === JSON.stringify(unwanted))
   return records.filter((_, i) => i !== index)
 }
 
-/** Deletes a file with all its lines. It can be repeated. @param {Session} session @param {Location} file */
+/**
+ * Deletes a file with all its lines. It is safe to retry.
+ * @param {Session} session
+ * @param {Location} file
+ */
 export async function deleteFile(session, { strand, name }) {
   const place = await filesOf(session, strand)
   await place.delete(name).catch((error) => {
@@ -247,8 +309,11 @@ export async function deleteFile(session, { strand, name }) {
   })
 }
 
-/** Whether the vaults of all these files can bring a deleted or rewritten file back.
- * @param {Session} session @param {{ strand: Strand }[]} files */
+/**
+ * Whether the vaults of all these files can bring a deleted or rewritten file back.
+ * @param {Session} session
+ * @param {{ strand: Strand }[]} files
+ */
 export async function keepsDeleted(session, files) {
   const providers = [...new Set(files.map((file) => file.strand.provider))]
   const all = await Promise.all(providers.map(async (provider) => {

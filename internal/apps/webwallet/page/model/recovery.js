@@ -15,7 +15,11 @@ import { Store } from './store.js'
 
 const timeoutMs = 12_000
 
-/** Throws unless a node of the country's registry answers. @param {Host} host @param {string} country */
+/**
+ * Throws unless a node of the country's registry answers.
+ * @param {Host} host
+ * @param {string} country
+ */
 async function requireRegistry(host, country) {
   try {
     await host.withEachNode(() => host.registry(country).info({ signal: AbortSignal.timeout(timeoutMs) }), isOutage)
@@ -26,7 +30,8 @@ async function requireRegistry(host, country) {
 }
 
 /**
- * Makes a passport that only its sheet owns. If she gives up before listDevice, it stays empty, and nothing is lost.
+ * Makes a passport that only its sheet owns. If the holder gives up before listDevice, it stays empty, and nothing is
+ * lost.
  * @param {Host} host
  * @param {string} country
  */
@@ -40,7 +45,11 @@ export async function createPassport(host, country) {
   return { id: operation.id, key, words }
 }
 
-/** Reads a sheet, and checks it against its passport. A passport between two countries is first brought to the new one, because it cannot be changed before. `open` has the changes that the sheet can undo. `mended` is set if a typo in the sheet's identifier was corrected. @param {Host} host
+/**
+ * Reads a sheet, and checks it against its passport. A passport between two countries is first brought to the new one,
+ * because it cannot be changed before. `open` has the changes that the sheet can undo. `mended` is set if a typo in the
+ * sheet's identifier was corrected.
+ * @param {Host} host
  * @param {string | Uint8Array} source
  */
 export async function openSheet(host, source) {
@@ -58,7 +67,13 @@ export async function openSheet(host, source) {
   return { key, passport, open, mended: id !== sheet.id }
 }
 
-/** The changes that a key can still undo. @param {Host} host @param {Passport} passport @param {Key} key @returns {Change[]} */
+/**
+ * The changes that a key can still undo.
+ * @param {Host} host
+ * @param {Passport} passport
+ * @param {Key} key
+ * @returns {Change[]}
+ */
 function undoableNow(host, passport, key) {
   if (passport.closed) return []
   const windowStart = host.registry(passport.country).now() - passport.recoveryWindowSeconds
@@ -79,7 +94,9 @@ export function baseFor(passport, key, undo) {
   return record
 }
 
-/** Adds a device to a passport, with one operation of the sheet's key. All changes that it does not undo become final. @param {Host} host
+/**
+ * Adds a device to a passport, with one operation of the sheet's key. All changes that it does not undo become final.
+ * @param {Host} host
  * @param {Key} key
  * @param {Device} device
  * @param {object} choice
@@ -112,5 +129,5 @@ export async function listDevice(host, key, device, { seen, undo, alone }) {
     return update(key, passport, draft.record, [], when)
   })
   const signed = updated.changes.findLast((change) => change.signer === key.multikey)
-  new Store(device.id).set('seen', signed?.seq) // she has just gone through the history
+  new Store(device.id).set('seen', signed?.seq) // the holder has just gone through the history
 }

@@ -1,4 +1,5 @@
-// Moves a passport to another country. The registries know which step is next, so any of her devices can go on.
+// Moves a passport to another country. The registries know which step is next, so any of the holder's devices can go
+// on.
 import { finishMove, transfer } from '../../../../../registry/client/js/index.js'
 import { Problem, isOutage } from './problem.js'
 
@@ -8,10 +9,15 @@ const step = 'move-country'
 const maxMoves = 4
 const timeoutMs = 12_000
 
-/** How many more times the passport can change its country. @param {Session} session */
+/**
+ * How many more times the passport can change its country.
+ * @param {Session} session
+ */
 export const movesLeft = ({ passport }) => maxMoves - passport.changes.filter((change) => change.to && !change.undone).length
 
-/** Signs the transfer. A final transfer cannot be undone, so it first checks that the other country accepts passports. @param {Session} session
+/**
+ * Signs the transfer. A final transfer cannot be undone, so it first checks that the other country accepts passports.
+ * @param {Session} session
  * @param {string} to
  */
 export async function beginMove(session, to) {

@@ -11,7 +11,10 @@ import { setStrands } from './vaults.js'
 const firstPauseMs = 500
 const maxPauseMs = 16_000
 
-/** The first change that the repair must undo, if this device can: one that was already undone before the loss, or a later one that she has not confirmed. @param {Session} session
+/**
+ * The first change that the repair must undo, if this device can: one that was already undone before the loss, or a
+ * later one that the holder has not confirmed.
+ * @param {Session} session
  * @param {Loss} loss
  */
 function firstUnwanted(session, { kept, from, resumed }) {
@@ -23,7 +26,7 @@ function firstUnwanted(session, { kept, from, resumed }) {
 }
 
 /**
- * Whether this device can sign the repair. Otherwise she needs her sheet.
+ * Whether this device can sign the repair. Otherwise the holder needs her sheet.
  * @param {Session} session
  * @param {Loss} loss
  */
@@ -37,7 +40,7 @@ export function canRepair(session, loss) {
 /**
  * Signs the lost changes, and waits until the host's resolver has taken them.
  * @param {Session} session
- * @param {string} reviewedHead the head of the history that she has looked at
+ * @param {string} reviewedHead the head of the history that the holder has looked at
  */
 export async function repair(session, reviewedHead) {
   const present = session.passport.record.strands.map((entry) => entry['...'])
@@ -69,7 +72,10 @@ export async function repair(session, reviewedHead) {
   if (publicStrands.length > 0 && session.state === 'active') await acceptAgain(session, publicStrands)
 }
 
-/** Asks the vaults to accept public strands again, since their acceptances were lost too. It retries, because a gate caches its refusal of the passport for up to 20 seconds. @param {Session} session
+/**
+ * Asks the vaults to accept public strands again, since their acceptances were lost too. It retries, because a gate
+ * caches its refusal of the passport for up to 20 seconds.
+ * @param {Session} session
  * @param {Parameters<typeof setStrands>[1]} strands
  */
 async function acceptAgain(session, strands) {

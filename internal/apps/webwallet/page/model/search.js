@@ -12,14 +12,22 @@ import { eachFile } from './records.js'
 
 const monthsPerBatch = 4
 
-/** The date of a record, or its time. @param {string} shape @param {Entry} record @returns {string} */
+/**
+ * The date of a record, or its time.
+ * @param {string} shape
+ * @param {Entry} record
+ * @returns {string}
+ */
 export function timeOf(shape, record) {
   if (shape === 'purchase') return record.orderDate
   if (shape === 'transaction') return record.bookingDate
   return record.endTime
 }
 
-/** @param {{ time: string }} a @param {{ time: string }} b */
+/**
+ * @param {{ time: string }} a
+ * @param {{ time: string }} b
+ */
 function newestFirst(a, b) {
   if (a.time === b.time) return 0
   return a.time < b.time ? 1 : -1
@@ -33,14 +41,21 @@ const searchedFields = {
   viewing: (record) => [record.name],
 }
 
-/** Removes case and accents, and turns a decimal comma into a point. @param {string} text */
+/**
+ * Removes case and accents, and turns a decimal comma into a point.
+ * @param {string} text
+ */
 function normalise(text) {
   const isASCII = !/[^ -~]/.test(text)
   if (!isASCII) text = text.normalize('NFKD').replace(/\p{M}/gu, '').replace(/ß/giu, 'ss').replaceAll('’', "'")
   return text.toLowerCase().replace(/(?<=\d),(?=\d)/g, '.')
 }
 
-/** Returns a predicate for the records that contain every word of a query. @param {string} shape @param {string} query */
+/**
+ * Returns a predicate for the records that contain every word of a query.
+ * @param {string} shape
+ * @param {string} query
+ */
 export function matcher(shape, query) {
   const words = normalise(query).split(/\s+/).filter(Boolean)
   return (/** @type {Entry} */ record) => {
@@ -50,7 +65,11 @@ export function matcher(shape, query) {
   }
 }
 
-/** Shows a record once if a company has repeated its append. @template {Found} F @param {F[]} found */
+/**
+ * Shows a record once if a company has repeated its append.
+ * @template {Found} F
+ * @param {F[]} found
+ */
 function mergeRepeats(found) {
   /** @type {Map<string, RecordFile[]>} */
   const seen = new Map()
@@ -95,8 +114,11 @@ export class Search {
     return this.#months.length === 0
   }
 
-  /** Reads on until it has found so many records, or all. After a failure it can be called again.
-   * @param {number} count @param {{ signal?: AbortSignal, onMonth?: (month: string) => void }} [options] */
+  /**
+   * Reads on until it has found so many records, or all. After a failure it can be called again.
+   * @param {number} count
+   * @param {{ signal?: AbortSignal, onMonth?: (month: string) => void }} [options]
+   */
   async reach(count, { signal, onMonth } = {}) {
     while (this.found.length < count && !this.complete) {
       const files = this.#months.slice(0, monthsPerBatch).flat()

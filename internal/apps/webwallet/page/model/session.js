@@ -14,7 +14,9 @@ import { Steps, Store } from './store.js'
 /** @import { Passport } from './passport.js' */
 
 /** @typedef {{ id: string, keyId: string, key: Key }} Signer */
-/** @typedef {(strands: Disclosure[]) => Promise<boolean>} AskComplete asks the holder whether these are all her strands */
+/**
+ * @typedef {(strands: Disclosure[]) => Promise<boolean>} AskComplete asks the holder whether these are all her strands
+ */
 
 const watchInterval = 15_000
 
@@ -30,14 +32,17 @@ function uniqueKeys(keys) {
 export class Session {
   /** @type {Passport} without changes while offline */
   passport = /** @type {any} */ (undefined)
-  /** @type {Disclosure[]} of her strands, past ones too */
+  /** @type {Disclosure[]} of the holder's strands, past ones too */
   known = []
   /** @type {ListedKey[]} every key for grants that the history has listed. Several may have had one id */
   grantKeys = []
   /** The registry is unreachable. The last known passport is used, so that grants can still be revoked. */
   offline = false
 
-  /** @type {import('./loss.js').Loss | undefined} what a restore of the registry has lost, until she has repaired it */
+  /**
+   * @type {import('./loss.js').Loss | undefined} what a restore of the registry has lost, until the holder has repaired
+   *   it
+   */
   loss
 
   /** The registry has listed the private strands for the current head, so those from other devices are known. */
@@ -136,26 +141,29 @@ export class Session {
     return 'active'
   }
 
-  /** The registry's time in seconds. The clock of her device may be wrong. */
+  /** The registry's time in seconds. The clock of the holder's device may be wrong. */
   now() {
     return this.host.registry(this.passport.country).now()
   }
 
-  /** The changes that were made elsewhere, and that she has not confirmed. */
+  /** The changes that were made elsewhere, and that the holder has not confirmed. */
   get news() {
     const seen = this.store.get('seen') ?? Infinity
     const made = [...(this.store.get('made') ?? []), ...(this.store.get('hers') ?? [])]
     return this.passport.changes.filter((change) => change.seq > seen && !change.undone && !made.includes(change.name))
   }
 
-  /** @param {Change} last the newest change that she has looked at */
+  /** @param {Change} last the newest change that the holder has looked at */
   acceptNews(last) {
     const accepted = this.news.filter((change) => change.seq <= last.seq).map((change) => change.name)
     this.store.append('hers', accepted, maxStoredChanges)
     this.store.set('seen', last.seq)
   }
 
-  /** Initialises `news` in a new browser, with the changes that can still be undone and that another key has signed or that remove the sheet. */
+  /**
+   * Initialises `news` in a new browser, with the changes that can still be undone and that another key has signed or
+   * that remove the sheet.
+   */
   #initNews() {
     const { changes, seq } = this.passport
     const deviceKey = this.device.rotation.multikey
@@ -179,7 +187,10 @@ export class Session {
     }
   }
 
-  /** Adopts a passport that was just read, and checks it for lost changes. @param {Passport} passport */
+  /**
+   * Adopts a passport that was just read, and checks it for lost changes.
+   * @param {Passport} passport
+   */
   async #adopt(passport) {
     // A change may have overtaken a slow read. Only a read that begins after it can show that it is lost.
     const stored = this.store.get('passport') ?? this.passport
@@ -191,7 +202,9 @@ export class Session {
     else await this.#adoptIntact(passport)
   }
 
-  /** Marks as unseen the changes that have reused the sequence numbers of lost ones. @param {Passport} passport
+  /**
+   * Marks as unseen the changes that have reused the sequence numbers of lost ones.
+   * @param {Passport} passport
    * @param {Passport} stored
    */
   #rewindNews(passport, stored) {
@@ -199,7 +212,9 @@ export class Session {
     this.store.set('seen', Math.min(this.store.get('seen') ?? common, common))
   }
 
-  /** Enters the state "lost". The stored passport is not overwritten, since it may be the only copy of the lost changes. @param {Passport} passport
+  /**
+   * Enters the state "lost". The stored passport is not overwritten, since it may be the only copy of the lost changes.
+   * @param {Passport} passport
    * @param {import('./loss.js').Loss} loss
    */
   async #adoptWithLoss(passport, loss) {
@@ -220,7 +235,9 @@ export class Session {
     return this.#adoptIntact(this.passport)
   }
 
-  /** Collects the strands and the grant keys of a history. @param {Passport} passport
+  /**
+   * Collects the strands and the grant keys of a history.
+   * @param {Passport} passport
    */
   async #collectFromHistory(passport) {
     let privateStrands
@@ -228,7 +245,7 @@ export class Session {
       const registry = this.host.registry(passport.country)
       const options = /** @type {const} */ ({ consistency: 'linearizable', signal: AbortSignal.timeout(watchInterval) })
       privateStrands = await registry.privateStrands(this.id, passport.country, this.device.rotation, options)
-        .catch(() => undefined) // only those of her other devices are missing then, until the next look
+        .catch(() => undefined) // only those of the holder's other devices are missing then, until the next look
       this.strandsListed = privateStrands !== undefined
       this.#listedDigests = new Set(privateStrands?.map((disclosure) => disclosure.digest))
     }
@@ -268,7 +285,10 @@ export class Session {
     this.known = await Promise.all([...texts].map(readDisclosure))
   }
 
-  /** Falls back to the last known passport, or to the host's if that is newer. @param {unknown} cause is thrown if there is neither */
+  /**
+   * Falls back to the last known passport, or to the host's if that is newer.
+   * @param {unknown} cause is thrown if there is neither
+   */
   async #goOffline(cause) {
     const stored = /** @type {any} */ (this.passport ?? this.store.get('passport'))
     const { proved } = await askHost(this.host, this.id)
@@ -337,7 +357,10 @@ export class Session {
     return this.#signer(this.device.auth, 'auth')
   }
 
-  /** Prompts for the passkey, and returns the signer for grants and sign-ins. Do not store it. @param {Device} [unlocked] what the passkey has given for this same action, so that it is not asked again */
+  /**
+   * Prompts for the passkey, and returns the signer for grants and sign-ins. Do not store it.
+   * @param {Device} [unlocked] what the passkey has given for this same action, so that it is not asked again
+   */
   async grantSigner(unlocked) {
     if (this.loss) throw new Problem('error.lost')
     const device = unlocked ?? (await this.askPasskey())
@@ -351,7 +374,10 @@ export class Session {
     return device
   }
 
-  /** Applies `edit` to the record, signs the result as one operation, and waits until it is proved. `edit` may run more than once, each time on the newest record. If it changes nothing, nothing is signed. @param {(draft: Draft) => unknown} edit
+  /**
+   * Applies `edit` to the record, signs the result as one operation, and waits until it is proved. `edit` may run more
+   * than once, each time on the newest record. If it changes nothing, nothing is signed.
+   * @param {(draft: Draft) => unknown} edit
    */
   change(edit) {
     return this.operate(async (passport, when) => {
@@ -365,7 +391,9 @@ export class Session {
     })
   }
 
-  /** Like `change`, for any kind of operation. When `sign` runs, the session has the newest passport. @param {Parameters<typeof commit>[2]} sign
+  /**
+   * Like `change`, for any kind of operation. When `sign` runs, the session has the newest passport.
+   * @param {Parameters<typeof commit>[2]} sign
    * @param {{ repairs?: boolean }} [options] during a loss, nothing else is signed
    */
   async operate(sign, { repairs = false } = {}) {
@@ -378,7 +406,9 @@ export class Session {
     await this.#adopt(after)
   }
 
-  /** Finds a decoy digest that another device has made, and that a new strand can replace (FORMAT.md, "Decoys"). @param {string[]} digests
+  /**
+   * Finds a decoy digest that another device has made, and that a new strand can replace (FORMAT.md, "Decoys").
+   * @param {string[]} digests
    */
   async #findSpareDecoy(digests) {
     const unknown = digests.filter((digest) => !this.known.some((disclosure) => disclosure.digest === digest))

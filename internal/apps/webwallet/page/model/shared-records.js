@@ -10,9 +10,19 @@ import { samePlace } from './vaults.js'
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from './session.js' */
 
-/** @typedef {{ strand: Strand, name: string, shape: string, month?: string }} ShapedFile of any shape, known or not */
+/**
+ * @typedef {object} ShapedFile of any shape, known or not
+ * @property {Strand} strand
+ * @property {string} name
+ * @property {string} shape
+ * @property {string} [month]
+ */
 
-/** Throws unless a vault can limit a grant by `shapes` and `since`. @param {Session} session @param {string} provider */
+/**
+ * Throws unless a vault can limit a grant by `shapes` and `since`.
+ * @param {Session} session
+ * @param {string} provider
+ */
 export async function demandShapes(session, provider) {
   const { gate } = await gateOf(session, provider)
   const { dcann_features: features } = await gate.metadata()
@@ -20,14 +30,23 @@ export async function demandShapes(session, provider) {
     throw new Problem('error.request.noShapes', { vault: await nameOf(session, provider) })
 }
 
-/** Throws unless a vault can notify a company of changes. @param {Session} session @param {string} provider */
+/**
+ * Throws unless a vault can notify a company of changes.
+ * @param {Session} session
+ * @param {string} provider
+ */
 export async function demandSubscribe(session, provider) {
   const { gate } = await gateOf(session, provider)
   await gate.metadata()
   if (!gate.has('subscribe')) throw new Problem('error.request.noSubscribe', { vault: await nameOf(session, provider) })
 }
 
-/** @param {Session} session @param {Strand} strand @param {string} shape @returns {Promise<ShapedFile[]>} */
+/**
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {string} shape
+ * @returns {Promise<ShapedFile[]>}
+ */
 async function shapedFiles(session, strand, shape) {
   const files = await listFolder(session, strand, shape)
   return files.flatMap(({ name }) => {
@@ -42,7 +61,8 @@ async function shapedFiles(session, strand, shape) {
  * - files: their files of all months, newest first
  * - homeless: the shapes without a strand, for which an approval creates one
  * - errors: why other strands cannot be shared now
- * @param {Session} session @param {GrantRequest} request
+ * @param {Session} session
+ * @param {GrantRequest} request
  */
 export async function holdings(session, request) {
   const { shapes: requested = [], class: classes } = request.permission
@@ -86,8 +106,11 @@ export async function holdings(session, request) {
   return { strands: shareable.map(({ strand }) => strand), files, homeless, errors }
 }
 
-/** Returns a function that counts the records in some files, their invalid lines (`bad`), and the files of unknown shapes (`other`). It reads each file only once.
- * @param {Session} session */
+/**
+ * Returns a function that counts the records in some files, their invalid lines (`bad`), and the files of unknown
+ * shapes (`other`). It reads each file only once.
+ * @param {Session} session
+ */
 export function counter(session) {
   /** @type {Map<ShapedFile, { records: number, bad: number, appended: import('./records.js').Entry[] }>} */
   const counted = new Map()
@@ -101,7 +124,10 @@ export function counter(session) {
     else counted.set(file, { records: records.length, bad, appended: [] })
   }
 
-  /** @param {ShapedFile[]} files @param {AbortSignal} signal */
+  /**
+   * @param {ShapedFile[]} files
+   * @param {AbortSignal} signal
+   */
   return async function count(files, signal) {
     const readable = files.filter(({ name }) => parseName(name))
     const unread = readable.filter((file) => !counted.has(file))
@@ -117,7 +143,11 @@ export function counter(session) {
   }
 }
 
-/** The earliest month with records in some strands, if any. @param {Session} session @param {Strand[]} strands */
+/**
+ * The earliest month with records in some strands, if any.
+ * @param {Session} session
+ * @param {Strand[]} strands
+ */
 export async function firstMonth(session, strands) {
   const requests = []
   for (const strand of strands) {

@@ -15,7 +15,10 @@ const maxCandidates = 2 // for each country
 const knownStatuses = [200, 410, 421] // found, erased, moved
 const timeoutMs = 20_000
 
-/** Builds the text of a sheet from the two fields of the form. The identifier may contain spaces, and the whole sheet may be pasted into either field. @param {string} id
+/**
+ * Builds the text of a sheet from the two fields of the form. The identifier may contain spaces, and the whole sheet
+ * may be pasted into either field.
+ * @param {string} id
  * @param {string} words
  */
 export function typedSheet(id, words) {
@@ -53,8 +56,8 @@ export async function savedSheet(file) {
 }
 
 /**
- * As parseSheet, but it also finds the number and the 24 numbered words amid other text. That is how a sheet comes out of
- * a PDF, a mail or an editor of rich text.
+ * Like parseSheet, but it also finds the number and the 24 numbered words amid other text. That is how a sheet comes
+ * out of a PDF, a mail or an editor of rich text.
  * @param {string | Uint8Array} source
  * @param {string[]} wordList
  * @returns {Sheet}
@@ -70,7 +73,11 @@ export function readSheet(source, wordList) {
   }
 }
 
-/** @param {string | Uint8Array} source @param {string[]} wordList @returns {Sheet | undefined} */
+/**
+ * @param {string | Uint8Array} source
+ * @param {string[]} wordList
+ * @returns {Sheet | undefined}
+ */
 function findSheetInText(source, wordList) {
   const decoded = typeof source === 'string' ? source : new TextDecoder().decode(source)
   const text = decoded.replaceAll('\0', '').toLowerCase()
@@ -86,7 +93,10 @@ function findSheetInText(source, wordList) {
   return { id, words }
 }
 
-/** Finds the passport of a sheet, and derives the sheet's key. If the identifier is unknown, it tries those that differ by one typo, and accepts one only if the words match its key. @param {Host} host
+/**
+ * Finds the passport of a sheet, and derives the sheet's key. If the identifier is unknown, it tries those that differ
+ * by one typo, and accepts one only if the words match its key.
+ * @param {Host} host
  * @param {Sheet} sheet
  */
 export async function passportOf(host, sheet) {

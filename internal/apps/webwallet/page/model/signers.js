@@ -11,7 +11,13 @@ import { keyringOf, party } from './parties.js'
  * @property {string} [company] its name, if the signature is valid
  */
 
-/** Returns who has signed a file, or undefined if it has no signature. It never throws. @param {Session} session @param {string} shape @param {Blob} content @returns {Promise<Signer | undefined>} */
+/**
+ * Returns who has signed a file, or undefined if it has no signature. It never throws.
+ * @param {Session} session
+ * @param {string} shape
+ * @param {Blob} content
+ * @returns {Promise<Signer | undefined>}
+ */
 export async function signerOf(session, shape, content) {
   try {
     const bytes = new Uint8Array(await content.arrayBuffer())

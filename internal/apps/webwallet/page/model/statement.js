@@ -20,19 +20,30 @@ import { Ledger } from './receipts.js'
  * @typedef {Use & { until: number, days: number, owed: bigint }} Line owed is in ten-thousandths
  */
 
-/** @param {string} a @param {string} b */
+/**
+ * @param {string} a
+ * @param {string} b
+ */
 function compare(a, b) {
   if (a === b) return 0
   return a < b ? -1 : 1
 }
 
-/** @param {Line} a @param {Line} b */
+/**
+ * @param {Line} a
+ * @param {Line} b
+ */
 function byCompanyAndTime(a, b) {
   return compare(a.company, b.company) || compare(a.content.grantee.id, b.content.grantee.id) || a.content.iat - b.content.iat || compare(a.name, b.name)
 }
 
-/** One line for each grant, by company and time. A successor is not complete without the line of the grant that it replaces.
- * @param {Use[]} uses @param {number} now @returns {Line[]} */
+/**
+ * One line for each grant, by company and time. A successor is not complete without the line of the grant that it
+ * replaces.
+ * @param {Use[]} uses
+ * @param {number} now
+ * @returns {Line[]}
+ */
 export function linesOf(uses, now) {
   const listed = new Set(uses.map(({ name }) => name))
   const lines = uses.map((use) => {
@@ -46,7 +57,10 @@ export function linesOf(uses, now) {
   return lines.sort(byCompanyAndTime)
 }
 
-/** Sums the money of some lines by currency. `partial` is set if a line is incomplete. @param {Line[]} lines */
+/**
+ * Sums the money of some lines by currency. `partial` is set if a line is incomplete.
+ * @param {Line[]} lines
+ */
 export function totalOf(lines) {
   /** @type {Map<string, bigint>} */
   const sums = new Map()
@@ -64,13 +78,20 @@ const columns = ['company', 'company_id', 'grant', 'offer', 'from', 'until', 'da
 /** @param {number} seconds */
 const formatDate = (seconds) => new Date(seconds * 1000).toISOString().slice(0, 10)
 
-/** Formats an amount with two to four decimals. @param {bigint} amount in ten-thousandths */
+/**
+ * Formats an amount with two to four decimals.
+ * @param {bigint} amount in ten-thousandths
+ */
 function formatAmount(amount) {
   const decimals = String(amount % 10000n).padStart(4, '0')
   return `${amount / 10000n}.${decimals.replace(/00?$/, '')}`
 }
 
-/** The cells of a line, by column. @param {Line} line @returns {Record<string, unknown>} */
+/**
+ * The cells of a line, by column.
+ * @param {Line} line
+ * @returns {Record<string, unknown>}
+ */
 function rowOf(line) {
   const { grantee, iat, consideration } = line.content
   const row = {
@@ -82,14 +103,19 @@ function rowOf(line) {
   return { ...row, amount, currency, per, owed: formatAmount(line.owed) }
 }
 
-/** The statement as CSV. It is the same in every language, so that it can be sent to a company. @param {Line[]} lines */
+/**
+ * The statement as CSV. It is the same in every language, so that it can be sent to a company.
+ * @param {Line[]} lines
+ */
 export function csvOf(lines) {
   const byteOrderMark = '\ufeff'
   const rows = lines.map(rowOf).map((row) => columns.map((column) => String(row[column] ?? '')))
   return byteOrderMark + [columns, ...rows].map(csvLine).join('')
 }
 
-/** Verifies the receipts of all grants that promise money or a discount, and returns their lines. @param {Session} session
+/**
+ * Verifies the receipts of all grants that promise money or a discount, and returns their lines.
+ * @param {Session} session
  * @param {AbortSignal} signal
  * @param {(receipts: number) => void} progress
  */
@@ -100,7 +126,9 @@ export async function statementOf(session, signal, progress) {
   await describe(session, grants)
   if (grants.length === 0) return { lines: [], unreached }
 
-  /** @type {Map<string, { provider: string, granted: boolean, accesses: Set<string> }>} a receipt sent twice counts once */
+  /**
+   * @type {Map<string, { provider: string, granted: boolean, accesses: Set<string> }>} a receipt sent twice counts once
+   */
   const usage = new Map(grants.map(({ name, content }) => [name, { provider: content.aud, granted: false, accesses: new Set() }]))
   const ledger = await Ledger.open(session, ({ name, content: { iss, grant, event } }) => {
     const use = usage.get(grant)

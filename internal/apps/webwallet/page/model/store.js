@@ -45,7 +45,11 @@ export class Store {
     }
   }
 
-  /** Appends to a list, and keeps its last `max` items. @param {string} name @param {unknown[]} items */
+  /**
+   * Appends to a list, and keeps its last `max` items.
+   * @param {string} name
+   * @param {unknown[]} items
+   */
   append(name, items, max = Infinity) {
     const list = this.get(name) ?? []
     this.set(name, [...list, ...items].slice(-max))
@@ -95,7 +99,9 @@ export class Steps {
     return this.#all()[name]
   }
 
-  /** Stores a task, or its progress. @param {string} name
+  /**
+   * Stores a task, or its progress.
+   * @param {string} name
    * @param {unknown} [data]
    */
   begin(name, data = true) {
@@ -110,7 +116,10 @@ export class Steps {
 
 /** JSON objects under names, for this tab alone. They outlast a reload, and end with the tab. */
 export const tabStore = {
-  /** @param {string} name @returns {Record<string, any>} */
+  /**
+   * @param {string} name
+   * @returns {Record<string, any>}
+   */
   get(name) {
     try {
       return JSON.parse(memory.get(name) ?? sessionStorage.getItem(name) ?? '') ?? {}
@@ -118,7 +127,10 @@ export const tabStore = {
       return {}
     }
   },
-  /** @param {string} name @param {object} value */
+  /**
+   * @param {string} name
+   * @param {object} value
+   */
   set(name, value) {
     try {
       sessionStorage.setItem(name, JSON.stringify(value))
@@ -131,9 +143,15 @@ export const tabStore = {
 
 /** The entries of the sign-up form, for one company. */
 export const tabDraft = {
-  /** @param {string} company @returns {Record<string, any> | undefined} */
+  /**
+   * @param {string} company
+   * @returns {Record<string, any> | undefined}
+   */
   get: (company) => tabStore.get('draft')[company],
-  /** @param {string} company @param {object} entries */
+  /**
+   * @param {string} company
+   * @param {object} entries
+   */
   set: (company, entries) => tabStore.set('draft', { [company]: entries }),
   clear: () => tabStore.set('draft', {}),
 }

@@ -1,4 +1,5 @@
-// Sums up records of spending, listening and viewing. Amounts are decimal strings, and are added without floating point.
+// Sums up records of spending, listening and viewing. Amounts are decimal strings, and are added without floating
+// point.
 
 /** @import { Entry } from './records.js' */
 
@@ -7,13 +8,24 @@
 /** @typedef {Map<string, { months: Totals, sellers: Totals }>} Spending by currency */
 /** @typedef {{ months: Totals, titles: Totals, artists: Totals }} Plays */
 
-/** The number of decimals. @param {string} amount */
+/**
+ * The number of decimals.
+ * @param {string} amount
+ */
 const scaleOf = (amount) => amount.split('.')[1]?.length ?? 0
 
-/** An amount times 10 to the power of `scale`. @param {string} amount @param {number} scale */
+/**
+ * An amount times 10 to the power of `scale`.
+ * @param {string} amount
+ * @param {number} scale
+ */
 const unitsOf = (amount, scale) => BigInt(amount.replace('.', '') + '0'.repeat(scale - scaleOf(amount)))
 
-/** The exact sum, with the decimals of the longer term. @param {string} a @param {string} b */
+/**
+ * The exact sum, with the decimals of the longer term.
+ * @param {string} a
+ * @param {string} b
+ */
 export function add(a, b) {
   const scale = Math.max(scaleOf(a), scaleOf(b))
   const sum = unitsOf(a, scale) + unitsOf(b, scale)
@@ -27,11 +39,18 @@ export function add(a, b) {
 /** @param {Iterable<Total>} totals */
 export const sumOf = (totals) => [...totals].reduce((sum, { value }) => add(sum, value), '0')
 
-/** Largest first. @param {Totals} totals */
+/**
+ * Largest first.
+ * @param {Totals} totals
+ */
 export const ranked = (totals) =>
   [...totals.values()].sort((a, b) => Number(b.value) - Number(a.value) || (a.name < b.name ? -1 : 1))
 
-/** Adds a value to the total of its name. Names that differ only in case or spacing share a total. @param {Totals} totals @param {Total} total */
+/**
+ * Adds a value to the total of its name. Names that differ only in case or spacing share a total.
+ * @param {Totals} totals
+ * @param {Total} total
+ */
 function tally(totals, total) {
   const key = `${total.name.trim()}\0${total.by?.trim() ?? ''}`.toLowerCase().replace(/\s+/g, ' ')
   const old = totals.get(key)
@@ -39,7 +58,10 @@ function tally(totals, total) {
   else totals.set(key, total)
 }
 
-/** The payment in a record, or undefined for income. A purchase with a negative price is a refund, and counts. @param {string} shape purchase or transaction @param {Entry} record
+/**
+ * The payment in a record, or undefined for income. A purchase with a negative price is a refund, and counts.
+ * @param {string} shape purchase or transaction
+ * @param {Entry} record
  * @returns {{ date: string, seller: string, amount: string, currency: string } | undefined}
  */
 export function paymentOf(shape, record) {
@@ -52,8 +74,11 @@ export function paymentOf(shape, record) {
 }
 
 /**
- * Adds records of one shape to her spending. A purchase is usually a transaction too, so the two shapes never share a sum.
- * @param {Spending} spending @param {string} shape @param {Entry[]} records
+ * Adds records of one shape to the holder's spending. A purchase is usually a transaction too, so the two shapes never
+ * share a sum.
+ * @param {Spending} spending
+ * @param {string} shape
+ * @param {Entry[]} records
  */
 export function addSpending(spending, shape, records) {
   for (const record of records) {
@@ -66,14 +91,21 @@ export function addSpending(spending, shape, records) {
   }
 }
 
-/** The series of a title such as "Series: Season 1: Episode". A title with one colon is taken for a film.
- * @param {string} title */
+/**
+ * The series of a title such as "Series: Season 1: Episode". A title with one colon is taken for a film.
+ * @param {string} title
+ */
 function seriesOf(title) {
   const match = /^(.+?): (?:Season|Staffel) \d/.exec(title) ?? /^(.+?): .+: ./.exec(title)
   return match ? match[1] : title
 }
 
-/** Counts plays. The episodes of a series count together. @param {Plays} plays @param {string} shape @param {Entry[]} records */
+/**
+ * Counts plays. The episodes of a series count together.
+ * @param {Plays} plays
+ * @param {string} shape
+ * @param {Entry[]} records
+ */
 export function addPlays(plays, shape, records) {
   for (const { endTime, name, byArtist } of records) {
     const by = shape === 'listening' ? byArtist : undefined
@@ -83,7 +115,10 @@ export function addPlays(plays, shape, records) {
   }
 }
 
-/** The first of the twelve months that end with this one. @param {string} month such as 2026-03 */
+/**
+ * The first of the twelve months that end with this one.
+ * @param {string} month such as 2026-03
+ */
 export function yearUpTo(month) {
   const first = new Date(`${month}-01`)
   first.setUTCMonth(first.getUTCMonth() - 11)

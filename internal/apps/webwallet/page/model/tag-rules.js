@@ -1,7 +1,8 @@
-// The rules by which tags are suggested from her records. The screen shows this table, and the wallet's DESIGN.md has it too.
+// The rules by which tags are suggested from the holder's records. The screen shows this table, and the wallet's
+// DESIGN.md has it too.
 //
-// No rule may suggest what hints at a special category of data: health, pregnancy, diet, religion, politics, a trade union,
-// origin or sex life. A tag comes only from this table, and never from the text of a record.
+// No rule may suggest what hints at a special category of data: health, pregnancy, diet, religion, politics, a trade
+// union, origin or sex life. A tag comes only from this table, and never from the text of a record.
 import { wordsOf } from '../../../../../registry/client/js/matching.js'
 import { paymentOf } from './sums.js'
 
@@ -12,7 +13,8 @@ import { paymentOf } from './sums.js'
  * @property {string} tag
  * @property {string} shape
  * @property {number} least the minimum number of matching records in a year
- * @property {string[]} words one must be in the name of a purchase, or of a transaction's payee. With none, every record counts
+ * @property {string[]} words one must be in the name of a purchase, or of a transaction's payee. With none, every
+ *   record counts
  */
 
 /** @type {Rule[]} */
@@ -33,7 +35,10 @@ export const rules = [
   { tag: 'films', shape: 'viewing', least: 50, words: [] },
 ]
 
-/** The text of a record in which the words are searched, by shape. @type {Record<string, (record: Entry) => string>} */
+/**
+ * The text of a record in which the words are searched, by shape.
+ * @type {Record<string, (record: Entry) => string>}
+ */
 const textOf = {
   purchase: (record) => (Number(record.price) < 0 ? '' : record.name),
   transaction: (record) => paymentOf('transaction', record)?.seller ?? '',
@@ -41,7 +46,9 @@ const textOf = {
 
 /**
  * Adds to the count of each rule the records that it matches. Refunds, and money that has come in, match none.
- * @param {Map<Rule, number>} counts @param {string} shape @param {Entry[]} records
+ * @param {Map<Rule, number>} counts
+ * @param {string} shape
+ * @param {Entry[]} records
  */
 export function countMatches(counts, shape, records) {
   const texts = shape in textOf ? records.map((record) => wordsOf(textOf[shape](record))) : []
@@ -52,6 +59,9 @@ export function countMatches(counts, shape, records) {
   }
 }
 
-/** The rules that have enough records, in the table's order. @param {Map<Rule, number>} counts */
+/**
+ * The rules that have enough records, in the table's order.
+ * @param {Map<Rule, number>} counts
+ */
 export const suggestions = (counts) =>
   rules.map((rule) => ({ rule, count: counts.get(rule) ?? 0 })).filter(({ rule, count }) => count >= rule.least)

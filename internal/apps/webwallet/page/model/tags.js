@@ -10,11 +10,18 @@ import { editStrand } from './vaults.js'
 
 const maxTags = 16 // of one strand
 
-/** The strands that have a tag. @param {Session} session @param {string} tag */
+/**
+ * The strands that have a tag.
+ * @param {Session} session
+ * @param {string} tag
+ */
 export const taggedWith = (session, tag) => session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.tags?.includes(tag))
 
-/** What the rules suggest from this month and the eleven before, without the tags that she has.
- * @param {Session} session @param {Parameters<typeof eachFile>[2]} options */
+/**
+ * What the rules suggest from this month and the eleven before, without the tags that the holder has.
+ * @param {Session} session
+ * @param {Parameters<typeof eachFile>[2]} options
+ */
 export async function suggestTags(session, options) {
   const thisMonth = new Date(session.now() * 1000).toISOString().slice(0, 7)
   const unusedRules = rules.filter((rule) => taggedWith(session, rule.tag).length === 0)
@@ -34,7 +41,11 @@ export async function suggestTags(session, options) {
   return suggestions(counts).filter(({ rule }) => unusedRules.includes(rule))
 }
 
-/** Adds the tag of a rule to the strand of its shape. @param {Session} session @param {Rule} rule */
+/**
+ * Adds the tag of a rule to the strand of its shape.
+ * @param {Session} session
+ * @param {Rule} rule
+ */
 export async function confirmTag(session, { tag, shape }) {
   const strand = await ensureStrand(session, shape)
   const tags = [...new Set([...(strand.tags ?? []), tag])]
@@ -42,7 +53,11 @@ export async function confirmTag(session, { tag, shape }) {
   await editStrand(session, strand, { tags })
 }
 
-/** Removes a tag from all strands. @param {Session} session @param {string} tag */
+/**
+ * Removes a tag from all strands.
+ * @param {Session} session
+ * @param {string} tag
+ */
 export async function removeTag(session, tag) {
   for (const strand of taggedWith(session, tag))
     await editStrand(session, strand, { tags: strand.tags?.filter((other) => other !== tag) })

@@ -9,11 +9,16 @@ import { filesOf, keepsNoDeleted, lastSigned, placesBefore, revokeGrantsOf, same
 /** @import { Session } from './session.js' */
 
 /**
- * Something that can be restored. A file has a `name`, and a place has none. A place that was only removed from the passport has no `id`.
+ * Something that can be restored. A file has a `name`, and a place has none. A place that was only removed from the
+ * passport has no `id`.
  * @typedef {Partial<Deleted> & { provider: string, vault: string, place: string, path: string }} Gone
  */
 
-/** The places that a strand has moved from. @param {Session} session @param {Strand} strand */
+/**
+ * The places that a strand has moved from.
+ * @param {Session} session
+ * @param {Strand} strand
+ */
 async function formerPlaces(session, strand) {
   const { earlier } = placesBefore(session, strand)
   const moved = await arrivals(session, strand.provider)
@@ -21,7 +26,10 @@ async function formerPlaces(session, strand) {
   return [...earlier, ...origins]
 }
 
-/** Lists what can be restored, newest first. `final` names the vaults that keep no deleted files. `unreached` and `former` are as in atEachVault. @param {Session} session
+/**
+ * Lists what can be restored, newest first. `final` names the vaults that keep no deleted files. `unreached` and
+ * `former` are as in atEachVault.
+ * @param {Session} session
  */
 export async function listGone(session) {
   const strands = session.strands.map((entry) => entry.strand)
@@ -52,7 +60,9 @@ export async function listGone(session) {
   return { gone: results.flat().sort((a, b) => time(b) - time(a)), unreached, former, final }
 }
 
-/** Restores a file, or a place with its strand. Grants are not restored. @param {Session} session
+/**
+ * Restores a file, or a place with its strand. Grants are not restored.
+ * @param {Session} session
  * @param {Gone} gone
  */
 export async function bringBack(session, gone) {
@@ -74,7 +84,12 @@ export async function bringBack(session, gone) {
   })
 }
 
-/** Asks the gate to restore an item. It can be repeated after a lost answer. @param {Session} session @param {Gone} gone @param {string} id */
+/**
+ * Asks the gate to restore an item. It is safe to retry after a lost answer.
+ * @param {Session} session
+ * @param {Gone} gone
+ * @param {string} id
+ */
 async function undelete(session, gone, id) {
   if (gone.name) session.store.set('undeleting', gone)
   const gate = await gateOf(session, gone.provider)
@@ -87,7 +102,11 @@ async function undelete(session, gone, id) {
   session.store.remove('undeleting')
 }
 
-/** Whether a deleted place or version exists again. @param {Session} session @param {Gone} gone */
+/**
+ * Whether a deleted place or version exists again.
+ * @param {Session} session
+ * @param {Gone} gone
+ */
 async function isRestored(session, { provider, path, name, size, sha256 }) {
   if (!name) {
     const gate = await gateOf(session, provider)
@@ -99,7 +118,12 @@ async function isRestored(session, { provider, path, name, size, sha256 }) {
   return files.some((file) => file.name === name && file.size === size && (!sha256 || file.sha256 === sha256))
 }
 
-/** Finds a file that was restored although the request seemed to fail. The trash now has the replaced version under the same name, so she must be warned before she tries again. @param {Session} session @param {Gone[]} listed @returns {Promise<Gone | undefined>}
+/**
+ * Finds a file that was restored although the request seemed to fail. The trash now has the replaced version under the
+ * same name, so the holder must be warned before she tries again.
+ * @param {Session} session
+ * @param {Gone[]} listed
+ * @returns {Promise<Gone | undefined>}
  */
 export async function cameBack(session, listed) {
   const pending = session.store.get('undeleting')
@@ -111,8 +135,12 @@ export async function cameBack(session, listed) {
   return (await isRestored(session, pending)) ? pending : undefined
 }
 
-/** Copies a deleted version from a place that the strand has left.
- * @param {Session} session @param {Strand} strand @param {Gone & Deleted} gone */
+/**
+ * Copies a deleted version from a place that the strand has left.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {Gone & Deleted} gone
+ */
 async function restoreFromFormerPlace(session, strand, gone) {
   const { provider, path, name = '' } = gone
   const [current, old] = await Promise.all([Place.open(session, strand), Place.open(session, { ...strand, provider, path })])
@@ -124,7 +152,7 @@ async function restoreFromFormerPlace(session, strand, gone) {
     })
   if (old.keepsMoves) return store(await old.files.getDeleted(gone))
 
-  // An earlier gate serves only the present files of a place that exists.
+  // An older gate serves only the present files of a place that exists.
   const reopened = await old.reopen()
   if (!reopened) throw new Problem('unfinished.move-vault')
   try {
@@ -140,10 +168,17 @@ async function restoreFromFormerPlace(session, strand, gone) {
   }
 }
 
-/** When a version was stored, in ms, or 0 if an older gate does not say. @param {Gone} version */
+/**
+ * When a version was stored, in ms, or 0 if an older gate does not say.
+ * @param {Gone} version
+ */
 const storedAt = (version) => Date.parse(version.stored ?? '') || 0
 
-/** The version that was stored last before a time. Of several that were stored at once, it returns the first. @param {Gone[]} versions oldest first @param {number} time in ms */
+/**
+ * The version that was stored last before a time. Of several that were stored at once, it returns the first.
+ * @param {Gone[]} versions oldest first
+ * @param {number} time in ms
+ */
 function lastStoredBy(versions, time) {
   const last = versions.findLast((version) => storedAt(version) <= time)
   if (!last) return undefined
@@ -154,7 +189,8 @@ function lastStoredBy(versions, time) {
  * Plans the rollback of a strand to a time. It uses the gate's own timestamps, since a thief can forge all others.
  * - chosen: the deleted versions to restore
  * - newer: the names of the files that did not exist then
- * - moved: the strand may have moved since. That resets the timestamps, so a file without a version of that time gets its oldest
+ * - moved: the strand may have moved since. That resets the timestamps, so a file without a version of that time gets
+ *   its oldest
  * @param {Session} session
  * @param {Strand} strand
  * @param {number} time in ms

@@ -21,59 +21,104 @@ import { allGrants, depositAgain, grantsAt, link, longestWay, revoke } from './p
  * @property {boolean} [absent] the vault does not have the grant, but its deposit may still arrive
  */
 
-/** Identifies a request by the end of its signature. @param {GrantRequest} request */
+/**
+ * Identifies a request by the end of its signature.
+ * @param {GrantRequest} request
+ */
 export const keyOf = (request) => request.text.slice(-22)
 
-/** @param {Store} store @returns {Unsettled[]} */
+/**
+ * @param {Store} store
+ * @returns {Unsettled[]}
+ */
 const loadEntries = (store) => store.get('unsettled') ?? []
 
-/** Adds or replaces the entry of a grant. @param {Store} store @param {Unsettled} entry */
+/**
+ * Adds or replaces the entry of a grant.
+ * @param {Store} store
+ * @param {Unsettled} entry
+ */
 function saveEntry(store, entry) {
   const others = loadEntries(store).filter((other) => other.name !== entry.name)
   store.set('unsettled', [...others, entry])
 }
 
-/** @param {Store} store @param {string} name of the grant */
+/**
+ * @param {Store} store
+ * @param {string} name of the grant
+ */
 function removeEntry(store, name) {
   const others = loadEntries(store).filter((other) => other.name !== name)
   if (others.length > 0) store.set('unsettled', others)
   else store.remove('unsettled')
 }
 
-/** @param {Grant} grant @returns {Unsettled} */
+/**
+ * @param {Grant} grant
+ * @returns {Unsettled}
+ */
 const entryOf = ({ name, content: { aud, grantee, iat, exp } }) => ({ name, provider: aud, company: grantee.id, iat, exp })
 
-/** Records a grant that is about to be deposited. @param {Session} session @param {GrantRequest} request @param {Grant} grant */
+/**
+ * Records a grant that is about to be deposited.
+ * @param {Session} session
+ * @param {GrantRequest} request
+ * @param {Grant} grant
+ */
 export const noteYes = ({ store }, request, grant) =>
   saveEntry(store, { ...entryOf(grant), text: grant.text, request: keyOf(request) })
 
-/** Removes the entry of a deposit that has succeeded, unless the grant is to be revoked. @param {Session} session @param {Grant} grant */
+/**
+ * Removes the entry of a deposit that has succeeded, unless the grant is to be revoked.
+ * @param {Session} session
+ * @param {Grant} grant
+ */
 export function confirmYes(session, { name }) {
   if (!isEnding(session, name)) removeEntry(session.store, name)
 }
 
-/** Records that a request was declined: the grants of earlier, unanswered approvals are to be revoked. Returns whether there are any. @param {Store} store of her passport, whose wallet may be locked @param {GrantRequest} request */
+/**
+ * Records that a request was declined: the grants of earlier, unanswered approvals are to be revoked. Returns whether
+ * there are any.
+ * @param {Store} store of the holder's passport, whose wallet may be locked
+ * @param {GrantRequest} request
+ */
 export function noteNo(store, request) {
   const attempts = loadEntries(store).filter((entry) => entry.request === keyOf(request))
   for (const entry of attempts) saveEntry(store, { ...entry, ending: true })
   return attempts.length > 0
 }
 
-/** Whether the revocation of a grant is pending. @param {Session} session @param {string} name */
+/**
+ * Whether the revocation of a grant is pending.
+ * @param {Session} session
+ * @param {string} name
+ */
 export const isEnding = ({ store }, name) => loadEntries(store).some((entry) => entry.name === name && entry.ending)
 
-/** The pending revocations whose grants may still be live. @param {Session} session */
+/**
+ * The pending revocations whose grants may still be live.
+ * @param {Session} session
+ */
 export const unconfirmedEnds = (session) => loadEntries(session.store).filter(({ ending, absent }) => ending && !absent)
 
-/** Revokes a grant. If that fails, the journal keeps it for `settle` to retry.
- * @param {Session} session @param {Permit} grant @param {GrantRequest} [request] the request that is being declined */
+/**
+ * Revokes a grant. If that fails, the journal keeps it for `settle` to retry.
+ * @param {Session} session
+ * @param {Permit} grant
+ * @param {GrantRequest} [request] the request that is being declined
+ */
 export async function takeBack(session, grant, request) {
   saveEntry(session.store, { ...entryOf(grant), ending: true, request: request ? keyOf(request) : undefined })
   await revoke(session, grant)
   removeEntry(session.store, grant.name)
 }
 
-/** Retries the pending revocations. It tries all, and then throws the first failure. @param {Session} session @param {(note: Unsettled) => boolean} [filter] */
+/**
+ * Retries the pending revocations. It tries all, and then throws the first failure.
+ * @param {Session} session
+ * @param {(note: Unsettled) => boolean} [filter]
+ */
 export async function settle(session, filter = () => true) {
   for (const { name, exp } of loadEntries(session.store)) if (exp <= session.now()) removeEntry(session.store, name)
   const due = loadEntries(session.store).filter((entry) => entry.ending && filter(entry))
@@ -82,7 +127,10 @@ export async function settle(session, filter = () => true) {
   if (failure) throw failure.reason
 }
 
-/** @param {Session} session @param {Unsettled} entry */
+/**
+ * @param {Session} session
+ * @param {Unsettled} entry
+ */
 async function settleOne(session, entry) {
   const recent = session.now() < entry.iat + longestWay
   let atVault = await grantsAt(session, entry.provider)

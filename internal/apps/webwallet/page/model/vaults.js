@@ -10,14 +10,26 @@ import { revokeNaming } from './unreadable.js'
 /** @import { GateSession } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
-/** @typedef {{ id: string, name: string, country: string, domain?: string, endpoint?: string, suggested?: boolean }} Vault */
+/**
+ * @typedef {object} Vault
+ * @property {string} id
+ * @property {string} name
+ * @property {string} country
+ * @property {string} [domain]
+ * @property {string} [endpoint]
+ * @property {boolean} [suggested]
+ */
 /** @typedef {Awaited<ReturnType<typeof readOffer>>} VaultOffer */
 
 const timeoutMs = 15_000
 const firstPauseMs = 250
 const maxPauseMs = 16_000
 
-/** The accredited vaults of all countries, by name. @param {Pick<Session, 'host'>} session @returns {Promise<Vault[]>} */
+/**
+ * The accredited vaults of all countries, by name.
+ * @param {Pick<Session, 'host'>} session
+ * @returns {Promise<Vault[]>}
+ */
 export async function activeVaults({ host }) {
   const { providers } = await host.file('providers.json')
   return providers ?? []
@@ -26,7 +38,10 @@ export async function activeVaults({ host }) {
 /** @type {WeakMap<Vault, Promise<VaultOffer>>} */
 const offers = new WeakMap()
 
-/** A vault's space, price and terms. The answer is cached, unless it fails. @param {Vault} vault */
+/**
+ * A vault's space, price and terms. The answer is cached, unless it fails.
+ * @param {Vault} vault
+ */
 export function offerOf(vault) {
   const offer = offers.get(vault) ?? readOffer(vault)
   offers.set(vault, offer)
@@ -34,7 +49,10 @@ export function offerOf(vault) {
   return offer
 }
 
-/** Reads a gate's metadata. Malformed members are ignored. @param {Vault} vault */
+/**
+ * Reads a gate's metadata. Malformed members are ignored.
+ * @param {Vault} vault
+ */
 async function readOffer({ id, endpoint = '' }) {
   const gate = new Gate(id, endpoint, { patience: timeoutMs })
   const metadata = await gate.metadata()
@@ -60,16 +78,27 @@ function parsePrice(text) {
   return { amount: Number(amount), currency, per }
 }
 
-/** The strand in force with this id. @param {Session} session @param {string} id */
+/**
+ * The strand in force with this id.
+ * @param {Session} session
+ * @param {string} id
+ */
 export const strandOf = (session, id) => session.strands.find((disclosure) => disclosure.strand.id === id)?.strand
 
-/** @param {Session} session @param {Pick<Strand, 'provider' | 'path'>} strand */
+/**
+ * @param {Session} session
+ * @param {Pick<Strand, 'provider' | 'path'>} strand
+ */
 export const filesOf = async (session, { provider, path }) => new Files(await gateOf(session, provider), path)
 
 /** @type {(a: Pick<Strand, 'provider' | 'path'>, b: Pick<Strand, 'provider' | 'path'>) => boolean} */
 export const samePlace = (a, b) => a.provider === b.provider && a.path === b.path
 
-/** A strand with its members in one order, and without empty lists. @param {Strand} strand @returns {Strand} */
+/**
+ * A strand with its members in one order, and without empty lists.
+ * @param {Strand} strand
+ * @returns {Strand}
+ */
 function normalise({ id, provider, path, visibility, class: classes, tags }) {
   const sorted = (/** @type {string[] | undefined} */ list) => (list?.length ? [...new Set(list)].sort() : undefined)
   return { id, provider, path, visibility, class: sorted(classes), tags: sorted(tags) }
@@ -78,14 +107,19 @@ function normalise({ id, provider, path, visibility, class: classes, tags }) {
 /** @type {(a: Strand, b: Strand) => boolean} */
 export const same = (a, b) => JSON.stringify(normalise(a)) === JSON.stringify(normalise(b))
 
-/** As addStrands, for one. @param {Session} session @param {Omit<Strand, 'path'>} wanted @param {string} [invitation] */
+/**
+ * Like addStrands, for one.
+ * @param {Session} session
+ * @param {Omit<Strand, 'path'>} wanted
+ * @param {string} [invitation]
+ */
 export async function addStrand(session, wanted, invitation) {
   const [strand] = await addStrands(session, [wanted], invitation)
   return strand
 }
 
 /**
- * Gets places from a provider, and adds their strands to the passport with one operation. It can be repeated.
+ * Gets places from a provider, and adds their strands to the passport with one operation. It is safe to retry.
  * @param {Session} session
  * @param {Omit<Strand, 'path'>[]} all
  * @param {string} [invitation]
@@ -116,7 +150,7 @@ export async function addStrands(session, all, invitation) {
 /**
  * Changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. A change of
  * visibility ends its open grants: they would otherwise open the files again whenever it is public. It fails if another
- * device has changed the strand since she saw it.
+ * device has changed the strand since the holder saw it.
  * @param {Session} session
  * @param {Strand} original
  * @param {Partial<Pick<Strand, 'class' | 'tags' | 'visibility'>>} changes
@@ -135,7 +169,10 @@ export async function editStrand(session, original, changes) {
   return strand
 }
 
-/** Writes strands to the passport with one operation, each replacing the one with its id. A gate gets a disclosure before the registry does, so no grant is interrupted. It returns when the gates have seen the new record. @param {Session} session
+/**
+ * Writes strands to the passport with one operation, each replacing the one with its id. A gate gets a disclosure
+ * before the registry does, so no grant is interrupted. It returns when the gates have seen the new record.
+ * @param {Session} session
  * @param {Strand[]} strands
  * @param {(old: Strand | undefined) => void} check throws if another tab or device has made a conflicting change
  */
@@ -156,7 +193,11 @@ export async function setStrands(session, strands, check) {
   for (const disclosure of written) await waitUntilReady(session, disclosure)
 }
 
-/** Polls until a gate has seen a strand in the passport. The gate may ask a node that lags. @param {Session} session @param {Disclosure} disclosure */
+/**
+ * Polls until a gate has seen a strand in the passport. The gate may ask a node that lags.
+ * @param {Session} session
+ * @param {Disclosure} disclosure
+ */
 async function waitUntilReady(session, disclosure) {
   for (let pause = firstPauseMs; ; pause *= 2) {
     const { state } = await showToGate(session, disclosure)
@@ -166,13 +207,21 @@ async function waitUntilReady(session, disclosure) {
   }
 }
 
-/** @param {Session} session @param {Disclosure} disclosure */
+/**
+ * @param {Session} session
+ * @param {Disclosure} disclosure
+ */
 async function showToGate(session, { strand, text }) {
   const gate = await gateOf(session, strand.provider)
   return gate.place(strand.id, { disclosure: text })
 }
 
-/** Revokes the grants of a strand. With `onlyOpen`, only those that let anyone read. @param {Session} session @param {Strand} strand @param {{ onlyOpen?: boolean }} [options] */
+/**
+ * Revokes the grants of a strand. With `onlyOpen`, only those that let anyone read.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {{ onlyOpen?: boolean }} [options]
+ */
 export async function revokeGrantsOf(session, strand, { onlyOpen } = {}) {
   let { grants, unreadable } = await listedAt(session, strand.provider)
   grants = grants.filter(({ content }) => belongsTo(content, strand))
@@ -207,21 +256,31 @@ export const takeOut = (session, places) =>
     for (const disclosure of session.strands) if (places.some((place) => samePlace(place, disclosure.strand))) await draft.removeStrand(disclosure.digest)
   })
 
-/** Whether a gate says that a deletion is final. An earlier gate does not say. @param {GateSession} session */
+/**
+ * Whether a gate says that a deletion is final. An older gate does not say.
+ * @param {GateSession} session
+ */
 export const keepsNoDeleted = ({ gate }) => gate.has('moves') && !gate.has('deleted')
 
-/** The name of a strand's vault, if that keeps no deleted files. @param {Session} session @param {Strand} strand */
+/**
+ * The name of a strand's vault, if that keeps no deleted files.
+ * @param {Session} session
+ * @param {Strand} strand
+ */
 export async function finalVault(session, { provider }) {
   const gate = await gateOf(session, provider)
   return keepsNoDeleted(gate) ? nameOf(session, provider) : undefined
 }
 
-/** The digests that stand for a record's strands. @param {Change['record']} record */
+/**
+ * The digests that stand for a record's strands.
+ * @param {Change['record']} record
+ */
 const digestsOf = (record) => ('strands' in record ? record.strands.map((entry) => entry['...']) : [])
 
 /**
- * The strand that she signed last for a place. The vault's copy counts only if she has signed it. Otherwise a vault could
- * make the strand public.
+ * The strand that the holder signed last for a place. The vault's copy counts only if she has signed it. Otherwise a
+ * vault could make the strand public.
  * @param {Session} session
  * @param {Pick<Strand, 'provider' | 'path'>} place
  * @param {string} [shown] the disclosure that the vault has
@@ -237,8 +296,8 @@ export async function lastSigned(session, place, shown = '', changes = session.p
 }
 
 /**
- * The places that a strand has moved through, newest first, as far as this device knows their disclosures. undone are those
- * from which it has come back to its present place, as by a recovery.
+ * The places that a strand has moved through, newest first, as far as this device knows their disclosures. undone are
+ * those from which it has come back to its present place, as by a recovery.
  * @param {Session} session
  * @param {Strand} strand
  */

@@ -24,7 +24,11 @@ async function keyOf(secret) {
   return crypto.subtle.importKey('raw', bytes, 'AES-GCM', false, ['encrypt', 'decrypt'])
 }
 
-/** Encrypts wishes. The file has a version byte, the IV, and the ciphertext. @param {CryptoKey} secret @param {Wish[]} wishes */
+/**
+ * Encrypts wishes. The file has a version byte, the IV, and the ciphertext.
+ * @param {CryptoKey} secret
+ * @param {Wish[]} wishes
+ */
 export async function seal(secret, wishes) {
   const text = utf8(JSON.stringify(wishes))
   const padded = new Uint8Array(Math.ceil(text.length / blockSize) * blockSize).fill(space)
@@ -36,7 +40,11 @@ export async function seal(secret, wishes) {
   return new Blob([Uint8Array.of(version), iv, ciphertext])
 }
 
-/** @param {CryptoKey} secret @param {Blob} file @returns {Promise<Wish[]>} */
+/**
+ * @param {CryptoKey} secret
+ * @param {Blob} file
+ * @returns {Promise<Wish[]>}
+ */
 export async function unseal(secret, file) {
   const bytes = new Uint8Array(await file.arrayBuffer())
   if (bytes[0] > version) throw new Problem('error.newer')
@@ -52,13 +60,22 @@ export async function unseal(secret, file) {
   }
 }
 
-/** Each passkey has a file of its own, since no other could open it. @param {Session} session */
+/**
+ * Each passkey has a file of its own, since no other could open it.
+ * @param {Session} session
+ */
 const fileOf = (session) => `${session.device.auth.multikey.slice(-12)}.sealed`
 
-/** The vault that stores the wishes. If there are none yet, the vault of the first strand. @param {Session} session */
+/**
+ * The vault that stores the wishes. If there are none yet, the vault of the first strand.
+ * @param {Session} session
+ */
 export const wishVault = (session) => (strandOf(session, strandId) ?? session.strands[0]?.strand)?.provider
 
-/** @param {Session} session @returns {Promise<Wish[]>} */
+/**
+ * @param {Session} session
+ * @returns {Promise<Wish[]>}
+ */
 export async function readWishes(session) {
   const strand = strandOf(session, strandId)
   if (!strand) return []
@@ -72,9 +89,11 @@ export async function readWishes(session) {
   }
 }
 
-/** Reads the wishes, applies `edit`, and stores the result. @param {Session} session
+/**
+ * Reads the wishes, applies `edit`, and stores the result.
+ * @param {Session} session
  * @param {(wishes: Wish[]) => Wish[]} edit
- * @param {{ provider: string, invitation?: string }} vault for the folder, if she has none yet
+ * @param {{ provider: string, invitation?: string }} vault for the folder, if the holder has none yet
  */
 export const changeWishes = (session, edit, { provider, invitation }) =>
   session.exclusive('wishes', async () => {
@@ -89,7 +108,10 @@ export const changeWishes = (session, edit, { provider, invitation }) =>
     await files.put(fileOf(session), sealed)
   })
 
-/** The local date as YYYY-MM-DD. @param {Date} time */
+/**
+ * The local date as YYYY-MM-DD.
+ * @param {Date} time
+ */
 export function dayOf(time) {
   const local = new Date(time.getTime() - time.getTimezoneOffset() * 60_000)
   return local.toISOString().slice(0, 10)

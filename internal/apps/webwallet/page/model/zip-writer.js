@@ -31,7 +31,15 @@ const u32 = (value) => [...u16(value), ...u16(value >>> 16)]
 /** @param {number} value */
 const u64 = (value) => [...u32(value % 2 ** 32), ...u32(Math.floor(value / 2 ** 32))]
 
-/** @typedef {{ name: Uint8Array, size: number, offset: number, crc: number, modified: Date, isZip64: boolean }} Entry */
+/**
+ * @typedef {object} Entry
+ * @property {Uint8Array} name
+ * @property {number} size
+ * @property {number} offset
+ * @property {number} crc
+ * @property {Date} modified
+ * @property {boolean} isZip64
+ */
 
 export class ZipWriter {
   /** @type {BlobPart[]} */
@@ -40,7 +48,11 @@ export class ZipWriter {
   #directory = []
   #size = 0
 
-  /** @param {string} name @param {Blob} content @param {Date} modified */
+  /**
+   * @param {string} name
+   * @param {Blob} content
+   * @param {Date} modified
+   */
   async add(name, content, modified) {
     const { size } = content
     const offset = this.#size
@@ -91,7 +103,10 @@ function centralHeader(entry) {
   ])
 }
 
-/** The fields that the local and the central header share. @param {Entry} entry */
+/**
+ * The fields that the local and the central header share.
+ * @param {Entry} entry
+ */
 function commonFields({ name, size, crc, modified, isZip64 }) {
   return [
     ...u16(isZip64 ? zip64Version : baseVersion),
@@ -113,7 +128,11 @@ function dosTimeAndDate(when) {
   return [...u16(time), ...u16(date)]
 }
 
-/** The ZIP64 values if the entry needs them, and its time in UTC. @param {Entry} entry @param {number[]} zip64Values */
+/**
+ * The ZIP64 values if the entry needs them, and its time in UTC.
+ * @param {Entry} entry
+ * @param {number[]} zip64Values
+ */
 function extraFields({ modified, isZip64 }, zip64Values) {
   const hasModifiedTime = 1
   const timestamp = extraField(timestampTag, [hasModifiedTime, ...u32(modified.getTime() / 1000)])
@@ -121,10 +140,17 @@ function extraFields({ modified, isZip64 }, zip64Values) {
   return [...extraField(zip64Tag, zip64Values.flatMap(u64)), ...timestamp]
 }
 
-/** @param {number} tag @param {number[]} data */
+/**
+ * @param {number} tag
+ * @param {number[]} data
+ */
 const extraField = (tag, data) => [...u16(tag), ...u16(data.length), ...data]
 
-/** @param {number} count of the entries @param {number} size of the central directory @param {number} offset of the central directory */
+/**
+ * @param {number} count of the entries
+ * @param {number} size of the central directory
+ * @param {number} offset of the central directory
+ */
 function endRecord(count, size, offset) {
   return [
     ...u32(signatures.end),
@@ -138,7 +164,12 @@ function endRecord(count, size, offset) {
   ]
 }
 
-/** Like endRecord, for an archive that exceeds its fields. @param {number} count @param {number} size @param {number} offset */
+/**
+ * Like endRecord, for an archive that exceeds its fields.
+ * @param {number} count
+ * @param {number} size
+ * @param {number} offset
+ */
 function zip64EndRecords(count, size, offset) {
   const record = [
     ...u32(signatures.zip64End),
