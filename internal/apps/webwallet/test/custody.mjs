@@ -31,19 +31,34 @@ const olderGate = []
 
 /** An in-memory Place with the given contents by file name. Reading a file whose content is null fails. */
 function fakePlace(texts, features = ['moves', 'deleted', 'digests']) {
-  const gate = { gate: { has: (feature) => features.includes(feature) }, holder: async () => ({}), deleted: async () => [] }
+  const gate = {
+    gate: { has: (feature) => features.includes(feature) },
+    holder: async () => ({}),
+    deleted: async () => [],
+  }
+
   const place = new Place({ id: 'purchases', path: 's/1' }, gate, 'Vault')
   place.texts = texts
   place.removed = false
   place.tell = async () => {}
-  place.remove = async () => { place.removed = true }
+  place.remove = async () => {
+    place.removed = true
+  }
   place.files = {
     async list() {
-      const files = Object.entries(texts).map(([name, text]) => ({ name, size: text?.length ?? 1, sha256: features.includes('digests') ? sha256(text ?? '') : undefined }))
+      const files = Object.entries(texts).map(([name, text]) => ({
+        name,
+        size: text?.length ?? 1,
+        sha256: features.includes('digests') ? sha256(text ?? '') : undefined,
+      }))
       return { files, omitted: 0 }
     },
-    async put(name, content) { texts[name] = await content.text() },
-    async delete(name) { delete texts[name] },
+    async put(name, content) {
+      texts[name] = await content.text()
+    },
+    async delete(name) {
+      delete texts[name]
+    },
     async get(name) {
       if (texts[name] === null) throw new Refusal('internal', 'the gate has failed', { status: 500 })
       return { content: new Blob([texts[name]]) }
@@ -165,7 +180,9 @@ async function save(name, entries) {
 test('ZipWriter writes archives with over 4 GiB and over 65,535 entries', async (t) => {
   const realBlob = Blob
   globalThis.Blob = SparseBlob
-  t.after(() => { globalThis.Blob = realBlob })
+  t.after(() => {
+    globalThis.Blob = realBlob
+  })
 
   await save('large.zip', { first: Buffer.from('first'), zeros: 2 ** 32 + 4, last: Buffer.from('last') })
 

@@ -30,7 +30,7 @@ const shown = [{ kind: 'mobile', claims: { name: 'Ada' }, content: { assurance: 
 // By default, the old grant equals the new approval. A case changes the old grant (`old`, `links`), the request
 // (`asked`), or the holder's choices (`chosen`).
 const cases = [
-  { name: 'the same', want: false,  },
+  { name: 'the same', want: false },
   { name: 'the same, by a clock that lags', want: false, old: { exp: now + 90 * day + 30 } },
   { name: 'more days', want: false, old: { exp: now + 7 * day } },
   { name: 'more months', want: false, old: { since: '2026-05' } },
@@ -43,15 +43,33 @@ const cases = [
   { name: 'more actions before', want: false, chosen: { days: 7 }, old: { actions: ['read', 'append'] } },
   { name: 'another company', want: false, chosen: { days: 7 }, old: { grantee: { id: 'club' } } },
   { name: 'an offer', want: false, chosen: { days: 7 }, old: { nonce: 'offer:a:b' } },
-  { name: 'the same claims', want: false, chosen: { claims: { mobile: ['name'] } }, asked: { links: [phone] }, links: shown },
+  {
+    name: 'the same claims',
+    want: false,
+    chosen: { claims: { mobile: ['name'] } },
+    asked: { links: [phone] },
+    links: shown,
+  },
   { name: 'fewer claims', want: true, asked: { links: [phone] }, links: shown },
   { name: 'a request for less', want: true, old: { since: '2026-01' } },
-  { name: 'a sign-in that asks for less', want: false, old: { since: '2026-01', exp: now + 365 * day }, asked: { signIn: true } },
+  {
+    name: 'a sign-in that asks for less',
+    want: false,
+    old: { since: '2026-01', exp: now + 365 * day },
+    asked: { signIn: true },
+  },
   { name: 'a sign-in that the holder shortens', want: true, chosen: { days: 7 }, asked: { signIn: true } },
 ]
 for (const { name, want, chosen, old, asked, links } of cases) {
   test(`isWider is ${want} for ${name}`, () => {
-    const content = { ...permission, grantee: { id: 'shop' }, nonce: 'old', paths: ['a', 'b'], exp: now + 90 * day, ...old }
+    const content = {
+      ...permission,
+      grantee: { id: 'shop' },
+      nonce: 'old',
+      paths: ['a', 'b'],
+      exp: now + 90 * day,
+      ...old,
+    }
     const approval = { paths: ['a', 'b'], since: '2026-02', days: 90, claims: {}, ...chosen }
     strictEqual(isWider({ content, shown: links }, { ...request, ...asked }, approval, now), want)
   })

@@ -20,7 +20,9 @@ const fakeCredential = (rawId) => ({
 })
 
 const credentials = {
-  async create() { return fakeCredential(crypto.getRandomValues(new Uint8Array(32)).buffer) },
+  async create() {
+    return fakeCredential(crypto.getRandomValues(new Uint8Array(32)).buffer)
+  },
   async get({ publicKey }) {
     if (browser.cancelsPrompts) throw new DOMException('', 'NotAllowedError')
     return fakeCredential(publicKey.allowCredentials[0].id)
@@ -76,7 +78,13 @@ const reachedRegistry = 'the handover has reached the registry'
 
 /** Runs a handover up to its first request. Returns reachedRegistry, or the key of the error that stopped it before. */
 function handOver(tab, { begun, device }) {
-  const host = { countries: [], resolver: { record: async () => undefined }, withEachNode() { throw { key: reachedRegistry } } }
+  const host = {
+    countries: [],
+    resolver: { record: async () => undefined },
+    withEachNode() {
+      throw { key: reachedRegistry }
+    },
+  }
   return tab.handOver(host, begun, device).catch((error) => (error.cause ?? error).key)
 }
 

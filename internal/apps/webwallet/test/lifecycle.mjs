@@ -33,7 +33,10 @@ for (const { name, now, life, exp, ok } of vectors.expiries) {
 
 for (const vector of vectors.successions) {
   test(`succession: ${vector.name}`, () => {
-    const successors = vector.successors.map((successor) => ({ ...successor, content: { ...vectors.successor, ...successor.content } }))
+    const successors = vector.successors.map((successor) => ({
+      ...successor,
+      content: { ...vectors.successor, ...successor.content },
+    }))
 
     const { step, name = '' } = nextStep(vector.end, vectors.successor, successors)
     deepStrictEqual(step, vector.step)

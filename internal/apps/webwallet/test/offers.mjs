@@ -18,28 +18,53 @@ const key = await client.generateKey()
 const otherKey = await client.generateKey()
 const use = { purpose: ['https://w3id.org/dpv#ServicePersonalisation'], class: ['https://w3id.org/dpv/pd#Interest'] }
 const company = {
-  id, organisation: { status: 'active', epoch: 1 }, accreditedUses: [use],
+  id,
+  organisation: { status: 'active', epoch: 1 },
+  accreditedUses: [use],
   record: { roles: ['recipient'], domain: 'shop.example', keys: [{ id: 'sign-1', key: key.multikey, use: ['sign'] }] },
 }
 
 /** Signs a valid offer, with overrides for its permission (`detail`), its key (`by`), its type or any claim. */
 async function sign({ detail, by = key, typ = 'dcann-offer+jwt', ...claims } = {}) {
   const payload = {
-  v: 1, iss: id, id: 'bike', iat: now, exp: now + day, title: 'A bike', tags: ['bike'], redirect_uri: 'https://shop.example/back',
-  authorization_details: [
-    { type: 'urn:dcann:strand', actions: ['read'], class: use.class, purpose: use.purpose[0], life: 'P90D', ...detail }],
-  ...claims,
+    v: 1,
+    iss: id,
+    id: 'bike',
+    iat: now,
+    exp: now + day,
+    title: 'A bike',
+    tags: ['bike'],
+    redirect_uri: 'https://shop.example/back',
+    authorization_details: [
+      {
+        type: 'urn:dcann:strand',
+        actions: ['read'],
+        class: use.class,
+        purpose: use.purpose[0],
+        life: 'P90D',
+        ...detail,
+      },
+    ],
+    ...claims,
   }
+
   const { jws } = await signText(by, typ, payload, `${id}#sign-1`)
   return jws
 }
 
 for (const [text, want] of Object.entries(words)) {
-  test(`wordsOf splits "${text}"`, () => { deepStrictEqual(client.wordsOf(text), want) })
+  test(`wordsOf splits "${text}"`, () => {
+    deepStrictEqual(client.wordsOf(text), want)
+  })
 }
 
 test('offers are ranked in the order of the vectors, and invalid ones are skipped', async () => {
-  const valid = await Promise.all(rank.offers.map(({ id, title, tags, life, gives }) => sign({ id, title, tags, detail: { life, consideration: gives } })))
+  const valid = await Promise.all(
+    rank.offers.map(({ id, title, tags, life, gives }) =>
+      sign({ id, title, tags, detail: { life, consideration: gives } }),
+    ),
+  )
+
   const invalid = await Promise.all([{ exp: now }, { tags: 'bike' }, { title: {} }, { iss: 'another' }].map(sign))
   const offers = ['rubbish', 7, ...invalid, ...valid.toReversed()]
 
@@ -61,7 +86,11 @@ const badOffers = [
   { name: 'a future start', reason: 'not-yet-valid', changes: { iat: now + 61 } },
   { name: 'a lifetime over 30 days', reason: 'invalid', changes: { exp: now + 30 * day + 1 } },
   { name: 'a huge payload', reason: 'too-large', changes: { title: 'x'.repeat(9000) } },
-  { name: 'an unaccredited class', reason: 'use-not-accredited', changes: { detail: { class: ['https://w3id.org/dpv/pd#Health'] } } },
+  {
+    name: 'an unaccredited class',
+    reason: 'use-not-accredited',
+    changes: { detail: { class: ['https://w3id.org/dpv/pd#Health'] } },
+  },
   { name: 'a foreign redirect', reason: 'foreign-redirect', changes: { redirect_uri: 'https://evil.example/' } },
   { name: 'a right-to-left override', reason: 'invalid', changes: { title: '\u202eA bike' } },
   { name: 'a long title', reason: 'invalid', changes: { title: 'x'.repeat(101) } },
@@ -99,7 +128,11 @@ test('a valid offer gets a new nonce each time, and its grant refers to it', asy
 /** Converts a grant of the vectors, whose times are in days, to the input of linesOf. */
 function useOf({ name, company, id, nonce, replaces, days, gives, end, accesses = 0, incomplete }) {
   return {
-    name, company, accesses, end: end === undefined ? undefined : end * day, complete: !incomplete,
+    name,
+    company,
+    accesses,
+    end: end === undefined ? undefined : end * day,
+    complete: !incomplete,
     content: { grantee: { id }, nonce, replaces, iat: days[0] * day, exp: days[1] * day, consideration: gives },
   }
 }

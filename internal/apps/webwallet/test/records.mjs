@@ -16,10 +16,23 @@ import { folderName } from '../page/ui/words.js'
 await loadMoreTexts()
 
 const purchase = (more) => ({
-  id: 'p', orderDate: '2026-03-14', seller: 'Shop', name: 'Thing', orderQuantity: 1, price: '1.00', priceCurrency: 'EUR', ...more,
+  id: 'p',
+  orderDate: '2026-03-14',
+  seller: 'Shop',
+  name: 'Thing',
+  orderQuantity: 1,
+  price: '1.00',
+  priceCurrency: 'EUR',
+  ...more,
 })
-const transaction = (amount, more) =>
-  ({ id: 't', bookingDate: '2026-03-14', transactionAmount: { amount, currency: 'EUR' }, ...more })
+
+const transaction = (amount, more) => ({
+  id: 't',
+  bookingDate: '2026-03-14',
+  transactionAmount: { amount, currency: 'EUR' },
+  ...more,
+})
+
 const play = (name, byArtist) => ({ id: 'l', endTime: '2026-03-14T20:15:00Z', name, byArtist })
 
 /** Totals as "NAME: VALUE", largest first. */
@@ -40,11 +53,16 @@ test('an import counts new transactions, and those that resemble a stored one un
       had: batches.map(({ had }) => [...had.values()].flat()),
     }
   }
+
   deepStrictEqual(compare(part('bank', paid('a'))), { fresh: [0], alike: [0], had: [] })
   deepStrictEqual(compare(part('bank', paid('a'), paid('a-2'))), { fresh: [1], alike: [0], had: [['a']] })
   deepStrictEqual(compare(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), { fresh: [3], alike: [1], had: [[]] })
   deepStrictEqual(compare(part('bank-visa', paid('a'))), { fresh: [1], alike: [1], had: [[]] })
-  deepStrictEqual(compare(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), { fresh: [1, 1], alike: [0, 1], had: [[]] })
+  deepStrictEqual(compare(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), {
+    fresh: [1, 1],
+    alike: [0, 1],
+    had: [[]],
+  })
 })
 
 test('undoing an import passes each shared record to the first later import that had it', () => {
@@ -78,13 +96,21 @@ test('an append that a company has repeated is found once', async () => {
   await search.reach(9)
 
   const found = search.found.map(({ file, repeats }) => ({ file, repeats }))
-  deepStrictEqual(found, [{ file: files[0], repeats: [files[1]] }, { file: files[2], repeats: undefined }])
+  deepStrictEqual(found, [
+    { file: files[0], repeats: [files[1]] },
+    { file: files[2], repeats: undefined },
+  ])
 })
 
 test('decimal amounts are added exactly', () => {
   const cases = [
-    { a: '0.1', b: '0.2', sum: '0.3' }, { a: '12', b: '0.05', sum: '12.05' }, { a: '-0.50', b: '0.25', sum: '-0.25' }, { a: '-0.5', b: '0.50', sum: '0.00' }, { a: '1200', b: '300', sum: '1500' },
-    { a: '999999999999999.99999999', b: '0.00000002', sum: '1000000000000000.00000001' }, { a: '-0', b: '0', sum: '0' },
+    { a: '0.1', b: '0.2', sum: '0.3' },
+    { a: '12', b: '0.05', sum: '12.05' },
+    { a: '-0.50', b: '0.25', sum: '-0.25' },
+    { a: '-0.5', b: '0.50', sum: '0.00' },
+    { a: '1200', b: '300', sum: '1500' },
+    { a: '999999999999999.99999999', b: '0.00000002', sum: '1000000000000000.00000001' },
+    { a: '-0', b: '0', sum: '0' },
   ]
   for (const { a, b, sum } of cases) {
     deepStrictEqual(add(a, b), sum)
@@ -109,7 +135,8 @@ test('purchases are summed by currency, seller and month', () => {
   const spending = new Map()
   addSpending(spending, 'purchase', [
     ...Array.from({ length: 1000 }, () => purchase({ price: '0.10', orderQuantity: 3 })),
-    purchase({ seller: ' SHOP', price: '-20.00', orderDate: '2026-04-01' }), purchase({ seller: '__proto__', price: '90' }),
+    purchase({ seller: ' SHOP', price: '-20.00', orderDate: '2026-04-01' }),
+    purchase({ seller: '__proto__', price: '90' }),
     purchase({ price: '1200', priceCurrency: 'JPY' }),
   ])
 
@@ -122,8 +149,12 @@ test('purchases are summed by currency, seller and month', () => {
 
 test('transactions are summed by payee, without income', () => {
   const spending = new Map()
-  addSpending(spending, 'transaction', [transaction('-12.50', { creditorName: 'Shop' }), transaction('2000.00'), transaction('-1'),
-    transaction('-2', { remittanceInformationUnstructured: 'SHOP' })])
+  addSpending(spending, 'transaction', [
+    transaction('-12.50', { creditorName: 'Shop' }),
+    transaction('2000.00'),
+    transaction('-1'),
+    transaction('-2', { remittanceInformationUnstructured: 'SHOP' }),
+  ])
   deepStrictEqual(ranking(spending.get('EUR').sellers), ['Shop: 14.50', ': 1'])
 })
 
@@ -153,8 +184,13 @@ test('rewrite preserves the bytes of untouched and invalid lines, and drops the 
   const badLines = Buffer.concat([
     Buffer.from([0xff, 0x0a]), // not UTF-8
     Buffer.from(`${line({ orderDate: '2025-01-01' })}\n`), // of another month
-    Buffer.from('{"cut\n')])
-  const file = Buffer.concat([Buffer.from(`\ufeff${unusualLine}\n\n${line()}\n`), badLines, Buffer.from('{"dcann_signature":"a.b.c"}')])
+    Buffer.from('{"cut\n'),
+  ])
+  const file = Buffer.concat([
+    Buffer.from(`\ufeff${unusualLine}\n\n${line()}\n`),
+    badLines,
+    Buffer.from('{"dcann_signature":"a.b.c"}'),
+  ])
   const rewritten = async (bytes, edit) => Buffer.from(await rewrite(name, bytes, edit).arrayBuffer())
 
   const oneRemoved = await rewritten(file, (records) => without(records, purchase()))
@@ -177,8 +213,11 @@ test('without removes only one of several records with the same id', () => {
 
 test('withChanges keeps unknown members, and removes empty ones', () => {
   const address = { id: 'mine', floor: 2, address: { locality: 'Bonn', region: 'NRW', plus: 'code' } }
-  deepStrictEqual(withChanges('address', address, { locality: 'Köln', region: '', name: 'Ada' }),
-    { id: 'mine', floor: 2, address: { locality: 'Köln', plus: 'code' } })
+  deepStrictEqual(withChanges('address', address, { locality: 'Köln', region: '', name: 'Ada' }), {
+    id: 'mine',
+    floor: 2,
+    address: { locality: 'Köln', plus: 'code' },
+  })
   deepStrictEqual(withChanges('address', address, { locality: '', region: '' }), undefined)
   deepStrictEqual(withChanges('name', undefined, { name: 'Ada', given_name: '' }), { id: 'name', name: 'Ada' })
 })
@@ -255,8 +294,24 @@ test('a tag is suggested if enough records match its rule', () => {
 })
 
 test('no tag is suggested from sensitive records', () => {
-  const texts = ['Insulin', 'Pregnancy test', 'Nappies baby', 'Pharmacy', 'Clinic', 'Wine', 'Vegan', 'Halal', 'Kosher',
-  'Bible', 'Church', 'Mosque', 'Green Party', 'Trade union', 'Pride', 'Dating']
+  const texts = [
+    'Insulin',
+    'Pregnancy test',
+    'Nappies baby',
+    'Pharmacy',
+    'Clinic',
+    'Wine',
+    'Vegan',
+    'Halal',
+    'Kosher',
+    'Bible',
+    'Church',
+    'Mosque',
+    'Green Party',
+    'Trade union',
+    'Pride',
+    'Dating',
+  ]
   for (const text of texts) {
     deepStrictEqual(suggested('purchase', 999, purchase({ name: text })), [], text)
     deepStrictEqual(suggested('transaction', 999, transaction('-1', { creditorName: text })), [], text)

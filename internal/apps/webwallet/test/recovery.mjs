@@ -16,22 +16,29 @@ const wordList = process.argv[2].split(' ')
 const released = readFileSync(new URL('released-sheet.txt', import.meta.url))
 const sheet = readSheet(released, wordList)
 const { id, words } = sheet
-  const withNotes = sheetText(sheet, [german['sheet.warning'], german['sheet.use'], 'two\nlines: zoo 3', 'x'.repeat(200)])
-  const numbered = words.map((word, i) => `${i + 1} ${word}`).join('\n')
+const withNotes = sheetText(sheet, [german['sheet.warning'], german['sheet.use'], 'two\nlines: zoo 3', 'x'.repeat(200)])
+const numbered = words.map((word, i) => `${i + 1} ${word}`).join('\n')
 
-test('the sheet of an earlier release is written back unchanged', () => { strictEqual(sheetText(sheet), String(released)) })
+test('the sheet of an earlier release is written back unchanged', () => {
+  strictEqual(sheetText(sheet), String(released))
+})
 
-test('notes on a sheet are ignored', () => { deepStrictEqual(parseSheet(withNotes, wordList), sheet) })
+test('notes on a sheet are ignored', () => {
+  deepStrictEqual(parseSheet(withNotes, wordList), sheet)
+})
 
 const sources = {
-    'UTF-16': Buffer.from(`\ufeff${withNotes.replaceAll('\n', '\r\n')}`, 'utf16le'),
-    'rich text': Buffer.from(`{\\rtf1\\ansi\\f0\\fs24 \\cf0 ${withNotes.replaceAll('\n', '\\\n')}}`),
-    'a mail that wraps the notes': `Subject: my sheet\n\nHello!\n${withNotes.replaceAll('# ', '')}`,
-    'copied from a PDF': `26/12/2026, 23:14 Keep your recovery sheet\nNumber\n${id.replace(/.{23}/g, '$&\n')}${numbered}\nKeep it. 1/1`,
-    'typed in groups': typedSheet(` “${id.toUpperCase().replace(/.{4}/g, '$& ')}”`, words.join(', ')),
+  'UTF-16': Buffer.from(`\ufeff${withNotes.replaceAll('\n', '\r\n')}`, 'utf16le'),
+  'rich text': Buffer.from(`{\\rtf1\\ansi\\f0\\fs24 \\cf0 ${withNotes.replaceAll('\n', '\\\n')}}`),
+  'a mail that wraps the notes': `Subject: my sheet\n\nHello!\n${withNotes.replaceAll('# ', '')}`,
+  'copied from a PDF': `26/12/2026, 23:14 Keep your recovery sheet\nNumber\n${id.replace(/.{23}/g, '$&\n')}${numbered}\nKeep it. 1/1`,
+  'typed in groups': typedSheet(` “${id.toUpperCase().replace(/.{4}/g, '$& ')}”`, words.join(', ')),
 }
+
 for (const [name, source] of Object.entries(sources)) {
-  test(`readSheet accepts: ${name}`, () => { deepStrictEqual(readSheet(source, wordList), sheet) })
+  test(`readSheet accepts: ${name}`, () => {
+    deepStrictEqual(readSheet(source, wordList), sheet)
+  })
 }
 
 test('readSheet refuses a newer version and a binary file', () => {
@@ -65,7 +72,10 @@ test('any single typo in the identifier can be corrected', () => {
  * signing key, and the rotation keys and the digests of strands that result.
  */
 function history(...steps) {
-  const setUp = [{ signer: 'throwaway', rotation: ['throwaway'] }, { signer: 'throwaway', rotation: ['phone'] }]
+  const setUp = [
+    { signer: 'throwaway', rotation: ['throwaway'] },
+    { signer: 'throwaway', rotation: ['phone'] },
+  ]
   const changes = []
   for (const { signer, rotation, strands = [] } of [...setUp, ...steps]) {
     const seq = changes.length
@@ -77,10 +87,19 @@ function history(...steps) {
 }
 
 /** One version of the strand "diary". */
-const disclosure = (digest, more) => ({ digest, strand: { id: 'diary', provider: 'one', path: 'a', visibility: 'granted', ...more } })
+const disclosure = (digest, more) => ({
+  digest,
+  strand: { id: 'diary', provider: 'one', path: 'a', visibility: 'granted', ...more },
+})
 
-const known = [disclosure('original'), disclosure('moved', { provider: 'two' }), disclosure('unaccredited', { provider: 'thief' }), disclosure('tagged'),
-  disclosure('public', { visibility: 'public' }), disclosure('swapped', { path: 'b' })]
+const known = [
+  disclosure('original'),
+  disclosure('moved', { provider: 'two' }),
+  disclosure('unaccredited', { provider: 'thief' }),
+  disclosure('tagged'),
+  disclosure('public', { visibility: 'public' }),
+  disclosure('swapped', { path: 'b' }),
+]
 const accreditedVaults = new Map([['one'], ['two']])
 
 const addSheet = { signer: 'phone', rotation: ['sheet', 'phone'] }
@@ -119,18 +138,32 @@ for (const { step, kind, suspect, familiar } of cases) {
 }
 
 test("a thief's replacement sheet is not trusted, nor is the device that it adds", () => {
-  const changes = history(addSheet, { signer: 'sheet', rotation: ['sheet', 'phone', 'tablet'] }, { signer: 'phone', rotation: ['phone'] }, { signer: 'phone', rotation: ['forged', 'phone'] }, { signer: 'forged', rotation: ['forged', 'phone', 'thief'] })
+  const changes = history(
+    addSheet,
+    { signer: 'sheet', rotation: ['sheet', 'phone', 'tablet'] },
+    { signer: 'phone', rotation: ['phone'] },
+    { signer: 'phone', rotation: ['forged', 'phone'] },
+    { signer: 'forged', rotation: ['forged', 'phone', 'thief'] },
+  )
   deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
 })
 
 test('a passkey does not become a sheet when a thief removes the sheet and adds keys', () => {
-  const changes = history(addSheet, { signer: 'phone', rotation: ['phone', 'thief'] }, { signer: 'phone', rotation: ['phone', 'thief', 'second'] })
+  const changes = history(
+    addSheet,
+    { signer: 'phone', rotation: ['phone', 'thief'] },
+    { signer: 'phone', rotation: ['phone', 'thief', 'second'] },
+  )
   deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet'])
   deepStrictEqual([...ownSheets(changes)], ['sheet'])
 })
 
 test('a passkey does not become a sheet when a thief adds a key before the first sheet', () => {
-  const changes = history({ signer: 'phone', rotation: ['phone', 'thief'] }, { signer: 'phone', rotation: ['sheet', 'phone', 'thief'] }, { signer: 'sheet', rotation: ['sheet', 'phone', 'thief', 'tablet'] })
+  const changes = history(
+    { signer: 'phone', rotation: ['phone', 'thief'] },
+    { signer: 'phone', rotation: ['sheet', 'phone', 'thief'] },
+    { signer: 'sheet', rotation: ['sheet', 'phone', 'thief', 'tablet'] },
+  )
   deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
   strictEqual(kindsOf(changes[2])[0], 'device.added')
   strictEqual(kindsOf(changes[3])[0], 'sheet.added')

@@ -20,4 +20,5 @@ function visit(name, path) {
   ok(!path.includes(name), `import cycle: ${[...path, name].join(', ')}`)
   for (const next of imports.get(name)) visit(next, [...path, name])
 }
+
 for (const name of imports.keys()) visit(name, [])

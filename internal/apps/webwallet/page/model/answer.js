@@ -57,7 +57,12 @@ export async function emptyStrand(session, request, name, { provider, invitation
   function isAvailable(id) {
     const existing = strandOf(session, id)
     if (!existing) return !used.some((place) => place.id === id)
-    return existing.provider === provider && existing.visibility === 'granted' && !existing.tags && existing.class?.join() === kind
+    return (
+      existing.provider === provider &&
+      existing.visibility === 'granted' &&
+      !existing.tags &&
+      existing.class?.join() === kind
+    )
   }
 
   let id = name
@@ -114,6 +119,7 @@ async function findAcceptance(session, offer, required) {
     // New questions of a coalition need a new grant, also under the same id.
     return !hasQuestions(offer) || grant.content.terms?.s256 === offer.permission.terms?.s256
   })
+
   if (found) return found
 
   const failure = unreached.find((vault) => required.has(vault.provider))
@@ -145,16 +151,27 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
       await supersede(session, wider)
       return { grant: earlier, earlier }
     }
+
     const allowed = fitting(session, request)
     for (const strand of strands) {
       if (!allowed.some((other) => samePlace(other, strand))) throw new Problem('error.folder.changed')
     }
+
     const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
     for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
 
     const paths = strands.map((strand) => strand.path)
     session.store.append('answers', [[keyOf(request), provider]], maxAnswers)
-    const draft = request.approve({ provider, paths, days, since, links, epoch: company.organisation.epoch, now: gate.now() })
+    const draft = request.approve({
+      provider,
+      paths,
+      days,
+      since,
+      links,
+      epoch: company.organisation.epoch,
+      now: gate.now(),
+    })
+
     const grant = await give(session, signer, draft, (signed) => noteYes(session, request, signed))
     confirmYes(session, grant)
 
@@ -191,7 +208,13 @@ export const publish = (session, strand, { signer, licence, days }) =>
 
     const iat = Math.floor(gate.now())
     await give(session, signer, {
-      aud: strand.provider, grantee: { id: 'anyone' }, iat, exp: iat + days * day, paths: [strand.path],
-      actions: ['read'], class: strand.class ?? [], terms: { uri: licence },
+      aud: strand.provider,
+      grantee: { id: 'anyone' },
+      iat,
+      exp: iat + days * day,
+      paths: [strand.path],
+      actions: ['read'],
+      class: strand.class ?? [],
+      terms: { uri: licence },
     })
   })

@@ -80,7 +80,8 @@ const saveWithdrawal = (session, company, withdrawal) =>
  * @param {Withdrawal} withdrawal
  * @param {{ name: string, provider: string, iat: number }} grant
  */
-const appliesTo = ({ time, done, names }, { name, provider, iat }) => names.includes(name) || (iat < time && !done.includes(provider))
+const appliesTo = ({ time, done, names }, { name, provider, iat }) =>
+  names.includes(name) || (iat < time && !done.includes(provider))
 
 /**
  * Whether the holder has taken back a grant, or one that it succeeds.
@@ -200,12 +201,16 @@ export async function endAll(session, company, pending) {
     })
     return attempt.revokeListed(listed)
   })
+
   const atOtherVaults = attempt.revokeListed({ grants: held.open, unreadable: held.unreadable })
   const open = (await Promise.all([atOtherVaults, ...atFormerVaults])).flat()
 
   const { error, unreadable } = attempt
   const left = open.filter(({ ended }) => !ended)
-  const failed = [...left.map(({ name, content }) => ({ name, provider: content.aud })), ...unreadable.filter((grant) => grant.company)]
+  const failed = [
+    ...left.map(({ name, content }) => ({ name, provider: content.aud })),
+    ...unreadable.filter((grant) => grant.company),
+  ]
   const waiting = new Set([...attempt.unreachable, ...failed.map(({ provider }) => provider)])
   const done = new Set([...withdrawal.done, ...vaults.filter((vault) => !waiting.has(vault))])
   const rest = { ...withdrawal, names: failed.map(({ name }) => name), vaults: [...waiting], done: [...done] }
@@ -219,10 +224,11 @@ export async function endAll(session, company, pending) {
  * Retries all pending withdrawals, and all pending revocations of single grants.
  * @param {Session} session
  */
-export const retryWithdrawals = (session) => Promise.allSettled([
-  settle(session),
-  ...Object.entries(withdrawals(session)).map(([company, pending]) => endAll(session, company, pending)),
-])
+export const retryWithdrawals = (session) =>
+  Promise.allSettled([
+    settle(session),
+    ...Object.entries(withdrawals(session)).map(([company, pending]) => endAll(session, company, pending)),
+  ])
 
 /**
  * @typedef {object} Approval what a grant is about to give
@@ -255,7 +261,8 @@ export function isWider({ content, shown = [] }, request, { paths, since, days, 
   if (!overlaps) return false
 
   /** @type {(kind: string, claim: string) => boolean} */
-  const isShared = (kind, claim) => links.some((ask) => ask.kind === kind && [...ask.claims, ...(claims[kind] ?? [])].includes(claim))
+  const isShared = (kind, claim) =>
+    links.some((ask) => ask.kind === kind && [...ask.claims, ...(claims[kind] ?? [])].includes(claim))
   const hasMorePaths = content.paths.some((path) => !paths.includes(path))
   const hasMoreClaims = shown.some((link) => Object.keys(link.claims).some((claim) => !isShared(link.kind, claim)))
   if (hasMorePaths || hasMoreClaims) return true

@@ -48,7 +48,9 @@ function strandsAtApproval(session, { replaced, content }) {
  * @param {Permit} grant
  */
 function hasNewKind(session, request, grant) {
-  const granted = session.strands.map((disclosure) => disclosure.strand).filter((strand) => belongsTo(grant.content, strand))
+  const granted = session.strands
+    .map((disclosure) => disclosure.strand)
+    .filter((strand) => belongsTo(grant.content, strand))
   const decided = new Set([...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []))
   return fitting(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
 }
@@ -73,12 +75,19 @@ function asksForEarlierMonths(session, request, grant) {
  */
 export async function leftOut(session, { company, permission }) {
   const { grants } = await allGrants(session)
-  const grant = grants.find(({ ended, content }) =>
-    !ended && content.grantee.id === company && content.purpose === permission.purpose && content.paths.length > 0)
+  const grant = grants.find(
+    ({ ended, content }) =>
+      !ended && content.grantee.id === company && content.purpose === permission.purpose && content.paths.length > 0,
+  )
+
   if (!grant) return { folders: [], since: '' }
 
-  const granted = session.strands.filter(({ strand }) => belongsTo(grant.content, strand)).map(({ strand }) => strand.id)
-  const excluded = strandsAtApproval(session, grant).filter(({ id, class: kinds }) => covers(grant.content, kinds) && !granted.includes(id))
+  const granted = session.strands
+    .filter(({ strand }) => belongsTo(grant.content, strand))
+    .map(({ strand }) => strand.id)
+  const excluded = strandsAtApproval(session, grant).filter(
+    ({ id, class: kinds }) => covers(grant.content, kinds) && !granted.includes(id),
+  )
   const { since = '' } = grant.content
   return { folders: excluded.map(({ id }) => id), since: since > askedSince(session, grant) ? since : '' }
 }

@@ -37,7 +37,11 @@ export const coalitionOf = (session, id) =>
   remember(session, `coalition ${id}`, cacheMs, async () => {
     const company = await currentParty(session, id)
     const found = await fetchCoalition(company, session.now()).catch(throwAsProblem)
-    return { ...found, table: () => found.table().catch(throwAsProblem), company: /** @type {Required<typeof company>} */ (company) }
+    return {
+      ...found,
+      table: () => found.table().catch(throwAsProblem),
+      company: /** @type {Required<typeof company>} */ (company),
+    }
   })
 
 /**
@@ -46,7 +50,9 @@ export const coalitionOf = (session, id) =>
  * @param {string} id
  */
 export const answerStrands = (session, id) =>
-  session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.id.endsWith(answerStrandId({ id: '' }, id)))
+  session.strands
+    .map((disclosure) => disclosure.strand)
+    .filter((strand) => strand.id.endsWith(answerStrandId({ id: '' }, id)))
 
 /**
  * Whether the coalition counts what it reads under a grant.
@@ -84,8 +90,9 @@ export async function membership(session, coalition) {
   if (!strand) return { grants: [] }
 
   const listed = await grantsAt(session, strand.provider)
-  const grants = listed.filter(({ ended, content }) =>
-    !ended && content.grantee.id === company.id && content.paths.includes(strand.path))
+  const grants = listed.filter(
+    ({ ended, content }) => !ended && content.grantee.id === company.id && content.paths.includes(strand.path),
+  )
   const files = await filesOf(session, strand)
   const file = await files.get(answerFile, { most: maxAnswerBytes + 1 }).catch((error) => {
     if (!['not-found', 'range'].includes(error.reason)) throw error
@@ -110,13 +117,15 @@ export const giveAnswer = (session, coalition, answer, consent) =>
     if (consent && !grant) {
       await revokeAll(session, grants)
       const { class: classes } = offer.permission
-      if (strand) strand = await editStrand(session, strand, { class: classes })
-      else {
+      if (strand) {
+        strand = await editStrand(session, strand, { class: classes })
+      } else {
         const id = answerStrandId(questions, company.id)
         const { provider, invitation } = consent
         strand = await addStrand(session, { id, provider, class: classes, visibility: 'granted' }, invitation)
       }
     }
+
     if (!strand || (!grant && !consent)) throw new Problem('error.grant.changed')
 
     const files = await filesOf(session, strand)

@@ -123,11 +123,13 @@ export class Copier {
           changed = true
         } catch (error) {
           const isDamaged = refusedAs(error, 'damaged') || (await this.source.lacksOnly(error, file, files))
-          if (isDamaged) this.#markDamaged(file.name)
-          else if (refusedAs(error, 'not-found')) {
+          if (isDamaged) {
+            this.#markDamaged(file.name)
+          } else if (refusedAs(error, 'not-found')) {
             changed = true // the next pass lists the files again
+          } else {
+            throw error
           }
-          else throw error
         }
       }
       return changed
@@ -185,8 +187,11 @@ export class Copier {
       if (isStale) {
         await this.#drop(name)
         changed = true
-      } else orphans.push(name)
+      } else {
+        orphans.push(name)
+      }
     }
+
     const updated = await this.#updateOrphans(orphans)
     return changed || updated
   }
@@ -270,7 +275,10 @@ export class Copier {
       this.copied.set(name, { sha256: sourceDigest })
       return false
     }
-    const isCopy = !this.#sourceIsLossy && (this.onlyCopies || this.#uploaded.has(name) || (await this.#hasCopied(name, targetDigest)))
+
+    const isCopy =
+      !this.#sourceIsLossy &&
+      (this.onlyCopies || this.#uploaded.has(name) || (await this.#hasCopied(name, targetDigest)))
     const conflict = conflictName(name, targetDigest)
     if (targetDigest !== unreadable && !isCopy && !this.#targetFiles.has(conflict)) {
       await this.#transfer(this.target, targetFile, conflict)
@@ -295,6 +303,7 @@ export class Copier {
       if (!this.decided.has(name)) this.withheld.push(name)
       return false
     }
+
     if (isMissing && !this.late) {
       const wasCopied = this.unchanged || (await this.#hasCopied(name, sourceDigest))
       if (wasCopied) this.#report('again', name)
@@ -327,8 +336,11 @@ export class Copier {
       const ofStrand = deleted.filter((version) => version.path === this.target.strand.path)
       this.#trash = Map.groupBy(ofStrand, (version) => version.name)
     }
+
     const versions = this.#trash.get(name) ?? []
-    return versions.some((version) => version.size === size && (version.sha256 ? version.sha256 === sourceDigest : wasCopied))
+    return versions.some(
+      (version) => version.size === size && (version.sha256 ? version.sha256 === sourceDigest : wasCopied),
+    )
   }
 
   /**
@@ -354,7 +366,9 @@ export class Copier {
     const sourceDigest = await this.source.digest(file)
     const targetDigest = await this.#targetDigest(file.name)
     const targetFile = this.#targetFiles.get(file.name)
-    if (targetDigest === sourceDigest && targetFile?.sha256 && file.sha256 && targetFile.size !== file.size) return { sourceDigest, targetDigest: unreadable }
+    if (targetDigest === sourceDigest && targetFile?.sha256 && file.sha256 && targetFile.size !== file.size) {
+      return { sourceDigest, targetDigest: unreadable }
+    }
     return { sourceDigest, targetDigest }
   }
 

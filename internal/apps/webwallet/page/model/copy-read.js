@@ -67,6 +67,7 @@ export async function readCopy(blob, passport, progress) {
     }
     strands.push({ ...strand, source: sourceOf(files) })
   }
+
   const grants = []
   for (const name of index.grants) {
     const { grant, receipts } = await readJSON(entries, `${root}dcann.copy/grants/${name}.json`)
@@ -83,8 +84,13 @@ export async function readCopy(blob, passport, progress) {
 async function entriesOf(blob) {
   const all = await readZip(blob, limits).catch((cause) => {
     if (!(cause instanceof Refusal)) throw cause
-    throw new Problem(cause.reason === 'zip_encrypted' ? 'error.copy.encrypted' : 'error.copy.unreadable', {}, { cause })
+    throw new Problem(
+      cause.reason === 'zip_encrypted' ? 'error.copy.encrypted' : 'error.copy.unreadable',
+      {},
+      { cause },
+    )
   })
+
   /** @type {Map<string, Entry>} */
   const entries = new Map()
   let previousEnd = 0 // of the entry before
@@ -96,8 +102,9 @@ async function entriesOf(blob) {
     const regular = [0, regularFile].includes(entry.header.mode & fileTypeMask)
     if (name.endsWith('/') && entry.size === 0) continue // a folder, as some programs on Windows write it
 
-    if (!regular || overlaps || entries.has(name) || escapingPath.test(name))
+    if (!regular || overlaps || entries.has(name) || escapingPath.test(name)) {
       throw new Problem('error.copy.dangerous', { name: name.slice(0, 200) })
+    }
     if (!name.startsWith('__MACOSX/')) entries.set(name, entry)
   }
   return entries
@@ -203,9 +210,16 @@ function checkIndex(index, passport) {
  * @param {(at: number, of: number) => void} progress
  */
 async function readLegacyCopy(entries, progress) {
-  const all = [...entries].map(([path, entry]) => ({ id: path.split('/')[0], name: path.replace(/^[^/]*\/?/, ''), entry }))
-  const isValid = all.every(({ id, name, entry: { header } }) =>
-    isLabel(id) && isFileName(name) && header.method === methodStored && header.flags === flagUTF8)
+  const all = [...entries].map(([path, entry]) => ({
+    id: path.split('/')[0],
+    name: path.replace(/^[^/]*\/?/, ''),
+    entry,
+  }))
+  const isValid = all.every(
+    ({ id, name, entry: { header } }) =>
+      isLabel(id) && isFileName(name) && header.method === methodStored && header.flags === flagUTF8,
+  )
+
   if (!isValid || all.length === 0) throw new Problem('error.copy.unreadable')
 
   const files = []
@@ -215,6 +229,7 @@ async function readLegacyCopy(entries, progress) {
     const sha256 = await digestOf(await contentOf(entry))
     files.push({ id, name, entry, modified: local.toISOString(), size: entry.size, sha256 })
   }
+
   const byStrand = Map.groupBy(files, ({ id }) => id)
   const strands = [...byStrand].map(([id, strandFiles]) => ({ id, source: sourceOf(strandFiles) }))
   return { strands, grants: [] }

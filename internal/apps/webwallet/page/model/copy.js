@@ -75,10 +75,19 @@ export async function makeCopy(session, strands, progress) {
   const isFullBackup = strands.length === session.strands.length
   const { files, unreadable, unreached } = await grantFiles(session, isFullBackup ? undefined : strands)
   for (const [name, file] of files) await archive.addJSON(`dcann.copy/grants/${name}.json`, file)
-  await archive.addJSON('dcann.copy/index.json', { v: 1, passport: session.id, made: created.toISOString().replace('.000', ''), grants: [...files.keys()], strands: copied })
+  await archive.addJSON('dcann.copy/index.json', {
+    v: 1,
+    passport: session.id,
+    made: created.toISOString().replace('.000', ''),
+    grants: [...files.keys()],
+    strands: copied,
+  })
 
   const { failedProviders } = archive
-  for (const { provider } of unreached) if (strands.some((strand) => strand.provider === provider)) failedProviders.add(provider)
+  for (const { provider } of unreached) {
+    if (strands.some((strand) => strand.provider === provider)) failedProviders.add(provider)
+  }
+
   session.store.set('fingerprints', fingerprints)
   if (isFullBackup && failedProviders.size === 0) session.store.set('lastCopy', created.getTime())
 
@@ -131,6 +140,7 @@ class Archive {
         if (!(error instanceof Refusal)) throw error
         if (error.reason !== 'damaged' && error.temporary) failures++
       }
+
       if (content) {
         failures = 0
         files.push(await this.#addFile(strand, file, content))

@@ -31,7 +31,12 @@ export class Decision {
      * @type {Readonly<Choices>}
      */
     this.chosen = {
-      days, since: permission.since ?? '', folders: {}, links: {}, claims: {}, ...tabStore.get('decisions')[this.#key],
+      days,
+      since: permission.since ?? '',
+      folders: {},
+      links: {},
+      claims: {},
+      ...tabStore.get('decisions')[this.#key],
     }
   }
 

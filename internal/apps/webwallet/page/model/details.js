@@ -90,7 +90,9 @@ export async function saveDetails(session, original, submitted, vault) {
   for (const shape of changed) withChanges(shape, undefined, submitted) // throws if a field is invalid
 
   // New strands go to the vault of the existing ones: a grant covers one vault, and a login asks for all three shapes.
-  const sibling = detailShapes.flatMap((shape) => strandsOf(session, shape)).find((strand) => strand.visibility !== 'public')
+  const sibling = detailShapes
+    .flatMap((shape) => strandsOf(session, shape))
+    .find((strand) => strand.visibility !== 'public')
   const home = { ...vault, provider: vault.provider ?? sibling?.provider }
 
   for (const shape of changed) {
@@ -100,6 +102,7 @@ export async function saveDetails(session, original, submitted, vault) {
       const strand = await ensureStrand(session, shape, home)
       files.push({ strand, name: `${shape}/current.ndjson` })
     }
+
     for (const file of files) {
       await changeFile(session, file, ([first, ...others]) => {
         const record = withChanges(shape, first, first ? changes : submitted)

@@ -28,7 +28,8 @@ import { samePlace } from './vaults.js'
  */
 export async function keptGrants(session, fromBackup = [], names) {
   const knownEnds = session.store.get('ends') ?? {}
-  const cached = Object.entries(session.store.get('grants') ?? {}).filter(([name]) => !names || names.includes(name))
+  const cached = Object.entries(session.store.get('grants') ?? {})
+    .filter(([name]) => !names || names.includes(name))
     .map(([, { text }]) => ({ grant: text, receipts: [] }))
   /** @type {Map<string, Permit>} */
   const grants = new Map()
@@ -75,8 +76,11 @@ export function noteEnding(session, ending, done = false) {
  * @param {Session} session
  */
 export async function tryEndings(session) {
-  await Promise.allSettled(endingsOf(session).map((ending) =>
-    remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => endOldGrants(session, ending))))
+  await Promise.allSettled(
+    endingsOf(session).map((ending) =>
+      remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => endOldGrants(session, ending)),
+    ),
+  )
   return endingsOf(session)
 }
 
@@ -92,7 +96,9 @@ async function endOldGrants(session, ending) {
 
   const movedAway = ending.strands.filter((old) => !session.strands.some(({ strand }) => samePlace(strand, old)))
   const atOldVault = await grantsAt(session, ending.from)
-  const grants = atOldVault.filter(({ name, content }) => !ending.waiting.includes(name) && movedAway.some((old) => belongsTo(content, old)))
+  const grants = atOldVault.filter(
+    ({ name, content }) => !ending.waiting.includes(name) && movedAway.some((old) => belongsTo(content, old)),
+  )
   const atNewVault = await grantsAt(session, ending.to)
   await endLeft(session, grants, atNewVault)
 

@@ -50,6 +50,8 @@ const encode = (number) => toBase64(toBytes(number, 32))
  * @returns {Key}
  */
 export function grantKeyOf(device, record) {
-  const inUse = record.keys.filter((entry) => entry.use.includes('grant') && entry.retired === undefined).map((entry) => entry.key)
+  const inUse = record.keys
+    .filter((entry) => entry.use.includes('grant') && entry.retired === undefined)
+    .map((entry) => entry.key)
   return [device.grant, device.grantEd25519].find((key) => inUse.includes(key.multikey)) ?? device.grant
 }

@@ -27,7 +27,8 @@ import { Store } from './store.js'
 let inMemory
 
 /** @param {Begun | undefined} begun */
-const writePending = (begun) => inDatabase('readwrite', (keys) => (begun ? keys.put(begun, 'begun') : keys.delete('begun')))
+const writePending = (begun) =>
+  inDatabase('readwrite', (keys) => (begun ? keys.put(begun, 'begun') : keys.delete('begun')))
 
 /** @param {Begun | undefined} begun */
 async function savePending(begun) {
@@ -120,7 +121,13 @@ async function start(host, country, name) {
   const pair = /** @type {CryptoKeyPair} */ (await crypto.subtle.generateKey('Ed25519', false, ['sign', 'verify']))
   const key = await fromCryptoKeys(pair)
   const when = { iat: host.registry(country).now() }
-  const operation = await create(key, country, { kind: 'passport', rotation: [key.multikey], keys: [], strands: [] }, [], when)
+  const operation = await create(
+    key,
+    country,
+    { kind: 'passport', rotation: [key.multikey], keys: [], strands: [] },
+    [],
+    when,
+  )
 
   const passkey = await makePasskey(operation.id, name(operation.id))
   const begun = { ...passkey, country, pair, create: operation }
@@ -150,7 +157,10 @@ export async function beginPassport(host, country, name) {
 
     let device = await provePasskey(begun)
     // Without a sheet, an unstable secret would lose the passport. So the passkey must give the same one twice.
-    if (device.backedUp && !begun.expected) device = await provePasskey({ ...begun, expected: device.rotation.multikey })
+    if (device.backedUp && !begun.expected) {
+      device = await provePasskey({ ...begun, expected: device.rotation.multikey })
+    }
+
     if (!begun.signed) return { begun, device, given: false }
 
     const passport = await readPassport(host, begun.id)
@@ -185,6 +195,7 @@ export async function handOver(host, begun, device, sheet) {
     await draft.pad()
     return update(await fromCryptoKeys(begun.pair), passport, draft.record, [], when)
   })
+
   // Whoever else has used the throw-away key may have kept a way back. And an earlier attempt may have listed other
   // keys.
   const { name, record } = after.changes[1]

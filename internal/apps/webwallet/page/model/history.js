@@ -89,6 +89,7 @@ export function strandEffects(base, record, known) {
     const names = [...(groups.get(key)?.names ?? []), id].sort()
     groups.set(key, { kind: `strand.${kind}`, names, vault: provider, from })
   }
+
   for (const strand of added) {
     const old = removed.find(({ id }) => id === strand.id)
     const kind = kindOfChange(old, strand)
@@ -96,7 +97,10 @@ export function strandEffects(base, record, known) {
     if (kind !== 'edited' || !published) add(kind, strand, old?.provider)
     if (published) add('published', strand)
   }
-  for (const strand of removed) if (!added.some(({ id }) => id === strand.id)) add('removed', strand)
+
+  for (const strand of removed) {
+    if (!added.some(({ id }) => id === strand.id)) add('removed', strand)
+  }
 
   const onlyUnknownChanged = groups.size === 0 && before.length > 0 && !deepEqual(before, after)
   return onlyUnknownChanged ? [{ kind: 'strands' }] : [...groups.values()]
@@ -162,7 +166,9 @@ export function ownKeys(changes) {
     const { seq, signer, base, record, time } = change
     const added = seq === 0 ? record.rotation : without(record.rotation, base.rotation)
     const isTrusted = seq === 0 || isHandover(change) || sheets.has(signer)
-    for (const key of added) if (isTrusted || sheets.has(key)) own.set(key, time)
+    for (const key of added) {
+      if (isTrusted || sheets.has(key)) own.set(key, time)
+    }
   }
   return own
 }
@@ -177,7 +183,9 @@ const keysOf = (record) => record.keys.map(({ key }) => key)
 export function devices({ record, changes }) {
   return devicesOf(record).map((rotation) => {
     const addedBy = changes.findLast(
-      (change) => !change.undone && change.record.rotation.includes(rotation) && !change.base.rotation.includes(rotation))
+      (change) =>
+        !change.undone && change.record.rotation.includes(rotation) && !change.base.rotation.includes(rotation),
+    )
     if (!addedBy) return { rotation, keys: keysOf(changes[0]?.record ?? record), time: changes[0]?.time }
 
     const keys = without(keysOf(addedBy.record), keysOf(addedBy.base))

@@ -43,7 +43,9 @@ export class Host {
     /** It supports only `record`, and its answers are verified. */
     this.resolver = new Registry(origin)
     /** Stands in for a session where only public records are read. */
-    this.visitor = /** @type {import('./session.js').Session} */ (/** @type {unknown} */ ({ host: this, now: this.now }))
+    this.visitor = /** @type {import('./session.js').Session} */ (
+      /** @type {unknown} */ ({ host: this, now: this.now })
+    )
   }
 
   /** The host's time in seconds. The device's clock may be wrong. */
@@ -55,8 +57,9 @@ export class Host {
    */
   registry = (code) => {
     const addresses = this.countries.find((country) => country.code === code)?.registries ?? []
-    if (addresses.length === 0)
+    if (addresses.length === 0) {
       throw new Problem(this.testOnly ? 'error.testOnly' : 'error.country', { code: code.toUpperCase() })
+    }
 
     const address = addresses[this.#nodeIndex % addresses.length]
     const registry = this.#registries.get(address) ?? new Registry(address, { ahead: this.#clockOffset })

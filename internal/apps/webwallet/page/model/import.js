@@ -8,7 +8,15 @@ import { nameOf } from './parties.js'
 import { grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
 import {
-  changeFile, deleteFile, eachFile, ensureStrand, findStrand, listFiles, listFolder, readFile, strandsOf,
+  changeFile,
+  deleteFile,
+  eachFile,
+  ensureStrand,
+  findStrand,
+  listFiles,
+  listFolder,
+  readFile,
+  strandsOf,
 } from './records.js'
 import { filesOf } from './vaults.js'
 
@@ -74,6 +82,7 @@ export class Import {
       const { records } = await readFile(session, file)
       known.add(file, records)
     }
+
     await eachFile(files, addFile, options)
     return new Import(session, known.compare(parts))
   }
@@ -193,12 +202,19 @@ export async function unfinishedImports(session, notes) {
   for (const note of notes.filter(({ name }) => pending.includes(name))) {
     const { added } = await readNote(session, note)
     await eachFile([...added], async ([month, ids]) => {
-      const { records } = await readFile(session, { strand: note.strand, name: fileName(note.shape, month, note.source) })
+      const { records } = await readFile(session, {
+        strand: note.strand,
+        name: fileName(note.shape, month, note.source),
+      })
       const stored = new Set(records.map(({ id }) => id))
       if (ids.some((id) => !stored.has(id))) unfinished.add(note.name)
     })
   }
-  clearPending(session, pending.filter((name) => !unfinished.has(name)))
+
+  clearPending(
+    session,
+    pending.filter((name) => !unfinished.has(name)),
+  )
   return unfinished
 }
 
@@ -314,6 +330,7 @@ export const takeBack = (session, note, options) =>
       })
       return removed
     }
+
     const counts = await eachFile([...gone], removeFromMonth, options)
     await deleteFile(session, note)
     clearPending(session, [note.name])

@@ -45,11 +45,13 @@ async function allPlaces(session) {
         const place = await Place.open(session, { id, provider, path, visibility: 'granted' })
         return { place, to, frozen }
       })
+
       byProvider.set(provider, await Promise.all(opening))
 
       // The outer loop also visits the providers that are added here.
-      for (const end of listed.flatMap(({ from, to }) => [from, to]))
+      for (const end of listed.flatMap(({ from, to }) => [from, to])) {
         if (end && providers.size < maxVaults) providers.add(end.provider)
+      }
     } catch {
       failed.push(provider)
     }
@@ -116,10 +118,12 @@ async function deleteAll(session, confirm) {
         if (await differsFromCopy(session, state.place)) changed.add(state.place.strand.id)
       }
     })
+
     if (changed.size > 0) {
       const confirmed = await confirm([...changed])
       if (!confirmed) return false
     }
+
     await atEach(async (places, provider) => {
       for (const state of places) {
         toUnfreeze.delete(state) // a deletion without an answer may still take effect
@@ -130,6 +134,7 @@ async function deleteAll(session, confirm) {
   } finally {
     await Promise.allSettled([...toUnfreeze].map(unfreeze)) // keepPassport tries again
   }
+
   if (failed.length > 0) throw new Problem('error.vault.undeleted', { vault: await nameOf(session, failed[0]) })
   return true
 }
@@ -189,6 +194,7 @@ export async function erasePassport(session) {
     const alreadyErased = error instanceof Problem && error.key === 'error.erased'
     if (!alreadyErased) throw error
   }
+
   session.close()
   session.store.clear()
   new Store('settings').remove('passport')

@@ -97,14 +97,17 @@ export const finishLogin = (session, answer) =>
       pending.attestation = attestation.text
       saveLogin(session, pending)
     }
+
     try {
       const attestation = await readAttestation(pending.attestation)
       pending.file = await keepLink(session, attestation, pending.home)
     } catch (error) {
-      const isPermanent = error instanceof Problem && /^error\.link\.(not-yours|false-link|link-expired|older)$/.test(error.key)
+      const isPermanent =
+        error instanceof Problem && /^error\.link\.(not-yours|false-link|link-expired|older)$/.test(error.key)
       if (isPermanent) forgetAttestation(session, pending)
       throw error
     }
+
     forgetAttestation(session, pending)
     return pending.file
   })

@@ -37,8 +37,22 @@ export const linkStrand = (session) => session.strands.map((disclosure) => discl
  */
 export const isUsable = (link) => link.status === 'good' || link.status === 'ending'
 
-const reasonsWithText = ['invalid', 'too-large', 'false-link', 'not-yours', 'attestor-inactive', 'not-yet-valid', 'link-expired',
-  'no-login', 'other-kind', 'foreign-redirect', 'foreign-login', 'login-denied', 'login-failed', 'account-linked']
+const reasonsWithText = [
+  'invalid',
+  'too-large',
+  'false-link',
+  'not-yours',
+  'attestor-inactive',
+  'not-yet-valid',
+  'link-expired',
+  'no-login',
+  'other-kind',
+  'foreign-redirect',
+  'foreign-login',
+  'login-denied',
+  'login-failed',
+  'account-linked',
+]
 
 /**
  * Rethrows a Refusal as a Problem with a text about identity links. The default texts speak of a vault.
@@ -128,11 +142,13 @@ export async function listLinks(session) {
   const place = await filesOf(session, strand)
   const listing = await place.list()
   const files = listing.files.filter(({ name }) => name.endsWith('.sd-jwt')).slice(0, maxFiles)
-  const links = await Promise.all(files.map(async ({ name, size }) => {
-    if (size > maxBytes) return readLink(session, name, new Blob()) // shown as unreadable
-    const { content } = await place.get(name)
-    return readLink(session, name, content)
-  }))
+  const links = await Promise.all(
+    files.map(async ({ name, size }) => {
+      if (size > maxBytes) return readLink(session, name, new Blob()) // shown as unreadable
+      const { content } = await place.get(name)
+      return readLink(session, name, content)
+    }),
+  )
   return links.sort((a, b) => (b.attestation?.content.exp ?? 0) - (a.attestation?.content.exp ?? 0))
 }
 
@@ -155,7 +171,9 @@ export async function keepLink(session, attestation, home) {
   const name = fileOf(attestation)
   const links = await listLinks(session)
   const old = links.find((link) => link.file === name)
-  if (old && isUsable(old) && old.attestation.content.iat > attestation.content.iat) throw new Problem('error.link.older')
+  if (old && isUsable(old) && old.attestation.content.iat > attestation.content.iat) {
+    throw new Problem('error.link.older')
+  }
 
   let strand = linkStrand(session)
   if (!strand) {

@@ -46,11 +46,13 @@ export class Listing {
       // Retries in the background to end the grants at vaults that were unreachable.
       import('./endings.js').then(({ tryEndings }) => tryEndings(session)).catch(() => {})
     }
+
     const { results, unreached, former } = await atEachVault(session, async (provider) => {
       const gate = await gateOf(session, provider)
       const holdings = await gate.holder((grants) => onPart?.(new Listing(session, [{ grants, provider }], [])))
       return { ...holdings, provider }
     })
+
     const listing = new Listing(session, results, unreached)
     listing.former = former
     for (const { provider, places, lost = [] } of results) {
@@ -76,7 +78,8 @@ export class Listing {
    */
   constructor(session, vaults, unreached) {
     this.#session = session
-    this.#listed = vaults.flatMap(({ grants, provider }) => grants.map((entry) => ({ ...entry, ...peek(entry.grant), provider })))
+    this.#listed = vaults
+      .flatMap(({ grants, provider }) => grants.map((entry) => ({ ...entry, ...peek(entry.grant), provider })))
       .sort((a, b) => b.iat - a.iat)
     this.#knownEnds = session.store.get('ends') ?? {}
     this.unreached = unreached

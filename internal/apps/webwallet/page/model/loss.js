@@ -50,8 +50,7 @@ export const lacks = (passport, kept) => kept?.head !== undefined && passport.ch
  */
 export function lossOf(passport, kept, deviceKey) {
   const { changes, record, refused } = passport
-  if (!kept || !lacks(passport, kept))
-  {
+  if (!kept || !lacks(passport, kept)) {
     // The host's resolver may have seen a change that this browser has not.
     if (refused) return { from: changes.length, backup: record, wanted: record, resumed: false }
     return undefined
@@ -79,7 +78,8 @@ export function lossOf(passport, kept, deviceKey) {
 export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
   const earlier = changes.slice(0, seq)
   const listsOwn = earlier.find((change) => change.record.rotation.includes(deviceKey))
-  const seen = earlier.findLast((change) => names.includes(change.name)) ??
+  const seen =
+    earlier.findLast((change) => names.includes(change.name)) ??
     earlier.findLast((change) => change.signer === deviceKey || change === listsOwn)
   return (seen?.seq ?? 0) + 1
 }

@@ -41,11 +41,13 @@ export const cancel = (session, move, ask) =>
       if (frozen) await current.tell({ to })
       places.push({ here: current, to })
     }
+
     const findings = noFindings()
     if (move.traces.some((trace) => trace.unreached)) {
       const confirmed = await ask.leave(move.to)
       if (!confirmed) return { done: false, findings }
     }
+
     for (const [index, trace] of move.traces.entries()) {
       const { here, to } = places[index]
       if (!trace.gone && !trace.unreached) {
@@ -54,6 +56,7 @@ export const cancel = (session, move, ask) =>
       }
       if (!to || to.provider === trace.other.provider) await here.tell({ cancel: true })
     }
+
     forget(session, move)
     return { done: true, findings }
   })
@@ -74,6 +77,7 @@ async function openOrRestore(session, strand) {
     const created = await gate.place(strand.id)
     updated.path = created.path
   }
+
   await setStrands(session, [updated], (stored) => {
     if (!stored || !(samePlace(stored, strand) || samePlace(stored, updated))) throw new Problem('error.move.elsewhere')
   })
@@ -100,6 +104,7 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
       forward.onlyCopies = true
       await forward.updateLeftovers()
     }
+
     const back = new Copier(other, current, { guard, findings })
     back.swapped = true
     const names = await back.differences()
@@ -111,6 +116,7 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
     await revokeGrantsOf(session, other.strand)
     if (choice === 'fetch') return drain(other, back, ask)
   }
+
   await guard()
   await other.remove()
   return true

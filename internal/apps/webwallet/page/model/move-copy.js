@@ -77,6 +77,7 @@ export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progr
       await copier.pass()
       await copier.untilEqual()
     }
+
     /** @type {Ending} */
     const ending = { from, to, strands, waiting: keep, uninformed: [], until: session.now() + maxLifeDays * day }
     noteEnding(session, ending)
@@ -90,6 +91,7 @@ export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progr
       const place = await Place.open(session, strand)
       await place.tell({ arrived: true })
     }
+
     session.store.set('vault', to)
     forget(session, plan)
 
@@ -127,6 +129,7 @@ async function createPlaces(session, copy, plan, report) {
       request.from = { provider: plan.from, path: old.path }
       request.room = roomFor(await source.list())
     }
+
     const { path } = await gate.place(old.id, request)
     session.steps.begin(task, plan)
 

@@ -87,6 +87,7 @@ export async function carryGrants(session, { from, to, keep }, pairs, { signer, 
       dropped++
     }
   }
+
   await revokeAll(session, affected)
   for (const grant of affected) await revokeStrays(session, grant) // an interrupted move may have left one
   return dropped

@@ -81,13 +81,16 @@ export async function unfinished(session) {
 
   /** @type {Set<string>} */
   const silent = new Set()
-  const found = await Promise.all(session.strands.map(async ({ strand }) => {
-    const traces = await tracesOf(session, strand).catch(() => {
-      silent.add(strand.provider)
-      return []
-    })
-    return Promise.all(traces.map((trace) => checkOther(session, trace)))
-  }))
+  const found = await Promise.all(
+    session.strands.map(async ({ strand }) => {
+      const traces = await tracesOf(session, strand).catch(() => {
+        silent.add(strand.provider)
+        return []
+      })
+      return Promise.all(traces.map((trace) => checkOther(session, trace)))
+    }),
+  )
+
   const moves = groupIntoMoves(found.flat().filter((trace) => trace !== undefined))
 
   const note = noteOf(session)
@@ -105,7 +108,9 @@ export async function unfinished(session) {
  * @returns {Unfinished[]}
  */
 function groupIntoMoves(all) {
-  const groups = Map.groupBy(all, ({ strand, other, stage, inferred }) => [strand.provider, other.provider, stage, Boolean(inferred)].join())
+  const groups = Map.groupBy(all, ({ strand, other, stage, inferred }) =>
+    [strand.provider, other.provider, stage, Boolean(inferred)].join(),
+  )
   return [...groups.values()].map((traces) => {
     const { strand, other, stage, inferred = false } = traces[0]
     if (stage === 'after') return { from: other.provider, to: strand.provider, stage, inferred, traces }
@@ -134,6 +139,7 @@ async function tracesOf(session, strand) {
     if (stage === 'before' && undone.some((place) => samePlace(place, other))) stage = 'undone'
     traces.push({ strand, other: { provider: other.provider, path: other.path }, stage, inferred })
   }
+
   // The best source is the gate.
   if (!arrived) add(from, 'after')
   add(to, 'before')

@@ -63,10 +63,12 @@ export async function survey(session, { from, to, strands: chosen }) {
   }
 
   const waiting = strands.filter(({ id }) => strandOf(session, id)?.provider === from)
-  const fileLists = await Promise.all(waiting.map(async (strand) => {
-    const place = await Place.open(session, strand)
-    return place.list()
-  }))
+  const fileLists = await Promise.all(
+    waiting.map(async (strand) => {
+      const place = await Place.open(session, strand)
+      return place.list()
+    }),
+  )
 
   const source = await gateOf(session, from)
   const target = await gateOf(session, to)
@@ -115,6 +117,7 @@ export const move = (session, plan, options) =>
       await unfreeze(session, legs)
       throw error
     }
+
     const dropped = await carryGrants(session, plan, legs, options)
 
     const stay = []
@@ -124,6 +127,7 @@ export const move = (session, plan, options) =>
       if (deleted) await leg.copier.target.tell({ arrived: true })
       else stay.push({ folder: leg.old.id, damaged: leg.copier.damaged })
     }
+
     session.store.set('vault', plan.to)
     if (stay.length === 0) forget(session, plan)
     return { dropped, findings, stay }
@@ -157,6 +161,7 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
     const { path } = await gate.place(old.id, request)
     strand = { ...present, provider: plan.to, path }
   }
+
   session.steps.begin(task, plan)
 
   const target = await Place.open(session, strand)
@@ -169,6 +174,7 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
     legs.push({ old, strand, source, copier, lacking: [] })
     return
   }
+
   await source.tell({ to: target.end })
   const targetFiles = await target.list()
   const targetNames = new Set(targetFiles.map((file) => file.name))
@@ -177,6 +183,7 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
     plan.fresh = [...new Set([...(plan.fresh ?? []), strand.path])]
     session.steps.begin(task, plan)
   }
+
   const guard = () => stillAt(session, old)
   await clearGrants(session, strand, guard, () => grantsAt(session, old.provider))
   copier.onlyCopies = await hasOnlyCopies(session, source, target)
@@ -299,6 +306,7 @@ export async function drain(source, copier, { agree, offer }) {
       for (const name of withheld) copier.decided.set(name, choice)
       continue
     }
+
     if (damaged.length > 0 || source.keepsNoDeleted) {
       const confirmed = await agree({ ...about, damaged })
       if (!confirmed) return false
@@ -307,6 +315,7 @@ export async function drain(source, copier, { agree, offer }) {
       await copier.untilEqual()
       if (copier.withheld.length > 0 || copier.damaged.some((name) => !damaged.includes(name))) continue
     }
+
     await source.remove()
     if (source.keepsMoves) return true
 

@@ -37,8 +37,12 @@ async function load(session) {
     wishError = error
     return []
   })
-  const [offers, { grants }, { classes }] =
-    await Promise.all([fetchOffers(session), allGrants(session), session.host.file('vocabulary.json')])
+
+  const [offers, { grants }, { classes }] = await Promise.all([
+    fetchOffers(session),
+    allGrants(session),
+    session.host.file('vocabulary.json'),
+  ])
   const tags = session.strands.flatMap((disclosure) => disclosure.strand.tags ?? [])
   const wishes = await loadingWishes
   const today = dayOf(new Date(session.now() * 1000))
@@ -50,8 +54,11 @@ async function load(session) {
    */
   function grantOf({ company, id }) {
     const ends = session.store.get('ends') ?? {}
-    return grants.find((grant) => accepts(grant, company.id, id) && session.now() < grant.content.exp && !ends[grant.name])
+    return grants.find(
+      (grant) => accepts(grant, company.id, id) && session.now() < grant.content.exp && !ends[grant.name],
+    )
   }
+
   return { ranked, grantOf, classes, wishError }
 }
 

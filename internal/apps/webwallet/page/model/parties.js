@@ -1,7 +1,13 @@
 // Looks up companies and providers through the host's resolver, and opens the holder's sessions at the providers'
 // gates. A gate is the server that guards a vault.
 import {
-  ends, Gate, GateSession, isActive, readReceipt, Refusal, verifyReceipt,
+  ends,
+  Gate,
+  GateSession,
+  isActive,
+  readReceipt,
+  Refusal,
+  verifyReceipt,
 } from '../../../../../registry/client/js/index.js'
 import { isOutage, Problem } from './problem.js'
 
@@ -87,7 +93,9 @@ export const gateOf = (session, provider) =>
   remember(session, `gate ${provider}`, 5 * minute, async () => {
     const found = await party(session, provider)
     const options = { now: () => session.now(), patience: timeoutMs, retryFor: minute }
-    const gate = found.record ? await Gate.discover(found, options).catch(suspectNoGate) : await closedGate(provider, options)
+    const gate = found.record
+      ? await Gate.discover(found, options).catch(suspectNoGate)
+      : await closedGate(provider, options)
     return new GateSession(gate, session.authSigner())
   })
 
@@ -116,8 +124,7 @@ async function closedGate(id, options) {
   const send = gate.send.bind(gate)
   gate.send = async (address, call) => {
     const isUpload = call?.method === 'PUT' && !address.startsWith(`${gate.issuer}dcann/`)
-    if (isUpload)
-      throw new Refusal('provider-inactive', `${id} has closed its record`)
+    if (isUpload) throw new Refusal('provider-inactive', `${id} has closed its record`)
     return send(address, call)
   }
   return gate
@@ -130,8 +137,9 @@ async function closedGate(id, options) {
  */
 export async function activeGateOf(session, provider) {
   const found = await currentParty(session, provider)
-  if (!isActive(found, 'provider'))
+  if (!isActive(found, 'provider')) {
     throw new Refusal('provider-inactive', `${provider} is not an active, accredited provider`)
+  }
   return gateOf(session, provider)
 }
 

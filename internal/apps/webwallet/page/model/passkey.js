@@ -1,7 +1,11 @@
 // Creates and uses passkeys, and derives a device's keys from their PRF secret (FORMAT.md, "Keys from a passkey").
 import { toBase64 } from '../../../../../registry/client/js/bytes.js'
 import {
-  deriveDeviceKeys, fromCryptoKeys, passportOfHandle, prfInput, userHandle,
+  deriveDeviceKeys,
+  fromCryptoKeys,
+  passportOfHandle,
+  prfInput,
+  userHandle,
 } from '../../../../../registry/client/js/index.js'
 import { deriveGrantKey } from './grant-key.js'
 import { Problem } from './problem.js'
@@ -128,7 +132,9 @@ export async function makePasskey(id, name) {
         authenticatorSelection: { residentKey: 'required', requireResidentKey: true, userVerification: 'required' },
         extensions: extensions(),
       },
-    }))
+    }),
+  )
+
   if (!isUsable(secret)) return { id, credential: credential.rawId }
 
   const keys = await deriveDeviceKeys(secret)
@@ -154,6 +160,7 @@ export async function provePasskey({ id, credential, expected }) {
     navigator.storage?.persist?.().catch(() => {})
     return toDevice(id, answer.credential, keys, { inBrowser: true })
   }
+
   const keys = await deriveKeys(answer.secret)
   const proved = await toDevice(id, answer.credential, keys, { inBrowser: false })
   if (expected && proved.rotation.multikey !== expected) throw new Problem('error.passkey.unsteady')
@@ -221,7 +228,8 @@ const nameOf = (credential) => toBase64(new Uint8Array(credential))
  * @param {ArrayBuffer} credential
  * @returns {Promise<Keys | undefined>}
  */
-const storedKeys = (credential) => inDatabase('readonly', (store) => store.get(nameOf(credential))).catch(() => undefined)
+const storedKeys = (credential) =>
+  inDatabase('readonly', (store) => store.get(nameOf(credential))).catch(() => undefined)
 
 /**
  * @param {string} id
@@ -236,7 +244,17 @@ async function toDevice(id, credential, keys, { inBrowser }) {
   const { authenticatorData } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
   const flags = new Uint8Array(authenticatorData)[flagsOffset]
   const backedUp = !inBrowser && (flags & backupStateFlag) !== 0
-  return { id, credential: credential.rawId, inBrowser, backedUp, rotation, grant, grantEd25519, auth, decoys: keys.decoys }
+  return {
+    id,
+    credential: credential.rawId,
+    inBrowser,
+    backedUp,
+    rotation,
+    grant,
+    grantEd25519,
+    auth,
+    decoys: keys.decoys,
+  }
 }
 
 /**

@@ -181,7 +181,12 @@ export const commit = (host, id, sign) =>
     await resend(host, id)
     for (let attempt = 1; ; attempt++) {
       const passport = await readPassport(host, id)
-      const when = { get iat() { return host.registry(passport.country).now() } }
+      const when = {
+        get iat() {
+          return host.registry(passport.country).now()
+        },
+      }
+
       const operation = await sign(passport, when)
       try {
         if (operation) await send(host, passport.country, operation)
@@ -189,6 +194,7 @@ export const commit = (host, id, sign) =>
         if (refused(error, 'conflict') && attempt < maxAttempts) continue
         throw error
       }
+
       await waitUntilProved(host, passport.country, operation ?? passport)
       return operation ? readPassport(host, id) : passport
     }
@@ -204,7 +210,10 @@ async function waitUntilProved(host, country, { id, seq }) {
   const signal = AbortSignal.timeout(proofTimeoutMs)
   let lost = false
   for (let pause = 100; !signal.aborted; pause = Math.min(2 * pause, 3000)) {
-    await host.registry(country).published(id, { consistency: 'linearizable', signal }).catch(() => {})
+    await host
+      .registry(country)
+      .published(id, { consistency: 'linearizable', signal })
+      .catch(() => {})
     const answer = await askHost(host, id, true)
     if ((answer.proved?.seq ?? -1) >= seq) return
     lost = answer.lost

@@ -1,6 +1,13 @@
 // Lists, creates, revokes and renews the holder's grants. A grant is deposited at a vault's gate, and ends when the
 // gate signs a receipt. A renewal or a move replaces it with a successor.
-import { isOpen, readGrant, Refusal, signGrant, successorOf, verifyGrant } from '../../../../../registry/client/js/index.js'
+import {
+  isOpen,
+  readGrant,
+  Refusal,
+  signGrant,
+  successorOf,
+  verifyGrant,
+} from '../../../../../registry/client/js/index.js'
 import { expiry, isFinal, judge, nextStep, strays } from './lifecycle.js'
 import { activeGateOf, atEachVault, gateOf, isSignedBy, party, provedEnd, remember } from './parties.js'
 import { Problem } from './problem.js'
@@ -93,6 +100,7 @@ export function keepEnds(session, grants) {
     const { event, iat, provider, successor } = end
     added.push([name, { event, iat, provider, successor, exp: content.exp }])
   }
+
   if (added.length > 0) {
     const unexpired = Object.entries(knownEnds).filter(([, { exp }]) => exp > now)
     session.store.set('ends', Object.fromEntries([...unexpired, ...added]))
@@ -111,7 +119,8 @@ export function keepEnds(session, grants) {
  * @param {Grant[]} grants
  */
 function rememberCoalitions(session, grants) {
-  const suffixes = grants.filter(({ content }) => content.terms?.uri.endsWith('/.well-known/dcann-questions'))
+  const suffixes = grants
+    .filter(({ content }) => content.terms?.uri.endsWith('/.well-known/dcann-questions'))
     .map(({ content }) => content.grantee.id.slice(-6))
   if (suffixes.length === 0) return
 
@@ -138,11 +147,14 @@ function cacheGrants(session, grants) {
   if (grants.length === 0) return
   const cached = session.store.get('grants') ?? {}
   const knownEnds = session.store.get('ends') ?? {}
-  const added = grants.filter(({ name }) => !cached[name])
+  const added = grants
+    .filter(({ name }) => !cached[name])
     .map(({ name, text, content: { iat, exp } }) => /** @type {const} */ ([name, { text, iat, exp }]))
   if (added.length === 0) return
 
-  const live = [...Object.entries(cached), ...added].filter(([name, { exp }]) => exp > session.now() && !knownEnds[name])
+  const live = [...Object.entries(cached), ...added].filter(
+    ([name, { exp }]) => exp > session.now() && !knownEnds[name],
+  )
   live.sort(([, a], [, b]) => b.iat - a.iat)
   session.store.set('grants', Object.fromEntries(live.slice(0, maxCachedGrants)))
 }
@@ -220,7 +232,15 @@ export function link(grants) {
 function updateStatus(session, grant, parties) {
   const { held, key, end } = grant
   const passport = { keys: session.record.keys, strands: session.strands.map((disclosure) => disclosure.strand) }
-  const { status, disputed, movable } = judge(grant, { now: session.now(), held, end: end?.event, key, ...passport, ...parties })
+  const { status, disputed, movable } = judge(grant, {
+    now: session.now(),
+    held,
+    end: end?.event,
+    key,
+    ...passport,
+    ...parties,
+  })
+
   grant.superseded = status === 'revoked' && session.store.get('superseded')?.includes(grant.name)
   grant.status = disputed ? 'disputed' : status
   grant.ended = isFinal(status) && !disputed
@@ -248,11 +268,11 @@ export async function describe(session, grants) {
 
   /** @param {Permit} grant */
   async function describeOne(grant) {
-      const { content } = grant
-      const company = isOpen(content) ? undefined : await lookUp(content.grantee.id)
-      const provider = await lookUp(content.aud)
-      grant.company = company?.record?.name ?? content.grantee.id
-      updateStatus(session, grant, { provider, company })
+    const { content } = grant
+    const company = isOpen(content) ? undefined : await lookUp(content.grantee.id)
+    const provider = await lookUp(content.aud)
+    grant.company = company?.record?.name ?? content.grantee.id
+    updateStatus(session, grant, { provider, company })
   }
 
   for (let start = 0; start < grants.length; start += batchSize) {
@@ -297,7 +317,8 @@ export const longestWay = 86400
  * Whether an error is a gate's final refusal.
  * @param {{ status: number, reason: string }} error
  */
-const isFinalRefusal = ({ status, reason }) => status < 500 && !['unreachable', 'unauthorised', 'rate-limited'].includes(reason)
+const isFinalRefusal = ({ status, reason }) =>
+  status < 500 && !['unreachable', 'unauthorised', 'rate-limited'].includes(reason)
 
 /**
  * Repeats an unanswered deposit, since a gate can end only a grant that it has. The gate's final refusal is no error.
@@ -394,7 +415,8 @@ async function revokeWithSuccessors(session, grant) {
   await settleRenewal(session, grant)
 
   let next = grant.successors
-  if (provider && !next.some(({ name }) => name === successor)) { // another tab or device has signed it since
+  if (provider && !next.some(({ name }) => name === successor)) {
+    // another tab or device has signed it since
     const { grants, unreadable } = await listedAt(session, provider)
     next = [...next, ...grants.filter(({ content }) => content.replaces === grant.name)]
     if (unreadable.some(({ name }) => name === successor)) await revokeByName(session, { provider, name: successor })
@@ -414,7 +436,9 @@ const successorsOf = (old) =>
 export async function revokeStrays(session, old) {
   await settleRenewal(session, old)
   const names = strays(old.end, successorsOf(old))
-  for (const grant of old.successors) if (names.includes(grant.name)) await revokeWithSuccessors(session, grant)
+  for (const grant of old.successors) {
+    if (names.includes(grant.name)) await revokeWithSuccessors(session, grant)
+  }
 }
 
 /**
@@ -495,9 +519,19 @@ async function depositSuccessor(session, old, signer, draft) {
     if (isFinalRefusal(error)) setPendingRenewal(session, old)
     throw error
   })
+
   setPendingRenewal(session, old)
 
-  old.successors.push({ ...deposited, key: signer.key.multikey, held: 'live', ended: false, status: 'live', movable: true, company: '', successors: [] })
+  old.successors.push({
+    ...deposited,
+    key: signer.key.multikey,
+    held: 'live',
+    ended: false,
+    status: 'live',
+    movable: true,
+    company: '',
+    successors: [],
+  })
   return deposited.name
 }
 

@@ -119,7 +119,9 @@ export class Place {
    */
   async read({ name, size, sha256 }) {
     const { content } = await this.files.get(name)
-    if (!sha256 && content.size < size) throw new Refusal('damaged', `${name} has ${content.size} bytes: expected ${size}`)
+    if (!sha256 && content.size < size) {
+      throw new Refusal('damaged', `${name} has ${content.size} bytes: expected ${size}`)
+    }
     return content
   }
 

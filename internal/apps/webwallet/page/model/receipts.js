@@ -46,17 +46,20 @@ class Source {
       this.faults.push(...this.#chains.finish().map((fault) => ({ ...fault, provider })))
       return
     }
+
     const results = await Promise.all(lines.map((line) => this.#verify(line.receipt)))
     for (const { receipt, isValid } of results) {
       if (!receipt) {
         this.faults.push({ kind: 'forged', provider })
         continue
       }
+
       const fault = this.#chains.add(receipt) // a void one still fills its place in the chain
       if (!isValid) {
         this.faults.push({ kind: 'void', provider })
         continue
       }
+
       if (fault) this.faults.push({ ...fault, provider })
       this.waiting.push(receipt)
     }
@@ -111,6 +114,7 @@ export class Ledger {
       await source.read()
       return source
     })
+
     ledger.#sources = results
     ledger.unreached = [...unreached, ...former]
     await ledger.more()
@@ -174,6 +178,7 @@ export class Ledger {
         this.unreached.push({ provider: source.provider, name: await nameOf(this.#session, source.provider), error })
       }
     }
+
     // It stops when a source runs out, since that source's next page may have the next receipt.
     while (!this.done && !this.#sources.some(({ needsPage }) => needsPage)) {
       const newest = this.#sources.reduce((a, b) => (b.nextTime > a.nextTime ? b : a))
@@ -190,7 +195,8 @@ export class Ledger {
  * Whether a grant pays for each access, so that its earnings depend on the receipts.
  * @param {Permit} grant
  */
-export const paysForAccess = ({ content }) => content.consideration?.kind === 'money' && content.consideration.per === 'access'
+export const paysForAccess = ({ content }) =>
+  content.consideration?.kind === 'money' && content.consideration.per === 'access'
 
 /**
  * What grants have earned so far, by currency, in ten-thousandths. With partial, some accesses are not counted yet.
@@ -208,6 +214,7 @@ export function earned(grants, now, ledger) {
     const accesses = ledger?.accesses.get(name) ?? 0
     sums.set(currency, (sums.get(currency) ?? 0n) + owed(content, { until, accesses }))
   }
+
   const partial = grants.some((grant) => paysForAccess(grant) && !ledger?.reaches(grant.content.iat - clockSkewSeconds))
   return { sums, partial }
 }

@@ -29,21 +29,41 @@ import { Store } from './store.js'
  * @returns {Promise<Evidence>}
  */
 export async function gatherEvidence(host, { id, country, changes, disclosures }, key, extra = []) {
-  const options = /** @type {const} */ ({ earlier: true, consistency: 'linearizable', signal: AbortSignal.timeout(12_000) })
-  const fromRegistry = await host.registry(country).privateStrands(id, country, key, options).catch(() => [])
+  const options = /** @type {const} */ ({
+    earlier: true,
+    consistency: 'linearizable',
+    signal: AbortSignal.timeout(12_000),
+  })
+
+  const fromRegistry = await host
+    .registry(country)
+    .privateStrands(id, country, key, options)
+    .catch(() => [])
 
   // A disclosure counts only if its digest is in a signed record.
   const signed = JSON.stringify(changes.map((change) => change.record))
-  const known = [...extra, ...disclosures, ...fromRegistry].filter((disclosure) => signed.includes(`"${disclosure.digest}"`))
+  const known = [...extra, ...disclosures, ...fromRegistry].filter((disclosure) =>
+    signed.includes(`"${disclosure.digest}"`),
+  )
 
   const providers = new Set(known.map((disclosure) => disclosure.strand.provider))
   const vaults = new Map()
-  await Promise.all([...providers].map(async (provider) => {
-    const found = await party(/** @type {Session} */ ({ host }), provider).catch(() => undefined)
-    if (found && isActive(found, 'provider')) vaults.set(provider, found.record?.name)
-  }))
+  await Promise.all(
+    [...providers].map(async (provider) => {
+      const found = await party(/** @type {Session} */ ({ host }), provider).catch(() => undefined)
+      if (found && isActive(found, 'provider')) vaults.set(provider, found.record?.name)
+    }),
+  )
+
   const store = new Store(id)
-  return { known, vaults, own: ownKeys(changes), sheets: ownSheets(changes), hers: store.get('hers') ?? [], seen: store.get('seen') }
+  return {
+    known,
+    vaults,
+    own: ownKeys(changes),
+    sheets: ownSheets(changes),
+    hers: store.get('hers') ?? [],
+    seen: store.get('seen'),
+  }
 }
 
 /**

@@ -110,14 +110,16 @@ export async function listFolder(session, strand, folder) {
  * @returns {Promise<RecordFile[]>}
  */
 export async function listFiles(session, shape, strands = strandsOf(session, shape)) {
-  const lists = await Promise.all(strands.map(async (strand) => {
-    const files = await listFolder(session, strand, shape)
-    return files.flatMap(({ name, size, sha256 }) => {
-      const parts = parseName(name)
-      if (!parts) return []
-      return [{ strand, name, size, sha256, shape, month: parts.month ?? '', source: parts.source ?? '' }]
-    })
-  }))
+  const lists = await Promise.all(
+    strands.map(async (strand) => {
+      const files = await listFolder(session, strand, shape)
+      return files.flatMap(({ name, size, sha256 }) => {
+        const parts = parseName(name)
+        if (!parts) return []
+        return [{ strand, name, size, sha256, shape, month: parts.month ?? '', source: parts.source ?? '' }]
+      })
+    }),
+  )
   return lists.flat().sort((a, b) => b.month.localeCompare(a.month) || a.source.localeCompare(b.source))
 }
 
@@ -250,13 +252,17 @@ export function rewrite(name, bytes, edit) {
     if (records.length > 0) lines.set(records[0], line)
     else if (bad > 0) badLines.push(line)
   }
+
   const before = [...lines.keys()]
   const after = edit([...before])
   const unchanged = after.length === before.length && after.every((record, i) => record === before[i])
   if (unchanged) return undefined
 
   const all = [...after.map((record) => lines.get(record) ?? JSON.stringify(record)), ...badLines]
-  return new Blob(all.flatMap((line) => [line, '\n']), { type: 'application/x-ndjson' })
+  return new Blob(
+    all.flatMap((line) => [line, '\n']),
+    { type: 'application/x-ndjson' },
+  )
 }
 
 /**
@@ -293,7 +299,9 @@ export async function changeFile(session, file, edit) {
  * @param {Entry} unwanted
  */
 export function without(records, unwanted) {
-  const index = records.findIndex((record) => record.id === unwanted.id && JSON.stringify(record) === JSON.stringify(unwanted))
+  const index = records.findIndex(
+    (record) => record.id === unwanted.id && JSON.stringify(record) === JSON.stringify(unwanted),
+  )
   return records.filter((_, i) => i !== index)
 }
 
@@ -316,9 +324,11 @@ export async function deleteFile(session, { strand, name }) {
  */
 export async function keepsDeleted(session, files) {
   const providers = [...new Set(files.map((file) => file.strand.provider))]
-  const all = await Promise.all(providers.map(async (provider) => {
-    const { gate } = await gateOf(session, provider)
-    return gate.metadata()
-  }))
+  const all = await Promise.all(
+    providers.map(async (provider) => {
+      const { gate } = await gateOf(session, provider)
+      return gate.metadata()
+    }),
+  )
   return all.every((metadata) => metadata.dcann_features?.includes('deleted'))
 }

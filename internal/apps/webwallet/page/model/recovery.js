@@ -1,6 +1,12 @@
 // The operations that the recovery sheet's key signs: creating a passport, adding a device, undoing a thief's changes.
 import {
-  Draft, create, finishMove, newRecoveryKey, recover, undoable, update,
+  Draft,
+  create,
+  finishMove,
+  newRecoveryKey,
+  recover,
+  undoable,
+  update,
 } from '../../../../../registry/client/js/index.js'
 import { grantKeyOf } from './grant-key.js'
 import { awaitsRepair, commit, readPassport, send } from './passport.js'
@@ -40,7 +46,14 @@ export async function createPassport(host, country) {
   const { key, words } = await newRecoveryKey(wordList)
 
   const when = { iat: host.registry(country).now() }
-  const operation = await create(key, country, { kind: 'passport', rotation: [key.multikey], keys: [], strands: [] }, [], when)
+  const operation = await create(
+    key,
+    country,
+    { kind: 'passport', rotation: [key.multikey], keys: [], strands: [] },
+    [],
+    when,
+  )
+
   await send(host, country, operation)
   return { id: operation.id, key, words }
 }
@@ -62,6 +75,7 @@ export async function openSheet(host, source) {
     await finishMove(key, { id, from: passport.country, to: passport.to }, host.registry)
     passport = await readPassport(host, id)
   }
+
   const open = undoableNow(host, passport, key)
   if (open.length === 0) baseFor(passport, key) // throws for a useless sheet, before a passkey is created
   return { key, passport, open, mended: id !== sheet.id }
@@ -128,6 +142,7 @@ export async function listDevice(host, key, device, { seen, undo, alone }) {
     if (undo) return recover(key, passport, undo.name, draft.record, [], when)
     return update(key, passport, draft.record, [], when)
   })
+
   const signed = updated.changes.findLast((change) => change.signer === key.multikey)
   new Store(device.id).set('seen', signed?.seq) // the holder has just gone through the history
 }

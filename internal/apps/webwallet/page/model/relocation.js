@@ -13,7 +13,8 @@ const timeoutMs = 12_000
  * How many more times the passport can change its country.
  * @param {Session} session
  */
-export const movesLeft = ({ passport }) => maxMoves - passport.changes.filter((change) => change.to && !change.undone).length
+export const movesLeft = ({ passport }) =>
+  maxMoves - passport.changes.filter((change) => change.to && !change.undone).length
 
 /**
  * Signs the transfer. A final transfer cannot be undone, so it first checks that the other country accepts passports.

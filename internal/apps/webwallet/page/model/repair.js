@@ -66,9 +66,12 @@ export async function repair(session, reviewedHead) {
     if (loss.end === 'deactivate') return deactivate(key, head, when)
     return transfer(key, head, loss.kept?.to ?? '', loss.wanted, when)
   }
+
   await session.operate(sign, { repairs: true })
 
-  const publicStrands = disclosures.map((disclosure) => disclosure.strand).filter((strand) => strand.visibility === 'public')
+  const publicStrands = disclosures
+    .map((disclosure) => disclosure.strand)
+    .filter((strand) => strand.visibility === 'public')
   if (publicStrands.length > 0 && session.state === 'active') await acceptAgain(session, publicStrands)
 }
 

@@ -36,7 +36,12 @@ function newestFirst(a, b) {
 /** @type {Record<string, (record: Entry) => unknown[]>} */
 const searchedFields = {
   purchase: (record) => [record.name, record.seller, record.price, record.orderNumber],
-  transaction: (record) => [record.creditorName, record.debtorName, record.remittanceInformationUnstructured, record.transactionAmount.amount],
+  transaction: (record) => [
+    record.creditorName,
+    record.debtorName,
+    record.remittanceInformationUnstructured,
+    record.transactionAmount.amount,
+  ],
   listening: (record) => [record.name, record.byArtist, record.inAlbum],
   viewing: (record) => [record.name],
 }
@@ -82,6 +87,7 @@ function mergeRepeats(found) {
       repeats.push(item.file)
       return false
     }
+
     item.repeats = []
     seen.set(key, item.repeats)
     return true

@@ -4,7 +4,17 @@ import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../regis
 import { grantKeyOf } from './grant-key.js'
 import { firstUnseen, lacks, lossOf } from './loss.js'
 import { usePasskey } from './passkey.js'
-import { askHost, commit, displacesSheet, finalAt, maxStoredChanges, readPassport, refused, resend, sheetOf } from './passport.js'
+import {
+  askHost,
+  commit,
+  displacesSheet,
+  finalAt,
+  maxStoredChanges,
+  readPassport,
+  refused,
+  resend,
+  sheetOf,
+} from './passport.js'
 import { Problem, isOutage } from './problem.js'
 import { Steps, Store } from './store.js'
 
@@ -71,8 +81,13 @@ export class Session {
     await session.refresh().catch((error) => {
       if (error.key === 'error.erased') session.store.clear()
       if (!refused(error, 'not-found')) throw error
-      throw new Problem(session.store.get('passport') ? 'error.lost.whole' : 'error.passkey.unfinished', {}, { cause: error })
+      throw new Problem(
+        session.store.get('passport') ? 'error.lost.whole' : 'error.passkey.unfinished',
+        {},
+        { cause: error },
+      )
     })
+
     const { changes, record, seq } = session.passport
     const records = [session.record, ...changes.map((change) => change.record)]
     const wasEverListed = records.some(({ rotation }) => rotation.includes(device.rotation.multikey))
@@ -80,6 +95,7 @@ export class Session {
       const isEmpty = seq === 0 && record.keys.length === 0
       throw new Problem(isEmpty ? 'error.passkey.unfinished' : 'error.passkey.unlisted')
     }
+
     const settings = new Store('settings')
     settings.set('passport', device.id)
     if (settings.get('begun') === device.id) settings.remove('begun')
@@ -116,7 +132,9 @@ export class Session {
   get sheetTaken() {
     if (this.hasSheet) return false
     const deviceKey = this.device.rotation.multikey
-    return this.passport.changes.some((change) => !change.undone && displacesSheet(change, deviceKey) && this.#canBeUndone(change))
+    return this.passport.changes.some(
+      (change) => !change.undone && displacesSheet(change, deviceKey) && this.#canBeUndone(change),
+    )
   }
 
   /** @param {Change} change */
@@ -127,7 +145,9 @@ export class Session {
   /** The disclosures of the current strands, sorted by id. */
   get strands() {
     const digests = new Set(this.record.strands.map((entry) => entry['...']))
-    return this.known.filter((disclosure) => digests.has(disclosure.digest)).sort((a, b) => a.strand.id.localeCompare(b.strand.id))
+    return this.known
+      .filter((disclosure) => digests.has(disclosure.digest))
+      .sort((a, b) => a.strand.id.localeCompare(b.strand.id))
   }
 
   /** The state of the passport, as this device sees it. */
@@ -219,8 +239,8 @@ export class Session {
    */
   async #adoptWithLoss(passport, loss) {
     await this.#collectFromHistory(passport)
-    const changed = !this.loss || this.offline || passport.head !== this.passport.head ||
-      passport.refused !== this.passport.refused
+    const changed =
+      !this.loss || this.offline || passport.head !== this.passport.head || passport.refused !== this.passport.refused
 
     this.passport = passport
     this.loss = loss
@@ -244,14 +264,18 @@ export class Session {
     if (!this.strandsListed || passport.head !== this.passport?.head) {
       const registry = this.host.registry(passport.country)
       const options = /** @type {const} */ ({ consistency: 'linearizable', signal: AbortSignal.timeout(watchInterval) })
-      privateStrands = await registry.privateStrands(this.id, passport.country, this.device.rotation, options)
+      privateStrands = await registry
+        .privateStrands(this.id, passport.country, this.device.rotation, options)
         .catch(() => undefined) // only those of the holder's other devices are missing then, until the next look
       this.strandsListed = privateStrands !== undefined
       this.#listedDigests = new Set(privateStrands?.map((disclosure) => disclosure.digest))
     }
+
     const records = passport.changes.map((change) => /** @type {Passport['record']} */ (change.record))
     const signed = new Set(records.flatMap((record) => record.strands.map((entry) => entry['...'])))
-    await this.#storeDisclosures([...passport.disclosures, ...(privateStrands ?? [])].filter((disclosure) => signed.has(disclosure.digest)))
+    await this.#storeDisclosures(
+      [...passport.disclosures, ...(privateStrands ?? [])].filter((disclosure) => signed.has(disclosure.digest)),
+    )
 
     const keys = records.flatMap((record) => record.keys).filter(isGrantKey)
     const storedKeys = this.store.get('passport')?.grantKeys ?? [] // a restore may have lost some
@@ -262,15 +286,25 @@ export class Session {
   async #adoptIntact(passport) {
     const wasListed = this.strandsListed
     await this.#collectFromHistory(passport)
-    const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed ||
-      wasListed !== this.strandsListed || this.loss !== undefined
+    const changed =
+      this.offline ||
+      passport.head !== this.passport?.head ||
+      passport.closed !== this.passport.closed ||
+      wasListed !== this.strandsListed ||
+      this.loss !== undefined
 
     this.passport = passport
     this.loss = undefined
     this.offline = false
     if (this.store.get('seen') === undefined) this.#initNews()
-    this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys,
-      names: passport.changes.slice(-maxStoredChanges).map((change) => change.name), hadNews: this.news.length > 0 })
+    this.store.set('passport', {
+      ...passport,
+      changes: [],
+      disclosures: [],
+      grantKeys: this.grantKeys,
+      names: passport.changes.slice(-maxStoredChanges).map((change) => change.name),
+      hadNews: this.news.length > 0,
+    })
     if (changed) this.#events.dispatchEvent(new Event('change'))
   }
 
@@ -294,9 +328,20 @@ export class Session {
     const { proved } = await askHost(this.host, this.id)
     if (proved?.record && proved.seq > (stored?.seq ?? -1)) {
       const country = proved.proof?.origin.split('/')[1]
-      this.passport = { undone: [], disclosures: [], recoveryWindowSeconds: 0, ...stored, ...proved, country, changes: [] }
-    } else if (stored) this.passport = stored
-    else throw cause
+      this.passport = {
+        undone: [],
+        disclosures: [],
+        recoveryWindowSeconds: 0,
+        ...stored,
+        ...proved,
+        country,
+        changes: [],
+      }
+    } else if (stored) {
+      this.passport = stored
+    } else {
+      throw cause
+    }
 
     const storedKeys = stored?.grantKeys ?? []
     this.grantKeys = uniqueKeys([...this.grantKeys, ...storedKeys, ...this.record.keys.filter(isGrantKey)])
@@ -330,6 +375,7 @@ export class Session {
       const lacksStrands = !this.strandsListed && this.state !== 'removed'
       if (!same || this.offline || lacksStrands) await this.refresh().catch(() => {})
     }
+
     const timer = setInterval(poll, watchInterval)
     const { signal } = this.#closed
     signal.addEventListener('abort', () => clearInterval(timer))
@@ -347,7 +393,9 @@ export class Session {
    * @returns {Signer}
    */
   #signer(key, use) {
-    const listed = this.record.keys.find((entry) => entry.key === key.multikey && entry.use.includes(use) && entry.retired === undefined)
+    const listed = this.record.keys.find(
+      (entry) => entry.key === key.multikey && entry.use.includes(use) && entry.retired === undefined,
+    )
     if (!listed) throw new Problem('error.removed')
     return { id: this.id, keyId: listed.id, key }
   }

@@ -26,8 +26,9 @@ import { samePlace } from './vaults.js'
 export async function demandShapes(session, provider) {
   const { gate } = await gateOf(session, provider)
   const { dcann_features: features } = await gate.metadata()
-  if (!Array.isArray(features) || !features.includes('shapes'))
+  if (!Array.isArray(features) || !features.includes('shapes')) {
     throw new Problem('error.request.noShapes', { vault: await nameOf(session, provider) })
+  }
 }
 
 /**
@@ -72,14 +73,17 @@ export async function holdings(session, request) {
   const covered = fitting(session, request)
 
   // For each shape, the strand that its new records go to.
-  const lookups = await Promise.all(known.map(async (shape) => {
-    try {
-      return { shape, strand: await findStrand(session, shape), failed: false }
-    } catch (error) {
-      errors.push(error)
-      return { shape, failed: true }
-    }
-  }))
+  const lookups = await Promise.all(
+    known.map(async (shape) => {
+      try {
+        return { shape, strand: await findStrand(session, shape), failed: false }
+      } catch (error) {
+        errors.push(error)
+        return { shape, failed: true }
+      }
+    }),
+  )
+
   const homes = lookups.flatMap(({ strand }) => strand ?? [])
   const homeless = lookups.filter(({ strand, failed }) => !strand && !failed).map(({ shape }) => shape)
   const allCovered = homes.every((home) => covered.some((strand) => samePlace(strand, home)))

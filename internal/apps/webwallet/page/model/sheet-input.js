@@ -1,7 +1,12 @@
 // Reads a recovery sheet, which has a passport's identifier (its "number") and 24 words. The sheet may be typed,
 // pasted, saved or photographed, and its identifier may have a typo.
 import {
-  SheetError, isIdentifier, maxSheet, nearIdentifiers, parseSheet, sheetKey,
+  SheetError,
+  isIdentifier,
+  maxSheet,
+  nearIdentifiers,
+  parseSheet,
+  sheetKey,
 } from '../../../../../registry/client/js/index.js'
 import { readPassport, refused } from './passport.js'
 import { Problem } from './problem.js'
@@ -25,7 +30,8 @@ export function typedSheet(id, words) {
   if (/did:/i.test(words)) return words
   if (/dcann-recovery/i.test(id) || id.length > maxTypedId) return `${id}\n${words}`
 
-  const number = id.toLowerCase()
+  const number = id
+    .toLowerCase()
     .replace(/^\W+|\W+$|\s/g, '') // surrounding punctuation, and spaces
     .replace(/[^a-z0-9:]/g, '9') // no identifier has a 9, so this is corrected later like any typo
     .replace(/^.{0,11}?(?=[a-z]{2}:bciq)/, 'did:dcann:') // a missing or mistyped prefix
@@ -43,12 +49,14 @@ export async function savedSheet(file) {
     const buffer = await file.slice(0, maxSheet + 1).arrayBuffer()
     return new Uint8Array(buffer)
   }
+
   const Detector = /** @type {any} */ (globalThis).BarcodeDetector
   const formats = await Detector?.getSupportedFormats()
   if (!formats?.includes('qr_code')) throw new Problem('error.sheet.noScanner')
 
   /** @type {{ rawValue: string }[]} */
-  const codes = await createImageBitmap(file).then((picture) => new Detector({ formats: ['qr_code'] }).detect(picture))
+  const codes = await createImageBitmap(file)
+    .then((picture) => new Detector({ formats: ['qr_code'] }).detect(picture))
     .catch(() => [])
   const code = codes.find(({ rawValue }) => rawValue.startsWith('dcann-recovery-'))
   if (!code) throw new Problem('error.sheet.noCode')
@@ -89,6 +97,7 @@ function findSheetInText(source, wordList) {
     const index = Number(position) - 1
     if (wordList.includes(word) && words[index] === '') words[index] = word
   }
+
   if (!id || words.includes('')) return undefined
   return { id, words }
 }
@@ -107,6 +116,7 @@ export async function passportOf(host, sheet) {
     const key = await sheetKey(sheet, rotationKeys, wordList)
     return { passport, key }
   }
+
   let failure = new Problem('error.sheet.identifier')
   try {
     if (isIdentifier(sheet.id)) return await open(sheet.id)
@@ -114,6 +124,7 @@ export async function passportOf(host, sheet) {
     if (error instanceof Problem && ['error.country', 'error.testOnly'].includes(error.key)) failure = error
     else if (!refused(error, 'not-found')) throw error
   }
+
   const candidates = await filterExisting(host, nearIdentifiers(sheet.id))
   for (const id of candidates) {
     try {
@@ -131,12 +142,15 @@ export async function passportOf(host, sheet) {
  * @param {string[]} ids
  */
 async function filterExisting(host, ids) {
-  const answers = await Promise.allSettled(host.countries.map(async ({ code }) => {
-    const inCountry = ids.filter((id) => id.split(':')[2] === code)
-    if (inCountry.length === 0) return []
-    const lines = await host.registry(code).records(inCountry, { signal: AbortSignal.timeout(timeoutMs) })
-    return inCountry.filter((_, i) => knownStatuses.includes(lines[i]?.status)).slice(0, maxCandidates)
-  }))
+  const answers = await Promise.allSettled(
+    host.countries.map(async ({ code }) => {
+      const inCountry = ids.filter((id) => id.split(':')[2] === code)
+      if (inCountry.length === 0) return []
+      const lines = await host.registry(code).records(inCountry, { signal: AbortSignal.timeout(timeoutMs) })
+      return inCountry.filter((_, i) => knownStatuses.includes(lines[i]?.status)).slice(0, maxCandidates)
+    }),
+  )
+
   const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
   const failed = answers.find((answer) => answer.status === 'rejected')
   if (found.length === 0 && failed) throw failed.reason

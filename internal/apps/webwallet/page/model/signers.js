@@ -32,7 +32,8 @@ export async function signerOf(session, shape, content) {
     await verifySignature(signature, { company, keyring })
     return { state: 'signed', company: company.record.name ?? company.id }
   } catch (error) {
-    const isVoid = error instanceof Refusal && ['false-signature', 'signer-inactive', 'epoch-changed'].includes(error.reason)
+    const isVoid =
+      error instanceof Refusal && ['false-signature', 'signer-inactive', 'epoch-changed'].includes(error.reason)
     return { state: isVoid ? 'void' : 'unchecked' }
   }
 }

@@ -34,7 +34,12 @@ function compare(a, b) {
  * @param {Line} b
  */
 function byCompanyAndTime(a, b) {
-  return compare(a.company, b.company) || compare(a.content.grantee.id, b.content.grantee.id) || a.content.iat - b.content.iat || compare(a.name, b.name)
+  return (
+    compare(a.company, b.company) ||
+    compare(a.content.grantee.id, b.content.grantee.id) ||
+    a.content.iat - b.content.iat ||
+    compare(a.name, b.name)
+  )
 }
 
 /**
@@ -50,7 +55,10 @@ export function linesOf(uses, now) {
     const { iat, exp, replaces } = use.content
     const until = Math.max(iat, Math.min(now, exp, use.end ?? now))
     return {
-      ...use, until, days: Math.floor((until - iat) / day), owed: owed(use.content, { until, accesses: use.accesses }),
+      ...use,
+      until,
+      days: Math.floor((until - iat) / day),
+      owed: owed(use.content, { until, accesses: use.accesses }),
       complete: use.complete && (!replaces || listed.has(replaces)),
     }
   })
@@ -72,8 +80,22 @@ export function totalOf(lines) {
   return { sums, partial: lines.some((line) => !line.complete) }
 }
 
-const columns = ['company', 'company_id', 'grant', 'offer', 'from', 'until', 'days', 'accesses', 'amount', 'currency', 'per',
-  'discount_percent', 'owed', 'receipts']
+const columns = [
+  'company',
+  'company_id',
+  'grant',
+  'offer',
+  'from',
+  'until',
+  'days',
+  'accesses',
+  'amount',
+  'currency',
+  'per',
+  'discount_percent',
+  'owed',
+  'receipts',
+]
 
 /** @param {number} seconds */
 const formatDate = (seconds) => new Date(seconds * 1000).toISOString().slice(0, 10)
@@ -95,8 +117,17 @@ function formatAmount(amount) {
 function rowOf(line) {
   const { grantee, iat, consideration } = line.content
   const row = {
-    company: line.company, company_id: grantee.id, grant: line.name, offer: offerIdOf(line.content), from: formatDate(iat), until: formatDate(line.until), days: line.days, accesses: line.accesses, receipts: line.complete ? 'complete' : 'incomplete',
+    company: line.company,
+    company_id: grantee.id,
+    grant: line.name,
+    offer: offerIdOf(line.content),
+    from: formatDate(iat),
+    until: formatDate(line.until),
+    days: line.days,
+    accesses: line.accesses,
+    receipts: line.complete ? 'complete' : 'incomplete',
   }
+
   if (consideration?.kind !== 'money') return { ...row, discount_percent: consideration?.percent }
 
   const { amount, currency, per } = consideration
@@ -129,18 +160,25 @@ export async function statementOf(session, signal, progress) {
   /**
    * @type {Map<string, { provider: string, granted: boolean, accesses: Set<string> }>} a receipt sent twice counts once
    */
-  const usage = new Map(grants.map(({ name, content }) => [name, { provider: content.aud, granted: false, accesses: new Set() }]))
+  const usage = new Map(
+    grants.map(({ name, content }) => [name, { provider: content.aud, granted: false, accesses: new Set() }]),
+  )
   const ledger = await Ledger.open(session, ({ name, content: { iss, grant, event } }) => {
     const use = usage.get(grant)
     if (use?.provider !== iss) return
     if (isAccess(event)) use.accesses.add(name)
     if (event === 'granted') use.granted = true
   })
+
   await ledger.readTo(Infinity, signal, () => progress(ledger.entries.length))
 
   const unreliable = new Set([...ledger.faults, ...ledger.unreached].map(({ provider }) => provider))
   const uses = grants.map(({ name, content, company, end }) => ({
-    name, content, company, end: end?.iat, accesses: usage.get(name)?.accesses.size ?? 0,
+    name,
+    content,
+    company,
+    end: end?.iat,
+    accesses: usage.get(name)?.accesses.size ?? 0,
     complete: Boolean(usage.get(name)?.granted) && !unreliable.has(content.aud),
   }))
   return { lines: linesOf(uses, session.now()), unreached }

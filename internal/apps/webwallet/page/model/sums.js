@@ -65,8 +65,9 @@ function tally(totals, total) {
  * @returns {{ date: string, seller: string, amount: string, currency: string } | undefined}
  */
 export function paymentOf(shape, record) {
-  if (shape === 'purchase')
+  if (shape === 'purchase') {
     return { date: record.orderDate, seller: record.seller, amount: record.price, currency: record.priceCurrency }
+  }
   const { amount, currency } = record.transactionAmount
   if (Number(amount) >= 0) return undefined
   const seller = record.creditorName ?? record.remittanceInformationUnstructured ?? '' // many banks give only a description

@@ -29,8 +29,18 @@ export const rules = [
   { tag: 'outdoors', shape: 'purchase', least: 3, words: ['camping', 'hiking', 'tent', 'zelt', 'wanderschuhe'] },
   { tag: 'cafes', shape: 'transaction', least: 12, words: ['cafe', 'coffee', 'starbucks'] },
   { tag: 'cinema', shape: 'transaction', least: 4, words: ['cinema', 'cineworld', 'odeon', 'kino', 'cinemaxx'] },
-  { tag: 'rail', shape: 'transaction', least: 6, words: ['rail', 'railway', 'trainline', 'amtrak', 'bahn', 'sncf', 'sbb'] },
-  { tag: 'travel', shape: 'transaction', least: 4, words: ['airline', 'airways', 'lufthansa', 'ryanair', 'easyjet', 'hotel', 'airbnb'] },
+  {
+    tag: 'rail',
+    shape: 'transaction',
+    least: 6,
+    words: ['rail', 'railway', 'trainline', 'amtrak', 'bahn', 'sncf', 'sbb'],
+  },
+  {
+    tag: 'travel',
+    shape: 'transaction',
+    least: 4,
+    words: ['airline', 'airways', 'lufthansa', 'ryanair', 'easyjet', 'hotel', 'airbnb'],
+  },
   { tag: 'music', shape: 'listening', least: 500, words: [] },
   { tag: 'films', shape: 'viewing', least: 50, words: [] },
 ]

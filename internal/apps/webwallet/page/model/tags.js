@@ -15,7 +15,8 @@ const maxTags = 16 // of one strand
  * @param {Session} session
  * @param {string} tag
  */
-export const taggedWith = (session, tag) => session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.tags?.includes(tag))
+export const taggedWith = (session, tag) =>
+  session.strands.map((disclosure) => disclosure.strand).filter((strand) => strand.tags?.includes(tag))
 
 /**
  * What the rules suggest from this month and the eleven before, without the tags that the holder has.
@@ -37,6 +38,7 @@ export async function suggestTags(session, options) {
     const { records } = await readFile(session, file)
     countMatches(counts, file.shape, dropRepeats(file, records))
   }
+
   await eachFile(files, countFile, options)
   return suggestions(counts).filter(({ rule }) => unusedRules.includes(rule))
 }
@@ -59,6 +61,7 @@ export async function confirmTag(session, { tag, shape }) {
  * @param {string} tag
  */
 export async function removeTag(session, tag) {
-  for (const strand of taggedWith(session, tag))
+  for (const strand of taggedWith(session, tag)) {
     await editStrand(session, strand, { tags: strand.tags?.filter((other) => other !== tag) })
+  }
 }

@@ -2,7 +2,16 @@
 import { arrivals, atEachVault, gateOf, nameOf } from './parties.js'
 import { Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
-import { filesOf, keepsNoDeleted, lastSigned, placesBefore, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
+import {
+  filesOf,
+  keepsNoDeleted,
+  lastSigned,
+  placesBefore,
+  revokeGrantsOf,
+  samePlace,
+  setStrands,
+  strandOf,
+} from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Deleted } from '../../../../../registry/client/js/session.js' */
@@ -49,6 +58,7 @@ export async function listGone(session) {
       if (entry.name) return isFormer(entry.path)
       return !strandOf(session, entry.place)
     })
+
     const removedFromPassport = places
       .filter(({ id, path, disclosure }) => disclosure && !isCurrent(path) && !strandOf(session, id))
       .map(({ id, path }) => ({ place: id, path }))
@@ -56,6 +66,7 @@ export async function listGone(session) {
     const items = [...restorable, ...removedFromPassport].reverse()
     return items.map((gone) => /** @type {Gone} */ ({ ...gone, provider, vault }))
   })
+
   const time = (/** @type {Gone} */ gone) => Date.parse(gone.deleted ?? '') || Number.MAX_SAFE_INTEGER
   return { gone: results.flat().sort((a, b) => time(b) - time(a)), unreached, former, final }
 }
@@ -67,7 +78,9 @@ export async function listGone(session) {
  */
 export async function bringBack(session, gone) {
   const present = strandOf(session, gone.place)
-  if (gone.name && present && !samePlace(present, gone)) return restoreFromFormerPlace(session, present, /** @type {Gone & Deleted} */ (gone))
+  if (gone.name && present && !samePlace(present, gone)) {
+    return restoreFromFormerPlace(session, present, /** @type {Gone & Deleted} */ (gone))
+  }
 
   const gate = await gateOf(session, gone.provider)
   if (gone.id) await undelete(session, gone, gone.id)
@@ -143,13 +156,19 @@ export async function cameBack(session, listed) {
  */
 async function restoreFromFormerPlace(session, strand, gone) {
   const { provider, path, name = '' } = gone
-  const [current, old] = await Promise.all([Place.open(session, strand), Place.open(session, { ...strand, provider, path })])
+  const [current, old] = await Promise.all([
+    Place.open(session, strand),
+    Place.open(session, { ...strand, provider, path }),
+  ])
 
   /** @param {{ content: Blob, modified?: Date }} version */
   const store = ({ content, modified }) =>
     current.store(name, content, { modified, isNew: !current.gate.gate.has('deleted') }).catch((error) => {
-      throw refusedAs(error, 'precondition') ? new Problem('error.deleted.present', { name, vault: current.vault }) : error
+      throw refusedAs(error, 'precondition')
+        ? new Problem('error.deleted.present', { name, vault: current.vault })
+        : error
     })
+
   if (old.keepsMoves) return store(await old.files.getDeleted(gone))
 
   // An older gate serves only the present files of a place that exists.
@@ -204,7 +223,8 @@ export async function versionsAt(session, strand, time) {
 
   const deleted = gone.filter((version) => version.name && version.place === strand.id).reverse()
   const live = new Map(files.map((file) => [file.name, Date.parse(file.stored ?? file.modified ?? '') || 0]))
-  const inUse = [...live.values()].some((stored) => stored <= time) ||
+  const inUse =
+    [...live.values()].some((stored) => stored <= time) ||
     deleted.some((version) => samePlace(version, strand) && version.stored && storedAt(version) <= time)
   const moved = !inUse && (await formerPlaces(session, strand)).length > 0
 

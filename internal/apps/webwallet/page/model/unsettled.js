@@ -57,7 +57,13 @@ function removeEntry(store, name) {
  * @param {Grant} grant
  * @returns {Unsettled}
  */
-const entryOf = ({ name, content: { aud, grantee, iat, exp } }) => ({ name, provider: aud, company: grantee.id, iat, exp })
+const entryOf = ({ name, content: { aud, grantee, iat, exp } }) => ({
+  name,
+  provider: aud,
+  company: grantee.id,
+  iat,
+  exp,
+})
 
 /**
  * Records a grant that is about to be deposited.
@@ -120,7 +126,9 @@ export async function takeBack(session, grant, request) {
  * @param {(note: Unsettled) => boolean} [filter]
  */
 export async function settle(session, filter = () => true) {
-  for (const { name, exp } of loadEntries(session.store)) if (exp <= session.now()) removeEntry(session.store, name)
+  for (const { name, exp } of loadEntries(session.store)) {
+    if (exp <= session.now()) removeEntry(session.store, name)
+  }
   const due = loadEntries(session.store).filter((entry) => entry.ending && filter(entry))
   const results = await Promise.allSettled(due.map((entry) => settleOne(session, entry)))
   const failure = results.find((result) => result.status === 'rejected')
@@ -138,6 +146,7 @@ async function settleOne(session, entry) {
     await depositAgain(session, entry.text) // a gate can revoke only a grant that it has
     atVault = await grantsAt(session, entry.provider)
   }
+
   const elsewhere = entry.request ? [] : (await allGrants(session)).grants // an interrupted move may have left a successor
   const grant = link([...elsewhere, ...atVault]).find(({ name }) => name === entry.name)
   if (grant) await revoke(session, grant)

@@ -130,6 +130,7 @@ export async function addStrands(session, all, invitation) {
     const takenByKey = session.record.keys.some((key) => all.some(({ id }) => id === key.id))
     if (takenByStrand || takenByKey) throw new Problem('error.folder.taken')
   }
+
   for (const { id } of all) checkFree(strandOf(session, id))
 
   const strands = []
@@ -143,6 +144,7 @@ export async function addStrands(session, all, invitation) {
     if (wasUsed && !strandOf(session, wanted.id)) await revokeGrantsOf(session, strand)
     strands.push(strand)
   }
+
   await setStrands(session, strands, checkFree)
   return strands
 }
@@ -189,6 +191,7 @@ export async function setStrands(session, strands, check) {
       await draft.addStrand(disclosure)
     }
   })
+
   const written = session.strands.filter((current) => strands.some((strand) => strand.id === current.strand.id))
   for (const disclosure of written) await waitUntilReady(session, disclosure)
 }
@@ -253,7 +256,9 @@ export async function deleteStrand(session, strand) {
  */
 export const takeOut = (session, places) =>
   session.change(async (draft) => {
-    for (const disclosure of session.strands) if (places.some((place) => samePlace(place, disclosure.strand))) await draft.removeStrand(disclosure.digest)
+    for (const disclosure of session.strands) {
+      if (places.some((place) => samePlace(place, disclosure.strand))) await draft.removeStrand(disclosure.digest)
+    }
   })
 
 /**
@@ -313,8 +318,9 @@ export function placesBefore(session, strand) {
     if (samePlace(past, strand)) {
       places.undone.push(...places.earlier)
       places.earlier = []
+    } else if (!places.earlier.some((place) => samePlace(place, past))) {
+      places.earlier.push(past)
     }
-    else if (!places.earlier.some((place) => samePlace(place, past))) places.earlier.push(past)
   }
   return places
 }

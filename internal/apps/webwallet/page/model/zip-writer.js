@@ -81,7 +81,13 @@ export class ZipWriter {
 /** @param {Entry} entry */
 function localHeader(entry) {
   const extra = extraFields(entry, [entry.size, entry.size])
-  return new Uint8Array([...u32(signatures.localHeader), ...commonFields(entry), ...u16(extra.length), ...entry.name, ...extra])
+  return new Uint8Array([
+    ...u32(signatures.localHeader),
+    ...commonFields(entry),
+    ...u16(extra.length),
+    ...entry.name,
+    ...extra,
+  ])
 }
 
 /** @param {Entry} entry */
