@@ -229,7 +229,7 @@ test('withChanges refuses invalid details', () => {
 
 test('addresses and folders get readable titles', () => {
   const address = { postal_code: '53111', locality: 'Bonn', country: 'DE' }
-  deepStrictEqual(describe('address', { address }).title, '53111 Bonn, DE')
+  deepStrictEqual(recordSummary('address', { address }).title, '53111 Bonn, DE')
   deepStrictEqual(folderName('records-purchase'), 'Purchases')
   deepStrictEqual(folderName('records-email-2'), 'Email address 2')
   deepStrictEqual(folderName('records-old'), 'Records old')
