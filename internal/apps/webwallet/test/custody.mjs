@@ -40,7 +40,7 @@ function fakePlace(texts, features = ['moves', 'deleted', 'digests']) {
   const place = new Place({ id: 'purchases', path: 's/1' }, gate, 'Vault')
   place.texts = texts
   place.removed = false
-  place.tell = async () => {}
+  place.recordStep = async () => {}
   place.remove = async () => {
     place.removed = true
   }

@@ -77,7 +77,7 @@ function begin(tab) {
 const reachedRegistry = 'the handover has reached the registry'
 
 /** Runs a handover up to its first request. Returns reachedRegistry, or the key of the error that stopped it before. */
-function handOver(tab, { begun, device }) {
+function handOver(tab, { pending, device }) {
   const host = {
     countries: [],
     resolver: { record: async () => undefined },
@@ -85,22 +85,22 @@ function handOver(tab, { begun, device }) {
       throw { key: reachedRegistry }
     },
   }
-  return tab.handOver(host, begun, device).catch((error) => (error.cause ?? error).key)
+  return tab.handOver(host, pending, device).catch((error) => (error.cause ?? error).key)
 }
 
 test('after a second tab has finished the passport, the first tab begins a new one', async () => {
   const first = await openTab()
   const second = await openTab()
-  const { begun } = await begin(first)
+  const { pending } = await begin(first)
 
   const resumed = await begin(second)
-  strictEqual(resumed.begun.id, begun.id)
+  strictEqual(resumed.pending.id, pending.id)
   strictEqual(await handOver(second, resumed), reachedRegistry)
-  new Store('settings').set('passport', begun.id)
-  await second.endBegun()
+  new Store('settings').set('passport', pending.id)
+  await second.clearPendingPassport()
 
   const retry = await begin(first)
-  notStrictEqual(retry.begun.id, begun.id)
+  notStrictEqual(retry.pending.id, pending.id)
   deepStrictEqual(browser.deletedPasskeys, [])
 })
 
@@ -118,7 +118,7 @@ test('a prompt that is cancelled after the handover has started keeps the passke
   // Resuming a handover needs a real registry, so the retry may fail. It must not create another passkey.
   browser.cancelsPrompts = false
   const retry = await begin(second).catch(() => attempt)
-  strictEqual(retry.begun.id, attempt.begun.id)
+  strictEqual(retry.pending.id, attempt.pending.id)
   strictEqual(retry.device.rotation.multikey, attempt.device.rotation.multikey)
 })
 
@@ -134,7 +134,7 @@ test('a prompt that is cancelled before the handover deletes the passkey, and st
 
   browser.cancelsPrompts = false
   const retry = await begin(second)
-  strictEqual(retry.begun.id, attempt.begun.id)
+  strictEqual(retry.pending.id, attempt.pending.id)
   notStrictEqual(retry.device.rotation.multikey, attempt.device.rotation.multikey)
   strictEqual(await handOver(first, attempt), 'error.begin.stopped')
   strictEqual(await handOver(second, retry), reachedRegistry)
@@ -152,10 +152,10 @@ for (const storage of ['none', 'full']) {
   test(`a tab resumes its attempt from memory (storage: ${storage})`, async () => {
     browser.storage = storage
     const tab = await openTab()
-    const { begun } = await begin(tab)
+    const { pending } = await begin(tab)
 
     const retry = await begin(tab)
-    strictEqual(retry.begun.id, begun.id)
+    strictEqual(retry.pending.id, pending.id)
     strictEqual(await handOver(tab, retry), reachedRegistry)
   })
 }

@@ -4,7 +4,7 @@
 import { deepStrictEqual } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { expiry, judge, nextStep, strays } from '../page/model/lifecycle.js'
+import { evaluateGrant, expiry, nextStep, straySuccessors } from '../page/model/lifecycle.js'
 
 const vectors = JSON.parse(readFileSync(process.argv[2], 'utf8'))
 
@@ -21,7 +21,7 @@ for (const { name, grant, facts, want } of vectors.standings) {
     const content = { ...vectors.grant, ...grant }
     const provider = party(facts.provider, 'provider')
     const company = party(facts.company, 'recipient')
-    deepStrictEqual(judge({ content }, { ...vectors.facts, ...facts, provider, company }), want)
+    deepStrictEqual(evaluateGrant({ content }, { ...vectors.facts, ...facts, provider, company }), want)
   })
 }
 
@@ -41,6 +41,6 @@ for (const vector of vectors.successions) {
     const { step, name = '' } = nextStep(vector.end, vectors.successor, successors)
     deepStrictEqual(step, vector.step)
     deepStrictEqual(name, vector.next)
-    deepStrictEqual(strays(vector.end, successors), vector.strays)
+    deepStrictEqual(straySuccessors(vector.end, successors), vector.strays)
   })
 }

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { Known } from '../../../../registry/client/js/import/known.js'
 import { withChanges } from '../page/model/details.js'
-import { handOver } from '../page/model/overlap.js'
+import { planUndo } from '../page/model/overlap.js'
 import { eachFile, rewrite, without, withoutRepeats } from '../page/model/records.js'
 import { matcher, Search } from '../page/model/search.js'
 import { add, addPlays, addSpending, ranked, sumOf, yearUpTo } from '../page/model/sums.js'
@@ -74,11 +74,11 @@ test('undoing an import passes each shared record to the first later import that
   const addedByLater = () => later.map(({ added }) => added.get(month).join(''))
   const gone = new Map([[month, new Set('a')]])
 
-  deepStrictEqual(handOver(undone, later), { gone, heirs: new Set(later.slice(0, 2)) })
+  deepStrictEqual(planUndo(undone, later), { gone, heirs: new Set(later.slice(0, 2)) })
   deepStrictEqual(addedByLater(), ['be', 'dc', 'f'])
 
   // A retry changes nothing more.
-  deepStrictEqual(handOver(undone, later), { gone, heirs: new Set() })
+  deepStrictEqual(planUndo(undone, later), { gone, heirs: new Set() })
   deepStrictEqual(addedByLater(), ['be', 'dc', 'f'])
 })
 

@@ -5,7 +5,7 @@ import { deepStrictEqual, ok, strictEqual, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { nearIdentifiers, parseSheet, sheetText } from '../../../../registry/client/js/index.js'
-import { effects, ownKeys, ownSheets } from '../page/model/history.js'
+import { effects, trustedKeys, trustedSheets } from '../page/model/history.js'
 import { firstSuspect, isFamiliar } from '../page/model/recent.js'
 import { readSheet, typedSheet } from '../page/model/sheet-input.js'
 import german from '../page/texts/de.js'
@@ -125,14 +125,14 @@ for (const { step, kind, suspect, familiar } of cases) {
     const changes = history(addSheet, addDiary, { ...addDiary, ...step })
     const undoable = changes.slice(-2)
     const last = changes.at(-1)
-    const evidence = { known, vaults: accreditedVaults, own: ownKeys(changes), hers: [] }
+    const evidence = { known, vaults: accreditedVaults, own: trustedKeys(changes), confirmed: [] }
 
     deepStrictEqual(changes.slice(1).map(kindsOf), [['device.added'], ['sheet.added'], ['strand.added'], [kind]])
     strictEqual(firstSuspect(undoable, evidence), suspect ? last : undefined)
     strictEqual(isFamiliar(last, evidence), familiar)
 
     // A confirmed change is never suspect, and an unseen one is never familiar.
-    strictEqual(firstSuspect(undoable, { ...evidence, hers: [last.name] }), undefined)
+    strictEqual(firstSuspect(undoable, { ...evidence, confirmed: [last.name] }), undefined)
     strictEqual(isFamiliar(last, { ...evidence, seen: last.seq - 1 }), false)
   })
 }
@@ -145,7 +145,7 @@ test("a thief's replacement sheet is not trusted, nor is the device that it adds
     { signer: 'phone', rotation: ['forged', 'phone'] },
     { signer: 'forged', rotation: ['forged', 'phone', 'thief'] },
   )
-  deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
+  deepStrictEqual([...trustedKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
 })
 
 test('a passkey does not become a sheet when a thief removes the sheet and adds keys', () => {
@@ -154,8 +154,8 @@ test('a passkey does not become a sheet when a thief removes the sheet and adds 
     { signer: 'phone', rotation: ['phone', 'thief'] },
     { signer: 'phone', rotation: ['phone', 'thief', 'second'] },
   )
-  deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet'])
-  deepStrictEqual([...ownSheets(changes)], ['sheet'])
+  deepStrictEqual([...trustedKeys(changes).keys()], ['throwaway', 'phone', 'sheet'])
+  deepStrictEqual([...trustedSheets(changes)], ['sheet'])
 })
 
 test('a passkey does not become a sheet when a thief adds a key before the first sheet', () => {
@@ -164,7 +164,7 @@ test('a passkey does not become a sheet when a thief adds a key before the first
     { signer: 'phone', rotation: ['sheet', 'phone', 'thief'] },
     { signer: 'sheet', rotation: ['sheet', 'phone', 'thief', 'tablet'] },
   )
-  deepStrictEqual([...ownKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
+  deepStrictEqual([...trustedKeys(changes).keys()], ['throwaway', 'phone', 'sheet', 'tablet'])
   strictEqual(kindsOf(changes[2])[0], 'device.added')
   strictEqual(kindsOf(changes[3])[0], 'sheet.added')
 })

@@ -2,16 +2,16 @@
 import { covers } from '../../../../../registry/client/js/index.js'
 import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { supersede } from './companies.js'
-import { checkLink, inLinkWords, linkStrand } from './links.js'
+import { checkLink, linkStrand, throwLinkProblem } from './links.js'
 import { activeGateOf, currentParty, gateOf } from './parties.js'
-import { allGrants, day, give, grantsAt } from './permissions.js'
+import { allGrants, day, grantsAt, issueGrant } from './permissions.js'
 import { Problem } from './problem.js'
-import { confirmYes, isEnding, keyOf, noteYes, settle } from './unsettled.js'
+import { confirmDeposit, isBeingRevoked, recordDeposit, requestKey, retryRevocations } from './unsettled.js'
 import { addStrand, editStrand, revokeGrantsOf, samePlace, strandOf } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { LinkChoice } from '../../../../../registry/client/js/request.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 // How many entries this browser stores of each list.
@@ -34,7 +34,7 @@ export async function checkRequest(session, request) {
  * @param {Session} session
  * @param {GrantRequest} request
  */
-export const fitting = (session, request) =>
+export const coveredStrands = (session, request) =>
   session.strands.map((disclosure) => disclosure.strand).filter((strand) => covers(request.permission, strand.class))
 
 /**
@@ -44,7 +44,7 @@ export const fitting = (session, request) =>
  * @param {string} name its id, unless that is taken
  * @param {{ provider: string, invitation: string }} home
  */
-export async function emptyStrand(session, request, name, { provider, invitation }) {
+export async function ensureEmptyStrand(session, request, name, { provider, invitation }) {
   const [kind] = request.permission.class
   // A folder that the holder has taken out of her passport still has its files, and the vault would return it for the
   // same id.
@@ -78,11 +78,11 @@ export const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsW
 
 /**
  * Whether a grant is in force, and accepts an offer.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {string} company
  * @param {string} id
  */
-export const accepts = ({ ended, end, status, content }, company, id) =>
+export const acceptsOffer = ({ ended, end, status, content }, company, id) =>
   !ended && !end && status !== 'strand-gone' && content.grantee.id === company && offerIdOf(content) === id
 
 /**
@@ -91,14 +91,14 @@ export const accepts = ({ ended, end, status, content }, company, id) =>
  * @param {GrantRequest} request
  * @param {string} [provider]
  */
-export async function earlierYes(session, request, provider) {
-  const earlierProvider = new Map(session.store.get('answers')).get(keyOf(request))
+export async function findEarlierApproval(session, request, provider) {
+  const earlierProvider = new Map(session.store.get('answers')).get(requestKey(request))
   const providers = new Set([earlierProvider, provider].filter(Boolean))
   if (request instanceof Offer) return findAcceptance(session, request, providers)
 
   for (const candidate of providers) {
     const grants = await grantsAt(session, candidate)
-    const live = grants.filter(({ name, ended }) => !ended && !isEnding(session, name))
+    const live = grants.filter(({ name, ended }) => !ended && !isBeingRevoked(session, name))
     const found = live.find(({ content }) => content.grantee.id === request.company && content.nonce === request.nonce)
     if (found) return found
   }
@@ -115,7 +115,7 @@ export async function earlierYes(session, request, provider) {
 async function findAcceptance(session, offer, required) {
   const { grants, unreached } = await allGrants(session)
   const found = grants.find((grant) => {
-    if (!accepts(grant, offer.company, offer.id) || isEnding(session, grant.name)) return false
+    if (!acceptsOffer(grant, offer.company, offer.id) || isBeingRevoked(session, grant.name)) return false
     // New questions of a coalition need a new grant, also under the same id.
     return !hasQuestions(offer) || grant.content.terms?.s256 === offer.permission.terms?.s256
   })
@@ -137,31 +137,31 @@ async function findAcceptance(session, offer, required) {
  * @param {number} choice.days
  * @param {string} [choice.since] the first month that is shared
  * @param {LinkChoice[]} [choice.links]
- * @param {Permit[]} [choice.wider] the earlier, wider grants to revoke
+ * @param {VerifiedGrant[]} [choice.wider] the earlier, wider grants to revoke
  */
-export const sayYes = (session, request, { signer, strands, days, since, links = [], wider = [] }) =>
+export const grantRequest = (session, request, { signer, strands, days, since, links = [], wider = [] }) =>
   session.exclusive('grant', async () => {
     const provider = (strands[0] ?? linkStrand(session))?.provider
     if (!provider) throw new Problem('error.folder.changed')
 
-    await settle(session, (note) => note.provider === provider && note.company === request.company)
-    const earlier = await earlierYes(session, request, provider)
+    await retryRevocations(session, (note) => note.provider === provider && note.company === request.company)
+    const earlier = await findEarlierApproval(session, request, provider)
     if (earlier) {
-      confirmYes(session, earlier)
+      confirmDeposit(session, earlier)
       await supersede(session, wider)
       return { grant: earlier, earlier }
     }
 
-    const allowed = fitting(session, request)
+    const allowed = coveredStrands(session, request)
     for (const strand of strands) {
       if (!allowed.some((other) => samePlace(other, strand))) throw new Problem('error.folder.changed')
     }
 
     const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
-    for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
+    for (const { attestation } of links) await checkLink(session, attestation).catch(throwLinkProblem)
 
     const paths = strands.map((strand) => strand.path)
-    session.store.append('answers', [[keyOf(request), provider]], maxAnswers)
+    session.store.append('answers', [[requestKey(request), provider]], maxAnswers)
     const draft = request.approve({
       provider,
       paths,
@@ -172,8 +172,8 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
       now: gate.now(),
     })
 
-    const grant = await give(session, signer, draft, (signed) => noteYes(session, request, signed))
-    confirmYes(session, grant)
+    const grant = await issueGrant(session, signer, draft, (signed) => recordDeposit(session, request, signed))
+    confirmDeposit(session, grant)
 
     const requestedMonth = request.permission.since
     if (requestedMonth) session.store.append('asked', [[grant.name, requestedMonth]], maxAskedMonths)
@@ -185,11 +185,11 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
  * The first month that the company requested when a grant was approved. The grant itself has only the month that the
  * holder chose. Returns '' if all months were requested, or if this browser has no record of the approval.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @returns {string}
  */
-export function askedSince(session, { name, content, replaced }) {
-  if (replaced) return askedSince(session, replaced)
+export function requestedSince(session, { name, content, replaced }) {
+  if (replaced) return requestedSince(session, replaced)
   const monthByGrant = new Map(session.store.get('asked'))
   return monthByGrant.get(content.replaces ?? name) ?? ''
 }
@@ -207,7 +207,7 @@ export const publish = (session, strand, { signer, licence, days }) =>
     await editStrand(session, strand, { visibility: 'public' })
 
     const iat = Math.floor(gate.now())
-    await give(session, signer, {
+    await issueGrant(session, signer, {
       aud: strand.provider,
       grantee: { id: 'anyone' },
       iat,

@@ -2,16 +2,16 @@
 import { coveredBy, Refusal } from '../../../../../registry/client/js/index.js'
 import { offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
-import { keptGrants } from './endings.js'
+import { cachedGrants } from './endings.js'
 import { Listing } from './listing.js'
 import { day, grantsAt, listedAt, revoke } from './permissions.js'
 import { Problem } from './problem.js'
 import { revokeByName } from './unreadable.js'
-import { isEnding, settle, takeBack } from './unsettled.js'
+import { isBeingRevoked, retryRevocations, revokeWithRetry } from './unsettled.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session } from './session.js' */
 /** @import { Unreadable } from './unreadable.js' */
 
@@ -24,10 +24,10 @@ const clockSkew = 3600 // seconds by which a gate's clock may differ; the lifeti
  * @param {Session} session
  * @param {import('./parties.js').Unreached[]} unreached
  */
-export async function keptAt(session, unreached) {
+export async function cachedGrantsAt(session, unreached) {
   if (unreached.length === 0) return []
   const providers = unreached.map((vault) => vault.provider)
-  const grants = await keptGrants(session)
+  const grants = await cachedGrants(session)
   return grants.filter(({ ended, content }) => !ended && providers.includes(content.aud))
 }
 
@@ -37,11 +37,11 @@ export async function keptAt(session, unreached) {
  * @param {Session} session
  * @param {string} company
  */
-export async function heldBy(session, company) {
+export async function grantsOfCompany(session, company) {
   const listing = await Listing.open(session)
   const { unreached, former } = listing
   const listed = await listing.of(company)
-  const cached = await keptAt(session, unreached)
+  const cached = await cachedGrantsAt(session, unreached)
   const open = [...listed, ...cached].filter(({ ended, content }) => !ended && content.grantee.id === company)
   return { open, unreadable: listing.unreadable, unreached, former }
 }
@@ -86,13 +86,13 @@ const appliesTo = ({ time, done, names }, { name, provider, iat }) =>
 /**
  * Whether the holder has taken back a grant, or one that it succeeds.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @returns {boolean}
  */
 export function isWithdrawn(session, { name, content, replaced }) {
   const pending = withdrawals(session)[content.grantee.id]
   if (pending && appliesTo(pending, { name, provider: content.aud, iat: content.iat })) return true
-  if (isEnding(session, name)) return true
+  if (isBeingRevoked(session, name)) return true
   return replaced !== undefined && isWithdrawn(session, replaced)
 }
 
@@ -127,7 +127,7 @@ class WithdrawalAttempt {
 
   /**
    * Revokes the company's grants in a listing, and returns the readable ones that it has tried.
-   * @param {{ grants: Permit[], unreadable: Unreadable[] }} listed
+   * @param {{ grants: VerifiedGrant[], unreadable: Unreadable[] }} listed
    */
   async revokeListed(listed) {
     const { session, company, retried } = this
@@ -149,9 +149,9 @@ class WithdrawalAttempt {
     return grants
   }
 
-  /** @param {Permit} grant */
+  /** @param {VerifiedGrant} grant */
   #revoke(grant) {
-    if (isEnding(this.session, grant.name)) return takeBack(this.session, grant)
+    if (isBeingRevoked(this.session, grant.name)) return revokeWithRetry(this.session, grant)
     return revoke(this.session, grant)
   }
 
@@ -182,12 +182,12 @@ class WithdrawalAttempt {
  * @returns the grants that remain (`left`, `unreadable`), the number revoked, the first error, and the unreachable
  *   vaults
  */
-export async function endAll(session, company, pending) {
+export async function withdrawAll(session, company, pending) {
   const vaults = [...new Set(session.known.map((disclosure) => disclosure.strand.provider))]
   const withdrawal = pending ?? { time: session.now(), names: [], vaults, done: [] }
   if (!pending) saveWithdrawal(session, company, withdrawal)
 
-  const held = await heldBy(session, company)
+  const held = await grantsOfCompany(session, company)
   const { unreached, former } = held
   const attempt = new WithdrawalAttempt(session, company, pending)
   for (const { provider, error } of unreached) attempt.markUnreachable(provider, error)
@@ -197,7 +197,7 @@ export async function endAll(session, company, pending) {
     const listed = await listedAt(session, vault.provider).catch(async (error) => {
       attempt.markUnreachable(vault.provider, error)
       unreached.push(vault)
-      return { grants: await keptAt(session, [vault]), unreadable: [] }
+      return { grants: await cachedGrantsAt(session, [vault]), unreadable: [] }
     })
     return attempt.revokeListed(listed)
   })
@@ -226,8 +226,8 @@ export async function endAll(session, company, pending) {
  */
 export const retryWithdrawals = (session) =>
   Promise.allSettled([
-    settle(session),
-    ...Object.entries(withdrawals(session)).map(([company, pending]) => endAll(session, company, pending)),
+    retryRevocations(session),
+    ...Object.entries(withdrawals(session)).map(([company, pending]) => withdrawAll(session, company, pending)),
   ])
 
 /**
@@ -282,7 +282,7 @@ export function isWider({ content, shown = [] }, request, { paths, since, days, 
  * @param {string} provider
  * @param {Approval} approval
  */
-export async function widerThan(session, request, provider, approval) {
+export async function findWiderGrants(session, request, provider, approval) {
   const grants = await grantsAt(session, provider)
   const others = grants.filter(({ ended, content }) => !ended && content.nonce !== request.nonce)
   return others.filter((grant) => isWider(grant, request, approval, session.now()))
@@ -292,14 +292,14 @@ export async function widerThan(session, request, provider, approval) {
  * Revokes the grants that the latest approval narrows. The new grant cannot be their successor, because it has the
  * nonce of another request. It is safe to retry.
  * @param {Session} session
- * @param {Permit[]} wider
+ * @param {VerifiedGrant[]} wider
  */
 export async function supersede(session, wider) {
   try {
     for (const old of wider) {
       // Its receipt will say only that it was revoked.
       session.store.append('superseded', [old.name], maxSuperseded)
-      await takeBack(session, old)
+      await revokeWithRetry(session, old)
     }
   } catch (cause) {
     throw new Problem('error.company.twin', {}, { cause })

@@ -1,15 +1,15 @@
 // Signs the holder in at a company. A sign-in creates no grant, but refers to an earlier one that covers the request.
 import { coveredBy, covers, nearItsEnd, signSignIn } from '../../../../../registry/client/js/index.js'
-import { askedSince, checkRequest, fitting } from './answer.js'
+import { checkRequest, coveredStrands, requestedSince } from './answer.js'
 import { isWithdrawn } from './companies.js'
 import { checkLink } from './links.js'
-import { allGrants, belongsTo, describe } from './permissions.js'
-import { confirmYes } from './unsettled.js'
+import { allGrants, belongsTo, describeGrants } from './permissions.js'
+import { confirmDeposit } from './unsettled.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
 /** @import { Device } from './passkey.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /**
@@ -27,7 +27,7 @@ function hasStrand(session, { permission }, { content }) {
 /**
  * The strands that existed when a grant was first approved. Renewals and moves do not count as approvals.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @returns {import('../../../../../registry/client/js/index.js').Strand[]}
  */
 function strandsAtApproval(session, { replaced, content }) {
@@ -45,26 +45,26 @@ function strandsAtApproval(session, { replaced, content }) {
  * grant.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function hasNewKind(session, request, grant) {
   const granted = session.strands
     .map((disclosure) => disclosure.strand)
     .filter((strand) => belongsTo(grant.content, strand))
   const decided = new Set([...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []))
-  return fitting(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
+  return coveredStrands(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
 }
 
 /**
  * Whether the company requests earlier months than it did when the grant was approved.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function asksForEarlierMonths(session, request, grant) {
   const { shapes, since = '' } = request.permission
   if (!shapes) return false
-  return since < askedSince(session, grant)
+  return since < requestedSince(session, grant)
 }
 
 /**
@@ -73,7 +73,7 @@ function asksForEarlierMonths(session, request, grant) {
  * @param {Session} session
  * @param {GrantRequest} request
  */
-export async function leftOut(session, { company, permission }) {
+export async function earlierExclusions(session, { company, permission }) {
   const { grants } = await allGrants(session)
   const grant = grants.find(
     ({ ended, content }) =>
@@ -89,7 +89,7 @@ export async function leftOut(session, { company, permission }) {
     ({ id, class: kinds }) => covers(grant.content, kinds) && !granted.includes(id),
   )
   const { since = '' } = grant.content
-  return { folders: excluded.map(({ id }) => id), since: since > askedSince(session, grant) ? since : '' }
+  return { folders: excluded.map(({ id }) => id), since: since > requestedSince(session, grant) ? since : '' }
 }
 
 /**
@@ -112,7 +112,7 @@ async function linksAreValid(session, { links }, { shown = [] }) {
  * Whether a grant already gives all that a request asks for.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function isReusable(session, request, grant) {
   if (grant.content.grantee.id !== request.company || grant.ended) return false
@@ -129,13 +129,13 @@ function isReusable(session, request, grant) {
  * @param {GrantRequest} request
  * @returns {Promise<{ grant?: Grant } | undefined>}
  */
-export async function withoutConsent(session, request) {
+export async function findExistingConsent(session, request) {
   if (request.signInAlone) return {}
   if (!request.signIn) return undefined
 
   const { grants } = await allGrants(session)
   const candidates = grants.filter((grant) => isReusable(session, request, grant))
-  await describe(session, candidates) // the status then also reflects the company's epoch
+  await describeGrants(session, candidates) // the status then also reflects the company's epoch
   candidates.sort((a, b) => b.content.exp - a.content.exp)
 
   for (const grant of candidates) {
@@ -146,15 +146,15 @@ export async function withoutConsent(session, request) {
 }
 
 /**
- * The address that signs the holder's in. It checks the request again, which may have expired on her screen.
+ * Returns the URL that signs the holder in. It checks the request again, which may have expired on her screen.
  * @param {Session} session
  * @param {GrantRequest} request
  * @param {Signer} signer
  * @param {Grant} [grant]
  */
-export async function signedIn(session, request, signer, grant) {
+export async function signInRedirect(session, request, signer, grant) {
   await checkRequest(session, request)
-  if (grant) confirmYes(session, grant)
+  if (grant) confirmDeposit(session, grant)
   const token = await signSignIn(signer, request, { grant, now: session.now() })
   return request.signedIn(token)
 }
@@ -171,7 +171,7 @@ const keyCache = new WeakMap()
  * @param {GrantRequest} request
  * @param {Device} device
  */
-export function keepKey(session, request, device) {
+export function cacheKeys(session, request, device) {
   keyCache.set(session, { request: request.text, device, until: Date.now() + keyCacheMs })
   setTimeout(() => keyCache.delete(session), keyCacheMs)
 }
@@ -181,7 +181,7 @@ export function keepKey(session, request, device) {
  * @param {Session} session
  * @param {GrantRequest} request
  */
-export function hasKey(session, request) {
+export function hasCachedKeys(session, request) {
   const entry = keyCache.get(session)
   return entry?.request === request.text && Date.now() < entry.until
 }
@@ -192,7 +192,7 @@ export function hasKey(session, request) {
  * @param {GrantRequest} request
  */
 export function signerFor(session, request) {
-  const device = hasKey(session, request) ? keyCache.get(session)?.device : undefined
+  const device = hasCachedKeys(session, request) ? keyCache.get(session)?.device : undefined
   keyCache.delete(session)
   return session.grantSigner(device)
 }

@@ -3,14 +3,14 @@
 import { fetchCoalition } from '../../../../../registry/client/js/coalition.js'
 import { answerFile, answerStrandId, readAnswer, writeAnswer } from '../../../../../registry/client/js/compare.js'
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { sayYes } from './answer.js'
+import { grantRequest } from './answer.js'
 import { currentParty, remember } from './parties.js'
 import { day, grantsAt, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
 import { addStrand, deleteStrand, editStrand, filesOf, strandOf } from './vaults.js'
 
 /** @import { Answer } from '../../../../../registry/client/js/compare.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session } from './session.js' */
 
 /** @typedef {Awaited<ReturnType<typeof coalitionOf>>} Coalition */
@@ -58,7 +58,7 @@ export const answerStrands = (session, id) =>
  * Whether the coalition counts what it reads under a grant.
  * @param {Session} session
  * @param {Coalition} coalition
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function isCounted(session, { offer, company }, { status, content, shown = [] }) {
   if (status !== 'live' || content.grantee.epoch !== company.organisation.epoch) return false
@@ -106,9 +106,9 @@ export async function membership(session, coalition) {
  * @param {Session} session
  * @param {Coalition} coalition
  * @param {Answer} answer
- * @param {Pick<Parameters<typeof sayYes>[2], 'signer' | 'links'> & { provider: string, invitation: string }} [consent]
+ * @param {Pick<Parameters<typeof grantRequest>[2], 'signer' | 'links'> & { provider: string, invitation: string }} [consent]
  */
-export const giveAnswer = (session, coalition, answer, consent) =>
+export const submitAnswer = (session, coalition, answer, consent) =>
   session.exclusive('compare', async () => {
     const { offer, questions, company } = coalition
     const { strand: old, grants, grant } = await membership(session, coalition)
@@ -131,7 +131,7 @@ export const giveAnswer = (session, coalition, answer, consent) =>
     const files = await filesOf(session, strand)
     const content = new Blob([writeAnswer(questions, answer)], { type: 'application/json' })
     await files.put(answerFile, content)
-    if (consent && !grant) await sayYes(session, offer, { ...consent, strands: [strand], days: offer.days })
+    if (consent && !grant) await grantRequest(session, offer, { ...consent, strands: [strand], days: offer.days })
   })
 
 /**

@@ -9,7 +9,7 @@ import { Problem } from './problem.js'
 /** @import { Deleted } from '../../../../../registry/client/js/session.js' */
 
 /**
- * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest' | 'lacksOnly'>} Source a place, or a strand in the
+ * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest' | 'hasLostFile'>} Source a place, or a strand in the
  *   holder's copy
  * @typedef {{ sha256?: string, digest?: string }} Version what a file was when it was copied. Earlier wallets noted
  *   digest
@@ -122,7 +122,7 @@ export class Copier {
           if (index % saveInterval === 0) this.save()
           changed = true
         } catch (error) {
-          const isDamaged = refusedAs(error, 'damaged') || (await this.source.lacksOnly(error, file, files))
+          const isDamaged = refusedAs(error, 'damaged') || (await this.source.hasLostFile(error, file, files))
           if (isDamaged) {
             this.#markDamaged(file.name)
           } else if (refusedAs(error, 'not-found')) {

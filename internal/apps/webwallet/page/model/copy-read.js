@@ -257,7 +257,7 @@ function fromDOSTime(packed) {
 const sourceOf = (files) => ({
   list: async () => files,
   lossy: async () => true,
-  lacksOnly: async () => false,
+  hasLostFile: async () => false,
   digest: async ({ sha256 }) => String(sha256),
   async read(item) {
     const { entry, type } = /** @type {(typeof files)[number]} */ (item)

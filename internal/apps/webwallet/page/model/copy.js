@@ -1,8 +1,8 @@
 // Writes the holder's backup: one ZIP file with all files, strands, grants and receipts (FORMAT.md, "Her copy").
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { keptGrants } from './endings.js'
+import { cachedGrants } from './endings.js'
 import { nameOf } from './parties.js'
-import { allGrants, belongsTo, describe } from './permissions.js'
+import { allGrants, belongsTo, describeGrants } from './permissions.js'
 import { digestOf, fingerprint, Place } from './place.js'
 import { Ledger } from './receipts.js'
 import { mayCover } from './unreadable.js'
@@ -202,10 +202,10 @@ async function listStrand(session, strand) {
  * @param {Strand[]} [only]
  */
 async function grantFiles(session, only) {
-  const [{ grants, unreadable }, cached] = await Promise.all([allGrants(session), keptGrants(session)])
+  const [{ grants, unreadable }, cached] = await Promise.all([allGrants(session), cachedGrants(session)])
   let wanted = [...cached, ...grants]
   if (only) wanted = wanted.filter(({ content }) => only.some((strand) => belongsTo(content, strand)))
-  await describe(session, wanted)
+  await describeGrants(session, wanted)
 
   /** @type {Map<string, { v: 1, grant: string, company: string, receipts: string[] }>} */
   const files = new Map()

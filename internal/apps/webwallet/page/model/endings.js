@@ -1,11 +1,11 @@
 // Grants at an unreachable vault: reads them from this browser's cache, and ends them once the vault is back.
 import { ends, readGrant, readReceipt } from '../../../../../registry/client/js/index.js'
 import { gateOf, remember } from './parties.js'
-import { belongsTo, endLeft, grantsAt, permitOf } from './permissions.js'
+import { belongsTo, endLeftBehind, grantsAt, verifyListedGrant } from './permissions.js'
 import { samePlace } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session } from './session.js' */
 
 /**
@@ -26,12 +26,12 @@ import { samePlace } from './vaults.js'
  * @param {import('./copy-read.js').Copy['grants']} [fromBackup] the grants of the backup
  * @param {string[]} [names] limits the cached grants to these
  */
-export async function keptGrants(session, fromBackup = [], names) {
+export async function cachedGrants(session, fromBackup = [], names) {
   const knownEnds = session.store.get('ends') ?? {}
   const cached = Object.entries(session.store.get('grants') ?? {})
     .filter(([name]) => !names || names.includes(name))
     .map(([, { text }]) => ({ grant: text, receipts: [] }))
-  /** @type {Map<string, Permit>} */
+  /** @type {Map<string, VerifiedGrant>} */
   const grants = new Map()
   for (const { grant: text, receipts } of [...cached, ...fromBackup]) {
     const grant = await readGrant(text).catch(() => undefined)
@@ -41,8 +41,8 @@ export async function keptGrants(session, fromBackup = [], names) {
     const receipt = parsed.findLast((candidate) => candidate && ends(candidate.content.event))?.text
     const status = receipt || knownEnds[grant.name] ? 'revoked' : 'live'
     const held = { name: grant.name, grant: text, status, receipt }
-    const permit = await permitOf(session, grant.content.aud, held, knownEnds)
-    if (permit) grants.set(grant.name, permit)
+    const verified = await verifyListedGrant(session, grant.content.aud, held, knownEnds)
+    if (verified) grants.set(grant.name, verified)
   }
   return [...grants.values()]
 }
@@ -52,7 +52,7 @@ export async function keptGrants(session, fromBackup = [], names) {
  * @param {Session} session
  * @returns {Ending[]}
  */
-export const endingsOf = (session) =>
+export const pendingEndings = (session) =>
   (session.store.get('endings') ?? []).filter((/** @type {Ending} */ ending) => ending.until > session.now())
 
 /** @param {Ending} ending */
@@ -63,8 +63,8 @@ const keyOf = ({ from, to, strands }) => [from, to, ...strands.map(({ path }) =>
  * @param {Session} session
  * @param {Ending} ending
  */
-export function noteEnding(session, ending, done = false) {
-  const all = endingsOf(session).filter((other) => keyOf(other) !== keyOf(ending))
+export function saveEnding(session, ending, done = false) {
+  const all = pendingEndings(session).filter((other) => keyOf(other) !== keyOf(ending))
   if (!done) all.push(ending)
 
   if (all.length > 0) session.store.set('endings', all)
@@ -77,11 +77,11 @@ export function noteEnding(session, ending, done = false) {
  */
 export async function tryEndings(session) {
   await Promise.allSettled(
-    endingsOf(session).map((ending) =>
+    pendingEndings(session).map((ending) =>
       remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => endOldGrants(session, ending)),
     ),
   )
-  return endingsOf(session)
+  return pendingEndings(session)
 }
 
 /**
@@ -100,8 +100,8 @@ async function endOldGrants(session, ending) {
     ({ name, content }) => !ending.waiting.includes(name) && movedAway.some((old) => belongsTo(content, old)),
   )
   const atNewVault = await grantsAt(session, ending.to)
-  await endLeft(session, grants, atNewVault)
+  await endLeftBehind(session, grants, atNewVault)
 
   if (ending.waiting.length > 0 || grants.some((grant) => !grant.ended)) throw new Error('not all have ended')
-  noteEnding(session, ending, true)
+  saveEnding(session, ending, true)
 }

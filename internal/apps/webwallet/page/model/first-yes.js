@@ -1,6 +1,6 @@
 // Stores the first data of a holder who creates a passport while approving a request. Each step is safe to retry.
 import { shapes } from '../../../../../registry/client/js/shapes.js'
-import { emptyStrand } from './answer.js'
+import { ensureEmptyStrand } from './answer.js'
 import { readDetails, saveDetails } from './details.js'
 import { nameOf } from './parties.js'
 import { Problem } from './problem.js'
@@ -15,7 +15,7 @@ import { offerOf } from './vaults.js'
  * The shapes whose records a request covers.
  * @param {GrantRequest} request
  */
-export const shapesAsked = ({ permission }) =>
+export const shapesOfRequest = ({ permission }) =>
   (permission.shapes ?? Object.keys(shapes)).filter((shape) => permission.class.includes(shapes[shape]?.class))
 
 /**
@@ -25,7 +25,7 @@ export const shapesAsked = ({ permission }) =>
  * @param {GrantRequest} request
  * @param {string} invitation
  */
-export async function demandFit(vault, { permission }, invitation) {
+export async function requireSuitableVault(vault, { permission }, invitation) {
   const { gate, invitations } = await offerOf(vault)
   const parameters = { vault: vault.name }
   const lacksShapes = Boolean(permission.shapes) && !gate.has('shapes')
@@ -46,15 +46,15 @@ export async function demandFit(vault, { permission }, invitation) {
  * @param {string} form.folder the id for an empty strand, which is created if there is no other
  * @param {(step: 'vault' | 'data') => void} onStep
  */
-export async function storeFirst(session, request, { home, filled, typed, parts, folder }, onStep) {
+export async function storeInitialData(session, request, { home, filled, typed, parts, folder }, onStep) {
   onStep('vault')
   const elsewhere = session.strands.find(({ strand }) => strand.provider !== home.provider)
   if (elsewhere) throw new Problem('error.first.elsewhere', { vault: await nameOf(session, elsewhere.strand.provider) })
   session.store.set('vault', home.provider)
 
-  const wanted = request.permission.shapes ? shapesAsked(request) : filled
+  const wanted = request.permission.shapes ? shapesOfRequest(request) : filled
   const strands = await ensureStrands(session, wanted, home)
-  if (strands.length === 0) return [await emptyStrand(session, request, folder, home)]
+  if (strands.length === 0) return [await ensureEmptyStrand(session, request, folder, home)]
 
   onStep('data')
   const { details } = await readDetails(session)

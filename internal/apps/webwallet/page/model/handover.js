@@ -3,13 +3,13 @@
 import { toBase64 } from '../../../../../registry/client/js/bytes.js'
 import { Draft, create, fromCryptoKeys, update } from '../../../../../registry/client/js/index.js'
 import { forgetPasskey, inDatabase, makePasskey, provePasskey } from './passkey.js'
-import { commit, readPassport, refused, resend, send } from './passport.js'
+import { commit, isRegistryError, readPassport, resend, send } from './passport.js'
 import { Problem } from './problem.js'
 import { Store } from './store.js'
 
 /** @import { Operation } from '../../../../../registry/client/js/index.js' */
 /** @import { Host } from './host.js' */
-/** @import { Device, Unproved } from './passkey.js' */
+/** @import { Device, UntestedPasskey } from './passkey.js' */
 /** @import { Session } from './session.js' */
 
 /**
@@ -20,76 +20,76 @@ import { Store } from './store.js'
  * @property {boolean} [signed] a handover may have reached the registry
  * @property {boolean} [dropped] the passkey was discarded, and the next try creates another
  *
- * @typedef {Unproved & Attempt} Begun an empty passport and its passkey
+ * @typedef {UntestedPasskey & Attempt} PendingPassport an empty passport and its passkey
  */
 
-/** @type {Begun | undefined} an attempt that the browser would not store. No other tab knows of it */
+/** @type {PendingPassport | undefined} an attempt that the browser would not store. No other tab knows of it */
 let inMemory
 
-/** @param {Begun | undefined} begun */
-const writePending = (begun) =>
-  inDatabase('readwrite', (keys) => (begun ? keys.put(begun, 'begun') : keys.delete('begun')))
+/** @param {PendingPassport | undefined} pending */
+const writePending = (pending) =>
+  inDatabase('readwrite', (keys) => (pending ? keys.put(pending, 'begun') : keys.delete('begun')))
 
-/** @param {Begun | undefined} begun */
-async function savePending(begun) {
+/** @param {PendingPassport | undefined} pending */
+async function savePending(pending) {
   try {
-    await writePending(begun)
+    await writePending(pending)
     inMemory = undefined
   } catch {
-    inMemory = begun
+    inMemory = pending
   }
 }
 
-/** @returns {Promise<Begun | undefined>} */
+/** @returns {Promise<PendingPassport | undefined>} */
 const loadPending = async () => inMemory ?? inDatabase('readonly', (keys) => keys.get('begun')).catch(() => undefined)
 
 /** Deletes the throw-away key. The next beginPassport makes another passport. */
-export const endBegun = () => savePending(undefined)
+export const clearPendingPassport = () => savePending(undefined)
 
 /**
  * Gives up an empty passport. Its passkey is deleted only if it cannot have got the passport.
- * @param {Begun} begun
+ * @param {PendingPassport} pending
  */
-const abandon = (begun) =>
+const abandon = (pending) =>
   navigator.locks.request('begun', async () => {
     const stored = await loadPending() // another tab may have gone on
-    if (stored?.id !== begun.id) return
-    await endBegun()
-    if (!stored.signed) await forgetPasskey(begun)
+    if (stored?.id !== pending.id) return
+    await clearPendingPassport()
+    if (!stored.signed) await forgetPasskey(pending)
   })
 
 /**
  * Whether the stored attempt still has the passkey of this one.
- * @param {Begun | undefined} stored
- * @param {Begun} begun
+ * @param {PendingPassport | undefined} stored
+ * @param {PendingPassport} pending
  */
-function hasSamePasskey(stored, begun) {
-  if (stored?.id !== begun.id || stored.dropped) return false
-  return toBase64(new Uint8Array(stored.credential)) === toBase64(new Uint8Array(begun.credential))
+function hasSamePasskey(stored, pending) {
+  if (stored?.id !== pending.id || stored.dropped) return false
+  return toBase64(new Uint8Array(stored.credential)) === toBase64(new Uint8Array(pending.credential))
 }
 
 /**
  * Deletes the passkey of a pending passport, unless a handover may have happened. The passport stays for the next try.
- * @param {Begun} begun
+ * @param {PendingPassport} pending
  */
-export const dropPasskey = (begun) =>
+export const dropPasskey = (pending) =>
   navigator.locks.request('begun', async () => {
     const stored = await loadPending()
-    if (!stored || !hasSamePasskey(stored, begun) || stored.signed) return
+    if (!stored || !hasSamePasskey(stored, pending) || stored.signed) return
     await savePending({ ...stored, dropped: true })
-    await forgetPasskey(begun)
+    await forgetPasskey(pending)
   })
 
 /**
  * Makes another passkey for an empty passport. It takes the place of any that has the same identifier, so the lock is
  * held during the prompt: no other tab may give the passport to a passkey meanwhile.
- * @param {Begun} begun
+ * @param {PendingPassport} pending
  * @param {string} name
  */
-const renewPasskey = (begun, name) =>
+const renewPasskey = (pending, name) =>
   navigator.locks.request('begun', async () => {
     const stored = await loadPending()
-    if (stored?.id !== begun.id) throw new Problem('error.begin.stopped')
+    if (stored?.id !== pending.id) throw new Problem('error.begin.stopped')
     if (!stored.dropped) return stored
 
     const passkey = await makePasskey(stored.id, name)
@@ -100,13 +100,13 @@ const renewPasskey = (begun, name) =>
 
 /**
  * Marks the start of the handover, after which no tab deletes the passkey. Throws if one may have done so already.
- * @param {Begun} begun
+ * @param {PendingPassport} pending
  */
-const markSigned = (begun) =>
+const markSigned = (pending) =>
   navigator.locks.request('begun', async () => {
-    if (!hasSamePasskey(await loadPending(), begun)) throw new Problem('error.begin.stopped')
+    if (!hasSamePasskey(await loadPending(), pending)) throw new Problem('error.begin.stopped')
     if (inMemory) inMemory.signed = true
-    else await writePending({ ...begun, signed: true })
+    else await writePending({ ...pending, signed: true })
   })
 
 /**
@@ -115,7 +115,7 @@ const markSigned = (begun) =>
  * @param {Host} host
  * @param {string} country
  * @param {(id: string) => string} name of the passkey
- * @returns {Promise<Begun>}
+ * @returns {Promise<PendingPassport>}
  */
 async function start(host, country, name) {
   const pair = /** @type {CryptoKeyPair} */ (await crypto.subtle.generateKey('Ed25519', false, ['sign', 'verify']))
@@ -130,50 +130,50 @@ async function start(host, country, name) {
   )
 
   const passkey = await makePasskey(operation.id, name(operation.id))
-  const begun = { ...passkey, country, pair, create: operation }
-  await savePending(begun)
-  return begun
+  const pending = { ...passkey, country, pair, create: operation }
+  await savePending(pending)
+  return pending
 }
 
 /**
  * Creates a passkey and an empty passport, and tests the passkey. It resumes an earlier attempt, if there is one.
- * `given` tells whether the handover of that attempt has reached the registry.
+ * `handedOver` tells whether the handover of that attempt has reached the registry.
  * @param {Host} host
  * @param {string} country
  * @param {(id: string) => string} name of the passkey
- * @returns {Promise<{ begun: Begun, device: Device, given: boolean }>}
+ * @returns {Promise<{ pending: PendingPassport, device: Device, handedOver: boolean }>}
  */
 export async function beginPassport(host, country, name) {
   const earlier = await loadPending()
   const resumed = earlier?.country === country && earlier.id !== new Store('settings').get('passport')
   if (earlier && !resumed) await abandon(earlier)
 
-  let begun = resumed ? earlier : await start(host, country, name)
-  if (begun.dropped) begun = await renewPasskey(begun, name(begun.id))
+  let pending = resumed ? earlier : await start(host, country, name)
+  if (pending.dropped) pending = await renewPasskey(pending, name(pending.id))
 
   try {
-    if (begun.signed) await resend(host, begun.id)
-    else await send(host, country, begun.create)
+    if (pending.signed) await resend(host, pending.id)
+    else await send(host, country, pending.create)
 
-    let device = await provePasskey(begun)
+    let device = await provePasskey(pending)
     // Without a sheet, an unstable secret would lose the passport. So the passkey must give the same one twice.
-    if (device.backedUp && !begun.expected) {
-      device = await provePasskey({ ...begun, expected: device.rotation.multikey })
+    if (device.backedUp && !pending.expected) {
+      device = await provePasskey({ ...pending, expected: device.rotation.multikey })
     }
 
-    if (!begun.signed) return { begun, device, given: false }
+    if (!pending.signed) return { pending, device, handedOver: false }
 
-    const passport = await readPassport(host, begun.id)
-    return { begun, device, given: passport.seq > 0 }
+    const passport = await readPassport(host, pending.id)
+    return { pending, device, handedOver: passport.seq > 0 }
   } catch (error) {
     const key = error instanceof Problem ? error.key : ''
     // The passkey of an earlier attempt may be deleted by now. Every retry would then look like a cancelled prompt.
     const mayBeDeleted = resumed && key.startsWith('error.passkey.')
-    if (mayBeDeleted || key === 'error.passkey.unsteady') await dropPasskey(begun)
+    if (mayBeDeleted || key === 'error.passkey.unsteady') await dropPasskey(pending)
 
-    const expired = resumed && refused(error, 'invalid') // a registry refuses a create that is over ten minutes old
+    const expired = resumed && isRegistryError(error, 'invalid') // a registry refuses a create that is over ten minutes old
     if (!expired) throw error
-    await abandon(begun)
+    await abandon(pending)
     return beginPassport(host, country, name)
   }
 }
@@ -182,26 +182,26 @@ export async function beginPassport(host, country, name) {
  * Transfers the passport to the passkey's keys, ranked below the recovery sheet if there is one. The throw-away key is
  * the strongest key and removes itself, so nobody can undo this, and that key can undo nothing later.
  * @param {Host} host
- * @param {Begun} begun
+ * @param {PendingPassport} pending
  * @param {Device} device
  * @param {string} [sheet] its Multikey
  */
-export async function handOver(host, begun, device, sheet) {
-  await markSigned(begun)
-  const after = await commit(host, begun.id, async (passport, when) => {
+export async function handOver(host, pending, device, sheet) {
+  await markSigned(pending)
+  const after = await commit(host, pending.id, async (passport, when) => {
     if (passport.seq > 0) return undefined
     const draft = new Draft({ ...passport.record, rotation: sheet ? [sheet] : [] }, device.decoys)
     draft.addDevice({ rotation: device.rotation.multikey, grant: device.grant.multikey, auth: device.auth.multikey })
     await draft.pad()
-    return update(await fromCryptoKeys(begun.pair), passport, draft.record, [], when)
+    return update(await fromCryptoKeys(pending.pair), passport, draft.record, [], when)
   })
 
   // Whoever else has used the throw-away key may have kept a way back. And an earlier attempt may have listed other
   // keys.
   const { name, record } = after.changes[1]
-  const sentFromHere = new Store(begun.id).get('made')?.includes(name)
+  const sentFromHere = new Store(pending.id).get('made')?.includes(name)
   if (!sentFromHere || !record.rotation.includes(device.rotation.multikey)) {
-    await endBegun()
+    await clearPendingPassport()
     throw new Problem('error.begin.stopped')
   }
   if (sheet && after.record.rotation[0] !== sheet) throw new Problem('error.addSheet.another')

@@ -142,7 +142,7 @@ function newSheet({ seq, base, record }) {
  * The keys of the trusted recovery sheets: the first one, and each one that a trusted sheet has added.
  * @param {Change[]} changes
  */
-export function ownSheets(changes) {
+export function trustedSheets(changes) {
   /** @type {Set<string>} */
   const sheets = new Set()
   const start = changes[1] && isHandover(changes[1]) ? 1 : 0 // the throw-away key is no sheet
@@ -158,10 +158,10 @@ export function ownSheets(changes) {
  * and all that such a sheet has added. A thief with a stolen device can add keys too, but none of these.
  * @param {Change[]} changes
  */
-export function ownKeys(changes) {
+export function trustedKeys(changes) {
   /** @type {Map<string, number>} */
   const own = new Map()
-  const sheets = ownSheets(changes)
+  const sheets = trustedSheets(changes)
   for (const change of changes) {
     const { seq, signer, base, record, time } = change
     const added = seq === 0 ? record.rotation : without(record.rotation, base.rotation)

@@ -3,27 +3,17 @@
 // An import first stores a note with the ids that it will add to each month, and the ids that the vault already had.
 // The note is a file in the strand, so any device can undo the import, even an interrupted one.
 import { fileName, isMonth, shapes } from '../../../../../registry/client/js/shapes.js'
-import { handOver } from './overlap.js'
+import { planUndo } from './overlap.js'
 import { nameOf } from './parties.js'
 import { grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
-import {
-  changeFile,
-  deleteFile,
-  eachFile,
-  ensureStrand,
-  findStrand,
-  listFiles,
-  listFolder,
-  readFile,
-  strandsOf,
-} from './records.js'
+import { changeFile, deleteFile, eachFile, ensureStrand, findStrand, listFiles, listFolder, readFile, strandsOf } from './records.js'
 import { filesOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Batch, Known } from '../../../../../registry/client/js/import/known.js' */
-/** @import { Ids, Noted } from './overlap.js' */
+/** @import { Ids, ImportedIds } from './overlap.js' */
 /** @import { Session } from './session.js' */
 
 /** @typedef {{ signal?: AbortSignal, onProgress?: (done: number, of: number) => void }} Options */
@@ -167,7 +157,7 @@ export class Import {
   }
 }
 
-/** @param {Noted} noted */
+/** @param {ImportedIds} noted */
 function encodeNote({ added, had }) {
   const note = { v: 1, added: Object.fromEntries(added), had: Object.fromEntries(had) }
   return new Blob([JSON.stringify(note)], { type: 'application/json' })
@@ -226,7 +216,7 @@ export async function unfinishedImports(session, notes) {
  * @param {string[]} names the note's name is appended to it
  */
 async function writeNote(session, strand, { shape, source, months, had }, names) {
-  // takeBack relies on the order of the notes, and the clocks of the holder's devices may differ.
+  // revertImport relies on the order of the notes, and the clocks of the holder's devices may differ.
   const earlier = await notesIn(session, strand)
   const time = Math.max(Math.floor(session.now() * 1000), ...earlier.map((note) => note.time + 1))
   const added = new Map([...months].map(([month, records]) => [month, records.map(({ id }) => id)]))
@@ -255,7 +245,7 @@ async function notesIn(session, strand) {
 /**
  * @param {Session} session
  * @param {Note} note
- * @returns {Promise<Noted & { name: string, version?: string }>}
+ * @returns {Promise<ImportedIds & { name: string, version?: string }>}
  */
 async function readNote(session, { strand, name }) {
   const files = await filesOf(session, strand)
@@ -307,14 +297,14 @@ export async function forgetImports(session, shape, source) {
  * @param {Note} note
  * @param {Options} [options]
  */
-export const takeBack = (session, note, options) =>
+export const revertImport = (session, note, options) =>
   session.exclusive('import', async () => {
     const { strand, shape, source } = note
     const notes = await notesIn(session, strand)
     const later = notes.filter((other) => other.time > note.time && other.shape === shape && other.source === source)
     const [own, ...others] = await Promise.all([note, ...later].map((each) => readNote(session, each)))
 
-    const { gone, heirs } = handOver(own, others)
+    const { gone, heirs } = planUndo(own, others)
     for (const heir of heirs) {
       const files = await filesOf(session, strand)
       await files.put(heir.name, encodeNote(heir), { ifMatch: heir.version })

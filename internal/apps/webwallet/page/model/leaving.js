@@ -61,7 +61,7 @@ async function allPlaces(session) {
 
 /**
  * Whether a place was frozen for closing. That is recorded as a move to itself.
- * @param {PlaceState} byProvider
+ * @param {PlaceState} state
  */
 const isClosing = ({ place, to }) => Boolean(to && samePlace(to, place.end))
 
@@ -70,8 +70,8 @@ const isClosing = ({ place, to }) => Boolean(to && samePlace(to, place.end))
  * @param {PlaceState} state
  */
 function unfreeze(state) {
-  if (!state.to || isClosing(state)) return state.place.tell({ cancel: true })
-  return state.place.tell({ to: state.to })
+  if (!state.to || isClosing(state)) return state.place.recordStep({ cancel: true })
+  return state.place.recordStep({ to: state.to })
 }
 
 /**
@@ -114,7 +114,7 @@ async function deleteAll(session, confirm) {
     await atEach(async (places) => {
       for (const state of places) {
         if (!state.frozen || isClosing(state)) toUnfreeze.add(state)
-        if (!state.frozen) await state.place.tell({ to: state.to ?? state.place.end, freeze: true })
+        if (!state.frozen) await state.place.recordStep({ to: state.to ?? state.place.end, freeze: true })
         if (await differsFromCopy(session, state.place)) changed.add(state.place.strand.id)
       }
     })
@@ -132,7 +132,7 @@ async function deleteAll(session, confirm) {
       await revokeAll(session, await grantsAt(session, provider))
     })
   } finally {
-    await Promise.allSettled([...toUnfreeze].map(unfreeze)) // keepPassport tries again
+    await Promise.allSettled([...toUnfreeze].map(unfreeze)) // cancelClosing tries again
   }
 
   if (failed.length > 0) throw new Problem('error.vault.undeleted', { vault: await nameOf(session, failed[0]) })
@@ -143,7 +143,7 @@ async function deleteAll(session, confirm) {
  * Cancels the closing. The places that an interrupted attempt has frozen become writable again.
  * @param {Session} session
  */
-export const keepPassport = (session) =>
+export const cancelClosing = (session) =>
   session.exclusive('leave', async () => {
     const { byProvider } = await allPlaces(session) // frozen places at an unreachable vault are noticed by a later listing
     const frozen = [...byProvider.values()].flat().filter(isClosing)

@@ -39,7 +39,7 @@ export const isFinal = (status) => ['revoked', 'replaced', 'expired', 'dropped']
  * @param {GrantTerms} grant
  * @param {Facts} facts
  */
-export const judge = (grant, facts) => ({
+export const evaluateGrant = (grant, facts) => ({
   status: statusOf(grant, facts),
   disputed: Boolean(facts.end) && facts.now < grant.content.exp && ['live', 'paused'].includes(facts.held),
   movable: statusOf(grant, { ...facts, provider: undefined }) === 'live',
@@ -155,7 +155,7 @@ const isSameSuccessor = (a, b) =>
  * @param {End | undefined} end
  * @param {Successor[]} successors
  */
-export function strays(end, successors) {
+export function straySuccessors(end, successors) {
   if (!end) return []
   return successors
     .filter(({ name }) => name !== end.successor)

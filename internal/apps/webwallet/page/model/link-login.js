@@ -1,7 +1,7 @@
 // The login at an attestor, which confirms the holder's identity. It redirects away from the page, so each pending
 // login is stored in the browser.
 import { Attestor, readAttestation } from '../../../../../registry/client/js/index.js'
-import { inLinkWords, keepLink } from './links.js'
+import { storeLink, throwLinkProblem } from './links.js'
 import { currentParty } from './parties.js'
 import { Problem } from './problem.js'
 
@@ -10,7 +10,7 @@ import { Problem } from './problem.js'
 /** @import { Session } from './session.js' */
 
 /**
- * @typedef {object} Begun
+ * @typedef {object} PendingLogin
  * @property {Login} login
  * @property {number} time
  * @property {Home} [home]
@@ -28,14 +28,14 @@ const maxLogins = 10
  * @param {Session} session
  */
 function loadLogins(session) {
-  /** @type {Begun[]} */
+  /** @type {PendingLogin[]} */
   const logins = session.store.get('logins') ?? []
   return logins.filter(({ attestation, time }) => attestation || time > session.now() - maxAgeSeconds)
 }
 
 /**
  * @param {Session} session
- * @param {Begun} pending
+ * @param {PendingLogin} pending
  */
 function saveLogin(session, pending) {
   const others = loadLogins(session).filter(({ login }) => login.state !== pending.login.state)
@@ -52,18 +52,18 @@ function saveLogin(session, pending) {
  */
 async function attestorOf(session, id) {
   const party = await currentParty(session, id)
-  return Attestor.discover(party, { now: () => session.now(), patience: 15_000 }).catch(inLinkWords)
+  return Attestor.discover(party, { now: () => session.now(), patience: 15_000 }).catch(throwLinkProblem)
 }
 
 /**
  * Starts a login, and returns the URL to redirect to. Only the chosen attestor is contacted.
  * @param {Session} session
- * @param {Pick<Login, 'attestor' | 'kind'> & Pick<Begun, 'home' | 'next'>} wanted
+ * @param {Pick<Login, 'attestor' | 'kind'> & Pick<PendingLogin, 'home' | 'next'>} wanted
  */
 export async function beginLogin(session, { attestor, kind, home, next }) {
   const redirect = `${location.origin}/`
   const client = await attestorOf(session, attestor)
-  const { login, url } = await client.begin({ passport: session.id, kind, redirect }).catch(inLinkWords)
+  const { login, url } = await client.begin({ passport: session.id, kind, redirect }).catch(throwLinkProblem)
   saveLogin(session, { login, time: session.now(), home, next })
   return url
 }
@@ -74,7 +74,7 @@ export async function beginLogin(session, { attestor, kind, home, next }) {
  * @param {Session} session
  * @param {URLSearchParams} answer
  */
-export function begunFor(session, answer) {
+export function findPendingLogin(session, answer) {
   const logins = loadLogins(session)
   if (answer.has('state')) return logins.find(({ login }) => login.state === answer.get('state'))
   return logins.find(({ attestation }) => attestation)
@@ -87,20 +87,20 @@ export function begunFor(session, answer) {
  */
 export const finishLogin = (session, answer) =>
   navigator.locks.request(`${session.id}/${task}`, async () => {
-    const pending = begunFor(session, answer)
+    const pending = findPendingLogin(session, answer)
     if (!pending) throw new Problem('error.link.foreign-login')
     if (pending.file) return pending.file
 
     if (!pending.attestation) {
       const attestor = await attestorOf(session, pending.login.attestor)
-      const attestation = await attestor.finish(pending.login, answer, session.authSigner()).catch(inLinkWords)
+      const attestation = await attestor.finish(pending.login, answer, session.authSigner()).catch(throwLinkProblem)
       pending.attestation = attestation.text
       saveLogin(session, pending)
     }
 
     try {
       const attestation = await readAttestation(pending.attestation)
-      pending.file = await keepLink(session, attestation, pending.home)
+      pending.file = await storeLink(session, attestation, pending.home)
     } catch (error) {
       const isPermanent =
         error instanceof Problem && /^error\.link\.(not-yours|false-link|link-expired|older)$/.test(error.key)
@@ -115,6 +115,6 @@ export const finishLogin = (session, answer) =>
 /**
  * Removes the attestation of a login from the browser's storage.
  * @param {Session} session
- * @param {Begun} pending
+ * @param {PendingLogin} pending
  */
 export const forgetAttestation = (session, pending) => saveLogin(session, { ...pending, attestation: undefined })

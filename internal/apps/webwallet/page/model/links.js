@@ -1,13 +1,13 @@
 // Identity links: an attestor's signed statements about the holder, stored as files in a strand of their own. The
 // screens call one a confirmed identity.
 import { readAttestation, Refusal, showClaims, verifyAttestation } from '../../../../../registry/client/js/index.js'
-import { keyringOf, party } from './parties.js'
+import { keyringOf, lookUpParty } from './parties.js'
 import { day, isLinkStrand, linkStrandId } from './permissions.js'
 import { Problem } from './problem.js'
 import { addStrand, filesOf, strandOf } from './vaults.js'
 
 /** @import { Attestation } from '../../../../../registry/client/js/attestation.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session } from './session.js' */
 
 /**
@@ -17,7 +17,7 @@ import { addStrand, filesOf, strandOf } from './vaults.js'
  * @property {Attestation} [attestation] set only if its attestor has signed it for this passport
  * @property {string} attestor the name in the registry, or ''
  *
- * @typedef {Link & { attestation: Attestation }} Usable
+ * @typedef {Link & { attestation: Attestation }} UsableLink
  * @typedef {{ provider: string, invitation?: string }} Home the vault for the holder's first link
  */
 
@@ -33,7 +33,7 @@ export const linkStrand = (session) => session.strands.map((disclosure) => discl
 
 /**
  * @param {Link} link
- * @returns {link is Usable}
+ * @returns {link is UsableLink}
  */
 export const isUsable = (link) => link.status === 'good' || link.status === 'ending'
 
@@ -59,7 +59,7 @@ const reasonsWithText = [
  * @param {unknown} error
  * @returns {never}
  */
-export function inLinkWords(error) {
+export function throwLinkProblem(error) {
   if (!(error instanceof Refusal)) throw error
   const reason = reasonsWithText.includes(error.reason) ? error.reason : 'unreachable'
   throw new Problem(`error.link.${reason}`, {}, { cause: error })
@@ -69,7 +69,7 @@ export function inLinkWords(error) {
  * Reads an attestation as people save or paste it.
  * @param {Blob | string} saved
  */
-export async function readSaved(saved) {
+export async function parseAttestation(saved) {
   const blob = new Blob([saved])
   if (blob.size > maxBytes) throw new Problem('error.link.too-large')
 
@@ -77,7 +77,7 @@ export async function readSaved(saved) {
   const text = raw
     .replace(/[\s\p{Cc}\p{Cf}\ufffd]/gu, '') // without zero bytes and the byte order mark, UTF-16 reads as ASCII
     .replace(/^["'<“„‘]+|["'>”“’]+$/g, '') // surrounding quotes
-  return readAttestation(text).catch(inLinkWords)
+  return readAttestation(text).catch(throwLinkProblem)
 }
 
 /**
@@ -87,7 +87,7 @@ export async function readSaved(saved) {
  */
 export async function checkLink(session, attestation) {
   const { iss } = attestation.content
-  const attestor = await party(session, iss)
+  const attestor = await lookUpParty(session, iss)
 
   /** @param {{ fresh: boolean }} options */
   async function verify({ fresh }) {
@@ -121,12 +121,12 @@ async function statusOf(session, attestation) {
  * @returns {Promise<Link>}
  */
 async function readLink(session, file, content) {
-  const attestation = await readSaved(content).catch(() => undefined)
+  const attestation = await parseAttestation(content).catch(() => undefined)
   if (!attestation) return { file, status: 'unreadable', attestor: '' }
 
   const status = await statusOf(session, attestation)
   const signed = ['good', 'ending', 'link-expired', 'not-yet-valid'].includes(status)
-  const issuer = await party(session, attestation.content.iss).catch(() => undefined)
+  const issuer = await lookUpParty(session, attestation.content.iss).catch(() => undefined)
   const attestor = issuer?.record?.name ?? ''
   return { file, status, attestor, attestation: signed ? attestation : undefined }
 }
@@ -164,8 +164,8 @@ export const fileOf = ({ kind, content }) => `${kind}-${content.iss.slice(-16)}.
  * @param {Attestation} attestation
  * @param {Home} [home]
  */
-export async function keepLink(session, attestation, home) {
-  await checkLink(session, attestation).catch(inLinkWords)
+export async function storeLink(session, attestation, home) {
+  await checkLink(session, attestation).catch(throwLinkProblem)
   await session.refresh() // another tab or device may have made the strand
 
   const name = fileOf(attestation)
@@ -202,10 +202,10 @@ export async function removeLink(session, { file }) {
 /**
  * The links for the successor of a grant: the holder's present ones of the same attestors, with the same claims. It is
  * undefined if one has ended, is removed, or says something else now, since she has not agreed to show that.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {Link[]} links
  */
-export function presentLinks({ shown = [] }, links) {
+export function linksForSuccessor({ shown = [] }, links) {
   const usable = links.filter(isUsable)
   const texts = []
   for (const old of shown) {

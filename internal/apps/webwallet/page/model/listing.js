@@ -1,12 +1,12 @@
 // Lists the grants at all vaults, and verifies them on demand. Verifying a thousand takes a second, so a screen starts
 // with those that it shows.
 import { atEachVault, gateOf } from './parties.js'
-import { keepEnds, link, permitOf } from './permissions.js'
+import { linkSuccessors, updateGrantCache, verifyListedGrant } from './permissions.js'
 import { peek, unreadableOf } from './unreadable.js'
 
 /** @import { Held } from '../../../../../registry/client/js/session.js' */
 /** @import { Unreached } from './parties.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session } from './session.js' */
 /** @import { Claims, Unreadable } from './unreadable.js' */
 
@@ -26,8 +26,8 @@ export class Listing {
   /** @type {Listed[]} */
   #listed
   #knownEnds
-  /** @type {Map<Listed, Promise<Permit | undefined>>} */
-  #permits = new Map()
+  /** @type {Map<Listed, Promise<VerifiedGrant | undefined>>} */
+  #verified = new Map()
   /** @type {{ provider: string, from: string, to: string }[]} the spans of time whose files a vault may have lost */
   lost = []
   /** A vault says that the move of one of the holder's strands is not finished. */
@@ -138,15 +138,15 @@ export class Listing {
   }
 
   /** @param {Listed} entry */
-  #permit(entry) {
-    if (!this.#permits.has(entry)) this.#permits.set(entry, this.#read(entry))
-    return this.#permits.get(entry)
+  #verifyOnce(entry) {
+    if (!this.#verified.has(entry)) this.#verified.set(entry, this.#read(entry))
+    return this.#verified.get(entry)
   }
 
   /** @param {Listed} entry */
   async #read(entry) {
-    const permit = await permitOf(this.#session, entry.provider, entry, this.#knownEnds)
-    if (permit) return permit
+    const grant = await verifyListedGrant(this.#session, entry.provider, entry, this.#knownEnds)
+    if (grant) return grant
 
     const unreadable = await unreadableOf(this.#session, entry.provider, entry)
     if (unreadable) this.unreadable.push(unreadable)
@@ -161,10 +161,10 @@ export class Listing {
   async #verify(entries, signal) {
     for (let start = 0; start < entries.length && !signal?.aborted; start += batchSize) {
       const batch = entries.slice(start, start + batchSize)
-      await Promise.all(batch.map((entry) => this.#permit(entry)))
+      await Promise.all(batch.map((entry) => this.#verifyOnce(entry)))
     }
-    const results = await Promise.all(this.#permits.values())
-    const grants = link(results.filter((grant) => grant !== undefined))
-    return keepEnds(this.#session, grants)
+    const results = await Promise.all(this.#verified.values())
+    const grants = linkSuccessors(results.filter((grant) => grant !== undefined))
+    return updateGrantCache(this.#session, grants)
   }
 }

@@ -13,7 +13,7 @@
 
 /**
  * @typedef {object} Loss
- * @property {Passport & Remembered} [kept] the stored passport; absent if only the host's resolver has seen the lost
+ * @property {Passport & Remembered} [stored] the stored passport; absent if only the host's resolver has seen the lost
  *   changes
  * @property {number} from the first seq at which the registry may have another change than this browser has seen
  * @property {PassportRecord} backup the record that the restore brought back
@@ -37,43 +37,43 @@ export const sameRecord = (a, b) => sameKeys(a, b) && deepEqual(a.strands, b.str
 
 /**
  * Whether a history lacks the last change of a stored passport.
- * @type {(passport: Passport, kept?: Passport) => boolean}
+ * @type {(passport: Passport, stored?: Passport) => boolean}
  */
-export const lacks = (passport, kept) => kept?.head !== undefined && passport.changes[kept.seq]?.name !== kept.head
+export const lacksHeadOf = (passport, stored) => stored?.head !== undefined && passport.changes[stored.seq]?.name !== stored.head
 
 /**
  * Returns the loss that needs a repair, or undefined if there is none.
  * @param {Passport} passport as the registry has it now
- * @param {Loss['kept']} kept
+ * @param {Loss['stored']} stored
  * @param {string} deviceKey the rotation key of this device
  * @returns {Loss | undefined}
  */
-export function lossOf(passport, kept, deviceKey) {
+export function detectLoss(passport, stored, deviceKey) {
   const { changes, record, refused } = passport
-  if (!kept || !lacks(passport, kept)) {
+  if (!stored || !lacksHeadOf(passport, stored)) {
     // The host's resolver may have seen a change that this browser has not.
     if (refused) return { from: changes.length, backup: record, wanted: record, resumed: false }
     return undefined
   }
 
-  const from = firstUnseen(passport, kept, deviceKey)
+  const from = firstUnseen(passport, stored, deviceKey)
   const backup = /** @type {PassportRecord} */ (changes[from - 1].record)
   const sinceRestore = changes.slice(from).filter((change) => !change.undone)
   const lastSigner = sinceRestore.at(-1)?.signer ?? ''
-  const resumed = !refused && [deviceKey, ...kept.record.rotation].includes(lastSigner)
-  const end = lostEnd(passport, kept)
-  if (!resumed) return { kept, from, backup, wanted: kept.record, end, resumed }
+  const resumed = !refused && [deviceKey, ...stored.record.rotation].includes(lastSigner)
+  const end = lostEnd(passport, stored)
+  if (!resumed) return { stored, from, backup, wanted: stored.record, end, resumed }
 
-  const wanted = merged(backup, kept.record, record)
-  const repeated = sinceRestore.some((change) => sameRecord(/** @type {PassportRecord} */ (change.record), kept.record))
+  const wanted = merged(backup, stored.record, record)
+  const repeated = sinceRestore.some((change) => sameRecord(/** @type {PassportRecord} */ (change.record), stored.record))
   if (!end && (repeated || sameRecord(wanted, record))) return undefined
-  return { kept, from, backup, wanted, end, resumed }
+  return { stored, from, backup, wanted, end, resumed }
 }
 
 /**
  * The seq after the last change that both histories have. Without stored names, that is taken to be this device's last
  * one.
- * @type {(passport: Passport, kept: Passport & Remembered, deviceKey: string) => number}
+ * @type {(passport: Passport, stored: Passport & Remembered, deviceKey: string) => number}
  */
 export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
   const earlier = changes.slice(0, seq)
@@ -86,27 +86,27 @@ export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
 
 /**
  * The deactivation or transfer that the registry has lost, if any.
- * @type {(passport: Passport, kept: Passport) => Loss['end']}
+ * @type {(passport: Passport, stored: Passport) => Loss['end']}
  */
-function lostEnd(passport, kept) {
-  if (kept.status === 'deactivated' && passport.status === 'active') return 'deactivate'
-  if (kept.to && !passport.to && kept.to !== passport.country) return 'transfer'
+function lostEnd(passport, stored) {
+  if (stored.status === 'deactivated' && passport.status === 'active') return 'deactivate'
+  if (stored.to && !passport.to && stored.to !== passport.country) return 'transfer'
   return undefined
 }
 
 /**
  * A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed,
  * no key is added, because a recovery locks other devices out on purpose.
- * @type {(backup: PassportRecord, kept: PassportRecord, current: PassportRecord) => PassportRecord}
+ * @type {(backup: PassportRecord, stored: PassportRecord, current: PassportRecord) => PassportRecord}
  */
-function merged(backup, kept, current) {
-  const removed = without(backup.strands, kept.strands)
+function merged(backup, stored, current) {
+  const removed = without(backup.strands, stored.strands)
   const staying = without(current.strands, removed)
-  const added = without(kept.strands, [...backup.strands, ...staying])
+  const added = without(stored.strands, [...backup.strands, ...staying])
   const strands = [...staying, ...added].sort((a, b) => (a['...'] < b['...'] ? -1 : 1))
-  if (sameKeys(current, backup)) return { ...kept, strands }
+  if (sameKeys(current, backup)) return { ...stored, strands }
 
-  const rotation = without(current.rotation, without(backup.rotation, kept.rotation))
-  const keys = without(current.keys, without(backup.keys, kept.keys))
+  const rotation = without(current.rotation, without(backup.rotation, stored.rotation))
+  const keys = without(current.keys, without(backup.keys, stored.keys))
   return { ...current, rotation, keys, strands }
 }

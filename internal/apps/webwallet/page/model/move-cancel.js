@@ -1,6 +1,6 @@
 // Cancels or abandons an unfinished move between two vaults. move-vault.js describes the steps of a move.
 import { Copier, noFindings } from './copier.js'
-import { forget, stillAt, task } from './move-state.js'
+import { forgetMove, moveTask, requireStillAt } from './move-state.js'
 import { drain, hasOnlyCopies } from './move-vault.js'
 import { gateOf } from './parties.js'
 import { Place } from './place.js'
@@ -9,36 +9,36 @@ import { revokeGrantsOf, samePlace, setStrands } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Findings } from './copier.js' */
-/** @import { Trace, Unfinished } from './move-state.js' */
-/** @import { Agree, Offer } from './move-vault.js' */
+/** @import { Trace, UnfinishedMove } from './move-state.js' */
+/** @import { ConfirmLoss, OfferLeftovers } from './move-vault.js' */
 /** @import { Session } from './session.js' */
 
 /**
  * @typedef {object} Questions
- * @property {Offer} offer
+ * @property {OfferLeftovers} offer
  * @property {(vault: string) => Promise<boolean>} leave asks whether the files at a vault that does not answer may stay
- * @property {Agree} agree
+ * @property {ConfirmLoss} agree
  */
 
 /**
  * Cancels a move while the passport names the old vault. The strands become writable again, and their places at the
  * other vault are deleted. `done` is false if the holder has chosen to keep one.
  * @param {Session} session
- * @param {Unfinished} move
+ * @param {UnfinishedMove} move
  * @param {Questions} ask
  */
-export const cancel = (session, move, ask) =>
-  session.exclusive(task, async () => {
+export const cancelMove = (session, move, ask) =>
+  session.exclusive(moveTask, async () => {
     // An interrupted move may have sent a swap that can still take effect. An empty change waits for its outcome.
     await session.change(() => {})
 
     // Unfreeze all places first, so that an unreachable vault cannot leave any of them read-only.
     const places = []
     for (const { strand } of move.traces) {
-      await stillAt(session, strand)
+      await requireStillAt(session, strand)
       const current = await openOrRestore(session, strand)
       const { to, frozen } = (await current.state()) ?? {}
-      if (frozen) await current.tell({ to })
+      if (frozen) await current.recordStep({ to })
       places.push({ here: current, to })
     }
 
@@ -54,10 +54,10 @@ export const cancel = (session, move, ask) =>
         const deleted = await deleteTarget(session, here, trace, ask, findings)
         if (!deleted) return { done: false, findings }
       }
-      if (!to || to.provider === trace.other.provider) await here.tell({ cancel: true })
+      if (!to || to.provider === trace.other.provider) await here.recordStep({ cancel: true })
     }
 
-    forget(session, move)
+    forgetMove(session, move)
     return { done: true, findings }
   })
 
@@ -94,7 +94,7 @@ async function openOrRestore(session, strand) {
  */
 async function deleteTarget(session, current, { other: end }, ask, findings) {
   const other = await Place.open(session, { ...current.strand, ...end })
-  const guard = () => stillAt(session, current.strand)
+  const guard = () => requireStillAt(session, current.strand)
   const lossy = await current.lossy(await current.list()) // the copies may then be all that is left
   const onlyCopies = await hasOnlyCopies(session, current, other)
 
@@ -108,7 +108,7 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
     const back = new Copier(other, current, { guard, findings })
     back.swapped = true
     const names = await back.differences()
-    const question = { vault: other.vault, folder: current.strand.id, names, final: other.keepsNoDeleted }
+    const question = { vault: other.vault, folder: current.strand.id, names, final: other.lacksTrash }
     const choice = names.length > 0 ? await ask.offer(question) : 'fetch'
     if (!choice) return false
 
@@ -125,13 +125,13 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
 /**
  * Gives up a move after the swap. The old places stay as they are.
  * @param {Session} session
- * @param {Unfinished} move
+ * @param {UnfinishedMove} move
  */
-export const abandon = (session, move) =>
-  session.exclusive(task, async () => {
+export const abandonMove = (session, move) =>
+  session.exclusive(moveTask, async () => {
     for (const { strand } of move.traces) {
       const place = await Place.open(session, strand)
-      await place.tell({ arrived: true })
+      await place.recordStep({ arrived: true })
     }
-    forget(session, move)
+    forgetMove(session, move)
   })

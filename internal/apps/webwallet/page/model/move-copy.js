@@ -2,13 +2,13 @@
 import { successorOf } from '../../../../../registry/client/js/index.js'
 import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
 import { Copier, noFindings } from './copier.js'
-import { keptGrants, noteEnding, tryEndings } from './endings.js'
+import { cachedGrants, saveEnding, tryEndings } from './endings.js'
 import { expiry } from './lifecycle.js'
-import { hasLapsed, newPaths, sortGrants } from './move-grants.js'
-import { forget, stillAt, task } from './move-state.js'
+import { classifyGrants, hasLapsed, newPaths } from './move-grants.js'
+import { forgetMove, moveTask, requireStillAt } from './move-state.js'
 import { clearGrants, swap } from './move-vault.js'
 import { activeGateOf } from './parties.js'
-import { belongsTo, day, give, grantsAt } from './permissions.js'
+import { belongsTo, day, grantsAt, issueGrant } from './permissions.js'
 import { Place, roomFor } from './place.js'
 import { Problem } from './problem.js'
 import { samePlace, strandOf } from './vaults.js'
@@ -18,8 +18,8 @@ import { samePlace, strandOf } from './vaults.js'
 /** @import { Copy } from './copy-read.js' */
 /** @import { Ending } from './endings.js' */
 /** @import { Pair } from './move-grants.js' */
-/** @import { Note } from './move-state.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { MovePlan } from './move-state.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /**
@@ -41,18 +41,18 @@ export function strandsIn(session, copy) {
 }
 
 /**
- * The grants of these strands that this browser or the copy knows, sorted as by sortGrants.
+ * The grants of these strands that this browser or the copy knows, sorted as by classifyGrants.
  * @param {Session} session
  * @param {Copy} copy
  * @param {Strand[]} strands
  * @param {string} to
  */
 export async function grantsIn(session, copy, strands, to) {
-  const known = await keptGrants(session, copy.grants)
+  const known = await cachedGrants(session, copy.grants)
   const all = known.filter(({ content }) => strands.some((old) => belongsTo(content, old)))
   const renewed = new Set(all.map(({ content }) => content.replaces))
   const latest = all.filter(({ name }) => !renewed.has(name))
-  return sortGrants(session, latest, to)
+  return classifyGrants(session, latest, to)
 }
 
 /**
@@ -61,11 +61,11 @@ export async function grantsIn(session, copy, strands, to) {
  * old grants, if the old vault has not answered.
  * @param {Session} session
  * @param {Copy} copy
- * @param {Omit<Note, 'keep'> & { grants: Permit[] }} plan grants get successors
+ * @param {Omit<MovePlan, 'keep'> & { grants: VerifiedGrant[] }} plan grants get successors
  * @param {{ signer?: Signer, progress: Progress }} options signer is needed if the plan has grants
  */
 export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progress }) =>
-  session.exclusive(task, async () => {
+  session.exclusive(moveTask, async () => {
     const { from, to, strands } = plan
     const findings = noFindings()
     const keep = grants.map(({ name }) => name)
@@ -80,20 +80,20 @@ export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progr
 
     /** @type {Ending} */
     const ending = { from, to, strands, waiting: keep, uninformed: [], until: session.now() + maxLifeDays * day }
-    noteEnding(session, ending)
+    saveEnding(session, ending)
     progress('swap')
     await swap(session, pairs, { add: true })
 
     const uninformed = await depositSuccessors(session, grants, pairs, { to, signer, progress })
-    noteEnding(session, { ...ending, waiting: [], uninformed })
+    saveEnding(session, { ...ending, waiting: [], uninformed })
 
     for (const { strand } of pairs) {
       const place = await Place.open(session, strand)
-      await place.tell({ arrived: true })
+      await place.recordStep({ arrived: true })
     }
 
     session.store.set('vault', to)
-    forget(session, plan)
+    forgetMove(session, plan)
 
     progress('end')
     const pending = await tryEndings(session)
@@ -106,7 +106,7 @@ export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progr
  * Copier.
  * @param {Session} session
  * @param {Copy} copy
- * @param {Note} plan
+ * @param {MovePlan} plan
  * @param {{ progress: Progress, findings: Findings }} report
  */
 async function createPlaces(session, copy, plan, report) {
@@ -131,10 +131,10 @@ async function createPlaces(session, copy, plan, report) {
     }
 
     const { path } = await gate.place(old.id, request)
-    session.steps.begin(task, plan)
+    session.steps.begin(moveTask, plan)
 
     const strand = { ...old, provider: plan.to, path }
-    const guard = () => stillAt(session, old, !present)
+    const guard = () => requireStillAt(session, old, !present)
     await clearGrants(session, strand, guard)
 
     const target = await Place.open(session, strand)
@@ -148,7 +148,7 @@ async function createPlaces(session, copy, plan, report) {
 /**
  * Gives each grant a successor, unless the new vault already lists one. Returns the successors that are in force.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  * @param {Pair[]} pairs
  * @param {{ to: string, signer?: Signer, progress: Progress }} options
  */
@@ -166,7 +166,7 @@ async function depositSuccessors(session, grants, pairs, { to, signer, progress 
     if (existing?.ended || !ok || lostAllPaths) continue
 
     try {
-      const { name } = existing ?? (await give(session, /** @type {Signer} */ (signer), { ...draft, exp }))
+      const { name } = existing ?? (await issueGrant(session, /** @type {Signer} */ (signer), { ...draft, exp }))
       successors.push({ company: old.company, successor: name, exp })
     } catch (error) {
       if (!hasLapsed(error)) throw error

@@ -1,12 +1,12 @@
 // Handles grants when strands move to another vault. Each gets a successor at the new vault, or is revoked.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { gateOf } from './parties.js'
-import { belongsTo, describe, grantsAt, revokeAll, revokeStrays, succeed } from './permissions.js'
+import { belongsTo, describeGrants, grantsAt, replaceGrant, revokeAll, revokeStrays } from './permissions.js'
 import { Problem } from './problem.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Progress } from './copier.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /** @typedef {{ old: Strand, strand: Strand }} Pair a strand at its old place and at its new one */
@@ -23,30 +23,30 @@ export const hasLapsed = (error) => error instanceof Refusal && finalReasons.inc
 /**
  * Classifies the grants that have not ended:
  * - movable: they can continue at the vault `to`
- * - shaped: they need shapes or the action "subscribe", which that vault lacks
+ * - unsupported: they need shapes or the action "subscribe", which that vault lacks
  * - ending: the number of the others
  * @param {Session} session
- * @param {Permit[]} all
+ * @param {VerifiedGrant[]} all
  * @param {string} to
  */
-export async function sortGrants(session, all, to) {
+export async function classifyGrants(session, all, to) {
   const grants = all.filter((grant) => !grant.ended)
-  await describe(session, grants)
+  await describeGrants(session, grants)
   const live = grants.filter((grant) => grant.movable || isLeftBehind(session, grant))
 
   const { gate } = await gateOf(session, to)
-  const shaped = live.filter(({ content }) => {
+  const unsupported = live.filter(({ content }) => {
     if (content.shapes && !gate.has('shapes')) return true
     return content.actions.includes('subscribe') && !gate.has('subscribe')
   })
-  return { movable: live.filter((grant) => !shaped.includes(grant)), shaped, ending: grants.length - live.length }
+  return { movable: live.filter((grant) => !unsupported.includes(grant)), unsupported, ending: grants.length - live.length }
 }
 
 /**
  * Whether a grant's strands have already left its vault, as in a resumed move. The new vault then decides whether it
  * accepts a successor.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function isLeftBehind(session, { status, content }) {
   if (!['strand-gone', 'provider-inactive'].includes(status)) return false
@@ -55,7 +55,7 @@ function isLeftBehind(session, { status, content }) {
 
 /**
  * The paths of a successor. They keep their order, by which a company tells them apart.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {Pair[]} pairs
  */
 export const newPaths = ({ content }, pairs) =>
@@ -80,7 +80,7 @@ export async function carryGrants(session, { from, to, keep }, pairs, { signer, 
   for (const [index, grant] of toCarry.entries()) {
     progress('grants', { at: index + 1, of: toCarry.length })
     try {
-      await succeed(session, grant, /** @type {Signer} */ (signer), { aud: to, paths: newPaths(grant, pairs) })
+      await replaceGrant(session, grant, /** @type {Signer} */ (signer), { aud: to, paths: newPaths(grant, pairs) })
     } catch (error) {
       const changedElsewhere = error instanceof Problem && error.key === 'error.grant.changed' // on another device
       if (!changedElsewhere && !hasLapsed(error)) throw error

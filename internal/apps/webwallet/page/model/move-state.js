@@ -10,7 +10,7 @@ import { lastSigned, placesBefore, samePlace, strandOf } from './vaults.js'
 
 /**
  * This browser's record of its move. It is the fallback for older gates, which do not store the state of a move.
- * @typedef {object} Note
+ * @typedef {object} MovePlan
  * @property {string} from the old provider
  * @property {string} to the new provider
  * @property {Strand[]} strands as they were at the old vault
@@ -29,7 +29,7 @@ import { lastSigned, placesBefore, samePlace, strandOf } from './vaults.js'
  * @property {boolean} [gone] the other vault no longer has the place
  * @property {unknown} [unreached] the error, if the other vault did not answer
  *
- * @typedef {object} Unfinished between two vaults
+ * @typedef {object} UnfinishedMove between two vaults
  * @property {string} from
  * @property {string} to
  * @property {Stage} stage
@@ -37,23 +37,23 @@ import { lastSigned, placesBefore, samePlace, strandOf } from './vaults.js'
  * @property {Trace[]} traces
  */
 
-export const task = 'move-vault'
+export const moveTask = 'move-vault'
 
 /**
  * @param {Session} session
- * @returns {Note | undefined}
+ * @returns {MovePlan | undefined}
  */
-export const noteOf = (session) => session.steps.get(task)
+export const storedMove = (session) => session.steps.get(moveTask)
 
 /**
  * Deletes this browser's record of a move, if it is between these two vaults.
  * @param {Session} session
  * @param {{ from: string, to: string }} move
  */
-export function forget(session, { from, to }) {
-  const note = noteOf(session)
+export function forgetMove(session, { from, to }) {
+  const note = storedMove(session)
   if (note?.from !== from || note.to !== to) return
-  session.steps.end(task)
+  session.steps.end(moveTask)
   for (const { id } of note.strands) session.store.remove(`copied/${id}`)
 }
 
@@ -63,7 +63,7 @@ export function forget(session, { from, to }) {
  * @param {Session} session
  * @param {Strand} strand
  */
-export async function stillAt(session, strand, mayBeAbsent = false) {
+export async function requireStillAt(session, strand, mayBeAbsent = false) {
   await session.refresh()
   if (session.offline || !session.strandsListed) throw new Problem('error.registry.unavailable')
 
@@ -76,7 +76,7 @@ export async function stillAt(session, strand, mayBeAbsent = false) {
  * The unfinished moves of all strands, and the vaults of the holder's strands that did not answer.
  * @param {Session} session
  */
-export async function unfinished(session) {
+export async function findUnfinishedMoves(session) {
   await session.refresh()
 
   /** @type {Set<string>} */
@@ -93,11 +93,11 @@ export async function unfinished(session) {
 
   const moves = groupIntoMoves(found.flat().filter((trace) => trace !== undefined))
 
-  const note = noteOf(session)
+  const note = storedMove(session)
   const sawEverything = silent.size === 0 && session.strandsListed
   if (note && sawEverything && !moves.some(({ from, to }) => from === note.from && to === note.to)) {
     // The stored move has ended, unless another tab is running it and holds the lock.
-    await session.exclusive(task, async () => forget(session, note)).catch(() => {})
+    await session.exclusive(moveTask, async () => forgetMove(session, note)).catch(() => {})
   }
   return { moves, silent }
 }
@@ -105,7 +105,7 @@ export async function unfinished(session) {
 /**
  * Groups the traces that have the same vaults and stage.
  * @param {Trace[]} all
- * @returns {Unfinished[]}
+ * @returns {UnfinishedMove[]}
  */
 function groupIntoMoves(all) {
   const groups = Map.groupBy(all, ({ strand, other, stage, inferred }) =>
@@ -127,7 +127,7 @@ async function tracesOf(session, strand) {
   const current = await Place.open(session, strand)
   const { from, arrived, to } = (await current.state()) ?? {}
   const { earlier, undone } = placesBefore(session, strand)
-  const note = noteOf(session)
+  const note = storedMove(session)
   const recorded = note?.strands.find(({ id }) => id === strand.id)
 
   /** @type {Trace[]} */

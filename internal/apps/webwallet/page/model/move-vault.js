@@ -2,26 +2,26 @@
 // swaps the places in the passport, carries the grants over, and deletes the old places. No step loses data if the next
 // one fails, and any of the holder's devices can resume.
 import { Copier, maxPasses, noFindings } from './copier.js'
-import { carryGrants, sortGrants } from './move-grants.js'
-import { forget, noteOf, stillAt, task } from './move-state.js'
+import { carryGrants, classifyGrants } from './move-grants.js'
+import { forgetMove, moveTask, requireStillAt, storedMove } from './move-state.js'
 import { activeGateOf, gateOf } from './parties.js'
-import { belongsTo, endLeft, grantsAt, listedAt } from './permissions.js'
+import { belongsTo, endLeftBehind, grantsAt, listedAt } from './permissions.js'
 import { Place, roomFor } from './place.js'
 import { Problem } from './problem.js'
-import { mayCover, revokeNaming } from './unreadable.js'
-import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } from './vaults.js'
+import { mayCover, revokeUnreadableOf } from './unreadable.js'
+import { lacksTrash, lastSigned, samePlace, sameStrand, setStrands, strandOf } from './vaults.js'
 
 /** @import { Item } from '../../../../../registry/client/js/files.js' */
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Findings, Progress } from './copier.js' */
 /** @import { Pair } from './move-grants.js' */
-/** @import { Note } from './move-state.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { MovePlan } from './move-state.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /**
  * Asks before a deletion that loses damaged files, or that cannot be undone.
- * @typedef {(loss: { vault: string, folder: string, damaged: string[] }) => Promise<boolean>} Agree
+ * @typedef {(loss: { vault: string, folder: string, damaged: string[] }) => Promise<boolean>} ConfirmLoss
  */
 
 /**
@@ -35,7 +35,7 @@ import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } fro
 
 /**
  * Asks whether to fetch or drop leftovers. Undefined keeps their place.
- * @typedef {(found: Leftovers) => Promise<'fetch' | 'drop' | undefined>} Offer
+ * @typedef {(found: Leftovers) => Promise<'fetch' | 'drop' | undefined>} OfferLeftovers
  */
 
 /**
@@ -48,7 +48,7 @@ import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } fro
  * @param {Session} session
  * @param {{ from: string, to: string, strands: Strand[] }} wanted with the strands as they are at the old vault
  */
-export async function survey(session, { from, to, strands: chosen }) {
+export async function previewMove(session, { from, to, strands: chosen }) {
   const listed = await listedAt(session, from)
   const all = listed.grants.filter((grant) => !grant.ended)
   const grantsOf = (/** @type {Strand} */ strand) => all.filter(({ content }) => belongsTo(content, strand))
@@ -73,12 +73,12 @@ export async function survey(session, { from, to, strands: chosen }) {
   const source = await gateOf(session, from)
   const target = await gateOf(session, to)
   const affected = new Set(strands.flatMap(grantsOf))
-  const classified = await sortGrants(session, [...affected], to)
+  const classified = await classifyGrants(session, [...affected], to)
   return {
     strands,
     room: roomFor(fileLists.flat()),
     unreadable: listed.unreadable.filter((grant) => mayCover(grant, strands)).length,
-    final: keepsNoDeleted(source), // the old vault cannot restore what the move deletes
+    final: lacksTrash(source), // the old vault cannot restore what the move deletes
     earlier: !target.gate.has('moves'), // the new vault runs an older gate
     ...classified,
   }
@@ -88,16 +88,16 @@ export async function survey(session, { from, to, strands: chosen }) {
  * Starts or resumes a move. Returns the number of grants without a successor, the findings about files, and the strands
  * whose old place remains.
  * @param {Session} session
- * @param {Note} plan
- * @param {{ signer?: Signer, progress: Progress, agree: Agree, offer: Offer }} options signer is needed if the plan
+ * @param {MovePlan} plan
+ * @param {{ signer?: Signer, progress: Progress, agree: ConfirmLoss, offer: OfferLeftovers }} options signer is needed if the plan
  *   keeps grants
  */
-export const move = (session, plan, options) =>
-  session.exclusive(task, async () => {
+export const moveStrands = (session, plan, options) =>
+  session.exclusive(moveTask, async () => {
     const { progress } = options
-    const previous = noteOf(session)
+    const previous = storedMove(session)
     if (previous?.from === plan.from && previous.to === plan.to) plan = { ...plan, fresh: previous.fresh }
-    else if (previous) forget(session, previous)
+    else if (previous) forgetMove(session, previous)
 
     const findings = noFindings()
     await session.refresh()
@@ -108,7 +108,7 @@ export const move = (session, plan, options) =>
 
       const waiting = legs.filter(({ copier }) => !copier.swapped)
       for (const { copier } of waiting) await copier.pass()
-      for (const { source, copier } of waiting) await source.tell({ to: copier.target.end, freeze: true })
+      for (const { source, copier } of waiting) await source.recordStep({ to: copier.target.end, freeze: true })
       for (const { copier } of waiting) await copier.untilEqual()
 
       progress('swap')
@@ -124,19 +124,19 @@ export const move = (session, plan, options) =>
     for (const leg of legs) {
       progress('leave')
       const deleted = await deleteSource(leg, options)
-      if (deleted) await leg.copier.target.tell({ arrived: true })
+      if (deleted) await leg.copier.target.recordStep({ arrived: true })
       else stay.push({ folder: leg.old.id, damaged: leg.copier.damaged })
     }
 
     session.store.set('vault', plan.to)
-    if (stay.length === 0) forget(session, plan)
+    if (stay.length === 0) forgetMove(session, plan)
     return { dropped, findings, stay }
   })
 
 /**
  * Creates the new place of a strand, announces the move to both gates, and appends it to `legs`.
  * @param {Session} session
- * @param {Note} plan
+ * @param {MovePlan} plan
  * @param {Strand} old
  * @param {{ legs: Leg[], progress: Progress, findings: Findings }} move
  */
@@ -162,10 +162,10 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
     strand = { ...present, provider: plan.to, path }
   }
 
-  session.steps.begin(task, plan)
+  session.steps.begin(moveTask, plan)
 
   const target = await Place.open(session, strand)
-  const copier = new Copier(source, target, { ...report, guard: (after) => stillAt(session, after ? strand : old) })
+  const copier = new Copier(source, target, { ...report, guard: (after) => requireStillAt(session, after ? strand : old) })
   copier.swapped = swapped
   copier.late = swapped
   copier.copied = new Map(session.store.get(`copied/${old.id}`))
@@ -175,16 +175,16 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
     return
   }
 
-  await source.tell({ to: target.end })
+  await source.recordStep({ to: target.end })
   const targetFiles = await target.list()
   const targetNames = new Set(targetFiles.map((file) => file.name))
   legs.push({ old, strand, source, copier, lacking: files.filter((file) => !targetNames.has(file.name)) })
   if (targetNames.size === 0) {
     plan.fresh = [...new Set([...(plan.fresh ?? []), strand.path])]
-    session.steps.begin(task, plan)
+    session.steps.begin(moveTask, plan)
   }
 
-  const guard = () => stillAt(session, old)
+  const guard = () => requireStillAt(session, old)
   await clearGrants(session, strand, guard, () => grantsAt(session, old.provider))
   copier.onlyCopies = await hasOnlyCopies(session, source, target)
 }
@@ -194,7 +194,7 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
  * @param {Session} session
  * @param {Strand} strand
  * @param {() => Promise<void>} guard fails after the swap
- * @param {() => Promise<Permit[]>} [listCurrentGrants] lists the strand's present vault, which may have their
+ * @param {() => Promise<VerifiedGrant[]>} [listCurrentGrants] lists the strand's present vault, which may have their
  *   successors
  */
 export async function clearGrants(session, strand, guard, listCurrentGrants) {
@@ -204,9 +204,9 @@ export async function clearGrants(session, strand, guard, listCurrentGrants) {
 
   if (stale.length > 0) {
     const possibleSuccessors = listCurrentGrants ? await listCurrentGrants() : []
-    await endLeft(session, stale, possibleSuccessors)
+    await endLeftBehind(session, stale, possibleSuccessors)
   }
-  await revokeNaming(session, unreadable, strand)
+  await revokeUnreadableOf(session, unreadable, strand)
 }
 
 /**
@@ -222,7 +222,7 @@ export async function hasOnlyCopies(session, source, target) {
   const wasInPassport = await lastSigned(session, target.end, place.disclosure)
   if (wasInPassport) return false
 
-  if (noteOf(session)?.fresh?.includes(place.path)) return true
+  if (storedMove(session)?.fresh?.includes(place.path)) return true
   return place.from ? samePlace(place.from, source.end) : false
 }
 
@@ -243,7 +243,7 @@ export async function swap(session, pairs, { add } = {}) {
     if (!current) throw new Problem('error.move.elsewhere')
 
     const index = pairs.findIndex(({ old, strand }) => samePlace(current, old) || samePlace(current, strand))
-    const isExpected = index >= 0 && same(withPlace(current, wanted[index]), wanted[index])
+    const isExpected = index >= 0 && sameStrand(withPlace(current, wanted[index]), wanted[index])
     if (!isExpected) throw new Problem('error.move.elsewhere')
   })
 }
@@ -256,13 +256,13 @@ export async function swap(session, pairs, { add } = {}) {
  */
 async function unfreeze(session, legs) {
   const unswapped = legs.filter(({ old }) => session.strands.some(({ strand }) => samePlace(strand, old)))
-  await Promise.allSettled(unswapped.map(({ source, copier }) => source.tell({ to: copier.target.end })))
+  await Promise.allSettled(unswapped.map(({ source, copier }) => source.recordStep({ to: copier.target.end })))
 }
 
 /**
  * Deletes the old place, and returns whether it is gone.
  * @param {Leg} leg
- * @param {{ agree: Agree, offer: Offer }} ask
+ * @param {{ agree: ConfirmLoss, offer: OfferLeftovers }} ask
  */
 async function deleteSource({ source, copier }, ask) {
   const place = await source.state()
@@ -272,7 +272,7 @@ async function deleteSource({ source, copier }, ask) {
     copier.unchanged = !place || Boolean(place.frozen)
     return drain(source, copier, ask)
   }
-  if (source.keepsNoDeleted) await source.remove() // the gate may have deleted the place, and its upstream not yet the files
+  if (source.lacksTrash) await source.remove() // the gate may have deleted the place, and its upstream not yet the files
   return true
 }
 
@@ -291,33 +291,33 @@ async function reopenAfterLoss(source, target) {
  * Deletes a place once the target has all its files. Returns false if the holder chooses to keep it.
  * @param {Place} source
  * @param {Copier} copier
- * @param {{ agree: Agree, offer: Offer }} ask
+ * @param {{ agree: ConfirmLoss, offer: OfferLeftovers }} ask
  */
 export async function drain(source, copier, { agree, offer }) {
   const about = { vault: source.vault, folder: source.strand.id }
   for (let pass = 0; pass < maxPasses; pass++) {
-    await source.tell({ to: copier.target.end, freeze: true })
+    await source.recordStep({ to: copier.target.end, freeze: true })
     await copier.untilEqual()
 
     const { damaged, withheld } = copier
     if (withheld.length > 0) {
-      const choice = await offer({ ...about, names: withheld, final: source.keepsNoDeleted, late: true })
+      const choice = await offer({ ...about, names: withheld, final: source.lacksTrash, late: true })
       if (!choice) return false
       for (const name of withheld) copier.decided.set(name, choice)
       continue
     }
 
-    if (damaged.length > 0 || source.keepsNoDeleted) {
+    if (damaged.length > 0 || source.lacksTrash) {
       const confirmed = await agree({ ...about, damaged })
       if (!confirmed) return false
 
-      await source.tell({ to: copier.target.end, freeze: true }) // the holder may have taken long to answer
+      await source.recordStep({ to: copier.target.end, freeze: true }) // the holder may have taken long to answer
       await copier.untilEqual()
       if (copier.withheld.length > 0 || copier.damaged.some((name) => !damaged.includes(name))) continue
     }
 
     await source.remove()
-    if (source.keepsMoves) return true
+    if (source.supportsMoves) return true
 
     // An older gate cannot freeze a place, so an upload can finish between comparison and deletion. The deleted size
     // shows that, except for upstream storage, whose size is always 0.

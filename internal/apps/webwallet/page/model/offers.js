@@ -2,7 +2,7 @@
 // the holder's wishes or which offers she opens.
 import { readOffers, rankOffers } from '../../../../../registry/client/js/matching.js'
 import { Offer } from '../../../../../registry/client/js/offer.js'
-import { accepts } from './answer.js'
+import { acceptsOffer } from './answer.js'
 import { remember } from './parties.js'
 import { allGrants } from './permissions.js'
 import { Problem } from './problem.js'
@@ -55,7 +55,7 @@ async function load(session) {
   function grantOf({ company, id }) {
     const ends = session.store.get('ends') ?? {}
     return grants.find(
-      (grant) => accepts(grant, company.id, id) && session.now() < grant.content.exp && !ends[grant.name],
+      (grant) => acceptsOffer(grant, company.id, id) && session.now() < grant.content.exp && !ends[grant.name],
     )
   }
 
@@ -83,7 +83,7 @@ export const lastOffers = async (session) => lastLoaded.get(session) ?? offersOf
  * @param {Session} session
  * @param {Listed} listed
  */
-export async function checked(session, { text, company }) {
+export async function verifyOffer(session, { text, company }) {
   const offer = new Offer(text)
   await offer.check(company, session.now())
   return offer
@@ -102,6 +102,6 @@ export async function findOffer(session, company, id) {
   const listed = ofCompany.find((offer) => offer.id === wantedId)
   if (!listed) return undefined
 
-  const offer = await checked(session, listed)
+  const offer = await verifyOffer(session, listed)
   return { offer, company: /** @type {Required<Listed['company']>} */ (listed.company) }
 }

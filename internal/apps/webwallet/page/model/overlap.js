@@ -3,7 +3,7 @@
 /** @typedef {Map<string, string[]>} Ids the ids of records, by month */
 
 /**
- * @typedef {object} Noted the records of one import
+ * @typedef {object} ImportedIds the records of one import
  * @property {Ids} added those that it has added
  * @property {Ids} had those that the vault already had
  */
@@ -11,11 +11,11 @@
 /**
  * Returns the ids to delete when an import is undone (`gone`). An id that a later import contained too is not deleted,
  * but becomes one of the `added` ids of the first such import. `heirs` has the imports that were modified in that way.
- * @template {Noted} N
- * @param {Noted} undone the import to undo
+ * @template {ImportedIds} N
+ * @param {ImportedIds} undone the import to undo
  * @param {N[]} later the imports after it, oldest first
  */
-export function handOver(undone, later) {
+export function planUndo(undone, later) {
   /** @type {Set<N>} */
   const heirs = new Set()
   /** @type {Map<string, Set<string>>} */

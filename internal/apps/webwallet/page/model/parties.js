@@ -52,7 +52,7 @@ export function remember(session, key, ttlMs, task) {
  * @param {string} id
  * @returns {Promise<Party & { stale?: boolean }>}
  */
-export const party = (session, id) =>
+export const lookUpParty = (session, id) =>
   remember(session, `party ${id}`, partyCacheMs, async () => {
     try {
       const answer = /** @type {any} */ (await session.host.resolver.record(id))
@@ -64,12 +64,12 @@ export const party = (session, id) =>
   })
 
 /**
- * Like `party`, but refuses a stale proof. Use it before giving the organisation anything new.
+ * Like `lookUpParty`, but refuses a stale proof. Use it before giving the organisation anything new.
  * @param {Session} session
  * @param {string} id
  */
 export async function currentParty(session, id) {
-  const found = await party(session, id)
+  const found = await lookUpParty(session, id)
   if (found.stale) throw new Refusal('country-unreachable', `${id} cannot be proved now`)
   return found
 }
@@ -80,7 +80,7 @@ export async function currentParty(session, id) {
  * @param {string} id
  */
 export async function nameOf(session, id) {
-  const found = await party(session, id).catch(() => undefined)
+  const found = await lookUpParty(session, id).catch(() => undefined)
   return found?.record?.name ?? id
 }
 
@@ -91,7 +91,7 @@ export async function nameOf(session, id) {
  */
 export const gateOf = (session, provider) =>
   remember(session, `gate ${provider}`, 5 * minute, async () => {
-    const found = await party(session, provider)
+    const found = await lookUpParty(session, provider)
     const options = { now: () => session.now(), patience: timeoutMs, retryFor: minute }
     const gate = found.record
       ? await Gate.discover(found, options).catch(suspectNoGate)

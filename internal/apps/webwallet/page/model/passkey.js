@@ -30,7 +30,7 @@ import { Problem } from './problem.js'
  */
 
 /**
- * @typedef {object} Unproved a passkey that was made, and not used yet
+ * @typedef {object} UntestedPasskey a passkey that was made, and not used yet
  * @property {string} id the passport
  * @property {ArrayBuffer} credential
  * @property {string} [expected] the rotation key of the secret that it has given, if any
@@ -119,7 +119,7 @@ const isUsable = (secret) => secret.length >= 32 && secret.some((byte) => byte !
  * Makes a passkey for a passport. Only provePasskey gives its keys.
  * @param {string} id
  * @param {string} name by which the browser lists it
- * @returns {Promise<Unproved>}
+ * @returns {Promise<UntestedPasskey>}
  */
 export async function makePasskey(id, name) {
   const { credential, secret } = await runPrompt(() =>
@@ -146,7 +146,7 @@ export async function makePasskey(id, name) {
  * Uses a new passkey for the first time, and refuses one that now gives another secret. Some passkeys give a secret
  * only now, whatever they said when they were made. For one that gives none, this browser makes the keys and stores
  * them.
- * @param {Unproved} made
+ * @param {UntestedPasskey} made
  * @returns {Promise<Device>}
  */
 export async function provePasskey({ id, credential, expected }) {

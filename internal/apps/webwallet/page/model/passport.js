@@ -1,6 +1,6 @@
 // Reads a passport, and sends its operations.
 import { RegistryError, findPassport } from '../../../../../registry/client/js/index.js'
-import { Problem, isOutage } from './problem.js'
+import { isOutage, Problem } from './problem.js'
 import { Store } from './store.js'
 
 /** @import { Change, Operation, Passport as PassportRecord, Proved } from '../../../../../registry/client/js/index.js' */
@@ -22,7 +22,7 @@ const maxAttempts = 3
 export const maxStoredChanges = 100
 
 /** @type {(error: unknown, ...kinds: string[]) => boolean} */
-export const refused = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
+export const isRegistryError = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
 
 /**
  * Asks the host's resolver for a passport. `proved` is absent if it cannot answer now. `lost` is set if a restore of
@@ -38,7 +38,7 @@ export async function askHost(host, id, fresh) {
     return { proved, lost: false }
   } catch (error) {
     const lost = error instanceof RegistryError && error.lost === true
-    if (refused(error, 'unverifiable') && !lost) throw new Problem('error.unverifiable', {}, { cause: error })
+    if (isRegistryError(error, 'unverifiable') && !lost) throw new Problem('error.unverifiable', {}, { cause: error })
     return { lost }
   }
 }
@@ -92,7 +92,7 @@ async function fetchPassport(host, id, country) {
       isOutage,
     )
   } catch (cause) {
-    if (refused(cause, 'gone')) throw new Problem('error.erased', {}, { cause })
+    if (isRegistryError(cause, 'gone')) throw new Problem('error.erased', {}, { cause })
     if (cause instanceof Problem || cause instanceof RegistryError || isOutage(cause)) throw cause
     throw new Problem('error.unverifiable', {}, { cause })
   }
@@ -191,7 +191,7 @@ export const commit = (host, id, sign) =>
       try {
         if (operation) await send(host, passport.country, operation)
       } catch (error) {
-        if (refused(error, 'conflict') && attempt < maxAttempts) continue
+        if (isRegistryError(error, 'conflict') && attempt < maxAttempts) continue
         throw error
       }
 

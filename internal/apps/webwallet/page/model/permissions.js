@@ -8,8 +8,8 @@ import {
   successorOf,
   verifyGrant,
 } from '../../../../../registry/client/js/index.js'
-import { expiry, isFinal, judge, nextStep, strays } from './lifecycle.js'
-import { activeGateOf, atEachVault, gateOf, isSignedBy, party, provedEnd, remember } from './parties.js'
+import { evaluateGrant, expiry, isFinal, nextStep, straySuccessors } from './lifecycle.js'
+import { activeGateOf, atEachVault, gateOf, isSignedBy, lookUpParty, provedEnd, remember } from './parties.js'
 import { Problem } from './problem.js'
 import { Store } from './store.js'
 import { revokeByName, unreadableOf } from './unreadable.js'
@@ -31,11 +31,11 @@ import { revokeByName, unreadableOf } from './unreadable.js'
  *   reason for refusing
  * @property {boolean} [superseded] a newer approval in this browser has revoked it
  * @property {boolean} movable another vault would accept a successor
- * @property {string} company the name in the registry. Only `describe` sets it
- * @property {Permit[]} successors among the grants that were listed with it
- * @property {Permit} [replaced] its predecessor among those grants
+ * @property {string} company the name in the registry. Only `describeGrants` sets it
+ * @property {VerifiedGrant[]} successors among the grants that were listed with it
+ * @property {VerifiedGrant} [replaced] its predecessor among those grants
  *
- * @typedef {Grant & Standing} Permit a grant that a key of the holder's passport has signed
+ * @typedef {Grant & Standing} VerifiedGrant a grant that a key of the holder's passport has signed
  */
 
 export const day = 86400
@@ -75,12 +75,12 @@ export async function listedAt(session, provider) {
   const gate = await gateOf(session, provider)
   const { grants: listed } = await gate.holder()
   const knownEnds = session.store.get('ends') ?? {}
-  const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, knownEnds)))
+  const all = await Promise.all(listed.map((held) => verifyListedGrant(session, provider, held, knownEnds)))
   const rejected = listed.filter((_, i) => !all[i])
   const unreadable = await Promise.all(rejected.map((held) => unreadableOf(session, provider, held)))
 
-  const grants = link(all.filter((grant) => grant !== undefined))
-  keepEnds(session, grants)
+  const grants = linkSuccessors(all.filter((grant) => grant !== undefined))
+  updateGrantCache(session, grants)
   return { grants, unreadable: unreadable.filter((grant) => grant !== undefined) }
 }
 
@@ -88,9 +88,9 @@ export async function listedAt(session, provider) {
  * Updates this browser's cache of grants and their ends. An end is stored until the grant expires, in case a vault
  * lists it as live again.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
-export function keepEnds(session, grants) {
+export function updateGrantCache(session, grants) {
   const knownEnds = session.store.get('ends') ?? {}
   const now = session.now()
 
@@ -132,7 +132,7 @@ function rememberCoalitions(session, grants) {
  * Whether these are the last letters of a coalition that the open passport has answered.
  * @param {string} suffix
  */
-export function isCoalitionEnd(suffix) {
+export function isCoalitionSuffix(suffix) {
   const passport = new Store('settings').get('passport')
   const stored = new Store(passport).get('coalitions') ?? []
   return stored.includes(suffix)
@@ -165,25 +165,25 @@ function cacheGrants(session, grants) {
  * @param {Session} session
  * @param {string} provider
  * @param {Held} held
- * @param {Record<string, Permit['end']>} knownEnds the ends that this browser has seen
+ * @param {Record<string, VerifiedGrant['end']>} knownEnds the ends that this browser has seen
  */
-export async function permitOf(session, provider, { grant: text, status, receipt }, knownEnds) {
+export async function verifyListedGrant(session, provider, { grant: text, status, receipt }, knownEnds) {
   const grant = await verifyOwnGrant(session, text).catch(() => undefined)
   if (grant?.content.aud !== provider) return undefined
 
   let end = knownEnds[grant.name]
   if (!end && receipt) end = await provedEnd(session, provider, grant.name, receipt)
 
-  const permit = { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] }
-  updateStatus(session, permit)
-  if (permit.status === 'disputed') await endAgain(session, permit).catch(() => {}) // on failure it stays disputed
-  return /** @type {Permit} */ (permit)
+  const verified = { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] }
+  updateStatus(session, verified)
+  if (verified.status === 'disputed') await endAgain(session, verified).catch(() => {}) // on failure it stays disputed
+  return /** @type {VerifiedGrant} */ (verified)
 }
 
 /**
  * Repeats the end of a grant, and touches no other.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 async function endAgain(session, grant) {
   const { provider: aud, successor: name } = grant.end ?? {}
@@ -211,9 +211,9 @@ const verifyOwnGrant = (session, text) =>
 
 /**
  * Sets `successors` and `replaced` of each grant, and returns the grants newest first.
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
-export function link(grants) {
+export function linkSuccessors(grants) {
   const byName = new Map(grants.map((grant) => [grant.name, grant]))
   for (const grant of grants) grant.successors = []
   for (const grant of byName.values()) {
@@ -226,13 +226,13 @@ export function link(grants) {
 /**
  * Recomputes the members of a grant that describe its status.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {Pick<Facts, 'provider' | 'company'>} [parties] those that are proved
  */
 function updateStatus(session, grant, parties) {
   const { held, key, end } = grant
   const passport = { keys: session.record.keys, strands: session.strands.map((disclosure) => disclosure.strand) }
-  const { status, disputed, movable } = judge(grant, {
+  const { status, disputed, movable } = evaluateGrant(grant, {
     now: session.now(),
     held,
     end: end?.event,
@@ -254,19 +254,19 @@ function updateStatus(session, grant, parties) {
  */
 export async function allGrants(session) {
   const { results, unreached, former } = await atEachVault(session, (provider) => listedAt(session, provider))
-  const grants = link(results.flatMap((listed) => listed.grants))
+  const grants = linkSuccessors(results.flatMap((listed) => listed.grants))
   return { grants, unreadable: results.flatMap((listed) => listed.unreadable), unreached, former }
 }
 
 /**
  * Looks up the companies of grants. It sets their names, and updates the status if one was suspended or sold.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
-export async function describe(session, grants) {
-  const lookUp = (/** @type {string} */ id) => party(session, id).catch(() => undefined)
+export async function describeGrants(session, grants) {
+  const lookUp = (/** @type {string} */ id) => lookUpParty(session, id).catch(() => undefined)
 
-  /** @param {Permit} grant */
+  /** @param {VerifiedGrant} grant */
   async function describeOne(grant) {
     const { content } = grant
     const company = isOpen(content) ? undefined : await lookUp(content.grantee.id)
@@ -287,7 +287,7 @@ export async function describe(session, grants) {
  */
 export async function listGrants(session) {
   const all = await allGrants(session)
-  await describe(session, all.grants)
+  await describeGrants(session, all.grants)
   return all
 }
 
@@ -298,7 +298,7 @@ export async function listGrants(session) {
  * @param {Draft} draft
  * @param {(grant: Grant) => void} [beforeSend] gets it before it is sent
  */
-export async function give(session, signer, draft, beforeSend) {
+export async function issueGrant(session, signer, draft, beforeSend) {
   const grant = await signGrant(signer, draft)
   beforeSend?.(grant)
 
@@ -311,7 +311,7 @@ export async function give(session, signer, draft, beforeSend) {
 }
 
 /** How long an unanswered deposit may still arrive. It is generous, since a gate's clock may differ. */
-export const longestWay = 86400
+export const maxTransitSeconds = 86400
 
 /**
  * Whether an error is a gate's final refusal.
@@ -336,7 +336,7 @@ export async function depositAgain(session, text) {
 /**
  * Records the successor that is about to be deposited. Without `next`, it clears the record.
  * @param {Session} session
- * @param {Permit} old
+ * @param {VerifiedGrant} old
  * @param {Grant} [next]
  */
 function setPendingRenewal({ store }, old, next) {
@@ -352,14 +352,14 @@ function setPendingRenewal({ store }, old, next) {
  * Adds an unanswered renewal to the successors of a grant, so that it cannot arrive after the grant's end. It returns
  * that renewal, if the gate has it.
  * @param {Session} session
- * @param {Permit} old
+ * @param {VerifiedGrant} old
  */
 async function settleRenewal(session, old) {
   const pending = session.store.get('renewals')?.[old.name]
   if (!pending) return undefined
 
   if (!old.successors.some(({ name }) => name === pending.name)) {
-    if (session.now() < pending.iat + longestWay) await depositAgain(session, pending.text)
+    if (session.now() < pending.iat + maxTransitSeconds) await depositAgain(session, pending.text)
     const listed = await grantsAt(session, old.content.aud)
     old.successors.push(...listed.filter(({ name }) => name === pending.name))
   }
@@ -370,7 +370,7 @@ async function settleRenewal(session, old) {
 /**
  * Confirms a grant that a restored vault has paused.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 export async function confirmGrant(session, grant) {
   const gate = await gateOf(session, grant.content.aud)
@@ -380,7 +380,7 @@ export async function confirmGrant(session, grant) {
 /**
  * Ends one grant at its gate, and returns the content of the verified receipt.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {{ name: string, content: { aud: string } }} [successor]
  */
 async function endGrant(session, grant, successor) {
@@ -390,7 +390,7 @@ async function endGrant(session, grant, successor) {
 
   grant.end = receipt.content
   grant.held = receipt.content.event
-  keepEnds(session, [grant])
+  updateGrantCache(session, [grant])
   updateStatus(session, grant)
   return receipt.content
 }
@@ -398,7 +398,7 @@ async function endGrant(session, grant, successor) {
 /**
  * Revokes a grant with all its successors, and with any predecessor that an interrupted renewal or move has left live.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 export async function revoke(session, grant) {
   await revokeWithSuccessors(session, grant)
@@ -408,7 +408,7 @@ export async function revoke(session, grant) {
 /**
  * Ends a grant, and all that have succeeded it.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 async function revokeWithSuccessors(session, grant) {
   const { provider, successor } = grant.ended && grant.end ? grant.end : await endGrant(session, grant)
@@ -424,18 +424,18 @@ async function revokeWithSuccessors(session, grant) {
   for (const later of next) await revokeWithSuccessors(session, later)
 }
 
-/** @param {Permit} old */
+/** @param {VerifiedGrant} old */
 const successorsOf = (old) =>
   old.successors.map(({ name, content, status, end }) => ({ name, content, status: end?.event ?? status }))
 
 /**
  * Revokes the successors that the ending of a grant does not name.
  * @param {Session} session
- * @param {Permit} old
+ * @param {VerifiedGrant} old
  */
 export async function revokeStrays(session, old) {
   await settleRenewal(session, old)
-  const names = strays(old.end, successorsOf(old))
+  const names = straySuccessors(old.end, successorsOf(old))
   for (const grant of old.successors) {
     if (names.includes(grant.name)) await revokeWithSuccessors(session, grant)
   }
@@ -444,7 +444,7 @@ export async function revokeStrays(session, old) {
 /**
  * Ends grants and their unanswered renewals, but no other successors.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 export async function revokeAll(session, grants) {
   for (const grant of grants) {
@@ -458,10 +458,10 @@ export async function revokeAll(session, grants) {
  * Ends the grants that stayed behind when a strand moved from an unreachable vault. A grant with a successor is
  * replaced by it. If a grant was revoked meanwhile, its successor is revoked too.
  * @param {Session} session
- * @param {Permit[]} grants
- * @param {Permit[]} later those at the vault to which the strand went
+ * @param {VerifiedGrant[]} grants
+ * @param {VerifiedGrant[]} later those at the vault to which the strand went
  */
-export async function endLeft(session, grants, later) {
+export async function endLeftBehind(session, grants, later) {
   const successors = Map.groupBy(later, (grant) => grant.content.replaces)
   for (const grant of grants) {
     grant.successors = successors.get(grant.name) ?? []
@@ -476,11 +476,11 @@ export async function endLeft(session, grants, later) {
  * a grant that is listed anew. Unless changes say otherwise, the successor ends when the old one would have. If the
  * holder has ended the old one elsewhere, that holds: the successor is revoked, and the error is error.grant.changed.
  * @param {Session} session
- * @param {Permit} old
+ * @param {VerifiedGrant} old
  * @param {Signer} signer
  * @param {Partial<Pick<Draft, 'aud' | 'paths' | 'links'>> & { life?: number }} [changes] life is in seconds
  */
-export async function succeed(session, old, signer, { life, ...changes } = {}) {
+export async function replaceGrant(session, old, signer, { life, ...changes } = {}) {
   const gate = await activeGateOf(session, changes.aud ?? old.content.aud)
   const draft = { ...successorOf(old, gate.gate.now()), ...changes }
   const { exp, ok } = expiry(old.content, draft.iat, life)
@@ -505,7 +505,7 @@ export async function succeed(session, old, signer, { life, ...changes } = {}) {
 /**
  * Signs and deposits a draft, adds it to the successors of the old grant, and returns its name.
  * @param {Session} session
- * @param {Permit} old
+ * @param {VerifiedGrant} old
  * @param {Signer} signer
  * @param {Draft} draft
  */
@@ -515,7 +515,7 @@ async function depositSuccessor(session, old, signer, draft) {
     if (draft.aud === old.content.aud) setPendingRenewal(session, old, signed)
   }
 
-  const deposited = await give(session, signer, draft, beforeSend).catch((error) => {
+  const deposited = await issueGrant(session, signer, draft, beforeSend).catch((error) => {
     if (isFinalRefusal(error)) setPendingRenewal(session, old)
     throw error
   })
@@ -537,11 +537,11 @@ async function depositSuccessor(session, old, signer, draft) {
 
 /**
  * The lifetime of the original grant in seconds, rounded to whole days. A move shortens that of a successor.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @returns {number}
  */
-export function firstLife(grant) {
-  if (grant.replaced) return firstLife(grant.replaced)
+export function originalLifetime(grant) {
+  if (grant.replaced) return originalLifetime(grant.replaced)
   const days = Math.floor((grant.content.exp - grant.content.iat) / day)
   return Math.max(1, days) * day
 }
@@ -549,7 +549,7 @@ export function firstLife(grant) {
 /**
  * Replaces a grant with one that has the original lifetime, counted from now.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {Signer} signer
  * @param {string[]} [links] if it shows some
  */
@@ -558,5 +558,5 @@ export const renew = (session, grant, signer, links) =>
     const listed = await grantsAt(session, grant.content.aud)
     const present = listed.find(({ name }) => name === grant.name)
     if (!present) throw new Problem('error.grant.changed')
-    return succeed(session, present, signer, { life: firstLife(grant), links })
+    return replaceGrant(session, present, signer, { life: originalLifetime(grant), links })
   })

@@ -5,7 +5,7 @@ import { sha256Of } from '../../../../../registry/client/js/digest.js'
 import { Files, Refusal } from '../../../../../registry/client/js/index.js'
 import { gateOf, nameOf } from './parties.js'
 import { Problem } from './problem.js'
-import { keepsNoDeleted } from './vaults.js'
+import { lacksTrash } from './vaults.js'
 
 /** @import { Item } from '../../../../../registry/client/js/files.js' */
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -69,8 +69,8 @@ export class Place {
     /** How a move refers to this place, as its source or target. */
     this.end = { provider: strand.provider, path: strand.path }
     this.files = new Files(gate, strand.path)
-    this.keepsMoves = gate.gate.has('moves')
-    this.keepsNoDeleted = keepsNoDeleted(gate)
+    this.supportsMoves = gate.gate.has('moves')
+    this.lacksTrash = lacksTrash(gate)
   }
 
   /** The gate's entry for the place, or undefined if it has none. */
@@ -83,8 +83,8 @@ export class Place {
    * Records a step of a move at the gate, if the gate supports that.
    * @param {PlaceRequest} step
    */
-  async tell(step) {
-    if (this.keepsMoves) await this.gate.place(this.strand.id, { path: this.strand.path, ...step })
+  async recordStep(step) {
+    if (this.supportsMoves) await this.gate.place(this.strand.id, { path: this.strand.path, ...step })
   }
 
   /** Lists the files. It throws if the list is incomplete, since a move ends with a deletion. */
@@ -99,7 +99,7 @@ export class Place {
    * @param {Item[]} files
    */
   async lossy(files) {
-    if (this.keepsNoDeleted && files.length === 0) return true // its upstream storage may not be mounted
+    if (this.lacksTrash && files.length === 0) return true // its upstream storage may not be mounted
     if (files.some((file) => file.damaged)) return true
 
     const { lost } = await this.gate.holder()
@@ -108,7 +108,7 @@ export class Place {
 
   /** Its deleted files, oldest first. It is undefined if the gate does not keep or serve them. */
   async deletedFiles() {
-    if (!this.keepsMoves || this.keepsNoDeleted) return undefined
+    if (!this.supportsMoves || this.lacksTrash) return undefined
     const deleted = await this.gate.deleted()
     return deleted.filter(({ name, path }) => name && path === this.strand.path)
   }
@@ -132,7 +132,7 @@ export class Place {
    * @param {Item} file
    * @param {Item[]} all
    */
-  async lacksOnly(error, file, all) {
+  async hasLostFile(error, file, all) {
     if (!isInternal(error) || this.gate.gate.has('digests')) return false
 
     const smallest = all.toSorted((a, b) => a.size - b.size).slice(0, maxProbes)
@@ -154,7 +154,7 @@ export class Place {
    * @param {Item} file
    */
   async digest(file) {
-    if (file.sha256 && !this.keepsNoDeleted) return file.sha256
+    if (file.sha256 && !this.lacksTrash) return file.sha256
     return digestOf(await this.read(file))
   }
 

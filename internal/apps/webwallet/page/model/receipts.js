@@ -4,7 +4,7 @@ import { atEachVault, gateOf, isSignedBy, nameOf, wasSignedBy } from './parties.
 
 /** @import { Receipt, ReceiptContent } from '../../../../../registry/client/js/receipts.js' */
 /** @import { Unreached } from './parties.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session } from './session.js' */
 
 /** @typedef {Pick<ReceiptContent, 'iss' | 'grant' | 'event' | 'iat' | 'path' | 'file'>} Entry */
@@ -13,7 +13,7 @@ import { atEachVault, gateOf, isSignedBy, nameOf, wasSignedBy } from './parties.
  */
 
 /** How many receipts are verified automatically. More would keep a phone busy for long. */
-export const checkedUnasked = 5000
+export const autoCheckLimit = 5000
 
 const clockSkewSeconds = 60
 
@@ -193,14 +193,14 @@ export class Ledger {
 
 /**
  * Whether a grant pays for each access, so that its earnings depend on the receipts.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 export const paysForAccess = ({ content }) =>
   content.consideration?.kind === 'money' && content.consideration.per === 'access'
 
 /**
  * What grants have earned so far, by currency, in ten-thousandths. With partial, some accesses are not counted yet.
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  * @param {number} now
  * @param {Ledger} [ledger]
  */

@@ -1,7 +1,7 @@
 // Assesses a passport's recent changes for a recovery: which are the holder's own, and which look like a thief's.
 import { isActive } from '../../../../../registry/client/js/index.js'
-import { effects, isSerious, ownKeys, ownSheets } from './history.js'
-import { party } from './parties.js'
+import { effects, isSerious, trustedKeys, trustedSheets } from './history.js'
+import { lookUpParty } from './parties.js'
 import { Store } from './store.js'
 
 /** @import { Change, Disclosure, Key } from '../../../../../registry/client/js/index.js' */
@@ -13,9 +13,9 @@ import { Store } from './store.js'
  * @typedef {object} Evidence
  * @property {Disclosure[]} known the holder's strands, past ones too
  * @property {Map<string, string>} vaults the names of their providers, if these are accredited
- * @property {Map<string, number>} own the trusted rotation keys, see ownKeys
- * @property {Set<string>} sheets the trusted recovery sheets, see ownSheets
- * @property {string[]} hers the changes that were sent or confirmed in this browser. A signature is not enough, because
+ * @property {Map<string, number>} own the trusted rotation keys, see trustedKeys
+ * @property {Set<string>} sheets the trusted recovery sheets, see trustedSheets
+ * @property {string[]} confirmed the changes that were sent or confirmed in this browser. A signature is not enough, because
  *   a stolen phone signs with the same key
  * @property {number} [seen] the newest change of which this browser does not warn
  */
@@ -50,7 +50,7 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
   const vaults = new Map()
   await Promise.all(
     [...providers].map(async (provider) => {
-      const found = await party(/** @type {Session} */ ({ host }), provider).catch(() => undefined)
+      const found = await lookUpParty(/** @type {Session} */ ({ host }), provider).catch(() => undefined)
       if (found && isActive(found, 'provider')) vaults.set(provider, found.record?.name)
     }),
   )
@@ -59,9 +59,9 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
   return {
     known,
     vaults,
-    own: ownKeys(changes),
-    sheets: ownSheets(changes),
-    hers: store.get('hers') ?? [],
+    own: trustedKeys(changes),
+    sheets: trustedSheets(changes),
+    confirmed: store.get('hers') ?? [],
     seen: store.get('seen'),
   }
 }
@@ -72,14 +72,14 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
  * @param {Change[]} undoable the changes that can be undone, oldest first
  * @param {Evidence} evidence
  */
-export function firstSuspect(undoable, { known, vaults, own, hers }) {
+export function firstSuspect(undoable, { known, vaults, own, confirmed }) {
   /** @param {import('./history.js').Effect} effect */
   function isHarmful({ kind, vault }) {
     if (kind === 'strand.moved') return !vaults.has(vault ?? '')
     return /removed|published|replaced/.test(kind)
   }
   return undoable.find((change) => {
-    if (hers.includes(change.name)) return false
+    if (confirmed.includes(change.name)) return false
     return !own.has(change.signer) || isSerious(change) || effects(change, known).some(isHarmful)
   })
 }
@@ -90,7 +90,7 @@ export function firstSuspect(undoable, { known, vaults, own, hers }) {
  * @param {Change} change
  * @param {Evidence} evidence
  */
-export function isFamiliar(change, { own, hers, seen = Infinity }) {
-  if (hers.includes(change.name)) return true
+export function isFamiliar(change, { own, confirmed, seen = Infinity }) {
+  if (confirmed.includes(change.name)) return true
   return own.has(change.signer) && !isSerious(change) && change.seq <= seen
 }

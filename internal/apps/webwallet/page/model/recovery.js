@@ -60,7 +60,7 @@ export async function createPassport(host, country) {
 
 /**
  * Reads a sheet, and checks it against its passport. A passport between two countries is first brought to the new one,
- * because it cannot be changed before. `open` has the changes that the sheet can undo. `mended` is set if a typo in the
+ * because it cannot be changed before. `open` has the changes that the sheet can undo. `idCorrected` is set if a typo in the
  * sheet's identifier was corrected.
  * @param {Host} host
  * @param {string | Uint8Array} source
@@ -78,7 +78,7 @@ export async function openSheet(host, source) {
 
   const open = undoableNow(host, passport, key)
   if (open.length === 0) baseFor(passport, key) // throws for a useless sheet, before a passkey is created
-  return { key, passport, open, mended: id !== sheet.id }
+  return { key, passport, open, idCorrected: id !== sheet.id }
 }
 
 /**

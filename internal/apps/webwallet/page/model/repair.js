@@ -17,12 +17,12 @@ const maxPauseMs = 16_000
  * @param {Session} session
  * @param {Loss} loss
  */
-function firstUnwanted(session, { kept, from, resumed }) {
-  if (!kept || resumed) return undefined
+function firstUnwanted(session, { stored, from, resumed }) {
+  if (!stored || resumed) return undefined
   const { passport, device, news } = session
   const windowStart = session.now() - passport.recoveryWindowSeconds
   const candidates = undoable(passport, device.rotation.multikey, windowStart * 1000)
-  return candidates.find((change) => (change.seq < from ? kept.undone.includes(change.seq) : news.includes(change)))
+  return candidates.find((change) => (change.seq < from ? stored.undone.includes(change.seq) : news.includes(change)))
 }
 
 /**
@@ -64,7 +64,7 @@ export async function repair(session, reviewedHead) {
     if (needsBoth) await send(host, passport.country, restoring)
     const head = needsBoth ? restoring : passport
     if (loss.end === 'deactivate') return deactivate(key, head, when)
-    return transfer(key, head, loss.kept?.to ?? '', loss.wanted, when)
+    return transfer(key, head, loss.stored?.to ?? '', loss.wanted, when)
   }
 
   await session.operate(sign, { repairs: true })

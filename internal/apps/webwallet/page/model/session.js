@@ -2,20 +2,10 @@
 // signs changes to the passport.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
 import { grantKeyOf } from './grant-key.js'
-import { firstUnseen, lacks, lossOf } from './loss.js'
+import { detectLoss, firstUnseen, lacksHeadOf } from './loss.js'
 import { usePasskey } from './passkey.js'
-import {
-  askHost,
-  commit,
-  displacesSheet,
-  finalAt,
-  maxStoredChanges,
-  readPassport,
-  refused,
-  resend,
-  sheetOf,
-} from './passport.js'
-import { Problem, isOutage } from './problem.js'
+import { askHost, commit, displacesSheet, finalAt, isRegistryError, maxStoredChanges, readPassport, resend, sheetOf } from './passport.js'
+import { isOutage, Problem } from './problem.js'
 import { Steps, Store } from './store.js'
 
 /** @import { Change, Disclosure, Key, ListedKey } from '../../../../../registry/client/js/index.js' */
@@ -80,7 +70,7 @@ export class Session {
     await resend(host, device.id).catch(() => {})
     await session.refresh().catch((error) => {
       if (error.key === 'error.erased') session.store.clear()
-      if (!refused(error, 'not-found')) throw error
+      if (!isRegistryError(error, 'not-found')) throw error
       throw new Problem(
         session.store.get('passport') ? 'error.lost.whole' : 'error.passkey.unfinished',
         {},
@@ -202,7 +192,7 @@ export class Session {
     try {
       await this.#adopt(await readPassport(this.host, this.id))
     } catch (error) {
-      if (!isOutage(error) && !refused(error, 'suspended')) throw error
+      if (!isOutage(error) && !isRegistryError(error, 'suspended')) throw error
       await this.#goOffline(error)
     }
   }
@@ -214,10 +204,10 @@ export class Session {
   async #adopt(passport) {
     // A change may have overtaken a slow read. Only a read that begins after it can show that it is lost.
     const stored = this.store.get('passport') ?? this.passport
-    if (lacks(passport, stored)) passport = await readPassport(this.host, this.id)
+    if (lacksHeadOf(passport, stored)) passport = await readPassport(this.host, this.id)
 
-    const loss = lossOf(passport, stored, this.device.rotation.multikey)
-    if (lacks(passport, stored)) this.#rewindNews(passport, stored)
+    const loss = detectLoss(passport, stored, this.device.rotation.multikey)
+    if (lacksHeadOf(passport, stored)) this.#rewindNews(passport, stored)
     if (loss) await this.#adoptWithLoss(passport, loss)
     else await this.#adoptIntact(passport)
   }

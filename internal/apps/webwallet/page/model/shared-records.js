@@ -1,7 +1,7 @@
 // Finds and counts the records that a grant would share. Like the gate, it selects files by their names.
 import { readFileName } from '../../../../../registry/client/js/permission.js'
 import { parseName, shapes } from '../../../../../registry/client/js/shapes.js'
-import { fitting } from './answer.js'
+import { coveredStrands } from './answer.js'
 import { gateOf, nameOf } from './parties.js'
 import { Problem } from './problem.js'
 import { eachFile, findStrand, listFiles, listFolder, readFile, withoutRepeats } from './records.js'
@@ -23,7 +23,7 @@ import { samePlace } from './vaults.js'
  * @param {Session} session
  * @param {string} provider
  */
-export async function demandShapes(session, provider) {
+export async function requireShapes(session, provider) {
   const { gate } = await gateOf(session, provider)
   const { dcann_features: features } = await gate.metadata()
   if (!Array.isArray(features) || !features.includes('shapes')) {
@@ -36,7 +36,7 @@ export async function demandShapes(session, provider) {
  * @param {Session} session
  * @param {string} provider
  */
-export async function demandSubscribe(session, provider) {
+export async function requireSubscribe(session, provider) {
   const { gate } = await gateOf(session, provider)
   await gate.metadata()
   if (!gate.has('subscribe')) throw new Problem('error.request.noSubscribe', { vault: await nameOf(session, provider) })
@@ -60,17 +60,17 @@ async function shapedFiles(session, strand, shape) {
  * What the holder can share for a request with shapes:
  * - strands: those that have such files, or would get them from an import
  * - files: their files of all months, newest first
- * - homeless: the shapes without a strand, for which an approval creates one
+ * - shapesWithoutStrand: the shapes without a strand, for which an approval creates one
  * - errors: why other strands cannot be shared now
  * @param {Session} session
  * @param {GrantRequest} request
  */
-export async function holdings(session, request) {
+export async function shareableRecords(session, request) {
   const { shapes: requested = [], class: classes } = request.permission
   const known = requested.filter((shape) => classes.includes(shapes[shape]?.class))
   /** @type {unknown[]} */
   const errors = []
-  const covered = fitting(session, request)
+  const covered = coveredStrands(session, request)
 
   // For each shape, the strand that its new records go to.
   const lookups = await Promise.all(
@@ -85,7 +85,7 @@ export async function holdings(session, request) {
   )
 
   const homes = lookups.flatMap(({ strand }) => strand ?? [])
-  const homeless = lookups.filter(({ strand, failed }) => !strand && !failed).map(({ shape }) => shape)
+  const shapesWithoutStrand = lookups.filter(({ strand, failed }) => !strand && !failed).map(({ shape }) => shape)
   const allCovered = homes.every((home) => covered.some((strand) => samePlace(strand, home)))
   if (!allCovered) errors.push(new Problem('error.request.otherKinds'))
 
@@ -95,7 +95,7 @@ export async function holdings(session, request) {
       const lists = await Promise.all(requested.map((shape) => shapedFiles(session, strand, shape)))
       const files = lists.flat()
       if (files.length === 0 && !homes.some((home) => samePlace(home, strand))) return undefined
-      await demandShapes(session, strand.provider)
+      await requireShapes(session, strand.provider)
       return { strand, files }
     } catch (error) {
       errors.push(error)
@@ -107,7 +107,7 @@ export async function holdings(session, request) {
   const shareable = results.filter((result) => result !== undefined)
   const files = shareable.flatMap((result) => result.files)
   files.sort((a, b) => (b.month ?? '').localeCompare(a.month ?? ''))
-  return { strands: shareable.map(({ strand }) => strand), files, homeless, errors }
+  return { strands: shareable.map(({ strand }) => strand), files, shapesWithoutStrand, errors }
 }
 
 /**
@@ -115,7 +115,7 @@ export async function holdings(session, request) {
  * shapes (`other`). It reads each file only once.
  * @param {Session} session
  */
-export function counter(session) {
+export function recordCounter(session) {
   /** @type {Map<ShapedFile, { records: number, bad: number, appended: import('./records.js').Entry[] }>} */
   const counted = new Map()
 

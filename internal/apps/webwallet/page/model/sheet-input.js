@@ -8,7 +8,7 @@ import {
   parseSheet,
   sheetKey,
 } from '../../../../../registry/client/js/index.js'
-import { readPassport, refused } from './passport.js'
+import { isRegistryError, readPassport } from './passport.js'
 import { Problem } from './problem.js'
 
 /** @import { Sheet } from '../../../../../registry/client/js/index.js' */
@@ -122,7 +122,7 @@ export async function passportOf(host, sheet) {
     if (isIdentifier(sheet.id)) return await open(sheet.id)
   } catch (error) {
     if (error instanceof Problem && ['error.country', 'error.testOnly'].includes(error.key)) failure = error
-    else if (!refused(error, 'not-found')) throw error
+    else if (!isRegistryError(error, 'not-found')) throw error
   }
 
   const candidates = await filterExisting(host, nearIdentifiers(sheet.id))

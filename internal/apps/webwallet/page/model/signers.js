@@ -1,7 +1,7 @@
 // Verifies a company's signature on a file of records.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { readSignature, verifySignature } from '../../../../../registry/client/js/signed-records.js'
-import { keyringOf, party } from './parties.js'
+import { keyringOf, lookUpParty } from './parties.js'
 
 /** @import { Session } from './session.js' */
 
@@ -24,7 +24,7 @@ export async function signerOf(session, shape, content) {
     const signature = await readSignature(bytes, { passport: session.id, shape })
     if (!signature) return undefined
 
-    const company = await party(session, signature.content.iss)
+    const company = await lookUpParty(session, signature.content.iss)
     if (!company.record) return { state: 'void' }
     if (company.stale) return { state: 'unchecked' }
 

@@ -2,7 +2,7 @@
 import { isAccess, owed } from '../../../../../registry/client/js/index.js'
 import { offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { csvLine } from './export.js'
-import { allGrants, day, describe } from './permissions.js'
+import { allGrants, day, describeGrants } from './permissions.js'
 import { Ledger } from './receipts.js'
 
 /** @import { Draft } from '../../../../../registry/client/js/grants.js' */
@@ -154,7 +154,7 @@ export async function statementOf(session, signal, progress) {
   const { grants: all, unreached: present, former } = await allGrants(session)
   const unreached = [...present, ...former] // earnings at a former vault are still owed
   const grants = all.filter((grant) => grant.content.consideration)
-  await describe(session, grants)
+  await describeGrants(session, grants)
   if (grants.length === 0) return { lines: [], unreached }
 
   /**

@@ -2,16 +2,7 @@
 import { arrivals, atEachVault, gateOf, nameOf } from './parties.js'
 import { Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
-import {
-  filesOf,
-  keepsNoDeleted,
-  lastSigned,
-  placesBefore,
-  revokeGrantsOf,
-  samePlace,
-  setStrands,
-  strandOf,
-} from './vaults.js'
+import { filesOf, lacksTrash, lastSigned, placesBefore, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Deleted } from '../../../../../registry/client/js/session.js' */
@@ -20,7 +11,7 @@ import {
 /**
  * Something that can be restored. A file has a `name`, and a place has none. A place that was only removed from the
  * passport has no `id`.
- * @typedef {Partial<Deleted> & { provider: string, vault: string, place: string, path: string }} Gone
+ * @typedef {Partial<Deleted> & { provider: string, vault: string, place: string, path: string }} TrashItem
  */
 
 /**
@@ -40,7 +31,7 @@ async function formerPlaces(session, strand) {
  * `former` are as in atEachVault.
  * @param {Session} session
  */
-export async function listGone(session) {
+export async function listTrash(session) {
   const strands = session.strands.map((entry) => entry.strand)
   const formerLocations = (await Promise.all(strands.map((strand) => formerPlaces(session, strand)))).flat()
 
@@ -49,7 +40,7 @@ export async function listGone(session) {
   const { results, unreached, former } = await atEachVault(session, async (provider) => {
     const gate = await gateOf(session, provider)
     const [deleted, places, vault] = await Promise.all([gate.deleted(), gate.places(), nameOf(session, provider)])
-    if (keepsNoDeleted(gate) && strands.some((strand) => strand.provider === provider)) final.push(vault)
+    if (lacksTrash(gate) && strands.some((strand) => strand.provider === provider)) final.push(vault)
 
     const isCurrent = (/** @type {string} */ path) => strands.some((strand) => samePlace(strand, { provider, path }))
     const isFormer = (/** @type {string} */ path) => formerLocations.some((end) => samePlace(end, { provider, path }))
@@ -64,32 +55,32 @@ export async function listGone(session) {
       .map(({ id, path }) => ({ place: id, path }))
 
     const items = [...restorable, ...removedFromPassport].reverse()
-    return items.map((gone) => /** @type {Gone} */ ({ ...gone, provider, vault }))
+    return items.map((item) => /** @type {TrashItem} */ ({ ...item, provider, vault }))
   })
 
-  const time = (/** @type {Gone} */ gone) => Date.parse(gone.deleted ?? '') || Number.MAX_SAFE_INTEGER
+  const time = (/** @type {TrashItem} */ item) => Date.parse(item.deleted ?? '') || Number.MAX_SAFE_INTEGER
   return { gone: results.flat().sort((a, b) => time(b) - time(a)), unreached, former, final }
 }
 
 /**
  * Restores a file, or a place with its strand. Grants are not restored.
  * @param {Session} session
- * @param {Gone} gone
+ * @param {TrashItem} item
  */
-export async function bringBack(session, gone) {
-  const present = strandOf(session, gone.place)
-  if (gone.name && present && !samePlace(present, gone)) {
-    return restoreFromFormerPlace(session, present, /** @type {Gone & Deleted} */ (gone))
+export async function restoreItem(session, item) {
+  const present = strandOf(session, item.place)
+  if (item.name && present && !samePlace(present, item)) {
+    return restoreFromFormerPlace(session, present, /** @type {TrashItem & Deleted} */ (item))
   }
 
-  const gate = await gateOf(session, gone.provider)
-  if (gone.id) await undelete(session, gone, gone.id)
-  if (gone.name) return
+  const gate = await gateOf(session, item.provider)
+  if (item.id) await undelete(session, item, item.id)
+  if (item.name) return
 
   // A place also needs its strand in the passport again.
   const places = await gate.places()
-  const place = places.find(({ path }) => path === gone.path)
-  const strand = await lastSigned(session, gone, place?.disclosure)
+  const place = places.find(({ path }) => path === item.path)
+  const strand = await lastSigned(session, item, place?.disclosure)
   if (!strand) throw new Problem('error.folder.unknown')
   await revokeGrantsOf(session, strand)
   await setStrands(session, [strand], (old) => {
@@ -100,16 +91,16 @@ export async function bringBack(session, gone) {
 /**
  * Asks the gate to restore an item. It is safe to retry after a lost answer.
  * @param {Session} session
- * @param {Gone} gone
+ * @param {TrashItem} item
  * @param {string} id
  */
-async function undelete(session, gone, id) {
-  if (gone.name) session.store.set('undeleting', gone)
-  const gate = await gateOf(session, gone.provider)
+async function undelete(session, item, id) {
+  if (item.name) session.store.set('undeleting', item)
+  const gate = await gateOf(session, item.provider)
   try {
     await gate.undelete(id)
   } catch (error) {
-    const alreadyRestored = refusedAs(error, 'not-found') && (await isRestored(session, gone))
+    const alreadyRestored = refusedAs(error, 'not-found') && (await isRestored(session, item))
     if (!alreadyRestored) throw error
   }
   session.store.remove('undeleting')
@@ -118,7 +109,7 @@ async function undelete(session, gone, id) {
 /**
  * Whether a deleted place or version exists again.
  * @param {Session} session
- * @param {Gone} gone
+ * @param {TrashItem} item
  */
 async function isRestored(session, { provider, path, name, size, sha256 }) {
   if (!name) {
@@ -135,14 +126,14 @@ async function isRestored(session, { provider, path, name, size, sha256 }) {
  * Finds a file that was restored although the request seemed to fail. The trash now has the replaced version under the
  * same name, so the holder must be warned before she tries again.
  * @param {Session} session
- * @param {Gone[]} listed
- * @returns {Promise<Gone | undefined>}
+ * @param {TrashItem[]} listed
+ * @returns {Promise<TrashItem | undefined>}
  */
-export async function cameBack(session, listed) {
+export async function findUnconfirmedRestore(session, listed) {
   const pending = session.store.get('undeleting')
   if (!pending) return undefined
 
-  const versions = listed.filter((gone) => samePlace(gone, pending) && gone.name === pending.name)
+  const versions = listed.filter((item) => samePlace(item, pending) && item.name === pending.name)
   const isCurrent = session.strands.some(({ strand }) => samePlace(strand, pending))
   if (!isCurrent || versions.length === 0 || versions.some(({ id }) => id === pending.id)) return undefined
   return (await isRestored(session, pending)) ? pending : undefined
@@ -152,10 +143,10 @@ export async function cameBack(session, listed) {
  * Copies a deleted version from a place that the strand has left.
  * @param {Session} session
  * @param {Strand} strand
- * @param {Gone & Deleted} gone
+ * @param {TrashItem & Deleted} item
  */
-async function restoreFromFormerPlace(session, strand, gone) {
-  const { provider, path, name = '' } = gone
+async function restoreFromFormerPlace(session, strand, item) {
+  const { provider, path, name = '' } = item
   const [current, old] = await Promise.all([
     Place.open(session, strand),
     Place.open(session, { ...strand, provider, path }),
@@ -169,13 +160,13 @@ async function restoreFromFormerPlace(session, strand, gone) {
         : error
     })
 
-  if (old.keepsMoves) return store(await old.files.getDeleted(gone))
+  if (old.supportsMoves) return store(await old.files.getDeleted(item))
 
   // An older gate serves only the present files of a place that exists.
   const reopened = await old.reopen()
   if (!reopened) throw new Problem('unfinished.move-vault')
   try {
-    await old.gate.undelete(gone.id)
+    await old.gate.undelete(item.id)
     try {
       await store(await old.files.get(name))
     } catch (error) {
@@ -189,13 +180,13 @@ async function restoreFromFormerPlace(session, strand, gone) {
 
 /**
  * When a version was stored, in ms, or 0 if an older gate does not say.
- * @param {Gone} version
+ * @param {TrashItem} version
  */
 const storedAt = (version) => Date.parse(version.stored ?? '') || 0
 
 /**
  * The version that was stored last before a time. Of several that were stored at once, it returns the first.
- * @param {Gone[]} versions oldest first
+ * @param {TrashItem[]} versions oldest first
  * @param {number} time in ms
  */
 function lastStoredBy(versions, time) {
@@ -217,7 +208,7 @@ function lastStoredBy(versions, time) {
 export async function versionsAt(session, strand, time) {
   const place = await Place.open(session, strand)
   const { files } = await place.files.list()
-  const { gone, unreached } = await listGone(session)
+  const { gone, unreached } = await listTrash(session)
   const failure = unreached.find(({ provider }) => provider === strand.provider)
   if (failure) throw failure.error
 

@@ -92,7 +92,7 @@ export async function revokeByName(session, { provider, name }) {
  * @param {Unreadable[]} grants
  * @param {Strand} strand
  */
-export async function revokeNaming(session, grants, strand) {
+export async function revokeUnreadableOf(session, grants, strand) {
   const naming = grants.filter(({ paths }) => paths?.includes(strand.path))
   for (const grant of naming) await revokeByName(session, grant)
 }

@@ -1,15 +1,15 @@
 // A journal of the deposits and revocations of grants that have no receipt yet. Each is recorded before it is sent, so
 // that the holder's decision survives a lost answer.
-import { allGrants, depositAgain, grantsAt, link, longestWay, revoke } from './permissions.js'
+import { allGrants, depositAgain, grantsAt, linkSuccessors, maxTransitSeconds, revoke } from './permissions.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
-/** @import { Permit } from './permissions.js' */
+/** @import { VerifiedGrant } from './permissions.js' */
 /** @import { Session } from './session.js' */
 /** @import { Store } from './store.js' */
 
 /**
- * @typedef {object} Unsettled
+ * @typedef {object} JournalEntry
  * @property {string} name of the grant
  * @property {string} provider
  * @property {string} company
@@ -25,18 +25,18 @@ import { allGrants, depositAgain, grantsAt, link, longestWay, revoke } from './p
  * Identifies a request by the end of its signature.
  * @param {GrantRequest} request
  */
-export const keyOf = (request) => request.text.slice(-22)
+export const requestKey = (request) => request.text.slice(-22)
 
 /**
  * @param {Store} store
- * @returns {Unsettled[]}
+ * @returns {JournalEntry[]}
  */
 const loadEntries = (store) => store.get('unsettled') ?? []
 
 /**
  * Adds or replaces the entry of a grant.
  * @param {Store} store
- * @param {Unsettled} entry
+ * @param {JournalEntry} entry
  */
 function saveEntry(store, entry) {
   const others = loadEntries(store).filter((other) => other.name !== entry.name)
@@ -55,7 +55,7 @@ function removeEntry(store, name) {
 
 /**
  * @param {Grant} grant
- * @returns {Unsettled}
+ * @returns {JournalEntry}
  */
 const entryOf = ({ name, content: { aud, grantee, iat, exp } }) => ({
   name,
@@ -71,16 +71,16 @@ const entryOf = ({ name, content: { aud, grantee, iat, exp } }) => ({
  * @param {GrantRequest} request
  * @param {Grant} grant
  */
-export const noteYes = ({ store }, request, grant) =>
-  saveEntry(store, { ...entryOf(grant), text: grant.text, request: keyOf(request) })
+export const recordDeposit = ({ store }, request, grant) =>
+  saveEntry(store, { ...entryOf(grant), text: grant.text, request: requestKey(request) })
 
 /**
  * Removes the entry of a deposit that has succeeded, unless the grant is to be revoked.
  * @param {Session} session
  * @param {Grant} grant
  */
-export function confirmYes(session, { name }) {
-  if (!isEnding(session, name)) removeEntry(session.store, name)
+export function confirmDeposit(session, { name }) {
+  if (!isBeingRevoked(session, name)) removeEntry(session.store, name)
 }
 
 /**
@@ -89,8 +89,8 @@ export function confirmYes(session, { name }) {
  * @param {Store} store of the holder's passport, whose wallet may be locked
  * @param {GrantRequest} request
  */
-export function noteNo(store, request) {
-  const attempts = loadEntries(store).filter((entry) => entry.request === keyOf(request))
+export function recordRefusal(store, request) {
+  const attempts = loadEntries(store).filter((entry) => entry.request === requestKey(request))
   for (const entry of attempts) saveEntry(store, { ...entry, ending: true })
   return attempts.length > 0
 }
@@ -100,7 +100,7 @@ export function noteNo(store, request) {
  * @param {Session} session
  * @param {string} name
  */
-export const isEnding = ({ store }, name) => loadEntries(store).some((entry) => entry.name === name && entry.ending)
+export const isBeingRevoked = ({ store }, name) => loadEntries(store).some((entry) => entry.name === name && entry.ending)
 
 /**
  * The pending revocations whose grants may still be live.
@@ -109,13 +109,13 @@ export const isEnding = ({ store }, name) => loadEntries(store).some((entry) => 
 export const unconfirmedEnds = (session) => loadEntries(session.store).filter(({ ending, absent }) => ending && !absent)
 
 /**
- * Revokes a grant. If that fails, the journal keeps it for `settle` to retry.
+ * Revokes a grant. If that fails, the journal keeps it for `retryRevocations` to retry.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {GrantRequest} [request] the request that is being declined
  */
-export async function takeBack(session, grant, request) {
-  saveEntry(session.store, { ...entryOf(grant), ending: true, request: request ? keyOf(request) : undefined })
+export async function revokeWithRetry(session, grant, request) {
+  saveEntry(session.store, { ...entryOf(grant), ending: true, request: request ? requestKey(request) : undefined })
   await revoke(session, grant)
   removeEntry(session.store, grant.name)
 }
@@ -123,9 +123,9 @@ export async function takeBack(session, grant, request) {
 /**
  * Retries the pending revocations. It tries all, and then throws the first failure.
  * @param {Session} session
- * @param {(note: Unsettled) => boolean} [filter]
+ * @param {(note: JournalEntry) => boolean} [filter]
  */
-export async function settle(session, filter = () => true) {
+export async function retryRevocations(session, filter = () => true) {
   for (const { name, exp } of loadEntries(session.store)) {
     if (exp <= session.now()) removeEntry(session.store, name)
   }
@@ -137,10 +137,10 @@ export async function settle(session, filter = () => true) {
 
 /**
  * @param {Session} session
- * @param {Unsettled} entry
+ * @param {JournalEntry} entry
  */
 async function settleOne(session, entry) {
-  const recent = session.now() < entry.iat + longestWay
+  const recent = session.now() < entry.iat + maxTransitSeconds
   let atVault = await grantsAt(session, entry.provider)
   if (entry.text && recent && !atVault.some(({ name }) => name === entry.name)) {
     await depositAgain(session, entry.text) // a gate can revoke only a grant that it has
@@ -148,7 +148,7 @@ async function settleOne(session, entry) {
   }
 
   const elsewhere = entry.request ? [] : (await allGrants(session)).grants // an interrupted move may have left a successor
-  const grant = link([...elsewhere, ...atVault]).find(({ name }) => name === entry.name)
+  const grant = linkSuccessors([...elsewhere, ...atVault]).find(({ name }) => name === entry.name)
   if (grant) await revoke(session, grant)
 
   const mayStillArrive = !grant && Boolean(entry.request) && recent

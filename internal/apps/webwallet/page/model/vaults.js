@@ -4,7 +4,7 @@ import { disclose, Files, Gate, isOpen, readDisclosure } from '../../../../../re
 import { activeGateOf, gateOf, nameOf } from './parties.js'
 import { belongsTo, listedAt, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
-import { revokeNaming } from './unreadable.js'
+import { revokeUnreadableOf } from './unreadable.js'
 
 /** @import { Change, Disclosure, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { GateSession } from '../../../../../registry/client/js/session.js' */
@@ -105,7 +105,7 @@ function normalise({ id, provider, path, visibility, class: classes, tags }) {
 }
 
 /** @type {(a: Strand, b: Strand) => boolean} */
-export const same = (a, b) => JSON.stringify(normalise(a)) === JSON.stringify(normalise(b))
+export const sameStrand = (a, b) => JSON.stringify(normalise(a)) === JSON.stringify(normalise(b))
 
 /**
  * Like addStrands, for one.
@@ -126,7 +126,7 @@ export async function addStrand(session, wanted, invitation) {
  */
 export async function addStrands(session, all, invitation) {
   const checkFree = (/** @type {Strand | undefined} */ old) => {
-    const takenByStrand = old !== undefined && !all.some((wanted) => same(old, { ...wanted, path: old.path }))
+    const takenByStrand = old !== undefined && !all.some((wanted) => sameStrand(old, { ...wanted, path: old.path }))
     const takenByKey = session.record.keys.some((key) => all.some(({ id }) => id === key.id))
     if (takenByStrand || takenByKey) throw new Problem('error.folder.taken')
   }
@@ -160,7 +160,7 @@ export async function addStrands(session, all, invitation) {
 export async function editStrand(session, original, changes) {
   const strand = { ...original, ...changes }
   const check = (/** @type {Strand | undefined} */ current) => {
-    if (!current || !(same(current, original) || same(current, strand))) throw new Problem('error.folder.changed')
+    if (!current || !(sameStrand(current, original) || sameStrand(current, strand))) throw new Problem('error.folder.changed')
   }
   await session.refresh()
   const stored = strandOf(session, strand.id)
@@ -184,7 +184,7 @@ export async function setStrands(session, strands, check) {
     for (const disclosure of disclosures) {
       const old = session.strands.find((current) => current.strand.id === disclosure.strand.id)
       check(old?.strand)
-      if (old && same(old.strand, disclosure.strand)) continue
+      if (old && sameStrand(old.strand, disclosure.strand)) continue
 
       await showToGate(session, disclosure)
       if (old) await draft.removeStrand(old.digest)
@@ -233,7 +233,7 @@ export async function revokeGrantsOf(session, strand, { onlyOpen } = {}) {
     unreadable = unreadable.filter(({ company }) => company === 'anyone')
   }
   await revokeAll(session, grants)
-  await revokeNaming(session, unreadable, strand)
+  await revokeUnreadableOf(session, unreadable, strand)
 }
 
 /**
@@ -246,7 +246,7 @@ export async function deleteStrand(session, strand) {
   await revokeGrantsOf(session, strand)
   const gate = await gateOf(session, strand.provider)
   await gate.deletePlace(strand)
-  await takeOut(session, [strand])
+  await removeFromPassport(session, [strand])
 }
 
 /**
@@ -254,7 +254,7 @@ export async function deleteStrand(session, strand) {
  * @param {Session} session
  * @param {Pick<Strand, 'provider' | 'path'>[]} places
  */
-export const takeOut = (session, places) =>
+export const removeFromPassport = (session, places) =>
   session.change(async (draft) => {
     for (const disclosure of session.strands) {
       if (places.some((place) => samePlace(place, disclosure.strand))) await draft.removeStrand(disclosure.digest)
@@ -265,16 +265,16 @@ export const takeOut = (session, places) =>
  * Whether a gate says that a deletion is final. An older gate does not say.
  * @param {GateSession} session
  */
-export const keepsNoDeleted = ({ gate }) => gate.has('moves') && !gate.has('deleted')
+export const lacksTrash = ({ gate }) => gate.has('moves') && !gate.has('deleted')
 
 /**
  * The name of a strand's vault, if that keeps no deleted files.
  * @param {Session} session
  * @param {Strand} strand
  */
-export async function finalVault(session, { provider }) {
+export async function vaultWithoutTrash(session, { provider }) {
   const gate = await gateOf(session, provider)
-  return keepsNoDeleted(gate) ? nameOf(session, provider) : undefined
+  return lacksTrash(gate) ? nameOf(session, provider) : undefined
 }
 
 /**

@@ -7,7 +7,7 @@ import { addStrand, filesOf, strandOf } from './vaults.js'
 /** @import { Session } from './session.js' */
 
 export const maxWishes = 100
-export const maxWish = 100
+export const maxWishLength = 100
 
 const strandId = 'sealed-wishes' // without a class, so no grant can cover it
 const version = 1

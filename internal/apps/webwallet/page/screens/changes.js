@@ -68,7 +68,7 @@ export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys }, passk
  * @param {Evidence} evidence
  */
 export function authorBadge(change, evidence) {
-  if (evidence.hers.includes(change.name)) return badge(t('change.hers'), 'good')
+  if (evidence.confirmed.includes(change.name)) return badge(t('change.hers'), 'good')
   if (!evidence.own.has(change.signer)) return badge(t('change.foreign'), 'danger')
   return undefined
 }
@@ -81,7 +81,7 @@ export function authorBadge(change, evidence) {
 export function undoConsequences(undone, evidence) {
   const first = undone[0]
   const last = undone[undone.length - 1]
-  const ownCount = undone.filter((change) => evidence.hers.includes(change.name)).length
+  const ownCount = undone.filter((change) => evidence.confirmed.includes(change.name)).length
 
   const lines = []
   if (ownCount > 0) lines.push(t('undo.hers', { count: ownCount }))

@@ -2,7 +2,7 @@
 // with an open offer.
 import { isQuestions } from '../../../../../registry/client/js/coalition.js'
 import { answerStrands } from '../model/compare.js'
-import { checked, offersOf } from '../model/offers.js'
+import { offersOf, verifyOffer } from '../model/offers.js'
 import { nameOf } from '../model/parties.js'
 import { allGrants } from '../model/permissions.js'
 import { explain } from '../ui/errors.js'
@@ -39,7 +39,7 @@ export default async function coalitionsScreen({ session }) {
 
   const coalitionOffers = offers?.ranked.filter(({ offer }) => isQuestions(offer.terms)) ?? []
   for (const { offer } of coalitionOffers.slice(0, maxOffers)) {
-    const verified = await checked(session, offer).catch(() => undefined)
+    const verified = await verifyOffer(session, offer).catch(() => undefined)
     if (verified) coalitions.set(offer.company.id, { title: offer.company.record?.name ?? '', detail: offer.title })
   }
 

@@ -1,11 +1,11 @@
 // The screen of one company, with all its grants. It also has the actions that revoke one grant or all.
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { endAll, heldBy, withdrawals } from '../model/companies.js'
+import { grantsOfCompany, withdrawAll, withdrawals } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { describe } from '../model/permissions.js'
+import { describeGrants } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
-import { takeBack, unconfirmedEnds } from '../model/unsettled.js'
+import { revokeWithRetry, unconfirmedEnds } from '../model/unsettled.js'
 import { samePlace } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -21,7 +21,7 @@ import { owedCard } from './owed-card.js'
 import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
 
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -52,7 +52,7 @@ export default async function companyScreen({ session, params: [id], signal }) {
 /**
  * @param {Session} session
  * @param {string} titleKey
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 async function grantSection(session, titleKey, grants) {
   if (grants.length === 0) return undefined
@@ -101,20 +101,20 @@ function pendingRevocations(session, companyId) {
 /**
  * A row for each grant. Only the companies of the rows that are shown are looked up.
  * @param {Session} session
- * @param {Permit[]} grants
- * @param {(grant: Permit) => string} [titleOf] by default, a row is named after its company
+ * @param {VerifiedGrant[]} grants
+ * @param {(grant: VerifiedGrant) => string} [titleOf] by default, a row is named after its company
  */
 export function grantList(session, grants, titleOf) {
   return pagedList(grants, async (batch) => {
-    const described = await describe(session, batch)
+    const described = await describeGrants(session, batch)
     return described.map((grant) => revocableRow(session, grant, titleOf))
   })
 }
 
 /**
  * @param {Session} session
- * @param {Permit} grant
- * @param {(grant: Permit) => string} [titleOf]
+ * @param {VerifiedGrant} grant
+ * @param {(grant: VerifiedGrant) => string} [titleOf]
  */
 function revocableRow(session, grant, titleOf) {
   const title = titleOf ? titleOf(grant) : granteeName(grant)
@@ -136,7 +136,7 @@ const isUnreachable = (error) => error instanceof Refusal && error.temporary
  * If a vault is unreachable, offers to remove the grants' folders from the passport instead. Returns whether that was
  * done.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  * @param {unknown} error
  */
 async function offerTakeOutIfUnreachable(session, grants, error) {
@@ -153,11 +153,11 @@ async function offerTakeOutIfUnreachable(session, grants, error) {
 /**
  * Revokes a grant, and says what its company still has.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 export async function revokeGrant(session, grant) {
   try {
-    await takeBack(session, grant)
+    await revokeWithRetry(session, grant)
   } catch (error) {
     const removed = await offerTakeOutIfUnreachable(session, [grant], error)
     if (removed) return
@@ -166,7 +166,7 @@ export async function revokeGrant(session, grant) {
 
   const id = grant.content.grantee.id
   const company = granteeName(grant)
-  const [{ open: active, unreadable }] = await Promise.all([heldBy(session, id), redraw()])
+  const [{ open: active, unreadable }] = await Promise.all([grantsOfCompany(session, id), redraw()])
   const unreadableCount = unreadable.filter((other) => other.company === id).length
   if (active.length + unreadableCount === 0) return toast(t('grant.revoked', { company }))
 
@@ -187,7 +187,7 @@ export async function revokeGrant(session, grant) {
  * @param {string} company its name
  */
 export async function revokeCompany(session, id, company) {
-  const { left: remaining, unreadable, count, error, unreached } = await endAll(session, id)
+  const { left: remaining, unreadable, count, error, unreached } = await withdrawAll(session, id)
   if (count > 0 || !error) await redraw()
   if (!error && unreadable.length > 0) throw new Problem('error.company.unreadable', { company })
   if (!error) return toast(t('company.revoked', { company }))

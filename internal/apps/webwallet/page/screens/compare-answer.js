@@ -1,5 +1,5 @@
 // The form in which the holder answers a coalition's questions. The first answer also needs a grant to the coalition.
-import { coalitionOf, giveAnswer, membership } from '../model/compare.js'
+import { coalitionOf, membership, submitAnswer } from '../model/compare.js'
 import { Decision } from '../model/decision.js'
 import { Problem } from '../model/problem.js'
 import { actions, form } from '../ui/actions.js'
@@ -50,7 +50,7 @@ export default async function answerQuestions({ session, host, params: [id] }) {
     }
 
     showProgress(t('request.sending'))
-    await giveAnswer(session, coalition, chosen, consent).catch((error) => {
+    await submitAnswer(session, coalition, chosen, consent).catch((error) => {
       throw isInvalidRequest(error) ? new Problem(`error.request.${error.reason}`) : error
     })
     decision.forget()

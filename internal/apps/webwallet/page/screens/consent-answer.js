@@ -1,10 +1,10 @@
 // Sends the holder's answer to a company's request, and leads back to the company.
-import { earlierYes, sayYes } from '../model/answer.js'
-import { signedIn } from '../model/company-login.js'
+import { findEarlierApproval, grantRequest } from '../model/answer.js'
+import { signInRedirect } from '../model/company-login.js'
 import { usePasskey } from '../model/passkey.js'
 import { Problem } from '../model/problem.js'
 import { Store } from '../model/store.js'
-import { keyOf, noteNo, settle, takeBack } from '../model/unsettled.js'
+import { recordRefusal, requestKey, retryRevocations, revokeWithRetry } from '../model/unsettled.js'
 import { explain } from '../ui/errors.js'
 import { leaveFor, redraw, show } from '../ui/router.js'
 import { alreadyAnsweredPage, isInvalidRequest } from './consent.js'
@@ -28,17 +28,17 @@ const attempts = new WeakMap()
  * @param {GrantRequest} request
  * @param {string} companyName
  * @param {Decision} decision
- * @param {Parameters<typeof sayYes>[2]} choice the decision as it was when Yes was pressed
+ * @param {Parameters<typeof grantRequest>[2]} choice the decision as it was when Yes was pressed
  */
 export async function approveRequest(session, request, companyName, decision, choice) {
   const attemptedChoices = attempts.get(decision) ?? new Set()
   attemptedChoices.add(JSON.stringify(decision.chosen))
   attempts.set(decision, attemptedChoices)
 
-  const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(rethrowAsProblem)
+  const { grant, earlier } = request.signInAlone ? {} : await grantRequest(session, request, choice).catch(rethrowAsProblem)
   let returnUrl
   if (request.signIn || !grant) {
-    returnUrl = await signedIn(session, request, choice.signer, grant).catch(rethrowAsProblem)
+    returnUrl = await signInRedirect(session, request, choice.signer, grant).catch(rethrowAsProblem)
   } else {
     returnUrl = request.approved(grant)
   }
@@ -58,8 +58,8 @@ export async function approveRequest(session, request, companyName, decision, ch
  */
 export async function declineRequest(session, request, decision) {
   await revokeUnconfirmedGrants(session.host, request, session)
-  const earlierGrant = await earlierYes(session, request)
-  if (earlierGrant) await takeBack(session, earlierGrant, request)
+  const earlierGrant = await findEarlierApproval(session, request)
+  if (earlierGrant) await revokeWithRetry(session, earlierGrant, request)
 
   decision.forget()
   return leaveFor(request.denied())
@@ -84,12 +84,12 @@ export async function cancelRequest(host, request, session) {
  */
 async function revokeUnconfirmedGrants(host, request, session) {
   const store = session?.store ?? new Store(new Store('settings').get('passport'))
-  const hasUnconfirmed = noteNo(store, request)
+  const hasUnconfirmed = recordRefusal(store, request)
   if (!hasUnconfirmed) return
 
   try {
     session ??= await openSession(host, await usePasskey())
-    await settle(session, (attempt) => attempt.request === keyOf(request))
+    await retryRevocations(session, (attempt) => attempt.request === requestKey(request))
   } catch (cause) {
     throw new Problem('error.request.unsettled', { why: explain(cause) }, { cause })
   }

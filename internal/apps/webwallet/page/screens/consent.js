@@ -1,7 +1,7 @@
 // The pages and controls that ask for consent to a company's request, in a locked or an open wallet. consent-answer.js
 // sends the answer.
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { party } from '../model/parties.js'
+import { lookUpParty } from '../model/parties.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
@@ -82,7 +82,7 @@ export async function refusedPage(session, error, request, homeLink) {
     return page({ title: t('failed') }, alertBox(explain(error)), actions(retry, homeLink))
   }
 
-  const sender = error.reason === 'expired' && request ? await party(session, request.company) : undefined
+  const sender = error.reason === 'expired' && request ? await lookUpParty(session, request.company) : undefined
   const { name: company, domain } = sender?.record ?? {}
   if (!domain) {
     const reason = alertBox(t(`error.request.${error.reason}`))

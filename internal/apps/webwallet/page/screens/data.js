@@ -13,7 +13,7 @@ import { folderName, joinWithDots, kindName, listOf, shapeOf } from '../ui/words
 import { noSheetNotice, sheetReminderPage } from './add-sheet.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Unreadable } from '../model/unreadable.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
@@ -96,7 +96,7 @@ async function folderRow(session, strands) {
 
   /**
    * @param {Listing} listing
-   * @param {Permit[]} grants
+   * @param {VerifiedGrant[]} grants
    */
   function update(listing, grants) {
     const isUnreachable = listing.unreached.some(({ provider }) =>
@@ -189,7 +189,7 @@ function folderLink(strand) {
 /**
  * The grants that have not ended and name a strand.
  * @param {Strand} strand
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 export function grantsOf({ provider, path }, grants) {
   return grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
@@ -199,7 +199,7 @@ export function grantsOf({ provider, path }, grants) {
  * Badges that say who may read any of some strands, and their tags. Nothing is called private until the holder's grants
  * are known.
  * @param {Strand[]} strands
- * @param {Permit[]} [allGrants]
+ * @param {VerifiedGrant[]} [allGrants]
  * @param {Unreadable[]} [unreadable]
  */
 export function audienceBadges(strands, allGrants, unreadable = []) {

@@ -1,7 +1,7 @@
 // The trash: deleted files and removed folders, which the holder can restore.
 import { isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
-import { bringBack, cameBack, listGone, versionsAt } from '../model/trash.js'
+import { findUnconfirmedRestore, listTrash, restoreItem, versionsAt } from '../model/trash.js'
 import { strandOf } from '../model/vaults.js'
 import { button, form } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -21,8 +21,8 @@ import { shortFileList } from './move-parts.js'
 
 /** @param {Context} context */
 export default async function deletedScreen({ session }) {
-  const { gone: items, unreached, former: formerVaults, final: vaultsWithoutTrash } = await listGone(session)
-  const reappeared = await cameBack(session, items)
+  const { gone: items, unreached, former: formerVaults, final: vaultsWithoutTrash } = await listTrash(session)
+  const reappeared = await findUnconfirmedRestore(session, items)
   const folders = session.strands
     .map(({ strand }) => strand)
     .filter((strand) => !isLinkStrand(strand) && items.some(({ name, place }) => name && place === strand.id))
@@ -41,7 +41,7 @@ export default async function deletedScreen({ session }) {
 
 /**
  * @param {Session} session
- * @param {Awaited<ReturnType<typeof listGone>>['gone'][number]} item a file, or a whole folder if it has no name
+ * @param {Awaited<ReturnType<typeof listTrash>>['gone'][number]} item a file, or a whole folder if it has no name
  */
 function deletedRow(session, item) {
   const title = item.name ? fileName(String(item.name)) : folderName(item.place)
@@ -52,7 +52,7 @@ function deletedRow(session, item) {
     : t('deleted.folder', { vault: item.vault })
 
   async function restore() {
-    await bringBack(session, item)
+    await restoreItem(session, item)
     toast(t('deleted.done', { name: title }))
     await redraw()
   }
@@ -122,7 +122,7 @@ async function restoreToTime(session, data, showProgress) {
   for (const [at, version] of chosen.entries()) {
     showProgress(t('file.progress', { at: at + 1, of: chosen.length }))
     try {
-      await bringBack(session, version)
+      await restoreItem(session, version)
     } catch (error) {
       if (/** @type {any} */ (error).reason === 'unreachable') throw error
       failed.push(String(version.name))

@@ -1,6 +1,6 @@
 // The screen of one file. Its content is untrusted, so it is shown only as text or as a picture.
 import { Problem } from '../model/problem.js'
-import { filesOf, finalVault } from '../model/vaults.js'
+import { filesOf, vaultWithoutTrash } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
@@ -23,7 +23,7 @@ const pictureTypes = /^image\/(png|jpeg|gif|webp|avif)$/
 export default async function fileScreen({ session, params: [id, name], signal }) {
   const strand = requireFolder(session, id)
   const files = await filesOf(session, strand)
-  const vaultWithoutTrash = await finalVault(session, strand)
+  const finalVaultName = await vaultWithoutTrash(session, strand)
   const directory = name.slice(0, name.lastIndexOf('/') + 1)
   const listing = await files.list(directory)
   const item = listing.files.find((file) => file.name === name)
@@ -36,8 +36,8 @@ export default async function fileScreen({ session, params: [id, name], signal }
   }
 
   async function remove() {
-    if (vaultWithoutTrash) {
-      const body = t('deleted.final', { vault: vaultWithoutTrash })
+    if (finalVaultName) {
+      const body = t('deleted.final', { vault: finalVaultName })
       const confirmed = await confirm({ title: t('file.delete.title'), body, yes: t('file.delete'), danger: true })
       if (!confirmed) return
     }
@@ -56,7 +56,7 @@ export default async function fileScreen({ session, params: [id, name], signal }
       button(t('file.download'), save, { kind: 'primary', icon: 'download' }),
       button(t('file.delete'), remove, { icon: 'trash' }),
     ),
-    note(vaultWithoutTrash ? t('deleted.final', { vault: vaultWithoutTrash }) : t('file.delete.note')),
+    note(finalVaultName ? t('deleted.final', { vault: finalVaultName }) : t('file.delete.note')),
   )
 }
 

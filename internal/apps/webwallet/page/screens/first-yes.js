@@ -4,7 +4,7 @@ import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { checkRequest } from '../model/answer.js'
 import { Decision } from '../model/decision.js'
 import { fields, withChanges } from '../model/details.js'
-import { demandFit, shapesAsked, storeFirst } from '../model/first-yes.js'
+import { requireSuitableVault, shapesOfRequest, storeInitialData } from '../model/first-yes.js'
 import { usePasskey } from '../model/passkey.js'
 import { Problem } from '../model/problem.js'
 import { Store, tabDraft } from '../model/store.js'
@@ -125,7 +125,7 @@ function signUpForm(signUp, vaults, otherWays) {
   const { context, request, company, decision } = signUp
   const { permission, signInAlone } = request
   const draft = tabDraft.get(company.id) ?? {}
-  const readable = permission.actions.includes('read') ? shapesAsked(request) : []
+  const readable = permission.actions.includes('read') ? shapesOfRequest(request) : []
   const importable = readable.filter((shape) => shapes[shape].dated)
   const fieldNames = Object.entries(fieldsByShape).flatMap(([shape, names]) => (readable.includes(shape) ? names : []))
 
@@ -179,7 +179,7 @@ function signUpForm(signUp, vaults, otherWays) {
 async function checkVault(request, vaults, data) {
   if (request.signInAlone) return
   const vault = vaults.find(({ id }) => id === chosenVault(data))
-  if (vault) await demandFit(vault, request, invitationIn(data))
+  if (vault) await requireSuitableVault(vault, request, invitationIn(data))
 }
 
 /** The steps after Yes. A second run resumes where the first one failed, also after a reload. */
@@ -252,7 +252,7 @@ class SignUp {
     let strands = []
     if (!request.signInAlone) {
       const firstData = { ...records, home: chosenHome(data), folder: folderFor(request) }
-      strands = await storeFirst(session, request, firstData, beginStep)
+      strands = await storeInitialData(session, request, firstData, beginStep)
     }
 
     onStored(session)

@@ -1,10 +1,10 @@
 // The part of the consent form in which the holder chooses the folders (strands) to share.
-import { emptyStrand, fitting } from '../model/answer.js'
-import { leftOut } from '../model/company-login.js'
+import { coveredStrands, ensureEmptyStrand } from '../model/answer.js'
+import { earlierExclusions } from '../model/company-login.js'
 import { nameOf } from '../model/parties.js'
 import { Problem } from '../model/problem.js'
 import { ensureStrands } from '../model/records.js'
-import { demandShapes, demandSubscribe, holdings } from '../model/shared-records.js'
+import { requireShapes, requireSubscribe, shareableRecords } from '../model/shared-records.js'
 import { explain } from '../ui/errors.js'
 import { choices, notice, stack } from '../ui/parts.js'
 import { t } from '../ui/text.js'
@@ -44,8 +44,8 @@ export async function folderChoices(session, request, decision, signal) {
   const { permission } = request
   const isFreshSignIn = request.signIn && Object.keys(decision.chosen.folders).length === 0
   const [stored, withheld] = await Promise.all([
-    permission.shapes ? holdings(session, request) : undefined,
-    isFreshSignIn ? leftOut(session, request) : undefined,
+    permission.shapes ? shareableRecords(session, request) : undefined,
+    isFreshSignIn ? earlierExclusions(session, request) : undefined,
   ])
   if (withheld) {
     // What the holder withheld from this company last time stays withheld by default.
@@ -53,8 +53,8 @@ export async function folderChoices(session, request, decision, signal) {
     decision.change({ since, folders: Object.fromEntries(withheld.folders.map((id) => [id, false])) })
   }
 
-  const strands = stored?.strands ?? fitting(session, request)
-  const shapesWithoutFolder = stored?.homeless ?? []
+  const strands = stored?.strands ?? coveredStrands(session, request)
+  const shapesWithoutFolder = stored?.shapesWithoutStrand ?? []
   const warnings = [...new Set(stored?.errors.map(explain))].map((text) => notice('warning', text))
   const hasFolders = strands.length > 0
   const records = stored
@@ -84,8 +84,8 @@ export async function folderChoices(session, request, decision, signal) {
       const provider = hasFolders ? selected[0]?.provider : chosenVault(data)
       if (!provider) throw new Problem('error.request.noFolder')
       if (!allAt(selected, provider)) throw new Problem('error.request.twoVaults')
-      if (stored) await demandShapes(session, provider)
-      if (permission.actions.includes('subscribe')) await demandSubscribe(session, provider)
+      if (stored) await requireShapes(session, provider)
+      if (permission.actions.includes('subscribe')) await requireSubscribe(session, provider)
 
       const home = { provider, invitation: invitationIn(data) }
 
@@ -94,7 +94,7 @@ export async function folderChoices(session, request, decision, signal) {
         selected.push(...created)
         if (!allAt(selected, provider)) throw new Problem('error.folder.changed')
         if (selected.length > 0) return [...new Set(selected)]
-        return [await emptyStrand(session, request, folderFor(request), home)]
+        return [await ensureEmptyStrand(session, request, folderFor(request), home)]
       }
 
       return { provider, paths: selected.map(({ path }) => path), makeStrands }

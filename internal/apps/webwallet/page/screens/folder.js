@@ -6,7 +6,7 @@ import { isLinkStrand, listedAt } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { strandsOf } from '../model/records.js'
 import { mayCover } from '../model/unreadable.js'
-import { deleteStrand, filesOf, finalVault, strandOf } from '../model/vaults.js'
+import { deleteStrand, filesOf, strandOf, vaultWithoutTrash } from '../model/vaults.js'
 import { actions, button, runAction } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
@@ -88,7 +88,7 @@ export default async function folderScreen({ session, params: [id], signal }) {
  */
 async function deleteFolder(session, strand, vault) {
   const title = t('folder.delete.title', { folder: folderName(strand.id) })
-  const isPermanent = Boolean(await finalVault(session, strand))
+  const isPermanent = Boolean(await vaultWithoutTrash(session, strand))
   const body = t(isPermanent ? 'folder.delete.final' : 'folder.delete.body', { vault })
   const confirmed = await confirm({ title, body, yes: t('folder.delete'), danger: true })
   if (!confirmed) return
@@ -138,7 +138,7 @@ async function fileList(session, strand) {
         ),
       ),
     actions(
-      uploadButton(place, await finalVault(session, strand)),
+      uploadButton(place, await vaultWithoutTrash(session, strand)),
       files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id),
     ),
     omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),

@@ -1,7 +1,7 @@
 // Adds an identity link: by logging in at an attestor, or from a file that an attestor has issued in person.
 import { linkKinds } from '../../../../../registry/client/js/index.js'
 import { beginLogin } from '../model/link-login.js'
-import { keepLink, linkStrand, readSaved } from '../model/links.js'
+import { linkStrand, parseAttestation, storeLink } from '../model/links.js'
 import { Problem } from '../model/problem.js'
 import { form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
@@ -122,9 +122,9 @@ function filePage(session, { kind, next, vault: vaultFields, homeIn }) {
     const hasExactlyOne = Boolean(pasted) !== Boolean(upload.name)
     if (!hasExactlyOne) throw new Problem('error.link.oneOf')
 
-    const attestation = await readSaved(pasted || upload)
+    const attestation = await parseAttestation(pasted || upload)
     showProgress(t('form.saving'))
-    const file = await keepLink(session, attestation, homeIn(data))
+    const file = await storeLink(session, attestation, homeIn(data))
     toast(t('link.kept'))
     await navigate(next || identityRoute({ file }), { replace: true })
   }

@@ -1,6 +1,6 @@
 // The redirect target of an attestor's login. The response stays in the URL until the identity link is stored, so a
 // reload retries.
-import { begunFor, finishLogin, forgetAttestation } from '../model/link-login.js'
+import { findPendingLogin, finishLogin, forgetAttestation } from '../model/link-login.js'
 import { actions, button, link } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
@@ -16,7 +16,7 @@ import { addIdentityRoute } from './identity-add.js'
 /** @param {Context} context */
 export default async function identityLogin({ session, signal }) {
   const response = new URLSearchParams(location.hash.slice(1))
-  const { next, login } = begunFor(session, response) ?? {}
+  const { next, login } = findPendingLogin(session, response) ?? {}
 
   try {
     const file = await finishLogin(session, response)
@@ -24,7 +24,7 @@ export default async function identityLogin({ session, signal }) {
     if (!signal.aborted) await navigate(next || identityRoute({ file }), { replace: true })
     return h('div') // the other screen is shown by now
   } catch (error) {
-    const pending = begunFor(session, response)
+    const pending = findPendingLogin(session, response)
 
     const giveUp = () => {
       if (pending) forgetAttestation(session, pending)

@@ -1,7 +1,7 @@
 // One identity link: what it says, who has seen it, its renewal and its removal.
 import { beginLogin } from '../model/link-login.js'
-import { fileOf, isUsable, listLinks, presentLinks, removeLink } from '../model/links.js'
-import { allGrants, succeed } from '../model/permissions.js'
+import { fileOf, isUsable, linksForSuccessor, listLinks, removeLink } from '../model/links.js'
+import { allGrants, replaceGrant } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { actions, button } from '../ui/actions.js'
 import { claimFacts, linkBadge, linkTitle } from '../ui/claims.js'
@@ -14,7 +14,7 @@ import { t } from '../ui/text.js'
 import { grantList } from './company.js'
 
 /** @import { Link } from '../model/links.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -91,11 +91,11 @@ async function grantsShowing(session, { file }) {
 
 /**
  * Whether a grant outlasts the links that it shows, and the holder has newer ones.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {Link[]} links
  */
 function needsNewerLinks(grant, links) {
-  const newer = presentLinks(grant, links)
+  const newer = linksForSuccessor(grant, links)
   if (grant.status !== 'live' || !newer || !grant.shown) return false
   return grant.shown.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
 }
@@ -105,7 +105,7 @@ function needsNewerLinks(grant, links) {
  * @param {Session} session
  * @param {Link} link
  * @param {Link[]} links
- * @param {Permit[]} grants that show it
+ * @param {VerifiedGrant[]} grants that show it
  */
 function offerUpdate(session, link, links, grants) {
   const outdated = grants.filter((grant) => needsNewerLinks(grant, links))
@@ -118,7 +118,7 @@ function offerUpdate(session, link, links, grants) {
       const current = await grantsShowing(session, link)
       for (const grant of current.grants) {
         if (outdated.some(({ name }) => name === grant.name)) {
-          await succeed(session, grant, signer, { links: presentLinks(grant, links) })
+          await replaceGrant(session, grant, signer, { links: linksForSuccessor(grant, links) })
         }
       }
     })

@@ -1,6 +1,6 @@
 // The parts of an import's preview that concern money: totals, the importer's assumptions, and overlap with stored
 // records.
-import { takeBack } from '../model/import.js'
+import { revertImport } from '../model/import.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { pagedList } from '../ui/lists.js'
@@ -98,7 +98,7 @@ export async function undoImport(session, entry, showProgress) {
   const confirmed = await confirm(question)
   if (!confirmed) return false
 
-  const count = await takeBack(session, entry, { onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
+  const count = await revertImport(session, entry, { onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
   toast(t('import.undone', { count }))
   return true
 }

@@ -1,5 +1,5 @@
 // Ends a passport in two stages: it is closed (deactivated), and once that can no longer be undone, it can be erased.
-import { closePassport, deleteData, erasePassport, keepPassport } from '../model/leaving.js'
+import { cancelClosing, closePassport, deleteData, erasePassport } from '../model/leaving.js'
 import { finalAt } from '../model/passport.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
@@ -11,7 +11,7 @@ import { exitSession, redraw } from '../ui/router.js'
 import { durationText, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 
-/** @import { Agree } from '../model/leaving.js' */
+/** @import { ConfirmDeletion } from '../model/leaving.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
@@ -28,7 +28,7 @@ export default async function leaveScreen({ session, signal }) {
   const inProgress = session.steps.get('leave')
 
   const stay = async () => {
-    await keepPassport(session)
+    await cancelClosing(session)
     return redraw()
   }
 
@@ -53,7 +53,7 @@ export default async function leaveScreen({ session, signal }) {
 
 /**
  * Asks before deleting folders that have changed since the deletion began.
- * @type {Agree}
+ * @type {ConfirmDeletion}
  */
 function confirmChanged(strands) {
   return confirm({

@@ -11,7 +11,7 @@ import { addIdentityRoute } from './identity-add.js'
 
 /** @import { LinkAsk } from '../../../../../registry/client/js/claims.js' */
 /** @import { Decision } from '../model/decision.js' */
-/** @import { Link, Usable } from '../model/links.js' */
+/** @import { Link, UsableLink } from '../model/links.js' */
 /** @import { Session } from '../model/session.js' */
 
 /**
@@ -52,7 +52,7 @@ export async function linkChoices(session, decision) {
 /**
  * @param {Decision} decision
  * @param {string} kind
- * @param {Usable[]} links
+ * @param {UsableLink[]} links
  */
 const chosenLink = (decision, kind, links) => links.find(({ file }) => file === decision.chosen.links[kind]) ?? links[0]
 
@@ -60,7 +60,7 @@ const chosenLink = (decision, kind, links) => links.find(({ file }) => file === 
  * Chooses among the links that meet one requirement, and among their optional claims.
  * @param {Decision} decision
  * @param {LinkAsk} requirement
- * @param {Usable[]} links
+ * @param {UsableLink[]} links
  */
 function chooser(decision, requirement, links) {
   const { kind } = requirement
@@ -68,7 +68,7 @@ function chooser(decision, requirement, links) {
   /** @param {string[]} claims */
   const setOptionalClaims = (claims) => decision.change({ claims: { ...decision.chosen.claims, [kind]: claims } })
 
-  /** @param {Usable} link */
+  /** @param {UsableLink} link */
   const choose = (link) => {
     if (link.file !== decision.chosen.links[kind]) setOptionalClaims([]) // consent was for the values of another link
     decision.change({ links: { ...decision.chosen.links, [kind]: link.file } })
@@ -95,7 +95,7 @@ function chooser(decision, requirement, links) {
 
 /**
  * @param {LinkAsk} requirement
- * @param {Usable} link
+ * @param {UsableLink} link
  * @param {string[]} agreed
  */
 function disclosurePreview(requirement, { attestation, attestor }, agreed) {

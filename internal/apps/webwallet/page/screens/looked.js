@@ -1,13 +1,13 @@
 // The tab "Who looked": a timeline and a chart of accesses, from the vaults' signed receipts (the ledger), and their
 // export.
 import { isAccess } from '../../../../../registry/client/js/index.js'
-import { keptGrants } from '../model/endings.js'
+import { cachedGrants } from '../model/endings.js'
 import { csvLine } from '../model/export.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { describe, listGrants } from '../model/permissions.js'
+import { describeGrants, listGrants } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
-import { checkedUnasked, Ledger } from '../model/receipts.js'
+import { autoCheckLimit, Ledger } from '../model/receipts.js'
 import { samePlace, strandOf } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
@@ -17,7 +17,7 @@ import { whenShown } from '../ui/router.js'
 import { date, dateTime, t } from '../ui/text.js'
 import { folderAt, granteeName, sharedIn } from '../ui/words.js'
 
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Entry } from '../model/receipts.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
@@ -49,7 +49,7 @@ export default async function accessLogScreen({ session, signal }) {
     )
   }
 
-  /** @type {Permit[]} */
+  /** @type {VerifiedGrant[]} */
   let grants = []
   const warnings = stack()
   const chart = card()
@@ -68,7 +68,7 @@ export default async function accessLogScreen({ session, signal }) {
     const time = new Date((ledger.entries.at(-1)?.iat ?? 0) * 1000)
     replace(status, t(done ? 'looked.checked' : 'looked.partly', { count, time }))
     warnings.hidden = !warnings.firstChild
-    checkAllButton.hidden = done || count < checkedUnasked
+    checkAllButton.hidden = done || count < autoCheckLimit
   }
 
   /**
@@ -85,7 +85,7 @@ export default async function accessLogScreen({ session, signal }) {
 
   const timeline = await lazyList(loadRows, (shown) => shown < ledger.entries.length || !ledger.done)
   whenShown(signal, async () => {
-    await ledger.readTo(checkedUnasked, signal, draw)
+    await ledger.readTo(autoCheckLimit, signal, draw)
     const listing = await listingPromise
     grants = await listing.all(signal)
     await draw()
@@ -117,8 +117,8 @@ export default async function accessLogScreen({ session, signal }) {
  */
 async function grantsOfEntries(session, entries, listingPromise) {
   const names = [...new Set(entries.map((entry) => entry.grant))]
-  /** @type {Permit[]} */
-  let grants = await keptGrants(session, [], names)
+  /** @type {VerifiedGrant[]} */
+  let grants = await cachedGrants(session, [], names)
   if (grants.length !== names.length) {
     const listing = await listingPromise
     grants = await listing.named(names)
@@ -126,14 +126,14 @@ async function grantsOfEntries(session, entries, listingPromise) {
 
   const byName = new Map(grants.map((grant) => [grant.name, grant]))
   const referenced = names.flatMap((name) => byName.get(name) ?? [])
-  await describe(session, referenced) // fills in the companies' names
+  await describeGrants(session, referenced) // fills in the companies' names
   return byName
 }
 
 /**
  * @param {Session} session
  * @param {Entry} entry
- * @param {Permit} [grant]
+ * @param {VerifiedGrant} [grant]
  */
 function entryRow(session, entry, grant) {
   const company = companyText(grant)
@@ -148,13 +148,13 @@ function entryRow(session, entry, grant) {
   })
 }
 
-/** @param {Permit} [grant] */
+/** @param {VerifiedGrant} [grant] */
 const companyText = (grant) => (grant ? granteeName(grant) : t('event.unlisted'))
 
 /**
  * @param {Session} session
  * @param {Entry} entry
- * @param {Permit} [grant]
+ * @param {VerifiedGrant} [grant]
  */
 function foldersText(session, entry, grant) {
   if (entry.path) return folderAt(session, entry.iss, entry.path)
@@ -176,7 +176,7 @@ function addedFileRoute(session, { iss, path = '', file }) {
  * One warning for each vault and kind of fault.
  * @param {Session} session
  * @param {Ledger} ledger
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 async function faultWarnings(session, ledger, grants) {
   const missingReceipts = grantsWithoutReceipt(ledger, grants).map(({ content }) => ({
@@ -196,7 +196,7 @@ async function faultWarnings(session, ledger, grants) {
 /**
  * Once the whole ledger is read, every grant that is older than a minute must have a receipt.
  * @param {Ledger} ledger
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 function grantsWithoutReceipt(ledger, grants) {
   if (!ledger.reaches(0)) return []
@@ -278,7 +278,7 @@ async function exportAll(session, format, signal, showProgress) {
 /**
  * @param {Session} session
  * @param {Entry} entry
- * @param {Permit} [grant]
+ * @param {VerifiedGrant} [grant]
  */
 function entryCsv(session, entry, grant) {
   const time = new Date(entry.iat * 1000).toISOString().replace('.000', '')

@@ -2,7 +2,7 @@
 // choose the file, the source vault and the destination, confirm, and see the result.
 import { readCopy } from '../model/copy-read.js'
 import { grantsIn, moveFromCopy, strandsIn } from '../model/move-copy.js'
-import { unfinished } from '../model/move-state.js'
+import { findUnfinishedMoves } from '../model/move-state.js'
 import { nameOf } from '../model/parties.js'
 import { roomFor } from '../model/place.js'
 import { Problem } from '../model/problem.js'
@@ -15,24 +15,15 @@ import { durationText, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 import { sheetRequiredPage } from './add-sheet.js'
 import { unrevokedNotice } from './copy.js'
-import {
-  destinationForm,
-  findingsNotices,
-  grantChoice,
-  moveProgress,
-  shortFileList,
-  sizeSummary,
-  sourceForm,
-  vaultNames,
-} from './move-parts.js'
+import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
 
 /** @import { Copy } from '../model/copy-read.js' */
-/** @import { Note } from '../model/move-state.js' */
+/** @import { MovePlan } from '../model/move-state.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
-/** @typedef {Omit<Note, 'keep'>} Move which folders move, from and to which vault */
+/** @typedef {Omit<MovePlan, 'keep'>} Move which folders move, from and to which vault */
 
 const pageHead = () => ({ title: t('moveCopy.title'), back: '#/move-vault' })
 
@@ -70,7 +61,7 @@ export default async function moveCopyScreen({ session, params: [resume], signal
  * @param {Session} session
  */
 async function interruptedMove(session) {
-  const { moves } = await unfinished(session)
+  const { moves } = await findUnfinishedMoves(session)
   const move = moves.find(({ stage, inferred }) => stage === 'after' && !inferred)
   if (!move) return undefined
 

@@ -9,8 +9,8 @@ import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Findings, Progress } from '../model/copier.js' */
-/** @import { Note } from '../model/move-state.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { MovePlan } from '../model/move-state.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 
@@ -85,7 +85,7 @@ export async function sourceForm(session, strands, nextStep) {
  * @param {Session} session
  * @param {Strand[]} strands
  * @param {string} from the vault to leave
- * @param {(move: Omit<Note, 'keep'>) => Promise<HTMLElement>} nextStep
+ * @param {(move: Omit<MovePlan, 'keep'>) => Promise<HTMLElement>} nextStep
  */
 export async function destinationForm(session, strands, from, nextStep) {
   /** @param {FormData} data */
@@ -105,14 +105,14 @@ export async function destinationForm(session, strands, from, nextStep) {
 /**
  * Warns of the grants that cannot move, and has a check box (field "keep") for each of the others.
  * @param {Session} session
- * @param {{ movable: Permit[], shaped: Permit[], ending: number, unreadable?: number }} grants
+ * @param {{ movable: VerifiedGrant[], unsupported: VerifiedGrant[], ending: number, unreadable?: number }} grants
  * @param {{ from: string, to: string }} names
- * @param {(grant: Permit) => boolean} isChecked
+ * @param {(grant: VerifiedGrant) => boolean} isChecked
  * @param {string} hint
  */
 export function grantChoice(
   session,
-  { movable, shaped: unsupported, ending: endingCount, unreadable = 0 },
+  { movable, unsupported, ending: endingCount, unreadable = 0 },
   names,
   isChecked,
   hint,

@@ -1,9 +1,9 @@
 // Moves the holder's folders to another vault. The steps: choose the source and the destination, confirm, and see the
 // result. An interrupted move can be resumed or cancelled. Its stage is "before" or "after" the passport was switched
 // to the new vault, or "undone" if a recovery has reversed that switch.
-import { abandon, cancel } from '../model/move-cancel.js'
-import { noteOf, unfinished } from '../model/move-state.js'
-import { move, survey } from '../model/move-vault.js'
+import { abandonMove, cancelMove } from '../model/move-cancel.js'
+import { findUnfinishedMoves, storedMove } from '../model/move-state.js'
+import { moveStrands, previewMove } from '../model/move-vault.js'
 import { nameOf } from '../model/parties.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { confirm } from '../ui/dialog.js'
@@ -13,27 +13,18 @@ import { navigate, redraw, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { folderName } from '../ui/words.js'
 import { sheetRequiredPage } from './add-sheet.js'
-import {
-  destinationForm,
-  findingsNotices,
-  grantChoice,
-  moveProgress,
-  shortFileList,
-  sizeSummary,
-  sourceForm,
-  vaultNames,
-} from './move-parts.js'
+import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
 
-/** @import { Note, Unfinished } from '../model/move-state.js' */
-/** @import { Agree, Offer } from '../model/move-vault.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { MovePlan, UnfinishedMove } from '../model/move-state.js' */
+/** @import { ConfirmLoss, OfferLeftovers } from '../model/move-vault.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
 export default async function moveVaultScreen({ session, signal }) {
-  const { moves, silent: unreachable } = await unfinished(session)
+  const { moves, silent: unreachable } = await findUnfinishedMoves(session)
   const pending = moves.find(({ inferred }) => !inferred)
   if (pending) return resumeStep(session, pending, signal)
 
@@ -74,7 +65,7 @@ async function unreachableNotice(session, provider) {
 /**
  * Points to files that an earlier move seems to have left at a vault.
  * @param {Session} session
- * @param {Unfinished} leftover
+ * @param {UnfinishedMove} leftover
  * @param {AbortSignal} signal
  */
 async function leftoverNotice(session, leftover, signal) {
@@ -90,11 +81,11 @@ async function leftoverNotice(session, leftover, signal) {
 /**
  * Says what the move will do, and asks which grants to keep.
  * @param {Session} session
- * @param {Omit<Note, 'keep'>} intent
+ * @param {Omit<MovePlan, 'keep'>} intent
  * @param {AbortSignal} signal
  */
 async function confirmStep(session, intent, signal) {
-  const inventory = await survey(session, intent)
+  const inventory = await previewMove(session, intent)
   const names = await vaultNames(session, intent)
   return page(
     { title: t('moveVault.confirm', names), lead: sizeSummary(inventory.strands.length, inventory.room) },
@@ -119,7 +110,7 @@ async function confirmStep(session, intent, signal) {
 /**
  * Carries out the move, and shows its result.
  * @param {Session} session
- * @param {Omit<Note, 'keep'>} intent
+ * @param {Omit<MovePlan, 'keep'>} intent
  * @param {FormData} data of a form with grantChoice
  * @param {ShowProgress} showProgress
  * @param {AbortSignal} signal
@@ -131,7 +122,7 @@ async function runMove(session, intent, data, showProgress, signal) {
     dropped,
     findings,
     stay: leftBehind,
-  } = await move(session, plan, {
+  } = await moveStrands(session, plan, {
     signer,
     progress: moveProgress(showProgress),
     agree: confirmDeletion,
@@ -157,7 +148,7 @@ async function runMove(session, intent, data, showProgress, signal) {
   )
 }
 
-/** @type {Agree} */
+/** @type {ConfirmLoss} */
 function confirmDeletion({ vault, folder, damaged }) {
   const parameters = { vault, folder: folderName(folder), names: shortFileList(damaged) }
   const body = t(damaged.length > 0 ? 'moveVault.agree.damaged' : 'moveVault.agree.final', parameters)
@@ -169,7 +160,7 @@ function confirmDeletion({ vault, folder, damaged }) {
 /**
  * Offers to resume or cancel an interrupted move.
  * @param {Session} session
- * @param {Unfinished} pending
+ * @param {UnfinishedMove} pending
  * @param {AbortSignal} signal
  */
 async function resumeStep(session, pending, signal) {
@@ -177,9 +168,9 @@ async function resumeStep(session, pending, signal) {
   const names = await vaultNames(session, pending)
   const title = t(stage === 'undone' ? 'moveVault.resume.undone' : 'moveVault.resume.title')
   const head = { title, lead: t(`moveVault.${stage}`, names), back: '#/data' }
-  const onGiveUp = () => cancelMove(session, pending, signal)
+  const onGiveUp = () => giveUpMove(session, pending, signal)
 
-  const lastPlan = noteOf(session)
+  const lastPlan = storedMove(session)
   const savedPlan = lastPlan?.from === from && lastPlan.to === to ? lastPlan : undefined
   const strands = traces.map(({ strand, other }) => (stage === 'after' ? { ...strand, ...other } : strand))
   const notStarted = (savedPlan?.strands ?? []).filter(({ id }) => !strands.some((strand) => strand.id === id))
@@ -197,7 +188,7 @@ async function resumeStep(session, pending, signal) {
   let inventory
   try {
     for (const { unreached } of traces) if (unreached) throw unreached
-    inventory = await survey(session, intent)
+    inventory = await previewMove(session, intent)
   } catch (error) {
     return page(
       head,
@@ -212,7 +203,7 @@ async function resumeStep(session, pending, signal) {
 
   /**
    * Checks the grants that the holder chose to keep, and those issued since.
-   * @param {Permit} permit
+   * @param {VerifiedGrant} permit
    */
   const isChecked = ({ name, content }) =>
     !savedPlan || savedPlan.keep.includes(name) || content.iat > (savedPlan.asked ?? Infinity)
@@ -231,10 +222,10 @@ async function resumeStep(session, pending, signal) {
 /**
  * Gives a move up, or ends one that was undone.
  * @param {Session} session
- * @param {Unfinished} pending
+ * @param {UnfinishedMove} pending
  * @param {AbortSignal} signal
  */
-async function cancelMove(session, pending, signal) {
+async function giveUpMove(session, pending, signal) {
   const names = await vaultNames(session, pending)
   const question = { title: t('moveVault.abandon.title'), yes: t('moveVault.abandon'), danger: true }
   if (pending.stage !== 'undone') {
@@ -243,12 +234,12 @@ async function cancelMove(session, pending, signal) {
   }
 
   if (pending.stage === 'after') {
-    await abandon(session, pending)
+    await abandonMove(session, pending)
     return navigate('#/data', { replace: true })
   }
 
   const leave = () => confirm({ ...question, body: t('moveVault.abandon.silent', names) })
-  const { done, findings } = await cancel(session, pending, { offer: offerToFetch, leave, agree: confirmDeletion })
+  const { done, findings } = await cancelMove(session, pending, { offer: offerToFetch, leave, agree: confirmDeletion })
   if (signal.aborted) return
   if (!done) return redraw()
   show(
@@ -262,7 +253,7 @@ async function cancelMove(session, pending, signal) {
 
 /**
  * Asks whether to fetch or drop files that exist only at the vault that is being left.
- * @type {Offer}
+ * @type {OfferLeftovers}
  */
 async function offerToFetch({ vault, folder, names, final, late }) {
   const parameters = { vault, folder: folderName(folder), names: shortFileList(names) }

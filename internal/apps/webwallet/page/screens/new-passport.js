@@ -1,6 +1,6 @@
 // Creates a passport from within another screen. A passkey alone suffices if it is backed up; otherwise a recovery
 // sheet is made first.
-import { beginPassport, dropPasskey, endBegun, handOver } from '../model/handover.js'
+import { beginPassport, clearPendingPassport, dropPasskey, handOver } from '../model/handover.js'
 import { Problem } from '../model/problem.js'
 import { main, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
@@ -19,7 +19,7 @@ import { confirmKeysInBrowser, openSession, passkeyName } from './sign-in.js'
  */
 export async function newPassport({ host, signal }, country, showProgress) {
   showProgress(t('begin.creating'))
-  const { begun: pending, device, given: handedOver } = await beginPassport(host, country, passkeyName)
+  const { pending, device, handedOver } = await beginPassport(host, country, passkeyName)
   if (handedOver || device.backedUp) {
     await handOver(host, pending, device)
   } else {
@@ -34,7 +34,7 @@ export async function newPassport({ host, signal }, country, showProgress) {
 
   const session = await openSession(host, device)
   session.isNew = true
-  await endBegun()
+  await clearPendingPassport()
   return { session, device }
 }
 

@@ -1,8 +1,8 @@
 // The list of companies' offers, and the page of one offer. They share a module, because loading a second one would
 // tell the host that the holder has opened an offer.
-import { earlierYes, hasQuestions } from '../model/answer.js'
+import { findEarlierApproval, hasQuestions } from '../model/answer.js'
 import { Decision } from '../model/decision.js'
-import { checked, lastOffers, offersOf } from '../model/offers.js'
+import { lastOffers, offersOf, verifyOffer } from '../model/offers.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
@@ -15,7 +15,7 @@ import { answerForm } from './request.js'
 
 /** @import { Ranked } from '../../../../../registry/client/js/matching.js' */
 /** @import { Offer } from '../../../../../registry/client/js/offer.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Children } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
@@ -66,10 +66,10 @@ const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
  * Nothing of an offer is shown unless it has passed every check.
  * @param {Session} session
  * @param {Ranked} ranked
- * @param {Permit} [grant]
+ * @param {VerifiedGrant} [grant]
  */
 async function offerRow(session, { offer: listed, wishes, tags }, grant) {
-  const offer = await checked(session, listed).catch(() => undefined)
+  const offer = await verifyOffer(session, listed).catch(() => undefined)
   if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
 
   const description = joinWithDots(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
@@ -102,7 +102,7 @@ async function offerPage(session, company, id, signal) {
 
   let offer
   try {
-    offer = await checked(session, listed)
+    offer = await verifyOffer(session, listed)
   } catch (error) {
     if (!isInvalidRequest(error)) throw error
     return errorPage(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
@@ -134,13 +134,13 @@ async function offerPage(session, company, id, signal) {
  * @param {string} company
  * @param {Decision} decision
  * @param {AbortSignal} signal
- * @param {Permit} [grant] as last seen
+ * @param {VerifiedGrant} [grant] as last seen
  */
 function answerArea(session, offer, company, decision, signal, grant) {
   const area = stack()
 
   const showForm = async () => {
-    const earlier = await earlierYes(session, offer)
+    const earlier = await findEarlierApproval(session, offer)
     // Declining an offer leads back to the list, not to the company.
     const request = Object.assign(offer, { denied: () => '#/offers' })
     replace(area, earlier ? acceptedView(earlier) : await answerForm(session, request, company, decision, signal))
@@ -152,7 +152,7 @@ function answerArea(session, offer, company, decision, signal, grant) {
 
   // The company hears of a yes only through the holder's browser, which may not have got there.
   const notifyCompany = async () => {
-    const earlier = await earlierYes(session, offer)
+    const earlier = await findEarlierApproval(session, offer)
     if (earlier) location.assign(offer.approved(earlier))
     else await showForm()
   }
@@ -160,7 +160,7 @@ function answerArea(session, offer, company, decision, signal, grant) {
   const compareLink = link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })
 
   /**
-   * @param {Permit} grant
+   * @param {VerifiedGrant} grant
    * @returns {Children}
    */
   const acceptedView = ({ name }) => [

@@ -1,12 +1,12 @@
 // The card that shows what companies owe the holder for some grants.
-import { checkedUnasked, earned, Ledger, paysForAccess } from '../model/receipts.js'
+import { autoCheckLimit, earned, Ledger, paysForAccess } from '../model/receipts.js'
 import { button } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { card, note } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 import { earningsText } from '../ui/words.js'
 
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 
 /**
@@ -19,7 +19,7 @@ export const owedFrame = (figure, footer) => card(h('div', null, note(t('owed'))
 /**
  * Shows what grants have earned. Payments per access are counted from the receipts, and the sum grows as they load.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  * @param {AbortSignal} signal
  */
 export function owedCard(session, grants, signal) {
@@ -45,6 +45,6 @@ export function owedCard(session, grants, signal) {
 
   draw()
   footer.append(button(t('owed.count'), () => countReceipts(Infinity)))
-  if (grants.some(paysForAccess)) countReceipts(checkedUnasked)
+  if (grants.some(paysForAccess)) countReceipts(autoCheckLimit)
   return owedFrame(figure, footer)
 }

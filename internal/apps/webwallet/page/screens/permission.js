@@ -1,8 +1,8 @@
 // The screen of one permission (a grant): what it allows, its status, and the buttons that revoke, confirm or renew it.
-import { listLinks, presentLinks } from '../model/links.js'
+import { linksForSuccessor, listLinks } from '../model/links.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { confirmGrant, day, describe, firstLife, renew } from '../model/permissions.js'
+import { confirmGrant, day, describeGrants, originalLifetime, renew } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
 import { claimFacts } from '../ui/claims.js'
@@ -17,7 +17,7 @@ import { revokeGrant } from './company.js'
 import { owedCard } from './owed-card.js'
 import { unreadableSection } from './unreadable.js'
 
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -31,7 +31,7 @@ export default async function permissionScreen({ session, host, params: [name], 
   if (!grant) throw listing.unreached[0]?.error ?? new Problem('error.grant.missing')
 
   const { content } = grant
-  const [vault] = await Promise.all([nameOf(session, content.aud), describe(session, [grant])])
+  const [vault] = await Promise.all([nameOf(session, content.aud), describeGrants(session, [grant])])
   const { status, ended } = grant
   const company = granteeName(grant)
   const chain = withPredecessors(grant)
@@ -60,7 +60,7 @@ export default async function permissionScreen({ session, host, params: [name], 
 
 /**
  * A grant and those that it has replaced, newest first.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function withPredecessors(grant) {
   const chain = [grant]
@@ -70,7 +70,7 @@ function withPredecessors(grant) {
 
 /**
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function grantActions(session, grant) {
   const { status, ended } = grant
@@ -95,7 +95,7 @@ function grantActions(session, grant) {
 /**
  * A section for each identity link that the grant shows to the company.
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 function identityLinkSections(session, grant) {
   const sections = (grant.shown ?? []).map(async (attestation) => {
@@ -112,13 +112,13 @@ function identityLinkSections(session, grant) {
 
 /**
  * @param {Session} session
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 async function confirmAndRenew(session, grant) {
-  const links = grant.shown ? presentLinks(grant, await listLinks(session)) : undefined
+  const links = grant.shown ? linksForSuccessor(grant, await listLinks(session)) : undefined
   if (grant.shown && !links) throw new Problem('error.grant.link')
 
-  const lifetime = firstLife(grant)
+  const lifetime = originalLifetime(grant)
   const body = t('grant.renew.body', {
     company: granteeName(grant),
     days: days(lifetime / day),

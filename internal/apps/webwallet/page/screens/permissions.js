@@ -1,7 +1,7 @@
 // Permissions: a row for each company, and what the holder is owed.
-import { keptAt } from '../model/companies.js'
+import { cachedGrantsAt } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
-import { describe } from '../model/permissions.js'
+import { describeGrants } from '../model/permissions.js'
 import { earned } from '../model/receipts.js'
 import { button } from '../ui/actions.js'
 import { h, replace, replaceKeepingFocus } from '../ui/dom.js'
@@ -17,7 +17,7 @@ import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
 
 /** @import { Unreached } from '../model/parties.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -61,7 +61,7 @@ async function completeView(session, listingPromise, signal) {
   const listing = await listingPromise
   const grants = await listing.all(signal)
   const { unreached, former: formerVaults, unreadable } = listing
-  const storedGrants = await keptAt(session, unreached)
+  const storedGrants = await cachedGrantsAt(session, unreached)
   const uncertain = [
     ...storedGrants.map(({ content }) => content.grantee.id),
     ...unreadable.flatMap(({ company }) => company ?? []),
@@ -102,7 +102,7 @@ function unreachableVaults(session, unreached) {
  * What the holder is owed, and the companies grouped by status. While grants are still loading, no total is shown, and
  * no company counts as ended.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  * @param {boolean} isComplete
  * @param {AbortSignal} signal
  * @param {string[]} [uncertain] companies with an unreadable grant, or one at a silent vault. They do not count as
@@ -133,7 +133,7 @@ async function overview(session, grants, isComplete, signal, uncertain = []) {
 }
 
 /**
- * @param {Permit[]} grants of one company
+ * @param {VerifiedGrant[]} grants of one company
  * @param {string[]} uncertain
  * @returns {string}
  */
@@ -145,14 +145,14 @@ function companyStatus(grants, uncertain) {
 
 /**
  * @param {Session} session
- * @param {Permit[]} grants of one company, newest first
+ * @param {VerifiedGrant[]} grants of one company, newest first
  * @param {boolean} isComplete
  */
 async function companyRow(session, grants, isComplete) {
   const active = grants.filter(({ ended }) => !ended)
   const newest = grants[0]
   const [[grant], detail] = await Promise.all([
-    describe(session, [newest]),
+    describeGrants(session, [newest]),
     grantSummary(session, active.length > 0 ? active : [newest]),
   ])
 

@@ -2,7 +2,7 @@
 import { parseName, shapes, shows } from '../../../../../registry/client/js/shapes.js'
 import { readFile, withoutRepeats } from '../model/records.js'
 import { timeOf } from '../model/search.js'
-import { counter, firstMonth } from '../model/shared-records.js'
+import { firstMonth, recordCounter } from '../model/shared-records.js'
 import { actions, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { lazyList } from '../ui/lists.js'
@@ -68,7 +68,7 @@ export function shapeChoices(session, decision, files, signal) {
   const { permission } = decision.request
   const { shapes: requestedShapes = [] } = permission
   if (!permission.actions.includes('read')) return { element: undefined, update() {} }
-  const countRecords = counter(session)
+  const countRecords = recordCounter(session)
 
   /**
    * What the current choice would share of one shape.

@@ -106,8 +106,8 @@ function blockingChange({ open: undoable, key }) {
  * Shows the passport's id if a typing error in it was corrected.
  * @param {OpenedSheet} opened
  */
-function correctedIdNotice({ mended, passport }) {
-  if (!mended) return undefined
+function correctedIdNotice({ idCorrected, passport }) {
+  if (!idCorrected) return undefined
   return notice('warning', t('recover.mended'), h('span', { class: 'code number', translate: 'no' }, passport.id))
 }
 

@@ -40,7 +40,7 @@ export default async function repairScreen({ session, host, signal }) {
     seq: -1,
     signer: '',
     act: loss.end ?? 'update',
-    to: loss.kept?.to,
+    to: loss.stored?.to,
     base: loss.resumed ? passport.record : loss.backup,
     record: loss.wanted,
   }
@@ -55,7 +55,7 @@ export default async function repairScreen({ session, host, signal }) {
   return page(
     { title: t('repair.title'), lead: t('repair.lead') },
     theftAlarm(session, evidence),
-    loss.kept ? lostChanges(session, loss.kept, effectTexts(lost, evidence)) : notice('info', t('repair.elsewhere')),
+    loss.stored ? lostChanges(session, loss.stored, effectTexts(lost, evidence)) : notice('info', t('repair.elsewhere')),
     repairActions(session, loss),
     note(t('repair.meanwhile')),
   )
@@ -73,14 +73,14 @@ function theftAlarm({ news, device, loss }, evidence) {
     h('h2', null, t('safety.news')),
     changeList(news, evidence, device.rotation.multikey),
     paragraph(t('repair.theft')),
-    loss?.kept && !loss.resumed && paragraph(t('repair.replaces')),
+    loss?.stored && !loss.resumed && paragraph(t('repair.replaces')),
   )
 }
 
 /**
  * Lists what was lost, according to this browser's copy of the passport.
  * @param {Session} session
- * @param {NonNullable<Loss['kept']>} localCopy
+ * @param {NonNullable<Loss['stored']>} localCopy
  * @param {string[]} lines
  * @returns {HTMLElement}
  */
@@ -120,8 +120,8 @@ function repairActions(session, loss) {
   }
 
   // Signing the passport as it is would confirm a thief's changes, so the holder first says whether they are hers.
-  const mustCheck = !loss.kept && session.news.length > 0
-  const signButton = loss.kept ? button(t('repair.sign'), sign, { kind: 'primary' }) : button(t('repair.confirm'), sign)
+  const mustCheck = !loss.stored && session.news.length > 0
+  const signButton = loss.stored ? button(t('repair.sign'), sign, { kind: 'primary' }) : button(t('repair.confirm'), sign)
 
   return [
     !canSign && notice('warning', t('repair.needsSheet')),

@@ -1,7 +1,7 @@
 // What a request shows while the holder's wallet is locked.
 import { GrantRequest } from '../../../../../registry/client/js/index.js'
 import { checkRequest } from '../model/answer.js'
-import { keepKey, signedIn, withoutConsent } from '../model/company-login.js'
+import { cacheKeys, findExistingConsent, signInRedirect } from '../model/company-login.js'
 import { usePasskey } from '../model/passkey.js'
 import { Store, tabDraft } from '../model/store.js'
 import { actions, button, link } from '../ui/actions.js'
@@ -75,7 +75,7 @@ async function unlockAndAnswer(host, request, showProgress) {
   const returnUrl = await signInWithoutConsent(session, request, device).catch(() => undefined)
   if (returnUrl) return leaveFor(returnUrl)
 
-  keepKey(session, request, device)
+  cacheKeys(session, request, device)
   return enterSession(session)
 }
 
@@ -87,9 +87,9 @@ async function unlockAndAnswer(host, request, showProgress) {
  */
 async function signInWithoutConsent(session, request, device) {
   if (session.state !== 'active' || session.news.length > 0) return undefined
-  const covered = await withoutConsent(session, request)
+  const covered = await findExistingConsent(session, request)
   if (!covered) return undefined
 
   const signer = await session.grantSigner(device)
-  return signedIn(session, request, signer, covered.grant)
+  return signInRedirect(session, request, signer, covered.grant)
 }

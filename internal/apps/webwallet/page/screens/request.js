@@ -1,8 +1,8 @@
 // A company's request. Nothing of it is shown, and the holder is sent nowhere, unless it has passed every check.
 import { GrantRequest } from '../../../../../registry/client/js/index.js'
-import { checkRequest, earlierYes } from '../model/answer.js'
-import { heldBy, widerThan } from '../model/companies.js'
-import { hasKey, signedIn, signerFor, withoutConsent } from '../model/company-login.js'
+import { checkRequest, findEarlierApproval } from '../model/answer.js'
+import { findWiderGrants, grantsOfCompany } from '../model/companies.js'
+import { findExistingConsent, hasCachedKeys, signerFor, signInRedirect } from '../model/company-login.js'
 import { Decision } from '../model/decision.js'
 import { linkStrand } from '../model/links.js'
 import { tabDraft } from '../model/store.js'
@@ -14,20 +14,12 @@ import { note, notice, paragraph, stack } from '../ui/parts.js'
 import { leaveFor, redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { approveRequest, cancelRequest, declineRequest, rethrowAsProblem } from './consent-answer.js'
-import {
-  alreadyAnsweredPage,
-  confirmationPage,
-  consentPage,
-  daysChoice,
-  decisionForm,
-  noSheetWarning,
-  refusedPage,
-} from './consent.js'
+import { alreadyAnsweredPage, confirmationPage, consentPage, daysChoice, decisionForm, noSheetWarning, refusedPage } from './consent.js'
 import { folderChoices } from './folder-choices.js'
 import { linkChoices } from './link-choices.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
@@ -47,7 +39,7 @@ export default async function requestScreen({ session, host, signal }) {
   }
 
   const { name } = company.record
-  const covered = await withoutConsent(session, request)
+  const covered = await findExistingConsent(session, request)
   if (covered) {
     return confirmationPage(request, company, {
       lead: t(covered.grant ? 'login.covered' : 'login.alone'),
@@ -56,7 +48,7 @@ export default async function requestScreen({ session, host, signal }) {
     })
   }
 
-  const earlier = request.signIn ? undefined : await earlierYes(session, request)
+  const earlier = request.signIn ? undefined : await findEarlierApproval(session, request)
   if (earlier) return alreadyAnsweredPage(request, name, earlier)
 
   const decision = new Decision(request)
@@ -81,7 +73,7 @@ function existingGrantsNotice(session, request, company, signal) {
   const element = h('div', { role: 'status', hidden: true })
 
   async function load() {
-    const { open } = await heldBy(session, request.company)
+    const { open } = await grantsOfCompany(session, request.company)
     if (open.length === 0) return
     const heading = paragraph(h('strong', null, t('company.has', { company })))
     replace(element, notice('info', heading, await grantSummary(session, open)))
@@ -99,7 +91,7 @@ function existingGrantsNotice(session, request, company, signal) {
  */
 async function signIn(session, request, grant) {
   const signer = await signerFor(session, request)
-  leaveFor(await signedIn(session, request, signer, grant).catch(rethrowAsProblem))
+  leaveFor(await signInRedirect(session, request, signer, grant).catch(rethrowAsProblem))
 }
 
 /**
@@ -145,7 +137,7 @@ export async function answerForm(session, request, company, decision, signal) {
     const { provider = linkStrand(session)?.provider, paths = [], makeStrands } = selection ?? {}
 
     // The new grant replaces any that give the company more.
-    const wider = provider ? await widerThan(session, request, provider, { paths, since, days, claims }) : []
+    const wider = provider ? await findWiderGrants(session, request, provider, { paths, since, days, claims }) : []
     if (wider.length > 0) {
       const confirmed = await confirmNarrowing(session, company, wider)
       if (!confirmed) return
@@ -168,7 +160,7 @@ export async function answerForm(session, request, company, decision, signal) {
     : daysChoice(decision)
 
   // The screen that unlocked the wallet for a sign-in has shown the note already.
-  const noteWasShown = request.signIn && hasKey(session, request)
+  const noteWasShown = request.signIn && hasCachedKeys(session, request)
 
   return decisionForm(
     t('request.yes'),
@@ -187,7 +179,7 @@ export async function answerForm(session, request, company, decision, signal) {
  * Lists the wider grants that approval would revoke, and asks whether to go on.
  * @param {Session} session
  * @param {string} company
- * @param {Permit[]} wider
+ * @param {VerifiedGrant[]} wider
  */
 async function confirmNarrowing(session, company, wider) {
   return confirm({

@@ -1,5 +1,5 @@
 // After a device was removed from the passport, its grants stop working. Here the holder reissues or revokes each.
-import { listGrants, revokeAll, succeed } from '../model/permissions.js'
+import { listGrants, replaceGrant, revokeAll } from '../model/permissions.js'
 import { actions, button, form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
@@ -82,7 +82,7 @@ async function applyChoices(session, shownNames, namesToKeep, showProgress) {
 
   for (const [i, grant] of decided.entries()) {
     showProgress(t('review.progress', { at: i + 1, of: decided.length }))
-    if (signer && namesToKeep.includes(grant.name)) await succeed(session, grant, signer)
+    if (signer && namesToKeep.includes(grant.name)) await replaceGrant(session, grant, signer)
     else await revokeAll(session, [grant])
   }
 

@@ -1,5 +1,5 @@
 // The last resort when a vault is unreachable: removing its folders from the passport, which ends access to them.
-import { takeOut } from '../model/vaults.js'
+import { removeFromPassport } from '../model/vaults.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { paragraph } from '../ui/parts.js'
 import { navigate } from '../ui/router.js'
@@ -19,7 +19,7 @@ export async function offerTakeOut(session, places, title = t('takeOut.title')) 
   const confirmed = await confirm({ title, body, yes: t('takeOut'), danger: true })
   if (!confirmed) return false
 
-  await takeOut(session, places)
+  await removeFromPassport(session, places)
   toast(t('takeOut.done'))
   await navigate('#/data', { replace: true })
   return true

@@ -1,7 +1,7 @@
 // The holder's wish list, against which offers are matched. A wish is a short text, with an optional last day.
 import { wordsOf } from '../../../../../registry/client/js/matching.js'
 import { Problem } from '../model/problem.js'
-import { changeWishes, dayOf, maxWish, readWishes, wishVault } from '../model/wishes.js'
+import { changeWishes, dayOf, maxWishLength, readWishes, wishVault } from '../model/wishes.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
@@ -68,8 +68,8 @@ async function wishForm(session, now) {
       .normalize()
       .replace(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ')
       .trim()
-    if (wordsOf(text).length === 0 || [...text].length > maxWish) {
-      throw new Problem('error.wishes.text', { count: maxWish })
+    if (wordsOf(text).length === 0 || [...text].length > maxWishLength) {
+      throw new Problem('error.wishes.text', { count: maxWishLength })
     }
 
     const wish = { text, until: String(data.get('until')) || undefined }

@@ -1,12 +1,12 @@
 // What grants allow, as lines and rows.
 import { isOpen } from '../../../../../registry/client/js/index.js'
-import { describe } from '../model/permissions.js'
+import { describeGrants } from '../model/permissions.js'
 import { h } from './dom.js'
 import { badge, row } from './parts.js'
 import { t } from './text.js'
 import { expiryText, joinWithDots, rewardText, sharedIn, statusBadge } from './words.js'
 
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Child, Children } from './dom.js' */
 
@@ -15,7 +15,7 @@ const maxLines = 6
 /**
  * What a grant allows, such as "Read and add to: Purchases".
  * @param {Session} session
- * @param {Permit} permit
+ * @param {VerifiedGrant} permit
  */
 export function scopeText(session, { content, shown: identityLinks }) {
   const actions = content.actions
@@ -35,7 +35,7 @@ export function scopeText(session, { content, shown: identityLinks }) {
 
 /**
  * The state of a grant, what it pays, and its end.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  */
 export function grantBadges(grant) {
   return h(
@@ -49,7 +49,7 @@ export function grantBadges(grant) {
 
 /**
  * Of grants that would be displayed alike, keeps the one that expires last.
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 function distinct(grants) {
   const groups = Map.groupBy(grants, ({ status, shown: identityLinks = [], content }) => {
@@ -70,18 +70,18 @@ function distinct(grants) {
 
 /**
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 export const scopeTexts = (session, grants) => [...new Set(distinct(grants).map((grant) => scopeText(session, grant)))]
 
 /**
  * Lists what the grants of one company allow.
  * @param {Session} session
- * @param {Permit[]} grants
+ * @param {VerifiedGrant[]} grants
  */
 export async function grantSummary(session, grants) {
   const all = distinct(grants)
-  const visible = await describe(session, all.slice(0, maxLines))
+  const visible = await describeGrants(session, all.slice(0, maxLines))
   const lines = visible.map((grant) =>
     h('div', null, h('div', { class: 'clamp' }, scopeText(session, grant)), grantBadges(grant)),
   )
@@ -91,7 +91,7 @@ export async function grantSummary(session, grants) {
 
 /**
  * A row that leads somewhere, and may have a button too.
- * @param {{ grant: Permit, title: string, href: string, end?: Child }} head
+ * @param {{ grant: VerifiedGrant, title: string, href: string, end?: Child }} head
  * @param {Children} detail
  */
 export function grantRow({ grant, title, href, end }, ...detail) {

@@ -1,12 +1,12 @@
 // Folders, permissions and amounts in everyday words.
 import { daysOf } from '../../../../../registry/client/js/index.js'
 import { shapes } from '../../../../../registry/client/js/shapes.js'
-import { isCoalitionEnd, linkStrandId } from '../model/permissions.js'
+import { isCoalitionSuffix, linkStrandId } from '../model/permissions.js'
 import { badge } from './parts.js'
 import { date, dateTime, hasText, locale, t } from './text.js'
 
 /** @import { Permission } from '../../../../../registry/client/js/permission.js' */
-/** @import { Permit } from '../model/permissions.js' */
+/** @import { VerifiedGrant } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 
 /**
@@ -56,7 +56,7 @@ export function folderName(id) {
     .replaceAll('-', ' ')
   // The folder for an answer to a coalition ends with the last characters of the coalition's id.
   const [, topic, suffix] = /^(.+) ([a-z2-7]{6})$/.exec(name) ?? []
-  return suffix && isCoalitionEnd(suffix) ? t('folder.answer', { topic }) : name
+  return suffix && isCoalitionSuffix(suffix) ? t('folder.answer', { topic }) : name
 }
 
 /** A vault names a file that a company adds by the time and ten random characters: 20260314T120000Z-abcdefghij.json. */
@@ -138,7 +138,7 @@ export function recordsIn({ shapes: names = [], since }) {
 /**
  * The records or folders of a grant, and its identity links.
  * @param {Session} session
- * @param {Pick<Permit, 'content' | 'shown'>} grant
+ * @param {Pick<VerifiedGrant, 'content' | 'shown'>} grant
  */
 export function sharedIn(session, { content, shown = [] }) {
   return listOf([
@@ -213,10 +213,10 @@ export function companyName(id, name) {
   return name
 }
 
-/** @param {Permit} grant */
+/** @param {VerifiedGrant} grant */
 export const granteeName = ({ content, company }) => companyName(content.grantee.id, company)
 
-/** @param {Permit} grant */
+/** @param {VerifiedGrant} grant */
 export function statusBadge({ status, ended, superseded }) {
   if (ended && superseded) return badge(t('status.superseded'), 'plain')
   if (ended) return badge(t(`status.${status}`), 'plain')
@@ -227,7 +227,7 @@ export function statusBadge({ status, ended, superseded }) {
 
 /**
  * A grant in the review. A successor's time is that of a renewal or a move.
- * @param {Permit} grant
+ * @param {VerifiedGrant} grant
  * @param {string} data
  */
 export function reviewed(grant, data) {
@@ -240,7 +240,7 @@ export function reviewed(grant, data) {
 
 /**
  * When a grant ends, or has ended.
- * @param {Permit} permit
+ * @param {VerifiedGrant} permit
  */
 export function expiryText({ content, end, ended }) {
   const seconds = ended && end?.iat ? Math.min(end.iat, content.exp) : content.exp
