@@ -171,7 +171,8 @@ export async function beginPassport(host, country, name) {
     const mayBeDeleted = resumed && key.startsWith('error.passkey.')
     if (mayBeDeleted || key === 'error.passkey.unsteady') await dropPasskey(pending)
 
-    const expired = resumed && isRegistryError(error, 'invalid') // a registry refuses a create that is over ten minutes old
+    // A registry refuses a create that is over ten minutes old.
+    const expired = resumed && isRegistryError(error, 'invalid')
     if (!expired) throw error
     await abandon(pending)
     return beginPassport(host, country, name)

@@ -7,7 +7,17 @@ import { planUndo } from './overlap.js'
 import { nameOf } from './parties.js'
 import { grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
-import { changeFile, deleteFile, eachFile, ensureStrand, findStrand, listFiles, listFolder, readFile, strandsOf } from './records.js'
+import {
+  changeFile,
+  deleteFile,
+  eachFile,
+  ensureStrand,
+  findStrand,
+  listFiles,
+  listFolder,
+  readFile,
+  strandsOf,
+} from './records.js'
 import { filesOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */

@@ -145,7 +145,8 @@ async function deleteAll(session, confirm) {
  */
 export const cancelClosing = (session) =>
   session.exclusive('leave', async () => {
-    const { byProvider } = await allPlaces(session) // frozen places at an unreachable vault are noticed by a later listing
+    // Frozen places at an unreachable vault are noticed by a later listing.
+    const { byProvider } = await allPlaces(session)
     const frozen = [...byProvider.values()].flat().filter(isClosing)
     for (const state of frozen) await unfreeze(state)
     session.steps.end('leave')

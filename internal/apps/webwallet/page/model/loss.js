@@ -39,7 +39,8 @@ export const sameRecord = (a, b) => sameKeys(a, b) && deepEqual(a.strands, b.str
  * Whether a history lacks the last change of a stored passport.
  * @type {(passport: Passport, stored?: Passport) => boolean}
  */
-export const lacksHeadOf = (passport, stored) => stored?.head !== undefined && passport.changes[stored.seq]?.name !== stored.head
+export const lacksHeadOf = (passport, stored) =>
+  stored?.head !== undefined && passport.changes[stored.seq]?.name !== stored.head
 
 /**
  * Returns the loss that needs a repair, or undefined if there is none.
@@ -65,7 +66,9 @@ export function detectLoss(passport, stored, deviceKey) {
   if (!resumed) return { stored, from, backup, wanted: stored.record, end, resumed }
 
   const wanted = merged(backup, stored.record, record)
-  const repeated = sinceRestore.some((change) => sameRecord(/** @type {PassportRecord} */ (change.record), stored.record))
+  const repeated = sinceRestore.some((change) =>
+    sameRecord(/** @type {PassportRecord} */ (change.record), stored.record),
+  )
   if (!end && (repeated || sameRecord(wanted, record))) return undefined
   return { stored, from, backup, wanted, end, resumed }
 }

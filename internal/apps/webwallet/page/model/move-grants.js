@@ -39,7 +39,11 @@ export async function classifyGrants(session, all, to) {
     if (content.shapes && !gate.has('shapes')) return true
     return content.actions.includes('subscribe') && !gate.has('subscribe')
   })
-  return { movable: live.filter((grant) => !unsupported.includes(grant)), unsupported, ending: grants.length - live.length }
+  return {
+    movable: live.filter((grant) => !unsupported.includes(grant)),
+    unsupported,
+    ending: grants.length - live.length,
+  }
 }
 
 /**

@@ -89,8 +89,8 @@ export async function previewMove(session, { from, to, strands: chosen }) {
  * whose old place remains.
  * @param {Session} session
  * @param {MovePlan} plan
- * @param {{ signer?: Signer, progress: Progress, agree: ConfirmLoss, offer: OfferLeftovers }} options signer is needed if the plan
- *   keeps grants
+ * @param {{ signer?: Signer, progress: Progress, agree: ConfirmLoss, offer: OfferLeftovers }} options signer is needed
+ *   if the plan keeps grants
  */
 export const moveStrands = (session, plan, options) =>
   session.exclusive(moveTask, async () => {
@@ -165,7 +165,10 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
   session.steps.begin(moveTask, plan)
 
   const target = await Place.open(session, strand)
-  const copier = new Copier(source, target, { ...report, guard: (after) => requireStillAt(session, after ? strand : old) })
+  const copier = new Copier(source, target, {
+    ...report,
+    guard: (after) => requireStillAt(session, after ? strand : old),
+  })
   copier.swapped = swapped
   copier.late = swapped
   copier.copied = new Map(session.store.get(`copied/${old.id}`))
@@ -272,7 +275,8 @@ async function deleteSource({ source, copier }, ask) {
     copier.unchanged = !place || Boolean(place.frozen)
     return drain(source, copier, ask)
   }
-  if (source.lacksTrash) await source.remove() // the gate may have deleted the place, and its upstream not yet the files
+  // The gate may have deleted the place, and its upstream not yet the files.
+  if (source.lacksTrash) await source.remove()
   return true
 }
 

@@ -174,7 +174,16 @@ export async function verifyListedGrant(session, provider, { grant: text, status
   let end = knownEnds[grant.name]
   if (!end && receipt) end = await provedEnd(session, provider, grant.name, receipt)
 
-  const verified = { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] }
+  const verified = {
+    ...grant,
+    held: status,
+    end,
+    ended: false,
+    status: '',
+    movable: false,
+    company: '',
+    successors: [],
+  }
   updateStatus(session, verified)
   if (verified.status === 'disputed') await endAgain(session, verified).catch(() => {}) // on failure it stays disputed
   return /** @type {VerifiedGrant} */ (verified)

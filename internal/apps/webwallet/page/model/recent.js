@@ -15,8 +15,8 @@ import { Store } from './store.js'
  * @property {Map<string, string>} vaults the names of their providers, if these are accredited
  * @property {Map<string, number>} own the trusted rotation keys, see trustedKeys
  * @property {Set<string>} sheets the trusted recovery sheets, see trustedSheets
- * @property {string[]} confirmed the changes that were sent or confirmed in this browser. A signature is not enough, because
- *   a stolen phone signs with the same key
+ * @property {string[]} confirmed the changes that were sent or confirmed in this browser. A signature is not enough,
+ *   because a stolen phone signs with the same key
  * @property {number} [seen] the newest change of which this browser does not warn
  */
 

@@ -60,8 +60,8 @@ export async function createPassport(host, country) {
 
 /**
  * Reads a sheet, and checks it against its passport. A passport between two countries is first brought to the new one,
- * because it cannot be changed before. `open` has the changes that the sheet can undo. `idCorrected` is set if a typo in the
- * sheet's identifier was corrected.
+ * because it cannot be changed before. `open` has the changes that the sheet can undo. `idCorrected` is set if a typo
+ * in the sheet's identifier was corrected.
  * @param {Host} host
  * @param {string | Uint8Array} source
  */

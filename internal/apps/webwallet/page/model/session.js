@@ -4,7 +4,17 @@ import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../regis
 import { grantKeyOf } from './grant-key.js'
 import { detectLoss, firstUnseen, lacksHeadOf } from './loss.js'
 import { usePasskey } from './passkey.js'
-import { askHost, commit, displacesSheet, finalAt, isRegistryError, maxStoredChanges, readPassport, resend, sheetOf } from './passport.js'
+import {
+  askHost,
+  commit,
+  displacesSheet,
+  finalAt,
+  isRegistryError,
+  maxStoredChanges,
+  readPassport,
+  resend,
+  sheetOf,
+} from './passport.js'
 import { isOutage, Problem } from './problem.js'
 import { Steps, Store } from './store.js'
 

@@ -70,7 +70,8 @@ export function paymentOf(shape, record) {
   }
   const { amount, currency } = record.transactionAmount
   if (Number(amount) >= 0) return undefined
-  const seller = record.creditorName ?? record.remittanceInformationUnstructured ?? '' // many banks give only a description
+  // Many banks give only a description.
+  const seller = record.creditorName ?? record.remittanceInformationUnstructured ?? ''
   return { date: record.bookingDate, seller, amount: amount.slice(1), currency }
 }
 

@@ -2,7 +2,16 @@
 import { arrivals, atEachVault, gateOf, nameOf } from './parties.js'
 import { Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
-import { filesOf, lacksTrash, lastSigned, placesBefore, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
+import {
+  filesOf,
+  lacksTrash,
+  lastSigned,
+  placesBefore,
+  revokeGrantsOf,
+  samePlace,
+  setStrands,
+  strandOf,
+} from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Deleted } from '../../../../../registry/client/js/session.js' */

@@ -100,7 +100,8 @@ export function recordRefusal(store, request) {
  * @param {Session} session
  * @param {string} name
  */
-export const isBeingRevoked = ({ store }, name) => loadEntries(store).some((entry) => entry.name === name && entry.ending)
+export const isBeingRevoked = ({ store }, name) =>
+  loadEntries(store).some((entry) => entry.name === name && entry.ending)
 
 /**
  * The pending revocations whose grants may still be live.
@@ -147,7 +148,8 @@ async function settleOne(session, entry) {
     atVault = await grantsAt(session, entry.provider)
   }
 
-  const elsewhere = entry.request ? [] : (await allGrants(session)).grants // an interrupted move may have left a successor
+  // An interrupted move may have left a successor.
+  const elsewhere = entry.request ? [] : (await allGrants(session)).grants
   const grant = linkSuccessors([...elsewhere, ...atVault]).find(({ name }) => name === entry.name)
   if (grant) await revoke(session, grant)
 

@@ -160,7 +160,8 @@ export async function addStrands(session, all, invitation) {
 export async function editStrand(session, original, changes) {
   const strand = { ...original, ...changes }
   const check = (/** @type {Strand | undefined} */ current) => {
-    if (!current || !(sameStrand(current, original) || sameStrand(current, strand))) throw new Problem('error.folder.changed')
+    if (!current || !(sameStrand(current, original) || sameStrand(current, strand)))
+      throw new Problem('error.folder.changed')
   }
   await session.refresh()
   const stored = strandOf(session, strand.id)

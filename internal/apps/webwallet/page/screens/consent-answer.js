@@ -35,7 +35,9 @@ export async function approveRequest(session, request, companyName, decision, ch
   attemptedChoices.add(JSON.stringify(decision.chosen))
   attempts.set(decision, attemptedChoices)
 
-  const { grant, earlier } = request.signInAlone ? {} : await grantRequest(session, request, choice).catch(rethrowAsProblem)
+  const { grant, earlier } = request.signInAlone
+    ? {}
+    : await grantRequest(session, request, choice).catch(rethrowAsProblem)
   let returnUrl
   if (request.signIn || !grant) {
     returnUrl = await signInRedirect(session, request, choice.signer, grant).catch(rethrowAsProblem)

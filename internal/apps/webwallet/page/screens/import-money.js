@@ -98,7 +98,9 @@ export async function undoImport(session, entry, showProgress) {
   const confirmed = await confirm(question)
   if (!confirmed) return false
 
-  const count = await revertImport(session, entry, { onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
+  const count = await revertImport(session, entry, {
+    onProgress: (at, of) => showProgress(t('file.progress', { at, of })),
+  })
   toast(t('import.undone', { count }))
   return true
 }

@@ -15,7 +15,16 @@ import { durationText, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 import { sheetRequiredPage } from './add-sheet.js'
 import { unrevokedNotice } from './copy.js'
-import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
+import {
+  destinationForm,
+  findingsNotices,
+  grantChoice,
+  moveProgress,
+  shortFileList,
+  sizeSummary,
+  sourceForm,
+  vaultNames,
+} from './move-parts.js'
 
 /** @import { Copy } from '../model/copy-read.js' */
 /** @import { MovePlan } from '../model/move-state.js' */

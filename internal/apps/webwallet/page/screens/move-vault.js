@@ -13,7 +13,16 @@ import { navigate, redraw, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { folderName } from '../ui/words.js'
 import { sheetRequiredPage } from './add-sheet.js'
-import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
+import {
+  destinationForm,
+  findingsNotices,
+  grantChoice,
+  moveProgress,
+  shortFileList,
+  sizeSummary,
+  sourceForm,
+  vaultNames,
+} from './move-parts.js'
 
 /** @import { MovePlan, UnfinishedMove } from '../model/move-state.js' */
 /** @import { ConfirmLoss, OfferLeftovers } from '../model/move-vault.js' */

@@ -16,7 +16,10 @@ import { requireFolder } from './folder.js'
 /** @param {Context} context */
 export default async function publishScreen({ session, host, params: [id] }) {
   const strand = requireFolder(session, id)
-  const [{ classes }, provider] = await Promise.all([host.file('vocabulary.json'), lookUpParty(session, strand.provider)])
+  const [{ classes }, provider] = await Promise.all([
+    host.file('vocabulary.json'),
+    lookUpParty(session, strand.provider),
+  ])
   const head = { title: t('publish.title'), back: `#/data/${id}` }
   if (!strand.class?.length) return page(head, notice('warning', t('error.form.kind')))
   if (strand.class.some((iri) => classes[iri]?.special)) return page(head, notice('warning', t('error.form.special')))

@@ -55,7 +55,9 @@ export default async function repairScreen({ session, host, signal }) {
   return page(
     { title: t('repair.title'), lead: t('repair.lead') },
     theftAlarm(session, evidence),
-    loss.stored ? lostChanges(session, loss.stored, effectTexts(lost, evidence)) : notice('info', t('repair.elsewhere')),
+    loss.stored
+      ? lostChanges(session, loss.stored, effectTexts(lost, evidence))
+      : notice('info', t('repair.elsewhere')),
     repairActions(session, loss),
     note(t('repair.meanwhile')),
   )
@@ -121,7 +123,9 @@ function repairActions(session, loss) {
 
   // Signing the passport as it is would confirm a thief's changes, so the holder first says whether they are hers.
   const mustCheck = !loss.stored && session.news.length > 0
-  const signButton = loss.stored ? button(t('repair.sign'), sign, { kind: 'primary' }) : button(t('repair.confirm'), sign)
+  const signButton = loss.stored
+    ? button(t('repair.sign'), sign, { kind: 'primary' })
+    : button(t('repair.confirm'), sign)
 
   return [
     !canSign && notice('warning', t('repair.needsSheet')),

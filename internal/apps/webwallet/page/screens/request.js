@@ -14,7 +14,15 @@ import { note, notice, paragraph, stack } from '../ui/parts.js'
 import { leaveFor, redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { approveRequest, cancelRequest, declineRequest, rethrowAsProblem } from './consent-answer.js'
-import { alreadyAnsweredPage, confirmationPage, consentPage, daysChoice, decisionForm, noSheetWarning, refusedPage } from './consent.js'
+import {
+  alreadyAnsweredPage,
+  confirmationPage,
+  consentPage,
+  daysChoice,
+  decisionForm,
+  noSheetWarning,
+  refusedPage,
+} from './consent.js'
 import { folderChoices } from './folder-choices.js'
 import { linkChoices } from './link-choices.js'
 
