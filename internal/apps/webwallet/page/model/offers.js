@@ -49,7 +49,7 @@ async function load(session) {
   const ranked = rankOffers(offers, { tags, wishes, today })
 
   /**
-   * The grant that has accepted an offer, as far as is known without a request. Call earlierYes before acting on it.
+   * The grant that has accepted an offer, as far as is known locally. Call findEarlierApproval before acting on it.
    * @param {Listed} offer
    */
   function grantOf({ company, id }) {
