@@ -55,6 +55,7 @@ func (n *backedUpNode) backupArgs(flags ...string) []string {
 	return slices.Concat([]string{"backup", "--dir", n.backups}, n.flags, flags)
 }
 
+// backup runs dcann backup, and returns the path that it prints.
 func (n *backedUpNode) backup(flags ...string) string {
 	n.t.Helper()
 	return n.mustRun(n.backupArgs(flags...)...)
@@ -69,7 +70,7 @@ func (n *backedUpNode) writeAndBackUpChanges() (saved backups.SavedChanges) {
 	return saved
 }
 
-// stateHash returns that member of a command's output.
+// stateHash runs a command with -o json, and returns the state hash in its output.
 func (n *backedUpNode) stateHash(args ...string) string {
 	n.t.Helper()
 	var shown struct{ StateHash string }
@@ -109,6 +110,8 @@ func (n *backedUpNode) forged(path string, content []byte) string {
 	return forged
 }
 
+// Three rounds of a full backup and a file of changes, with --keep 2. Both remaining backups must replay to the same
+// state.
 func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -116,25 +119,25 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 		n.check(err)
 		n.flags = append(n.flags, "--recipient", identity.Recipient().String())
 
-		var fullBackups, days []string
+		var fullBackups, changeFiles []string
 		for range 3 {
 			n.mustRun("passport", "create", "--rotation", n.file("key"))
 			fullBackups = append(fullBackups, n.backup("--keep", "2"))
-			days = append(days, n.writeAndBackUpChanges().File)
+			changeFiles = append(changeFiles, n.writeAndBackUpChanges().File)
 		}
 
-		want := slices.Concat(days[1:], fullBackups[1:])
+		want := slices.Concat(changeFiles[1:], fullBackups[1:])
 		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
 			t.Errorf("the directory has %q: expected %q", got, want)
 		}
-		if !bytes.HasPrefix(n.read(days[2]), []byte("age-encryption")) {
-			t.Errorf("%s is not encrypted", days[2])
+		if !bytes.HasPrefix(n.read(changeFiles[2]), []byte("age-encryption")) {
+			t.Errorf("%s is not encrypted", changeFiles[2])
 		}
 		if last := lastbackup.OpenChanges(n.data).Seconds(); int64(last) != time.Now().Unix() {
 			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
 		}
 
-		hash := n.stateHash("backup", "show", "--identity", n.writeFile("identity", identity.String()), days[2])
+		hash := n.stateHash("backup", "show", "--identity", n.writeFile("identity", identity.String()), changeFiles[2])
 		for _, fullBackup := range fullBackups[1:] {
 			var output strings.Builder
 			args := n.restoreArgs("--identity", "-", "--changes", n.backups, fullBackup)
@@ -155,6 +158,7 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 		third := n.writeAndBackUpChanges().File
 		foreign := newBackedUpNode(t).writeAndBackUpChanges().File
 
+		// Make two bad versions of the second file: one truncated, and one with a wrong state hash but a valid checksum.
 		whole := n.read(second)
 		cut := n.forged(second, whole[:len(whole)-1])
 		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(n.stateHash("backup", "show", second)), bytes.Repeat([]byte("0"), 64), 1)
@@ -196,7 +200,7 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 		fullBackup := n.backup()
 		n.mustRun("passport", "create", "--rotation", n.file("key"))
 		time.Sleep(5 * time.Second)
-		n.mustRun("backup", n.flags[0], n.flags[1], "--to", n.file("then"))
+		n.mustRun("backup", "--admin", n.flags[1], "--to", n.file("then"))
 		then := time.Now().In(time.FixedZone("", 2*60*60))
 		file := n.writeAndBackUpChanges().File
 
@@ -281,6 +285,7 @@ func TestBackupRefetchesDeletedChanges(t *testing.T) {
 	})
 }
 
+// A gap in the chain of changes triggers an extra full backup, at most three times between regular backups.
 func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -319,7 +324,7 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 		fullBackup = n.backup("--keep", "1")
 		want := []string{n.backup("--changes"), fullBackup}
 		if again := n.backup("--changes"); again != "" {
-			t.Errorf("without a change, the command wrote %s", again)
+			t.Errorf("without a change, the command wrote %s: expected no file", again)
 		}
 		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
 			t.Errorf("after the next regular backup, the directory has %q: expected %q", got, want)

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// TestEncryptedBackupsOfEachServer runs what a timer runs for three nights, and restores the last backup.
+// TestEncryptedBackupsOfEachServer takes three encrypted backups of each server with --keep 2, and restores the last.
 func TestEncryptedBackupsOfEachServer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWriterFixture(t, t.TempDir())
@@ -43,7 +43,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
 			w.expectExit(cli.ExitRefused, "is too full", backup+"1000TiB")
 			if last := w.lastBackup(server.name); last != 0 {
-				t.Errorf("the %s counts a failed backup, at %d", server.name, last)
+				t.Errorf("after a failed backup, the %s reports a last backup at %d: expected 0", server.name, last)
 			}
 
 			w.mustRun(backup + "0")
@@ -70,11 +70,13 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			t.Errorf("the directory has %q: expected %q", files, kept)
 		}
 		if stored := lastbackup.Open(w.alice.file("g")).Seconds(); int64(stored) != w.lastBackup("gate") {
-			t.Errorf("after a restart, the gate's last backup would be of %.0f", stored)
+			t.Errorf("after a restart, the gate's last backup would be of %.0f: expected %d", stored, w.lastBackup("gate"))
 		}
 	})
 }
 
+// checkEncryptedRestore checks that showing, rehearsing and restoring a backup each need the right identity and the
+// whole file.
 func (w *writerFixture) checkEncryptedRestore(restore, path string) {
 	whole, err := os.ReadFile(path)
 	w.check(err)
@@ -89,6 +91,7 @@ func (w *writerFixture) checkEncryptedRestore(restore, path string) {
 	}
 }
 
+// expectExit runs a command line, and expects an exit code and a text on stderr.
 func (w *writerFixture) expectExit(code int, text, line string) {
 	w.t.Helper()
 	if got, output := w.try(line); got != code || !strings.Contains(output, text) {
@@ -96,7 +99,7 @@ func (w *writerFixture) expectExit(code int, text, line string) {
 	}
 }
 
-// lastBackup returns the metric of a server.
+// lastBackup returns the Unix time of a server's last backup, as its metrics report it.
 func (w *writerFixture) lastBackup(server string) int64 {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, "unix", filepath.Join(w.vars["sockets"], server))

@@ -11,33 +11,39 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// An old bundle stays good for five minutes. It must not hide an operation that the wallet has made or seen.
+// A proof bundle stays valid for five minutes. A registry that replays an old one must not be able to hide an operation
+// that the wallet has made or seen since.
 func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
+
+		// The keys are rotated either from the holder's own wallet directory, or from a thief's.
 		for _, wallet := range []string{"wallet", "thief"} {
 			p := newPerson(t, address, "a.pem", "b.pem")
 			id := p.mustRun("passport", "create", "--rotation", p.file("a.pem"))
 			p.mustRun("--retry", "2m", "passport", "check", id)
+
 			old := p.mustRun("--retry", "2m", "prove", id)
 			replaying := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("Content-Type", wire.TypeJSON)
 				_, _ = w.Write([]byte(old))
 			}))
 			defer replaying.Close()
+
 			op := p.mustRun("--wallet", p.file(wallet), "passport", "rotate", "--key", p.file("a.pem"), "--rotation", p.file("b.pem"), id)
 			if wallet == "thief" {
-				p.run(t.Context(), "--retry", "2m", "passport", "check", id)
+				p.run(t.Context(), "--retry", "2m", "passport", "check", id) // the holder's wallet sees the rotation
 			}
+
 			code, _, output := p.run(t.Context(), "--registry", replaying.URL, "passport", "check", id)
 			if code != cli.ExitRefused || !strings.Contains(output, op+"], which the registry has acknowledged or proved before") {
-				t.Errorf("%s: exit code %d: %s", wallet, code, output)
+				t.Errorf("rotation from %s: exit code %d, %s: expected a refusal that names operation %s", wallet, code, output, op)
 			}
 		}
 	})
 }
 
-// A provider that removes its key is told what that does, and so is the verifier.
+// When a provider removes the key that accepted a strand, both org update and verify report that the acceptance is void.
 func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -48,15 +54,18 @@ func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 		id := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
 		p.mustRun("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
+
 		_, _, output := p.run(t.Context(), "org", "update", "--key", p.file("owner.pem"), "--sign-key", "next="+p.file("new.pem"), "--remove", "sign-1", vault)
+		if want := "accept these strands again"; !strings.Contains(output, want) {
+			t.Errorf("org update printed %s: expected %q", output, want)
+		}
+
 		verify := []string{"verify"}
 		for _, record := range []registry.ID{registry.ID(vault), registry.ID(id)} {
 			p.mustRun("--retry", "2m", "passport", "check", string(record))
 			file, _ := wallet.Dir(p.file("wallet")).ProofFiles(record)
 			verify = append(verify, file)
 		}
-		if out := p.mustRun(verify...); !strings.Contains(output, "accept these strands again") || !strings.Contains(out, "given up the key") {
-			t.Errorf("%s\n%s", output, out)
-		}
+		p.expectStdoutContains("given up the key", verify...)
 	})
 }

@@ -47,9 +47,10 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 			sent = body.String()
 			w.WriteHeader(http.StatusNoContent)
 		})
+
 		code, _, stderr := runAgainstAdmin(t, mux, "cluster", "upgrade")
-		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the cluster version is 2, it was 1") {
-			t.Fatalf("exit code %d, sent level %q: %s", code, sent, stderr)
+		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the state has level 2, it was 1") {
+			t.Fatalf("exit code %d, sent level %q, %s: expected success, and a rise from level 1 to 2", code, sent, stderr)
 		}
 	})
 }
@@ -75,16 +76,17 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 		code   int
 		calls  int
 	}{
-		{"again", []string{"cluster", "remove", "n3", "--retry", "1m"}, "", cli.ExitOK, 2},
-		{"removed before", []string{"cluster", "remove", "n3", "--retry", "1m"}, registry.NotFound, cli.ExitOK, 2},
-		{"refused", []string{"cluster", "remove", "n3", "--retry", "1m"}, registry.Conflict, cli.ExitRefused, 2},
-		{"not asked to", []string{"cluster", "remove", "n3"}, "", cli.ExitUnavailable, 1},
+		{"retry succeeds", []string{"cluster", "remove", "n3", "--retry", "1m"}, "", cli.ExitOK, 2},
+		{"first attempt took effect", []string{"cluster", "remove", "n3", "--retry", "1m"}, registry.NotFound, cli.ExitOK, 2},
+		{"retry is refused", []string{"cluster", "remove", "n3", "--retry", "1m"}, registry.Conflict, cli.ExitRefused, 2},
+		{"without --retry", []string{"cluster", "remove", "n3"}, "", cli.ExitUnavailable, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				calls := 0
 				code, _, stderr := runAgainstAdmin(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-					switch calls++; {
+					calls++
+					switch {
 					case calls == 1:
 						refuse(w, registry.Unavailable)
 					case tt.second != "":
@@ -124,13 +126,14 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 						panic(http.ErrAbortHandler)
 					}
 				})
+
 				code, stdout, stderr := runAgainstAdmin(t, handler, "backup", "--to", filepath.Join(dir, "b"))
 				if code != test.code || stdout != "" {
 					t.Errorf("exit code %d: expected %d: %s%s", code, test.code, stdout, stderr)
 				}
 				left, err := os.ReadDir(dir)
 				if err != nil || len(left) > 0 {
-					t.Errorf("it leaves %v (%v)", left, err)
+					t.Errorf("the directory has %v, %v: expected it to be empty", left, err)
 				}
 			})
 		})
@@ -150,6 +153,8 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 			t.Cleanup(func() { _ = f.Close() })
 			return f
 		}
+
+		// Both files are old, but a running backup still holds the lock of the second.
 		killed, written := file("a"+backups.Partial+"1"), file("b"+backups.Partial+"2")
 		for _, f := range []*os.File{killed, written} {
 			if err := os.Chtimes(f.Name(), time.Time{}, time.Unix(1, 0)); err != nil {
@@ -159,6 +164,7 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 		if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			t.Fatal(err)
 		}
+
 		code, _, stderr := runAgainstAdmin(t, http.NotFoundHandler(), "backup", "--to", filepath.Join(dir, "c"))
 		left, err := os.ReadDir(dir)
 		if err != nil || len(left) != 1 || left[0].Name() != filepath.Base(written.Name()) || !strings.Contains(stderr, "removed "+killed.Name()) {
@@ -186,6 +192,7 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 		if _, err := src.WriteTo(&whole); err != nil {
 			t.Fatal(err)
 		}
+
 		for cut, want := range map[int]int{0: cli.ExitOK, 1: cli.ExitRefused, 2000: cli.ExitRefused} {
 			dir := t.TempDir()
 			text := whole.Bytes()[:whole.Len()-cut]
@@ -212,6 +219,7 @@ func TestBackupInterrupted(t *testing.T) {
 		})
 		server := newServer(handler)
 		t.Cleanup(server.Close)
+
 		dir := t.TempDir()
 		var out bytes.Buffer
 		args := []string{"backup", "--admin", strings.TrimPrefix(server.URL, "http://"), "--to", filepath.Join(dir, "b")}
@@ -219,7 +227,7 @@ func TestBackupInterrupted(t *testing.T) {
 			t.Errorf("exit code %d: expected %d: %s", code, cli.ExitUnavailable, &out)
 		}
 		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-			t.Errorf("it leaves %v (%v)", left, err)
+			t.Errorf("the directory has %v, %v: expected it to be empty", left, err)
 		}
 	})
 }
@@ -237,24 +245,27 @@ func TestRestoreInterrupted(t *testing.T) {
 	if err := os.WriteFile(file, []byte("data: d\nmin-free: 1MiB\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, interrupt := context.WithCancel(t.Context())
 	silent := io.MultiReader(strings.NewReader("dcann archive 1\n"), readerFunc(func([]byte) (int, error) {
 		interrupt()
 		<-t.Context().Done() // blocks until the test ends
 		return 0, io.EOF
 	}))
+
 	var out bytes.Buffer
 	if code := run(ctx, []string{"restore", "--config", file, "-"}, silent, &out, &out, nil); code != cli.ExitUnavailable || !strings.Contains(out.String(), "interrupted") {
 		t.Errorf("exit code %d, expected %d: %s", code, cli.ExitUnavailable, &out)
 	}
+
 	out.Reset()
 	run(t.Context(), []string{"restore", "--config", file, "-"}, strings.NewReader("dcann archive 1\n"), &out, &out, nil)
 	if !strings.Contains(out.String(), "damaged archive") {
-		t.Errorf("tried again: %s", &out)
+		t.Errorf("the second restore printed %s: expected it to get as far as the damaged archive", &out)
 	}
 	left, err := filepath.Glob(filepath.Join(dir, "d", "*"))
 	if err != nil || len(left) > 1 || len(left) == 1 && filepath.Base(left[0]) != "LOCK" {
-		t.Errorf("it leaves %v (%v)", left, err)
+		t.Errorf("the data directory has %v, %v: expected at most LOCK", left, err)
 	}
 }
 

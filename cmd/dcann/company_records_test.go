@@ -15,26 +15,34 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		const tea = `{"id":"1","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
 			`"priceCurrency":"EUR"}`
 		alice.upload("purchases/purchase/2026-02.amazon.ndjson", strings.Replace(tea, "-03-", "-02-", 1)+"\nno record\n")
+
+		// The shop gets a grant to read and append purchases.
 		shop, file, orders := m.orgAdmin, m.orgAdmin.file("alice.grant"), m.orgAdmin.file("orders.ndjson")
 		link := shop.mustRun(m.requestArgs("--action", "read,append", "--shape", "purchase")...)
-		m.check(os.WriteFile(file, []byte(shop.mustRun(m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)), 0o600))
+		grantText := shop.mustRun(m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)
+		writeText(t, file, grantText)
 
+		// An invalid line stops the append. A BOM and CRLF are accepted.
 		m.check(os.WriteFile(orders, []byte(tea+"\n\n{}\n"), 0o600))
 		shop.expectExit(cli.ExitUsage, "line 3", m.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		m.check(os.WriteFile(orders, []byte("\ufeff"+tea+"\r\n"), 0o600))
 		for range 2 {
 			shop.expectStdoutMatches(`^purchase/2026-03\.added-`, m.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		}
+
+		// Reading skips the bad line and the duplicate, and can filter by month.
 		shop.expectExit(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1", m.fetchArgs("records", file, "purchase")...)
 		shop.expectStdoutMatches(`^\{"record":.*"signature":"valid","signer":"`+string(m.shop.ID)+`"\}$`,
 			m.fetchArgs("records", "--from", "2026-03", file, "purchase")...)
 		shop.expectStdoutMatches("^\ufeffid,.*\n1,2026-02-14,.*,amazon,none,,$",
 			m.fetchArgs("records", "--to", "2026-02", "-o", "csv", file, "purchase")...)
 		shop.expectStdoutMatches("^\ufeffid,.*dcann_reason$", m.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
+
 		shop.expectExit(cli.ExitUsage, "purchase", m.fetchArgs("records", file, "purchases")...)
 		shop.expectExit(cli.ExitUsage, "such as 2026-03", m.fetchArgs("records", "--from", "March", file, "purchase")...)
 		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("records", file, "viewing")...)
 
+		// Alice grants fewer months than the shop has asked for.
 		link = shop.mustRun(m.requestArgs("--shape", "purchase", "--since", "2026-01")...)
 		alice.expectExit(cli.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
 		link = shop.mustRun(m.requestArgs("--shape", "purchase", "--since", "2026-01")...)

@@ -24,11 +24,14 @@ func (m *deployment) shopArgs(args ...string) []string {
 	return slices.Concat([]string{"--trust", trust, "--key", m.orgAdmin.file("Corner Shop sign")}, args)
 }
 
+// requestArgs returns the command line with which the shop asks for purchases.
 func (m *deployment) requestArgs(flags ...string) []string {
-	return append([]string{"request"}, m.shopArgs(append([]string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
-		"--redirect-uri", "https://shop.example/back", string(m.shop.ID)}, flags...)...)...)
+	defaults := []string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
+		"--redirect-uri", "https://shop.example/back", string(m.shop.ID)}
+	return slices.Concat([]string{"request"}, m.shopArgs(defaults...), flags)
 }
 
+// fetchArgs returns the shop's command line for a subcommand of dcann fetch.
 func (m *deployment) fetchArgs(what string, args ...string) []string {
 	return append([]string{"fetch", what}, m.shopArgs(args...)...)
 }
@@ -42,6 +45,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		shop, file, order := m.orgAdmin, m.orgAdmin.file("alice.grant"), m.orgAdmin.file("order.json")
 		m.check(os.WriteFile(order, []byte("hat"), 0o600))
 
+		// The shop gets a grant only from an approval of the same request.
 		link := shop.mustRun(m.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
 		shop.expectExit(cli.ExitRefused, "access-denied", m.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
@@ -50,8 +54,10 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		text := shop.mustRun(m.fetchArgs("grant", link, answer)...)
 		if g, err := grant.Parse(text); err != nil || g.Consideration.Amount != "2.50" || g.Retention != 30 ||
 			g.Frequency.N != 9 || g.Terms == nil {
-			t.Fatalf("%+v, %v", g, err)
+			t.Fatalf("the grant is %+v, %v: expected the payment, retention, frequency and terms of the request", g, err)
 		}
+
+		// The grant file may be JSON, or UTF-16 text.
 		m.check(os.WriteFile(file, []byte(shop.mustRun(m.fetchArgs("grant", "-o", "json", link, answer)...)), 0o600))
 		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
 		utf16 := "\xff\xfe" + strings.Join(strings.Split(text+"\r\n", ""), "\x00") + "\x00" // as PowerShell saves it
@@ -59,7 +65,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 
 		urls := strings.Fields(shop.mustRun(m.fetchArgs("ls", file)...))
 		if len(urls) != 2 {
-			t.Fatalf("the files are %q", urls)
+			t.Fatalf("the files are %q: expected 2", urls)
 		}
 		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
 		shop.expectStdout("socks", m.fetchArgs("get", file, "a b#c?.txt")...)
@@ -68,6 +74,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("get", file, second.url+"s/x/2026.json")...)
 		alice.expectStdout("hat", "vault", "get", "purchases/"+shop.mustRun(m.fetchArgs("append", file, order)...))
 
+		// The output of dcann token works with any HTTP client.
 		r, err := http.NewRequest(http.MethodGet, urls[0], nil)
 		m.check(err)
 		r.Header.Set("Authorization", "Bearer "+shop.mustRun(append([]string{"token"}, m.shopArgs(file)...)...))
@@ -75,16 +82,19 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		m.check(err)
 		defer read.Body.Close()
 		if content, _ := io.ReadAll(read.Body); string(content) != "shoes" {
-			t.Errorf("with the token: %s, %s", read.Status, content)
+			t.Errorf("with the token: %s, %s: expected shoes", read.Status, content)
 		}
 
+		// After a move, the shop follows the grant to its successor at the new vault.
 		alice.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
 		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
 		first.intercept(badGateway) // the file has the successor now
 		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
 		if kept, _ := os.ReadFile(file); !bytes.HasPrefix(kept, []byte(text+"\n")) {
-			t.Errorf("the first grant is lost: %s", kept)
+			t.Errorf("the grant file has %s: expected it to begin with the first grant", kept)
 		}
+
+		// The vault is down, and then stalls within a download.
 		second.intercept(badGateway)
 		shop.expectExit(cli.ExitUnavailable, "unreachable", m.fetchArgs("get", file, "2026.json")...)
 		second.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -110,7 +120,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 			events = append(events, r.Event)
 		}
 		if !slices.Equal(events, []string{"granted", "read", "revoked"}) {
-			t.Errorf("the receipts say %v", events)
+			t.Errorf("the receipts say %v: expected granted, read and revoked", events)
 		}
 	})
 }
@@ -159,7 +169,7 @@ func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
 			for _, address := range []string{site.URL, strings.Replace(site.URL, "https", "http", 1)} {
 				_, err := (&http.Client{Transport: transport}).Get(address)
 				if err == nil || strings.Contains(err.Error(), "--allow-private") != hint {
-					t.Errorf("%s, %s: %v", command, address, err)
+					t.Errorf("dcann %s, %s: got %v: expected a refusal, with a hint at --allow-private: %t", command, address, err, hint)
 				}
 			}
 		}

@@ -22,13 +22,15 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	w.mustRun("connector", "init", "--dir", w.file("c"), "--trust", w.file("trust.txt"), "--name", "Shop",
 		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
 	config := " --config " + w.file("c/connector.yaml") + " "
-	// start returns the keys of ID tokens that a new connector publishes.
+
+	// start runs a new connector, and returns the public keys of its ID tokens.
 	start := func(name, flags string) (keys string, stop func()) {
 		address := testkit.Address(t)
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
 			" --data "+w.file(name))...)
 		stop = func() { connector.Stop(os.Kill) }
 		testkit.Until(t, func() error { return checkResponse("http://"+address+"/keys", `^200 .*"kid"`, 0) })
+
 		answer, err := http.Get("http://" + address + "/keys")
 		if err != nil {
 			t.Fatal(err)
@@ -43,10 +45,12 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	}
 	backup("own")
 	stop()
+
 	restore := "connector restore" + config + w.file("own.backup") + " --store " + database + " --data "
 	expectOutput(t, nil, restore+w.file("own"), cli.ExitUsage, "connector.db exists")
 	expectOutput(t, nil, restore+w.file("a"), cli.ExitOK, "restored the backup")
 	expectOutput(t, nil, restore+w.file("a"), cli.ExitRefused, "this store has been used")
+
 	for _, name := range []string{"a", "b"} {
 		if got, _ := start(name, "--store "+database); got != keys {
 			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)

@@ -36,10 +36,14 @@ type exportFixture struct {
 func newExportFixture(t *testing.T, record string) *exportFixture {
 	w, dir, ctx := gatetest.New(t), t.TempDir(), t.Context()
 	v, shop, alice := w.Vault(nil), w.Company(nil), w.Passport()
+
+	// Store the record in Alice's vault.
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 	purchase, _ := shape.Find("purchase")
 	name := "purchase/" + rogue.Must(purchase.Month([]byte(record))) + ".own.ndjson"
 	rogue.Must(0, alice.At(v).Put(ctx, path, name, vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}))
+
+	// Open the shop's connector.
 	rows := rogue.Must(boltdb.Open(filepath.Join(dir, "rows")))
 	t.Cleanup(func() { rows.Close() })
 	scope := login.Scope{Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Purpose: gatetest.Purpose}}
@@ -48,6 +52,8 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 			Applications: []customers.Application{{ID: "shop", Secret: exportSecret, Scopes: []string{"purchases"},
 				RedirectURIs: []string{"https://shop.example/back"}}}}}))
 	t.Cleanup(func() { c.Close() })
+
+	// Make Alice a customer.
 	rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID, Scopes: []string{"purchases"},
 		Grant: alice.Give(v, w.Draft(v, shop, path))}))
 	api := httptest.NewServer(c.API)
@@ -58,6 +64,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	return &exportFixture{t: t, world: w, vault: v, alice: alice.ID, api: api, secretFile: secretFile}
 }
 
+// expectExport runs dcann connector export, and expects an exit code and a text in its output.
 func (s *exportFixture) expectExport(out string, code int, part string) {
 	s.t.Helper()
 	runAt(s.t, s.world.Node, "connector", "export", "--api", s.api.Listener.Addr().String(), "--secret-file", s.secretFile,
@@ -72,11 +79,13 @@ func TestConnectorExportReportsUnreachableCustomerAndResumes(t *testing.T) {
 
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	s.expectExport(out, cli.ExitUnavailable, string(s.alice)+"  unreachable")
+
 	s.vault.Serve(s.vault.Gate)
 	s.expectExport(out, cli.ExitOK, "not read: 0; records added: 1")
 	s.expectExport(out, cli.ExitUsage, "exists")
+
 	text := string(rogue.Must(os.ReadFile(out)))
 	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "\n"+string(s.alice)+",") {
-		t.Errorf("got %q", text)
+		t.Errorf("the export is %q: expected a header and one row for %s", text, s.alice)
 	}
 }

@@ -17,6 +17,8 @@ func TestConnectorInit(t *testing.T) {
 			"DCANN_PROOF_WAIT=0", "DCANN_RETRY=1m"}
 		again, file := "connector init --dir "+w.file("c"), w.file("c/connector.yaml")
 		first := again + " --name Shop --url https://shop.example/id/ --redirect-uri https://shop.example/back"
+
+		// Invalid flags register nothing.
 		for flags, complaint := range map[string]string{
 			"--scope purchase":            "purchases",
 			"--life P999D":                "life",
@@ -33,6 +35,7 @@ func TestConnectorInit(t *testing.T) {
 			t.Fatalf("wrong settings have registered a company: %s", listed)
 		}
 
+		// The first run registers the company. A repeat changes nothing.
 		expectOutput(t, env, first, cli.ExitOK, "is pending$", `^   https://shop.example/id/\*$`,
 			`^   use ServiceProvision:EmailAddress\+Name$`,
 			`^   https://shop.example/.well-known/dcann-notices$`)
@@ -54,11 +57,13 @@ func TestConnectorInit(t *testing.T) {
 		expectOutput(t, env, again, cli.ExitUsage, "rotation key with --key")
 		expectOutput(t, env, again+" --key "+w.file("safe.pem"), cli.ExitOK, id+" is active$", `use ServiceProvision:.*TelephoneNumber`)
 
+		// A second connector of the same company must be on its domain.
 		other := "connector init --company " + id + " --sign-key " + w.file("c/sign.pem") +
 			" --redirect-uri https://shop.example/back --dir "
 		expectOutput(t, env, other+w.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
 		expectOutput(t, env, other+w.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
 
+		// config check names each mistake in the generated file.
 		for _, c := range []struct{ old, new, complaint string }{
 			{"  profile: {}", "  profile: {monhts: 1}", `scopes: profile: there is no setting "monhts" \(line \d+\).*months`},
 			{"  profile: {}", "  profile: {}\n  profile: {}", "appears twice"},

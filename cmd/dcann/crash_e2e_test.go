@@ -20,9 +20,11 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	data := t.TempDir()
 	var mu sync.Mutex
 	var acks []acknowledged
+
 	for round := range rounds {
 		node := startNode(t, data)
 		node.expectOperations(acks)
+
 		// The node is killed at a random acknowledgement, while other writes are on their way.
 		before, limit := len(acks), 40+rand.IntN(200)
 		var work sync.WaitGroup
@@ -32,7 +34,8 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 					err := writePassport(t.Context(), node.client, 3, func(a acknowledged) {
 						mu.Lock()
 						defer mu.Unlock()
-						if acks = append(acks, a); len(acks) == before+limit {
+						acks = append(acks, a)
+						if len(acks) == before+limit {
 							node.Signal(os.Kill)
 						}
 					})
@@ -50,10 +53,11 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	}
 	last := startNode(t, data)
 	last.expectOperations(acks)
-	t.Logf("%d operations acknowledged in %d lives", len(acks), rounds)
+	t.Logf("%d operations acknowledged in %d rounds", len(acks), rounds)
+
 	// A requested stop is clean, and loses nothing either.
 	if code := last.stop(syscall.SIGTERM); code != cli.ExitOK {
-		t.Fatalf("exit code %d after SIGTERM", code)
+		t.Fatalf("exit code %d after SIGTERM: expected 0", code)
 	}
 	startNode(t, data).expectOperations(acks)
 }

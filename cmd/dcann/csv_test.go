@@ -52,6 +52,7 @@ func TestCSVOutputEscapesFormulas(t *testing.T) {
 // csvOutputs has a CSV text for each command, and for each source file that serves one.
 type csvOutputs map[string]string
 
+// requireNoFormula fails if a spreadsheet would evaluate a cell of text, whichever separator it uses.
 func requireNoFormula(t *testing.T, writer, text string) {
 	t.Helper()
 	if !strings.Contains(text, "2+2") {
@@ -64,6 +65,7 @@ func requireNoFormula(t *testing.T, writer, text string) {
 	}
 }
 
+// csvCommands returns the commands that can print CSV.
 func csvCommands() (names []string) {
 	for _, c := range documentedCommands() {
 		if c.Annotations[cli.PrintsCSV] != "" || strings.Contains(c.Long, " is CSV") {
@@ -102,6 +104,7 @@ func csvPages(t *testing.T) (names []string) {
 	return names
 }
 
+// deploymentCSV runs the CSV commands of holders, companies and operators on data that contains formulas.
 func deploymentCSV(t *testing.T) csvOutputs {
 	m := newDeployment(t)
 	v := m.addVault("Vault")

@@ -29,6 +29,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
+// purchases is the data class of most strands in these tests.
 const purchases = "PurchasesAndSpendingHabit"
 
 // deployment is a registry with an accredited shop. The shop and the gates run in this process.
@@ -61,6 +62,7 @@ func (m *deployment) check(err error) {
 	}
 }
 
+// addOrganisation registers and accredits an organisation, and returns its signer.
 func (m *deployment) addOrganisation(name string, flags ...string) grant.Signer {
 	owner, sign := m.orgAdmin.file(name), m.orgAdmin.file(name+" sign")
 	m.orgAdmin.mustRun("key", "new", "--out", owner)
@@ -78,22 +80,24 @@ func (m *deployment) setStatus(id registry.ID, status string) {
 	m.orgAdmin.mustRun("org", "check", string(id))
 }
 
-// testVault is a real gate behind a line that a test can disturb.
+// testVault is a real gate whose requests a test can intercept.
 type testVault struct {
 	id, url     string
 	config      gate.Config
 	gate        atomic.Pointer[gate.Gate]
 	legacy      atomic.Bool // it answers as the gate of a release that lists no features
-	interceptor atomic.Pointer[func(w http.ResponseWriter, r *http.Request, backend http.Handler)]
+	interceptor atomic.Pointer[interceptor]
 }
 
-func (v *testVault) intercept(handle func(w http.ResponseWriter, r *http.Request, backend http.Handler)) {
+// intercept sends all further requests through handle. nil restores normal service.
+func (v *testVault) intercept(handle interceptor) {
 	v.interceptor.Store(nil)
 	if handle != nil {
 		v.interceptor.Store(&handle)
 	}
 }
 
+// addVault registers a provider, and starts its gate.
 func (m *deployment) addVault(name string) *testVault {
 	return m.addVaultAt(name, "http://localhost:%d/", newServer)
 }
@@ -113,8 +117,10 @@ func (m *deployment) addVaultAt(name, address string, serve func(http.Handler) *
 		backend.ServeHTTP(w, r)
 	}))
 	m.t.Cleanup(server.Close)
+
 	v.url = fmt.Sprintf(address, server.Listener.Addr().(*net.TCPAddr).Port)
 	by := m.addOrganisation(name, "--role", "provider", "--endpoint", v.url)
+
 	trust, err := resolver.Pinned([]byte(m.orgAdmin.mustRun("trust")+"\n"), m.address)
 	m.check(err)
 	v.id, m.vaults[by.ID] = string(by.ID), v
@@ -125,6 +131,7 @@ func (m *deployment) addVaultAt(name, address string, serve func(http.Handler) *
 	return v
 }
 
+// newStores gives the vault empty stores for its next start.
 func (m *deployment) newStores(v *testVault) {
 	rows, err := boltdb.Open(filepath.Join(m.t.TempDir(), "rows"))
 	m.check(err)
@@ -141,7 +148,7 @@ func (m *deployment) start(v *testVault) {
 	v.gate.Store(g)
 }
 
-// addHolder returns a holder who keeps purchases/2026.json at v. Her sheet is in the file "sheet".
+// addHolder creates a holder who stores "shoes" in purchases/2026.json at v. The recovery sheet is in the file "sheet".
 func (m *deployment) addHolder(v *testVault) (p *person, id string) {
 	p = newPerson(m.t, m.address)
 	id = p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
@@ -150,6 +157,7 @@ func (m *deployment) addHolder(v *testVault) (p *person, id string) {
 	return p, id
 }
 
+// upload stores a file in the holder's vault.
 func (p *person) upload(name, content string) {
 	p.t.Helper()
 	if err := os.WriteFile(p.file("upload"), []byte(content), 0o600); err != nil {
@@ -174,13 +182,13 @@ func (p *person) expectStdout(want string, args ...string) {
 	}
 }
 
-// expectGrants expects the statuses of all her grants, in the order of the alphabet.
+// expectGrants expects the statuses of all the holder's grants, in alphabetical order.
 func (p *person) expectGrants(want ...string) {
 	p.t.Helper()
 	_, stdout, stderr := p.run(p.t.Context(), "grant", "list", "--all", "-o", "json")
 	var list []holder.Grant
 	if err := json.Unmarshal([]byte(stdout), &list); err != nil {
-		p.t.Fatal(err, stderr)
+		p.t.Fatalf("dcann grant list printed no JSON: %v: %s", err, stderr)
 	}
 	var got []string
 	for _, g := range list {
@@ -188,7 +196,7 @@ func (p *person) expectGrants(want ...string) {
 	}
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
-		p.t.Errorf("her grants are %v: expected %v. %s", got, want, stderr)
+		p.t.Errorf("the grants are %v: expected %v. %s", got, want, stderr)
 	}
 }
 
@@ -207,15 +215,17 @@ func (m *deployment) requestLink(change ...func(*grant.Ask, *grant.Signer)) stri
 	return r.Link("https://wallet.example/")
 }
 
-// grantRef is where the shop has a grant.
+// grantRef identifies a grant at a provider.
 type grantRef struct {
 	provider registry.ID
 	name     grant.Name
 }
 
+// approve has the holder approve a new request of the shop.
 func (m *deployment) approve(p *person, flags ...string) grantRef {
 	m.t.Helper()
-	back, err := url.Parse(p.mustRun(append([]string{"grant", "approve", "--yes", m.requestLink()}, flags...)...))
+	args := append([]string{"grant", "approve", "--yes", m.requestLink()}, flags...)
+	back, err := url.Parse(p.mustRun(args...))
 	m.check(err)
 	return grantRef{registry.ID(back.Query().Get("provider")), grant.Name(back.Query().Get("grant"))}
 }
@@ -228,11 +238,13 @@ func (m *deployment) expectShopReads(g grantRef, want string) {
 	at, err := vault.Discover(ctx, g.provider, record, http.DefaultTransport)
 	m.check(err)
 	s := at.As(m.shop, vault.ScopeOf(g.name))
+
 	token, err := s.Token(ctx)
 	if e, ok := err.(*grant.Error); ok && e.Reason == grant.Replaced {
 		m.expectShopReads(grantRef{e.Provider, e.Successor}, want)
 		return
 	}
+
 	var content []byte
 	if err == nil {
 		path, _ := at.PathOf(token.Details[0].Locations[0])

@@ -20,7 +20,7 @@ func TestNodeRefusesToStartWithTooFewDescriptors(t *testing.T) {
 	const command = `ulimit -n 300 && exec dcann serve --dev --admin off --http 127.0.0.1:0 --data "$1"`
 	r := proc.Run(t, exec.Command("sh", "-c", command, "sh", t.TempDir()))
 	if r.Code != cli.ExitUsage || !strings.Contains(r.Stderr, "expected at least 512; raise the hard limit") {
-		t.Errorf("exit code %d\n%s", r.Code, r.Stderr)
+		t.Errorf("exit code %d, %s: expected a usage error that advises a higher limit", r.Code, r.Stderr)
 	}
 }
 
@@ -29,6 +29,7 @@ func TestNodeRefusesToStartWithTooFewDescriptors(t *testing.T) {
 func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	t.Parallel()
 	node := startNodeWith(t, []string{"sh", "-c", `ulimit -n 512 && exec dcann "$@"`, "sh"}, t.TempDir())
+
 	for i := range 700 {
 		client := http.Client{Transport: &http.Transport{}, Timeout: waitTimeout} // each keeps its connection
 		defer client.CloseIdleConnections()
@@ -46,7 +47,8 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 		}
 	}
 	node.expectOperations(acks)
+
 	if code := node.stop(syscall.SIGTERM); code != 0 || strings.Contains(node.Log(), "too many open files") {
-		t.Errorf("exit code %d\n%s", code, node.Log())
+		t.Errorf("exit code %d\n%s\nexpected 0, and no lack of descriptors in the log", code, node.Log())
 	}
 }

@@ -23,8 +23,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestFullReadOnlyOrCorruptDataDirectory holds each program to the table in docs/runbook.md. An outcome is a pattern for the status and
-// the text of /readyz, or for "exit", the exit code and the output.
+// TestFullReadOnlyOrCorruptDataDirectory checks each program against the table in docs/runbook.md. An expected outcome
+// is a pattern that matches either "STATUS BODY" of /readyz, or "exit CODE: OUTPUT".
 func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
@@ -36,8 +36,11 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 		cannotSign     = `503 .*full or cannot be written`
 	)
 	for name, c := range map[string]struct {
-		command                                string
-		fills, startsFull, readOnly, isDamaged string
+		command    string
+		fills      string // the outcome when the disk fills up under the running program; empty: not checked
+		startsFull string // of a start on a full disk
+		readOnly   string // of a start on a read-only disk
+		isDamaged  string // of a start with corrupt files
 	}{
 		"node": {"serve --dev --data DATA --http ADDRESS --admin off --min-free 1MiB",
 			`200 ok, but .*disk is nearly full`, noSpace, readOnly, `exit [12]: .*DATA/`},
@@ -65,6 +68,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			case "resolve": // so that it has something new to keep
 				p.mustRun("passport", "rotate", "--key", p.file("vault.pem"), "--rotation", p.file("sign.pem"), p.alice)
 			}
+
 			filler := fillDisk(t, disk, 0)
 			if c.fills != "" {
 				program.expect(c.fills)
@@ -72,13 +76,17 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 				program.expect(`200 ok(, but no witness.*)?$`)
 			}
 			program.stop()
+
 			fillDisk(t, disk, 0)
 			program.start().expect(c.startsFull).stop()
 			program.check(os.Remove(filler))
+
 			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
 			program.start().expect(c.readOnly).stop()
+
 			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
-			program.start().expect(`200 ok|exit 0`).stop() // nothing of that has done harm
+			program.start().expect(`200 ok|exit 0`).stop() // the data is still intact
+
 			program.check(overwriteAll(program.data))
 			program.start().expect(c.isDamaged).stop()
 		})
@@ -105,6 +113,7 @@ type program struct {
 	process *proc.Process
 }
 
+// program fills in the upper-case placeholders of a command line.
 func (w serverFixture) program(t *testing.T, command, data string) *program {
 	p := &program{T: t, fixture: w, data: data, address: testkit.Address(t)}
 	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", w.vault, "ALICE", w.alice, "REGISTRY", w.registry)
@@ -134,7 +143,7 @@ func (p *program) stop() {
 	select {
 	case <-p.process.Done():
 	case <-time.After(waitTimeout):
-		p.Fatal("SIGTERM does not end it")
+		p.Fatalf("the program still runs %v after SIGTERM", waitTimeout)
 	}
 }
 
@@ -166,7 +175,7 @@ func (p *program) cosign() {
 	p.Helper()
 	checkpoint := strings.TrimPrefix(fetchStatusAndBody(http.MethodGet, p.fixture.registry+"/checkpoint", ""), "200 ")
 	if got := fetchStatusAndBody(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n"); !strings.HasPrefix(got, "200 ") {
-		p.Fatal(got)
+		p.Fatalf("POST /add-checkpoint: got %s: expected status 200", got)
 	}
 }
 

@@ -46,7 +46,9 @@ func fillDisk(t *testing.T, dir string, left int64) string {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	for chunk := make([]byte, 1<<20); ; {
+
+	chunk := make([]byte, 1<<20)
+	for {
 		var st unix.Statfs_t
 		if err := unix.Statfs(dir, &st); err != nil {
 			t.Fatal(err)
@@ -72,6 +74,7 @@ func TestFullDisk(t *testing.T) {
 	dir := smallDisk(t, 96)
 	data := filepath.Join(dir, "d")
 	node := startNode(t, data, "--min-free", fmt.Sprint(minFree))
+
 	var acks []acknowledged
 	ack := func(a acknowledged) { acks = append(acks, a) }
 	writes := func(node *nodeProcess, n int) error {
@@ -102,8 +105,9 @@ func TestFullDisk(t *testing.T) {
 	var stderr strings.Builder
 	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--min-free", fmt.Sprint(minFree)}
 	if code := run(t.Context(), args, strings.NewReader(""), io.Discard, &stderr, nil); code != cli.ExitUnavailable || !strings.Contains(stderr.String(), "make space") {
-		t.Fatalf("started on a full disk: exit code %d, %s", code, &stderr)
+		t.Fatalf("started on a full disk: exit code %d, %s: expected %d, and advice to make space", code, &stderr, cli.ExitUnavailable)
 	}
+
 	if err := os.Truncate(filler, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -142,14 +146,16 @@ func expectUnavailable(t *testing.T, node *nodeProcess) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	res, err := http.Post(node.client.Base()+"/v1/operations", "application/sd-jwt", strings.NewReader(string(op.Bytes())))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
 	if res.StatusCode != http.StatusServiceUnavailable || res.Header.Get("Retry-After") == "" {
-		t.Errorf("a write is answered %s, Retry-After %q", res.Status, res.Header.Get("Retry-After"))
+		t.Errorf("a write is answered %s, Retry-After %q: expected 503 with Retry-After", res.Status, res.Header.Get("Retry-After"))
 	}
+
 	ready, err := http.Get(node.client.Base() + "/readyz")
 	if err != nil {
 		t.Fatal(err)

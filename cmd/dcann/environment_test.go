@@ -15,9 +15,14 @@ func TestMistypedEnvironmentVariableWarns(t *testing.T) {
 		s.Stdout, s.Stderr, s.Env = &output, &output, map[string]string{name: "x"}
 		root := newRootCommand(s)
 		root.SetArgs([]string{"coalition", "status"})
+
+		// The command checks the environment, and then fails for lack of settings.
 		err := root.ExecuteContext(t.Context())
-		if !strings.Contains(fmt.Sprint(err), "give the --config") || strings.Contains(output.String(), "matches no setting") != warns {
-			t.Errorf("%s: got %q, and %v", name, &output, err)
+		if !strings.Contains(fmt.Sprint(err), "give the --config") {
+			t.Errorf("%s: got %v: expected an error that asks for --config", name, err)
+		}
+		if strings.Contains(output.String(), "matches no setting") != warns {
+			t.Errorf("%s: the output is %q: expected a warning: %t", name, &output, warns)
 		}
 	}
 }

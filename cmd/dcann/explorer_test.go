@@ -25,6 +25,7 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 		p.runLine(add + " --id diary --path d --visibility granted --provider DID").expect(cli.ExitOK)
 		p.mustRun("prove", passport) // waits until the log has all of that
 
+		// Each query maps to texts that its page must have. A text after "!" must be absent.
 		for query, want := range map[string][]string{
 			passport: {"<b>grant-1</b>", "signs grants", "<bdi>Vault</bdi>", "<code>" + impostor, "!Impostor",
 				"Operation 3: update", "strands changed", "!diary", "../1.0/identifiers/" + passport},

@@ -32,12 +32,14 @@ var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecur
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",
 	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
 
-// TestGlobalFlags checks that the help of each command shows the global flags that its code can read, and no others.
+// TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds
+// a static call graph, walks it from each command, and compares the result with internal/help/flags.txt.
 func TestGlobalFlags(t *testing.T) {
 	t.Parallel()
 	if len(flagOfField) != len(cli.SharedFlags()) {
 		t.Fatalf("flagOfField lacks one of %q", cli.SharedFlags())
 	}
+
 	commands, g := documentedCommands(), loadCallGraph(t)
 	for _, c := range commands {
 		for _, d := range g.describing(c) {
@@ -49,14 +51,17 @@ func TestGlobalFlags(t *testing.T) {
 		if reflect.ValueOf(c.RunE).Pointer() == reflect.ValueOf(cli.OnlyHolds).Pointer() {
 			continue
 		}
+
 		roots := g.describing(c)
 		if roots == nil {
 			t.Errorf("%s: no declaration has its Short as a string, so its code is not found", c.CommandPath())
 		}
 		for _, d := range slices.Clone(roots) {
-			roots = append(append(roots, &declaration{code: d.arguments}), g.named(d.wrappers)...)
+			roots = append(roots, &declaration{code: d.arguments})
+			roots = append(roots, g.named(d.wrappers)...)
 		}
-		want += fmt.Sprintf("%s: %s\n", c.CommandPath(), strings.Join(g.flagsRead(append(roots, g.declaring(c.RunE)...)), " "))
+		roots = append(roots, g.declaring(c.RunE)...)
+		want += fmt.Sprintf("%s: %s\n", c.CommandPath(), strings.Join(g.flagsRead(roots), " "))
 	}
 	checkGenerated(t, "internal/help/flags.txt", want)
 }
@@ -70,7 +75,7 @@ type code struct {
 
 	from, to       token.Position
 	returnsCommand bool
-	builds         bool // it is the constructor of a command, so no part of the commands that call it
+	builds         bool // it constructs a command, so the walk from a parent command stops here
 }
 
 // declaration is a function, a method or a variable of the command line's packages.
@@ -82,6 +87,7 @@ type declaration struct {
 
 type callGraph map[types.Object]*declaration
 
+// at returns the declaration of an object, and adds an empty one if there is none.
 func (g callGraph) at(o types.Object) *declaration {
 	if g[o] == nil {
 		g[o] = new(declaration)
@@ -96,7 +102,7 @@ func (g callGraph) named(objects []types.Object) (all []*declaration) {
 	return all
 }
 
-// describing returns the declarations that have the Short of c, or else its beginning.
+// describing returns the declarations that contain the summary of c as a string literal, or else a prefix of it.
 func (g callGraph) describing(c *cobra.Command) []*declaration {
 	var whole, begun []*declaration
 	begins := func(text string) bool {
@@ -154,6 +160,8 @@ func (g callGraph) flagsRead(roots []*declaration) []string {
 	for _, d := range roots {
 		visit(d)
 	}
+
+	// Follow the interface calls until no new declaration is reached.
 	for before := 0; before != len(seen); {
 		before = len(seen)
 		for name := range named {
@@ -181,12 +189,14 @@ func (i sourceFirst) Import(path string) (*types.Package, error) {
 	return i.compiled.Import(path)
 }
 
+// loadCallGraph type-checks the packages below cmd/dcann from source.
 func loadCallGraph(t *testing.T) callGraph {
 	t.Helper()
 	listed, err := proc.Check(t.Context(), exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,GoFiles,Export", "."))
 	if err != nil {
 		t.Fatal("go list: ", err)
 	}
+
 	g, positions, exports := callGraph{}, token.NewFileSet(), map[string]string{}
 	imports := sourceFirst{map[string]*types.Package{},
 		importer.ForCompiler(positions, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
@@ -202,6 +212,7 @@ func loadCallGraph(t *testing.T) callGraph {
 		if !strings.Contains(p.ImportPath, "/cmd/dcann") {
 			continue
 		}
+
 		var files []*ast.File
 		for _, name := range p.GoFiles {
 			file, err := parser.ParseFile(positions, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
@@ -221,6 +232,7 @@ func loadCallGraph(t *testing.T) callGraph {
 	return g
 }
 
+// addFile adds the top-level functions, variables and constants of a file.
 func (g callGraph) addFile(file *ast.File, info *types.Info, positions *token.FileSet) {
 	add := func(name *ast.Ident, n ast.Node) {
 		d := g.at(info.Defs[name])
@@ -276,12 +288,14 @@ func callee(call *ast.CallExpr, info *types.Info) types.Object {
 	return nil
 }
 
+// scan records the literals, objects and global flags that n refers to.
 func (c *code) scan(n ast.Node, info *types.Info) {
 	for n := range ast.Preorder(n) {
 		if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING {
 			text, _ := strconv.Unquote(literal.Value)
 			c.texts = append(c.texts, text)
 		}
+
 		name, _ := n.(*ast.Ident)
 		switch o := info.Uses[name].(type) {
 		case *types.Func:

@@ -24,7 +24,7 @@ func readGateContract(t *testing.T) *contract.File {
 
 var lastSegment = regexp.MustCompile(`^(/dcann/(places|grants|deleted)/)[^/]+$`)
 
-// gateTemplate returns the path in the file that matches that of a request.
+// gateTemplate returns the OpenAPI path template that matches the path of a request.
 func gateTemplate(path string) string {
 	if strings.HasPrefix(path, vault.WellKnown) {
 		return vault.WellKnown
@@ -40,22 +40,26 @@ func gateTemplate(path string) string {
 	return "/{file}"
 }
 
-// TestGateContract gets every successful answer that the OpenAPI file has from a real gate. The scene compares
-// the answers of all tests with the file.
+// TestGateContract provokes every successful response in the OpenAPI file from a real gate. gateFixture.RoundTrip
+// validates each response against that file.
 func TestGateContract(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newGateFixture(t, "")
 		s.start()
 		ctx, c := t.Context(), s.onboardAlice("")
+
+		// Routes that need no token.
 		text, err := os.ReadFile(gateOpenAPI)
 		if _, served := s.get(s, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
-			t.Errorf("the gate serves another file: %v", err)
+			t.Errorf("the gate serves %d bytes: expected the %d of %s (%v)", len(served), len(text), gateOpenAPI, err)
 		}
 		s.get(s, gateIssuer+"dcann/livez")
 		s.get(s, gateIssuer+"dcann/readyz")
 		if status, _ := s.get(s, gateIssuer+s.path+"/a.txt"); status != http.StatusUnauthorized {
-			t.Errorf("status %d without a token", status)
+			t.Errorf("status %d without a token: expected 401", status)
 		}
+
+		// Whole, partial and conditional reads.
 		name := c.mustDepositGrant()
 		c.expectShopRead(name, "")
 		token, err := c.Token(ctx)
@@ -67,6 +71,8 @@ func TestGateContract(t *testing.T) {
 			s.check(err)
 			answer.Body.Close()
 		}
+
+		// Writes, deleted versions and moves.
 		_, err = c.shopSession(name).Append(ctx, s.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
 		s.check(errors.Join(err, c.put("a.txt", "again"), c.put("b/c.txt", "c"), c.Delete(ctx, s.path, "a.txt")))
 		deleted, err := c.Deleted(ctx)
@@ -79,6 +85,8 @@ func TestGateContract(t *testing.T) {
 		s.check(c.Undelete(ctx, deleted[0].ID))
 		_, err = c.Files(ctx, s.path)
 		s.check(err)
+
+		// Grants and receipts.
 		s.check(c.confirm(name))
 		_, err = c.Revoke(ctx, name)
 		s.check(err)
@@ -100,10 +108,13 @@ func (c *gateClient) confirm(name grant.Name) error {
 	if err != nil {
 		return err
 	}
-	g, err := grant.Parse(all.Grants[slices.IndexFunc(all.Grants, func(h vault.Held) bool { return h.Name == name })].Grant)
-	if err == nil {
-		_, err = c.Deposit(c.fixture.t.Context(), g)
+
+	i := slices.IndexFunc(all.Grants, func(h vault.Held) bool { return h.Name == name })
+	g, err := grant.Parse(all.Grants[i].Grant)
+	if err != nil {
+		return err
 	}
+	_, err = c.Deposit(c.fixture.t.Context(), g)
 	return err
 }
 

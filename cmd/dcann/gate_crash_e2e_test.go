@@ -28,29 +28,32 @@ type gateRound struct {
 	revoking, revoked     bool
 }
 
-// round makes the steps of one round, up to the first that fails.
+// round runs the steps of one round until one fails. It revokes the grant only if size is odd.
 func (c *gateClient) round(file string, size int) (r gateRound, err error) {
 	r = gateRound{file: file, content: strings.Repeat(file, 1+size/len(file))}
 	if err = c.put(file, r.content); err != nil {
 		return r, err
 	}
 	r.stored = true
+
 	if r.grant, err = c.depositGrant(); err != nil {
 		return r, err
 	}
 	r.granted = true
+
 	text, err := c.readFile(c.shopSession(r.grant), file)
 	r.read = text != ""
 	if err != nil || size%2 == 0 {
 		return r, err
 	}
+
 	r.revoking = true
 	_, err = c.Revoke(c.fixture.t.Context(), r.grant)
 	r.revoked = err == nil
 	return r, err
 }
 
-// verify expects all that was acknowledged, a receipt for each byte that has left, and no part of a file.
+// verify checks that every acknowledged step has survived, that every read has a receipt, and that no file is truncated.
 func (c *gateClient) verify(rounds []gateRound) {
 	t := c.fixture.t
 	t.Helper()
@@ -79,7 +82,7 @@ func (c *gateClient) verify(rounds []gateRound) {
 			t.Errorf("the grant for %s was acknowledged, and is %q, or has no receipt", r.file, status[r.grant])
 		}
 		if r.read && !has(grant.EventRead) {
-			t.Errorf("bytes of %s have left without a receipt", r.file)
+			t.Errorf("the shop has read %s, but there is no receipt", r.file)
 		}
 		if r.revoked && (status[r.grant] != string(grant.Revoked) || !has(grant.EventRevoked)) {
 			t.Errorf("the revocation for %s was acknowledged, and the grant is %q, or has no receipt", r.file, status[r.grant])
@@ -95,6 +98,7 @@ func TestGateSurvivesKills(t *testing.T) {
 	s.start()
 	c, random := s.onboardAlice(""), rand.New(rand.NewPCG(1, 2))
 	s.expectGate(0, "verified", "backup", "--to", s.file("backup"))
+
 	var mu sync.Mutex
 	var rounds []gateRound
 	for kill := range 8 {
@@ -119,12 +123,14 @@ func TestGateSurvivesKills(t *testing.T) {
 				}
 			})
 		}
+
 		select {
 		case <-whole:
-			time.Sleep(time.Duration(random.IntN(100_000)) * time.Microsecond) // chooses the moment, and waits for nothing
+			time.Sleep(time.Duration(random.IntN(100_000)) * time.Microsecond) // randomises the moment of the kill
 		case err := <-failed:
 			t.Errorf("before the kill: %v", err)
 		}
+
 		s.stop(syscall.SIGKILL)
 		clients.Wait()
 		s.start()
@@ -152,6 +158,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 	flags := []string{"--min-free", "16MiB", "--revocations", filepath.Join(disk, "revocations"), "--refresh", "5m"}
 	s.start(flags...)
 	c := s.onboardAlice("")
+
 	var rounds []gateRound
 	round := func(size int) error {
 		r, err := c.round(fmt.Sprint("file-", len(rounds)), size)
@@ -172,7 +179,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 	// Uploads are refused first, so that there is room for receipts and revocations.
 	fillDisk(t, disk, 12<<20)
 	if err := round(1000); !errors.Is(err, vault.Full) {
-		t.Errorf("an upload below --min-free: %v", err)
+		t.Errorf("an upload below --min-free: %v: expected %v", err, vault.Full)
 	}
 	s.until(func() error {
 		status, text := s.get(&s.transport, s.ready.Load().Monitor+"/readyz")
@@ -181,6 +188,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 		}
 		return nil
 	})
+
 	name := c.mustDepositGrant()
 	c.expectShopRead(name, "")
 	_, err := c.Revoke(t.Context(), name)
@@ -200,6 +208,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 	if refused == 0 {
 		t.Error("a full disk refused nothing, so this test shows nothing")
 	}
+
 	s.stop(syscall.SIGKILL)
 	s.check(os.Remove(filler))
 	s.start(flags...)

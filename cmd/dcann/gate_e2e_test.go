@@ -36,17 +36,21 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	s.start()
 	c, backup := s.onboardAlice(""), s.file("backup")
 	kept, revoked := c.mustDepositGrant(), c.mustDepositGrant()
+
+	// Back up the gate while it is read-only. Revocations still work then, and must reach the new store.
 	s.stop(syscall.SIGTERM)
 	s.start("--read-only")
 	s.expectGate(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
 	if err := c.put("b.txt", "lost"); !errors.Is(err, vault.Unavailable) {
-		t.Errorf("a write to a read-only gate: %v", err)
+		t.Errorf("a write to a read-only gate: %v: expected %v", err, vault.Unavailable)
 	}
 	_, err := c.Revoke(t.Context(), revoked)
 	s.check(err)
 	s.stop(syscall.SIGTERM)
+
 	s.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", s.file("new"), backup)
 	s.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
+
 	s.start("--store", store)
 	s.expectGate(cli.ExitOK, "newest format", "upgrade")
 	s.check(os.Remove(s.dataFile("gate.db")))
@@ -58,6 +62,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 func TestGateUnderAServiceManager(t *testing.T) {
 	t.Parallel()
 	s := newGateFixture(t, "")
+
 	dir, err := os.MkdirTemp("", "dcann-notify-") // the path of a socket must be short
 	s.check(err)
 	defer os.RemoveAll(dir)
@@ -66,10 +71,13 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	defer manager.Close()
 	s.check(manager.SetReadDeadline(time.Now().Add(waitTimeout)))
 	awaitMessage := func(want string) {
-		for output, buf := "", make([]byte, 4096); !strings.Contains(output, want); {
+		buf := make([]byte, 4096)
+		for {
 			n, err := manager.Read(buf)
 			s.check(err)
-			output = string(buf[:n])
+			if strings.Contains(string(buf[:n]), want) {
+				return
+			}
 		}
 	}
 	s.env = []string{"NOTIFY_SOCKET=" + manager.LocalAddr().String(), "WATCHDOG_USEC=3000000"}
@@ -82,13 +90,14 @@ func TestGateUnderAServiceManager(t *testing.T) {
 
 	monitor := s.ready.Load().Monitor
 	if status, text := s.get(&s.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
-		t.Errorf("readyz: %d %s", status, text)
+		t.Errorf("readyz: %d %s: expected 200 ok", status, text)
 	}
 	_, metrics := s.get(&s.transport, monitor+"/metrics")
 	if !strings.Contains(metrics, `dcann_gate_requests_total{code="201",reason="",route="data"} 1`) ||
 		strings.Contains(metrics, "did:") {
-		t.Errorf("the metrics are\n%s", metrics)
+		t.Errorf("the metrics are\n%s\nexpected one counted upload, and no identifier", metrics)
 	}
+
 	page, err := os.ReadFile("../../docs/gate.md")
 	s.check(err)
 	shared, err := os.ReadFile("../../docs/monitoring.md")
@@ -101,11 +110,11 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	}
 	for _, path := range []string{"/metrics", "/v/metrics", "/v/dcann/metrics", "/v1/backup"} {
 		if status, _ := s.get(&s.transport, s.ready.Load().HTTP+path); status < 400 {
-			t.Errorf("the public address answers %s with %d", path, status)
+			t.Errorf("the public address answers %s with %d: expected an error", path, status)
 		}
 	}
 
-	// An upload under way ends in good order. The client sends its first byte only when the gate asks for it.
+	// An upload in progress finishes despite SIGTERM. The client sends its first byte only when the gate asks for it.
 	body, sender := io.Pipe()
 	stored := make(chan error)
 	go func() { stored <- c.Put(t.Context(), s.path, "slow", vault.Upload{Body: body, Size: 2 << 20}) }()
@@ -116,7 +125,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	_, err = sender.Write(make([]byte, 1<<20))
 	s.check(errors.Join(err, sender.Close(), <-stored))
 	if code := gate.Wait(); code != cli.ExitOK {
-		t.Errorf("exit code %d after SIGTERM", code)
+		t.Errorf("exit code %d after SIGTERM: expected 0", code)
 	}
 	if _, err := os.Stat(s.file("ready")); err == nil {
 		t.Error("the ready file is still there")
@@ -132,11 +141,13 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	}
 }
 
-// TestGateLeaksNoStorageCredentials has a database, a bucket and an upstream refuse the gate.
+// TestGateLeaksNoStorageCredentials makes a database, a bucket and an upstream reject the gate. No error or log line may
+// show the secret.
 func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	t.Parallel()
 	const secret = "s3cr3t"
 	s := newGateFixture(t, "")
+
 	files := &webdav.Handler{FileSystem: webdav.NewMemFS(), LockSystem: webdav.NewMemLS()}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer "+secret || strings.HasSuffix(r.URL.Path, "refused") {
@@ -146,6 +157,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		files.ServeHTTP(w, r)
 	}))
 	defer server.Close()
+
+	// This database closes every connection at once.
 	database, err := net.Listen("tcp", "127.0.0.1:0")
 	s.check(err)
 	defer database.Close()
@@ -154,6 +167,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 			conn.Close()
 		}
 	}()
+
 	s.expectGate(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
 	s.expectGate(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
 	user := "gate:" + secret + "@" + database.Addr().String()
@@ -168,13 +182,15 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		cmd.Env = []string{"AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=" + secret}
 		r := proc.Run(t, cmd)
 		if output := r.Stdout + r.Stderr; r.Code == 0 || !strings.Contains(output, args[0]) || strings.Contains(output, secret) {
-			t.Errorf("%q: exit code %d: %s", args, r.Code, output)
+			t.Errorf("%q: exit code %d: %s: expected a failure that names the flag, without the secret", args, r.Code, output)
 		}
 	}
+
 	s.check(os.WriteFile(s.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
 	s.expectGate(cli.ExitUsage, "no server to check", "check")
 	s.expectGate(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
 	s.expectGate(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", s.file("credential"))
+
 	s.start("--upstream", server.URL, "--upstream-auth-file", s.file("credential"), "--log-level", "debug")
 	c := s.onboardAlice("")
 	c.expectShopRead(c.mustDepositGrant(), "")
@@ -185,16 +201,20 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	}
 }
 
-// The listing of the erase itself may succeed, and then deletes her orphaned files.
+// The command lists orphaned files to decide whether to prompt. If that fails it must prompt, because the erase may
+// still find and delete some.
 func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWriterFixture(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"
 		proxy := w.proxies["operator"]
+
 		proxy.Clear()
 		w.mustRun(erase) // with nothing to delete, it does not prompt
 		requests, _ := proxy.Clear()
 		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
+
+		// Repeat the command with a truncated response to that request.
 		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
 		code, output := w.try(erase)
 		if sent, _ := proxy.Clear(); code != cli.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {

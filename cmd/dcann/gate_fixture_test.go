@@ -38,8 +38,8 @@ type gateFixture struct {
 	config                string // the gate's file of settings
 	path                  string // of Alice's place, once she has one
 
-	processes []backgroundCommand // of the gate; the last is the present one
-	env       []string            // more for the gate
+	processes []backgroundCommand // one for each start of the gate; the last is the current one
+	env       []string            // extra variables for the gate
 	ready     atomic.Pointer[server.Readiness]
 	transport http.Transport
 	contract  *contract.File
@@ -51,6 +51,7 @@ func newGateFixture(t *testing.T, data string) *gateFixture {
 	s := &gateFixture{registry: address, contract: readGateContract(t),
 		transport: http.Transport{ExpectContinueTimeout: waitTimeout, DialContext: outbound.Using(new(net.Dialer))},
 		person:    newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
+
 	s.provider = registry.ID(s.mustRun("org", "create", "--rotation", s.file("vault.pem"), "--sign-key", s.file("sign.pem"),
 		"--name", "Vault", "--role", "provider", "--jurisdiction", "fr", "--domain", "vault.example", "--endpoint", gateIssuer))
 	s.shop = registry.ID(s.mustRun("org", "create", "--rotation", s.file("shop.pem"), "--sign-key", s.file("shop-sign.pem"),
@@ -61,12 +62,14 @@ func newGateFixture(t *testing.T, data string) *gateFixture {
 	}
 	s.alice = registry.ID(s.mustRun("--proof-wait", waitTimeout.String(), "passport", "create", "--rotation", s.file("alice.pem"),
 		"--grant-key", s.file("grant.pem"), "--auth-key", s.file("auth.pem")))
+
 	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	s.check(err)
 	t.Cleanup(func() { os.RemoveAll(short) })
 	if data == "" {
 		data = s.file("data")
 	}
+
 	s.config = s.file("gate.yaml")
 	s.check(os.WriteFile(s.file("trust.txt"), []byte(s.mustRun("trust")+"\n"), 0o600))
 	s.check(os.WriteFile(s.config, fmt.Appendf(nil, `{provider: %q, sign-key: sign-1=sign.pem, trust: trust.txt, registry: %q,
@@ -94,6 +97,7 @@ func (s *gateFixture) start(flags ...string) {
 	s.t.Helper()
 	_ = os.Remove(s.file("ready")) // a gate that was killed has left it
 	s.processes = append(s.processes, startCommand(s.t, s.env, append([]string{"gate", "--config", s.config}, flags...)...))
+
 	var r server.Readiness
 	s.until(func() error { return readJSON(s.file("ready"), &r) })
 	s.ready.Store(&r)
@@ -112,14 +116,14 @@ func (s *gateFixture) log() (all string) {
 	return all
 }
 
-// runGate types a provider's command, and returns its exit code and all that it printed.
+// runGate runs a subcommand of dcann gate, and returns its exit code and all its output.
 func (s *gateFixture) runGate(args ...string) (int, string) {
 	var stdout, stderr strings.Builder
 	code := run(s.t.Context(), append(append([]string{"gate"}, args...), "--config", s.config), nil, &stdout, &stderr, nil)
 	return code, stdout.String() + stderr.String()
 }
 
-// expectGate types a provider's command, and expects an exit code and a text.
+// expectGate runs a subcommand of dcann gate, expects an exit code and a text, and returns all its output.
 func (s *gateFixture) expectGate(code int, text string, args ...string) string {
 	s.t.Helper()
 	got, output := s.runGate(args...)
@@ -135,6 +139,7 @@ func (s *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r = r.Clone(r.Context())
 	r.URL.Scheme, r.URL.Host = to.Scheme, to.Host
 	answer, err := s.transport.RoundTrip(r)
@@ -183,21 +188,28 @@ func (s *gateFixture) onboardAlice(invitation string) *gateClient {
 	s.t.Helper()
 	ctx, c := s.t.Context(), s.client()
 	var place vault.Place
-	s.until(func() (err error) { place, err = c.Place(ctx, "purchases", invitation); return err }) // until her keys are sealed
+	s.until(func() (err error) { // fails until the registry has published Alice's keys
+		place, err = c.Place(ctx, "purchases", invitation)
+		return err
+	})
 	s.path = place.Path
+
 	s.mustRun("strand", "add", "--key", s.file("alice.pem"), "--id", "purchases", "--provider", string(s.provider), "--path", s.path,
 		"--class", "PurchasesAndSpendingHabit", string(s.alice))
+
 	node, err := client.New(s.registry, client.Options{})
 	s.check(err)
 	defer node.Close()
 	record, err := node.Private(ctx, s.alice, "xz", s.key("alice.pem"))
 	s.check(err)
+
 	s.until(func() error {
 		if place, err = c.Disclose(ctx, "purchases", record.Strands[0].Disclosure); err == nil && place.State != vault.Ready {
 			err = errors.New("the place is " + place.State)
 		}
 		return err
 	})
+
 	s.check(c.put("a.txt", "hello"))
 	return c
 }
@@ -244,7 +256,7 @@ func (c *gateClient) shopSession(name grant.Name) *vault.Session {
 	return c.Gate.As(c.shop, vault.ScopeOf(name))
 }
 
-// expectShopRead expects that the shop reads a.txt under a grant, or is refused for a reason.
+// expectShopRead expects that the shop is refused a.txt for this reason, or can read it if the reason is empty.
 func (c *gateClient) expectShopRead(name grant.Name, refusal grant.Reason) {
 	c.fixture.t.Helper()
 	if text, err := c.readFile(c.shopSession(name), "a.txt"); grant.ReasonOf(err) != refusal || (text == "hello") != (refusal == "") {

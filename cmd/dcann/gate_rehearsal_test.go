@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// A rehearsal restores a backup into a scratch directory. The provider can copy a damaged file back from there.
 func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newGateFixture(t, "")
@@ -19,6 +20,7 @@ func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 		_, err := c.Revoke(t.Context(), revoked)
 		s.check(err)
 
+		// Corrupt the only stored file.
 		blobs, _ := filepath.Glob(s.dataFile("files/?/*"))
 		blob := filepath.Base(blobs[0])
 		writeText(t, blobs[0], "hallo")

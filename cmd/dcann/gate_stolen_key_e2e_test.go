@@ -41,6 +41,7 @@ func (z *cutOffZone) RoundTrip(r *http.Request) (*http.Response, error) {
 	return z.Transport().RoundTrip(r)
 }
 
+// follower returns a new follower of the root zone that has loaded it.
 func (w *twoCountries) follower() *federation.Follower {
 	root, err := os.ReadFile(w.zone + "/1.root.json")
 	w.check(err)
@@ -61,6 +62,8 @@ func (w *twoCountries) withPublicStrand(registryURL string) string {
 	return id
 }
 
+// Declaring a sign key stolen voids the provider's acceptances of strands. With a new key, the gate must accept them
+// again by itself, also in a country that is unreachable at first.
 func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	t.Parallel()
 	w := newTwoCountries(t)

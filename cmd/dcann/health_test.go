@@ -15,7 +15,7 @@ func TestHealth(t *testing.T) {
 		var asked atomic.Int32
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch path := r.URL.Path; {
-			case path == "/readyz", path == "/late" && asked.Add(1) > 1:
+			case path == "/readyz", path == "/late" && asked.Add(1) > 1: // /late is ready from the second request on
 				fmt.Fprintln(w, "ok, but no witness is configured")
 			case path == "/page":
 				fmt.Fprintln(w, "<html>Please log in")
@@ -24,6 +24,7 @@ func TestHealth(t *testing.T) {
 			}
 		}))
 		defer server.Close()
+
 		for _, tt := range []struct {
 			args string
 			code int

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/help"
 )
 
+// helpOf runs a command that must succeed, and returns its stdout.
 func helpOf(t *testing.T, args ...string) string {
 	t.Helper()
 	var stdout, stderr strings.Builder
@@ -44,7 +45,7 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	for _, c := range documentedCommands()[0].Commands() {
 		listed := regexp.MustCompile(`(?m)^  ` + c.Name() + ` |^  (also: )?([a-z-]+, )*` + c.Name() + `(,|$)`)
 		if n := len(listed.FindAllString(groups, -1)); n != 1 && c.IsAvailableCommand() {
-			t.Errorf("dcann --help lists %s %d times", c.Name(), n)
+			t.Errorf("dcann --help lists %s %d times: expected once", c.Name(), n)
 		}
 	}
 }
@@ -55,6 +56,7 @@ func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	t.Parallel()
 	root, top := documentedCommands()[0], helpOf(t, "--help")
 	indented := regexp.MustCompile(`(?m)^  \S.*(\n {6}.*)*`)
+
 	for audience, job := range map[string]string{
 		"holders":      "wallet init.*vault add.*vault put.*grant approve.*grant revoke.*wallet recover",
 		"companies":    "connector init.*key new.*org create.*trust.*request.*fetch grant.*fetch get",

@@ -18,8 +18,10 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 		away, other := m.addVault("Silent Vault"), m.addVault("Other Vault")
 		away.intercept(badGateway)
 		other.intercept(rewriteResponses(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) }))
+
 		p := newPerson(t, m.address)
 		p.mustRun("wallet", "init")
+
 		for _, c := range []struct {
 			flags []string
 			says  string
@@ -79,13 +81,14 @@ func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 			p.registryProxy.Config.Handler.ServeHTTP(w, r)
 		}))
 		defer noProofs.Close()
+
 		for range 2 {
 			p.expectExit(cli.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
 				"wallet", "init", "--sheet", p.file("sheet"), "--registry", noProofs.URL)
 		}
 		p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
 		if _, err := os.Stat(p.file("sheet")); err != nil {
-			t.Error(err)
+			t.Errorf("after a successful repeat: %v: expected a recovery sheet", err)
 		}
 	})
 }

@@ -44,11 +44,13 @@ func (h *holderBench) file(names ...string) string {
 	return filepath.Join(h.dir, filepath.Join(names...))
 }
 
+// out runs a command, and returns its trimmed stdout.
 func (h *holderBench) out(args ...string) string {
 	out, _, _ := h.run(args...)
 	return strings.TrimSpace(out)
 }
 
+// organisation registers and accredits an organisation.
 func (h *holderBench) organisation(name string, flags ...string) registry.ID {
 	h.run("key", "new", "--out", name+".pem")
 	h.run("key", "new", "--out", name+"-sign.pem")
@@ -70,6 +72,7 @@ func (h *holderBench) serve(url, program string, args ...string) {
 	})
 }
 
+// gate registers a provider, and starts its gate.
 func (h *holderBench) gate(name string) (provider registry.ID, url string) {
 	address := testkit.AddressOn(h, "127.0.0.1")
 	url = "http://" + strings.Replace(address, "127.0.0.1", "localhost", 1) + "/"
@@ -85,10 +88,11 @@ func (h *holderBench) signer(id registry.ID, keyID string, file ...string) grant
 	return grant.Signer{ID: id, KeyID: keyID, Key: key}
 }
 
-// holder makes a wallet directory with the strand purchases, which has so many grants.
+// holder creates a wallet in dir, with the strand purchases and count grants for it.
 func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	id := registry.ID(h.out("wallet", "init", "--wallet", dir, "--sheet", dir+".sheet"))
 	h.run("vault", "add", "--wallet", dir, "purchases", "--class", purchases, "--provider", string(h.provider))
+
 	record := &registry.Record{Endpoints: []registry.Endpoint{{URL: h.url}}}
 	gate, err := vault.Discover(h.Context(), h.provider, record, http.DefaultTransport)
 	h.check(err)
@@ -96,9 +100,11 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	by := h.signer(id, "grant-1", dir, "keys", "grant.pem")
 	held, err := s.Holder(h.Context())
 	h.check(err)
+
 	allows := grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{dpv.PersonalDataPrefix + purchases},
 		Purpose: dpv.PurposePrefix + "Marketing"}
-	for now := time.Now().Unix(); len(grants) < count; {
+	now := time.Now().Unix()
+	for len(grants) < count {
 		g, err := grant.Content{Aud: h.provider, Grantee: grant.Grantee{ID: h.shop, Epoch: 1}, Nonce: rand.Text(), Iat: now,
 			Exp: now + 86400, Paths: []string{held.Places[0].Path}, Permission: allows}.Sign(by)
 		h.check(err)
@@ -115,6 +121,7 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 func BenchmarkManyGrants(b *testing.B) {
 	h := newHolderBench(b)
 	next, _ := h.gate("two")
+
 	var move, revoke [2]time.Duration
 	for i, count := range []int{max(b.N/10, 1), b.N} {
 		dir := fmt.Sprint("wallet", i)
@@ -135,14 +142,22 @@ func BenchmarkGrantList(b *testing.B) {
 	h := newHolderBench(b)
 	g, by := h.holder("wallet", 1)[0], h.signer(h.provider, "sign-1", "one-sign.pem")
 	_, _, reference := h.run("grant", "list")
+
 	var receipts []string
-	for c := (grant.ReceiptContent{Grant: g.Name, Event: grant.EventGranted, Iat: g.Iat}); len(receipts) < b.N; c.Seq++ {
-		r, err := c.Sign(by)
+	content := grant.ReceiptContent{Grant: g.Name, Event: grant.EventGranted, Iat: g.Iat}
+	for range b.N {
+		r, err := content.Sign(by)
 		h.check(err)
-		receipts, c.Prev, c.Event, c.Path = append(receipts, r.Text()), r.Name, grant.EventRead, g.Paths[0]
+		receipts = append(receipts, r.Text())
+
+		content.Seq++
+		content.Prev = r.Name
+		content.Event = grant.EventRead
+		content.Path = g.Paths[0]
 	}
 	h.check(walletfile.Write(h.file("wallet", "grants", string(g.Name)+".json"),
 		map[string]any{"v": 1, "grant": g.Text(), "company": "shop", "receipts": receipts}))
+
 	_, took, peak := h.run("grant", "list")
 	b.ReportMetric(float64(took)/float64(b.N), "ns/op")
 	b.ReportMetric(peak, "peak-MiB")
@@ -157,6 +172,7 @@ func BenchmarkFolder(b *testing.B) {
 	h.holder("wallet", 0)
 	h.check(os.Mkdir(h.file("in"), 0o700))
 	h.check(os.Mkdir(h.file("dav"), 0o700))
+
 	var fsyncs time.Duration
 	content := make([]byte, 10_000)
 	for i := range b.N {
@@ -178,10 +194,12 @@ func BenchmarkFolder(b *testing.B) {
 		proc.Output(b, exec.Command("rclone", "copy", "--webdav-url", "http://"+address, from, to))
 		return time.Since(began)
 	}
+
 	_, put, _ := h.run("vault", "put", "purchases", "in")
 	putReference := rclone(h.file("in"), ":webdav:in") + fsyncs
 	_, get, _ := h.run("vault", "get", "purchases/in/", "--out", "out")
 	getReference := rclone(":webdav:in", h.file("reference"))
+
 	b.ReportMetric(float64(put)/float64(b.N), "ns/op")
 	b.ReportMetric(put.Seconds(), "put-s")
 	b.ReportMetric(get.Seconds(), "get-s")
@@ -195,11 +213,13 @@ func BenchmarkMove(b *testing.B) {
 	next, _ := h.gate("two")
 	h.holder("wallet", 0)
 	_, _, reference := h.run("strand", "move", "purchases", "--to", string(next))
+
 	h.check(os.Mkdir(h.file("in"), 0o700))
 	for i := range b.N {
 		h.check(os.WriteFile(h.file("in", fmt.Sprintf("order-%d.json", i)), fmt.Append(nil, i), 0o600))
 	}
 	h.run("vault", "put", "purchases", "in")
+
 	_, took, peak := h.run("strand", "move", "purchases", "--to", string(h.provider))
 	b.ReportMetric(float64(took)/float64(b.N), "ns/op")
 	b.ReportMetric(peak, "peak-MiB")

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/help"
 )
 
-// nonHolderCommands has the commands in the holder's groups that others type.
+// nonHolderCommands are listed among the holders' commands, but are for other audiences.
 var nonHolderCommands = []string{
 	"offer add", "offer check", "offer list", "offer renew", "offer take", "offer withdraw", // companies
 	"strand accept", "strand withdraw", // providers
@@ -22,12 +22,12 @@ var nonHolderCommands = []string{
 func holderCommands() (names []string) {
 	all := documentedCommands()
 	groups := help.Groups(all[0])
-	hers := groups[slices.IndexFunc(groups, func(g help.Group) bool { return strings.Contains(g.Heading, "holders") })]
+	holders := groups[slices.IndexFunc(groups, func(g help.Group) bool { return strings.Contains(g.Heading, "holders") })]
 
 	for _, c := range all {
 		name := strings.TrimPrefix(c.CommandPath(), "dcann ")
 		top, _, _ := strings.Cut(name, " ")
-		listed := top == "strand" || slices.ContainsFunc(hers.Commands, func(c *cobra.Command) bool { return c.Name() == top })
+		listed := top == "strand" || slices.ContainsFunc(holders.Commands, func(c *cobra.Command) bool { return c.Name() == top })
 		if listed && !c.HasSubCommands() && !slices.Contains(nonHolderCommands, name) {
 			names = append(names, name)
 		}
@@ -35,7 +35,7 @@ func holderCommands() (names []string) {
 	return names
 }
 
-// actionsOf returns a command's acts, with their variants.
+// actionsOf returns a command's actions, with their variants.
 func actionsOf(command string) actionTable {
 	found := actionTable{}
 	for _, table := range []actionTable{holderActions, coalitionActions, clockActions} {
@@ -50,7 +50,7 @@ func TestEveryHolderCommandHasWrongClockCase(t *testing.T) {
 	commands := holderCommands()
 	for _, command := range commands {
 		if len(actionsOf(command)) == 0 && federatedActions[command] == nil {
-			t.Errorf("no test runs dcann %s with a wrong clock: give it an act in holder_clock_actions_test.go", command)
+			t.Errorf("no test runs dcann %s with a wrong clock: give it an action in holder_clock_actions_test.go", command)
 		}
 	}
 	for name := range clockActions {
@@ -65,24 +65,25 @@ func readOnlyAction(args ...string) func(*proxyFixture) action {
 	return func(w *proxyFixture) action { return w.anyCustomer().action(args...) }
 }
 
-// thenPrints makes an act hold if another command prints a text afterwards.
+// thenPrints counts the action as done if the command args then prints text.
 func (a action) thenPrints(text string, args ...string) action {
 	return a.verifiedBy(func() bool { return strings.Contains(a.user.mustRun(args...), text) })
 }
 
-// withKeyFiles returns a person whose passport belongs to her keys "safe" and "daily".
+// withKeyFiles returns a person whose passport has the rotation keys "safe" and "daily". The key "next" is spare.
 func withKeyFiles(t *testing.T, registryURL string) (p *person, id string) {
 	p = newPerson(t, registryURL, "safe", "daily", "next")
 	return p, p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
 }
 
-// prepareChange returns the command line that signs a prepared change of her passport into the file "signed".
+// prepareChange writes an unsigned update of a passport, and returns the command line that signs it into the file
+// "signed".
 func (p *person) prepareChange(id string) []string {
 	p.mustRun("passport", "update", "--unsigned", p.file("change"), "--grant-key", p.file("next"), id)
 	return []string{"sign", "--yes", "--key", p.file("safe"), "--out", p.file("signed"), p.file("change")}
 }
 
-// clockActions has the holder's acts that proxy_actions_test.go lacks. Most need no gate.
+// clockActions has the holder's actions that proxy_actions_test.go lacks. Most need no gate.
 var clockActions = actionTable{
 	"passport history": readOnlyAction("passport", "history"),
 	"passport list":    readOnlyAction("passport", "list"),

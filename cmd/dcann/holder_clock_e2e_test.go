@@ -43,6 +43,8 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 	}
 }
 
+// tryWithClock runs an action with a clock that is off by offset. A small offset must not matter. With a large one, the
+// command may fail with a message that contains words, but must still send its revocations.
 func (w *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 	if a.tookEffect == nil {
@@ -67,7 +69,7 @@ func (w *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	case !worked && (!stale || command == "grant revoke"):
 		wrong = "does not work"
 	case !worked && !strings.Contains(got.stderr, words):
-		wrong = "does not name her clock"
+		wrong = "does not name the wrong clock"
 	case strings.Contains(got.stderr, "new trust file"):
 		wrong = "advises another trust file"
 	case !worked && revoking && !slices.ContainsFunc(got.requests, isRevocation):

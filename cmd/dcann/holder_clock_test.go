@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// wrongClocks has the offsets of a holder's clock, with the words that name each.
+// wrongClocks has offsets of a holder's clock, and the text that an error must have for each.
 var wrongClocks = []struct {
 	offset time.Duration
 	words  string
@@ -31,7 +31,7 @@ var wrongClocks = []struct {
 	{-2 * time.Hour, "clock is 2 hours behind"},
 }
 
-// signInAction is an act whose answer the shop must accept by its own clock.
+// signInAction approves a sign-in. It has taken effect if the shop, whose clock is right, accepts the answer.
 func (m *deployment) signInAction(p *person) action {
 	link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
 	return p.action("grant", "approve", "--yes", link).verifiedByOutput(func(stdout, _ string) bool {
@@ -44,12 +44,13 @@ func (m *deployment) signInAction(p *person) action {
 	})
 }
 
+// proofPath returns the file in which the wallet caches the proof of a record.
 func (p *person) proofPath(id string) (path string) {
 	path, _ = wallet.Dir(p.file("wallet")).ProofFiles(registry.ID(id))
 	return path
 }
 
-// The second tier runs every command with each clock.
+// The e2e tests run every command with each clock.
 func TestWrongClockSignInAndRevocation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
@@ -66,13 +67,13 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 			if !correctable {
 				p.expectExit(cli.ExitRefused, clock.words, signIn.args...)
 			} else if !signIn.tookEffect(p.mustRun(signIn.args...), "") {
-				t.Errorf("the shop refuses the sign-in when her %s", clock.words)
+				t.Errorf("%s: the shop refuses the sign-in: expected it to be accepted", clock.words)
 			}
 
 			p.mustRun("grant", "revoke", "Corner Shop")
 			m.expectShopReads(g, "revoked")
 			if saved := textOf(p.proofPath(v.id)) != ""; saved != correctable {
-				t.Errorf("her %s: the vault's proof is saved: %v", clock.words, saved)
+				t.Errorf("%s: the vault's proof is saved: %t: expected %t", clock.words, saved, correctable)
 			}
 		}
 	})
@@ -105,6 +106,7 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
 		p, _ := m.addHolder(v)
+
 		var offline atomic.Bool
 		line := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if offline.Load() {
@@ -114,6 +116,7 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 		}))
 		defer line.Close()
 		p.env = []string{"DCANN_REGISTRY=" + line.URL, "DCANN_TRUST=" + p.writeFile("trust.txt", p.mustRun("trust")+"\n")}
+
 		short := m.approve(p, "--days", "1")
 		long := m.approve(p)
 		time.Sleep(time.Minute)
@@ -177,7 +180,7 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 			code, _, stderr := p.run(t.Context(), "vault", "get", "purchases/2026.json", "--registry", address)
 			refused := code == cli.ExitRefused && strings.Contains(stderr, " old: ")
 			if !refused || strings.Contains(stderr, "clock") != (address == backdating) {
-				t.Errorf("exit code %d: %s", code, stderr)
+				t.Errorf("backdated: %t: exit code %d, %s: expected a refusal of the old proof, which names the clock only if backdated", address == backdating, code, stderr)
 			}
 		}
 

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// twoCountries is a market in xa, where an operation is final after a second, and the registry of xb. It needs real time.
+// twoCountries is a federation of the registries xa and xb, with a deployment in xa. Their recovery window is one
+// second. It needs real time.
 type twoCountries struct {
 	*deployment
 	provider *testVault
@@ -26,6 +27,7 @@ func newTwoCountries(t *testing.T) *twoCountries {
 		orgAdmin.writeFile(country+".json", orgAdmin.mustRun("zone", "entry", "--cluster", orgAdmin.file(country), "--operator", "o", "--contact", "c"))
 	}
 
+	// Publish a root zone with both countries.
 	proposal := orgAdmin.file("proposal")
 	orgAdmin.mustRun("zone", "init", "--test", "--member", "m="+orgAdmin.file("member"), "--threshold", "1", "--out", proposal,
 		"--online-key", orgAdmin.file("online"), "--country", orgAdmin.file("xa.json"), "--country", orgAdmin.file("xb.json"),
@@ -51,7 +53,7 @@ func newTwoCountries(t *testing.T) *twoCountries {
 	return &twoCountries{m, m.addVault("Vault"), "http://" + addresses["xb"], orgAdmin.file("zone")}
 }
 
-// federatedActions has the acts with a wrong clock that need a root zone, or a short recovery window.
+// federatedActions has the actions with a wrong clock that need a root zone, or a short recovery window.
 var federatedActions = map[string]func(*twoCountries) action{
 	"passport erase": func(w *twoCountries) action {
 		p, id := withKeyFiles(w.t, w.address)

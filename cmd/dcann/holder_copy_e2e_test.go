@@ -14,18 +14,24 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The first tier has a sample of these stories, in holder_copy_test.go.
+// Tests of vault export, and of strand move --from-copy, which takes the files from an export when the old vault is down.
+// holder_copy_test.go has the cases that run without the tag e2e.
 
+// The laptop transfers a grant from an export, unaware that the phone has revoked it. It must end the successor once the
+// old vault is reachable again.
 func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
 		d.phone.mustRun("grant", "revoke", string(d.grant.name))
+
 		d.oldVault.intercept(badGateway)
 		d.phone.expectExit(cli.ExitRefused, "cannot be transferred: it is revoked", move...)
+
 		d.laptop.mustRun("strand", "remove", "--id", "purchases") // as advised for a silent vault
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
+
 		d.oldVault.intercept(nil)
 		d.laptop.expectExit(cli.ExitOK, "so the grant that replaced it ends too", "grant", "list")
 		d.expectShopReads(successor, "revoked")
@@ -37,24 +43,30 @@ func TestRevokeAfterMoveFromCopy(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
 		d.oldVault.intercept(badGateway)
+
 		d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveFromCopyArgs(path)...)
 		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(path, "--grant", "Corner Shop")...)
+
 		d.laptop.expectExit(cli.ExitOK, "keeps trying", "grant", "revoke", "Corner Shop")
 		d.expectShopReads(successor, "revoked")
 		d.laptop.expectExit(cli.ExitRefused, "cannot be transferred", d.moveFromCopyArgs(path, "--grant", string(d.grant.name))...)
+
 		d.oldVault.intercept(nil)
 		d.laptop.expectGrants("revoked", "revoked")
 	})
 }
 
+// After a move away and back, only the grant that was transferred and never revoked may be live.
 func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		unnamed, kept, revoked := d.grant, d.approve(d.laptop), d.approve(d.laptop)
 		path := d.export()
 		d.laptop.mustRun("grant", "revoke", string(revoked.name))
+
 		d.oldVault.intercept(badGateway)
 		d.phone.mustRun(d.moveFromCopyArgs(path, "--grant", string(kept.name), "--grant", string(revoked.name))...)
+
 		d.oldVault.intercept(nil)
 		d.laptop.mustRun("strand", "move", "purchases", "--to", d.oldVault.id, "--yes") // it knows nothing of the move from the copy
 		d.expectShopReads(unnamed, "revoked")
@@ -68,8 +80,10 @@ func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
 		d.phone.mustRun("grant", "revoke", string(d.grant.name))
+
 		d.oldVault.intercept(badGateway)
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
+
 		d.newVault.intercept(badGateway)
 		d.oldVault.intercept(nil)
 		d.laptop.expectExit(cli.ExitRefused, "had ended at your earlier vault", "strand", "move", "purchases", "--to", d.oldVault.id, "--yes",
@@ -83,6 +97,7 @@ func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(cli.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
 		d.laptop.mustRun("strand", "remove", "--id", "purchases")
+
 		d.oldVault.intercept(nil)
 		d.phone.mustRun("vault", "undelete", "purchases")
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
@@ -101,12 +116,14 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		p.upload("purchases/deleted", "deleted")
 		p.mustRun("vault", "add", "health", "--class", "Health", "--provider", second.id)
 		p.upload("health/pulse", "60")
+
 		folder := t.TempDir()
 		path := filepath.Join(folder, "copy.zip")
 		p.mustRun("vault", "export", path)
 		p.mustRun("vault", "rm", "purchases/deleted")
 		p.mustRun("vault", "export", path)
 
+		// Make the next exports incomplete: one file is corrupt, and one vault is down.
 		p.upload("purchases/2026.json", "boots") // so the worse copies are worth keeping
 		m.tamperWithFiles(root, large, "L"+large[1:])
 		second.intercept(badGateway)
@@ -115,18 +132,20 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		}
 		worse, _ := filepath.Glob(filepath.Join(folder, "copy.2*"))
 		if all, _ := os.ReadDir(folder); len(worse) != 2 || len(all) != 3 {
-			t.Fatalf("the folder has %v", all)
+			t.Fatalf("the folder has %v: expected the good export and two incomplete ones", all)
 		}
 		if entries := m.unzip(worse[0]); entries["purchases/2026.json"] != "boots" || len(entries) != 2 {
-			t.Errorf("the worse copy has %d entries, and %q", len(entries), entries["purchases/2026.json"])
+			t.Errorf("the worse copy has %d entries, and %q: expected 2, and boots", len(entries), entries["purchases/2026.json"])
 		}
+
 		p.expectExit(cli.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
 			worse[0])
+
 		p.mustRun("vault", "rm", "purchases/1-large")
 		p.mustRun("strand", "remove", "--id", "health")
 		p.expectExit(cli.ExitRefused, "since it has strand health", "vault", "export", path)
 		if entries := m.unzip(path); entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
-			t.Errorf("the good copy has changed: it has %d entries", len(entries))
+			t.Errorf("the good copy has changed: it has %d entries: expected 4, with the original contents", len(entries))
 		}
 	})
 }
@@ -135,7 +154,8 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.interruptMoveWhileCopying(d.newVault)
-		d.newVault.intercept(badGateway) // so she needs --abandon
+		d.newVault.intercept(badGateway) // makes --abandon necessary
+
 		closing := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
 		for _, ending := range []string{"/", "/2026.json"} { // the listing, and the file
 			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -150,7 +170,7 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 		d.oldVault.intercept(nil)
 		d.phone.mustRun(closing...)
 		if saved := d.unzip(d.phone.file("last.zip")); saved["purchases/2026.json"] != "shoes" {
-			t.Errorf("her copy has %.40q", saved)
+			t.Errorf("the final export has %.40q: expected purchases/2026.json", saved)
 		}
 	})
 }
@@ -164,6 +184,7 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 		d.orgAdmin.mustRun("org", "deactivate", "--key", d.orgAdmin.file("Old Vault"), d.oldVault.id)
 		d.orgAdmin.mustRun("prove", d.oldVault.id)
 
+		// The holder can still read, delete, revoke and move, but not upload.
 		d.phone.expectStdout("mine", "vault", "get", "purchases/kept")
 		d.phone.expectExit(cli.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.writeFile("new", "secret"))
 		d.phone.mustRun("vault", "rm", "purchases/unwanted")
@@ -172,7 +193,7 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 		d.laptop.expectStdout("mine", "vault", "get", "purchases/kept")
 		d.laptop.expectGrants("live", "replaced", "revoked")
 		if n := d.countPlaces(d.oldVault); n != 0 {
-			t.Errorf("the closed vault still has %d places", n)
+			t.Errorf("the closed vault still has %d places: expected 0", n)
 		}
 	})
 }
@@ -187,6 +208,7 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 		d.check(err)
 		d.laptop.upload("purchases/other", "other")
 		good := d.export()
+
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(cli.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
 
@@ -197,6 +219,7 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 			d.laptop.expectExit(cli.ExitOK, says, d.moveFromCopyArgs(good)...)
 		}
 
+		// The old vault cannot name the successor, so the shop has to enter it by hand.
 		unrelated := d.approve(d.laptop)
 		shop.expectExit(cli.ExitUsage, "NAME", d.fetchArgs("successor", file, "none", d.newVault.id)...)
 		shop.expectExit(cli.ExitRefused, "false-successor", d.fetchArgs("successor", file, string(unrelated.name), d.newVault.id)...)
@@ -208,6 +231,7 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 	})
 }
 
+// The holder can either move from an export, or add the strand again.
 func TestRecoveryFromWipedVault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -220,6 +244,7 @@ func TestRecoveryFromWipedVault(t *testing.T) {
 		loses(d.oldVault)
 		d.laptop.mustRun(d.moveFromCopyArgs(path)...)
 		d.laptop.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+
 		loses(d.newVault)
 		d.laptop.mustRun("vault", "add", "purchases", "--class", purchases)
 		d.laptop.upload("purchases/2026.json", "shoes")
@@ -232,23 +257,25 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		d.laptop.upload("purchases/other", "other")
 		path := d.export()
 		d.oldVault.intercept(badGateway)
+
 		stranger := newPerson(t, d.address)
 		stranger.mustRun("wallet", "init")
 		stranger.expectExit(cli.ExitUsage, "a copy of another passport", d.moveFromCopyArgs(path)...)
 		stranger.expectExit(cli.ExitUsage, "not written over", "vault", "export", path)
 		d.laptop.expectExit(cli.ExitUsage, "not a ZIP file", d.moveFromCopyArgs(d.laptop.file("sheet"))...)
 		d.laptop.expectExit(cli.ExitRefused, "you have no grant", d.moveFromCopyArgs(path, "--grant", "Other Shop")...)
+
 		d.laptop.expectExit(cli.ExitRefused, "of the copy is damaged", d.moveFromCopyArgs(d.rezip(path, func(entries map[string]string) {
 			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
 			signature := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(entries[name], 2)
 			entries[name] = strings.Replace(entries[name], signature[0], signature[1], 1)
 		}))...)
+
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
 		d.laptop.expectExit(cli.ExitRefused, "damaged or absent in the copy: other. Nothing has changed", d.moveFromCopyArgs(damaged)...)
-		if d.countPlaces(d.newVault) != 0 {
-			t.Error("the new vault has a place")
-		}
+		d.expectPlaces(d.newVault, 0)
 
+		// The new vault corrupts what it stores.
 		root := d.useWebDAVUpstream(d.newVault)
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			d.tamperWithFiles(root, "shoes", "sh0es")
@@ -256,6 +283,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		})
 		d.laptop.expectExit(cli.ExitRefused, "does not keep this file", d.moveFromCopyArgs(damaged, "--abandon")...)
 		d.laptop.expectStdoutContains("Old Vault", "vault", "ls")
+
 		d.newVault.intercept(nil)
 		d.laptop.expectExit(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-", d.moveFromCopyArgs(damaged, "--abandon")...)
 	})

@@ -51,22 +51,25 @@ func (m *deployment) rezip(path string, change func(map[string]string)) string {
 	return path + ".again"
 }
 
+// export exports the vault on the laptop, and returns the path of the ZIP file.
 func (d *twoDevices) export() string {
 	d.laptop.mustRun("vault", "export", d.laptop.file("copy.zip"))
 	return d.laptop.file("copy.zip")
 }
 
+// moveFromCopyArgs returns the command line that moves the strand with the files of an export.
 func (d *twoDevices) moveFromCopyArgs(path string, more ...string) []string {
 	return append(append(d.moveArgs(), "--from-copy", path), more...)
 }
 
-// moveAndGetSuccessor returns the successor that she is to tell the shop of.
+// moveAndGetSuccessor runs a move from an export, and returns the new grant that the holder is told to pass on to the
+// shop.
 func (d *twoDevices) moveAndGetSuccessor(p *person, args ...string) grantRef {
 	d.t.Helper()
 	code, _, output := p.run(d.t.Context(), args...)
 	name := regexp.MustCompile(`Corner Shop cannot discover .* Tell the company to use grant (\w+) at`).FindStringSubmatch(output)
 	if code != cli.ExitOK || name == nil {
-		d.t.Fatalf("exit code %d: %s", code, output)
+		d.t.Fatalf("move from a copy: exit code %d, %s: expected success, and the name of a successor", code, output)
 	}
 	return grantRef{registry.ID(d.newVault.id), grant.Name(name[1])}
 }
@@ -74,11 +77,14 @@ func (d *twoDevices) moveAndGetSuccessor(p *person, args ...string) grantRef {
 func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
+
+		// Store a file with an old date, and a name that is invalid on Windows.
 		by := d.laptop.session(d, d.oldVault)
 		places, err := by.Places(t.Context())
 		d.check(err)
 		d.check(by.Put(t.Context(), places[0].Path, "a:b/CON",
 			vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
+
 		unnamed := d.approve(d.laptop) // the phone knows it from the copy alone
 		d.expectShopReads(d.grant, "shoes")
 		d.laptop.expectStdoutContains("none from this device", "wallet", "show")
@@ -87,16 +93,19 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.laptop.upload("purchases/later", "later")
 		d.oldVault.intercept(badGateway)
 
+		// The phone moves from the export, although each write loses its first response.
 		move := d.moveFromCopyArgs(d.rezip(path, func(map[string]string) {}), "--grant", string(d.grant.name))
 		d.newVault.intercept(dropEachResponseOnce())
 		d.phone.interceptPosts(dropEachResponseOnce())
 		d.phone.retryUntilSuccess(5, move...)
 		d.newVault.intercept(nil)
 		d.phone.interceptPosts(nil)
+
 		d.phone.mustRun("vault", "rm", "purchases/a:b/CON")
 		successor := d.moveAndGetSuccessor(d.phone, move...)
 		d.expectShopReads(successor, "shoes")
 		d.phone.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON") // the repeat has stored nothing
+
 		d.phone.mustRun("vault", "undelete", "purchases/a:b/CON")
 		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases/a:b")
 		d.phone.expectStdoutContains(" read ", "receipts")
@@ -105,6 +114,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 			p.expectGrants("live", "strand-gone", "strand-gone")
 		}
 
+		// The old vault returns. Finishing the move fetches the file that was stored after the export.
 		d.oldVault.intercept(nil)
 		d.phone.expectGrants("live", "replaced", "revoked")
 		d.expectShopReads(d.grant, "shoes")
@@ -123,6 +133,8 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		d.laptop.interruptMoveWhileCopying(d.newVault) // a place that the passport does not name
 		path := d.phone.file("last.zip")
 		closing := []string{"passport", "close", "--out", path, "--yes"}
+
+		// Closing needs a confirmation, all vaults, and an export that is up to date.
 		d.phone.expectExit(cli.ExitUsage, "It deletes purchases at Next Vault", closing[:4]...)
 		d.newVault.intercept(badGateway)
 		d.phone.expectExit(cli.ExitUnavailable, "Next Vault may still have your files", closing...)
@@ -134,6 +146,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		})
 		d.phone.expectExit(cli.ExitUnavailable, "purchases/late has changed since the copy", closing...)
 
+		// It can be retried after each lost response.
 		d.oldVault.intercept(dropEachResponseOnce())
 		d.phone.interceptPosts(dropEachResponseOnce())
 		d.phone.retryUntilSuccess(2, closing...)
@@ -143,7 +156,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 			d.laptop.expectExit(cli.ExitRefused, "your passport is closed", strings.Fields(command)...)
 		}
 		if left := d.countPlaces(d.oldVault) + d.countPlaces(d.newVault); left != 0 {
-			t.Errorf("the vaults have %d places", left)
+			t.Errorf("the vaults have %d places: expected 0", left)
 		}
 		saved := map[string]string{}
 		copies, _ := filepath.Glob(d.phone.file("last*.zip"))
@@ -152,9 +165,9 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 				saved[name] = content
 			}
 		}
-		receipts := strings.Count(saved["dcann.copy/grants/"+string(d.grant.name)+".json"], `"eyJ`) - 1
+		receipts := strings.Count(saved["dcann.copy/grants/"+string(d.grant.name)+".json"], `"eyJ`) - 1 // each JWS but the grant
 		if saved["purchases/late"] != "late" || saved["purchases-2/2026.json"] != "shoes" || receipts != 3 {
-			t.Errorf("her copies have %d receipts, and %.40q", receipts, saved)
+			t.Errorf("the exports have %d receipts, and %.40q: expected 3 receipts, and the files of both places", receipts, saved)
 		}
 	})
 }

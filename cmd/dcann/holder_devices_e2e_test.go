@@ -17,27 +17,29 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The first tier has a sample of these stories, in holder_devices_test.go.
+// Tests of one passport that is used from two devices at once.
+// holder_devices_test.go has the cases that run without the tag e2e.
 
+// A move or renewal replaces a grant with a successor. A concurrent revocation of either must end both.
 func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(*twoDevices){
-		"her phone revokes during a move": func(d *twoDevices) {
+		"phone revokes during a move": func(d *twoDevices) {
 			d.beforeDeposit(d.newVault, "grant", "revoke", string(d.grant.name))
 			d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveArgs()...)
 		},
-		"her phone revokes during a renewal": func(d *twoDevices) {
+		"phone revokes during a renewal": func(d *twoDevices) {
 			d.beforeDeposit(d.oldVault, "grant", "revoke", string(d.grant.name))
 			d.laptop.expectExit(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
 		},
-		"her phone revokes while a move is interrupted": func(d *twoDevices) {
+		"phone revokes while a move is interrupted": func(d *twoDevices) {
 			d.interruptAfterDeposit(d.moveArgs()...)
 			d.newVault.intercept(badGateway)
 			d.phone.mustRun("grant", "revoke", string(d.grant.name))
 			d.newVault.intercept(nil)
 			d.laptop.mustRun(d.moveArgs()...)
 		},
-		"she revokes the successor while a move is interrupted": func(d *twoDevices) {
+		"phone revokes the successor while a move is interrupted": func(d *twoDevices) {
 			d.interruptAfterDeposit(d.moveArgs()...)
 			successor := d.successor()
 			d.oldVault.intercept(badGateway)
@@ -45,7 +47,7 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 			d.oldVault.intercept(nil)
 			d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveArgs()...)
 		},
-		"she revokes the successor of an interrupted renewal": func(d *twoDevices) {
+		"phone revokes the successor of an interrupted renewal": func(d *twoDevices) {
 			d.interruptAfterDeposit("grant", "renew", "--yes", "--days", "30", string(d.grant.name))
 			d.phone.mustRun("grant", "revoke", d.successor())
 		},
@@ -77,7 +79,8 @@ func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 		d.laptop.mustRun("grant", "revoke", string(d.grant.name))
 		d.approve(d.laptop)
 		d.laptop.mustRun(d.moveArgs()...)
-		d.phone.interceptPosts(badGateway) // her strands are read with a POST
+
+		d.phone.interceptPosts(badGateway) // private strands are read with a POST
 		for _, args := range [][]string{{"vault", "ls"}, {"vault", "ls", "purchases"}, {"grant", "list"},
 			{"grant", "revoke", "Corner Shop"}, {"vault", "rm", "purchases", "--yes"}} {
 			d.phone.expectExit(cli.ExitUnavailable, "from your other devices may be missing", args...)
@@ -96,6 +99,7 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 		d.laptop.mustRun("grant", "renew", "--yes", string(renewed.name))
 		d.phone.expectGrants("live", "live", "replaced", "revoked") // so the phone knows the endings too
 
+		// The vault now lists the ended grants as live. Record what the wallet ends again, and whether it names a successor.
 		var mu sync.Mutex
 		var ended []string
 		alive := rewriteResponses(vault.PathHolder, func(list string) string {
@@ -110,6 +114,7 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 			}
 			alive(w, r, backend)
 		})
+
 		d.phone.expectExit(cli.ExitOK, "This wallet has ended the grant again", "grant", "list")
 		want := []string{string(d.grant.name) + "false", string(renewed.name) + "true"}
 		slices.Sort(ended)
@@ -135,15 +140,16 @@ func TestRenewAndRevokeListVaultOnce(t *testing.T) {
 			}
 			backend.ServeHTTP(w, r)
 		})
+
 		d.laptop.mustRun("grant", "renew", "--yes", "Corner Shop")
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 		if n := lists.Load(); n != 2 {
-			t.Errorf("two commands have listed the vault %d times", n)
+			t.Errorf("two commands have listed the vault %d times: expected 2", n)
 		}
 	})
 }
 
-// beforeDeposit has the phone type a command just before the laptop's first deposit reaches a vault.
+// beforeDeposit runs a command on the phone just before the laptop's next grant reaches a vault.
 func (d *twoDevices) beforeDeposit(v *testVault, args ...string) {
 	var once sync.Once
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {

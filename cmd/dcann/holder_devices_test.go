@@ -28,15 +28,17 @@ func newTwoDevices(t *testing.T) *twoDevices {
 	return d
 }
 
+// moveArgs returns the command line that moves the strand purchases to the new vault.
 func (d *twoDevices) moveArgs() []string {
 	return []string{"strand", "move", "purchases", "--to", d.newVault.id, "--yes"}
 }
 
-// interruptAfterDeposit runs a command up to the deposit of the successor: the old vault gets no request to end a grant.
+// interruptAfterDeposit runs a move or renewal that deposits the successor, and then fails to end the old grant.
 func (d *twoDevices) interruptAfterDeposit(args ...string) {
 	d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == http.MethodDelete {
-			backend = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { badGateway(w, r, nil) })
+			badGateway(w, r, backend)
+			return
 		}
 		backend.ServeHTTP(w, r)
 	})
@@ -44,7 +46,8 @@ func (d *twoDevices) interruptAfterDeposit(args ...string) {
 	d.oldVault.intercept(nil)
 }
 
-// afterStrandsAreRead has the phone type a command once the laptop has read her strands, and before it signs.
+// afterStrandsAreRead runs a command on the phone after the laptop's next command has read the strands, and before it
+// signs.
 func (d *twoDevices) afterStrandsAreRead(args ...string) {
 	d.laptop.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		answer := httptest.NewRecorder()
@@ -59,10 +62,13 @@ func (d *twoDevices) afterStrandsAreRead(args ...string) {
 func TestTwoDevicesChangeAStrandAtOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
+
+		// Edits of different fields are merged.
 		d.afterStrandsAreRead("strand", "edit", "purchases", "--tag", "shoes")
 		d.laptop.mustRun("strand", "edit", "purchases", "--visibility", "public")
 		d.phone.expectStdoutMatches(`(?s)"public".*"shoes"`, "vault", "ls", "-o", "json")
 
+		// Conflicting changes are refused.
 		d.afterStrandsAreRead("vault", "add", "notes", "--class", "Health")
 		d.laptop.expectExit(cli.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
 		d.laptop.expectStdoutMatches(`\ASTRAND.*\nnotes .*Health\npurchases .*\z`, "vault", "ls")

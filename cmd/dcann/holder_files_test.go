@@ -18,6 +18,8 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 		m := newDeployment(t)
 		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
 		p, _ := m.addHolder(first)
+
+		// The old vault says that its listing omits two files.
 		first.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "/") {
 				backend.ServeHTTP(w, r)
@@ -26,6 +28,7 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 			rewriteResponses(r.URL.Path[1:], func(list string) string { return strings.Replace(list, "{", `{"omitted":2,`, 1) })(w, r, backend)
 		})
 		second.intercept(badGatewayAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
+
 		p.expectExit(cli.ExitRefused, "cannot list 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.expectStdoutContains("First Vault", "vault", "ls")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
@@ -37,6 +40,8 @@ func TestStalledTransferTimesOut(t *testing.T) {
 		m := newDeployment(t)
 		v, next := m.addVault("Vault"), m.addVault("Next Vault")
 		p, _ := m.addHolder(v)
+
+		// The vault stalls within each download, and never answers an upload.
 		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "/2026.json") {
 				backend.ServeHTTP(w, r)
@@ -50,6 +55,7 @@ func TestStalledTransferTimesOut(t *testing.T) {
 			}
 			<-r.Context().Done()
 		})
+
 		for _, args := range [][]string{
 			{"vault", "get", "purchases/2026.json", "--out", p.file("out")},
 			{"vault", "put", "purchases/2026.json", p.file("upload")},
@@ -58,7 +64,7 @@ func TestStalledTransferTimesOut(t *testing.T) {
 			p.expectExit(cli.ExitUnavailable, "no data was transferred for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
 		}
 		if _, err := os.Stat(p.file("out")); err == nil {
-			t.Error("a part of the file was written")
+			t.Error("the output file exists after a stalled download: expected none")
 		}
 	})
 }
@@ -74,10 +80,12 @@ func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 		})
 		p.mustRun("wallet", "init")
 		add := []string{"vault", "add", "purchases", "--class", purchases, "--provider", v.id, "--ca", p.file("ca")}
+
 		v.intercept(func(http.ResponseWriter, *http.Request, http.Handler) {
 			t.Error("the vault was reached without the flag")
 		})
 		p.expectExit(cli.ExitUnavailable, "127.0.0.1", add...)
+
 		v.intercept(nil)
 		p.mustRun(append(add, "--allow-private")...)
 	})

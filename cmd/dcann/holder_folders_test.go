@@ -39,12 +39,14 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		p.expectExit(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
 		p.expectExit(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
 
-		// One bad file is named, and keeps no other from its place.
+		// Bad files are reported, and do not stop the others.
 		p.writeFile("in/Icon\r", "")
 		p.writeFile("in/new", "new")
 		m.check(os.Symlink(p.file("in"), p.file("in/circle")))
 		p.expectExit(cli.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
 		p.expectStdout("new", "vault", "get", "purchases/in/new")
+
+		// The download of a.txt has a wrong digest.
 		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "/a.txt") {
 				backend.ServeHTTP(w, r)
@@ -56,7 +58,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		})
 		p.expectExit(cli.ExitRefused, "purchases/in/a.txt is left out", "vault", "get", "purchases", "--out", p.file("all"))
 		if got, _ := filepath.Glob(p.file("all/in/*")); len(got) != 3 {
-			t.Errorf("%v: expected deep, empty and new", got)
+			t.Errorf("the download has %v: expected deep, empty and new", got)
 		}
 	})
 }

@@ -14,10 +14,12 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
 		p, _ := m.addHolder(v)
+
 		put := []string{"vault", "put", "purchases", p.writeFile("a", "a"), p.writeFile("b", "b"), "-o", "json"}
 		p.mustRun(put...)
 		p.expectExit(cli.ExitOK, "stored purchases/a", put...)
 
+		// Replace the second file with a socket. The first must still be stored.
 		dir, err := os.MkdirTemp("", "") // the path of a socket must be short
 		m.check(err)
 		defer os.RemoveAll(dir)
@@ -25,6 +27,7 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 		socket, err := net.Listen("unix", put[4]) // not even root can open it as a file
 		m.check(err)
 		defer socket.Close()
+
 		p.writeFile("a", "A")
 		if code, stdout, stderr := p.run(t.Context(), put...); code != cli.ExitUsage || stdout != "" {
 			t.Errorf("exit code %d, %q, %s: expected %d and no output", code, stdout, stderr, cli.ExitUsage)
@@ -37,6 +40,8 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		p, _ := m.addHolder(m.addVault("Vault"))
+
+		// The output directory has symlinks to a directory and a file outside it.
 		m.check(os.Mkdir(p.file("out"), 0o700))
 		m.check(os.Mkdir(p.file("elsewhere"), 0o700))
 		m.check(os.Symlink(p.file("elsewhere"), p.file("out/link")))
@@ -44,6 +49,7 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 		for _, name := range []string{"link/notes", "link/new/file", "notes"} {
 			p.upload("purchases/"+name, "theirs")
 		}
+
 		p.expectExit(cli.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
 		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
 			if got, _ := os.ReadFile(p.file(name)); string(got) != want {

@@ -18,8 +18,12 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// The first tier has a sample of these stories, in holder_move_test.go.
+// Tests of strand move and vault undelete. A move copies the files of a strand to a place (a folder) at the new vault,
+// swaps the vault in the passport, reissues the grants, and deletes the old place.
+// holder_move_test.go has the cases that run without the tag e2e.
 
+// A current gate refuses the late upload, because the place is frozen. A legacy gate accepts it, so the move must copy
+// it.
 func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
 		by := d.laptop.session(d, d.oldVault)
@@ -28,12 +32,13 @@ func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 			places, _ := by.Places(d.t.Context())
 			refused = by.Put(d.t.Context(), places[0].Path, "late", vault.Upload{Body: strings.NewReader("precious"), Size: 8})
 		})
+
 		d.laptop.mustRun(d.moveArgs()...)
 		if refused == nil {
 			d.phone.expectStdout("precious", "vault", "get", "purchases/late")
 		}
 		if (refused == nil) != d.oldVault.legacy.Load() || d.countPlaces(d.oldVault) != 0 {
-			d.t.Errorf("the upload got %v, and the old vault has %d places", refused, d.countPlaces(d.oldVault))
+			d.t.Errorf("the upload got %v, and the old vault has %d places: expected a refusal only at a current gate, and no place", refused, d.countPlaces(d.oldVault))
 		}
 	})
 }
@@ -42,7 +47,7 @@ func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-			if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
+			if isDisclosure(r) {
 				d.newVault.intercept(badGateway)
 				d.oldVault.intercept(badGateway)
 				badGateway(w, r, backend)
@@ -51,6 +56,7 @@ func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 			backend.ServeHTTP(w, r)
 		})
 		d.laptop.expectExit(cli.ExitUnavailable, "is read-only until", d.moveArgs()...)
+
 		d.oldVault.intercept(nil)
 		d.phone.expectExit(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
 		d.phone.expectExit(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
@@ -66,11 +72,13 @@ func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 4 })
 		d.laptop.expectExit(cli.ExitRefused, "needs room for 1 files with 5 bytes", d.moveArgs()...)
 		d.laptop.expectStdout("", "strand", "move", "--list")
+
 		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 100 })
 		by := d.laptop.session(d, d.oldVault)
 		places, err := by.Places(t.Context())
 		d.check(err)
 		d.check(by.Put(t.Context(), places[0].Path, "empty", vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
+
 		d.laptop.mustRun(d.moveArgs()...)
 		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases")
 	})
@@ -88,6 +96,7 @@ func TestMoveVerifiesFilesBeforeSwapAndDeletion(t *testing.T) {
 		d.phone.expectStdoutContains("Old Vault", "vault", "ls")
 		d.phone.upload("purchases/new", "new")
 
+		// The new vault loses the file after the swap, so the move must copy it again.
 		d.newVault.beforeRequest(http.MethodPost, vault.PathGrants, func() { d.tamperWithFiles(root, "shoes", "") })
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")
@@ -100,19 +109,20 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 		d.laptop.mustRun(d.moveArgs()...)
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.upload("purchases/new", "new")
+
+		// Undo the last operation, which is the move, on a new device.
 		p := newPerson(t, d.address)
 		_, _, changes := p.run(t.Context(), "wallet", "recover", "--keep-keys", d.laptop.file("sheet"))
 		all := regexp.MustCompile(`\(operation (\w+)\)`).FindAllStringSubmatch(changes, -1)
 		p.mustRun("wallet", "recover", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
+
 		p.expectExit(cli.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
 		p.expectExit(cli.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
 		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
 		for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
-		if d.countPlaces(d.newVault) != 0 {
-			t.Error("the other place is still there")
-		}
+		d.expectPlaces(d.newVault, 0)
 	})
 }
 
@@ -124,17 +134,20 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.oldVault.legacy.Store(false)
 		d.newVault.legacy.Store(false)
+
+		// Strip the members that older wallets did not write.
 		var note map[string]any
 		path := d.laptop.file("wallet/moves/purchases.json")
 		d.check(walletfile.Read(path, &note))
 		delete(note, "to")
 		delete(note, "fresh")
 		d.check(walletfile.Write(path, note))
+
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectShopReads(d.grant, "boots")
 		if files := d.phone.mustRun("vault", "ls", "purchases"); strings.Contains(files, "conflict") || d.countPlaces(d.oldVault) != 0 {
-			t.Errorf("the old vault has %d places, and her files are\n%s", d.countPlaces(d.oldVault), files)
+			t.Errorf("the old vault has %d places, and the files are\n%s\nexpected no place, and no conflict", d.countPlaces(d.oldVault), files)
 		}
 	})
 }
@@ -142,17 +155,21 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 func TestUndeleteToTimeBeforeMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		var ahead atomic.Int64
+		var ahead atomic.Int64 // the offset of the gate's clock
 		d.restartEmpty(d.newVault, func(c *gate.Config) {
 			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 		})
+
 		p := d.laptop
 		p.upload("purchases/deleted", "hers")
 		p.upload("purchases/untouched", "hers")
+
 		before := time.Now().UTC().Format(time.RFC3339)
 		ahead.Store(int64(2 * time.Second))
 		p.mustRun(d.moveArgs()...)
 		after := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
+
+		// After the move, a thief overwrites and deletes files.
 		ahead.Store(int64(4 * time.Second))
 		p.upload("purchases/2026.json", "thief")
 		p.mustRun("vault", "rm", "purchases/deleted")
@@ -173,6 +190,7 @@ func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
 		d.laptop.interruptMoveWhileCopying(d.newVault)
 		d.phone.upload("purchases/z", "later")
+
 		cancel := []string{"strand", "move", "purchases", "--cancel"}
 		if d.oldVault.legacy.Load() { // only the laptop knows
 			d.laptop.expectStdoutContains("copying", "strand", "move", "--list")
@@ -180,14 +198,14 @@ func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
 		} else {
 			d.phone.expectExit(cli.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
 		}
+
 		d.phone.expectExit(cli.ExitOK, "cancelled 1 move", cancel...)
 		if _, _, output := d.laptop.run(d.t.Context(), "vault", "ls", "purchases"); output != "" && !d.oldVault.legacy.Load() {
-			d.t.Errorf("the laptop still says: %s", output)
+			d.t.Errorf("the laptop still says: %s: expected no warning", output)
 		}
+
 		d.laptop.expectStdout("", "strand", "move", "--list")
-		if d.countPlaces(d.newVault) != 0 {
-			d.t.Error("the copies are still there")
-		}
+		d.expectPlaces(d.newVault, 0)
 		d.expectShopReads(d.grant, "shoes")
 	})
 }
@@ -197,6 +215,7 @@ func TestReceiptsSurviveRemovalOfLastStrand(t *testing.T) {
 		d := newTwoDevices(t)
 		d.expectShopReads(d.grant, "shoes")
 		d.laptop.mustRun("vault", "rm", "purchases", "--yes")
+
 		d.phone.expectExit(cli.ExitOK, "verified 3 receipts", "receipts")
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectStdoutContains("0.25 EUR", "receipts")
@@ -212,10 +231,13 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
 			p.upload("purchases/"+name, "first")
 		}
+
+		// The first attempt fails at the last file. The holder then deletes a file that is already copied.
 		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
 		second.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if strings.HasSuffix(r.URL.Path, "/z") {
-				backend = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { badGateway(w, r, nil) })
+				badGateway(w, r, backend)
+				return
 			}
 			backend.ServeHTTP(w, r)
 		})
@@ -223,7 +245,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		p.mustRun("vault", "rm", "purchases/a-early")
 		second.intercept(nil)
 
-		// Once all is copied, and before the passport changes, her phone writes to the old place.
+		// Once all is copied, and before the passport changes, the phone writes to the old place.
 		phone := p.secondDevice(m)
 		m.approve(p)
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -238,6 +260,8 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		})
 		p.expectExit(cli.ExitUnavailable, "again", move...)
 		first.intercept(nil)
+
+		// The laptop writes to the new place before it finishes the move.
 		p.mustRun("vault", "rm", "purchases/deleted")
 		p.upload("purchases/hers", "laptop")
 		p.upload("purchases/both", "laptop")
@@ -248,7 +272,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
 		if files := p.mustRun("vault", "ls", "purchases"); strings.Contains(files, "deleted") || strings.Contains(files, "early") {
-			t.Errorf("files that she has deleted are back:\n%s", files)
+			t.Errorf("the files are\n%s\nexpected the deleted ones to stay deleted", files)
 		}
 	})
 }
@@ -276,16 +300,18 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		if strands := p.mustRun("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
 			t.Errorf("the edit was not made: %s", strands)
 		}
-		p.expectGrants("live", "revoked") // her sign-in makes the gate see the new record
+		p.expectGrants("live", "revoked") // the wallet's sign-in makes the gate see the new record
 		m.expectShopReads(g, "shoes")
 
 		p.mustRun("grant", "renew", "--yes", string(g.name))
 		m.expectShopReads(g, "shoes")
+
 		p.expectExit(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 		p.mustRun("strand", "edit", "returns", "--visibility", "public")
 		p.mustRun("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 		p.mustRun("strand", "remove", "--id", "purchases")
 		p.expectGrants("live", "replaced", "revoked", "revoked")
+
 		v.intercept(badGateway)
 		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
 		p.expectExit(cli.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
@@ -296,21 +322,25 @@ func TestUndeleteToPointInTime(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
-		var ahead atomic.Int64
+		var ahead atomic.Int64 // the offset of the gate's clock
 		m.restartEmpty(v, func(c *gate.Config) {
 			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 		})
+
 		p, _ := m.addHolder(v)
 		for _, name := range []string{"deleted", "untouched", "gone-before"} {
 			p.upload("purchases/"+name, "hers")
 		}
 		p.mustRun("vault", "rm", "purchases/gone-before")
 		at := time.Now().UTC().Format(time.RFC3339)
+
+		// Later, a thief overwrites, adds and deletes files.
 		ahead.Store(int64(2 * time.Second))
 		for _, name := range []string{"2026.json", "2026.json", "deleted", "planted", "planted"} {
 			p.upload("purchases/"+name, "thief")
 		}
 		p.mustRun("vault", "rm", "purchases/deleted")
+
 		p.expectExit(cli.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
 		p.expectExit(cli.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
 		p.expectExit(cli.ExitOK, "no file of purchases had a different version", "vault", "undelete", "purchases", "--at", at)

@@ -15,9 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The first tier has a sample of these stories, in holder_move_loss_test.go.
+// Tests of strand move when a vault loses or corrupts files. A move must never delete the last good copy of a file.
+// holder_move_loss_test.go has the cases that run without the tag e2e.
 
-// reportDataLoss has a gate say that its store has gone back.
+// reportDataLoss makes a gate report that it has lost writes, as after a restore.
 func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 	if !strings.HasSuffix(r.URL.Path, vault.PathHolder) {
 		backend.ServeHTTP(w, r)
@@ -38,10 +39,12 @@ func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 				d.laptop.upload("purchases/2026.json", "boots")
 				d.laptop.upload("purchases/lost", "draft")
 				d.laptop.interruptMoveWhileCopying(d.newVault)
+
 				d.phone.upload("purchases/2026.json", "shoes")
 				d.phone.upload("purchases/lost", "precious")
 				d.phone.mustRun("vault", "rm", "purchases/lost")
 				d.oldVault.intercept(reportDataLoss)
+
 				d.laptop.mustRun(append(d.moveArgs(), flag)...)
 				d.phone.expectStdout("precious", "vault", "get", "purchases/lost")
 				d.phone.expectStdout("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
@@ -50,7 +53,7 @@ func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	}
 }
 
-// The vault has a place of that name, but only with what the move had copied by then.
+// After the rollback, the new vault has the place, but only the files that the move had copied by then.
 func TestUndeleteReturnsToOldVaultAfterNewVaultRollsBack(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -76,9 +79,11 @@ func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 		d := newTwoDevices(t)
 		third := d.addVault("Third Vault")
 		d.laptop.interruptMoveWhileCopying(d.newVault)
+
 		d.laptop.mustRun("vault", "rm", "purchases", "--yes")
 		d.laptop.mustRun("vault", "add", "purchases", "--class", "PurchasesAndSpendingHabit", "--provider", third.id)
 		d.laptop.interruptMoveWhileCopying(d.newVault)
+
 		d.phone.mustRun(d.moveArgs()...)
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
@@ -89,12 +94,11 @@ func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 		d := newTwoDevices(t)
 		d.interruptAfterDeposit(d.moveArgs()...)
 		on := []string{"strand", "move", "purchases", "--to", d.addVault("Third Vault").id, "--yes"}
+
 		d.laptop.expectExit(cli.ExitRefused, "add --abandon", on...)
 		d.laptop.expectExit(cli.ExitOK, "was left unchanged at Old Vault", append(on, "--abandon")...)
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
-		if d.countPlaces(d.oldVault) != 1 {
-			t.Error("the abandoned place is deleted")
-		}
+		d.expectPlaces(d.oldVault, 1)
 	})
 }
 
@@ -107,14 +111,13 @@ func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
 			d.oldVault.intercept(badGateway)
 			d.laptop.mustRun(append(d.moveArgs(), "--abandon")...)
 		}
+
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(cli.ExitOK, "", d.moveArgs()...)
 		d.oldVault.intercept(nil)
 		d.laptop.expectExit(cli.ExitOK, "--finish", d.moveArgs()...)
 		d.laptop.mustRun("strand", "move", "purchases", "--to", d.addVault("Third Vault").id, "--yes")
-		if d.countPlaces(d.oldVault) != 1 {
-			d.t.Error("the old place is deleted")
-		}
+		d.expectPlaces(d.oldVault, 1)
 	})
 }
 
@@ -124,6 +127,7 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 		d.useWebDAVUpstream(d.newVault)
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
+
 		d.phone.expectExit(cli.ExitOK, "no longer has purchases/2026.json", append(d.moveArgs(), "--finish")...)
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
@@ -135,17 +139,15 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 		d.useWebDAVUpstream(d.newVault) // it keeps no trace of a deletion, like any vault after four days
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
+
 		for _, p := range []*person{d.phone, d.phone, d.laptop} {
 			p.expectExit(cli.ExitRefused, "add --keep-deleted", append(d.moveArgs(), "--abandon")...)
 		}
-		if d.countPlaces(d.oldVault) != 1 {
-			t.Error("the old place is deleted, and may have had the last copy")
-		}
+		d.expectPlaces(d.oldVault, 1) // it may have the last copy
+
 		d.phone.mustRun(append(d.moveArgs(), "--keep-deleted")...)
 		d.phone.expectExit(cli.ExitRefused, "not-found", "vault", "get", "purchases/2026.json")
-		if d.countPlaces(d.oldVault) != 0 {
-			t.Error("the old place is still there")
-		}
+		d.expectPlaces(d.oldVault, 0)
 	})
 }
 
@@ -153,6 +155,7 @@ func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.legacy.Store(true)
+
 		d.laptop.upload("purchases/0-missing", "missing")
 		failsAt := func(name string) {
 			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -164,15 +167,18 @@ func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 				backend.ServeHTTP(w, r)
 			})
 		}
+
 		d.laptop.mustRun("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
 		failsAt("missing") // all files: its storage is down
 		d.laptop.expectExit(cli.ExitUnavailable, "copy purchases/0-missing", append(d.moveArgs(), "--abandon")...)
+
 		d.oldVault.intercept(nil)
 		d.laptop.upload("purchases/2026.json", "shoes")
 		failsAt("0-missing")
 		d.laptop.expectExit(cli.ExitRefused, "damaged at the old vault Old Vault: 0-missing.", d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")
+
 		d.oldVault.intercept(nil) // the provider restores it
 		d.laptop.mustRun(d.moveArgs()...)
 		d.laptop.expectStdout("missing", "vault", "get", "purchases/0-missing")
@@ -181,11 +187,14 @@ func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 
 func TestUndeleteRepairsRollbackToAnyStepOfMove(t *testing.T) {
 	t.Parallel()
-	for n, more := int32(1), true; more; n++ {
-		more = false
+	for n := int32(1); ; n++ {
+		reached := false
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			inBubble(t, func(t *testing.T) { more = checkUndeleteAfterRollback(t, n) })
+			inBubble(t, func(t *testing.T) { reached = checkUndeleteAfterRollback(t, n) })
 		})
+		if !reached {
+			break
+		}
 	}
 }
 
@@ -197,6 +206,7 @@ func TestRepeatedMoveRestoresFilesThatNewVaultLost(t *testing.T) {
 		snapshot()
 		d.laptop.mustRun(d.moveArgs()...)
 		restore()
+
 		d.newVault.intercept(reportDataLoss)
 		d.laptop.mustRun(d.moveArgs()...)
 		d.phone.expectStdout("z", "vault", "get", "purchases/z")
@@ -211,6 +221,7 @@ func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 		p, _ := m.addHolder(first)
 		p.upload("purchases/2026.json", "boots")
 		p.interruptMoveWhileCopying(second)
+
 		m.tamperWithFiles(root, "boots", "")
 		m.tamperWithFiles(root, "z", "")
 		p.expectExit(cli.ExitOK, "might be out of date", "strand", "move", "purchases", "--to", second.id, "--yes")
@@ -229,12 +240,15 @@ func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 			p.upload("purchases/"+name, content)
 		}
 		g := m.approve(p)
+
 		m.tamperWithFiles(root, "flipped", "flapped")
 		m.tamperWithFiles(root, large, "L"+large[1:])
 		m.tamperWithFiles(root, "missing", "")
+
 		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
 		p.expectExit(cli.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
 		m.expectShopReads(g, "shoes")
+
 		m.tamperWithFiles(root, "flapped", "flipped") // the provider restores one
 		p.expectExit(cli.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
 		p.expectStdout("flipped", "vault", "get", "purchases/0-flipped")
@@ -246,12 +260,13 @@ func TestMoveWithFailedSwapLeavesStrandWritable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-			if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
+			if isDisclosure(r) {
 				badGateway(w, r, backend)
 				return
 			}
 			backend.ServeHTTP(w, r)
 		})
+
 		d.laptop.expectExit(cli.ExitUnavailable, "add --cancel", d.moveArgs()...)
 		d.phone.upload("purchases/new", "new")
 	})

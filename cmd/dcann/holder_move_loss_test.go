@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// interruptMoveWhileCopying runs a move that copies all files but one named z, and fails at that.
+// interruptMoveWhileCopying adds a file named z, and starts a move that copies all other files and then fails on z.
 func (p *person) interruptMoveWhileCopying(to *testVault) {
 	p.upload("purchases/z", "z")
 	to.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -22,6 +22,7 @@ func (p *person) interruptMoveWhileCopying(to *testVault) {
 	to.intercept(nil)
 }
 
+// A file is corrupted at the old vault after a move has copied it. Cancelling the move must bring the good copy back.
 func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
@@ -29,8 +30,10 @@ func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 		root := m.useBlobDirectory(first)
 		p, _ := m.addHolder(first)
 		p.interruptMoveWhileCopying(second)
+
 		m.tamperWithFiles(root, "shoes", "sh0es")
 		p.expectExit(cli.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
+
 		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})

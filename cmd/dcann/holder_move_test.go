@@ -27,20 +27,24 @@ import (
 
 var newerJSONMembers = regexp.MustCompile(`,"(dcann_features":\[[^]]*]|(sha256|stored)":"[^"]*"|used":true)`)
 
-// asLegacyGate hides what the gates of earlier releases lack.
+// asLegacyGate makes a gate behave like one of an earlier release: it rejects the newer requests, and strips the newer
+// headers and JSON members.
 func asLegacyGate(backend http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		if strings.Contains(r.URL.Path, vault.PathPlaces) && bytes.Contains(body, []byte(`"path"`)) ||
-			strings.Contains(r.URL.Path, vault.PathDeleted+"/") && r.Method == http.MethodGet {
+		isMove := strings.Contains(r.URL.Path, vault.PathPlaces) && bytes.Contains(body, []byte(`"path"`))
+		readsDeleted := strings.Contains(r.URL.Path, vault.PathDeleted+"/") && r.Method == http.MethodGet
+		if isMove || readsDeleted {
 			http.Error(w, `{"type":"https://dcann.org/problems/invalid","reason":"invalid"}`, http.StatusBadRequest)
 			return
 		}
+
 		r.Header.Del(vault.HeaderDigest)
 		r.Header.Del(vault.HeaderModified)
 		answer := httptest.NewRecorder()
 		backend.ServeHTTP(answer, r)
+
 		for _, name := range []string{vault.HeaderGate, vault.HeaderDigest, vault.HeaderModified} {
 			answer.Header().Del(name)
 		}
@@ -48,7 +52,7 @@ func asLegacyGate(backend http.Handler) http.Handler {
 	})
 }
 
-// restartEmpty starts the gate anew, with other settings.
+// restartEmpty restarts the gate with empty stores and changed settings.
 func (m *deployment) restartEmpty(v *testVault, configure func(*gate.Config)) {
 	m.newStores(v)
 	configure(&v.config)
@@ -65,7 +69,7 @@ func (m *deployment) useBlobDirectory(v *testVault) string {
 	return root
 }
 
-// useWebDAVUpstream puts the gate before a WebDAV server, and returns that server's directory.
+// useWebDAVUpstream makes the gate store its files on a WebDAV server, and returns that server's directory.
 func (m *deployment) useWebDAVUpstream(v *testVault) string {
 	root := m.t.TempDir()
 	server := newServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
@@ -92,13 +96,15 @@ func (m *deployment) tamperWithFiles(root, content, with string) {
 	m.check(filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
 		if text, _ := os.ReadFile(path); string(text) != content {
 			return err
-		} else if with == "" {
+		}
+		if with == "" {
 			return os.Remove(path)
 		}
 		return os.WriteFile(path, []byte(with), 0o600)
 	}))
 }
 
+// countPlaces returns how many places (folders of strands) a vault has, without deleted ones.
 func (d *twoDevices) countPlaces(v *testVault) (n int) {
 	d.check(v.gate.Load().Places(d.t.Context(), gate.PlaceFilter{}, func(p gate.PlaceInfo) error {
 		if !p.Deleted {
@@ -109,10 +115,17 @@ func (d *twoDevices) countPlaces(v *testVault) (n int) {
 	return n
 }
 
-// withCurrentAndLegacyGates tells a story with today's gates, and with those of earlier releases.
+func (d *twoDevices) expectPlaces(v *testVault, want int) {
+	d.t.Helper()
+	if got := d.countPlaces(v); got != want {
+		d.t.Errorf("the vault at %s has %d places: expected %d", v.url, got, want)
+	}
+}
+
+// withCurrentAndLegacyGates runs a scenario twice: with current gates, and with gates that act like earlier releases.
 func withCurrentAndLegacyGates(t *testing.T, story func(d *twoDevices)) {
 	t.Parallel()
-	for name, earlier := range map[string]bool{"today": false, "earlier": true} {
+	for name, earlier := range map[string]bool{"current": false, "legacy": true} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				d := newTwoDevices(t)
@@ -130,8 +143,10 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 		d.laptop.mustRun("vault", "rm", "purchases/deleted")
 		d.newVault.beforeRequest(http.MethodPut, "/2026.json", func() { d.phone.upload("purchases/during", "phone") })
 		d.interruptAfterDeposit(d.moveArgs()...)
+
 		d.phone.expectStdoutContains("leaving", "strand", "move", "--list")
 		d.phone.expectExit(cli.ExitRefused, "cannot be cancelled", "strand", "move", "purchases", "--cancel")
+
 		finish := d.moveArgs()
 		if d.oldVault.legacy.Load() { // only the laptop knows
 			finish = append(finish, "--finish")
@@ -143,12 +158,11 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 		d.phone.expectStdout("phone", "vault", "get", "purchases/during")
 		d.laptop.expectStdout("", "strand", "move", "--list")
 
+		// Deleted versions are still available after the move.
 		d.phone.expectStdoutContains("purchases/deleted", "vault", "ls", "--deleted", "purchases")
 		d.phone.mustRun("vault", "undelete", "purchases")
 		d.laptop.expectStdout("old", "vault", "get", "purchases/deleted")
-		if d.countPlaces(d.oldVault) != 0 {
-			d.t.Error("the old place is still there")
-		}
+		d.expectPlaces(d.oldVault, 0)
 	})
 }
 
@@ -162,20 +176,25 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 		p.expectExit(cli.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
 		p.expectExit(cli.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
 		p.expectExit(cli.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
+
+		// A move deletes the old place only with --yes.
 		for _, step := range []struct {
 			says, yes string
 			left      int
-		}{{"To delete it: dcann strand move --yes", "--yes=false", 1}, {"cannot be brought back", "--yes", 0}} {
+		}{
+			{says: "To delete it: dcann strand move --yes", yes: "--yes=false", left: 1},
+			{says: "cannot be brought back", yes: "--yes", left: 0},
+		} {
 			p.expectExit(cli.ExitOK, step.says, "strand", "move", "purchases", "--to", second.id, step.yes)
 			if left, _ := filepath.Glob(root + "/s/*/2026.json"); len(left) != step.left {
-				t.Errorf("after %s, the upstream has %v", step.yes, left)
+				t.Errorf("after %s, the upstream has %v: expected %d files", step.yes, left, step.left)
 			}
 		}
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
 }
 
-// session returns her session at a gate, as another program on her device would have it.
+// session logs in to a gate with the holder's key, bypassing the wallet.
 func (p *person) session(d *twoDevices, v *testVault) *vault.Session {
 	owner, err := holder.ReadOwner(wallet.Dir(p.file("wallet")))
 	d.check(err)

@@ -20,6 +20,7 @@ func peakMemory(pid int64) (kB int64) {
 	return kB
 }
 
+// The download of a 100 MB file breaks every 4 MB. Memory is sampled at each resumption.
 func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 	t.Parallel()
 	m := newDeployment(t)
@@ -50,12 +51,17 @@ func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 		t.Logf("dcann %s: %d requests; %d kB at the first break, %d kB at the last", args[:2], line.requests.Load(),
 			first.Load(), last.Load())
 		if line.requests.Load() < 25 || first.Load() == 0 || last.Load()-first.Load() > 30_000 {
-			t.Error("expected 25 requests or more, and memory that grows by much less than the file")
+			t.Errorf("dcann %s: %d requests, memory from %d to %d kB: expected at least 25 requests, and at most 30 MB of growth", args[:2], line.requests.Load(), first.Load(), last.Load())
 		}
 	}
 
 	p.mustRun("vault", "get", "purchases/scan", "--out", p.file("moved"))
-	if textOf(p.file("got")) != scan || textOf(p.file("moved")) != scan || !zipHas(p.file("copy.zip"), scan) {
-		t.Error("the file has not arrived whole")
+	for _, name := range []string{"got", "moved"} {
+		if got := textOf(p.file(name)); got != scan {
+			t.Errorf("the file %q (%d bytes) differs from the upload (%d bytes)", name, len(got), len(scan))
+		}
+	}
+	if !zipHas(p.file("copy.zip"), scan) {
+		t.Error("the export lacks the uploaded file")
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// cutWriter passes on so many bytes of a body, and drops the rest.
+// cutWriter passes on the first bytes of a body, and drops the rest.
 type cutWriter struct {
 	http.ResponseWriter
 	left int               // negative after the cut
@@ -41,7 +41,7 @@ func (w *cutWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// flakyDownload breaks each download of the file "scan" after so many bytes.
+// flakyDownload breaks each response for the file "scan" after cutAfter bytes.
 type flakyDownload struct {
 	cutAfter int
 	edit     func(http.Header)   // of each response; may be nil
@@ -72,8 +72,10 @@ func randomText(seed byte, size int) string {
 	return string(text)
 }
 
-// The headers of a file at an upstream, and behind a proxy that compresses.
+// withoutDigest makes a response look like one for a file at an upstream.
 func withoutDigest(h http.Header) { h.Del(vault.HeaderDigest) }
+
+// withWeakETag makes a response look like one from a compressing proxy.
 func withWeakETag(h http.Header) {
 	h.Set("Etag", "W/"+h.Get("Etag"))
 	h.Del("Content-Length")
@@ -87,14 +89,15 @@ func TestDownloadsResume(t *testing.T) {
 		p, _ := m.addHolder(v)
 		scan := randomText(1, 100_000)
 		p.upload("purchases/scan", scan)
+
 		get := []string{"vault", "get", "purchases/scan", "--out", p.file("out")}
 		gets := func(line interceptor) {
 			t.Helper()
 			v.intercept(line)
 			p.writeFile("out", "old")
 			p.mustRun(get...)
-			if textOf(p.file("out")) != scan {
-				t.Error("the file has not arrived whole")
+			if got := textOf(p.file("out")); got != scan {
+				t.Errorf("the download (%d bytes) differs from the upload (%d bytes)", len(got), len(scan))
 			}
 		}
 
@@ -111,6 +114,7 @@ func TestDownloadsResume(t *testing.T) {
 			t.Errorf("the download took %d requests: expected 4", n)
 		}
 
+		// The vault is down for ten seconds.
 		back := time.Now().Add(10 * time.Second)
 		gets((&flakyDownload{cutAfter: 30_000, onResume: func(*http.Request) {
 			if time.Now().Before(back) {
@@ -118,6 +122,7 @@ func TestDownloadsResume(t *testing.T) {
 			}
 		}}).serve)
 
+		// The connection breaks within the header.
 		var headerCut atomic.Bool
 		gets(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if strings.HasSuffix(r.URL.Path, "/scan") && !headerCut.Swap(true) {
@@ -129,9 +134,11 @@ func TestDownloadsResume(t *testing.T) {
 			backend.ServeHTTP(w, r)
 		})
 
+		// The server ignores Range, so the download makes no progress.
 		v.intercept((&flakyDownload{cutAfter: 30_000, onResume: func(r *http.Request) { r.Header.Del("Range") }}).serve)
 		p.expectExit(cli.ExitUnavailable, "cut off", get...)
 
+		// Exports and moves resume too.
 		v.intercept(line.serve)
 		p.mustRun("vault", "export", p.file("copy.zip"))
 		if !zipHas(p.file("copy.zip"), scan) {
@@ -150,6 +157,7 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 		laptop := p.secondDevice(m)
 		first := randomText(1, 50_000)
 		replace := []string{"vault", "put", "purchases/scan", p.writeFile("second", randomText(2, len(first)))}
+
 		firstDigest := ""
 		hidesChange := func(h http.Header) {
 			if firstDigest == "" {
@@ -182,8 +190,8 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 
 			out := p.writeFile("out", "old")
 			p.expectExit(tt.code, tt.message, "vault", "get", "purchases/scan", "--out", out)
-			if textOf(out) != "old" {
-				t.Error("her file was replaced")
+			if got := textOf(out); got != "old" {
+				t.Errorf("%s during the download: the output file has %.20q: expected it to be unchanged", tt.change[:2], got)
 			}
 		}
 	})
@@ -211,6 +219,7 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 			p.writeFile("docs/other", name)
 			path := p.writeFile("docs/scan", strings.Repeat("a", size))
 			m.check(os.Chtimes(path, written, written))
+
 			var once sync.Once
 			v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/scan") {
@@ -231,7 +240,7 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 		args := []string{"vault", "put", "purchases/docs/scan", "-", "--wallet", p.file("wallet")}
 		code := run(t.Context(), args, iotest.TimeoutReader(strings.NewReader("half")), &output, &output, nil)
 		if code != cli.ExitUsage || !strings.Contains(output.String(), "cannot be read on this machine") {
-			t.Errorf("exit code %d: %s", code, &output)
+			t.Errorf("unreadable stdin: exit code %d, %s: expected a usage error that names this machine", code, &output)
 		}
 		p.expectStdout("earlier", "vault", "get", "purchases/docs/scan")
 	})

@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// The first tier has a sample of these stories, in holder_revoke_test.go.
+// Tests of listing and revoking grants.
+// holder_revoke_test.go has the cases that run without the tag e2e.
 
 func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -28,6 +29,7 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 		phone := p.secondDevice(m)
 		phone.mustRun("grant", "list")
 
+		// Count the requests to the registry that name the shop.
 		to, err := url.Parse(m.address)
 		m.check(err)
 		var lookups atomic.Int32
@@ -39,6 +41,7 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 		}))
 		defer watched.Close()
 		p.registryProxy, phone.registryProxy = watched, watched
+
 		for _, device := range []*person{p, phone} {
 			device.expectStdoutContains("Corner Shop", "grant", "list")
 			device.expectStdoutContains("Corner Shop", "receipts")
@@ -47,7 +50,7 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 		phone.expectStdoutContains("Corner Shop", "grant", "list")
 		p.expectExit(cli.ExitOK, "does not cover the strand", "strand", "edit", "purchases", "--class", "Health")
 		if n := lookups.Load(); n != 0 {
-			t.Errorf("the shop was looked up %d times", n)
+			t.Errorf("the shop was looked up %d times: expected 0", n)
 		}
 		p.mustRun("grant", "list", "--check")
 		if lookups.Load() == 0 {
@@ -62,6 +65,8 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		v := m.addVault("Vault")
 		p, _ := m.addHolder(v)
 		kept, revoked := m.approve(p), m.approve(p)
+
+		// Take a backup. The restore will lose all that follows it.
 		var backup bytes.Buffer
 		m.check(v.gate.Load().Backup(t.Context(), &backup, true))
 		p.mustRun("vault", "add", "returns", "--class", purchases)
@@ -70,8 +75,9 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		m.expectShopReads(kept, "shoes")
 		m.expectShopReads(later, "shoes")
 		p.mustRun("receipts")
-		m.expectShopReads(revoked, "shoes") // she never sees this receipt
+		m.expectShopReads(revoked, "shoes") // the holder never sees this receipt
 		p.mustRun("grant", "revoke", string(revoked.name))
+
 		nextSecond := time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 		m.newStores(v)
 		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs)
@@ -79,8 +85,10 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		m.start(v)
 		<-nextSecond // a second deposit then has another receipt
 
+		// Grants from before the backup are paused, and later ones are missing.
 		p.expectGrants("missing", "missing", "missing", "paused", "revoked")
 		p.expectExit(cli.ExitOK, "between numbers 0 and 2 are missing", "receipts")
+
 		m.expectShopReads(kept, "paused")
 		p.expectExit(cli.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
 		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
@@ -97,8 +105,10 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.expectGrants("dropped", "live", "live", "revoked", "revoked")
 		p.expectExit(cli.ExitRefused, "is dropped", "grant", "renew", "--yes", string(placeless.name))
 
+		// Both the holder and the shop see the restore in the receipts.
 		p.expectStdoutContains("restored from a backup", "receipts")
 		p.expectStdoutContains("promised you 0.50 EUR", "receipts", string(kept.name))
+
 		_, text, _ := strings.Cut(p.mustRun("grant", "show", "-o", "json", string(kept.name)), `"grant":`)
 		m.check(os.WriteFile(p.file("kept.grant"), []byte(strings.Split(text, `"`)[1]), 0o600))
 		m.check(os.WriteFile(p.file("trust"), []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
@@ -114,6 +124,8 @@ func TestRevokeByCompanyName(t *testing.T) {
 		g := m.approve(p)
 		p.mustRun("grant", "revoke", "corner shop")
 		m.expectShopReads(g, "revoked")
+
+		// A second company of the same name makes the name ambiguous.
 		m.orgAdmin = newPerson(t, m.address)
 		m.shop = m.addOrganisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
 		m.approve(p)
@@ -124,7 +136,7 @@ func TestRevokeByCompanyName(t *testing.T) {
 func TestRevokeByGrantNameWorksWithoutStrandList(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.phone.interceptPosts(badGateway) // her strands are read with a POST
+		d.phone.interceptPosts(badGateway) // private strands are read with a POST
 		d.phone.mustRun("grant", "revoke", string(d.grant.name))
 		d.expectShopReads(d.grant, "revoked")
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// badGatewayAt loses the requests with a method whose path begins with a route.
+// badGatewayAt answers 502 to requests with this method whose path begins with route.
 func badGatewayAt(method, route string) interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.HasPrefix(r.URL.Path, "/"+route) {
@@ -20,12 +20,14 @@ func badGatewayAt(method, route string) interceptor {
 	}
 }
 
+// secondDevice returns another wallet for the same passport, set up from the recovery sheet.
 func (p *person) secondDevice(m *deployment) *person {
 	other := newPerson(p.t, m.address)
 	other.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", p.file("sheet"))
 	return other
 }
 
+// expectStdoutContains runs a command that must succeed and print text.
 func (p *person) expectStdoutContains(text string, args ...string) {
 	p.t.Helper()
 	if got := p.mustRun(args...); !strings.Contains(got, text) {
@@ -39,11 +41,14 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
 		p, _ := m.addHolder(first)
 		phone := p.secondDevice(m)
+
+		// The successor from a renewal.
 		renewed := m.approve(p)
 		p.mustRun("grant", "renew", "--yes", string(renewed.name))
 		p.mustRun("grant", "revoke", string(renewed.name))
 		m.expectShopReads(renewed, "revoked")
 
+		// The successor from an interrupted move.
 		halfMoved := m.approve(p)
 		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
 		p.expectExit(cli.ExitUnavailable, "but the old grant may not have ended yet", "strand", "move", "purchases", "--to", second.id, "--yes")
@@ -52,6 +57,7 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		p.expectGrants("replaced", "revoked", "revoked", "revoked")
 		p.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
 
+		// A successor at another vault, which the revoking device has never seen.
 		moved := m.approve(p)
 		phone.mustRun("grant", "list") // it never sees the successor
 		p.mustRun("strand", "move", "purchases", "--to", first.id, "--yes")
@@ -63,18 +69,21 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 	})
 }
 
+// A vault that merely lists a grant as ended is not believed: the wallet still revokes that grant.
 func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
 		p, _ := m.addHolder(v)
 		g := m.approve(p)
+
 		for _, lie := range []string{"revoked", "replaced", "expired", "gone"} {
 			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string { return strings.ReplaceAll(list, `"live"`, `"`+lie+`"`) }))
 			p.expectStdoutContains("unconfirmed", "grant", "list")
 		}
 		p.mustRun("grant", "revoke", string(m.shop.ID))
 		m.expectShopReads(g, "revoked")
+
 		g = m.approve(p)
 		p.mustRun("strand", "remove", "--id", "purchases")
 		m.expectShopReads(g, "revoked")

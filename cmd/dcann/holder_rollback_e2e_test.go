@@ -12,8 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The first tier has a sample of these stories, in holder_rollback_test.go.
+// Tests of vault export, vault undelete and passport close when a vault has lost files, or changes meanwhile.
+// holder_rollback_test.go has the cases that run without the tag e2e.
 
+// An export must not overwrite an earlier one that has data which the vault has lost.
 func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -23,12 +25,15 @@ func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 		d.phone.mustRun("vault", "rm", "purchases/unwanted")
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectExport(cli.ExitOK, "shoes")
+
+		// The vault is rolled back, and loses "boots".
 		snapshot()
 		d.phone.upload("purchases/2026.json", "boots")
 		d.expectExport(cli.ExitOK, "boots")
 		restore()
 		d.expectExport(cli.ExitRefused, "boots", "shoes")
 
+		// The holder gives up the unreachable vault, and starts the strand afresh at another.
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 		d.newVault.intercept(badGateway)
 		d.laptop.mustRun("strand", "remove", "--id", "purchases")
@@ -45,11 +50,14 @@ func TestIncompleteExportIsSavedOnlyIfItHasNewData(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.upload("purchases/other", "other")
 		path := d.export()
+
+		// These incomplete exports have nothing that the existing one lacks, so they are discarded.
 		d.oldVault.intercept(badGateway)
 		d.expectExport(cli.ExitUnavailable, "shoes")
 		d.oldVault.failRequests(http.MethodGet, "/other")
 		d.expectExport(cli.ExitUnavailable, "shoes")
 
+		// These have a file that is damaged or outdated in the existing one.
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/2026.json"] = "sh0es" })
 		d.laptop.expectExit(cli.ExitUnavailable, "has 1 file of", "vault", "export", damaged)
 		d.laptop.upload("purchases/2026.json", "boots")
@@ -63,8 +71,12 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 		root := d.useWebDAVUpstream(d.newVault)
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectExport(cli.ExitOK, "shoes")
+
+		// The wallet knows of its own deletion, so the export may drop the file.
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
 		d.expectExport(cli.ExitOK, "")
+
+		// A file that vanishes behind the gate's back stays in the export.
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.expectExport(cli.ExitOK, "boots")
 		d.tamperWithFiles(root, "boots", "") // all that the upstream had
@@ -83,14 +95,15 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 		d.laptop.upload("purchases/other", "other")
 		path := d.export()
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/2026.json"] = "sh0es" })
+
 		d.tamperWithFiles(root, "shoes", "boots")
 		d.laptop.expectExit(cli.ExitOK, "copy.replaced.", "vault", "export", path)
 		kept, _ := filepath.Glob(d.laptop.file("copy.replaced.*.zip"))
 		if len(kept) != 1 {
-			t.Fatalf("beside her copy are %v", kept)
+			t.Fatalf("the archives of replaced files are %v: expected one", kept)
 		}
 		if entries := d.unzip(kept[0]); entries["purchases/2026.json"] != "shoes" || entries["purchases/other"] != "" {
-			t.Errorf("the replaced files are %.40q", entries)
+			t.Errorf("the replaced files are %.40q: expected the old 2026.json, and not the unchanged file", entries)
 		}
 		d.laptop.expectExit(cli.ExitOK, "the older copy was kept as", "vault", "export", damaged)
 	})
@@ -100,7 +113,8 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
 		closing := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
 		put := []string{"vault", "put", "purchases", d.phone.writeFile("late", "late")}
-		if d.oldVault.legacy.Load() {
+
+		if d.oldVault.legacy.Load() { // a legacy gate cannot freeze the place, so the wallet must notice the upload
 			d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() { d.phone.expectExit(cli.ExitOK, "", put...) })
 			d.laptop.expectExit(cli.ExitUnavailable, "has changed since the copy", closing...)
 		} else {
@@ -115,9 +129,10 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 			d.phone.expectExit(cli.ExitOK, "accepts writes again", "strand", "move", "--cancel", "purchases")
 			d.phone.mustRun(put...)
 		}
+
 		d.laptop.mustRun(closing...)
 		if saved := d.unzip(d.laptop.file("last.zip")); saved["purchases/late"] != "late" {
-			d.t.Errorf("her copy has %.40q", saved)
+			d.t.Errorf("the final export has %.40q: expected purchases/late", saved)
 		}
 	})
 }
@@ -127,12 +142,15 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 		undelete := []string{"vault", "undelete", "purchases/2026.json"}
 		has := func(content string) { d.t.Helper(); d.phone.expectStdout(content, "vault", "get", undelete[2]) }
 		d.laptop.upload("purchases/2026.json", "trash")
+
 		d.oldVault.failRequests(http.MethodPost, vault.PathDeleted)
 		d.laptop.expectExit(cli.ExitUnavailable, "again", undelete...)
 		d.oldVault.intercept(dropEachResponseOnce())
 		d.laptop.retryUntilSuccess(1, undelete...)
 		has("shoes")
-		d.laptop.expectExit(cli.ExitUnavailable, "again", undelete...) // a new act, which she does not repeat
+
+		// This undelete takes effect, but is never retried. It must not confuse a later one.
+		d.laptop.expectExit(cli.ExitUnavailable, "again", undelete...)
 		d.oldVault.intercept(nil)
 		has("trash")
 		d.phone.upload("purchases/2026.json", "good boots")
@@ -149,15 +167,17 @@ func TestUndeleteOverwritesNoFileAtLegacyGate(t *testing.T) {
 		d.newVault.legacy.Store(true)
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.mustRun(d.moveArgs()...)
+
 		d.laptop.expectExit(cli.ExitRefused, "delete it from the vault, and try again", "vault", "undelete", "purchases/2026.json")
 		d.laptop.expectStdout("boots", "vault", "get", "purchases/2026.json")
+
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
 		d.laptop.mustRun("vault", "undelete", "purchases/2026.json")
 		d.laptop.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
 }
 
-// failRequests keeps the requests with a method and a part of a path from the gate.
+// failRequests answers 502 to requests with this method whose path contains part.
 func (v *testVault) failRequests(method, part string) {
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.Contains(r.URL.Path, part) {

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-// withSnapshots gives a gate empty rows. snapshot copies them, and restore starts the gate on that copy.
+// withSnapshots restarts a gate on an empty database. snapshot copies the database, and restore rolls the gate back to
+// that copy.
 func (m *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	file := filepath.Join(m.t.TempDir(), "rows")
 	startOn := func(path string) {
@@ -25,26 +26,31 @@ func (m *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 		v.config.Rows = rows
 		m.start(v)
 	}
+
 	startOn(file)
-	return func() {
+
+	snapshot = func() {
 		time.Sleep(time.Microsecond) // virtual time passes only when no transaction runs
 		rows, err := os.ReadFile(file)
 		m.check(errors.Join(err, os.WriteFile(file+".snapshot", rows, 0o600)))
-	}, func() { startOn(file + ".snapshot") }
+	}
+	restore = func() { startOn(file + ".snapshot") }
+	return snapshot, restore
 }
 
-// expectExport writes her copy, and expects an exit code and what it has as purchases/2026.json. With a text, it expects a second
-// copy with that content, and removes it.
-func (d *twoDevices) expectExport(code int, named string, beside ...string) {
+// expectExport exports the vault to copy.zip, and expects an exit code. want is the content of purchases/2026.json in
+// copy.zip. beside is its content in each extra archive that the command must have written; these are then removed.
+func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	d.t.Helper()
 	const entry = "purchases/2026.json"
 	d.laptop.expectExit(code, "", "vault", "export", d.laptop.file("copy.zip"))
-	if got := d.unzip(d.laptop.file("copy.zip"))[entry]; got != named {
-		d.t.Fatalf("her copy has %q: expected %q", got, named)
+	if got := d.unzip(d.laptop.file("copy.zip"))[entry]; got != want {
+		d.t.Fatalf("copy.zip has %q: expected %q", got, want)
 	}
+
 	others, _ := filepath.Glob(d.laptop.file("copy.*.zip"))
 	if len(others) != len(beside) {
-		d.t.Fatalf("beside her copy are %v: expected %d files", others, len(beside))
+		d.t.Fatalf("the extra archives are %v: expected %d", others, len(beside))
 	}
 	for i, path := range others {
 		if got := d.unzip(path)[entry]; got != beside[i] {
@@ -65,6 +71,8 @@ func (m *deployment) backdate(root string) {
 	}
 }
 
+// A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. Whenever that may have
+// happened, an export must save the version that it replaces in an extra archive.
 func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -90,16 +98,17 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.phone.upload("purchases/2026.json", "heels")
 		d.expectExport(cli.ExitOK, "heels", "clogs")
 		d.tamperWithFiles(root, "heels", "old clogs")
-		d.phone.upload("purchases/2026.json", "old clogs, edited") // she has not noticed the restore
+		d.phone.upload("purchases/2026.json", "old clogs, edited") // the holder has not noticed the restore
 		d.expectExport(cli.ExitOK, "old clogs, edited", "heels")
 	})
 }
 
-// checkUndeleteAfterRollback takes the new vault back to the moment before its nth change in a move. The move's first attempt ends
-// after its disclosure, and a file reaches the old place after the swap. reached is false if the move has fewer changes.
+// checkUndeleteAfterRollback moves a strand, rolls the new vault back to just before its nth write of that move, and
+// expects vault undelete to recover all files. It returns false if the move has fewer writes.
 func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 	d := newTwoDevices(t)
 	snapshot, restore := d.withSnapshots(d.newVault)
+
 	late := d.laptop.session(d, d.oldVault)
 	var changes, disclosures atomic.Int32
 	d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -107,16 +116,17 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 			snapshot()
 		}
 		switch {
-		case r.Method == http.MethodPut && r.ContentLength > 250 && disclosures.Add(1) == 1:
+		case isDisclosure(r) && disclosures.Add(1) == 1: // interrupt the first attempt
 			dropEachResponseOnce()(w, r, backend)
 			return
-		case r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, vault.PathGrants):
+		case r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, vault.PathGrants): // after the swap, write to the old vault
 			place, err := late.Place(t.Context(), "purchases", "") // ends the freeze, as an earlier wallet does
 			upload := vault.Upload{Body: strings.NewReader("late"), Size: 4}
 			d.check(errors.Join(err, late.Put(t.Context(), place.Path, "late", upload)))
 		}
 		backend.ServeHTTP(w, r)
 	})
+
 	d.laptop.expectExit(cli.ExitUnavailable, "add --cancel", d.moveArgs()...)
 	d.laptop.upload("purchases/2026.json", "boots")
 	d.laptop.mustRun(d.moveArgs()...)
@@ -124,6 +134,7 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 	if changes.Load() < n {
 		return false
 	}
+
 	restore()
 	d.laptop.mustRun("vault", "undelete", "purchases")
 	d.phone.expectStdout("boots", "vault", "get", "purchases/2026.json")
@@ -134,8 +145,9 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 
 func TestUndeleteRepairsRollbackToMiddleOfMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		if !checkUndeleteAfterRollback(t, 4) {
-			t.Error("the move has no such step")
+		const writeAfterDisclosure = 4
+		if !checkUndeleteAfterRollback(t, writeAfterDisclosure) {
+			t.Errorf("the move makes fewer than %d writes", writeAfterDisclosure)
 		}
 	})
 }

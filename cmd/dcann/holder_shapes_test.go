@@ -7,14 +7,18 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// A shape is a type of record, such as purchase. A legacy gate cannot limit a grant to shapes, so the wallet must
+// neither deposit such a grant there nor move one there.
 func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		old, next := m.addVault("Old Vault"), m.addVault("Next Vault")
 		p, _ := m.addHolder(old)
 		link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Shapes, a.Since = []string{"purchase", "later"}, "2026-01" })
+
 		old.legacy.Store(true)
 		p.expectExit(cli.ExitRefused, "Old Vault cannot limit a grant", "grant", "approve", "--yes", link)
+
 		old.legacy.Store(false)
 		p.upload("purchases/later/current.ndjson", "{}")
 		p.expectExit(cli.ExitOK, "1 file of later, a shape that this wallet does not know", "grant", "approve", "--yes", link)
@@ -23,6 +27,7 @@ func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 		next.legacy.Store(true)
 		p.expectExit(cli.ExitRefused, "Next Vault cannot limit a grant", move...)
 		p.expectGrants("live")
+
 		next.legacy.Store(false)
 		p.mustRun(move...)
 		p.expectGrants("live", "replaced")
@@ -35,8 +40,10 @@ func TestSubscriptionIsRefusedAtLegacyGate(t *testing.T) {
 		old := m.addVault("Old Vault")
 		p, _ := m.addHolder(old)
 		link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Subscribe} })
+
 		old.legacy.Store(true)
 		p.expectExit(cli.ExitRefused, "Old Vault cannot tell a company of changes", "grant", "approve", "--yes", link)
+
 		old.legacy.Store(false)
 		p.expectExit(cli.ExitOK, "They are told whenever this data changes", "grant", "approve", "--yes", link)
 	})

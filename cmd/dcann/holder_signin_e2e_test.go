@@ -15,13 +15,15 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The first tier has a sample of these stories, in holder_signin_test.go.
+// Tests of repeated requests and sign-ins from one company.
+// holder_signin_test.go has the cases that run without the tag e2e.
 
 func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		p, _ := m.addHolder(m.addVault("Vault"))
 		first, second := m.approve(p), m.approve(p)
+
 		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
 		p.expectExit(cli.ExitOK, brief, "grant", "approve", "--yes", m.requestLink())
 		p.expectExit(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
@@ -32,7 +34,7 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 			t.Errorf("got %v, expected two remaining grants with %s", ended, second.name)
 		}
 		if out := p.mustRun("grant", "revoke", "-o", "json", "Corner Shop"); strings.Contains(out, "remaining") {
-			t.Errorf("all are revoked, and yet: %s", out)
+			t.Errorf("after revoking all grants: %s: expected none to remain", out)
 		}
 	})
 }
@@ -41,7 +43,10 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		p, _ := m.addHolder(m.addVault("Vault"))
+
 		var last grant.Name
+
+		// signIn approves a request for the months since asked. It expects a grant since want, which is new only if anew is set.
 		signIn := func(asked, want string, anew bool, flags ...string) {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
@@ -49,7 +54,7 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 			var g holder.Grant
 			m.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
 			if g.Since != want || (g.Name != last) != anew {
-				t.Fatalf("asked since %q, she gives since %q with %s after %s: expected %q, anew: %t", asked, g.Since, g.Name, last, want, anew)
+				t.Fatalf("asked since %q, got since %q in grant %s (previous: %s): expected %q, anew: %t", asked, g.Since, g.Name, last, want, anew)
 			}
 			last = g.Name
 		}
@@ -59,7 +64,7 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 		signIn("2025-01", "2025-01", false)
 		signIn("2024-01", "2024-06", true, "--since", "2024-06")
 		signIn("2024-01", "2024-06", false)
-		signIn("", "2024-06", true) // the months that she has left out stay out
+		signIn("", "2024-06", true) // the months that the holder has left out stay out
 		signIn("", "2024-06", false)
 	})
 }
@@ -86,7 +91,7 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 
 		first := signIn(since("2026-01"), "--since", "2026-06")
 		if again := signIn(since("2026-02")); first == "" || again != first {
-			t.Errorf("the sign-ins name %q and %q", first, again)
+			t.Errorf("the sign-ins name %q and %q: expected the same grant", first, again)
 		}
 		p.expectExit(cli.ExitRefused, "revoke grant "+string(first), "grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
 		p.expectGrants("live")

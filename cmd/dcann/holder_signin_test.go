@@ -17,10 +17,13 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 		m := newDeployment(t)
 		first, second := m.addVault("Vault"), m.addVault("Other")
 		p, _ := m.addHolder(first)
+
 		by := m.addOrganisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
 			"--use", "Marketing:Name+EmailAddress+PhysicalAddress+TelephoneNumber")
 		const pd = dpv.PersonalDataPrefix
 		classes := []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
+
+		// signIn approves the shop's sign-in, expects a grant for the strands in want, and returns its name.
 		signIn := func(want string, flags ...string) grant.Name {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
@@ -37,25 +40,27 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 		add := func(strand, class string, v *testVault) {
 			p.mustRun("vault", "add", strand, "--class", class, "--provider", v.id)
 		}
-		p.mustRun("grant", "revoke", string(signIn("name"))) // she had none of the data
+		p.mustRun("grant", "revoke", string(signIn("name"))) // no strand matches, so the wallet creates one
 
 		add("home", "PhysicalAddress", first)
 		add("work", "PhysicalAddress", second)
 		p.mustRun("grant", "revoke", string(signIn("home name")))
 
 		old := signIn("name", "--strand", "name")
-		if signIn("name") != old {
-			t.Error("she is asked again for what she has left out")
+		if again := signIn("name"); again != old {
+			t.Errorf("after leaving out a strand: got grant %s: expected %s to be reused", again, old)
 		}
 		add("email", "EmailAddress", first)
-		if wider := signIn("email name"); signIn("email name") != wider {
-			t.Error("she is asked at each login")
+		wider := signIn("email name")
+		if again := signIn("email name"); again != wider {
+			t.Errorf("after adding a strand: got grant %s: expected %s to be reused", again, wider)
 		}
 		classes = append(classes, pd+"TelephoneNumber") // no grant covers this, and home stays out all the same
 		signIn("email name")
 		add("phone", "TelephoneNumber", second)
-		if elsewhere := signIn("phone"); signIn("phone") != elsewhere {
-			t.Error("she is asked at each login for data at another vault")
+		elsewhere := signIn("phone")
+		if again := signIn("phone"); again != elsewhere {
+			t.Errorf("with a strand at another vault: got grant %s: expected %s to be reused", again, elsewhere)
 		}
 	})
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// An interceptor handles a request in place of a server. It may pass the request on to backend.
 type interceptor = func(w http.ResponseWriter, r *http.Request, backend http.Handler)
 
 // dropEachResponseOnce lets every request that changes something take effect, and loses its first answer.
@@ -34,7 +35,11 @@ func dropEachResponseOnce() interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
 			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
-		step := r.Method + r.URL.Path + map[bool]string{true: " with a disclosure"}[r.ContentLength > 100]
+		step := r.Method + r.URL.Path
+		if r.ContentLength > 100 {
+			step += " with a disclosure"
+		}
+
 		if _, again := seen.LoadOrStore(step, true); again || reads {
 			backend.ServeHTTP(w, r)
 			return
@@ -44,7 +49,8 @@ func dropEachResponseOnce() interceptor {
 	}
 }
 
-// retryUntilSuccess types a command until it succeeds, and returns its output. It must have been interrupted so many times.
+// retryUntilSuccess repeats a command while it exits as unavailable, and returns its output. It expects atLeast such
+// failures.
 func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 	p.t.Helper()
 	for interrupted := range 20 {
@@ -56,7 +62,7 @@ func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 			p.t.Fatalf("dcann %.80s, after %d interruptions: exit code %d, %s", args, interrupted, code, stderr)
 		}
 	}
-	p.t.Fatalf("dcann %.80s does not come to an end", args)
+	p.t.Fatalf("dcann %.80s still fails after 20 attempts", args)
 	return ""
 }
 
@@ -81,27 +87,38 @@ func sendWithBody(w http.ResponseWriter, answer *httptest.ResponseRecorder, body
 	_, _ = w.Write(body)
 }
 
+// badGateway answers like a proxy whose server is down.
 func badGateway(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 	w.WriteHeader(http.StatusBadGateway)
+}
+
+// isDisclosure recognises the request that shows a strand's disclosure to a gate. The tests' uploads are smaller.
+func isDisclosure(r *http.Request) bool {
+	return r.Method == http.MethodPut && r.ContentLength > 250
 }
 
 func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
+
 		p.interceptPosts(dropResponse)
 		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "init")
 		p.interceptPosts(nil)
 		p.expectExit(cli.ExitUsage, "wallet init is not finished", "vault", "ls")
-		var stderr bytes.Buffer // the sheet cannot be printed
-		if run(t.Context(), []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}, nil, fullDiskWriter{}, &stderr,
-			nil) == 0 {
-			t.Fatal("the sheet was lost, and the exit code is 0")
+
+		// The second attempt cannot print the recovery sheet.
+		var stderr bytes.Buffer
+		args := []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}
+		if code := run(t.Context(), args, nil, fullDiskWriter{}, &stderr, nil); code == cli.ExitOK {
+			t.Fatal("with unwritable stdout: exit code 0: expected a failure")
 		}
+
 		sheet, err := sheet.Parse([]byte(p.mustRun("wallet", "init")))
 		if err != nil || !strings.Contains(stderr.String(), string(sheet.Passport)) {
 			t.Fatalf("%v: the sheet is that of %s, and the first commands made: %s", err, sheet.Passport, &stderr)
 		}
+
 		strongest := regexp.MustCompile(`rotation +1 (\w+)`).FindStringSubmatch(p.mustRun("passport", "show"))[1]
 		if _, err := sheet.Key([]jws.Multikey{jws.Multikey(strongest)}); err != nil {
 			t.Errorf("the sheet does not have the strongest key: %v", err)
@@ -109,6 +126,7 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 		if keys := p.mustRun("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
 		}
+
 		p.expectExit(cli.ExitUsage, "has a passport already", "wallet", "init")
 		if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
 			t.Fatal(err)
@@ -135,6 +153,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		first.intercept(nil)
 		p.upload("purchases/2026.json", "shoes")
 		p.upload("purchases/old/2025.json", "socks")
+
 		g := m.approve(p, "--days", "7")
 		until := regexp.MustCompile(`That holds until .*`)
 		before := until.FindString(p.mustRun("grant", "show", string(g.name)))
@@ -152,7 +171,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		}
 		first.intercept(badGateway) // the wallet has all that it needs from there
 		if receipts := p.mustRun("receipts"); strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
-			t.Errorf("the receipts are\n%s", receipts)
+			t.Errorf("the receipts are\n%s\nexpected two replacements, and a payment of 0.25 EUR", receipts)
 		}
 
 		disturbAll()
@@ -161,9 +180,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		p.expectStdout("", "vault", "ls")
 		disturbAll()
 		p.retryUntilSuccess(3, "vault", "undelete", "purchases")
-		if strands := p.mustRun("vault", "ls"); !strings.Contains(strands, "Second Vault") {
-			t.Errorf("her strands are\n%s", strands)
-		}
+		p.expectStdoutContains("Second Vault", "vault", "ls")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 		m.expectShopReads(g, "revoked")
 	})
@@ -173,6 +190,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		p, _ := m.addHolder(m.addVault("Vault"))
+
 		stranger := testkit.Key()
 		for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
 			"bad-signature":      func(_ *grant.Ask, by *grant.Signer) { by.Key = stranger },
@@ -189,17 +207,18 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 		p.expectExit(cli.ExitUsage, "strand health has no class, or a data class", "grant", "approve", "--yes", "--strand", "health",
 			m.requestLink())
 		p.expectStdout("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.requestLink())
+
+		// A link that was wrapped into several arguments still works.
 		wrapped := m.requestLink()
 		p.mustRun("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
 		p.expectExit(cli.ExitOK, "no grant in force: --all", "grant", "list")
 		p.expectGrants()
+
 		m.approve(p)
 		m.setStatus(m.shop.ID, "suspended")
 		p.expectExit(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", m.requestLink())
 		p.expectGrants("live")
-		if list := p.mustRun("grant", "list", "--check"); !strings.Contains(list, "grantee-inactive") {
-			t.Errorf("her grants are\n%s", list)
-		}
+		p.expectStdoutContains("grantee-inactive", "grant", "list", "--check")
 	})
 }
 
@@ -216,6 +235,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
 		}))
 		p.expectExit(cli.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
+
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			signatures := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(list, -1)
 			if len(signatures) < 2 {
@@ -224,12 +244,14 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 			return strings.Replace(list, signatures[1], signatures[0], 1)
 		}))
 		p.expectExit(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
+
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return strings.Replace(list, `"receipt":"`, `"receipt":"!`, 1)
 		}))
 		if _, out, _ := p.run(t.Context(), "receipts"); !strings.Contains(out, " read ") {
 			t.Errorf("a line that is no receipt has ended the list:\n%s", out)
 		}
+
 		v.intercept(nil)
 		p.expectExit(cli.ExitOK, "verified 3 receipts", "receipts")
 		v.intercept(rewriteResponses(vault.PathReceipts, func(string) string { return "" }))
@@ -260,6 +282,7 @@ func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 		p, _ := m.addHolder(m.addVault("Vault"))
 		g := m.approve(p)
 		p.mustRun("passport", "check")
+
 		p.registryProxy.Close()
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 		p.expectExit(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", m.requestLink())
@@ -271,7 +294,7 @@ func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		thief, id := m.addHolder(m.addVault("Vault")) // he has her device
+		thief, id := m.addHolder(m.addVault("Vault")) // the thief has the holder's device
 		g := m.approve(thief)
 		his := m.approve(thief)
 		thief.upload("purchases/2026.json", "junk")
@@ -283,13 +306,15 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		thief.expectExit(cli.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
 		thief.mustRun("passport", "deactivate", "--key", "his", id)
 
+		// The holder recovers on a new device, with the recovery sheet.
 		p := newPerson(t, m.address)
 		p.expectExit(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
 		p.interceptPosts(dropEachResponseOnce())
 		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
 		if got := p.mustRun("wallet", "recover", "--yes", thief.file("sheet")); got != id {
-			t.Errorf("she has recovered %s: expected %s", got, id)
+			t.Errorf("recovered the passport %s: expected %s", got, id)
 		}
+
 		record := p.mustRun("passport", "show")
 		for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
 			key, err := wallet.Dir(thief.file("wallet")).Key(name)
@@ -298,6 +323,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 				t.Errorf("the thief's key %s is still in\n%s", name, record)
 			}
 		}
+
 		p.expectGrants("key-gone", "key-gone")
 		m.expectShopReads(g, "key-gone")
 		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
@@ -322,6 +348,8 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		v, p := m.addVault("Vault"), newPerson(t, m.address, "safe")
+
+		// Create a passport as another wallet might: one real strand, and decoys up to the limit.
 		key, err := wallet.ReadKey(p.file("safe"))
 		m.check(err)
 		old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1",
@@ -343,8 +371,6 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 		p.mustRun("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
 		p.expectExit(cli.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
 		p.mustRun("vault", "add", "purchases", "--class", purchases)
-		if strands := p.mustRun("vault", "ls"); !regexp.MustCompile(`\nhealth .*\nold .*\npurchases `).MatchString(strands) {
-			t.Errorf("her strands are\n%s", strands)
-		}
+		p.expectStdoutMatches(`\nhealth .*\nold .*\npurchases `, "vault", "ls")
 	})
 }

@@ -15,39 +15,48 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// The first tier has a sample of these stories, in holder_unanswered_test.go.
+// Tests of grants whose fate the wallet does not know, because a request was delayed or a vault was restored.
+// holder_unanswered_test.go has the cases that run without the tag e2e.
 
+// A renewal times out, and reaches the gate only after the holder's next command. That command must prevail.
 func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
-		for _, c := range []struct{ then, wants []string }{
+		for _, c := range []struct {
+			then  []string // the next subcommand of dcann grant
+			wants []string // the statuses of all grants in the end
+		}{
 			{[]string{"revoke"}, []string{"revoked", "revoked"}},
 			{[]string{"renew", "--yes"}, []string{"live", "replaced"}},
 			{[]string{"renew", "--yes", "--days", "7"}, []string{"live", "replaced", "revoked"}},
 		} {
 			p, _ := m.addHolder(v)
 			phone, name := p.secondDevice(m), string(m.approve(p).name)
+
 			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil)
+
 			time.Sleep(2 * time.Second) // a grant that is signed now has another name
 			p.mustRun(append(append([]string{"grant"}, c.then...), name)...)
 			arrive()
 			phone.expectGrants(c.wants...)
 		}
-		for _, silent := range []bool{false, true} {
+
+		// Removing the strand ends the renewal too, even if the vault fails at that moment.
+		for _, vaultFails := range []bool{false, true} {
 			p, id := m.addHolder(v)
 			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault
 			name, arrive := string(m.approve(p).name), v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil)
-			if silent {
+			if vaultFails {
 				v.injectFault("404", nil)
 				arrive()
 			}
 			p.mustRun("strand", "remove", "--id", "purchases")
-			if !silent {
+			if !vaultFails {
 				arrive()
 			}
 			p.expectGrants("revoked", "revoked")
@@ -62,6 +71,8 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 		m.restartEmpty(old, func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
 		laptop, _ := m.addHolder(old)
 		phone := laptop.secondDevice(m)
+
+		// The old vault is restored to a time before two grants, which the phone has moved to the new vault since.
 		var backup bytes.Buffer
 		m.check(old.gate.Load().Backup(t.Context(), &backup, true))
 		kept, ended := m.approve(laptop), m.approve(laptop)
@@ -71,6 +82,7 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 			_, err := gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewBufferString(textOf(c.Revocations)))
 			m.check(err)
 		})
+
 		laptop.expectGrants("live", "live", "missing", "missing")
 		laptop.expectExit(cli.ExitOK, "the grant was replaced", "grant", "confirm", "--yes", string(kept.name))
 		laptop.mustRun("grant", "revoke", string(ended.name))
@@ -78,11 +90,15 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 	})
 }
 
+// An approval times out, and reaches the gate only after the holder's next command. That command must prevail.
 func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
-		for _, c := range []struct{ then, wants []string }{
+		for _, c := range []struct {
+			then  []string // the next subcommand of dcann grant
+			wants []string // the statuses of all grants in the end
+		}{
 			{[]string{"deny"}, []string{"revoked"}},
 			{[]string{"approve", "--yes"}, []string{"live"}},
 			{[]string{"approve", "--yes", "--days", "7"}, []string{"live", "revoked"}},
@@ -91,6 +107,7 @@ func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 			link, arrive := m.requestLink(), v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "approve", "--yes", link)
 			v.intercept(nil)
+
 			p.mustRun(append(append([]string{"grant"}, c.then...), link)...)
 			arrive()
 			p.expectGrants(c.wants...)
@@ -106,6 +123,7 @@ func (v *testVault) delayDeposit(t *testing.T) (arrive func()) {
 			backend.ServeHTTP(w, r)
 			return
 		}
+
 		body, _ := io.ReadAll(r.Body)
 		late := r.Clone(t.Context())
 		late.Body = io.NopCloser(bytes.NewReader(body))

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// injectFault puts a proxy in front of a vault. The first request that matches meets the fault.
+// injectFault applies a fault of package faultproxy to the first request that matches. A nil match means any request.
 func (v *testVault) injectFault(fault string, match func(*http.Request) bool) {
 	p := new(faultproxy.Proxy)
 	p.Set(faultproxy.Rule{Fault: faultproxy.Named(fault), Match: match})
@@ -22,11 +22,14 @@ func isDelete(r *http.Request) bool { return r.Method == http.MethodDelete }
 func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
+
+		// The revocation never reaches the gate.
 		d.oldVault.injectFault("404", isDelete)
 		d.laptop.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		d.laptop.expectExit(cli.ExitOK, "is finished now", "grant", "list")
 		d.expectShopReads(d.grant, "revoked")
 
+		// The revocation takes effect, but its response is lost.
 		link := d.requestLink()
 		d.phone.mustRun("grant", "approve", "--yes", link)
 		d.laptop.expectExit(cli.ExitOK, "stays until you revoke it", "grant", "deny", link)
@@ -34,6 +37,7 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 		d.laptop.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
 		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 
+		// A renewal loses its response, and the list of grants is a proxy's page. The revocation still ends the successor.
 		renewed := string(d.approve(d.laptop).name)
 		d.oldVault.injectFault("lost", isDeposit)
 		d.laptop.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
@@ -43,6 +47,7 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 	})
 }
 
+// During a rolling upgrade, a current gate may serve the discovery document, and a legacy gate all other requests.
 func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
@@ -53,6 +58,7 @@ func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 			}
 			backend.ServeHTTP(w, r)
 		})
+
 		p, _ := m.addHolder(v)
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 		p.expectExit(cli.ExitRefused, "not-found", "vault", "get", "purchases/none")
@@ -65,11 +71,14 @@ func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 		v, plain := m.addVault("Vault"), m.addVault("Plain Host")
 		p, id := m.addHolder(v)
 		p.mustRun("strand", "add", "--id", "blog", "--provider", plain.id, "--path", "alice/blog", "--class", "Interest", id)
+
 		plain.injectFault("404", nil)
 		p.expectExit(cli.ExitOK, "Plain Host runs no gate", "grant", "list")
-		p.mustRun("grant", "list") // now it has one
+		p.mustRun("grant", "list") // the wallet sees a gate there, and remembers that
+
 		plain.injectFault("404", nil)
 		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")
+
 		m.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
 		v.injectFault("404", nil)
 		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")

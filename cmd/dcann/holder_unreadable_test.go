@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// removeGrantFile removes a grant from her wallet, as if another device had signed it, and returns its text.
+// removeGrantFile removes a grant from the wallet, as if another device had signed it, and returns its text.
 func (m *deployment) removeGrantFile(p *person, name grant.Name) string {
 	path := p.file("wallet/grants/" + string(name) + ".json")
 	var file struct {
@@ -26,8 +26,8 @@ func (m *deployment) removeGrantFile(p *person, name grant.Name) string {
 	return file.Grant
 }
 
-// withNewMember signs a grant again with a member that no release knows. Today's gate would refuse that, so its line
-// translates between the two grants, and signs the receipts anew.
+// withNewMember signs a grant again with an unknown JSON member, as a future release might. The gate would refuse it, so
+// an interceptor swaps the two grants in all traffic, and signs the receipts again.
 func (m *deployment) withNewMember(p *person, g grantRef) (name string) {
 	old, err := jws.Parse([]byte(m.removeGrantFile(p, g.name)), grant.MaxText)
 	m.check(err)
@@ -94,6 +94,8 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
 		p, id := m.addHolder(v)
+
+		// obscure makes the vault list a grant in a format that the wallet cannot parse.
 		obscure := func(name grant.Name) {
 			text := m.removeGrantFile(p, name)
 			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string { return strings.Replace(list, text, "v2:0RhUgx", 1) }))

@@ -22,7 +22,7 @@ func TestIndexPageOfANode(t *testing.T) {
 			defer res.Body.Close()
 			body, err := io.ReadAll(res.Body)
 			if err != nil || res.StatusCode != http.StatusOK {
-				t.Fatalf("/%s: %s, %v: %s", path, res.Status, err, body)
+				t.Fatalf("/%s: %s, %v: %s: expected status 200", path, res.Status, err, body)
 			}
 			return string(body)
 		}

@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestIdentityLinkLifecycle goes from the desk through a grant, its renewal and a change of vault, to the end of the strand.
+// A link is an attestor's signed statement about a holder, such as an age. The test follows one from its issue through a
+// grant, a renewal and a move, to the removal of its strand.
 func TestIdentityLinkLifecycle(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
@@ -24,6 +25,8 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		bob := newPerson(t, m.address)
 		bobs := bob.mustRun("wallet", "init", "--sheet", bob.file("sheet"))
 		m.check(os.WriteFile(m.orgAdmin.file("trust.txt"), []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
+
+		// desk returns the command line with which the attestor issues a link.
 		desk := func(passport string, more ...string) []string {
 			return append([]string{"attest", "--trust", m.orgAdmin.file("trust.txt"), "--attestor", string(state.ID), "--kind", "passport",
 				"--sign-key", m.orgAdmin.file("State sign"), "--claim", "given_name=Alice", passport}, more...)
@@ -38,7 +41,9 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 				a.Links = []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"given_name"}}}
 			})
 		}
-		shows := func(want string, args ...string) *grant.Attestation { // the link in the grant that a command makes
+
+		// shows runs a command that makes a grant, expects the claims that it reveals, and returns its link.
+		shows := func(want string, args ...string) *grant.Attestation {
 			t.Helper()
 			var made []holder.Grant
 			out := alice.mustRun(append(args, "--yes", "-o", "json")...)
@@ -57,6 +62,8 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		m.orgAdmin.expectExit(1, "identifier of a company", desk(string(bar.ID))...)
 		alice.expectExit(1, "and not about "+id, "link", "add", saved(m.orgAdmin.mustRun(desk(bobs)...)))
 		alice.expectExit(1, "none that matches", "grant", "approve", "--yes", request())
+
+		// A truncated link is refused. One that an editor has quoted and wrapped is accepted.
 		first := m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
 		alice.expectExit(cli.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
 		alice.mustRun("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))
@@ -67,9 +74,11 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		shows("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())
 		alice.mustRun("grant", "revoke", "Bar")
 		old := shows("age_over_18=yes", "grant", "approve", request())
+
+		// A renewal takes the newest link, but only if it says the same.
 		alice.mustRun("link", "add", saved(m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31")...)))
 		if renewed := shows("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
-			t.Error("the successor has the old link")
+			t.Errorf("the renewed grant's link expires at %d: expected later than %d", renewed.Exp, old.Exp)
 		}
 		noSuccessor := func(why string) {
 			t.Helper()

@@ -31,11 +31,12 @@ type listBench struct {
 	cpu          time.Duration // processor time of the last command
 }
 
-// newListBench starts a node that limits this machine as it does a stranger, but for new records.
+// newListBench starts a node that applies its rate limits to loopback too, except the limit on new records.
 func newListBench(b *testing.B) *listBench {
 	l := &listBench{B: b, dir: b.TempDir()}
 	var accreditation string
 	l.address, accreditation = devNode(b, func(c *node.Config) { c.LimitLoopback, c.CreationsPerHour = true, -1 })
+
 	l.run("key", "new", "--out", "owner.pem")
 	l.run("key", "new", "--out", "sign.pem")
 	id, _, _ := l.run("org", "create", "--rotation", "owner.pem", "--sign-key", "sign.pem", "--name", "Vault", "--role", "provider",
@@ -58,9 +59,12 @@ func (l *listBench) run(args ...string) (out string, took time.Duration, peak fl
 	cmd.Dir, cmd.Env = l.dir, append(os.Environ(), "DCANN_REGISTRY="+l.address, "DCANN_WALLET=wallet", "DCANN_PROOF_WAIT=0")
 	var stdout, stderr strings.Builder
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+
 	began, p := time.Now(), proc.Start(l.B, cmd)
 	defer p.Close()
-	for tick := time.Tick(20 * time.Millisecond); ; {
+
+	tick := time.Tick(20 * time.Millisecond)
+	for {
 		select {
 		case <-p.Done():
 			if code := p.Wait(); code != 0 {
@@ -83,6 +87,7 @@ func (l *listBench) customers(n int) []string {
 	c, err := client.New(l.address, client.Options{Retry: time.Minute})
 	l.check(err)
 	defer c.Close()
+
 	rows := make([]string, n)
 	var work errgroup.Group
 	work.SetLimit(64)
@@ -94,6 +99,7 @@ func (l *listBench) customers(n int) []string {
 			if err != nil {
 				return err
 			}
+
 			record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()},
 				Strands: registry.PadStrands([]registry.Digest{d.Digest})}
 			op, err := registry.Content{Act: registry.Create, Country: "xz", Iat: time.Now().Unix(), Record: record}.Sign(key, d)
@@ -134,9 +140,11 @@ func BenchmarkResolveList(b *testing.B) {
 				b.Setenv("DCANN_TRUST", filepath.Join(l.dir, "trust.txt"))
 				l.check(os.WriteFile(os.Getenv("DCANN_TRUST"), []byte(trust), 0o600))
 			}
+
 			customers := l.customers(min(b.N, 1000))
 			_, _, reference := l.run("resolve", l.table(max(b.N/100, 1), customers), "-o", "csv", "--out", "few.csv")
 			_, took, peak := l.run("resolve", l.table(b.N, customers), "-o", "csv", "--out", "all.csv")
+
 			b.ReportMetric(float64(took)/float64(b.N), "ns/op")
 			b.ReportMetric(peak, "peak-MiB")
 			b.ReportMetric(reference, "reference-MiB")
@@ -150,6 +158,7 @@ func BenchmarkAcceptList(b *testing.B) {
 	const singles = 20
 	l := newListBench(b)
 	customers := l.customers(b.N + singles)
+
 	var reference time.Duration
 	for _, row := range customers[b.N:] {
 		id, _, _ := strings.Cut(row, ",")
@@ -159,6 +168,7 @@ func BenchmarkAcceptList(b *testing.B) {
 	list := l.table(b.N, customers)
 	_, byName, _ := l.run("strand", "accept", "--key", "sign.pem", "--id", "shop", list, "--out", "accepted.txt")
 	_, byDigest, _ := l.run("strand", "withdraw", "--key", "sign.pem", "--provider", string(l.provider), list, "--out", "withdrawn.txt")
+
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(byName.Seconds(), "s-by-name")
 	b.ReportMetric(byDigest.Seconds(), "s-by-digest")

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// writeFile writes a file in the person's directory.
 func (p *person) writeFile(name, content string) (path string) {
 	p.t.Helper()
 	if err := os.WriteFile(p.file(name), []byte(content), 0o600); err != nil {
@@ -35,7 +36,7 @@ func (p *person) expectResult(code int, want string, args ...string) {
 	}
 }
 
-// TestStrandAcceptListUsesCurrentStrand checks that a strand which was replaced since the last seal is accepted as it is now.
+// A strand was replaced after the registry's last published proof. strand accept must sign for the new strand.
 func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := &deployment{t: t}
@@ -46,10 +47,13 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 		ann := p.mustRun("passport", "create", "--rotation", p.file("owner"))
 		add := []string{"strand", "add", "--key", p.file("owner"), "--id", "shop", "--provider", vault, "--visibility", "public",
 			"--class", purchases, ann, "--path"}
+
 		p.mustRun(append(add, "old")...)
 		old := p.mustRun("prove", ann)
 		p.mustRun("strand", "remove", "--key", p.file("owner"), "--id", "shop", ann)
 		digest := p.mustRun(append(add, "new")...)
+
+		// This registry still serves the old proof.
 		behind := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
 				p.registryProxy.Config.Handler.ServeHTTP(w, r)
@@ -59,6 +63,7 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 			_, _ = io.WriteString(w, old)
 		}))
 		defer behind.Close()
+
 		p.expectResult(cli.ExitOK, ann+"  accepted "+digest,
 			"strand", "accept", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("list.txt", ann))
 	})
@@ -76,6 +81,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 			}
 			return foundLine(n, id)
 		}))
+
 		list := "n,passport\n0,wrong\n"
 		for n := 1; n < rows; n++ {
 			list += fmt.Sprintf("%d,%s\n", n, registry.NewID("xz", registry.OpIDOf([32]byte{byte(n), byte(n >> 8)})))
@@ -83,11 +89,12 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 		args := []string{"resolve", p.writeFile("list.csv", list), "-o", "csv", "--out", p.file("out.csv")}
 		p.expectExit(cli.ExitUnavailable, "type the same command again", args...)
 		if _, err := os.Stat(p.file("out.csv")); err == nil {
-			t.Error("the file is there before it is whole")
+			t.Error("out.csv exists after an interrupted run: expected no file yet")
 		}
+
 		p.expectExit(cli.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
 		if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
-			t.Errorf("the second run has asked for %d", again)
+			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.BatchItems)
 		}
 		_, whole, _ := p.run(t.Context(), args[:4]...)
 		if text, err := os.ReadFile(p.file("out.csv")); string(text) != whole+"\n" || strings.Count(whole, ",active,") != rows-1 {

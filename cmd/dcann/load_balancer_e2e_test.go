@@ -53,6 +53,7 @@ func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	}
 }
 
+// expectRowForEachServer fails if c, or a command below it, runs a server that is not in servers.
 func expectRowForEachServer(t *testing.T, c *cobra.Command, servers []serverCase) {
 	for _, below := range c.Commands() {
 		expectRowForEachServer(t, below, servers)
@@ -95,6 +96,7 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 	return p, ready
 }
 
+// expectDraining expects a server that is alive but not ready, and closes each connection after one response.
 func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready server.Readiness) {
 	public := ready.HTTP + s.probePrefix
 	if err := p.Await(t.Context(), func() error { return checkResponse(public+"/readyz", `^503 `, 0) }); err != nil {

@@ -46,6 +46,7 @@ func TestNodeRunsWithFullLogPipe(t *testing.T) {
 	if _, err := w.Write(make([]byte, size)); err != nil {
 		t.Fatal(err)
 	}
+
 	p := &nodeProcess{t: t}
 	p.start([]string{"dcann"}, w, filepath.Join(t.TempDir(), "d"), "--log-level", "debug")
 	p.expectWritesSucceed()
@@ -61,6 +62,7 @@ func TestNodeRunsWithClosedLogPipe(t *testing.T) {
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	p := &nodeProcess{t: t}
 	p.start([]string{"dcann"}, w, filepath.Join(t.TempDir(), "d"), "--log-level", "debug")
 	p.expectWritesSucceed()

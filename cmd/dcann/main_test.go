@@ -33,6 +33,14 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
+// Most tests of this package run real servers and commands in this process, in virtual time. They share these fixtures:
+//
+//   - person (person_test.go): a user who runs commands, with the expect methods
+//   - deployment (deployment_fixture_test.go): a registry, a shop and vaults
+//   - twoDevices (holder_devices_test.go): a deployment with one holder on a laptop and a phone
+//   - gateFixture (gate_fixture_test.go): dcann gate, for the tests of a provider's commands
+//   - interceptor (interceptors_test.go): faults between a command and a server
+
 // waitTimeout is how long a test waits for a condition before it fails.
 const waitTimeout = testkit.Patience
 
@@ -44,6 +52,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"dcann": main})
 }
 
+// prepareTests tunes the process, and routes all connections made in virtual time through the in-memory network.
 func prepareTests() {
 	syscall.Umask(0o022)    // a node warns of a data directory that its group may write to
 	debug.SetGCPercent(400) // each command leaves megabytes
@@ -76,17 +85,17 @@ func (unpooledTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // virtualStart is far from the end of a day and of a month. It lies in the past, so that no real file seems old.
 var virtualStart = time.Date(2026, 6, 10, 12, 0, 0, 0, time.UTC)
 
-// inVirtualTime runs a test beside the others, in virtual time and on the network in memory.
+// inVirtualTime runs a parallel test in a synctest bubble, on the in-memory network.
 func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
 	inBubble(t, test)
 }
 
-// inBubble is virtually without t.Parallel.
+// inBubble is inVirtualTime without t.Parallel.
 func inBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(virtualStart))
-		t.Cleanup(func() { time.Sleep(time.Hour) }) // what still waits for a time-out ends
+		t.Cleanup(func() { time.Sleep(time.Hour) }) // lets pending timeouts expire
 		test(t)
 	})
 }
@@ -130,7 +139,7 @@ type backgroundCommand interface {
 	Log() string
 }
 
-// inProcessCommand is a command in this process. Every signal stops it in good order.
+// inProcessCommand is a command that runs in a goroutine. Any signal stops it gracefully.
 type inProcessCommand struct {
 	interrupt func()
 	done      chan struct{}
@@ -147,14 +156,17 @@ func startCommand(t testing.TB, env []string, args ...string) backgroundCommand 
 		cmd.Env = append(os.Environ(), env...)
 		return proc.Start(t, cmd)
 	}
+
 	env = append(slices.Clip(env), "GOGC=400") // so that a server gets no ballast, which this process would have to clear
 	env = append(env, "GOMAXPROCS=2")          // any value keeps a node from changing that of this process
+
 	ctx, interrupt := context.WithCancel(context.Background())
 	g := &inProcessCommand{interrupt: interrupt, done: make(chan struct{})}
 	go func() {
 		defer close(g.done)
 		g.code = run(ctx, args, strings.NewReader(""), g, g, env)
 	}()
+
 	t.Cleanup(func() {
 		g.Stop(os.Interrupt)
 		if t.Failed() {

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// memoryNetwork is the network of the tests in virtual time. They share it, each with ports of its own.
+// memoryNetwork replaces sockets for the tests in virtual time, where real I/O would stop the clock. All tests share it,
+// each with its own ports.
 type memoryNetwork struct {
 	mu        sync.Mutex
 	listeners map[string]*memoryListener // by port, or by the path of a unix socket
@@ -40,6 +41,7 @@ func (m *memoryNetwork) locate(network, address string) (at net.Addr, key string
 		key, err = filepath.Abs(address)
 		return &net.UnixAddr{Net: network, Name: address}, key, err
 	}
+
 	host, number, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, "", err
@@ -47,10 +49,12 @@ func (m *memoryNetwork) locate(network, address string) (at net.Addr, key string
 	if host == "" || host == "localhost" {
 		host = "127.0.0.1"
 	}
+
 	port, err := strconv.Atoi(number)
 	if port == 0 {
 		port = m.port()
 	}
+
 	ip := net.ParseIP(host)
 	if ip == nil {
 		err = &net.DNSError{Name: host, Err: "no such host", IsNotFound: true}
@@ -64,17 +68,19 @@ func (m *memoryNetwork) listen(c *net.ListenConfig, ctx context.Context, network
 		return c.Listen(ctx, network, address)
 	}
 	at, key, err := m.locate(network, address)
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err == nil && m.listeners[key] != nil {
 		err = syscall.EADDRINUSE
 	}
-	if err == nil && network == "unix" { // its owner sets its mode
+	if err == nil && network == "unix" { // the server expects a file whose mode it can set
 		err = os.WriteFile(key, nil, 0o600)
 	}
 	if err != nil {
 		return nil, &net.OpError{Op: "listen", Net: network, Addr: at, Err: err}
 	}
+
 	l := &memoryListener{at: at, arrivals: make(chan net.Conn), closed: make(chan struct{})}
 	l.close = sync.OnceFunc(func() {
 		m.mu.Lock()
@@ -109,6 +115,7 @@ func (m *memoryNetwork) dial(d *net.Dialer, ctx context.Context, network, addres
 	if err == nil && d.Control != nil { // the guard against private addresses
 		err = d.Control("tcp4", to.String(), nil)
 	}
+
 	m.mu.Lock()
 	l := m.listeners[key]
 	m.mu.Unlock()
@@ -165,6 +172,7 @@ func newStream() *stream {
 	return s
 }
 
+// change runs do under the lock, and wakes all waiters. It returns nil, for the methods of net.Conn.
 func (s *stream) change(do func()) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -17,9 +17,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// errorOfParse drops the first result of a call.
 func errorOfParse[T any](_ T, err error) error { return err }
 
-// A newer release raises the version, and may add members. Neither is damage, and damage is no newer release.
+// Input with a higher version must be reported as coming from a newer release. Malformed input must not.
 func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 	key := testkit.Key()
 	for name, read := range map[string]func(text string) error{
@@ -43,6 +44,8 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 	for version, newer := range map[byte]bool{2: true, 0: false} {
 		expectNewer(t, "leaf", errorOfParse(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
 	}
+
+	// backup verifies an archive that has only a first line, and a header with its length and checksum.
 	backup := func(magic, header string) error {
 		sum := sha256.Sum256([]byte(header))
 		b := append(binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header))), header...)
@@ -54,9 +57,18 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 	expectNewer(t, "no backup", backup("dcann archive x\n", "{}"), false)
 }
 
+// expectNewer expects an error. If newer is set, it must blame a newer release and not damage; otherwise no newer
+// release.
 func expectNewer(t *testing.T, name string, err error, newer bool) {
 	t.Helper()
-	if err == nil || strings.Contains(err.Error(), "newer release") != newer || newer && strings.Contains(err.Error(), "damaged") {
+	if err == nil {
+		t.Errorf("%s is accepted: expected a refusal", name)
+		return
+	}
+
+	blamesRelease := strings.Contains(err.Error(), "newer release")
+	blamesDamage := strings.Contains(err.Error(), "damaged")
+	if blamesRelease != newer || newer && blamesDamage {
 		t.Errorf("%s: %v: expected a refusal that names a newer release: %t", name, err, newer)
 	}
 }

@@ -24,11 +24,13 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 			_, _ = w.Write([]byte("{}"))
 		}))
 		t.Cleanup(server.Close)
+
 		address, dir := strings.TrimPrefix(server.URL, "http://"), t.TempDir()
 		file, token := filepath.Join(dir, "node.yaml"), filepath.Join(dir, node.AdminTokenFile)
 		if err := os.WriteFile(file, []byte("data: .\nadmin: "+address+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		var out bytes.Buffer
 		if code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil); code != cli.ExitUnavailable || !strings.Contains(out.String(), token) {
 			t.Errorf("without a token: exit code %d: %s: expected to be told which file is missing", code, &out)
@@ -53,6 +55,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2}]}`))
 		})
 		mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
+
 		for want, args := range map[string][]string{
 			`{"before":1,"level":2,"limit":"all members know no higher one"}`: {"upgrade"},
 			`{"leader":"n1"}`:  {"transfer"},
@@ -69,7 +72,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 		var output bytes.Buffer
 		(&cli.Session{Stderr: &output, Output: "json"}).Say("a %s", "note")
 		if !json.Valid(output.Bytes()) || !strings.Contains(output.String(), `"message": "a note"`) {
-			t.Errorf("with -o json it says %s", &output)
+			t.Errorf("with -o json it says %s: expected a JSON object with the message", &output)
 		}
 	})
 }

@@ -10,10 +10,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// org accredit signs only if the applicant's domain lists its identifier, and only what the operator was shown.
 func TestAccredit(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, key := devNode(t)
 		p := newPerson(t, address, "shop.pem")
+
 		var answer atomic.Pointer[http.HandlerFunc]
 		site := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != "/.well-known/dcann-organisation" {
@@ -23,6 +25,7 @@ func TestAccredit(t *testing.T) {
 		}))
 		defer site.Close()
 		domain := strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
+
 		_, id, hint := p.run(t.Context(), "org", "create", "--rotation", p.file("shop.pem"), "--name", "Shop", "--role", "recipient",
 			"--domain", domain, "--use", "Marketing:Age")
 		if !strings.Contains(hint, "http://"+domain+"/.well-known/dcann-organisation") || !strings.Contains(hint, id) {
@@ -34,6 +37,9 @@ func TestAccredit(t *testing.T) {
 		serves := func(text string) http.HandlerFunc {
 			return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
 		}
+
+		// accredit runs org accredit while h serves the domain. It expects an exit code, a text in org show afterwards, and
+		// messages.
 		accredit := func(h http.HandlerFunc, flags string, code int, status string, output ...string) {
 			t.Helper()
 			answer.Store(&h)
@@ -41,7 +47,7 @@ func TestAccredit(t *testing.T) {
 				strings.Fields(flags)...)...)
 			for _, text := range output {
 				if got != code || !strings.Contains(stderr, text) {
-					t.Errorf("exit code %d: expected %d, and %q in\n%s", got, code, text, stderr)
+					t.Errorf("org accredit %s: exit code %d: expected %d, and %q in\n%s", flags, got, code, text, stderr)
 				}
 			}
 			if shown := p.mustRun("org", "show", id); !strings.Contains(shown, status) {
@@ -56,7 +62,7 @@ func TestAccredit(t *testing.T) {
 		accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)
 		accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
 
-		// What changes after it was shown is not confirmed.
+		// The applicant changes its record while the command checks the domain. That change must not be accredited.
 		update("--name", "Shop Two", "--use", "Advertising:Age")
 		meanwhile := func(flags ...string) http.HandlerFunc {
 			return func(w http.ResponseWriter, r *http.Request) { update(flags...); serves(id)(w, r) }

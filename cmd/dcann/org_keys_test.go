@@ -17,14 +17,15 @@ func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 		id := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
 		p.mustRun("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
-		for _, step := range [][3]string{
+
+		for _, step := range []struct{ flag, value, want string }{
 			{"--replace", p.file("new.pem"), "https://vault.example/p/"},
 			{"--remove", "sign-1", "https://vault.example/p/"},
 			{"--stolen", "sign-1", "not-accepted"},
 		} {
-			p.mustRun("org", "update", "--key", p.file("owner.pem"), step[0], step[1], vault)
-			if out := p.mustRun("resolve", id); !strings.Contains(out, step[2]) {
-				t.Errorf("after %s: expected %s in %s", step[0], step[2], out)
+			p.mustRun("org", "update", "--key", p.file("owner.pem"), step.flag, step.value, vault)
+			if out := p.mustRun("resolve", id); !strings.Contains(out, step.want) {
+				t.Errorf("after %s: expected %s in %s", step.flag, step.want, out)
 			}
 		}
 	})
@@ -49,14 +50,17 @@ func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 		id := p.mustRun("passport", "create", "--rotation", p.file("safe.pem")+","+p.file("phone.pem"),
 			"--grant-key", p.file("grant.pem"), "--auth-key", p.file("auth.pem"))
 		p.mustRun("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
+
 		recovery := []string{"passport", "recover", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}
 		if code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-7")...); code != cli.ExitUsage {
-			t.Errorf("exit code %d: %s", code, output)
+			t.Errorf("removing an unknown key: exit code %d, %s: expected a usage error", code, output)
 		}
 		code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
-		if out := p.mustRun("resolve", id); code != 0 || !strings.Contains(output, "stay listed: auth-1 (auth).") ||
-			strings.Contains(out, "grant-1") || !strings.Contains(out, "next") {
-			t.Errorf("exit code %d: %s\n%s", code, output, out)
+		if code != cli.ExitOK || !strings.Contains(output, "stay listed: auth-1 (auth).") {
+			t.Errorf("removing grant-1: exit code %d, %s: expected success, and a note that auth-1 stays", code, output)
+		}
+		if record := p.mustRun("resolve", id); strings.Contains(record, "grant-1") || !strings.Contains(record, "next") {
+			t.Errorf("the record is\n%s\nexpected the key next in place of grant-1", record)
 		}
 	})
 }

@@ -48,10 +48,11 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 			{"./d", "--endpoint https://b.example/,https://c.example/", "endpoint https://a.example/ removed"},
 			{"./e", "--name Other", "not active unless this identity is accredited"},
 		} {
+			// A text after "!" must be absent. The registry refuses the direct update, so that the offline steps can make it.
 			preview := []string{c.want, "WARNING: to be signed", "!retired", "!no longer valid", "!b.example/ removed"}
 			p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.Refuse(w, registry.Invalid) })
 			p.runLine("org update DID --key ./owner.pem "+c.flags).expect(cli.ExitRefused, preview...)
-			p.postInterceptor.Store(nil)
+			p.interceptPosts(nil)
 
 			p.runLine("org update DID --unsigned "+c.file+" "+c.flags).expect(cli.ExitOK, preview...)
 			p.runLine("sign --key ./owner.pem --out "+c.file+".signed "+c.file).expect(cli.ExitOK, preview...)
@@ -67,7 +68,7 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
 		p.runLine("org update DID --unsigned ./change --replace ./new.pem").expect(cli.ExitOK, "key sign-1 retired", "!stolen")
 
-		// The gate goes on accepting while the file is on its way to the safe.
+		// The provider accepts a strand with the old key before the change is signed.
 		time.Sleep(2 * time.Second)
 		customer := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", p.id, "--path", "p", "--visibility", "public", "--class", "Interest")

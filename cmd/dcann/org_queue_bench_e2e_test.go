@@ -25,6 +25,7 @@ func BenchmarkQueue(b *testing.B) {
 	c, err := client.New(l.address, client.Options{Retry: time.Minute})
 	l.check(err)
 	defer c.Close()
+
 	var domains []string
 	for range 64 {
 		domains = append(domains, localDomain(b, neverAnswers))
@@ -50,17 +51,21 @@ func BenchmarkQueue(b *testing.B) {
 		})
 	}
 	l.check(work.Wait())
-	refill := func() { time.Sleep(min(3*time.Second, time.Duration(b.N)*time.Millisecond)) } // the node's budget of requests
+
+	// refill waits until the node's rate limit has recovered.
+	refill := func() { time.Sleep(min(3*time.Second, time.Duration(b.N)*time.Millisecond)) }
 	refill()
 	queue, command, _ := l.run("org", "queue", "-o", "csv")
 	if rows := strings.Count(queue, "\n") - 1; rows != b.N {
-		b.Fatalf("the queue has %d rows", rows)
+		b.Fatalf("the queue has %d rows: expected %d", rows, b.N)
 	}
+
 	link, _ := startDesk(b, l.address, b.TempDir(), "127.0.0.1:0")
 	refill()
 	began := time.Now()
 	browse(b, link, nil, 200, "Trading Ltd")
 	b.ReportMetric(time.Since(began).Seconds(), "s-page")
+
 	refill()
 	_, reference, _ := l.run("org", "list", "--all", "--limit", "1000")
 	b.ReportMetric(0, "ns/op")

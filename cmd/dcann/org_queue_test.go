@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// applicants is a registry, and a domain whose file lists all that apply.
+// applicants is a registry with companies that apply for accreditation. They share one domain, which lists them all.
 type applicants struct {
 	*person
 	key, domain    string
@@ -39,6 +39,7 @@ func newApplicants(t *testing.T) *applicants {
 	return a
 }
 
+// localDomain starts a web server, and returns its domain as localhost:PORT.
 func localDomain(t testing.TB, h http.HandlerFunc) string {
 	site := newServer(h)
 	t.Cleanup(site.Close)
@@ -47,6 +48,7 @@ func localDomain(t testing.TB, h http.HandlerFunc) string {
 
 func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
+// apply registers a company, and lists it at the domain.
 func (a *applicants) apply(name string, flags ...string) string {
 	id := a.mustRun(append([]string{"org", "create", "--rotation", a.file("org.pem"), "--name", name, "--role", "recipient",
 		"--domain", a.domain, "--use", "Marketing:Age"}, flags...)...)
@@ -60,13 +62,6 @@ func (a *applicants) update(id string, flags ...string) {
 
 func (a *applicants) setStatus(id, status string) {
 	a.mustRun("org", "status", "--accreditation-key", a.key, "--status", status, id)
-}
-
-func (a *applicants) save(name, text string) string {
-	if err := os.WriteFile(a.file(name), []byte(text), 0o600); err != nil {
-		a.t.Fatal(err)
-	}
-	return a.file(name)
 }
 
 // expect runs a command, whose output must match the pattern.
@@ -85,6 +80,7 @@ func TestQueue(t *testing.T) {
 		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
 		a.expect(cli.ExitOK, "nothing waits", "org", "queue")
 		a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
+
 		twin := a.apply("Firm l")
 		a.update(renamed, "--name", "=SUM(A1)")
 		a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
@@ -103,7 +99,7 @@ func TestQueue(t *testing.T) {
 			"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
 			"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
 		if strings.Join(got, "") != want || a.domainRequests.Load() != 1 {
-			t.Errorf("after %d requests to the domain, the queue is\n%s", a.domainRequests.Load(), got)
+			t.Errorf("after %d requests to the domain, the queue is\n%s\nexpected 1 request, and\n%s", a.domainRequests.Load(), got, want)
 		}
 		a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
 			"org", "accredit", "--accreditation-key", a.key, twin)
@@ -112,11 +108,14 @@ func TestQueue(t *testing.T) {
 		if !strings.Contains(csv, ",'=SUM(A1),") {
 			t.Errorf("a name is a formula in\n%s", csv)
 		}
+
+		// Rows that have changed since the CSV was written are refused.
 		a.update(twin, "--use", "Marketing:Health")
 		a.setStatus(renamed, "suspended")
 		a.expect(cli.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
-			"org", "accredit", "--accreditation-key", a.key, "--yes", a.save("queue.csv", csv))
+			"org", "accredit", "--accreditation-key", a.key, "--yes", a.writeFile("queue.csv", csv))
 
+		// The domain now lists only one company.
 		a.domainFile.Store(&used)
 		a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
 		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit", "--accreditation-key", a.key, "--yes", twin, used)
@@ -131,6 +130,7 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 		ids := []string{a.apply("Stays"), a.apply("Renames"), a.apply("Adds a use"), a.apply("Suspended")}
 		unsigned, signed := a.file("decisions.json"), a.file("signed.json")
 		a.mustRun(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
+
 		a.update(ids[1], "--name", "Bank")
 		a.update(ids[2], "--use", "Marketing:Age", "--use", "Marketing:Health")
 		a.setStatus(ids[3], "suspended")
@@ -138,10 +138,10 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 		a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
 		a.expect(cli.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
 		text, _ := os.ReadFile(unsigned)
-		a.expect(cli.ExitUsage, "not a complete file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
+		a.expect(cli.ExitUsage, "not a complete file", "sign", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
 		early := a.mustRun("sign", "--key", a.key, "--send-in", "2h",
-			a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
-		a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.save("early.json", early))
+			a.writeFile("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
+		a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.writeFile("early.json", early))
 		a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
 
 		a.interceptPosts(dropResponse)
@@ -150,7 +150,7 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 		a.expect(cli.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
 			`refused +Suspended .*it is suspended now`, "submit", signed)
 		if active := a.mustRun("org", "list", "--status", "active"); strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
-			t.Errorf("active are\n%s", active)
+			t.Errorf("the active organisations are\n%s\nexpected only %s", active, ids[0])
 		}
 	})
 }
@@ -164,13 +164,15 @@ func startDesk(t testing.TB, registry, dir, address string) (link string, stop f
 		run(ctx, []string{"org", "desk", "--registry", registry, "--data", dir, "--http", address}, nil, &output, &output, nil)
 		ended <- output.String()
 	}()
+
 	stop = sync.OnceFunc(func() {
 		cancel()
 		if output := <-ended; output != "open the link in "+dir+"/link.txt\n" {
-			t.Errorf("the desk has said %q", output)
+			t.Errorf("the desk has said %q: expected only where its link is", output)
 		}
 	})
 	t.Cleanup(stop)
+
 	testkit.Until(t, func() error {
 		text, _ := os.ReadFile(dir + "/link.txt")
 		link = strings.TrimSpace(string(text))
@@ -183,7 +185,7 @@ func startDesk(t testing.TB, registry, dir, address string) (link string, stop f
 	return link, stop
 }
 
-// browse gets a page, or posts a form to it. header has names and values.
+// browse gets a page, or posts a form to it, and expects a status and a text. header alternates names and values.
 func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
 	t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))
@@ -195,6 +197,7 @@ func browse(t testing.TB, address string, form url.Values, status int, want stri
 		req.Header.Set(header[i], header[i+1])
 	}
 	req.Host, req.Close = req.Header.Get("Host"), true
+
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
@@ -217,6 +220,8 @@ func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
 	return page, form
 }
 
+// The operator downloads a file of approvals from the desk (the web UI for accreditation), and then withdraws them. If
+// the file is submitted anyway, the desk must raise an alert.
 func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -224,6 +229,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		a.setStatus(grows, "active")
 		a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
 		link, _ := startDesk(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
+
 		decide := func(id, verdict string, inFile bool) {
 			t.Helper()
 			page, form := fillIn(t, link, id, verdict, "fraud")
@@ -244,7 +250,8 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		decide(fraud, "declined", false)
 		decide(fraud, "approved", false)
 		decide(grows, "approved", false)
-		older := a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
+
+		older := a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
 		decide(fraud, "declined", true)
 		decide(grows, "", true)
 		alerts()
@@ -274,48 +281,56 @@ func TestDesk(t *testing.T) {
 		a.update(sold, "--name", "Buyer")
 		firm, dir, address := a.apply("Firm 1"), a.file("desk"), freeAddress(t)
 		a.apply("Silent", "--domain", localDomain(t, neverAnswers))
+
 		a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
 		link, stop := startDesk(t, a.registryProxy.URL, dir, address)
 		browse(t, link, nil, 200, "Domain not checked yet")
 		open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
 
+		// The desk refuses requests without its secret link, or from another site.
 		page, form := open(firm, "approved", "seen")
 		browse(t, "http://"+address+"/", nil, 403, "full link")
 		browse(t, "http://"+address+"/"+strings.Repeat("A", 26)+"/application?id="+firm, form, 403, "full link")
 		browse(t, link, nil, 403, "loopback", "Host", "rebound.example")
 		browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
 		browse(t, page, form, 403, "", "Origin", "https://other.example")
+
 		a.update(firm, "--use", "Marketing:Location")
 		browse(t, page, form, 409, "has changed since you opened it")
 		page, form = open(firm, "approved", "")
 		a.apply("Firm 1", "--use", "Marketing:Location") // the same record, signed in the same second, would be the same organisation
 		browse(t, link, nil, 200, "To decide (4)")
 		browse(t, page, form, 409, "Look into each warning")
+
 		page, form = open(firm, "declined", "")
 		browse(t, page, form, 409, "Write the reason")
 		form.Set("note", "=1+1 <b>")
 		browse(t, page, form, 200, "Declined (1)")
+
 		page, form = open(sold, "approved", "")
 		form.Set("sold", "on")
 		browse(t, page, form, 200, "Approved (1)")
 
+		// The link and the decisions survive a restart.
 		stop()
 		a.domainFile.Store(&firm)
 		if again, _ := startDesk(t, a.registryProxy.URL, dir, address); again != link {
-			t.Errorf("the link has changed to %s", again)
+			t.Errorf("the link has changed to %s: expected %s", again, link)
 		}
 		browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
 		csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
 		a.expect(cli.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
-			a.save("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
+			a.writeFile("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
+
 		a.apply("Buyer Ltd")
 		browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
 		a.expect(cli.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
 			`since the decision: .*does not list.*epoch rises to 2`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"),
-			a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
+			a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
 		a.mustRun("submit", a.file("signed.json"))
 		a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
+
 		a.update(firm, "--name", "Firm 2")
 		browse(t, link, nil, 200, "Changed since your decision")
 		browse(t, link+"application?id="+firm, nil, 200, "CHANGED, was &#34;Firm 1")

@@ -40,6 +40,7 @@ func runInNetworkNamespace(t *testing.T, hosts string) bool {
 		proc.Output(t, cmd)
 		return false
 	}
+
 	file := t.TempDir() + "/hosts"
 	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
 	up, _ := unix.NewIfreq("lo")
@@ -78,6 +79,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 		return p.mustRun("org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient", "--domain", domain)
 	}
 	outside, inside := organisation("public.example"), organisation("private.example")
+
 	asked := make(chan string, 1000)
 	site := startThirdPartySite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.Host + r.URL.Path
@@ -86,6 +88,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 		}
 		_, _ = io.WriteString(w, outside+"\r\n"+inside+"\r\n")
 	})
+
 	var tunnels atomic.Int64
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		tunnels.Add(1)
@@ -97,6 +100,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 		tunnel(w, site)
 	}))
 	defer proxy.Close()
+
 	createPublicZone(p)
 	dcann := func(command string) *exec.Cmd {
 		cmd := exec.Command("dcann", strings.Fields(command)...)
@@ -104,8 +108,11 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 			"DCANN_REGISTRY=" + address, "DCANN_WALLET=wallet", "DCANN_ZONE=zone", "DCANN_ZONE_ROOT=zone/1.root.json"}
 		return cmd
 	}
+
 	const french = "did:dcann:fr:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 	accredit := "org accredit --yes --accreditation-key " + accreditation + " "
+
+	// Without the flag, or for a private address, nothing may be sent.
 	for command, want := range map[string]string{
 		accredit + outside:                 "HTTPS_PROXY is used for this address only with --proxy-all",
 		"zone status":                      "HTTPS_PROXY is used for this address only with --proxy-all",
@@ -121,6 +128,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	}
 	proc.Output(t, dcann(accredit+outside+flag))
 
+	// With the flag, each program must reach the site.
 	const listen = "127.0.0.1:7420"
 	for _, command := range []string{
 		"zone status", "resolve " + french, "resolver --data r --min-free 1MiB --listen " + listen,
@@ -157,6 +165,7 @@ func startThirdPartySite(t *testing.T, caFile string, h http.HandlerFunc) (addre
 	if err = errors.Join(err, os.WriteFile(caFile, ca, 0o600)); err != nil {
 		t.Fatal(err)
 	}
+
 	l, err := tls.Listen("tcp", "127.0.0.1:443", &tls.Config{Certificates: []tls.Certificate{pair}})
 	if err != nil {
 		t.Fatal(err)
@@ -177,6 +186,7 @@ func tunnel(w http.ResponseWriter, address string) {
 	if err != nil {
 		panic(err)
 	}
+
 	_, _ = io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n")
 	var work sync.WaitGroup
 	work.Go(func() { _, _ = io.Copy(site, client); site.Close() })
@@ -195,6 +205,7 @@ func createPublicZone(p *person) {
 	if err := os.WriteFile(p.file("fr.json"), []byte(in("zone entry --cluster ./fr --operator o --contact c --offline")), 0o600); err != nil {
 		p.t.Fatal(err)
 	}
+
 	members := ""
 	for _, name := range []string{"anna", "ben", "cleo"} {
 		members += " --member " + name + "=" + in("zone key --out ./"+name+".pem")

@@ -30,6 +30,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "safe", "daily", "vault", "sign", "phone")
 		twice := p.loseResponseAndRetry
+
 		vault := twice("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault One's",
 			"--role", "provider", "--endpoint", "https://vault.example/")
 		twice("org", "status", "--accreditation-key", accreditation, "--outbox", p.dir, "--status", "active", vault)
@@ -72,6 +73,7 @@ func (p *person) loseResponseAndRetry(args ...string) string {
 	if code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(args) {
 		p.t.Fatalf("dcann %v: exit code %d, %s: expected 3, and at the end what to type", args, code, stderr)
 	}
+
 	kept := p.outboxes()
 	if len(kept) != 1 {
 		p.t.Fatalf("dcann %v keeps %v: expected one file", args, kept)
@@ -79,6 +81,7 @@ func (p *person) loseResponseAndRetry(args ...string) string {
 	if info, err := os.Stat(kept[0]); err != nil || info.Mode().Perm() != 0o600 {
 		p.t.Errorf("%s has mode %v, %v: expected 0600", kept[0], info.Mode(), err)
 	}
+
 	p.interceptPosts(nil)
 	before := p.mustRun("watch", "--until-now")
 	output := p.mustRun(append([]string{"--timeout", "1m"}, args...)...)
@@ -112,7 +115,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
 		p.mustRun(suspend...)
 		if shown := p.mustRun("org", "show", vault); !strings.Contains(shown, "suspended") {
-			t.Errorf("after dcann %v:\n%s", suspend, shown)
+			t.Errorf("after dcann %v:\n%s\nexpected the status suspended", suspend, shown)
 		}
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
 
@@ -123,7 +126,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		p.mustRun(append([]string{"strand", "accept", "--outbox", elsewhere}, of...)...)
 		p.mustRun(withdraw...)
 		if last := lastLine(p.mustRun("watch", "--until-now")); !strings.Contains(last, "withdrawn") {
-			t.Errorf("after dcann %v: %s", withdraw, last)
+			t.Errorf("after dcann %v: %s: expected a withdrawal as the last event", withdraw, last)
 		}
 
 		end := lost("passport", "deactivate", "--key", p.file("daily"), alice)
@@ -135,7 +138,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		}
 		p.mustRun(end...)
 		if shown := p.mustRun("passport", "show", alice); !strings.Contains(shown, "deactivated") {
-			t.Errorf("after dcann %v, typed once more:\n%s", end, shown)
+			t.Errorf("after dcann %v, typed once more:\n%s\nexpected the status deactivated", end, shown)
 		}
 	})
 }
@@ -157,17 +160,18 @@ func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
 	})
 }
 
-// TestOutboxRetention checks which objects stay in the outbox, and for how long.
+// The outbox is a file that holds a signed write until the registry has answered. These cases check when it is kept,
+// reused and removed.
 func TestOutboxRetention(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, *person){
-		"said and kept before it is sent":     testSavedBeforeSending,
+		"saved before sending":                testSavedBeforeSending,
 		"interrupted":                         testInterruptedWrite,
-		"too old to be taken":                 testExpiredEntry,
-		"the same at once":                    testConcurrentCommands,
-		"another command first":               testPendingEntryBlocksOthers,
+		"expired entry":                       testExpiredEntry,
+		"concurrent commands":                 testConcurrentCommands,
+		"pending entry blocks others":         testPendingEntryBlocksOthers,
 		"another key under the old name":      testReplacedKeyFile,
-		"nobody could read the result":        testUnwritableStdout,
+		"unwritable stdout":                   testUnwritableStdout,
 		"a key file with a name in Latin-1":   testLatin1KeyName,
 		"refused":                             testPermanentRefusal,
 		"over a quota":                        testQuotaRefusal,
@@ -190,15 +194,17 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 			t.Error(err)
 		}
 		if l, _ := p.readOutbox(); l.Object != string(body) {
-			t.Errorf("kept is %s: expected what is sent, %s", l.Object, body)
+			t.Errorf("the outbox has %s: expected what is sent, %s", l.Object, body)
 		}
 		sent.Add(1)
 		dropRequest(w, r, backend)
 	})
+
 	code, stdout, stderr := p.run(t.Context(), "passport", "create", "-o", "json", "--rotation", p.file("a"))
 	if code != cli.ExitUnavailable || stdout != "" || sent.Load() != 1 {
-		t.Errorf("exit code %d, %q", code, stdout)
+		t.Errorf("exit code %d, stdout %q, %d requests: expected %d, no output, and 1 request", code, stdout, sent.Load(), cli.ExitUnavailable)
 	}
+
 	notes := json.NewDecoder(strings.NewReader(stderr))
 	var output struct{ Message string }
 	var last struct {
@@ -209,7 +215,7 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 	}
 	e, create := last.Error, strings.HasPrefix(last.Error.Again, "dcann passport create")
 	if e.Kind != "unavailable" || !strings.HasPrefix(output.Message, e.ID+": sending") || e.Outbox != p.outboxes()[0] || !create {
-		t.Errorf("said %+v, and then %+v", output, e)
+		t.Errorf("got the note %+v and the error %+v: expected the same identifier, the outbox's path, and the command to retry", output, e)
 	}
 }
 
@@ -220,9 +226,10 @@ func testInterruptedWrite(t *testing.T, p *person) {
 		interrupt()
 		<-r.Context().Done()
 	})
+
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	if code, _, stderr := p.run(ctx, create...); code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
-		t.Errorf("exit code %d: %s", code, stderr)
+		t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, stderr, cli.ExitUnavailable)
 	}
 	l, _ := p.readOutbox()
 	p.interceptPosts(nil)
@@ -230,7 +237,7 @@ func testInterruptedWrite(t *testing.T, p *person) {
 		t.Errorf("the second command made %s, the first %s", id, l.ID)
 	}
 	if id := p.mustRun(create...); id == string(l.ID) {
-		t.Error("a third command, after the second was answered, makes no other passport")
+		t.Errorf("the third command returned %s again: expected a new passport", id)
 	}
 }
 
@@ -239,6 +246,8 @@ func testExpiredEntry(t *testing.T, p *person) {
 	p.interceptPosts(dropRequest)
 	p.run(t.Context(), create...)
 	p.interceptPosts(nil)
+
+	// Replace the entry with one that was signed an hour ago.
 	l, path := p.readOutbox()
 	key, err := wallet.ReadKey(p.file("a"))
 	if err != nil {
@@ -256,6 +265,7 @@ func testExpiredEntry(t *testing.T, p *person) {
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	code, id, stderr := p.run(t.Context(), create...)
 	if code != cli.ExitOK || id == string(old.ID) || !strings.Contains(stderr, string(old.ID)) || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s, %s: expected a passport that is signed anew", code, id, stderr)
@@ -270,10 +280,11 @@ func testConcurrentCommands(t *testing.T, p *person) {
 		all.Go(func() { made.Store(p.mustRun("passport", "create", "--rotation", p.file("a")), true) })
 	}
 	all.Wait()
+
 	count := 0
 	made.Range(func(any, any) bool { count++; return true })
 	if count != 4 || len(p.outboxes()) > 0 {
-		t.Errorf("four commands at once made %d passports, and left %v", count, p.outboxes())
+		t.Errorf("four commands at once made %d passports, and left %v: expected 4, and no outbox", count, p.outboxes())
 	}
 }
 
@@ -283,10 +294,12 @@ func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 	first := []string{"passport", "update", "--key", p.file("a"), "--grant-key", p.file("c"), id}
 	p.run(t.Context(), first...)
 	p.interceptPosts(nil)
+
 	code, _, stderr := p.run(t.Context(), "passport", "deactivate", "--key", p.file("a"), id)
 	if code != cli.ExitUsage || lastLine(stderr) != cli.CommandLine(first) {
 		t.Errorf("exit code %d, %s: expected to be told of the command before", code, stderr)
 	}
+
 	p.mustRun("passport", "update", "--key", p.file("b"), "--auth-key", p.file("c"), id) // has its own outbox
 	p.mustRun(first...)
 	p.mustRun("passport", "deactivate", "--key", p.file("a"), id)
@@ -297,6 +310,7 @@ func testReplacedKeyFile(t *testing.T, p *person) {
 	p.interceptPosts(dropRequest)
 	p.run(t.Context(), create...)
 	p.interceptPosts(nil)
+
 	if err := os.Remove(p.file("b")); err != nil {
 		t.Fatal(err)
 	}
@@ -316,7 +330,7 @@ func testUnwritableStdout(t *testing.T, p *person) {
 	var stderr bytes.Buffer
 	code := run(t.Context(), create, strings.NewReader(""), fullDiskWriter{}, &stderr, []string{"DCANN_REGISTRY=" + p.registryProxy.URL})
 	if code != cli.ExitRefused || !strings.Contains(stderr.String(), "no space left") {
-		t.Errorf("exit code %d: %s", code, &stderr)
+		t.Errorf("exit code %d: %s: expected a failure that names the full disk", code, &stderr)
 	}
 	if id := p.mustRun(create...); !strings.Contains(stderr.String(), id) {
 		t.Errorf("the second command made %s, and the first another: %s", id, &stderr)
@@ -329,6 +343,7 @@ func testLatin1KeyName(t *testing.T, p *person) {
 		t.Logf("this file system takes no such name, so no user has one: %v", err)
 		return
 	}
+
 	p.interceptPosts(dropResponse)
 	create := []string{"passport", "create", "-o", "json", "--rotation", key}
 	code, _, stderr := p.run(t.Context(), create...)
@@ -346,7 +361,7 @@ func testPermanentRefusal(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
 	code, _, stderr := p.run(t.Context(), "passport", "update", "--key", p.file("b"), "--grant-key", p.file("c"), id)
 	if code != cli.ExitRefused || !strings.Contains(stderr, "forbidden") || len(p.outboxes()) > 0 {
-		t.Errorf("exit code %d, %s, %v", code, stderr, p.outboxes())
+		t.Errorf("exit code %d, %s, %v: expected forbidden, and no outbox", code, stderr, p.outboxes())
 	}
 }
 
@@ -361,6 +376,7 @@ func testQuotaRefusal(t *testing.T, p *person) {
 		w.WriteHeader(http.StatusTooManyRequests)
 		fmt.Fprint(w, `{"type":"about:blank","status":429,"detail":"3 an hour"}`)
 	}
+
 	p.interceptPosts(quota)
 	if code, _, stderr := p.run(t.Context(), update...); code != cli.ExitRefused || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s: expected to keep nothing", code, stderr)
@@ -388,7 +404,7 @@ func testNonRegistryResponse(t *testing.T, p *person) {
 			fmt.Fprint(w, "<h1>Hello</h1>")
 		})
 		if code, _, stderr := p.run(t.Context(), create...); code == cli.ExitOK || !strings.Contains(stderr, "not a registry") {
-			t.Errorf("status %d: exit code %d, %s", status, code, stderr)
+			t.Errorf("status %d: exit code %d, %s: expected a failure that says it is not a registry", status, code, stderr)
 		} else if !strings.Contains(stderr, p.outboxes()[0]+": delete that file to give it up") {
 			t.Errorf("status %d: %s: expected to be told how to give it up", status, stderr)
 		}

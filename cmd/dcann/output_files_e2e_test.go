@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// The first tier has the writers, the judge and a sample, in output_files_test.go.
+// These are the exhaustive forms of TestOutputFilesSurviveFailures. A trial fails the test if a command damages an
+// existing file, or leaves an incomplete one.
 
 func TestOutputFilesSurviveEveryProxyFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -30,7 +31,7 @@ func TestOutputFilesSurviveEveryProxyFault(t *testing.T) {
 			}
 			t.Logf("%d faults: dcann %s", hits, row.line)
 			if hits == 0 {
-				t.Error("expected at least one")
+				t.Errorf("dcann %s: no fault was injected", row.line)
 			}
 		}
 	})
@@ -49,7 +50,7 @@ func TestOutputFilesSurviveFullDisk(t *testing.T) {
 					return func() { w.check(os.Remove(filler)) }
 				})
 				if code == cli.ExitOK && free == 0 && !row.optional && row.preserves == nil { // a file may have room inside
-					t.Errorf("dcann %s succeeds on a full disk", row.line)
+					t.Errorf("dcann %s succeeds on a full disk: expected a failure", row.line)
 				}
 				if code == cli.ExitOK || row.slow {
 					break

@@ -28,8 +28,8 @@ type writerFixture struct {
 	*deployment
 	alice   *person
 	gate    *testVault
-	vars    map[string]string
-	proxies map[string]*faultproxy.Proxy // by writer.asks
+	vars    map[string]string            // the values of $NAME in command lines
+	proxies map[string]*faultproxy.Proxy // by writer.server
 }
 
 // The faults of a download, beside those of package faultproxy. The proxy passes the headers and half of the body.
@@ -45,14 +45,28 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	w.gate.intercept(func(to http.ResponseWriter, r *http.Request, backend http.Handler) {
 		w.withFaults("gate", backend).ServeHTTP(to, r)
 	})
+
 	alice, id := w.deployment.addHolder(w.gate)
 	alice.upload("purchases/large", strings.Repeat("a line of a large file\n", 1000))
 	w.approve(alice)
-	w.alice, w.vars = alice, map[string]string{"dir": dir, "out": filepath.Join(dir, "out"), "alice": id, "shop": string(w.shop.ID),
-		"vault": w.gate.id, "shopKey": w.orgAdmin.file("Corner Shop sign"), "vaultKey": w.orgAdmin.file("Vault sign"),
-		"key": alice.file("key"), "otherKey": alice.file("other"), "accreditation": w.accreditation, "home": alice.dir,
-		"trust": alice.writeFile("trust", w.orgAdmin.mustRun("trust")+"\n"), "passphrase": alice.writeFile("passphrase", "a long passphrase")}
+	w.alice = alice
+	w.vars = map[string]string{
+		"dir":           dir,
+		"out":           filepath.Join(dir, "out"),
+		"alice":         id,
+		"shop":          string(w.shop.ID),
+		"vault":         w.gate.id,
+		"shopKey":       w.orgAdmin.file("Corner Shop sign"),
+		"vaultKey":      w.orgAdmin.file("Vault sign"),
+		"key":           alice.file("key"),
+		"otherKey":      alice.file("other"),
+		"accreditation": w.accreditation,
+		"home":          alice.dir,
+		"trust":         alice.writeFile("trust", w.orgAdmin.mustRun("trust")+"\n"),
+		"passphrase":    alice.writeFile("passphrase", "a long passphrase"),
+	}
 	alice.env = []string{"DCANN_REGISTRY=http://" + w.proxy("registry", "tcp", strings.TrimPrefix(w.address, "http://"))}
+
 	w.mustRun("key new --out $key; key new --out $otherKey")
 	w.vars["applicant"] = w.mustRun("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
 		"--endpoint https://applicant.example/")
@@ -62,6 +76,7 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	history := w.mustRun("passport deactivate --yes --key $otherKey $gone; passport history $gone")
 	operations := regexp.MustCompile(`\sbciq\w+`).FindAllString(history, -1)
 	w.vars["ending"] = strings.TrimSpace(operations[len(operations)-1])
+
 	w.vars["replacedGrant"] = w.replacedGrant()
 	w.startServers()
 	return w
@@ -74,6 +89,7 @@ func (w *writerFixture) replacedGrant() string {
 	answer := holder.mustRun("grant", "approve", "--yes", link)
 	text := w.alice.mustRun(append(w.expand("fetch grant --trust $trust --key $shopKey"), link, answer)...)
 	holder.mustRun("grant", "renew", "--yes", "Corner Shop")
+
 	w.alice.writeFile("grant", text)
 	_, output := w.try("fetch ls --trust $trust --key $shopKey $home/grant")
 	w.vars["successor"] = regexp.MustCompile(`bciq\w+`).FindString(output)
@@ -86,6 +102,7 @@ func (w *writerFixture) startServers() {
 	w.check(err)
 	w.t.Cleanup(func() { os.RemoveAll(sockets) })
 	w.vars["sockets"], w.vars["secret"], w.vars["api"] = sockets, w.alice.file("c/app.secret"), freeAddress(w.t)
+
 	devNode(w.t, func(c *node.Config) { c.Admin = "unix:" + sockets + "/node" })
 	w.mustRun(connectorInit + "$home/c")
 	for name, line := range map[string]string{
@@ -103,7 +120,7 @@ func (w *writerFixture) startServers() {
 	w.vars["connectorAPI"] = w.proxy("operator", "tcp", w.vars["api"])
 }
 
-// proxy starts a proxy before a server, and returns its address.
+// proxy starts a proxy in front of a server, and returns its address.
 func (w *writerFixture) proxy(name, network, address string) string {
 	own := address + "-proxy"
 	if network == "tcp" {
@@ -111,6 +128,7 @@ func (w *writerFixture) proxy(name, network, address string) string {
 	}
 	l, err := service.Listen(new(net.ListenConfig), w.t.Context(), network, own)
 	w.check(err)
+
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, network, address)
 	}
@@ -122,6 +140,7 @@ func (w *writerFixture) proxy(name, network, address string) string {
 	return own
 }
 
+// withFaults wraps a server in the faults of the named proxy.
 func (w *writerFixture) withFaults(name string, server http.Handler) http.Handler {
 	return http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		switch fault, met := w.proxies[name].Take(r); {
@@ -150,7 +169,7 @@ func (w *writerFixture) withFaults(name string, server http.Handler) http.Handle
 }
 
 // expand returns the arguments of a command line. $fresh is a new path each time. $leaver is the wallet of a holder who
-// may close her passport.
+// may close the passport.
 func (w *writerFixture) expand(line string) (args []string) {
 	w.vars["fresh"] = w.alice.file(rand.Text())
 	if strings.Contains(line, "$leaver") && w.vars["leaver"] == "" {
@@ -174,6 +193,7 @@ func (w *writerFixture) mustRun(lines string) (stdout string) {
 	return stdout
 }
 
+// try runs a command line, and returns its exit code and stderr.
 func (w *writerFixture) try(line string) (code int, output string) {
 	code, _, output = w.alice.run(w.t.Context(), w.expand(line)...)
 	return code, output

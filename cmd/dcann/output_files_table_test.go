@@ -18,12 +18,12 @@ type writer struct {
 	line           string
 	setup          string // command lines that make what it needs in $dir, with semicolons between them
 	initialContent string // the variable whose value $out has at first
-	server         string // the server before which the proxy fails: gate, registry or operator
+	server         string // whose responses get the faults: gate, registry or operator
 	replaces       bool   // it may replace a file with a whole one; otherwise no file ever changes
 	check          string // a command line that accepts only a whole $out
 	exact          bool   // a whole file has the same bytes each time
 	optional       bool   // if it cannot write, it warns and succeeds
-	slow           bool   // only the second tier runs it
+	slow           bool   // only the e2e tests run it
 
 	// preserves is for a command that adds to $out in place. It reports whether $out still has all that it had.
 	preserves func(w *writerFixture, was, now string) bool
@@ -51,22 +51,29 @@ func followsGrant(line string) writer {
 		optional: true}
 }
 
+// keepsLines reports whether only whole lines were appended.
 func keepsLines(_ *writerFixture, was, now string) bool {
 	return strings.HasPrefix(now, was) && strings.HasSuffix(now, "\n")
 }
 
+// keepsAnswer reports whether the state file of dcann watch still knows Alice's passport.
 func keepsAnswer(w *writerFixture, _, now string) bool {
 	state, err := changes.Open(w.alice.writeFile("state", now))
 	if err != nil {
 		return false
 	}
 	defer state.Close()
+
 	known := true
-	err = state.Update([]changes.Seen{{ID: registry.ID(w.vars["alice"]), Facts: changes.Facts{}}},
-		func(_ int, first bool, _ []changes.Change) error { known = !first; return nil })
+	seen := []changes.Seen{{ID: registry.ID(w.vars["alice"]), Facts: changes.Facts{}}}
+	err = state.Update(seen, func(_ int, first bool, _ []changes.Change) error {
+		known = !first
+		return nil
+	})
 	return known && err == nil
 }
 
+// writers is the table of TestOutputFilesSurviveFailures: every command that writes a file.
 var writers = []writer{
 	{line: "vault get purchases/large --out $out", server: "gate", replaces: true, exact: true},
 	{line: "vault get purchases --out $dir", server: "gate", replaces: true, exact: true},

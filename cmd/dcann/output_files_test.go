@@ -20,7 +20,7 @@ import (
 )
 
 // TestOutputFilesSurviveFailures runs each command that writes a file: over the file of an earlier run, and with faults of a
-// proxy. Afterwards each old file is as it was, or a whole one has replaced it. This is a sample: the second tier has each
+// proxy. Afterwards each old file is as it was, or a whole one has replaced it. This is a sample: the e2e tests have each
 // fault at each request, and a full disk.
 func TestOutputFilesSurviveFailures(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -74,7 +74,7 @@ func (w *writerFixture) writeTree(files tree) {
 	}
 }
 
-// writerTrial is a writer with what it does when nothing fails.
+// writerTrial is a writer with the files and requests of its run without faults.
 type writerTrial struct {
 	*writerFixture
 	row         writer
@@ -87,6 +87,7 @@ func (w *writerFixture) newTrial(row writer) *writerTrial {
 	tr := &writerTrial{writerFixture: w, row: row}
 	tr.prepare()
 	time.Sleep(time.Second) // so that a file with a time in it changes
+
 	w.proxies[row.server].Clear()
 	shared := filepath.Join(w.vars["dir"], ".new") // durable.WriteFile takes this name, which is safe only under a lock
 	w.check(os.WriteFile(shared, nil, 0o600))
@@ -95,11 +96,15 @@ func (w *writerFixture) newTrial(row writer) *writerTrial {
 		w.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
 	}
 	tr.requests, _ = w.proxies[row.server].Clear()
-	if tr.good = w.readTree(); code != cli.ExitOK || maps.Equal(tr.start, tr.good) || row.server != "" && tr.requests == nil {
+	tr.good = w.readTree()
+	wroteNothing := maps.Equal(tr.start, tr.good)
+	askedNothing := row.server != "" && tr.requests == nil
+	if code != cli.ExitOK || wroteNothing || askedNothing {
 		w.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, output, row.server)
 		tr.requests = nil
 	}
 	tr.replaceLeaver()
+
 	switch {
 	case row.preserves != nil:
 		other := tree{w.vars["out"]: "her notes\n"}
@@ -120,6 +125,7 @@ func (w *writerFixture) newTrial(row writer) *writerTrial {
 	return tr
 }
 
+// prepare resets $dir to what the writer starts from.
 func (tr *writerTrial) prepare() {
 	tr.writeTree(nil)
 	if tr.row.initialContent != "" {
@@ -129,7 +135,8 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver takes another holder, once the writer has deleted the place of the last.
+// replaceLeaver resets $leaver, the holder for passport close. If the command has deleted the holder's files, it takes a
+// new one.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
 		return
@@ -152,12 +159,13 @@ func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	return hit
 }
 
-// run runs the writer on some files while a fault lasts, and judges what it leaves.
+// run runs the writer on the files old, and checks the files that it leaves. begin starts the fault, and end stops it.
 func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
 	tr.writeTree(old)
 	end := begin()
 	code, output := tr.try(tr.row.line)
 	end()
+
 	now, all := tr.readTree(), maps.Clone(old)
 	maps.Copy(all, now)
 	maps.Copy(all, tr.good)
@@ -177,11 +185,14 @@ func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) s
 	content, exists := now[path]
 	_, expected := tr.good[path]
 	_, unfinished := now[path+".progress"]
+
 	switch {
 	case sideFile.MatchString(path):
+		return ""
 	case !exists && (existed || expected && succeeded):
 		return "is missing"
 	case !exists, existed && content == was && !succeeded:
+		return "" // untouched
 	case existed && content != was && !tr.row.replaces:
 		return "is written over"
 	case strings.Contains(path, ".new") || strings.Contains(path, backups.Partial):
@@ -189,6 +200,7 @@ func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) s
 	case existed && tr.row.preserves != nil && !tr.row.preserves(tr.writerFixture, was, content):
 		return "has lost what it had"
 	case !expected, tr.row.preserves != nil && !succeeded, unfinished && !existed && !succeeded:
+		return "" // it need not be complete
 	case !tr.isComplete(path, content):
 		return fmt.Sprintf("is not whole: %.80q", content)
 	}
@@ -210,7 +222,7 @@ func (tr *writerTrial) isComplete(path, content string) bool {
 	return len(content) >= len(good)*9/10 && !strings.Contains(content, faultproxy.Page)
 }
 
-// checksums returns those of the entries of her copy, apart from its index.
+// checksums returns the CRC of each entry of a vault export, except its index.
 func checksums(content string) map[string]uint32 {
 	archive, err := zip.NewReader(strings.NewReader(content), int64(len(content)))
 	if err != nil {

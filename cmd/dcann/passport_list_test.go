@@ -24,13 +24,14 @@ func (p *person) expectStdoutMatches(pattern string, args ...string) {
 	}
 }
 
-// withoutStrand hides a strand from the holder's own read.
+// withoutStrand removes a strand from the registry's list of a holder's private strands.
 func withoutStrand(t *testing.T, id string) interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) {
 			backend.ServeHTTP(w, r)
 			return
 		}
+
 		answer, record := httptest.NewRecorder(), wire.Record{}
 		r.Header.Del("Accept-Encoding")
 		backend.ServeHTTP(answer, r)
@@ -47,12 +48,12 @@ func withoutStrand(t *testing.T, id string) interceptor {
 func TestPassportCommandsWithKeyFiles(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, keyHolder){
-		"sees her strands on a new device": testStrandsOnNewDevice,
-		"new keys do not double decoys":    testRotationAddsNoDecoys,
-		"a withheld strand is no decoy":    testWithheldStrandSurvives,
-		"is told what goes":                testRemovalWarnings,
-		"signs without a network":          testOfflineSigning,
-		"reads from an older node":         testReadFromOlderNode,
+		"lists strands on a new device": testStrandsOnNewDevice,
+		"new keys do not double decoys": testRotationAddsNoDecoys,
+		"a withheld strand is no decoy": testWithheldStrandSurvives,
+		"warns of removals":             testRemovalWarnings,
+		"signs without a network":       testOfflineSigning,
+		"reads from an older node":      testReadFromOlderNode,
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
@@ -86,7 +87,7 @@ func (h keyHolder) addStrandArgs(strand, key string, more ...string) []string {
 		more...)
 }
 
-// onNewDevice makes a command one of a device with an empty wallet directory.
+// onNewDevice adds an empty wallet directory to a command line.
 func (h keyHolder) onNewDevice(args ...string) []string {
 	return append(args, "--wallet", h.t.TempDir())
 }
@@ -101,6 +102,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 			t.Errorf("expected the registry without its password:\n%s", list)
 		}
 	}
+
 	h.expectStdoutMatches(`granted +1 strand .*\n +purchases +at Vault One`, "passport", "show", h.id)
 	h.expectStdoutMatches(`strand purchases added at Vault One \(granted\)`, "passport", "history", h.id)
 	if public := h.mustRun("resolve", h.id) + h.mustRun(h.onNewDevice("passport", "show", h.id)...); strings.Contains(public, "purchases") {
@@ -119,8 +121,9 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	text := h.mustRun(h.onNewDevice("passport", "show", "-o", "json", "--key", h.file("safe"), h.id)...)
 	if err := json.Unmarshal([]byte(text), &shown); err != nil || shown.ID != h.id || len(shown.Strands) != 0 ||
 		fmt.Sprint(shown.Granted) != "[{purchases Vault One}]" {
-		t.Errorf("%v: %s", err, text)
+		t.Errorf("passport show printed %s, %v: expected no public strand, and purchases at Vault One as granted", text, err)
 	}
+
 	h.expectExit(cli.ExitRefused, "it has purchases", h.onNewDevice("strand", "remove", "--key", h.file("safe"), "--id", "x", h.id)...)
 	h.expectExit(cli.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
 		h.onNewDevice("strand", "remove", "--key", h.file("safe"), "--id", "purchases", h.id)...)
@@ -184,6 +187,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 		}
 		return h.file("saved")
 	}
+
 	h.expectExit(cli.ExitRefused, "format version 2", sign("safe", save(strings.Replace(string(text), `"v": 1`, `"v": 2`, 1)))...)
 	h.expectExit(cli.ExitUsage, "not a prepared change, or is incomplete", sign("safe", save(string(text[:len(text)/2])))...)
 	forged := regexp.MustCompile(`("operation": "[^"]*\.)[\w-]{8}`).ReplaceAllString(string(text), "${1}AAAAAAAA")
@@ -192,6 +196,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 
 	outdated := h.mustRun(sign("safe", change, "--send-in", "1m")...)
 	h.expectExit(cli.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`, sign("safe", change, "--out", h.file("signed"))...)
+
 	h.interceptPosts(dropResponse)
 	h.expectExit(cli.ExitUnavailable, "type the same command again", "submit", h.file("signed"))
 	h.interceptPosts(nil)

@@ -22,9 +22,14 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "settings.yaml")
 	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
 	tried := 0
+
+	// try gives one setting a path with ~ or $. Successive calls rotate through the forms, and through flag, variable and
+	// file.
 	try := func(words []string, f *pflag.Flag, prefix string) {
 		tried++
-		value, text, env := prefix+forms[tried%len(forms)], "", []string(nil)
+		value := prefix + forms[tried%len(forms)]
+		var text string
+		var env []string
 		args := slices.Concat(words, []string{"--config", file})
 		switch tried % 3 {
 		case 0:
@@ -34,13 +39,14 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		default:
 			text = fmt.Sprintf("%s: %q\n", f.Name, value)
 		}
+
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		var output strings.Builder
 		code := run(t.Context(), args, strings.NewReader(""), io.Discard, &output, env)
 		if code != cli.ExitUsage || !strings.Contains(output.String(), "is not expanded") {
-			t.Errorf("%v with %s %s: exit code %d, %s", words, f.Name, value, code, &output)
+			t.Errorf("%v with %s %s: exit code %d, %s: expected a usage error about the unexpanded path", words, f.Name, value, code, &output)
 		}
 	}
 	var visit func(c *cobra.Command)

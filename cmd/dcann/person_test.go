@@ -25,7 +25,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// devNode runs a registry of one node in this process until the test ends.
+// devNode runs a single-node registry in this process until the test ends. It returns its URL, and the file of its
+// accreditation key.
 func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation string) {
 	t.Helper()
 	data := t.TempDir()
@@ -38,6 +39,7 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
@@ -47,10 +49,11 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 			t.Error(err)
 		}
 	})
+
 	select {
 	case <-n.Ready():
 	case <-time.After(waitTimeout):
-		t.Fatal("the node does not get ready")
+		t.Fatalf("the node is not ready after %v", waitTimeout)
 	}
 	return n.URL(), filepath.Join(data, node.AccreditationFile)
 }
@@ -59,20 +62,22 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 type person struct {
 	t               *testing.T
 	dir             string
-	env             []string // more for each command
+	env             []string // extra variables for each command
 	registryProxy   *httptest.Server
-	postInterceptor atomic.Pointer[func(w http.ResponseWriter, r *http.Request, backend http.Handler)] // nil: writes pass
+	postInterceptor atomic.Pointer[interceptor] // may be nil
 
 	stdoutCopy  io.Writer     // also gets standard output, while a command runs; may be nil
-	clockOffset time.Duration // how fast the clock of her machine is
+	clockOffset time.Duration // added to the clock that commands see
 }
 
+// newPerson returns a user of a registry, with a new key file for each name in keys.
 func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 	t.Helper()
 	to, err := url.Parse(registryURL)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p := &person{t: t, dir: t.TempDir()}
 	backend := httputil.NewSingleHostReverseProxy(to)
 	p.registryProxy = newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -83,6 +88,7 @@ func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 		backend.ServeHTTP(w, r)
 	}))
 	t.Cleanup(p.registryProxy.Close)
+
 	for _, key := range keys {
 		p.mustRun("key", "new", "--out", p.file(key))
 	}
@@ -96,17 +102,20 @@ func (p *person) run(ctx context.Context, args ...string) (code int, stdout, std
 	if isVirtual() {
 		time.Sleep(10 * time.Millisecond) // a command takes some time
 	}
+
 	var out, log bytes.Buffer
 	env := []string{"DCANN_REGISTRY=" + p.registryProxy.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
 	var to io.Writer = &out
 	if p.stdoutCopy != nil {
 		to = io.MultiWriter(to, p.stdoutCopy)
 	}
+
 	now := func() time.Time { return time.Now().Add(p.clockOffset) }
 	code = runWithClock(ctx, now, args, strings.NewReader(""), to, &log, append(env, p.env...))
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }
 
+// mustRun runs a command that must succeed, and returns its stdout.
 func (p *person) mustRun(args ...string) string {
 	p.t.Helper()
 	code, stdout, stderr := p.run(p.t.Context(), args...)
@@ -116,7 +125,8 @@ func (p *person) mustRun(args ...string) string {
 	return stdout
 }
 
-func (p *person) interceptPosts(handle func(w http.ResponseWriter, r *http.Request, backend http.Handler)) {
+// interceptPosts sends the person's POST requests to the registry through handle. nil restores normal service.
+func (p *person) interceptPosts(handle interceptor) {
 	if handle == nil {
 		p.postInterceptor.Store(nil)
 		return
@@ -152,7 +162,7 @@ func (p *person) readOutbox() (l wallet.Letter, path string) {
 	p.t.Helper()
 	files := p.outboxes()
 	if len(files) != 1 {
-		p.t.Fatalf("kept are %v: expected one file", files)
+		p.t.Fatalf("the outbox files are %v: expected one", files)
 	}
 	text, err := os.ReadFile(files[0])
 	if err != nil || json.Unmarshal(text, &l) != nil || l.ID == "" {
@@ -178,11 +188,13 @@ func newServerFixture(t *testing.T) serverFixture {
 	vault := p.mustRun("org", "create", "--rotation", p.file("vault.pem"), "--sign-key", p.file("sign.pem"), "--name", "Vault",
 		"--role", "provider", "--endpoint", "https://vault.example/")
 	p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
+
 	alice := p.mustRun("passport", "create", "--rotation", p.file("vault.pem"))
 	p.mustRun("prove", alice)
 	if err := os.WriteFile(p.file("trust.txt"), []byte(p.mustRun("trust")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	p.mustRun("zone", "init", "--test", "--member", "m="+p.file("vault.pem"), "--threshold", "1", "--online-key", p.file("online.pem"),
 		"--out", p.file("p.json"))
 	p.mustRun("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))

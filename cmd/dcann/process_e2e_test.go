@@ -45,11 +45,13 @@ func startNodeWith(t *testing.T, program []string, data string, flags ...string)
 func (p *nodeProcess) start(program []string, stderr io.Writer, data string, flags ...string) {
 	t := p.t
 	t.Helper()
+
 	ready := filepath.Join(t.TempDir(), "ready")
 	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--admin", "off", "--ready-file", ready, "--min-free", "1048576"}
 	cmd := exec.Command(program[0], slices.Concat(program[1:], args, flags)...)
 	cmd.Stderr = stderr
 	p.Process = proc.Start(t, cmd)
+
 	var r cli.Readiness
 	if err := p.Await(t.Context(), func() error { return readJSON(ready, &r) }); err != nil {
 		t.Fatal(err)
@@ -86,6 +88,7 @@ func writePassport(ctx context.Context, c *client.Client, changes int, each func
 		if err != nil {
 			return err
 		}
+
 		result, err := c.Submit(ctx, op.Bytes())
 		if err != nil {
 			return err

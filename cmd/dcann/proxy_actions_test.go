@@ -17,23 +17,29 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file has an action for each command that talks to a gate: its set-up, its command line, and a check of its effect.
+// proxy_faults_test.go runs them behind a faulty proxy.
+
 func (p *person) action(args ...string) action { return action{user: p, args: args} }
 
+// verifiedBy sets the check of whether the action has taken effect.
 func (a action) verifiedBy(holds func() bool) action {
 	return a.verifiedByOutput(func(_, _ string) bool { return holds() })
 }
 
+// verifiedByOutput is verifiedBy for a check that needs the command's output.
 func (a action) verifiedByOutput(holds func(stdout, stderr string) bool) action {
 	a.tookEffect = holds
 	return a
 }
 
+// orAlreadyDone allows a retry to fail with this text, if the first attempt has taken effect.
 func (a action) orAlreadyDone(already string) action {
 	a.alreadyDoneText = already
 	return a
 }
 
-// grantingAction is an act after which she has exactly one more live grant, which the output names.
+// grantingAction must add exactly one live grant, and print its name.
 func (c *customer) grantingAction(args ...string) action {
 	before := c.liveGrants(c.fixture.first)
 	return c.action(append(args, "--yes", "-o", "json")...).verifiedByOutput(func(stdout, _ string) bool {
@@ -42,11 +48,12 @@ func (c *customer) grantingAction(args ...string) action {
 	})
 }
 
+// hasEnded returns a check that a grant is no longer live.
 func (c *customer) hasEnded(name string) func() bool {
 	return func() bool { return !slices.Contains(c.liveGrants(c.fixture.first), name) }
 }
 
-// readGrantsAction prepares a command that reads her grants.
+// readGrantsAction prepares a command that reads a holder's grants.
 func readGrantsAction(args ...string) func(*proxyFixture) action {
 	return func(w *proxyFixture) action {
 		c := w.anyCustomer()
@@ -209,7 +216,7 @@ var holderActions = actionTable{
 	},
 }
 
-// addUndepositedGrant puts a grant into her wallet that her vault does not have, and returns its name.
+// addUndepositedGrant writes a grant to the wallet that the vault does not have, and returns its name.
 func (c *customer) addUndepositedGrant() string {
 	r, err := grant.ParseLink(c.fixture.requestLink())
 	c.fixture.check(err)

@@ -61,6 +61,7 @@ func everyRequest(requests []string) []faultproxy.Rule {
 	})
 }
 
+// runActions runs all actions of the tables, in the order of their names.
 func (w *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 	for _, table := range tables {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
@@ -69,16 +70,18 @@ func (w *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 	}
 }
 
-// runAction plays the rules of a schedule. Preparing an act costs more than a try, so the repeat of a failed try meets the
-// next rule. The act is prepared anew when it is done, when a write has lost its answer, or when a repeat skips the request.
+// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so
+// the retry of a failed attempt is used for the next rule. The action is set up again after it has succeeded, after a
+// write has lost its response, or if the retry skips the request that the rule is for.
 func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
 	tr := actionTrial{fixture: w, name: name, action: prepare(w)}
 	tr.baseline = w.try(tr.action, faultproxy.Rule{})
 	tr.validate(tr.baseline)
 	if len(tr.baseline.requests) == 0 {
-		w.t.Errorf("%s asks no gate", name)
+		w.t.Errorf("%s sent no request to a gate: expected at least one", name)
 		return
 	}
+
 	rules, scenes := choose(tr.baseline.requests), 0
 	for _, rule := range rules {
 		var got outcome
@@ -92,6 +95,7 @@ func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 			got = w.try(tr.action, rule)
 			tr.validate(got)
 		}
+
 		if !got.hit && isVirtual() { // in real time, the first run may have had to repeat a request
 			w.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
 		}
@@ -100,10 +104,11 @@ func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 		}
 	}
 	tr.finish()
-	w.t.Logf("%s: %d requests, %d faults, %d scenes", name, len(tr.baseline.requests), len(rules), scenes)
+	w.t.Logf("%s: %d requests, %d faults, %d set-ups", name, len(tr.baseline.requests), len(rules), scenes)
 }
 
-// repeatWith applies a rule, whose Skip counts the requests of the clean try, to the same request of a repeat.
+// repeatWith retries the action with a fault. rule.Skip is an index into the baseline's requests. A retry may skip some
+// of those, so the request is identified by its call site.
 func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 	site, earlier := tr.baseline.sites[rule.Skip], tr.baseline.sites[:rule.Skip]
 	rule.Skip = 0
@@ -125,7 +130,8 @@ func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
 	}
 }
 
-// Without the headers that tell a gate, the wallet goes by the form of an answer, and reads its writes back.
+// If a proxy strips the headers that identify a gate, the wallet must check the form of each response, and read its
+// writes back.
 func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newProxyFixture(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
@@ -139,6 +145,7 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 			t.Cleanup(s.Close)
 			return s.Listener.Addr().String()
 		})
+
 		for _, name := range []string{"vault put", "vault get", "vault ls", "vault rm", "vault rm, a strand", "vault undelete", "owed"} {
 			w.runAction(name, holderActions[name], func(requests []string) []faultproxy.Rule {
 				return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
@@ -149,7 +156,7 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 	})
 }
 
-// internal/e2e/released also runs this test with a gate that has no mark.
+// internal/e2e/released also runs this test, with a gate of a release that does not send vault.HeaderGate.
 func TestNoFalseSuccessBehindNginx(t *testing.T) {
 	t.Parallel()
 	w := newProxyFixture(t, *gateProgram, nginxFrontend(t))
@@ -174,6 +181,7 @@ func nginxFrontend(t *testing.T) frontend {
 			w.Header().Set("X-Accel-Redirect", "/fault/"+fault.Name)
 		}))
 		t.Cleanup(between.Close)
+
 		address, pages := "127.0.0.1:"+testkit.Port(t), t.TempDir()
 		var locations strings.Builder
 		for _, fault := range faultproxy.Faults {

@@ -17,14 +17,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The law: "done" is the gate's word. Whatever a proxy does with one of a command's requests, exit code 0 means that the act
-// holds at the gate and that the output is true. Any other result is exit code 3, and a repeat ends in what was meant.
+// These tests put a faulty proxy between each command and its gate. Exit code 0 must mean that the command has taken effect
+// at the gate, and that its output is true. Otherwise the exit code must be 3, and a retry must finish the job.
 
-// action is a command line that is ready to be typed.
+// An action is a command line whose preconditions are set up, with a check of its effect.
 type action struct {
 	user *person
 	args []string
-	// tookEffect asks the gate whether the act is done. It is nil for a command that only reads: that must print what it
+	// tookEffect asks the gate whether the action is done. It is nil for a command that only reads: that must print what it
 	// prints without a fault.
 	tookEffect func(stdout, stderr string) bool
 	// alreadyDoneText is in the refusal that a repeat gets if the first try has taken effect. If it is empty, a repeat must succeed.
@@ -34,10 +34,10 @@ type action struct {
 	browser         io.Writer // gets standard output while the command runs; may be nil
 }
 
-// actionTable has, for each command, a function that prepares an act. A comma in a key begins the name of a variant.
+// actionTable has, for each command, a function that prepares an action. A comma in a key begins the name of a variant.
 type actionTable map[string]func(*proxyFixture) action
 
-// withoutActions has the commands that seem to talk to a gate and have no act, with the reason.
+// withoutActions has the commands that seem to talk to a gate and have no action, with the reason.
 var withoutActions = map[string]string{
 	"gate":              "the server",
 	"connector":         "a server, whose routes have their own table",
@@ -64,10 +64,11 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 		unused[command] = true
 	}
 	for _, c := range documentedCommands() {
-		command, has := strings.TrimPrefix(c.CommandPath(), "dcann "), func(flag string) bool { return c.Flags().Lookup(flag) != nil }
+		command := strings.TrimPrefix(c.CommandPath(), "dcann ")
+		has := func(flag string) bool { return c.Flags().Lookup(flag) != nil }
 		talks := has("allow-private") || strings.HasPrefix(command, "gate") && has("admin")
 		if talks && !unused[command] && c.Name() != "systemd-unit" {
-			t.Errorf("dcann %s can talk to a gate: give it an act in proxy_actions_test.go", command)
+			t.Errorf("dcann %s can talk to a gate: give it an action in proxy_actions_test.go", command)
 		}
 		delete(unused, command)
 	}
@@ -76,7 +77,7 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 	}
 }
 
-// TestNoFalseSuccessAtProxyFault gives each command one fault: at its first write, or else at its last request. The second tier
+// TestNoFalseSuccessAtProxyFault gives each command one fault: at its first write, or else at its last request. The e2e form
 // disturbs each request.
 func TestNoFalseSuccessAtProxyFault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -91,6 +92,7 @@ func TestNoFalseSuccessAtProxyFault(t *testing.T) {
 	})
 }
 
+// runWithOneFault injects the fault at the action's first write or, if it has none, at its last request.
 func (w *proxyFixture) runWithOneFault(name string, prepare func(*proxyFixture) action, rule faultproxy.Rule) {
 	tr := actionTrial{fixture: w, name: name, action: prepare(w)}
 	atWrite := rule
@@ -103,8 +105,9 @@ func (w *proxyFixture) runWithOneFault(name string, prepare func(*proxyFixture) 
 		rule.Skip = len(got.requests) - 1
 		got = w.try(tr.action, rule)
 	}
+
 	if !got.hit {
-		w.t.Errorf("%s has met no fault", name)
+		w.t.Errorf("dcann %s: no fault was injected", name)
 	}
 	tr.validate(got)
 	tr.finish()
@@ -114,22 +117,23 @@ func isWrite(request string) bool {
 	return !strings.HasPrefix(request, http.MethodGet) && !strings.HasSuffix(request, vault.PathToken)
 }
 
-// An actionTrial judges the tries of one act.
+// An actionTrial tracks and validates the attempts at one action.
 type actionTrial struct {
 	action
 	fixture  *proxyFixture
 	name     string
 	baseline outcome  // of a try without a fault
-	failed   []string // the tries since the act was prepared, while it awaits a repeat
+	failed   []string // the tries since the action was prepared, while it awaits a repeat
 }
 
-// reset prepares the act anew, unless it only reads.
+// reset prepares the action anew, unless it only reads.
 func (tr *actionTrial) reset(prepare func(*proxyFixture) action) {
 	if tr.tookEffect != nil {
 		tr.action = prepare(tr.fixture)
 	}
 }
 
+// done reports whether the action has taken effect. A read must print the same as without a fault.
 func (tr *actionTrial) done(got outcome) bool {
 	if tr.tookEffect == nil {
 		return got.stdout == tr.baseline.stdout
@@ -137,10 +141,12 @@ func (tr *actionTrial) done(got outcome) bool {
 	return tr.tookEffect(got.stdout, got.stderr)
 }
 
+// validate fails the test unless an attempt has truly succeeded, or has exited as unavailable because of a fault.
 func (tr *actionTrial) validate(got outcome) {
 	already := tr.failed != nil && tr.alreadyDoneText != "" && strings.Contains(got.stderr, tr.alreadyDoneText)
 	tries, wrong := append(tr.failed, got.String()), ""
 	tr.failed = nil
+
 	switch {
 	case got.code == cli.ExitUnavailable && got.hit && !tr.needsNoGate:
 		tr.failed = tries
@@ -155,20 +161,21 @@ func (tr *actionTrial) validate(got outcome) {
 	}
 }
 
-// finish repeats an act that has failed, without a fault.
+// finish repeats an action that has failed, without a fault.
 func (tr *actionTrial) finish() {
 	if tr.failed != nil {
 		tr.validate(tr.fixture.try(tr.action, faultproxy.Rule{}))
 	}
 }
 
+// outcome is the result of one attempt.
 type outcome struct {
 	code           int
 	stdout, stderr string
 	requests       []string
 	sites          []callSite // of the requests
 	rule           faultproxy.Rule
-	hit            bool
+	hit            bool // the fault was injected
 }
 
 func (o outcome) String() string {
@@ -179,6 +186,7 @@ func (o outcome) String() string {
 // A callSite is the stack that sends a request. It identifies the request in a repeat, which may skip earlier ones.
 type callSite [64]uintptr
 
+// try runs an action once, while the proxy follows rule.
 func (w *proxyFixture) try(a action, rule faultproxy.Rule) outcome { return w.tryAt(a, rule, nil) }
 
 // tryAt applies the rule only to the requests from one site, unless that is nil.
@@ -187,6 +195,7 @@ func (w *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) out
 	var site callSite
 	rule.Lasting = rule.Lasting && !a.retriesLong
 	got := outcome{rule: rule}
+
 	ctx := httptrace.WithClientTrace(w.t.Context(), &httptrace.ClientTrace{GetConn: func(string) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -198,6 +207,7 @@ func (w *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) out
 		got.requests, got.sites = append(got.requests, r.Method+" "+r.URL.Path), append(got.sites, site)
 		return (only == nil || *only == site) && (got.rule.Match == nil || got.rule.Match(r))
 	}
+
 	w.proxy.Set(rule)
 	a.user.stdoutCopy = a.browser
 	got.code, got.stdout, got.stderr = a.user.run(ctx, a.args...)

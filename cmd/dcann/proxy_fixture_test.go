@@ -31,7 +31,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// proxyFixture is a market whose two gates, and their operator's sockets, lie behind one faulty proxy.
+// proxyFixture is a deployment with two gates. One faulty proxy is in front of their public addresses and admin sockets.
 type proxyFixture struct {
 	*deployment
 	proxy          faultproxy.Proxy
@@ -41,7 +41,8 @@ type proxyFixture struct {
 	club           *club
 	telecomID      string
 	sharedCustomer *customer
-	names, uses    int
+	names          int // calls of uniqueName
+	uses           int // calls of anyCustomer
 }
 
 type proxiedGate struct {
@@ -52,13 +53,14 @@ type proxiedGate struct {
 // A frontend serves a gate behind the proxy, and returns its address.
 type frontend func(p *faultproxy.Proxy, gate http.Handler) (address string)
 
-// newProxyFixture runs the gates with another program than this one, and behind another frontend, if those are given.
+// newProxyFixture starts the gates. program, if not empty, is another dcann to run them with. front may be nil.
 func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture {
 	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(sockets) })
+
 	w := &proxyFixture{deployment: newDeployment(t), sockets: sockets}
 	w.trust, w.attestor = w.tempFile(w.orgAdmin.mustRun("trust")+"\n"), w.addOrganisation("State", "--role", "attestor").ID
 	if front == nil {
@@ -81,6 +83,7 @@ func (w *proxyFixture) startGate(name, program string, front frontend) *proxiedG
 	g.id = string(w.addOrganisation(name, "--role", "provider", "--endpoint", g.url).ID)
 	w.serve(program, "gate", "--provider", g.id, "--sign-key", w.orgAdmin.file(name+" sign"), "--http", address, "--min-free", "1MiB",
 		"--admin", "unix:"+socket, "--no-notices", "--requests-per-second", "-1", "--lookups-per-second", "-1")
+
 	l, err := service.Listen(new(net.ListenConfig), w.t.Context(), "unix", socket+"-proxy")
 	w.check(err)
 	s := unstartedServer(w.proxy.Handler(forwardTo("unix", socket)))
@@ -136,10 +139,12 @@ func (g *proxiedGate) adminArgs(args ...string) []string {
 // club is a coalition with a table, and a wallet's host that lists its offer.
 type club struct{ id, offer, offers, host string }
 
+// coalition starts the coalition and the wallet host on first use.
 func (w *proxyFixture) coalition() *club {
 	if w.club != nil {
 		return w.club
 	}
+
 	address, host, admin := freeAddress(w.t), freeAddress(w.t), "unix:"+filepath.Join(w.sockets, "club")
 	id := w.addOrganisation("Club", "--role", "recipient", "--domain", onLocalhost(address), "--use", "NonCommercialResearch:"+purchases).ID
 	questions := w.tempFile(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
@@ -147,11 +152,13 @@ func (w *proxyFixture) coalition() *club {
 	w.serve("", "coalition", "--coalition", string(id), "--sign-key", w.orgAdmin.file("Club sign"), "--http", address, "--admin", admin,
 		"--questions", questions, "--class", purchases, "--poll", "24h")
 	w.orgAdmin.mustRun("coalition", "publish", "--admin", admin, "--retry", "1m")
+
 	w.serve("", "wallet", "serve", "--http", host)
 	offers := w.download(grant.OffersURL(onLocalhost(address)), "")
 	offer, err := grant.ParseOffer(strings.TrimSpace(offers))
 	w.check(err)
 	w.club = &club{string(id), offer.ID + "@" + string(id), w.tempFile(offers), "http://dcann-wallet." + onLocalhost(host)}
+
 	testkit.Until(w.t, func() error {
 		if code, _, stderr := w.orgAdmin.run(w.t.Context(), "offer", "show", w.club.offer, "--wallet-url", w.club.host); code != 0 {
 			return errors.New(stderr)
@@ -173,16 +180,18 @@ func (w *proxyFixture) countMembers() (n int) {
 	return n
 }
 
-// telecom returns an attestor that runs before the demo's login.
+// telecom starts an attestor with the demo's login on first use, and returns its identifier.
 func (w *proxyFixture) telecom() string {
 	if w.telecomID != "" {
 		return w.telecomID
 	}
+
 	address, login := freeAddress(w.t), freeAddress(w.t)
 	if !isVirtual() { // only 127.0.0.1 has a domain name
 		address, login = "127.0.0.1:"+testkit.Port(w.t), "127.0.0.1:"+testkit.Port(w.t)
 	}
 	w.telecomID = string(w.addOrganisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
+
 	startCommand(w.t, nil, "demo", "login", "--http", login)
 	testkit.Until(w.t, func() error {
 		answer, err := http.Get("http://" + login)
@@ -191,6 +200,7 @@ func (w *proxyFixture) telecom() string {
 		}
 		return err
 	})
+
 	w.serve("", "attestor", "--attestor", w.telecomID, "--sign-key", w.orgAdmin.file("Telecom sign"), "--kind", "mobile",
 		"--http", address, "--oidc-issuer", "http://"+login, "--oidc-client-id", "dcann")
 	return w.telecomID
@@ -232,8 +242,8 @@ func (w *proxyFixture) download(address, token string) string {
 	return string(text)
 }
 
-// customer has purchases/2026.json at the first gate. Its methods ask the gates without her wallet, which would finish
-// what a command has left.
+// customer is a holder with purchases/2026.json at the first gate. Its methods query the gates directly, because a
+// wallet command would finish pending work and so hide a failure.
 type customer struct {
 	*person
 	fixture  *proxyFixture
@@ -246,7 +256,8 @@ func (w *proxyFixture) newCustomer() *customer {
 	return &customer{p, w, id, map[*proxiedGate]*vault.Session{}}
 }
 
-// anyCustomer is for an act that leaves her passport and 2026.json as they are. A new one comes before her lists grow long.
+// anyCustomer returns a shared customer, for actions that change neither the passport nor 2026.json. It is replaced
+// every 12 calls to keep its lists short.
 func (w *proxyFixture) anyCustomer() *customer {
 	if w.uses%12 == 0 {
 		w.sharedCustomer = w.newCustomer()
@@ -277,7 +288,7 @@ func (c *customer) holdings(g *proxiedGate) vault.Holder {
 	return held
 }
 
-// place returns the zero Place if she has none for the strand.
+// place returns the zero Place if the customer has none for the strand.
 func (c *customer) place(g *proxiedGate, strand string) vault.Place {
 	for _, p := range c.holdings(g).Places {
 		if p.ID == strand {
@@ -293,6 +304,7 @@ func (c *customer) files(g *proxiedGate, strand string) map[string]string {
 	if path == "" {
 		return contents
 	}
+
 	files, err := c.sessionAt(g).Files(c.t.Context(), path)
 	c.fixture.check(err)
 	token, err := c.sessionAt(g).Token(c.t.Context())
@@ -305,7 +317,7 @@ func (c *customer) files(g *proxiedGate, strand string) map[string]string {
 
 func (c *customer) content(name string) string { return c.files(c.fixture.first, "purchases")[name] }
 
-// liveGrants returns the names of her live grants.
+// liveGrants returns the names of the customer's live grants.
 func (c *customer) liveGrants(g *proxiedGate) (names []string) {
 	for _, held := range c.holdings(g).Grants {
 		if held.Status == vault.Live {
@@ -315,7 +327,7 @@ func (c *customer) liveGrants(g *proxiedGate) (names []string) {
 	return names
 }
 
-// account returns what the first gate tells its operator of her.
+// account returns the first gate's view of the customer.
 func (c *customer) account() (a gate.Customer) {
 	c.fixture.check(json.Unmarshal([]byte(c.fixture.orgAdmin.mustRun(c.fixture.first.adminArgs("customer", "show", c.id, "-o", "json")...)), &a))
 	return a
@@ -329,7 +341,7 @@ func (c *customer) grantToShop(shapes ...string) (name, file string) {
 	return made.Name, c.fixture.tempFile(made.Grant)
 }
 
-// attestationFile returns a file with a link of hers.
+// attestationFile returns a file with a new identity link for the customer.
 func (c *customer) attestationFile() string {
 	w := c.fixture
 	return w.tempFile(w.orgAdmin.mustRun("attest", "--trust", w.trust, "--attestor", string(w.attestor), "--kind", "passport",

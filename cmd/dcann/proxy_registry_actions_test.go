@@ -7,11 +7,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The registry enforces these acts, so no fault of a gate may stop them. The output names what the gate has not confirmed.
+// These two actions (see proxy_faults_test.go) take effect at the registry, so they must succeed despite any fault at a
+// gate. Their output must then warn of what the gate has not confirmed.
 
+// removeStrandAction must remove the strand and end its grant, at the latest with the next command.
 func removeStrandAction(w *proxyFixture) action {
 	c := w.newCustomer()
 	name, _ := c.grantToShop()
+
 	a := c.action("strand", "remove", "--id", "purchases").verifiedByOutput(func(_, stderr string) bool {
 		if strings.Contains(stderr, name+" to Corner Shop may still be in force") {
 			c.mustRun("grant", "list") // finishes the revocation
@@ -22,15 +25,18 @@ func removeStrandAction(w *proxyFixture) action {
 	return a
 }
 
+// recoverWalletAction must list the holder's grant on the new device, and lock the old device's key out of the gate.
 func recoverWalletAction(w *proxyFixture) action {
 	c, device := w.newCustomer(), newPerson(w.t, w.address)
 	name, _ := c.grantToShop()
+
 	a := device.action("wallet", "recover", "--yes", "--undo", "none", "-o", "json", c.file("sheet")).
 		verifiedByOutput(func(stdout, stderr string) bool {
-			if strings.Contains(stdout, `"incomplete": true`) && strings.Contains(stderr, w.first.url) &&
-				strings.Contains(stderr, "may accept the removed keys") {
+			warned := strings.Contains(stderr, w.first.url) && strings.Contains(stderr, "may accept the removed keys")
+			if warned && strings.Contains(stdout, `"incomplete": true`) {
 				stdout = device.mustRun("grant", "list", "-o", "json")
 			}
+
 			_, err := c.sessionAt(w.first).Token(w.t.Context()) // with the removed key
 			return strings.Contains(stdout, name) && (vault.Refused(err) || errors.Is(err, vault.Unauthorised))
 		})

@@ -35,6 +35,7 @@ func TestRateLimitedLinesAreRetried(t *testing.T) {
 	})
 }
 
+// A rate-limited lookup exits as unavailable, and a rate-limited write as refused.
 func TestRateLimitExitCodes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -11,17 +11,20 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestGrantLifecycleWithRealProcesses is the first tier's one run in real time: three voters and a gate, each a process of its own. A
+// TestGrantLifecycleWithRealProcesses runs in real time: three voters and a gate, each a process of its own. A
 // busy machine can cause an election at any moment, so a command that gets no answer is typed again.
 func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	found, nodes := "cluster init --country xz --log-host localhost --set admin=off --set min-free=1MiB --dir "+dir, []string{}
+	initCluster := "cluster init --country xz --log-host localhost --set admin=off --set min-free=1MiB --dir " + dir
+	var nodes []string
 	for i := range 3 {
 		address := testkit.Address(t)
-		found, nodes = found+fmt.Sprintf(" --node n%d=%s,%s", i, testkit.Address(t), address), append(nodes, "http://"+address)
+		initCluster += fmt.Sprintf(" --node n%d=%s,%s", i, testkit.Address(t), address)
+		nodes = append(nodes, "http://"+address)
 	}
-	expectOutput(t, nil, found, cli.ExitOK, "dcann serve")
+	expectOutput(t, nil, initCluster, cli.ExitOK, "dcann serve")
+
 	var servers []backgroundCommand
 	for i := range nodes {
 		servers = append(servers, startCommand(t, nil, "serve", "--config", fmt.Sprintf("%s/n%d/node.yaml", dir, i)))
@@ -63,25 +66,27 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	types(alice, "wallet", "init")
 	types(alice, "vault", "add", "purchases", "--class", purchases, "--provider", provider)
 	types(alice, "vault", "put", "purchases", alice.writeFile("2026.json", "shoes"))
+
 	link := types(orgAdmin, "request", shop, "--key", "shop-sign", "--class", purchases, "--purpose", "Marketing", "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back")
 	back := types(alice, "grant", "approve", "--yes", link)
-	read := []string{"fetch", "get", "--key", "shop-sign", orgAdmin.writeFile("grant", types(orgAdmin, "fetch", "grant", "--key", "shop-sign", link, back)),
-		"2026.json"}
+	grantText := types(orgAdmin, "fetch", "grant", "--key", "shop-sign", link, back)
+	read := []string{"fetch", "get", "--key", "shop-sign", orgAdmin.writeFile("grant", grantText), "2026.json"}
 	if got := types(orgAdmin, read...); got != "shoes" {
-		t.Errorf("the shop reads %q", got)
+		t.Errorf("the shop reads %q: expected shoes", got)
 	}
+
 	types(alice, "grant", "revoke", shop)
 	testkit.Eventually(t, "the shop gets an answer", func() bool {
 		code, out, output := orgAdmin.run(t.Context(), read...)
 		if code != cli.ExitUnavailable && (code != cli.ExitRefused || !strings.Contains(output, "revoked")) {
-			t.Errorf("after the revocation: exit code %d, %s%s", code, out, output)
+			t.Errorf("after the revocation: exit code %d, %s%s: expected a refusal as revoked", code, out, output)
 		}
 		return code != cli.ExitUnavailable
 	})
 	for _, server := range slices.Backward(servers) {
 		if code := server.Stop(syscall.SIGTERM); code != cli.ExitOK {
-			t.Errorf("a server ends with exit code %d", code)
+			t.Errorf("a server ends with exit code %d: expected 0", code)
 		}
 	}
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests do not come to an end in virtual time.
+// These tests run in real time, because they would hang in a synctest bubble.
 
 // TestAcceptResolveAndWatchCSVList has a provider accept a spreadsheet, and a company resolve and watch it.
 func TestAcceptResolveAndWatchCSVList(t *testing.T) {
@@ -43,6 +43,8 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	anns, bobs := add("owner", ann), add("grant", bob)
 	key, err := (&cli.Session{}).Keyring().Key(p.file("grant"))
 	m.check(err)
+
+	// The list is as a spreadsheet saves it: a title row, semicolons, Latin-1, an empty cell, and stray case and spaces.
 	list := p.writeFile("customers.csv",
 		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
 			ann, anns, strings.ToUpper(bob)))
@@ -50,6 +52,8 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	accept := []string{"strand", "accept", "--key", p.file("Vault sign")}
 	p.expectExit(cli.ExitUsage, "add --provider", append(accept, list)...)
 	p.expectExit(cli.ExitUsage, "does not list the key", "strand", "accept", "--key", p.file("owner"), "--provider", vault, list)
+
+	// The first write is rate-limited.
 	var limited atomic.Bool
 	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if limited.Swap(true) {
@@ -65,7 +69,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 			ann, anns, bob, bobs), append(accept, "--provider", vault, list)...)
 
 	p.writeFile("wallet/trust.txt", p.mustRun("trust")+"\n")
-	if anns[0] == '-' {
+	if anns[0] == '-' { // CSV output escapes what looks like a formula
 		anns = "'" + anns
 	}
 	p.expectResult(cli.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
@@ -92,6 +96,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 		ended <- run(ctx, []string{"watch", list, "--every", "200ms", "-o", "json", "--wallet", p.file("wallet"), "--registry", m.address},
 			strings.NewReader(""), printed, io.Discard, nil)
 	}()
+
 	m.setStatus(registry.ID(vault), "suspended")
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	stop()
@@ -107,16 +112,19 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 	m := newDeployment(t)
 	v := m.addVault("Vault")
 	p, _ := m.addHolder(v)
+
 	var refused sync.Map
 	limit := func(seconds int) interceptor { // as a proxy does it, without the gate's JSON
 		return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			limited := strings.HasSuffix(r.URL.Path, ".txt") || strings.HasSuffix(r.URL.Path, vault.PathToken)
-			if at, again := refused.LoadOrStore(r.Method+r.URL.Path, time.Now()); limited && !again {
+			at, again := refused.LoadOrStore(r.Method+r.URL.Path, time.Now())
+			if limited && !again {
 				w.Header().Set("Retry-After", fmt.Sprint(seconds))
 				w.WriteHeader(http.StatusTooManyRequests)
 				return
-			} else if limited && time.Since(at.(time.Time)) < time.Duration(seconds)*time.Second {
-				t.Errorf("%s %s came again too early", r.Method, r.URL.Path)
+			}
+			if limited && time.Since(at.(time.Time)) < time.Duration(seconds)*time.Second {
+				t.Errorf("%s %s came again too early: expected a wait of %d s", r.Method, r.URL.Path, seconds)
 			}
 			backend.ServeHTTP(w, r)
 		}
@@ -124,6 +132,8 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 	v.intercept(limit(2))
 	p.mustRun("vault", "put", "purchases", p.writeFile("a.txt", "a"), p.writeFile("b.txt", "b"))
 	p.expectStdout("b", "vault", "get", "purchases/b.txt")
+
+	// The wallet does not wait for a day.
 	refused.Clear()
 	v.intercept(limit(86400))
 	p.expectExit(cli.ExitUnavailable, "rate", "vault", "ls", "purchases")
@@ -142,16 +152,17 @@ func TestGateProviderCommands(t *testing.T) {
 		}
 		return nil
 	})
+
 	s.expectGate(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
 	code, _, _ := strings.Cut(s.expectGate(cli.ExitOK, "valid for one passport", "invite"), "\n")
 	c := s.onboardAlice(code)
 	if err := c.put("large", strings.Repeat("x", 1025)); !errors.Is(err, vault.TooLarge) {
-		t.Errorf("a file above --max-file-bytes: %v", err)
+		t.Errorf("a file above --max-file-bytes: %v: expected %v", err, vault.TooLarge)
 	}
 	name := c.mustDepositGrant()
 	list := s.expectGate(cli.ExitOK, "", "place", "list")
 	if !regexp.MustCompile(alice + ` +purchases +` + s.path + ` +1 +5 bytes`).MatchString(list) {
-		t.Errorf("the list is\n%s", list)
+		t.Errorf("the list is\n%s\nexpected Alice's place, with 1 file of 5 bytes", list)
 	}
 
 	s.expectGate(cli.ExitOK, "blocked", "block", alice)
@@ -173,7 +184,7 @@ func TestGateProviderCommands(t *testing.T) {
 	s.path = "metrics"
 	s.check(c.put("readyz", "mine"))
 	if text, err := c.readFile(c.Session, "readyz"); text != "mine" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("metrics/readyz has %q, %v: expected mine", text, err)
 	}
 	s.expectGate(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
 	s.mustRun("passport", "deactivate", "--key", s.file("alice.pem"), alice)
@@ -183,6 +194,7 @@ func TestGateProviderCommands(t *testing.T) {
 		}
 		return nil
 	})
+
 	if log := s.log(); strings.Contains(log, code) || strings.Contains(log, "a.txt") {
 		t.Error("the log has an invitation or the name of a file")
 	}

@@ -52,6 +52,7 @@ func documentedCommands() (list []*cobra.Command) {
 	return list
 }
 
+// commandReference renders docs/cli.md.
 func commandReference() string {
 	var page strings.Builder
 	page.WriteString(strings.ReplaceAll(referenceIntro, "~", "`"))
@@ -152,7 +153,8 @@ func checkCalls(t *testing.T, root *cobra.Command, where, lines string) {
 		}
 		for _, word := range words {
 			name, isFlag := strings.CutPrefix(word, "--")
-			if name, _, _ = strings.Cut(name, "="); isFlag && name != "help" && called.Flag(name) == nil {
+			name, _, _ = strings.Cut(name, "=")
+			if isFlag && name != "help" && called.Flag(name) == nil {
 				t.Errorf("%s: the example %q has --%s, which %s does not take", where, call[1], name, called.CommandPath())
 			}
 		}

@@ -27,6 +27,7 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 				create = append(create, "--endpoint", "https://vault.example/")
 			}
 			id := p.mustRun(create...)
+
 			sign := []string{"org", "status", "--accreditation-key", accreditation, id, "--status"}
 			switch want {
 			case "deactivated":
@@ -35,9 +36,11 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 			case "suspended", "revoked":
 				p.mustRun(append(sign, want)...)
 			}
+
 			p.mustRun("prove", id) // waits until the log has the status
 			trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
 			list := p.writeFile(want+".txt", id+"\n")
+
 			for _, args := range [][]string{
 				{"resolve", id}, {"resolve", list}, {"resolve", list, "-o", "csv"}, {"org", "show", id},
 				{"resolve", id, "--trust", trust}, {"resolve", list, "--trust", trust},

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// listServer answers batches of identifiers. It calls answer for each, with its number over all batches, from
-// 1.
+// listServer starts a fake registry for batch lookups. It calls answer for each identifier; n counts them from 1, across
+// batches.
 func listServer(t *testing.T, answer func(n int, id string) wire.ResolveLine) string {
 	t.Helper()
 	n := 0
@@ -23,8 +23,9 @@ func listServer(t *testing.T, answer func(n int, id string) wire.ResolveLine) st
 		var ids []string
 		body, err := io.ReadAll(r.Body)
 		if err != nil || json.Unmarshal(body, &ids) != nil || len(ids) > wire.MaxResolve {
-			t.Errorf("asked for %d identifiers, %v", len(ids), err)
+			t.Errorf("asked for %d identifiers, %v: expected a JSON list of at most %d", len(ids), err, wire.MaxResolve)
 		}
+
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
 		for _, id := range ids {
 			n++
@@ -49,6 +50,7 @@ func refusedLine(kind registry.Kind, id string) wire.ResolveLine {
 	return wire.ResolveLine{ID: id, Status: p.Status, Problem: &p}
 }
 
+// resolveList runs dcann resolve with list on stdin.
 func resolveList(t *testing.T, url, list string, flags ...string) (code int, stdout, stderr string) {
 	var out, log bytes.Buffer
 	args := append([]string{"resolve", "-"}, flags...)
@@ -94,7 +96,7 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 	}
 	code, stdout, _ = resolveList(t, listServer(t, foundLine), "\nx\x1b\n\n")
 	if code != cli.ExitRefused || !strings.HasPrefix(stdout, `x\x1b  invalid: `) || !strings.HasSuffix(stdout, "(line 2)\n") {
-		t.Errorf("exit code %d, %q", code, stdout)
+		t.Errorf("text output: exit code %d, %q: expected a refusal of line 2, with its control character escaped", code, stdout)
 	}
 }
 

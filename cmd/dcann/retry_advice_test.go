@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The advice to repeat a move was appended to the command line that the message ends with, which spoilt it for copying.
+// The command to retry must be the last line of the error, with nothing after it, so that the user can copy it.
 func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -21,21 +21,24 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 		defer recipient.Close()
 		p := newPerson(t, address, "a.pem")
 		id := p.mustRun("passport", "create", "--rotation", p.file("a.pem"))
+
 		p.interceptPosts(dropRequest)
 		args := []string{"passport", "move", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
 		if code, _, output := p.run(t.Context(), args...); code != cli.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
-			t.Errorf("exit code %d: %s", code, output)
+			t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, output, cli.ExitUnavailable)
 		}
 	})
 }
 
+// Retrying cannot help if the list is an Excel workbook, so the error must not advise it.
 func TestResolveAdvisesNoRetryForUnreadableList(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		id := registry.NewID("xz", registry.OpIDOf([32]byte{}))
+
 		code, _, output := p.run(t.Context(), "resolve", string(id), p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
 		if code != cli.ExitRefused || !strings.Contains(output, "out.partial") || strings.Contains(output, "type the same command again") {
-			t.Errorf("exit code %d: %s", code, output)
+			t.Errorf("exit code %d: %s: expected a refusal that names out.partial, without advice to retry", code, output)
 		}
 	})
 }

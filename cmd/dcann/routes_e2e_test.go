@@ -21,8 +21,8 @@ var (
 	describedPath = regexp.MustCompile(`(?m)^  (/\S*):$`)
 )
 
-// findRoutes returns the paths of all OpenAPI files, and each string expression of the product that looks like a route's
-// pattern. So a new route needs no entry in a list. What is no route serves as an unknown path.
+// findRoutes returns the paths in all OpenAPI files, and every string in the source that looks like a route pattern, so
+// that new routes are found automatically. False positives do no harm: they test unknown paths.
 func findRoutes(t *testing.T) (routes []string) {
 	t.Helper()
 	var files []*ast.File

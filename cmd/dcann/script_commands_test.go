@@ -33,10 +33,10 @@ var scriptEnv = map[string]string{
 	"DCANN_REGISTRY":   "http://127.0.0.1:1", // nothing listens there: scripts name theirs
 }
 
-// An executor runs a program of a script. show makes what the program has printed the output of the script's command.
+// An executor runs a program for a script. Calling show copies the program's output to the script's stdout and stderr.
 type executor func(ts *testscript.TestScript, args []string) (code int, show func())
 
-// scriptParams gives a script of either tier these commands:
+// scriptParams gives every script these commands:
 //
 //	ready FILE              wait for a node's ready file, and make this node the registry of later commands;
 //	                        rename the file to FILE.seen, so that the next ready waits for the next start
@@ -78,6 +78,7 @@ func scriptParams(file string, execute executor) testscript.Params {
 	}
 }
 
+// requireUsage fails the script if a command is negated, or its arguments are not ok.
 func requireUsage(ts *testscript.TestScript, neg bool, ok bool, usage string) {
 	if neg || !ok {
 		ts.Fatalf("usage: %s", usage)
@@ -117,7 +118,7 @@ func (execute executor) run(ts *testscript.TestScript, neg bool, args []string) 
 	code, show := execute(ts, args)
 	show()
 	if neg == (code == 0) {
-		ts.Fatalf("exit code %d", code)
+		ts.Fatalf("exit code %d: expected success: %t", code, !neg)
 	}
 }
 
@@ -176,6 +177,7 @@ func scriptAdmin(ts *testscript.TestScript, neg bool, args []string) {
 	scriptAsk(ts, adminClient(ts.MkAbs(args[2])), req, args[0])
 }
 
+// scriptAsk sends a request, expects the status want, and prints the body.
 func scriptAsk(ts *testscript.TestScript, c *http.Client, req *http.Request, want string) {
 	res, err := c.Do(req)
 	ts.Check(err)
@@ -208,7 +210,7 @@ func scriptAbsent(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	slices.Sort(found)
 	if neg != (len(found) > 0) {
-		ts.Fatalf("files that hold %q: %v", args[1], found)
+		ts.Fatalf("files that hold %q: %v: expected some: %t", args[1], found, neg)
 	}
 }
 
@@ -280,7 +282,7 @@ func scriptMode(ts *testscript.TestScript, neg bool, args []string) {
 		info, err := os.Stat(ts.MkAbs(file))
 		ts.Check(err)
 		if fmt.Sprintf("%o", info.Mode().Perm()) != args[0] {
-			ts.Fatalf("%s has the mode %o", file, info.Mode().Perm())
+			ts.Fatalf("%s has the mode %o: expected %s", file, info.Mode().Perm(), args[0])
 		}
 	}
 }
@@ -290,7 +292,7 @@ func scriptCount(ts *testscript.TestScript, neg bool, args []string) {
 	files, err := filepath.Glob(ts.MkAbs(args[1]))
 	ts.Check(err)
 	if strconv.Itoa(len(files)) != args[0] {
-		ts.Fatalf("these files match: %q", files)
+		ts.Fatalf("these files match: %q: expected %s files", files, args[0])
 	}
 }
 
@@ -304,7 +306,8 @@ func scriptExpand(ts *testscript.TestScript, neg bool, args []string) {
 func scriptReplace(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) >= 3, "replace REGEXP TEXT FILE …")
 	for _, file := range expandGlobs(ts, args[2:]) {
-		ts.Check(os.WriteFile(ts.MkAbs(file), []byte(regexp.MustCompile("(?m)"+args[0]).ReplaceAllString(ts.ReadFile(file), args[1])), 0o600))
+		edited := regexp.MustCompile("(?m)"+args[0]).ReplaceAllString(ts.ReadFile(file), args[1])
+		ts.Check(os.WriteFile(ts.MkAbs(file), []byte(edited), 0o600))
 	}
 }
 

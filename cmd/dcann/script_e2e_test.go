@@ -19,12 +19,13 @@ import (
 func TestScriptsWithProcesses(t *testing.T) {
 	const mark = "TEST_SCRIPT"
 	t.Parallel()
-	if file := os.Getenv(mark); file != "" {
+	if file := os.Getenv(mark); file != "" { // this is the child process
 		params := scriptParams(file, executeProcess)
 		params.Deadline = time.Now().Add(15 * waitTimeout) // a command that hangs fails, and shows where
 		testscript.Run(t, params)
 		return
 	}
+
 	only := "-test.run=^" + t.Name() + "$"
 	for name, file := range scriptsIn(t, "testdata/e2e") {
 		t.Run(name, func(t *testing.T) {
@@ -32,12 +33,13 @@ func TestScriptsWithProcesses(t *testing.T) {
 			cmd := exec.Command(os.Args[0], only)
 			cmd.Env = append(os.Environ(), mark+"="+file)
 			if r := proc.Run(t, cmd); r.Code != 0 {
-				t.Error(r.Stdout + r.Stderr)
+				t.Errorf("%s: exit code %d: expected 0\n%s%s", file, r.Code, r.Stdout, r.Stderr)
 			}
 		})
 	}
 }
 
+// executeProcess is the executor that starts real processes.
 func executeProcess(ts *testscript.TestScript, args []string) (code int, show func()) {
 	err := ts.Exec(args[0], args[1:]...)
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {

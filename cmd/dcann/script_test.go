@@ -81,6 +81,7 @@ func (s *virtualScript) env(ts *testscript.TestScript) (env []string) {
 	return env
 }
 
+// execute is the executor that runs dcann in this process.
 func (s *virtualScript) execute(ts *testscript.TestScript, args []string) (code int, show func()) {
 	requireUsage(ts, false, args[0] == "dcann", "a script in virtual time runs only dcann")
 	var stdin, stdout, stderr bytes.Buffer
@@ -88,6 +89,7 @@ func (s *virtualScript) execute(ts *testscript.TestScript, args []string) (code 
 		stdin.WriteString(ts.ReadFile(args[i+1]))
 		args = args[:i]
 	}
+
 	time.Sleep(10 * time.Millisecond) // a command takes some time
 	ctx, cancel := context.WithTimeout(s.Context(), 2*waitTimeout)
 	defer cancel()
@@ -108,6 +110,6 @@ func (s *virtualScript) halt(ts *testscript.TestScript, neg bool, args []string)
 	code := s.servers[args[0]].Stop(os.Interrupt)
 	fmt.Fprint(ts.Stderr(), s.servers[args[0]].Log())
 	if code != cli.ExitOK {
-		ts.Fatalf("exit code %d", code)
+		ts.Fatalf("exit code %d: expected 0", code)
 	}
 }

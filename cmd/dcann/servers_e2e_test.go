@@ -25,20 +25,20 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// serverCase is a row of TestEveryServerSharesSettingsProbesAndSignals.
+// serverCase describes one kind of server that is built on package server.
 type serverCase struct {
 	name, command string
-	settings      string // of its role, in YAML; paths are from a directory below the world's
-	alias         string // the other name of its address
-	ignoredEnv    string // short variables that it must not read
+	settings      string // YAML; paths are relative to a subdirectory of the fixture's directory
+	alias         string // the alternative name of the setting for its address
+	ignoredEnv    string // variables, without DCANN_, that it must not read
 	probePrefix   string // the path above livez and readyz
-	organisation  string
-	detectedAs    string // by dcann config check, if the file is as good for another server
+	organisation  string // the identifier of the organisation that runs it, if any
+	detectedAs    string // the server that dcann config check guesses, if the settings also fit another
 
 	dir string
 }
 
-// serverCases returns a row for each server in the frame, and makes what their settings name.
+// serverCases returns a case for each server, and creates the organisations and files that their settings refer to.
 func serverCases(t *testing.T, w serverFixture) []serverCase {
 	organisation := func(name string, flags ...string) string {
 		id := w.mustRun(append([]string{"org", "create", "--rotation", w.file("vault.pem"), "--sign-key", w.file("sign.pem"),
@@ -48,16 +48,19 @@ func serverCases(t *testing.T, w serverFixture) []serverCase {
 	}
 	attestor := organisation("attestor", "attestor")
 	club := organisation("club", "recipient", "--use", "NonCommercialResearch:AgeRange")
+
 	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
 	t.Cleanup(oidc.Close)
 	writeText(t, w.file("questions.json"), `{"v": 1, "id": "age", "every": "quarter", "by": {"age": [18, 50]}, "edges": [0, 10],
 		"texts": {"en": {"title": "Ages", "age": "Age", "value": "Years at work"}}}`)
+
 	const allShort = "CONFIG DATA HTTP LISTEN KEY NAME DIR URL ONCE TLS_CERT LOG_LEVEL READY_FILE SHUTDOWN_DELAY SHUTDOWN_GRACE TRUSTED_PROXIES"
 	resolves := "trust: ../trust.txt\nregistry: " + w.registry + "\n"
 	signs := resolves + "sign-key: ../sign.pem\nadmin: off\nmonitor: 127.0.0.1:0\ncontact: a@b.example\n"
 	cosigns := "trust: ../trust.txt\nkey: ../sign.pem\nname: cosigner.example\n"
+
 	return []serverCase{
 		{name: "gate", command: "gate", alias: "listen", ignoredEnv: "LISTEN", probePrefix: "/dcann", organisation: w.vault,
 			settings: signs + "min-free: 1MiB\nprovider: " + w.vault},
@@ -78,7 +81,8 @@ func serverCases(t *testing.T, w serverFixture) []serverCase {
 	}
 }
 
-// TestEveryServerSharesSettingsProbesAndSignals holds each server in the frame to what docs/configuration.md says that all of them share.
+// TestEveryServerSharesSettingsProbesAndSignals checks the behaviour that docs/configuration.md promises for all
+// servers.
 func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 	t.Parallel()
 	w := newServerFixture(t)
@@ -89,9 +93,11 @@ func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 			if err := os.Mkdir(s.dir, 0o700); err != nil {
 				t.Fatal(err)
 			}
+
 			pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 1)
 			writeText(t, s.file("server.yaml"), s.settings+"\n"+s.alias+": 127.0.0.1:0\n"+
 				"data: of-file\nready-file: of-file.json\ntls-cert: cert.pem\ntls-key: key.pem\nlog-format: json\nshutdown-delay: 10ms\n")
+
 			s.checkSettings(t)
 			s.checkUnit(t)
 			s.checkProcess(t)
@@ -101,6 +107,7 @@ func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 
 func (s serverCase) file(name string) string { return filepath.Join(s.dir, name) }
 
+// checkSettings checks dcann config check, and that http and listen are aliases.
 func (s serverCase) checkSettings(t *testing.T) {
 	line := s.command + " --config " + s.file("server.yaml")
 	expectOutput(t, nil, "config check "+s.file("server.yaml"), cli.ExitOK, "good for an? "+cmp.Or(s.detectedAs, s.name)+"$")
@@ -113,6 +120,7 @@ func (s serverCase) checkSettings(t *testing.T) {
 	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), cli.ExitUsage, "is an alias of")
 }
 
+// checkUnit checks the generated systemd unit, which must take its paths from the file and not from the environment.
 func (s serverCase) checkUnit(t *testing.T) {
 	words := `"?` + strings.ReplaceAll(s.command, " ", `"? "?`) + `"?`
 	expectOutput(t, []string{cli.Variable(s.name+"-data") + "=/of-variable"},
@@ -121,7 +129,8 @@ func (s serverCase) checkUnit(t *testing.T) {
 		`^ReadWritePaths="`+regexp.QuoteMeta(s.file("of-file"))+`" `, `^RequiresMountsFor=.*/cert.pem"`, `^ExecReload=.*HUP`)
 }
 
-// checkProcess takes a server through its life. Each source of settings wins over the one below it.
+// checkProcess starts the server, replaces its certificate, damages its cache, and stops it. Flags must override
+// variables, and variables the file.
 func (s serverCase) checkProcess(t *testing.T) {
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
 	own := func(setting string) string { return cli.Variable(s.name+"-"+setting) + "=" }
@@ -138,8 +147,10 @@ func (s serverCase) checkProcess(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	var ready server.Readiness
 	await(func() error { return readJSON(s.file("of-flag.json"), &ready) })
+
 	made, _ := filepath.Glob(s.file("of-*"))
 	if fmt.Sprint(made) != fmt.Sprint([]string{s.file("of-flag.json"), s.file("of-variable")}) {
 		t.Errorf("the server has made %q: expected the flag's ready file and the variable's directory", made)
@@ -178,7 +189,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 	}
 }
 
-// probe asks all that monitors ask, and expects the certificate with this serial number.
+// probe checks the health and metrics endpoints, and expects the certificate with this serial number.
 func (s serverCase) probe(ready server.Readiness, serial int64) error {
 	patterns := map[string]string{ready.HTTP + s.probePrefix + "/livez": `^200 ok\n$`, ready.HTTP + s.probePrefix + "/readyz": `^200 ok\n$`,
 		ready.HTTP + "/metrics": `(?s)^200 .*\ndcann_certificate_expiry_timestamp_seconds.*\ndcann_ready 1\n`}

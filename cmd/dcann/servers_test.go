@@ -12,13 +12,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// TestWindowsBuildListsAllServerCommands checks that the program for Windows knows each command that it lacks.
+// The Windows build has no servers, and lists their commands by name instead. Those lists must be complete.
 func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 	t.Parallel()
 	source, err := os.ReadFile("servers_windows.go")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s := &cli.Session{}
 	for _, commands := range [][]*cobra.Command{serverCommands(s), walletHostCommands(s)} {
 		var names []string

@@ -34,6 +34,7 @@ import (
 
 // The tests here belong to packages below internal. A test program for each would take longer to link than they take to run.
 
+// commandResult is the exit code and output of a finished command.
 type commandResult struct {
 	t              *testing.T
 	code           int
@@ -50,6 +51,7 @@ func runAt(t *testing.T, address string, args ...string) commandResult {
 	if isVirtual() {
 		time.Sleep(10 * time.Millisecond) // a command takes some time
 	}
+
 	var stdout, stderr strings.Builder
 	env := []string{"DCANN_REGISTRY=" + address, "DCANN_WALLET=" + filepath.Join(t.TempDir(), "wallet")}
 	code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, env)
@@ -70,6 +72,7 @@ func (r commandResult) expect(code int, parts ...string) commandResult {
 	return r
 }
 
+// privateFile returns a new file with this text and the mode 0600.
 func privateFile(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "file")
 	rogue.Must(0, os.WriteFile(path, []byte(text), 0o600))
@@ -87,6 +90,7 @@ func TestAliasDoesNotShadowCommand(t *testing.T) {
 	group := &cobra.Command{Use: "group"}
 	group.AddCommand(&cobra.Command{Use: "list"}, &cobra.Command{Use: "ls"}, &cobra.Command{Use: "rm"})
 	help.Install(group)
+
 	for typed, want := range map[string]string{"list": "list", "ls": "ls", "rm": "rm", "remove": "rm"} {
 		if c, _, err := group.Find([]string{typed}); err != nil || c.Name() != want {
 			t.Errorf("%s finds %s, and %v: expected %s", typed, c.Name(), err, want)
@@ -115,6 +119,7 @@ func TestEventsCannotControlTheTerminal(t *testing.T) {
 			_, _ = w.Write(append(rogue.Must(wire.Encode(evil)), '\n'))
 		}
 	})
+
 	runAt(t, node.URL, "watch", "--until-now").expect(cli.ExitOK, "forged: line", "!\x1b", "!\nforged")
 }
 
@@ -138,7 +143,7 @@ func TestLinkFlagKeepsTrailingClaimOptional(t *testing.T) {
 	want := []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"birthdate", "given_name"},
 		Assurance: grant.AssuranceHigh}, {Kind: grant.LinkMobile, Assurance: grant.AssuranceHigh}}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v: expected %+v", got, want)
 	}
 }
 
@@ -151,7 +156,7 @@ func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
 	}
 	for _, typed := range []string{"15", "15%", "15 %"} {
 		if got := parseAskFlags(t, "link=mobile", "discount="+typed).Consideration.Percent; got != 15 {
-			t.Errorf("%s: got %d", typed, got)
+			t.Errorf("--discount %q gives %d: expected 15", typed, got)
 		}
 	}
 }
@@ -181,7 +186,7 @@ func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 	attest().expect(cli.ExitOK)
 }
 
-// checkSettings checks the file of an organisation's server, which has all that it needs but its role's own settings.
+// checkSettings runs dcann config check on the common settings of an organisation's server, plus the YAML in own.
 func checkSettings(t *testing.T, role, own string) commandResult {
 	text := fmt.Sprintf("%s: %s\nsign-key: %s\ntrust: %s\ndata: %s\n%s", role, unregisteredID, keyFileOf(t, testkit.Key()),
 		privateFile(t, "log "+rogue.New().Key()+" https://registry.example\nquorum none\n"), t.TempDir(), own)
@@ -195,6 +200,7 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 		return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	}
 	strong, own := rsaKey(2048), string(rogue.Must(testkit.Key().PEM()))
+
 	for _, c := range []struct {
 		text    string
 		mode    os.FileMode
@@ -234,6 +240,7 @@ func runAgainstCoalition(t *testing.T, command string, answer any) commandResult
 		Config: &http.Server{Handler: server.Answer(func(*http.Request) (any, error) { return answer, nil })}}
 	s.Start()
 	defer s.Close()
+
 	r := runAt(t, "", "coalition", command, "--admin", admin)
 	r.stdout = strings.Join(strings.Fields(r.stdout), " ")
 	return r

@@ -37,6 +37,7 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 			},
 		})
 		t.Cleanup(liar.Close)
+
 		p := newPerson(t, liar.URL, "alice", "vault", "sign")
 		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
@@ -46,6 +47,7 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 			digests[id] = p.mustRun("strand", "add", "--key", p.file("alice"), "--id", id, "--provider", vault, "--path", id,
 				"--visibility", "public", "--class", "Interest", alice)
 		}
+
 		_, _, stderr := p.run(t.Context(), "strand", "accept", "--key", p.file("sign"), "--id", "one", alice)
 		if !strings.Contains(stderr, "has accepted strand "+digests["one"]) {
 			t.Errorf("%s: expected to accept %s", stderr, digests["one"])
@@ -53,8 +55,8 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 	})
 }
 
-// TestGrantedStrandIsSavedBeforeItIsSent loses the answer, and then the user deletes the outbox. The registry
-// may have the strand. So the wallet must have its disclosure, which nobody can give back.
+// The response to a new private strand is lost, and the user deletes the outbox. The registry may have the strand, so
+// the wallet must have saved its disclosure before sending.
 func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -62,6 +64,7 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
 			"--endpoint", "https://vault.example/")
 		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"))
+
 		strand := []string{"--id", "health", "--provider", vault, "--path", "s/1"}
 		for name, command := range map[string][]string{
 			"strand add":      append([]string{"strand", "add", "--key", p.file("alice"), alice}, strand...),
@@ -78,10 +81,12 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 				}
 			}
 			refuses()
+
 			p.interceptPosts(dropResponse)
 			_, _, stderr := p.run(t.Context(), command...)
 			refuses()
 			p.interceptPosts(nil)
+
 			l, outbox := p.readOutbox()
 			if err := os.Remove(outbox); err != nil {
 				t.Fatal(err)
@@ -92,6 +97,7 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 			if history := p.mustRun("passport", "history", string(l.ID)); !strings.Contains(history, string(l.Op)) {
 				t.Errorf("the registry has not taken %s: %s", l.Op, history)
 			}
+
 			op, err := registry.ParseOperation([]byte(l.Object))
 			if err != nil {
 				t.Fatal(err)

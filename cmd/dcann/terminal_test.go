@@ -26,11 +26,25 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 			}
 			_, _ = w.Write(append(text, '\n'))
 		}
-		record := map[string]any{"id": id, "kind": evil, "status": evil, "head": evil, "seq": 1, "created": "2026-01-01T00:00:00Z", "updated": "2026-01-01T00:00:00Z",
-			"record": map[string]any{"rotation": []string{evil}, "keys": []any{map[string]any{"id": evil, "key": evil, "use": []string{evil}}}, "strands": []any{}, "name": evil, "roles": []string{evil}, "domain": evil,
-				"endpoints": []any{map[string]any{"url": evil, "protocol": evil}}},
-			"organisation": map[string]any{"status": evil, "epoch": 1, "reason": evil, "since": "2026-01-01T00:00:00Z"},
-			"strands":      []any{map[string]any{"id": evil, "withheld": evil, "provider": evil, "class": []string{evil}, "tags": []string{evil}}}}
+
+		const date = "2026-01-01T00:00:00Z"
+		record := map[string]any{
+			"id": id, "kind": evil, "status": evil, "head": evil, "seq": 1, "created": date, "updated": date,
+			"record": map[string]any{
+				"rotation":  []string{evil},
+				"keys":      []any{map[string]any{"id": evil, "key": evil, "use": []string{evil}}},
+				"strands":   []any{},
+				"name":      evil,
+				"roles":     []string{evil},
+				"domain":    evil,
+				"endpoints": []any{map[string]any{"url": evil, "protocol": evil}},
+			},
+			"organisation": map[string]any{"status": evil, "epoch": 1, "reason": evil, "since": date},
+			"strands": []any{
+				map[string]any{"id": evil, "withheld": evil, "provider": evil, "class": []string{evil}, "tags": []string{evil}},
+			},
+		}
+
 		mux := http.NewServeMux()
 		mux.HandleFunc(wire.PathRecords, func(w http.ResponseWriter, _ *http.Request) { answer(w, 200, wire.TypeJSON, record) })
 		mux.HandleFunc(wire.PathOrganisations, func(w http.ResponseWriter, _ *http.Request) {
@@ -46,6 +60,7 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 		})
 		server := newServer(mux)
 		defer server.Close()
+
 		for _, args := range [][]string{
 			{"passport", "show", id}, {"org", "list"}, {"resolve", id, id}, {"passport", "history", id},
 		} {
@@ -53,10 +68,10 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 			run(t.Context(), append(args, "--registry", server.URL), strings.NewReader(""), &out, &errs, nil)
 			text := out.String() + errs.String()
 			if !strings.Contains(text, `x\x1b]0;evil\a\u009b2J\u202e\r\nforged: line`) {
-				t.Errorf("%v: the registry's words are not there: %q", args, text)
+				t.Errorf("dcann %v printed %q: expected the registry's text, escaped", args, text)
 			}
 			if i := strings.IndexAny(text, "\x1b\x07\r\u009b\u202e"); i >= 0 || strings.Contains(text, "\nforged") {
-				t.Errorf("%v: a terminal would act on %q", args, text)
+				t.Errorf("dcann %v printed %q: expected no raw control character", args, text)
 			}
 		}
 	})

@@ -23,6 +23,7 @@ func TestCertificateNameMismatchAdvisesOtherAddress(t *testing.T) {
 		if err := os.WriteFile(ca, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		var out, log bytes.Buffer
 		url := strings.Replace(server.URL, "127.0.0.1", "localhost", 1)
 		args := []string{"--ca", ca, "--registry", url, "watch"}

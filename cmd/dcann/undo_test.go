@@ -13,17 +13,14 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
+// A rotation key can undo the recent operations of weaker keys. From strongest to weakest, the keys are safe, middle and
+// daily.
 func TestUndoableOperations(t *testing.T) {
 	t.Parallel()
 	safe, middle, daily, thief := testkit.Key(), testkit.Key(), testkit.Key(), testkit.Key()
 	const historyStart = registry.Millis(1_795_000_000_000)
-	passport := func(keys ...jws.PrivateKey) *registry.Record {
-		r := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands(nil)}
-		for _, k := range keys {
-			r.Rotation = append(r.Rotation, k.Public().Multikey())
-		}
-		return r
-	}
+
+	// build returns the history of a passport with one update by each signer, and the names of those updates.
 	build := func(signers ...jws.PrivateKey) (*registry.Replay, []registry.OpID) {
 		history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
 		now := historyStart
@@ -38,11 +35,11 @@ func TestUndoableOperations(t *testing.T) {
 			now++
 			return op.Name
 		}
-		add(wallet.Create("xz", passport(safe, middle, daily)), safe)
+		add(wallet.Create("xz", passportOf(safe, middle, daily)), safe)
 		var ops []registry.OpID
 		for _, s := range signers {
 			d := wallet.Update(history)
-			d.Record = passport(safe, middle, daily, thief)
+			d.Record = passportOf(safe, middle, daily, thief)
 			ops = append(ops, add(d, s))
 		}
 		return history, ops
@@ -71,7 +68,7 @@ func TestUndoableOperations(t *testing.T) {
 		for i, want := range ops[len(ops)-tt.last:] {
 			d := rogue.Must(wallet.Recover(history, able[i].Op))
 			if d.Undo != want || d.Seq != uint64(len(ops)+1) || d.Prev != history.Lineage().Head {
-				t.Errorf("%s: got undo %s, seq %d, prev %s", tt.name, d.Undo, d.Seq, d.Prev)
+				t.Errorf("%s: got undo %s, seq %d, prev %s: expected %s, %d, %s", tt.name, d.Undo, d.Seq, d.Prev, want, len(ops)+1, history.Lineage().Head)
 			}
 		}
 	}
@@ -87,9 +84,11 @@ func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
 		}
 		id := do("passport", "create", "--rotation", safe+","+daily)
 		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
+
 		undo().expect(cli.ExitRefused, "there is nothing in the last")
 		do("passport", "rotate", "--key", daily, "--rotation", thief, id)
 		undo().expect(cli.ExitOK)
+
 		first := do("passport", "rotate", "--key", daily, "--rotation", safe+","+thief, id)
 		second := do("passport", "rotate", "--key", thief, "--rotation", safe+","+daily, id)
 		undo().expect(cli.ExitUsage, "several operations can be undone", first, second)

@@ -25,15 +25,18 @@ func testWalletRoundTrip(t *testing.T, h keyHolder) {
 		}
 	}
 	export, sealing, there := h.file("export"), "--passphrase-file="+h.file("passphrase"), "--wallet="+h.file("there")
+
 	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
 	h.mustRun("wallet", "export", sealing, export)
 	h.expectExit(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
+
 	h.expectExit(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
 	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
 	h.expectExit(cli.ExitUsage, "not a wallet export", "wallet", "import", there, h.file("safe"))
 	h.mustRun("wallet", "import", there, sealing, export)
+
 	h.expectStdoutMatches(h.id+` +active .* purchases`, "passport", "list", there)
 	if copied, err := os.ReadFile(h.file("there/large")); err != nil || !bytes.Equal(copied, large) {
-		t.Errorf("a file has changed on the way: %v", err)
+		t.Errorf("the imported file has %d bytes, %v: expected the same %d as were exported", len(copied), err, len(large))
 	}
 }

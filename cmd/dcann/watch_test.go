@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// dcann watch keeps state for each list. A list on stdin has no name, so editing it must not lose a change to a
+// passport.
 func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -20,6 +22,8 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 		update := func(flag, value string) {
 			p.mustRun("passport", "update", "--key", p.file("a.pem"), flag, value, alice)
 		}
+
+		// watch runs dcann watch once, with typed as its arguments and piped as the lines of stdin.
 		watch := func(typed string, piped ...string) commandResult {
 			var stdout, stderr strings.Builder
 			args := []string{"watch", "--unverified", "--until-now", "--registry", address, "--wallet", p.file("company")}
@@ -30,7 +34,7 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 
 		watch("-", alice).expect(cli.ExitOK, "first answers: 1 active", "!--state")
 		update("--remove", "one")
-		watch(alice+" "+carol).expect(cli.ExitOK, "first answers: 2 active") // somebody looks at her meanwhile
+		watch(alice+" "+carol).expect(cli.ExitOK, "first answers: 2 active") // an unrelated watch must not consume the change
 		watch("-", alice, bob).expect(cli.ExitOK, "key one is gone", "first answers: 1 active", "--state")
 		watch("-", alice, bob).expect(cli.ExitOK, "!"+alice)
 

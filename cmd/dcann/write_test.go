@@ -65,7 +65,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 		}
 		p.mustRun("passport", "show", id)
 		if code, _, stderr := p.run(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
-			t.Errorf("exit code %d, %s: expected an outbox that was asked for to be needed", code, stderr)
+			t.Errorf("with a missing --outbox: exit code %d, %s: expected a usage error", code, stderr)
 		}
 	})
 }
@@ -81,7 +81,7 @@ func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
 
 		code, _, stderr := p.run(t.Context(), append(add, "--wallet", p.file("alice"))...)
 		if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
-			t.Errorf("exit code %d, %s: expected a wallet directory that was asked for to be needed", code, stderr)
+			t.Errorf("with an unusable --wallet: exit code %d, %s: expected a usage error, and that nothing is sent", code, stderr)
 		}
 		digest, stderr := p.runWithoutWallet(add...)
 		if !strings.Contains(stderr, "WARNING: strand health was not saved") || !strings.Contains(stderr, "Note its digest, "+digest) {
@@ -96,6 +96,7 @@ func TestStrandAddWarnsOfUnknownProvider(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice")
 		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"))
+
 		unknown := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
 		for id, provider := range map[string]string{"unknown": unknown, "person": alice} {
 			code, _, stderr := p.run(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
@@ -114,6 +115,7 @@ func TestNoOpUpdateSucceedsWithWarning(t *testing.T) {
 		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
 			"--endpoint", "https://vault.example/")
 		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"), "--grant-key", p.file("phone"))
+
 		for _, args := range [][]string{
 			{"passport", "update", "--key", p.file("alice"), "--grant-key", p.file("phone"), alice},
 			{"passport", "rotate", "--key", p.file("alice"), "--rotation", p.file("alice"), alice},

@@ -23,13 +23,14 @@ const module = "github.com/dcann/dcann"
 
 var valueMethod = regexp.MustCompile(`^([\w/]+)\.(\w+)\.(\w+: func)`)
 
-// TestGoAPI fails on each exported name of a release that is gone or has another type. apidiff, which sees more than a
-// list can say, also compares this tree with the last release.
+// TestGoAPI fails if an exported name of any release is gone or has another type. It also runs apidiff against the last
+// release, which finds incompatibilities that the golden lists cannot express.
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
 	if updateGoldenIfAsked(t, "go", func(r released.Release) facts { return exportedAPI(publicPackages(t, releaseTree(t, r))) }) {
 		return
 	}
+
 	packages := publicPackages(t, repoRoot)
 	moved := findAliases(packages)
 	current := moved.resolveAll(exportedAPI(packages))
@@ -68,14 +69,16 @@ func publicPackages(t *testing.T, dir string) map[string]*types.Package {
 		}
 	}
 	if len(paths) < 10 {
-		t.Fatalf("%s has only the packages %q", dir, paths)
+		t.Fatalf("%s has only the packages %q: expected at least 10", dir, paths)
 	}
+
 	compiled := map[string]string{}
 	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)
 	for line := range strings.Lines(goCommand(t, dir, args...)) {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
 		compiled[path] = file
 	}
+
 	loader := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
 		return os.Open(compiled[path])
 	})

@@ -26,17 +26,20 @@ var (
 // or flag that is deprecated may leave the help, as long as the program still takes it.
 func TestCommands(t *testing.T) {
 	t.Parallel()
-	if updateGoldenIfAsked(t, "commands", func(r released.Release) facts {
+	commandsOf := func(r released.Release) facts {
 		f := facts{}
 		f.addCommands(t, releaseBinary(t, r), "dcann")
 		return f
-	}) {
+	}
+	if updateGoldenIfAsked(t, "commands", commandsOf) {
 		return
 	}
+
 	promised, now := facts{}, facts{}
 	for _, release := range released.All() {
 		maps.Copy(promised, addedIn(t, release, "commands"))
 	}
+
 	program := currentBinary(t)
 	root, _ := helpOf(t, program, "dcann")
 	for fact := range promised {
@@ -46,12 +49,20 @@ func TestCommands(t *testing.T) {
 			}
 		}
 	}
+
+	// A flag that is missing from the help may only be hidden, so try it.
 	for fact := range promised {
 		m := flagFact.FindStringSubmatch(fact)
-		if m == nil || !now[m[1]+": command"] || now[m[1]+" "+m[2]+": flag"] || now[m[1]+" "+m[2]+": flag with a value"] {
+		if m == nil {
 			continue
 		}
-		out, _ := helpOf(t, program, m[1], m[2])
+		command, flag := m[1], m[2]
+		inHelp := now[command+" "+flag+": flag"] || now[command+" "+flag+": flag with a value"]
+		if inHelp || !now[command+": command"] {
+			continue
+		}
+
+		out, _ := helpOf(t, program, command, flag)
 		now[fact] = !strings.Contains(out, "unknown") || strings.Contains(out, "Usage:")
 	}
 	requireNoneRemoved(t, "commands", now)
@@ -77,6 +88,7 @@ func (f facts) addCommands(t *testing.T, program, command string) {
 		t.Fatalf("%s --help of %s:\n%s", command, program, text)
 	}
 	f.addHelp(command, text)
+
 	_, list, _ := strings.Cut(text, "\n\nUsage:\n")
 	for section := range strings.SplitSeq(list, "\n\n") {
 		if title, _, _ := strings.Cut(section, "\n"); strings.Contains(title, "Commands") {

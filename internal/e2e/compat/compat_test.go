@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+// releaseBinary returns the path of a release's dcann.
 func releaseBinary(t *testing.T, release released.Release) string {
 	t.Helper()
 	program, err := release.Binary(t.Context())

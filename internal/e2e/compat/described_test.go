@@ -15,9 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
-// TestRoutesAndMetricsStayCompatible compares what the sources describe, and so covers what TestScriptOutputStaysCompatible never sees: every route, parameter,
-// answer and JSON member in the OpenAPI files, and the name of every metric. The tests of each server check that its
-// OpenAPI file is true.
+// TestRoutesAndMetricsStayCompatible fails if a released route, parameter, response or JSON member is gone from the
+// OpenAPI files, or a metric's name from the source. Each server's own tests check that it matches its OpenAPI file.
 func TestRoutesAndMetricsStayCompatible(t *testing.T) {
 	t.Parallel()
 	if updateGoldenIfAsked(t, "described", func(r released.Release) facts { return declaredAPI(t, releaseTree(t, r)) }) {
@@ -29,6 +28,7 @@ func TestRoutesAndMetricsStayCompatible(t *testing.T) {
 
 var metricName = regexp.MustCompile(`"(dcann_[a-z0-9_]+)"`)
 
+// declaredAPI returns the facts in the OpenAPI files of the tree at dir, and the metric names in its source.
 func declaredAPI(t *testing.T, dir string) facts {
 	t.Helper()
 	found, files := facts{}, os.DirFS(dir)
@@ -42,6 +42,7 @@ func declaredAPI(t *testing.T, dir string) facts {
 		case !isSource && entry.Name() != "openapi.yaml":
 			return nil
 		}
+
 		text, err := fs.ReadFile(files, name)
 		if err != nil {
 			return err
@@ -57,6 +58,7 @@ func declaredAPI(t *testing.T, dir string) facts {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	if !found["GET /v1/records/{did} 200 .id: member"] || !found["dcann_raft_leader: metric"] {
 		t.Fatalf("%s: no routes or no metrics were found", dir)
 	}
@@ -68,9 +70,10 @@ type object = map[string]any
 // openAPI is a whole OpenAPI file.
 type openAPI object
 
-// routePrefixes keeps the facts of a file apart from those of the node, which has a route /v1/events too.
+// routePrefixes keeps the connector's routes apart from the node's: both have /v1/events.
 var routePrefixes = map[string]string{"internal/apps/connector/api/openapi.yaml": "connector "}
 
+// addOpenAPI adds each route's parameters, request and successful responses. server is the prefix of their names.
 func (f facts) addOpenAPI(server string, text []byte) error {
 	var top object
 	if err := yaml.Unmarshal(text, &top); err != nil {

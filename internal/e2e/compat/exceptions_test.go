@@ -11,10 +11,12 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
-// exception is one line of exceptions.txt.
+// exception is a line of exceptions.txt: an incompatibility with a release that is allowed.
 type exception struct {
-	release, guard, reason string
-	subject                string // what a finding says before its first ": "
+	release string // or "all"
+	guard   string // the check that finds it, such as "go" or "commands"
+	reason  string
+	subject string // the part of a finding before its first ": "
 }
 
 var exceptionLine = regexp.MustCompile(`^(\S+) +(go|javascript|commands|described|use) +(version|correction|contradiction|unsafe) +(\S.*)$`)
@@ -66,14 +68,22 @@ var valueChange = regexp.MustCompile(`^: value changed from (\d+) to (\d+)$`)
 // version constant allows only that it rises.
 func (e exception) covers(finding string) bool {
 	rest, same := strings.CutPrefix(finding, e.subject)
-	if !same || e.reason != "version" {
-		return same && strings.IndexAny(rest, ":.[ ") == 0
+	if !same {
+		return false
 	}
+	if e.reason != "version" {
+		return strings.IndexAny(rest, ":.[ ") == 0
+	}
+
 	m := valueChange.FindStringSubmatch(rest)
-	return m != nil && cmp.Or(len(m[1])-len(m[2]), strings.Compare(m[1], m[2])) < 0
+	if m == nil {
+		return false
+	}
+	before, after := m[1], m[2] // decimal numbers, so the shorter is the smaller
+	return cmp.Or(len(before)-len(after), strings.Compare(before, after)) < 0
 }
 
-// TestExceptions checks that only the allowed reasons are given, and that users can read of each exception.
+// TestExceptions checks that each exception has an allowed reason, and is documented in docs/upgrading.md.
 func TestExceptions(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile(repoRoot + "/docs/upgrading.md")

@@ -7,7 +7,7 @@ type facts map[string]bool
 
 func (f facts) add(subject, what string) { f[subject+": "+what] = true }
 
-// missingFrom returns a finding for each fact that now lacks.
+// missingFrom describes each fact of f that current lacks.
 func (f facts) missingFrom(current facts) (broken []string) {
 	for fact := range f {
 		if !current[fact] {

@@ -28,9 +28,11 @@ for (const [name, value] of Object.entries(await import(process.argv[1]))) {
 // TestJavaScriptAPI fails on each export of a released client that this tree lacks at the same place.
 func TestJavaScriptAPI(t *testing.T) {
 	t.Parallel()
-	if !updateGoldenIfAsked(t, "javascript", func(r released.Release) facts { return javaScriptExports(t, releaseTree(t, r)) }) {
-		requireNoneRemoved(t, "javascript", javaScriptExports(t, repoRoot))
+	exportsOf := func(r released.Release) facts { return javaScriptExports(t, releaseTree(t, r)) }
+	if updateGoldenIfAsked(t, "javascript", exportsOf) {
+		return
 	}
+	requireNoneRemoved(t, "javascript", javaScriptExports(t, repoRoot))
 }
 
 // javaScriptExports returns the exports of the modules that programs may import from the tree at dir.

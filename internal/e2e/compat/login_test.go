@@ -14,13 +14,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// withLogin runs a command with -o json, and logs in to an account of dcann demo login at the address that the command
-// gives as a message on its standard error. It returns the command's output.
+// withLogin runs a command that prints a login URL on stderr, logs in there as account, and returns the command's JSON
+// output.
 func (u *scriptRunner) withLogin(ctx context.Context, account string, args []string) (string, error) {
 	var stdout strings.Builder
 	cmd := u.command(u.program, append(args, "-o", "json")...)
 	cmd.Stdout = &stdout
 	p := proc.Start(u.t, cmd)
+
 	var note []string
 	err := p.Await(ctx, func() error {
 		if note = loginNote.FindStringSubmatch(p.Log()); note == nil {
@@ -31,6 +32,7 @@ func (u *scriptRunner) withLogin(ctx context.Context, account string, args []str
 	if err != nil {
 		return "", err
 	}
+
 	if err := logIn(strings.ReplaceAll(note[1], `\u0026`, "&"), account); err != nil {
 		return "", err
 	}
@@ -42,7 +44,7 @@ func (u *scriptRunner) withLogin(ctx context.Context, account string, args []str
 
 var loginNote = regexp.MustCompile(`"message": ?"(http://[^"]+)"`)
 
-// logIn does what a person does in her browser.
+// logIn submits the form of dcann demo login, as a browser would.
 func logIn(address, account string) error {
 	jar, _ := cookiejar.New(nil)
 	browser := &http.Client{Jar: jar, Timeout: stepTimeout}

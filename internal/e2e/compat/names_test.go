@@ -47,7 +47,7 @@ func (m typeAliases) resolve(path, text string) string {
 	})
 }
 
-// explains reports whether a message of apidiff about package path is only due to moves.
+// explains reports whether a message of apidiff about package path is caused only by a type that moved behind an alias.
 func (m typeAliases) explains(path, message string) bool {
 	change := typeChange.FindStringSubmatch(message)
 	return change != nil && m.resolve(path, change[1]) == m.resolve(path, change[2])
@@ -91,6 +91,7 @@ func exportedAPI(packages map[string]*types.Package) facts {
 	return f
 }
 
+// addType adds a type with its exported fields and methods.
 func (f facts) addType(path, name string, t types.Type) {
 	subject := path + "." + name
 	switch u := t.Underlying().(type) {
@@ -105,6 +106,7 @@ func (f facts) addType(path, name string, t types.Type) {
 	default:
 		f.add(subject, "type "+typeString(u))
 	}
+
 	ofValue := types.NewMethodSet(t)
 	for method := range ofValue.Methods() {
 		if m := method.Obj(); m.Exported() {

@@ -11,7 +11,8 @@ import (
 
 // addJSON adds the members of the JSON values at the start of text, with their types. It returns the first value.
 func (f facts) addJSON(subject, text string) (first any) {
-	for values := json.NewDecoder(strings.NewReader(text)); ; {
+	values := json.NewDecoder(strings.NewReader(text))
+	for {
 		var value any
 		if values.Decode(&value) != nil {
 			return first
@@ -23,6 +24,7 @@ func (f facts) addJSON(subject, text string) (first any) {
 	}
 }
 
+// addValue adds the type of a JSON value, and of everything nested in it.
 func (f facts) addValue(subject string, value any) {
 	what := fmt.Sprintf("%T", value)
 	switch value := value.(type) {

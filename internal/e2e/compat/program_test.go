@@ -25,6 +25,7 @@ journal: [created accredited created accepted] xz 82
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, with := range []struct{ name, tree, dcann string }{
 		{first.String(), releaseTree(t, first), releaseBinary(t, first)},
 		{"now", repoRoot, currentBinary(t)},

@@ -16,11 +16,13 @@ const repoRoot = "../../.."
 
 var releaseToStore = flag.String("store", "", "write the lists of this `release` to testdata/promised, and do not check them")
 
+// goldenPath returns the file that lists what a release added. guard names the check that the list is for: go,
+// javascript, commands, described or use.
 func goldenPath(release released.Release, guard string) string {
 	return filepath.Join("testdata", "promised", release.String(), guard+".txt")
 }
 
-// addedIn returns the facts of a guard that a release was the first to have.
+// addedIn reads the facts that first appeared in a release.
 func addedIn(t *testing.T, release released.Release, guard string) facts {
 	t.Helper()
 	text, err := os.ReadFile(goldenPath(release, guard))
@@ -34,7 +36,7 @@ func addedIn(t *testing.T, release released.Release, guard string) facts {
 	return f
 }
 
-// requireNoneRemoved fails on each fact in a guard's lists that is missing from those of this tree.
+// requireNoneRemoved fails if current lacks a fact of any release, unless exceptions.txt allows that.
 func requireNoneRemoved(t *testing.T, guard string, current facts) {
 	t.Helper()
 	for _, release := range released.All() {
@@ -49,6 +51,7 @@ func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release)
 	if *releaseToStore == "" {
 		return false
 	}
+
 	all := released.All()
 	i := slices.IndexFunc(all, func(r released.Release) bool { return r.String() == *releaseToStore })
 	if i < 0 {
@@ -58,6 +61,7 @@ func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release)
 	if t.Failed() {
 		t.FailNow()
 	}
+
 	for _, earlier := range all[:i] {
 		for fact := range addedIn(t, earlier, guard) {
 			excepts := func(e exception) bool { return e.release == earlier.String() && e.guard == guard && e.covers(fact) }
@@ -80,6 +84,7 @@ func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release)
 	return true
 }
 
+// releaseTree returns a directory with the source of a release.
 func releaseTree(t *testing.T, release released.Release) string {
 	t.Helper()
 	dir, err := release.Tree(t.Context())

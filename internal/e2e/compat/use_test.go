@@ -112,19 +112,29 @@ func (u *scriptRunner) run(script, release string) {
 	skip := false
 	for i, line := range strings.Split(script, "\n") {
 		first, since := strings.CutPrefix(line, "since ")
-		skip = line != "" && (skip || line == "without "+release || since && u.isOlder(release, first))
+		switch {
+		case line == "":
+			skip = false
+		case !skip:
+			skip = line == "without "+release || since && u.isOlder(release, first)
+		}
 		if skip || since || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
 			continue
 		}
+
 		m := stepLine.FindStringSubmatch(line)
 		if m == nil {
 			u.t.Fatalf("line %d is no step", i+1)
 		}
+		variable, member := m[1], m[2]
+		eventually := m[3] != ""
+		verb, rest := m[4], m[5]
+
 		ctx, cancel := context.WithTimeout(u.t.Context(), stepTimeout)
-		shown, err := u.step(ctx, m[4], m[5])
-		if err != nil && m[3] != "" {
+		shown, err := u.step(ctx, verb, rest)
+		if err != nil && eventually {
 			err = testkit.Poll(ctx, stepTimeout/2, func() (err error) {
-				shown, err = u.step(ctx, m[4], m[5])
+				shown, err = u.step(ctx, verb, rest)
 				return err
 			})
 		}
@@ -132,10 +142,12 @@ func (u *scriptRunner) run(script, release string) {
 		if err != nil {
 			u.t.Fatalf("line %d: %s\n%v", i+1, line, err)
 		}
-		if m[1] != "" {
+
+		if variable != "" {
 			members, _ := shown.(object)
-			if u.variables[m[1]], _ = members[m[2]].(string); u.variables[m[1]] == "" {
-				u.t.Fatalf("line %d: %s\nthe output has no text %q: %v", i+1, line, m[2], shown)
+			u.variables[variable], _ = members[member].(string)
+			if u.variables[variable] == "" {
+				u.t.Fatalf("line %d: %s\nthe output has no text %q: %v", i+1, line, member, shown)
 			}
 		}
 	}
@@ -222,6 +234,7 @@ func request(ctx context.Context, method string, args []string) (string, error) 
 	if method == http.MethodPost {
 		r.Header.Set("Content-Type", args[1])
 	}
+
 	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return "", err

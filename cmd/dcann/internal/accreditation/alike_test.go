@@ -10,20 +10,35 @@ import (
 
 func TestLookAlikes(t *testing.T) {
 	if len(foreignLetters) != len(latinLetters) {
-		t.Fatal("each foreign letter needs a Latin one")
+		t.Fatalf("%d foreign and %d Latin letters: expected as many of each", len(foreignLetters), len(latinLetters))
 	}
+
 	for pair, want := range map[string]bool{
-		"Firm 1|Firm 1": true, "Firm 1|FIRM-l": true, "Firm 1|Firrn I GmbH & Co. KG": true, "Müller S.A.|Muller": true,
-		"Coop|СООР": true, "HENA|ΗΕΝΑ": true, "Shop|Ｓｈｏｐ": true, "Sparkasse|Sparkase": true, "Sparkasse|Spakrasse": true,
-		"Sparkasse|Sparcasse": true, "Google|G00gle": true, "Netto|Nettoo": true,
-		"Firm 1|Firm 2": false, "Company 12|Company 13": false, "Vault One|Vault Two": false, "Bank|Tank": false, "AG|SE": false,
-		"東京銀行|京都銀行": false,
+		"Firm 1|Firm 1":                true,
+		"Firm 1|FIRM-l":                true,
+		"Firm 1|Firrn I GmbH & Co. KG": true,
+		"Müller S.A.|Muller":           true,
+		"Coop|СООР":                    true, // Cyrillic
+		"HENA|ΗΕΝΑ":                    true, // Greek
+		"Shop|Ｓｈｏｐ":                    true,
+		"Sparkasse|Sparkase":           true,
+		"Sparkasse|Spakrasse":          true,
+		"Sparkasse|Sparcasse":          true,
+		"Google|G00gle":                true,
+		"Netto|Nettoo":                 true,
+
+		"Firm 1|Firm 2":         false,
+		"Company 12|Company 13": false,
+		"Vault One|Vault Two":   false,
+		"Bank|Tank":             false,
+		"AG|SE":                 false,
+		"東京銀行|京都銀行":             false,
 	} {
 		a, b, _ := strings.Cut(pair, "|")
 		all := []*Entry{{ID: "a", Name: a}, {ID: "b", Name: b}}
 		for _, e := range all {
 			if got := NewIndex(all).Alike(e); (len(got) == 1) != want {
-				t.Errorf("%s: %s has the look-alikes %v", pair, e.Name, got)
+				t.Errorf("%s: %s has the look-alikes %v: expected a match: %t", pair, e.Name, got, want)
 			}
 		}
 	}
@@ -35,12 +50,13 @@ func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
 		all = append(all, &Entry{ID: registry.ID(fmt.Sprint(i)), Name: "Sparkase"})
 	}
 	bank := &Entry{ID: "bank", Name: "Sparkasse", LEI: "L"}
-	bank.Standing.Epoch = 1
+	bank.Standing.Epoch = 1 // it has been accredited
 	index := NewIndex(append(all, bank))
+
 	if got := index.Alike(all[99]); len(got) != maxAlike || got[0].ID != bank.ID {
-		t.Errorf("got %v", got)
+		t.Errorf("the look-alikes are %v: expected %d, with the bank first", got, maxAlike)
 	}
 	if got := index.Alike(&Entry{ID: "other", Name: "Other", LEI: "L"}); len(got) != 1 || got[0].By != "LEI" {
-		t.Errorf("with the bank's LEI: %v", got)
+		t.Errorf("with the bank's LEI: %v: expected one match by LEI", got)
 	}
 }

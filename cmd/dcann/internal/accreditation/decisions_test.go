@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// applicationOf returns the pending application of a new company. An epoch above 0 means that it was accredited before.
 func applicationOf(t *testing.T, name string, epoch uint64) *Application {
 	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: "xz", Iat: 1, Record: &registry.Record{
@@ -40,6 +41,7 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	active.Standing.Status, active.unknown = registry.OrgActive, io.EOF
 	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)
 	reasoned.Reason = "see https://certified@state.example"
+
 	for want, d := range map[string]Decision{
 		"Sparkasse@":                  applicationOf(t, "Shop http://Sparkasse@", 0).Decide(Approved, 0, nil),
 		"certified@":                  reasoned,
@@ -57,6 +59,8 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	}
 }
 
+// Notes and warnings are not signed. However long or many they are, they must not push an approval off the signer's
+// screen.
 func TestPaddedNotesCannotHideApproval(t *testing.T) {
 	for _, blank := range []string{" ", "\u00a0", "\u3000", "\u2800", "\u3164"} {
 		padded := strings.Repeat("x"+strings.Repeat(blank, 80)+"to be signed: another", 1000)
@@ -79,6 +83,6 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 	many.accredited = applicationOf(t, "Shop", 1).Head.Record
 	many.accredited.Uses = make([]registry.Purpose, 30)
 	if got := shown(t, many.Decide(Approved, 0, nil)); !strings.Contains(got, "and 11 more changes") {
-		t.Errorf("30 changes are shown as\n%s", got)
+		t.Errorf("30 changes are shown as\n%s\nexpected the last 11 to be summarised", got)
 	}
 }

@@ -20,6 +20,8 @@ func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	for _, unit := range utf16.Encode([]rune(id + "\r\n")) {
 		wide = append(wide, byte(unit), byte(unit>>8))
 	}
+
+	// Each content maps to a part of its error, or to "" if it is accepted.
 	for saved, want := range map[string]string{
 		id:                                  "",
 		"\ufeff" + id + "\r\n":              "",
@@ -49,12 +51,13 @@ func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	defer site.Close()
 	config := site.Client().Transport.(*http.Transport).TLSClientConfig
 	opts := &Domains{session: new(cli.Session)}
+
 	if _, err := fetchDomainFile(t.Context(), opts, id, site.URL, config); !strings.Contains(fmt.Sprint(err), "add --allow-private") {
-		t.Errorf("without the flag: %v", err)
+		t.Errorf("without the flag: %v: expected advice to add --allow-private", err)
 	}
 	opts.private = true
 	if saved, err := fetchDomainFile(t.Context(), opts, id, site.URL, config); err != nil || string(saved) != string(id) {
-		t.Errorf("with the flag: %q, %v", saved, err)
+		t.Errorf("with the flag: %q, %v: expected %s", saved, err, id)
 	}
 }
 

@@ -46,7 +46,7 @@ func saveWith(ctx context.Context, s *cli.Session, from Source, flags ...string)
 
 var ownHistory = lastbackup.NewHistory("own", time.Time{})
 
-// sourceOf returns a server that sends content, after which the check ends with failure.
+// sourceOf returns a fake server that sends content, and then returns failure, which may be nil.
 func sourceOf(content []byte, condition Condition, failure error) Source {
 	return Source{
 		Copy: func(w io.Writer) (Result, error) {
@@ -69,6 +69,7 @@ func fileWith(t *testing.T, content string) string {
 	return path
 }
 
+// readBack decrypts a backup.
 func readBack(t *testing.T, backup []byte, identityFile string) ([]byte, error) {
 	in := Input{identityFiles: []string{identityFile}}
 	r, err := in.Open(t.Context(), &cli.Session{Stdin: bytes.NewReader(backup)}, "-")
@@ -79,6 +80,8 @@ func readBack(t *testing.T, backup []byte, identityFile string) ([]byte, error) 
 	return io.ReadAll(r)
 }
 
+// Each case makes a backup on day 5. before and after list the days of the backups in the directory, each with its
+// condition unless that is good.
 func TestRetention(t *testing.T) {
 	// pathsOf turns days with their conditions into paths, and adds files that are not of the series.
 	pathsOf := func(dir, days string) (paths []string) {
@@ -96,7 +99,7 @@ func TestRetention(t *testing.T) {
 		keep, before, after string
 		condition           Condition
 		failure             error
-		reported            bool
+		reported            bool // the server is told of the backup
 	}{
 		"good":               {"2", "1 2 3", "3 5", Good, nil, true},
 		"keep all":           {"0", "1 2", "1 2 5", Good, nil, true},
@@ -203,7 +206,7 @@ func TestEncryptionTakesConstantMemory(t *testing.T) {
 	before := liveHeap()
 	expectNoGrowth := func(step string) {
 		if grown := liveHeap() - before; grown > 1<<20 {
-			t.Errorf("%s %d bytes holds %d bytes of memory", step, size, grown)
+			t.Errorf("%s %d bytes holds %d bytes of memory: expected at most 1 MiB", step, size, grown)
 		}
 	}
 

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// rehearse runs a rehearsal that writes the file "copy".
+// rehearse runs a rehearsal in dir, whose restore writes the file "copy". data is the server's own directory. problem is
+// what the restore finds in the backup, and failure is its error; both may be nil.
 func rehearse(t *testing.T, dir, data string, problem, failure error) error {
 	var r Rehearsal
 	c := new(cobra.Command)

@@ -61,7 +61,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// nights is two machines with one name and one directory, and what their backups must leave there.
+// nights simulates nightly backups of two servers with the same name into one directory. It tracks which files must
+// survive. A history is the life of one database, between its creation or restore and its loss.
 type nights struct {
 	t        *testing.T
 	random   *rand.Rand
@@ -75,6 +76,7 @@ func (n *nights) newHistory(m *machine) {
 	m.history = lastbackup.NewHistory(fmt.Sprint(n.random.Uint64()), m.now())
 }
 
+// mishap may give a machine a random accident, or a wrong clock.
 func (n *nights) mishap(m, other *machine) {
 	switch n.random.IntN(16) {
 	case 0: // its disk is lost
@@ -93,6 +95,7 @@ func (n *nights) mishap(m, other *machine) {
 	}
 }
 
+// backUp makes a backup with a random result. It may prune only files of its own history, and never the last good one.
 func (n *nights) backUp(m *machine, meanwhile func()) {
 	condition := []Condition{Good, Good, Good, Good, Good, Empty, Stale, Damaged}[n.random.IntN(8)]
 	var failure error
@@ -165,6 +168,8 @@ func playNights(t *testing.T, seed int) {
 	}
 }
 
+// Backups of earlier releases have no history in their names. They are pruned only if the server's record of its last
+// backup shows that they are its own.
 func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 	// All numbers are days of January 1999. Each backup took an hour.
 	date := func(n int) time.Time { return time.Date(1999, 1, n, 0, 0, 0, 0, time.UTC) }

@@ -35,7 +35,7 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	const noProcess = "-999999999-1"
 
 	for name, test := range map[string]struct {
-		writer        string
+		writer        string // the end of the partial file's name, which identifies the host and process that write it
 		idle          time.Duration
 		locked, stays bool
 	}{

@@ -29,6 +29,7 @@ func TestBenchPassportsAreAccepted(t *testing.T) {
 	policy := registry.DefaultPolicy("xz")
 	now := time.Now()
 	seen := map[registry.ID]bool{}
+
 	for n := range uint64(20) {
 		raw, id := people.appendCreate(nil, n, now.Unix())
 		op, err := registry.ParseOperation(raw)
@@ -43,7 +44,7 @@ func TestBenchPassportsAreAccepted(t *testing.T) {
 			t.Errorf("passport %d: %v", n, err)
 		}
 		if len(op.Record.Rotation) != 2 || len(op.Record.Strands) != 8 || len(op.Disclosures) != 1 {
-			t.Errorf("passport %d: %d rotation keys, %d digests, %d disclosed", n, len(op.Record.Rotation), len(op.Record.Strands), len(op.Disclosures))
+			t.Errorf("passport %d: %d rotation keys, %d digests, %d disclosed: expected 2, 8 and 1", n, len(op.Record.Rotation), len(op.Record.Strands), len(op.Disclosures))
 		}
 		if got := people.digestOf(n); op.Disclosures[0].Digest != got || op.Disclosures[0].Strand.Provider != testProvider {
 			t.Errorf("passport %d: digest %s, expected %s", n, got, op.Disclosures[0].Digest)
@@ -55,6 +56,7 @@ func TestBenchKeysFollowFromTheSeed(t *testing.T) {
 	t.Parallel()
 	one := &population{seed: "1", country: "xz", provider: testProvider}
 	two := &population{seed: "2", country: "xz", provider: testProvider}
+
 	if !one.key('r', 7).Equal((&population{seed: "1"}).key('r', 7)) {
 		t.Error("the same seed and number gave another key")
 	}
@@ -76,8 +78,8 @@ func TestLatencyQuantiles(t *testing.T) {
 			t.Errorf("a quantile is %.0f µs: expected %.0f within 1 %%", got, want)
 		}
 	}
-	if sumReports([]*result{newResult()}).P50Micros != 0 {
-		t.Error("a load without answers has a median")
+	if median := sumReports([]*result{newResult()}).P50Micros; median != 0 {
+		t.Errorf("the median of no answers is %.0f: expected 0", median)
 	}
 }
 
@@ -88,6 +90,7 @@ func TestPickerFollowsZipfDistribution(t *testing.T) {
 		t.Fatal(err)
 	}
 	pick.random = rand.New(rand.NewPCG(1, 2))
+
 	counts := make([]int, 50_000)
 	const draws = 200_000
 	for range draws {
@@ -152,11 +155,14 @@ func TestLoadCountsOnlySuccesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	paths := []string{"/length", "/chunks", "/nothing", "/problem", "/broken"}
 	var asked atomic.Int64
 	load := loadRun{target: target, conns: 3, worker: func(int) sender {
 		return &loadWorker{target: target, paths: paths, asked: &asked, most: 50}
 	}}
+
+	// Each path gets 10 requests. Three paths succeed, with bodies of 5, 21 and 0 bytes.
 	r := load.run(context.Background())
 	if r.Requests != 30 || r.Items != 10*(5+21) || r.Bytes != 10*(5+21) || r.latency.TotalCount() != 30 {
 		t.Errorf("%d answered with %d items and %d bytes, %d latencies: expected 30, 260, 260, 30", r.Requests, r.Items, r.Bytes, r.latency.TotalCount())
@@ -194,6 +200,7 @@ func TestFillResumesBeforeAGap(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { file.Close() })
+
 	if n, err := (&fill{file: file}).resume(); n != 2 || err != nil {
 		t.Errorf("resumes at %d, %v: expected 2, before the gap", n, err)
 	}

@@ -36,6 +36,8 @@ func TestLongestTimeWithoutAWrite(t *testing.T) {
 // not repeated.
 func TestGapWritesFailOverToNextNode(t *testing.T) {
 	t.Parallel()
+
+	// On a busy machine a short run may do too little, so it is repeated with a longer duration.
 	for duration := 50 * time.Millisecond; !gapWritesGoOnElsewhere(t, duration); duration *= 4 {
 		if duration > time.Minute {
 			t.Fatalf("in %s there were not two writes and a read", duration)
@@ -55,6 +57,7 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 		io.WriteString(w, `{"type":"https://dcann.org/problems/unavailable","title":"t","status":503}`)
 	}))
 	t.Cleanup(busy.Close)
+
 	leads := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		if _, ok := refused.Load(string(body)); r.Method == http.MethodPost && !ok {
@@ -66,6 +69,7 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 		}
 	}))
 	t.Cleanup(leads.Close)
+
 	targets, err := newTargets(new(cli.Session), []string{busy.URL, leads.URL})
 	if err != nil {
 		t.Fatal(err)
@@ -74,6 +78,7 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 		writeTo: targets, readFrom: targets[:1], writers: 1, writeRate: 100, readRate: 50, duration: duration,
 		people: &population{seed: "gap", country: "xz", provider: testProvider}, ids: passports(strings.Repeat("a", lineLen-1) + "\n"),
 	}
+
 	r := g.run(t.Context())
 	if r.Writes < 2 || r.Reads+r.ReadFailed == 0 {
 		return false

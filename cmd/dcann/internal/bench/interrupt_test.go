@@ -42,6 +42,8 @@ func TestCommandsEndWhenInterrupted(t *testing.T) {
 	cases.Wait()
 }
 
+// interruptAtFirstRequest runs a bench command, cancels it at its first request, and returns an error if it does not
+// end.
 func interruptAtFirstRequest(t *testing.T, line string, hangs bool) error {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()

@@ -36,27 +36,27 @@ func TestCompareReportsChanges(t *testing.T) {
 	usual, away := passport(), passport(withheld(registry.CountryUnreachable))
 	for name, tt := range map[string]struct {
 		answers []Facts
-		want    string // the changes of each answer after the first
+		want    string // one [list of changes] for each answer after the first
 	}{
-		"a later proof":   {[]Facts{usual, passport(func(r *wire.Record) { r.Proof.Origin, r.Proof.Size = "a.example/xa/2", 9 })}, "[]"},
-		"the vault moves": {[]Facts{usual, passport(moved), passport(moved)}, "[strand s: https://a/ -> https://b/][]"},
-		"it withdraws":    {[]Facts{usual, passport(withheld(registry.Withdrawn))}, "[strand s: https://a/ -> withheld (withdrawn)]"},
-		"its country is away": {[]Facts{usual, away, usual, away, passport(moved)},
+		"a later proof":          {[]Facts{usual, passport(func(r *wire.Record) { r.Proof.Origin, r.Proof.Size = "a.example/xa/2", 9 })}, "[]"},
+		"the vault moves":        {[]Facts{usual, passport(moved), passport(moved)}, "[strand s: https://a/ -> https://b/][]"},
+		"the provider withdraws": {[]Facts{usual, passport(withheld(registry.Withdrawn))}, "[strand s: https://a/ -> withheld (withdrawn)]"},
+		"the provider's country is unreachable": {[]Facts{usual, away, usual, away, passport(moved)},
 			"[][][][strand s: https://a/ -> https://b/]"},
-		"it is away at first":  {[]Facts{away, away, usual, passport(moved)}, "[][][strand s: https://a/ -> https://b/]"},
+		"unreachable at first": {[]Facts{away, away, usual, passport(moved)}, "[][][strand s: https://a/ -> https://b/]"},
 		"a new strand, unseen": {[]Facts{passport(noStrand), away, usual}, "[strand-provider s is new: p][strand s is new: https://a/]"},
 		"a strand goes": {[]Facts{usual, passport(noStrand, operation)},
 			"[strand s is gone: it was https://a/ strand-provider s is gone: it was p]"},
-		"something hidden": {[]Facts{usual, passport(operation)}, "[operation: 0 (h) -> 1 (i)]"},
+		"a private change": {[]Facts{usual, passport(operation)}, "[operation: 0 (h) -> 1 (i)]"},
 		"a key is retired": {[]Facts{usual, passport(operation, func(r *wire.Record) {
 			r.Record = []byte(`{"keys":[{"id":"g","key":"z1","use":["grant"],"retired":5}]}`)
 		})}, "[key g: z1 [grant] -> z1 [grant] retired]"},
-		"she moves": {[]Facts{usual, refused(registry.InTransit), passport(func(r *wire.Record) { r.Proof.Origin = "b.example/xb" })},
+		"the passport moves": {[]Facts{usual, refused(registry.InTransit), passport(func(r *wire.Record) { r.Proof.Origin = "b.example/xb" })},
 			"[moving-to is new: xb status: active -> moved][country: xa -> xb moving-to is gone: it was xb status: moved -> active]"},
-		"her country is suspended": {[]Facts{usual, refused(registry.Suspended), usual},
+		"the country is suspended": {[]Facts{usual, refused(registry.Suspended), usual},
 			"[status: active -> country-suspended][status: country-suspended -> active]"},
-		"she is not where we look": {[]Facts{usual, refused(registry.Misdirected)}, "[status: active -> country-untrusted]"},
-		"she ends it": {[]Facts{usual, Of(&wire.Record{Status: registry.Deactivated}), Of(&wire.Record{Status: registry.Erased})},
+		"the country is untrusted": {[]Facts{usual, refused(registry.Misdirected)}, "[status: active -> country-untrusted]"},
+		"deactivated, then erased": {[]Facts{usual, Of(&wire.Record{Status: registry.Deactivated}), Of(&wire.Record{Status: registry.Erased})},
 			"[status: active -> deactivated][status: deactivated -> erased]"},
 	} {
 		var last Facts
@@ -78,16 +78,19 @@ func TestCompareReportsChanges(t *testing.T) {
 func TestOutageYieldsNoFacts(t *testing.T) {
 	for _, kind := range []registry.Kind{registry.Unavailable, registry.Stale, registry.Unverifiable, registry.Internal, registry.Quota} {
 		if facts := Refused(&registry.Error{Kind: kind}); facts != nil {
-			t.Errorf("%s: %v", kind, facts)
+			t.Errorf("%s: %v: expected no facts", kind, facts)
 		}
 	}
 	if facts := passport(func(r *wire.Record) { r.Proof.Stale = true }); facts != nil {
-		t.Errorf("a stale answer: %v", facts)
+		t.Errorf("a stale answer: %v: expected no facts", facts)
 	}
 }
 
 func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "state")
+
+	// run records a status, and returns what the callback got: whether it is the first answer, and the changes. The callback
+	// returns failure.
 	run := func(status string, failure error) (told string) {
 		s, err := Open(path)
 		if err != nil {
@@ -103,9 +106,20 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 		}
 		return told
 	}
-	got := []string{run("a", nil), run("a", nil), run("b", errors.New("broken pipe")), run("b", nil), run("b", nil)}
-	if want := "true [],,false [status: a -> b],false [status: a -> b],"; strings.Join(got, ",") != want {
-		t.Errorf("told %q: expected %s", got, want)
+	for _, step := range []struct {
+		name, status string
+		failure      error
+		want         string
+	}{
+		{"first answer", "a", nil, "true []"},
+		{"no change", "a", nil, ""},
+		{"delivery fails", "b", errors.New("broken pipe"), "false [status: a -> b]"},
+		{"delivery is repeated", "b", nil, "false [status: a -> b]"},
+		{"already delivered", "b", nil, ""},
+	} {
+		if got := run(step.status, step.failure); got != step.want {
+			t.Errorf("%s: reported %q: expected %q", step.name, got, step.want)
+		}
 	}
 }
 
@@ -116,13 +130,13 @@ func TestOpenRejectsLockedOrNewerState(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Open(path); err == nil || !strings.Contains(err.Error(), "another dcann") {
-		t.Errorf("opened twice: %v", err)
+		t.Errorf("opened twice: %v: expected an error that names another dcann", err)
 	}
 	err = s.db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucket).Put(versionKey, []byte("2")) })
 	if err := errors.Join(err, s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Open(path); err == nil || !strings.Contains(err.Error(), "newer release") {
-		t.Errorf("version 2: %v", err)
+		t.Errorf("version 2: %v: expected an error that names a newer release", err)
 	}
 }

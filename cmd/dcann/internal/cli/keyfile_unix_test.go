@@ -8,11 +8,18 @@ import (
 )
 
 func TestKeyFileMayBeGroupReadableOnlyIfRootOwnsIt(t *testing.T) {
-	for mode, want := range map[fs.FileMode][2]bool{
-		0o600: {false, false}, 0o440: {true, false}, 0o640: {true, false}, 0o660: {true, true}, 0o444: {true, true},
+	for mode, want := range map[fs.FileMode]struct{ ownTooOpen, rootsTooOpen bool }{
+		0o600: {},
+		0o440: {ownTooOpen: true},
+		0o640: {ownTooOpen: true},
+		0o660: {ownTooOpen: true, rootsTooOpen: true},
+		0o444: {ownTooOpen: true, rootsTooOpen: true},
 	} {
-		if got := [2]bool{tooOpen(mode, false), tooOpen(mode, true)}; got != want {
-			t.Errorf("mode %04o is too open for an own file and for root's: %v: expected %v", mode, got, want)
+		if got := tooOpen(mode, false); got != want.ownTooOpen {
+			t.Errorf("the user's file with mode %04o is too open: %t: expected %t", mode, got, want.ownTooOpen)
+		}
+		if got := tooOpen(mode, true); got != want.rootsTooOpen {
+			t.Errorf("root's file with mode %04o is too open: %t: expected %t", mode, got, want.rootsTooOpen)
 		}
 	}
 }

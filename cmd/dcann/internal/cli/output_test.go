@@ -23,7 +23,7 @@ func TestVisible(t *testing.T) {
 		}
 	}
 	if got := VisibleLines("one\ntwo\x1b"); got != "one\ntwo\\x1b" {
-		t.Errorf("got %q", got)
+		t.Errorf("VisibleLines gives %q: expected the newline unchanged, and ESC escaped", got)
 	}
 }
 
@@ -33,7 +33,7 @@ func TestPrintNamed(t *testing.T) {
 		var b strings.Builder
 		PrintNamed(&b, 4, [][]string{{name, "x"}, {"b", "\t"}})
 		if b.String() != want {
-			t.Errorf("%q: expected %q", b.String(), want)
+			t.Errorf("with the name %q: got %q: expected %q", name, b.String(), want)
 		}
 	}
 }
@@ -59,6 +59,6 @@ func TestProgress(t *testing.T) {
 	}
 	p.End()
 	if n := strings.Count(w.String(), "backup:"); n != 6 || !strings.Contains(w.String(), "40 % of 10 MiB") || !strings.HasSuffix(w.String(), "\r\x1b[K") {
-		t.Errorf("%d times: %q", n, w.String())
+		t.Errorf("%d updates in %q: expected 6, one of them at 40 %%, and a cleared line at the end", n, w.String())
 	}
 }

@@ -33,6 +33,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 				w.WriteHeader(http.StatusGone)
 			}
 		}))
+
 		rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		defer rows.Close()
 		c := rogue.Must(connector.Open(t.Context(), connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.Resolver(),
@@ -40,12 +41,16 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 				Applications: []customers.Application{{ID: "shop", Secret: "the-secret-of-the-shop-application",
 					RedirectURIs: []string{"https://shop.example/back"}, WebhookURL: receiver.URL, WebhookSecret: webhooks.NewSecret()}}}}))
 		defer c.Close()
+
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		defer func() { cancel(); running.Wait() }()
 		running.Go(func() { c.Webhooks.Run(ctx) })
+
 		gathered := prometheus.NewRegistry()
 		gathered.MustRegister(metrics(c))
+
+		// after waits for d, and then expects the connector's warning and the value of its metric.
 		after := func(d time.Duration, warning, value string) {
 			t.Helper()
 			time.Sleep(d)
@@ -59,6 +64,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 			}
 		}
 
+		// A new customer causes a webhook, which fails until the receiver is repaired.
 		path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 		rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID,
 			Grant: alice.Give(v, w.Draft(v, shop, path))}))

@@ -24,15 +24,18 @@ func TestImportGivesSamePurchasesWithAndWithoutNodeJS(t *testing.T) {
 			t.Setenv("PATH", path)
 			var out strings.Builder
 			s := &orders{sh: &shell{out: &out, vars: map[string]string{"dir": t.TempDir()}}}
+
 			if err := s.writeExport(); err != nil {
 				t.Fatal(err)
 			}
 			if err := s.importExport(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+
 			if missing := strings.Contains(out.String(), "No Node.js"); missing == (name == "importer") {
-				t.Fatalf("the demo says %q", &out)
+				t.Fatalf("the demo says %q: expected a note about Node.js only if it is missing", &out)
 			}
+
 			got := purchasesIn(t, s.sh.path("records", shop.Shape))
 			for _, want := range s.purchases {
 				want.ID = ""
@@ -57,7 +60,7 @@ func purchasesIn(t *testing.T, dir string) (all []shop.Purchase) {
 		for line := range purchase.Lines(bytes.NewReader(text), month) {
 			var p shop.Purchase
 			if err := json.Unmarshal(line.Record, &p); err != nil {
-				t.Fatal(file, line.Bad, err)
+				t.Fatalf("%s has an invalid record: %v, %v", file, line.Bad, err)
 			}
 			p.ID = ""
 			all = append(all, p)

@@ -16,9 +16,14 @@ func TestFileClockAppliesOffsetFromFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "clock")
 	c := &fileClock{path: file}
 	for _, tt := range []struct {
-		text string
+		text string // seconds
 		by   time.Duration
-	}{{"", 0}, {"315360000\n", 315360000 * time.Second}, {"-2.5", -2500 * time.Millisecond}, {"0", 0}} {
+	}{
+		{"", 0},
+		{"315360000\n", 315360000 * time.Second},
+		{"-2.5", -2500 * time.Millisecond},
+		{"0", 0},
+	} {
 		if err := os.WriteFile(file, []byte(tt.text), 0o600); err != nil {
 			t.Fatal(err)
 		}

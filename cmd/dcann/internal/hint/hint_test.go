@@ -19,10 +19,13 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
+// Libraries tag errors with a fact, and Add appends the command-line hint for it. That must work in wrapped and joined
+// errors, and only once if Add is called twice.
 func TestAddInsertsEachHintAfterItsError(t *testing.T) {
 	missing := fact.NoGrant.Of(registry.Errorf(registry.NotFound, "no grant"))
 	nested := fact.BothLive.Of(fmt.Errorf("both live: %w", fact.NoLink.Of(errors.New("no link"))), "bciq")
 	err := Add(fmt.Errorf("%w (later)", Add(errors.Join(missing, nested, missing))))
+
 	const want = "no grant: see dcann grant list\n" +
 		"both live: no link: see dcann link list. To end both: dcann grant revoke bciq\n" +
 		"no grant: see dcann grant list (later)"
@@ -61,6 +64,7 @@ func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
 	}, libraries...)
 }
 
+// Each hint is a format string. It must fit the arguments of every call that tags an error with its fact.
 func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 	unused := map[string]bool{}
 	facts := map[string]fact.Fact{}
@@ -70,6 +74,7 @@ func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 			facts[spec.Names[0].Name], unused[spec.Names[0].Name] = fact.Fact(value), true
 		}
 	}, "internal/plumbing/fact")
+
 	inspect(t, func(file string, n ast.Node) {
 		name, subjects := marking(n)
 		if name == "" {
@@ -77,11 +82,12 @@ func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 		}
 		delete(unused, name)
 		if text := fmt.Sprintf(hints[facts[name]], subjects...); text == "" || strings.Contains(text, "%!") {
-			t.Errorf("%s: the hint of %s is %q", file, name, text)
+			t.Errorf("%s: the hint of %s is %q: expected a text that uses all %d arguments", file, name, text, len(subjects))
 		}
 	}, libraries...)
+
 	if len(unused) > 0 || len(facts) != len(hints) {
-		t.Errorf("there are %d facts and %d hints, and no library states %v", len(facts), len(hints), unused)
+		t.Errorf("there are %d facts and %d hints, and no library states %v: expected a hint and a use for each fact", len(facts), len(hints), unused)
 	}
 }
 
@@ -111,7 +117,7 @@ func TestWalletErrorKeepsItsType(t *testing.T) {
 	proved.News.Erasure = true
 	err := (&wallet.Wallet{Say: t.Logf}).KeepKnown(proved)
 	if _, ok := err.(*registry.Error); !ok || !errors.Is(err, fact.ErasedElsewhere) || !errors.Is(err, registry.Gone) {
-		t.Fatalf("the error is %#v", err)
+		t.Fatalf("the error is %#v: expected a *registry.Error of the kind Gone, with the fact ErasedElsewhere", err)
 	}
 	if text := Add(err).Error(); !strings.HasSuffix(text, hints[fact.ErasedElsewhere]) {
 		t.Errorf("no hint in %q", text)

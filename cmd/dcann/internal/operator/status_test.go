@@ -17,6 +17,7 @@ func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
 		{Name: "n2", Address: "a:2", Voter: true, Heard: &now, Applied: 9, Last: 12, LastTerm: 6, Lag: 1, MaxLevel: 1, Version: "v1"},
 		{Name: "r1", Address: "a:3"},
 	}})
+
 	want := `no leader: node n2 is not in contact with a majority of the voters
 NAME  ADDRESS  ROLE      LAST  APPLIED  LAG  CONTACT  LEVEL  VERSION  HEALTHY
 n1    a:1      voter     -     -        -    -        -      -        unknown
@@ -38,7 +39,8 @@ func TestStatusOfALeader(t *testing.T) {
 		{Name: "n1", Voter: true, Leader: true, Heard: &now, Applied: 9, Last: 9, LastTerm: 1 << 62, MaxLevel: 1, Version: "v1", Healthy: true},
 		{Name: "n2", Address: "a:2", Voter: true},
 	}})
-	want := `leader: n1, commit index: 9, cluster version: 1
+
+	want := `leader: n1, commit index: 9, state level: 1
 NAME  ADDRESS  ROLE    LAST  APPLIED  LAG  CONTACT  LEVEL  VERSION  HEALTHY
 n1    -        leader  9     9        0    -        1      v1       yes
 n2    a:2      voter   -     -        -    none     -      -        no

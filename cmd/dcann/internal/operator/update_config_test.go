@@ -7,6 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// update-config must not overwrite a node's list of voters while the cluster may lag behind that list.
 func TestUpdateConfigKeepsAListThatMayBeMoreCurrent(t *testing.T) {
 	listed := []calls.Peer{{Name: "n1", Address: "new:7500"}}
 	for name, tt := range map[string]struct {

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// levelFor picks the highest cluster version that all members support. It needs recent contact with each of them.
 func TestLevelFor(t *testing.T) {
 	t.Parallel()
 	millis := func(d time.Duration) *int64 { n := d.Milliseconds(); return &n }
@@ -20,18 +21,18 @@ func TestLevelFor(t *testing.T) {
 		says  string // part of the limit or of the error
 		fails bool
 	}{
-		"all know more": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Second)}}},
+		"all members upgraded": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Second)}}},
 			3, "all members know no higher one", false},
-		"one holds it back": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)}}},
-			2, "cluster version 3 waits for a newer release on n2 (release v2)", false},
-		"it does not fall": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Heard: millis(0)}}},
+		"one member on an older release": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)}}},
+			2, "level 3 waits for a newer release on n2 (release v2)", false},
+		"never lowered": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Heard: millis(0)}}},
 			3, "n2", false},
-		"never heard":     {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}}, 0, "not heard from lately: n2", true},
-		"not heard again": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)}}}, 0, "remove --config FILE n2", true},
-		"down since a moment": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)}, {Name: "n3", MaxLevel: 3}}},
+		"member never contacted":  {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}}, 0, "not heard from lately: n2", true},
+		"member down for an hour": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)}}}, 0, "remove --config FILE n2", true},
+		"member down for seconds": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)}, {Name: "n3", MaxLevel: 3}}},
 			0, "not heard from lately: n2, n3", true},
-		"heard, not told": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", Heard: millis(0)}}}, 0, "not heard from lately: n2", true},
-		"nobody leads":    {wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{{Name: "n2", MaxLevel: 3}}}, 0, "node n2 knows of no leader", true},
+		"member reports no version": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", Heard: millis(0)}}}, 0, "not heard from lately: n2", true},
+		"no leader":                 {wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{{Name: "n2", MaxLevel: 3}}}, 0, "node n2 knows of no leader", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -23,9 +23,16 @@ func TestSettingsAreOneDocument(t *testing.T) {
 		strings.Repeat("#\n", maxConfigFile):     "expected at most",
 	} {
 		_, err := readConfig(strings.NewReader(text), "node.yaml")
+		if says == "" {
+			if err != nil {
+				t.Errorf("%.40q: got %v: expected no error", text, err)
+			}
+			continue
+		}
+
 		var usage cli.UsageError
-		if says == "" && err != nil || says != "" && (!errors.As(err, &usage) || !strings.Contains(err.Error(), says)) {
-			t.Errorf("%.40q: %v: expected %q", text, err, says)
+		if !errors.As(err, &usage) || !strings.Contains(err.Error(), says) {
+			t.Errorf("%.40q: got %v: expected a usage error with %q", text, err, says)
 		}
 	}
 }

@@ -34,11 +34,14 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
 	<-n.Ready()
+
+	// Log twice as much as the queue holds.
 	for range 2 * maxQueuedLog >> 10 {
 		log.Info("a line", "filling", strings.Repeat("x", 1<<10))
 	}
@@ -68,7 +71,7 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	defer res.Body.Close()
 	metrics, err := io.ReadAll(res.Body)
 	if err != nil || !regexp.MustCompile(`(?m)^dcann_log_lines_dropped_total [1-9]`).Match(metrics) {
-		t.Errorf("the metrics tell of no lost line: %v", err)
+		t.Errorf("the metrics are\n%s\n%v: expected dcann_log_lines_dropped_total above 0", metrics, err)
 	}
 	stop()
 	if err := errors.Join(<-ended, n.Close()); err != nil {

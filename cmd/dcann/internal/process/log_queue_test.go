@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// logReader is a log's reader, which blocks, is gone, or reads.
+// logReader is the destination of a log. Writes block until reads is closed, and fail while gone is set.
 type logReader struct {
 	reads chan struct{} // closed once it reads
 	gone  bool
@@ -49,6 +49,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 		r := &logReader{reads: make(chan struct{})}
 		q := newLogQueue(r)
 		log := q.logger(textHandler)
+
 		const lines = 3000
 		for i := range lines {
 			log.Info("line", "number", i, "filling", strings.Repeat("x", 1000))
@@ -83,6 +84,7 @@ func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 		close(r.reads)
 		q := newLogQueue(r)
 		log := q.logger(func(w io.Writer) slog.Handler { return slog.NewJSONHandler(w, nil) })
+
 		for range 3 {
 			log.Info("unread")
 		}
@@ -95,12 +97,12 @@ func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 		q.end(time.Hour)
 		missing, read, _ := strings.Cut(r.text.String(), "\n")
 		if !strings.Contains(missing, `"lines":3}`) || !strings.Contains(read, `"msg":"read"`) || strings.Contains(read, "unread") {
-			t.Errorf("the log says %q", r.text.String())
+			t.Errorf("the log says %q: expected a note of 3 lost lines, and then only the new line", r.text.String())
 		}
 	})
 }
 
-// A blocked reader does not keep the process from ending.
+// A blocked reader must not keep the process from ending. If end blocked, synctest would report a deadlock.
 func TestLogQueueFlushTimesOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

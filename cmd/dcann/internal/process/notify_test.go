@@ -37,10 +37,11 @@ func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 				return ctx.Err()
 			}
 		})
+
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if len(m.said) > 0 {
-			t.Errorf("a node that is stuck says %v", m.said)
+			t.Errorf("a node that is stuck says %v: expected no message", m.said)
 		}
 		close(free)
 		time.Sleep(10*time.Minute + time.Second)
@@ -60,12 +61,12 @@ func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if got := m.said["EXTEND_TIMEOUT_USEC=30000000"]; got < 240 {
-			t.Errorf("it asked %d times for 30 s more within an hour: %v", got, m.said)
+			t.Errorf("it asked %d times for 30 s more within an hour: %v: expected at least 240 times", got, m.said)
 		}
 	})
 }
 
-// A service manager that does not read its messages cannot block a node for ever.
+// A service manager that reads nothing must not block the node. If Send blocked, synctest would report a deadlock.
 func TestNotifierDoesNotBlockOnServiceManager(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -16,8 +16,10 @@ func TestCachePersistsOnlyEvidence(t *testing.T) {
 		if got, err := c.Get(shelf, resolver.Key{}); string(got) != "x" {
 			t.Errorf("%s has %q, %v: expected what was stored", shelf, got, err)
 		}
-		if got, err := newCache(disk).Get(shelf, resolver.Key{}); err != nil || (got != nil) != (shelf == resolver.Evidence) {
-			t.Errorf("after a restart, %s has %q, %v", shelf, got, err)
+
+		persists := shelf == resolver.Evidence
+		if got, err := newCache(disk).Get(shelf, resolver.Key{}); err != nil || (got != nil) != persists {
+			t.Errorf("after a restart, %s has %q, %v: expected an entry: %t", shelf, got, err, persists)
 		}
 	}
 }

@@ -51,6 +51,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	dir, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	check(err)
 	defer os.RemoveAll(dir)
@@ -79,6 +80,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	_, err = f.open(t.Context())
 	check(err)
 
+	// The temporary listener for the probes must have released its address.
 	again, err := net.Listen("tcp", f.org.monitor)
 	check(err)
 	check(again.Close())

@@ -12,7 +12,7 @@ func TestProbesTakeAnyMethod(t *testing.T) {
 		w := httptest.NewRecorder()
 		p.ServeHTTP(w, httptest.NewRequest(http.MethodOptions, path, nil))
 		if w.Code != http.StatusOK {
-			t.Errorf("OPTIONS %s: status %d", path, w.Code)
+			t.Errorf("OPTIONS %s: status %d: expected 200", path, w.Code)
 		}
 	}
 }

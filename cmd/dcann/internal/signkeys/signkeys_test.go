@@ -19,14 +19,16 @@ type keyHistory struct {
 
 func (h *keyHistory) newKey() jws.Multikey { return testkit.Key().Public().Multikey() }
 
+// update applies a change one minute after the last, and records it if it succeeds.
 func (h *keyHistory) update(c Change) error {
 	r, now := new(registry.Record), time.Unix(1795000000+60*int64(len(h.operations)), 0)
 	if n := len(h.operations); n > 0 {
 		r = h.operations[n-1].Operation.Record.Clone()
 	}
+
 	_, err := c.Apply(r, h.operations, now.Unix())
 	if len(r.Keys) > registry.MaxKeys {
-		h.t.Fatalf("%d keys are listed", len(r.Keys))
+		h.t.Fatalf("%d keys are listed: expected at most %d", len(r.Keys), registry.MaxKeys)
 	}
 	if err == nil {
 		op := &registry.Operation{Content: registry.Content{Iat: now.Unix(), Record: r}}
@@ -45,13 +47,15 @@ func TestKeyringAfterHundredReplacements(t *testing.T) {
 	}
 	ring := registry.KeyringOf(h.operations)
 	if err != nil || len(ring) != 101 {
-		t.Fatalf("%d keys: %v", len(ring), err)
+		t.Fatalf("%d keys: %v: expected 101", len(ring), err)
 	}
 	for i, k := range ring {
 		if k.Stolen || k.InUse() != (i == 100) || k.ID != fmt.Sprintf("sign-%d", i+1) {
-			t.Errorf("key %d: %+v", i, k)
+			t.Errorf("key %d: %+v: expected sign-%d, not stolen, and in use only if it is the last", i, k, i+1)
 		}
 	}
+
+	// Invalid changes, by a part of their error.
 	for says, flags := range map[string]Change{
 		"no longer in use":   {Replace: []Key{{Key: first}}},
 		"keys in use":        {Replace: []Key{{"sign-99", h.newKey()}}},
@@ -66,10 +70,22 @@ func TestKeyringAfterHundredReplacements(t *testing.T) {
 			t.Errorf("%+v: %v: expected %q", flags, err, says)
 		}
 	}
+
+	// Long-retired keys can still be declared stolen: altogether, or from a given time.
 	since := ring[1].From.Add(time.Second)
 	err = h.update(Change{Stolen: []Theft{{ID: "sign-1"}, {"sign-2", since.Unix()}}})
-	if ring = registry.KeyringOf(h.operations); err != nil || !ring[0].Stolen || ring[0].Until != 0 || !ring[1].Stolen ||
-		ring[1].Until != since || ring[2].Stolen {
-		t.Errorf("%+v: %v", ring[:3], err)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	ring = registry.KeyringOf(h.operations)
+	if !ring[0].Stolen || ring[0].Until != 0 {
+		t.Errorf("sign-1 is %+v: expected it to be stolen from the start", ring[0])
+	}
+	if !ring[1].Stolen || ring[1].Until != since {
+		t.Errorf("sign-2 is %+v: expected it to be stolen since %v", ring[1], since)
+	}
+	if ring[2].Stolen {
+		t.Errorf("sign-3 is %+v: expected it not to be stolen", ring[2])
 	}
 }

@@ -33,13 +33,26 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	}
 }
 
+// A witness with no log to cosign is normally misconfigured. The exception is the witness of the only active country.
 func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 	country := func(key string) federation.Country {
 		return federation.Country{Status: federation.Period{Status: federation.Active}, Cosigner: federation.Cosigner{Key: key}}
 	}
 	lone := federation.Countries{Countries: []federation.Country{country("ours"), {Status: federation.Period{Status: federation.Left}}}}
 	two := federation.Countries{Countries: []federation.Country{country("ours"), country("theirs")}}
-	if !awaitsCountries(lone, "ours") || awaitsCountries(lone, "mistyped") || awaitsCountries(two, "ours") {
-		t.Error("expected no warning for the listed key of a lone country, and one for any other key without work")
+
+	for _, c := range []struct {
+		name string
+		zone federation.Countries
+		key  string
+		want bool
+	}{
+		{"the only country's key", lone, "ours", true},
+		{"an unlisted key", lone, "mistyped", false},
+		{"two countries", two, "ours", false},
+	} {
+		if got := awaitsCountries(c.zone, c.key); got != c.want {
+			t.Errorf("%s: awaitsCountries is %t: expected %t", c.name, got, c.want)
+		}
 	}
 }

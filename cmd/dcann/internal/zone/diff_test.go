@@ -48,6 +48,7 @@ func collectFields(fields map[string]reflect.Value, name string, v reflect.Value
 	}
 }
 
+// changeValue sets v to a different value.
 func changeValue(t *testing.T, v reflect.Value) {
 	t.Helper()
 	switch v.Kind() {

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// The epoch is 0 until a registry is restored from a backup. Then it is the number of the new incarnation.
 func TestEpochOfARegistry(t *testing.T) {
 	founded := &wire.Incarnation{Number: 5}
 	restored := &wire.Incarnation{Number: 7, Position: 3}
@@ -31,6 +32,6 @@ func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	defer server.Close()
 	if !isGuarded(t.Context(), server.URL) {
-		t.Errorf("%s counts as an address that resolvers reach", server.URL)
+		t.Errorf("isGuarded(%s) is false: expected true for a loopback address", server.URL)
 	}
 }
