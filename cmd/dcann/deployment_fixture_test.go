@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -164,22 +163,6 @@ func (p *person) upload(name, content string) {
 		p.t.Fatal(err)
 	}
 	p.mustRun("vault", "put", name, p.file("upload"))
-}
-
-// expectExit runs a command, and expects an exit code and a text in its messages.
-func (p *person) expectExit(code int, text string, args ...string) {
-	p.t.Helper()
-	if got, _, stderr := p.run(p.t.Context(), args...); got != code || !strings.Contains(stderr, text) {
-		p.t.Errorf("dcann %.80s: exit code %d, %s: expected %d and %q", args, got, stderr, code, text)
-	}
-}
-
-// expectStdout runs a command, and expects its output.
-func (p *person) expectStdout(want string, args ...string) {
-	p.t.Helper()
-	if got := p.mustRun(args...); got != want {
-		p.t.Errorf("dcann %v printed %q: expected %q", args, got, want)
-	}
 }
 
 // expectGrants expects the statuses of all the holder's grants, in alphabetical order.

@@ -9,30 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// badGatewayAt answers 502 to requests with this method whose path begins with route.
-func badGatewayAt(method, route string) interceptor {
-	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-		if r.Method == method && strings.HasPrefix(r.URL.Path, "/"+route) {
-			badGateway(w, r, backend)
-			return
-		}
-		backend.ServeHTTP(w, r)
-	}
-}
-
 // secondDevice returns another wallet for the same passport, set up from the recovery sheet.
 func (p *person) secondDevice(m *deployment) *person {
 	other := newPerson(p.t, m.address)
 	other.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", p.file("sheet"))
 	return other
-}
-
-// expectStdoutContains runs a command that must succeed and print text.
-func (p *person) expectStdoutContains(text string, args ...string) {
-	p.t.Helper()
-	if got := p.mustRun(args...); !strings.Contains(got, text) {
-		p.t.Errorf("dcann %.80s printed\n%s\nexpected %q", args, got, text)
-	}
 }
 
 func TestRevokingEndsTheSuccessors(t *testing.T) {

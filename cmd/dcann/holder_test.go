@@ -2,14 +2,10 @@ package main
 
 import (
 	"bytes"
-	"maps"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -26,29 +22,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// An interceptor handles a request in place of a server. It may pass the request on to backend.
-type interceptor = func(w http.ResponseWriter, r *http.Request, backend http.Handler)
-
-// dropEachResponseOnce lets every request that changes something take effect, and loses its first answer.
-func dropEachResponseOnce() interceptor {
-	var seen sync.Map
-	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
-			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
-		step := r.Method + r.URL.Path
-		if r.ContentLength > 100 {
-			step += " with a disclosure"
-		}
-
-		if _, again := seen.LoadOrStore(step, true); again || reads {
-			backend.ServeHTTP(w, r)
-			return
-		}
-		backend.ServeHTTP(httptest.NewRecorder(), r)
-		w.WriteHeader(http.StatusBadGateway)
-	}
-}
-
 // retryUntilSuccess repeats a command while it exits as unavailable, and returns its output. It expects atLeast such
 // failures.
 func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
@@ -64,37 +37,6 @@ func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 	}
 	p.t.Fatalf("dcann %.80s still fails after 20 attempts", args)
 	return ""
-}
-
-// rewriteResponses changes the answers of a gate for one route.
-func rewriteResponses(route string, change func(string) string) interceptor {
-	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-		if r.URL.Path != "/"+route {
-			backend.ServeHTTP(w, r)
-			return
-		}
-		answer := httptest.NewRecorder()
-		backend.ServeHTTP(answer, r)
-		sendWithBody(w, answer, []byte(change(answer.Body.String())))
-	}
-}
-
-// sendWithBody sends a recorded answer with another body.
-func sendWithBody(w http.ResponseWriter, answer *httptest.ResponseRecorder, body []byte) {
-	maps.Copy(w.Header(), answer.Header())
-	w.Header().Del("Content-Length")
-	w.WriteHeader(answer.Code)
-	_, _ = w.Write(body)
-}
-
-// badGateway answers like a proxy whose server is down.
-func badGateway(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
-	w.WriteHeader(http.StatusBadGateway)
-}
-
-// isDisclosure recognises the request that shows a strand's disclosure to a gate. The tests' uploads are smaller.
-func isDisclosure(r *http.Request) bool {
-	return r.Method == http.MethodPut && r.ContentLength > 250
 }
 
 func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {

@@ -17,8 +17,6 @@ func (v *testVault) injectFault(fault string, match func(*http.Request) bool) {
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) { p.Handler(backend).ServeHTTP(w, r) })
 }
 
-func isDelete(r *http.Request) bool { return r.Method == http.MethodDelete }
-
 func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,26 +14,6 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// writeFile writes a file in the person's directory.
-func (p *person) writeFile(name, content string) (path string) {
-	p.t.Helper()
-	if err := os.WriteFile(p.file(name), []byte(content), 0o600); err != nil {
-		p.t.Fatal(err)
-	}
-	return p.file(name)
-}
-
-var timeText = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
-
-// expectResult runs a command, and expects its exit code and its output, with TIME for each time.
-func (p *person) expectResult(code int, want string, args ...string) {
-	p.t.Helper()
-	got, stdout, stderr := p.run(p.t.Context(), args...)
-	if stdout = timeText.ReplaceAllString(stdout, "TIME"); got != code || stdout != want {
-		p.t.Errorf("dcann %s: exit code %d, %s\n%s\nexpected %d, and\n%s", args, got, stderr, stdout, code, want)
-	}
-}
 
 // A strand was replaced after the registry's last published proof. strand accept must sign for the new strand.
 func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {

@@ -35,7 +35,7 @@ import (
 
 // Most tests of this package run real servers and commands in this process, in virtual time. They share these fixtures:
 //
-//   - person (person_test.go): a user who runs commands, with the expect methods
+//   - person (person_test.go): a user who runs commands; expect_test.go has the assertions on their results
 //   - deployment (deployment_fixture_test.go): a registry, a shop and vaults
 //   - twoDevices (holder_devices_test.go): a deployment with one holder on a laptop and a phone
 //   - gateFixture (gate_fixture_test.go): dcann gate, for the tests of a provider's commands

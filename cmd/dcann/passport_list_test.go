@@ -16,14 +16,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// expectStdoutMatches expects that the output of a command matches a pattern.
-func (p *person) expectStdoutMatches(pattern string, args ...string) {
-	p.t.Helper()
-	if got := p.mustRun(args...); !regexp.MustCompile(pattern).MatchString(got) {
-		p.t.Errorf("dcann %.80s printed\n%s\nexpected %s", args, got, pattern)
-	}
-}
-
 // withoutStrand removes a strand from the registry's list of a holder's private strands.
 func withoutStrand(t *testing.T, id string) interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {

@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -22,7 +21,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/wallet"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // devNode runs a single-node registry in this process until the test ends. It returns its URL, and the file of its
@@ -134,19 +132,6 @@ func (p *person) interceptPosts(handle interceptor) {
 	p.postInterceptor.Store(&handle)
 }
 
-// dropResponse lets a write reach the registry, but loses the answer.
-func dropResponse(w http.ResponseWriter, r *http.Request, backend http.Handler) {
-	if strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // a read
-		backend.ServeHTTP(w, r)
-		return
-	}
-	backend.ServeHTTP(httptest.NewRecorder(), r)
-	panic(http.ErrAbortHandler)
-}
-
-// dropRequest loses a write before it reaches the registry.
-func dropRequest(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
-
 // outboxes returns the paths of all outbox files.
 func (p *person) outboxes() []string {
 	p.t.Helper()
@@ -209,14 +194,16 @@ func writeText(t *testing.T, path, text string) {
 	}
 }
 
-// expectOutput runs a command in this process, and matches each pattern against its output.
-func expectOutput(t *testing.T, env []string, line string, code int, patterns ...string) {
-	t.Helper()
-	var stdout, stderr strings.Builder
-	got := run(t.Context(), strings.Fields(line), nil, &stdout, &stderr, env)
-	for _, pattern := range patterns {
-		if output := stdout.String() + stderr.String(); got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(output) {
-			t.Errorf("dcann %s: exit code %d, %s: expected %d and %s", line, got, output, code, pattern)
-		}
+// writeFile writes a file in the person's directory.
+func (p *person) writeFile(name, content string) (path string) {
+	p.t.Helper()
+	if err := os.WriteFile(p.file(name), []byte(content), 0o600); err != nil {
+		p.t.Fatal(err)
 	}
+	return p.file(name)
+}
+
+func textOf(path string) string {
+	text, _ := os.ReadFile(path) // a missing file has none
+	return string(text)
 }

@@ -4,7 +4,6 @@ import (
 	"archive/zip"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -62,8 +61,6 @@ func readGrantsAction(args ...string) func(*proxyFixture) action {
 	}
 }
 
-func isDeposit(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, vault.PathGrants) }
-
 // zipHas reports whether a ZIP file has each text in one of its files.
 func zipHas(path string, texts ...string) bool {
 	archive, err := zip.OpenReader(path)
@@ -78,11 +75,6 @@ func zipHas(path string, texts ...string) bool {
 		}
 	}
 	return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(all.String(), text) })
-}
-
-func textOf(path string) string {
-	text, _ := os.ReadFile(path) // a missing file has none
-	return string(text)
 }
 
 var holderActions = actionTable{

@@ -34,13 +34,6 @@ import (
 
 // The tests here belong to packages below internal. A test program for each would take longer to link than they take to run.
 
-// commandResult is the exit code and output of a finished command.
-type commandResult struct {
-	t              *testing.T
-	code           int
-	stdout, stderr string
-}
-
 // runAt runs a command with a new wallet, at a registry of the test. Without an address, the registry refuses everything.
 func runAt(t *testing.T, address string, args ...string) commandResult {
 	if address == "" {
@@ -56,20 +49,6 @@ func runAt(t *testing.T, address string, args ...string) commandResult {
 	env := []string{"DCANN_REGISTRY=" + address, "DCANN_WALLET=" + filepath.Join(t.TempDir(), "wallet")}
 	code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, env)
 	return commandResult{t, code, stdout.String(), stderr.String()}
-}
-
-// expect expects an exit code, and these parts in the output. A part after "!" must be absent.
-func (r commandResult) expect(code int, parts ...string) commandResult {
-	r.t.Helper()
-	ok := r.code == code
-	for _, part := range parts {
-		part, absent := strings.CutPrefix(part, "!")
-		ok = ok && strings.Contains(r.stdout+r.stderr, part) != absent
-	}
-	if !ok {
-		r.t.Errorf("exit code %d: expected %d and %q in\n%s%s", r.code, code, parts, r.stdout, r.stderr)
-	}
-	return r
 }
 
 // privateFile returns a new file with this text and the mode 0600.
