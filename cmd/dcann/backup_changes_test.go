@@ -188,7 +188,8 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 		// One file of another directory overlaps all three, and makes up for the cut one.
 		n.backups = n.dirWith(fullBackup)
 		want = n.stateHash("backup", "show", n.writeAndBackUpChanges().File)
-		if got := n.stateHash(n.restoreArgs("--changes", n.dirWith(first, cut), "--changes", n.backups, fullBackup)...); got != want {
+		got := n.stateHash(n.restoreArgs("--changes", n.dirWith(first, cut), "--changes", n.backups, fullBackup)...)
+		if got != want {
 			t.Errorf("overlapping files give the hash %s: expected %s", got, want)
 		}
 	})
@@ -221,7 +222,8 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			"there is no file of changes": {"--changes", t.TempDir(), fullBackup},
 			"this is a file of changes":   {file},
 		} {
-			if code, _, output := n.run(t.Context(), n.restoreArgs(args...)...); code == cli.ExitOK || !strings.Contains(output, want) {
+			code, _, output := n.run(t.Context(), n.restoreArgs(args...)...)
+			if code == cli.ExitOK || !strings.Contains(output, want) {
 				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, output, want)
 			}
 		}

@@ -36,9 +36,19 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 		// All three share the directory, so each must leave the others' files alone.
 		var kept []string
 		for _, server := range []struct{ name, backup, restore, file string }{
-			{"connector", "connector backup", "connector restore --data $home/restored-connector", `connector-\w{8}-\w+Z-\w{12}\.empty`},
-			{"gate", "gate backup", "gate restore --data $home/restored-gate", `gate-\w{8}-\w+Z-\w{12}\.empty`},
-			{"node", "backup", "restore --config $settings", `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
+			{
+				name:    "connector",
+				backup:  "connector backup",
+				restore: "connector restore --data $home/restored-connector",
+				file:    `connector-\w{8}-\w+Z-\w{12}\.empty`,
+			},
+			{
+				name:    "gate",
+				backup:  "gate backup",
+				restore: "gate restore --data $home/restored-gate",
+				file:    `gate-\w{8}-\w+Z-\w{12}\.empty`,
+			},
+			{name: "node", backup: "backup", restore: "restore --config $settings", file: `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
 			w.expectExit(cli.ExitRefused, "is too full", backup+"1000TiB")
@@ -62,7 +72,8 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 		}
 
 		w.vars["plain"] = w.alice.writeFile("plain", "not encrypted")
-		if _, output := w.try("backup show --identity $identity $plain"); !strings.Contains(output, "--identity was not tried") {
+		_, output := w.try("backup show --identity $identity $plain")
+		if !strings.Contains(output, "--identity was not tried") {
 			t.Errorf("an identity for a file that is not encrypted: %s: expected a warning", output)
 		}
 

@@ -76,10 +76,22 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 		code   int
 		calls  int
 	}{
-		{"retry succeeds", []string{"cluster", "remove", "n3", "--retry", "1m"}, "", cli.ExitOK, 2},
-		{"first attempt took effect", []string{"cluster", "remove", "n3", "--retry", "1m"}, registry.NotFound, cli.ExitOK, 2},
-		{"retry is refused", []string{"cluster", "remove", "n3", "--retry", "1m"}, registry.Conflict, cli.ExitRefused, 2},
-		{"without --retry", []string{"cluster", "remove", "n3"}, "", cli.ExitUnavailable, 1},
+		{name: "retry succeeds", args: []string{"cluster", "remove", "n3", "--retry", "1m"}, code: cli.ExitOK, calls: 2},
+		{
+			name:   "first attempt took effect",
+			args:   []string{"cluster", "remove", "n3", "--retry", "1m"},
+			second: registry.NotFound,
+			code:   cli.ExitOK,
+			calls:  2,
+		},
+		{
+			name:   "retry is refused",
+			args:   []string{"cluster", "remove", "n3", "--retry", "1m"},
+			second: registry.Conflict,
+			code:   cli.ExitRefused,
+			calls:  2,
+		},
+		{name: "without --retry", args: []string{"cluster", "remove", "n3"}, code: cli.ExitUnavailable, calls: 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
@@ -155,7 +167,8 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 		}
 
 		// Both files are old, but a running backup still holds the lock of the second.
-		killed, written := file("a"+backups.Partial+"1"), file("b"+backups.Partial+"2")
+		killed := file("a" + backups.Partial + "1")
+		written := file("b" + backups.Partial + "2")
 		for _, f := range []*os.File{killed, written} {
 			if err := os.Chtimes(f.Name(), time.Time{}, time.Unix(1, 0)); err != nil {
 				t.Fatal(err)
@@ -254,7 +267,8 @@ func TestRestoreInterrupted(t *testing.T) {
 	}))
 
 	var out bytes.Buffer
-	if code := run(ctx, []string{"restore", "--config", file, "-"}, silent, &out, &out, nil); code != cli.ExitUnavailable || !strings.Contains(out.String(), "interrupted") {
+	code := run(ctx, []string{"restore", "--config", file, "-"}, silent, &out, &out, nil)
+	if code != cli.ExitUnavailable || !strings.Contains(out.String(), "interrupted") {
 		t.Errorf("exit code %d, expected %d: %s", code, cli.ExitUnavailable, &out)
 	}
 

@@ -39,7 +39,8 @@ func (m *deployment) fetchArgs(what string, args ...string) []string {
 func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		alice, _ := m.addHolder(first)
 		alice.upload("purchases/a b#c?.txt", "socks")
 		shop, file, order := m.orgAdmin, m.orgAdmin.file("alice.grant"), m.orgAdmin.file("order.json")

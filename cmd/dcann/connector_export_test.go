@@ -34,8 +34,12 @@ type exportFixture struct {
 }
 
 func newExportFixture(t *testing.T, record string) *exportFixture {
-	w, dir, ctx := gatetest.New(t), t.TempDir(), t.Context()
-	v, shop, alice := w.Vault(nil), w.Company(nil), w.Passport()
+	w := gatetest.New(t)
+	dir := t.TempDir()
+	ctx := t.Context()
+	v := w.Vault(nil)
+	shop := w.Company(nil)
+	alice := w.Passport()
 
 	// Store the record in Alice's vault.
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path

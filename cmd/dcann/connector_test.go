@@ -15,7 +15,8 @@ func TestConnectorInit(t *testing.T) {
 		w := newServerFixture(t)
 		env := []string{"DCANN_REGISTRY=" + w.registry, "DCANN_TRUST=" + w.file("trust.txt"), "DCANN_WALLET=" + w.file("wallet"),
 			"DCANN_PROOF_WAIT=0", "DCANN_RETRY=1m"}
-		again, file := "connector init --dir "+w.file("c"), w.file("c/connector.yaml")
+		again := "connector init --dir " + w.file("c")
+		file := w.file("c/connector.yaml")
 		first := again + " --name Shop --url https://shop.example/id/ --redirect-uri https://shop.example/back"
 
 		// Invalid flags register nothing.

@@ -26,7 +26,8 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 		node.expectOperations(acks)
 
 		// The node is killed at a random acknowledgement, while other writes are on their way.
-		before, limit := len(acks), 40+rand.IntN(200)
+		before := len(acks)
+		limit := 40 + rand.IntN(200)
 		var work sync.WaitGroup
 		for range writers {
 			work.Go(func() {

@@ -133,7 +133,9 @@ func deploymentCSV(t *testing.T) csvOutputs {
 	company := []string{"--role", "recipient", "--domain", domain, "--use", "Marketing:" + purchases}
 	m.orgAdmin.mustRun("org", "status", "--accreditation-key", m.accreditation, "--status", "suspended", string(m.shop.ID))
 	m.shop = m.addOrganisation("Shop;@2+2;", company...)
-	alice.mustRun("grant", "approve", "--yes", m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "http://" + domain + "/" }))
+	alice.mustRun("grant", "approve", "--yes", m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+		a.RedirectURI = "http://" + domain + "/"
+	}))
 	write(alice, "owed")
 	write(m.orgAdmin, "org recheck")
 

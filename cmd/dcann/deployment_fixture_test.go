@@ -63,7 +63,8 @@ func (m *deployment) check(err error) {
 
 // addOrganisation registers and accredits an organisation, and returns its signer.
 func (m *deployment) addOrganisation(name string, flags ...string) grant.Signer {
-	owner, sign := m.orgAdmin.file(name), m.orgAdmin.file(name+" sign")
+	owner := m.orgAdmin.file(name)
+	sign := m.orgAdmin.file(name + " sign")
 	m.orgAdmin.mustRun("key", "new", "--out", owner)
 	m.orgAdmin.mustRun("key", "new", "--out", sign)
 	id := m.orgAdmin.mustRun(append([]string{"org", "create", "--rotation", owner, "--sign-key", sign, "--name", name}, flags...)...)
@@ -122,7 +123,8 @@ func (m *deployment) addVaultAt(name, address string, serve func(http.Handler) *
 
 	trust, err := resolver.Pinned([]byte(m.orgAdmin.mustRun("trust")+"\n"), m.address)
 	m.check(err)
-	v.id, m.vaults[by.ID] = string(by.ID), v
+	v.id = string(by.ID)
+	m.vaults[by.ID] = v
 	v.config = gate.Config{Provider: by.ID, Key: by.Key, Trust: trust, Resolver: resolver.Options{Timeout: waitTimeout},
 		Limits: gate.Limits{LookupsPerSecond: -1}}
 	m.newStores(v)
@@ -136,8 +138,12 @@ func (m *deployment) newStores(v *testVault) {
 	m.check(err)
 	blobs, err := dir.Open(m.t.TempDir())
 	m.check(err)
-	m.t.Cleanup(func() { rows.Close(); blobs.Close() })
-	v.config.Rows, v.config.Blobs = rows, blobs
+	m.t.Cleanup(func() {
+		rows.Close()
+		blobs.Close()
+	})
+	v.config.Rows = rows
+	v.config.Blobs = blobs
 }
 
 func (m *deployment) start(v *testVault) {
@@ -186,7 +192,8 @@ func (p *person) expectGrants(want ...string) {
 // requestLink returns a link of the shop. change may edit what it asks, and who signs.
 func (m *deployment) requestLink(change ...func(*grant.Ask, *grant.Signer)) string {
 	m.requestCount++
-	by, ask := m.shop, grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "s", Nonce: fmt.Sprint(m.requestCount),
+	by := m.shop
+	ask := grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "s", Nonce: fmt.Sprint(m.requestCount),
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{dpv.PersonalDataPrefix + purchases},
 			Purpose:       dpv.PurposePrefix + "Marketing",
 			Consideration: &grant.Consideration{Kind: "money", Amount: "0.25", Currency: "EUR", Per: "access"}}}

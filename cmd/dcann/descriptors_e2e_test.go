@@ -42,7 +42,8 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	}
 	var acks []acknowledged
 	for range 20 {
-		if err := writePassport(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) }); err != nil {
+		err := writePassport(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) })
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -42,20 +42,54 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 		readOnly   string // of a start on a read-only disk
 		isDamaged  string // of a start with corrupt files
 	}{
-		"node": {"serve --dev --data DATA --http ADDRESS --admin off --min-free 1MiB",
-			`200 ok, but .*disk is nearly full`, noSpace, readOnly, `exit [12]: .*DATA/`},
-		"resolver": {"resolver --trust trust.txt --data DATA --listen ADDRESS --min-free 1MiB",
-			`503 .*disk`, noSpace, readOnly, `exit 1: .*DATA/.*move it away`},
-		"gate": {"gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
-			"--admin off --min-free 1MiB", refusesUploads, refusesUploads, readOnly, `exit 1: .*DATA/files.*"format"`},
-		"witness": {"witness --trust trust.txt --data DATA --key sign.pem --name w.example --http ADDRESS",
-			cannotSign, cannotSign, readOnly, `exit 2: .*DATA/.*/checkpoint .*damaged`},
-		"auditor": {"audit --trust trust.txt --data DATA --key sign.pem --name a.example --http ADDRESS REGISTRY",
-			cannotSign, cannotSign, readOnly, `exit 2: .*DATA/.*damaged`},
-		"keeper": {"zone keep --dir zone --data DATA --key online.pem --http ADDRESS",
-			"", `503 .*cannot be signed`, readOnly, `503 .*cannot be signed`},
-		"resolve": {"resolve --trust trust.txt --wallet DATA ALICE",
-			"", `exit 3: .*DATA/.*no space left`, `exit 3: .*DATA/.*read-only`, `exit 3: .*DATA/`},
+		"node": {
+			command:    "serve --dev --data DATA --http ADDRESS --admin off --min-free 1MiB",
+			fills:      `200 ok, but .*disk is nearly full`,
+			startsFull: noSpace,
+			readOnly:   readOnly,
+			isDamaged:  `exit [12]: .*DATA/`,
+		},
+		"resolver": {
+			command:    "resolver --trust trust.txt --data DATA --listen ADDRESS --min-free 1MiB",
+			fills:      `503 .*disk`,
+			startsFull: noSpace,
+			readOnly:   readOnly,
+			isDamaged:  `exit 1: .*DATA/.*move it away`,
+		},
+		"gate": {
+			command: "gate --trust trust.txt --provider VAULT --sign-key sign.pem --data DATA --http 127.0.0.1:0 --monitor ADDRESS " +
+				"--admin off --min-free 1MiB",
+			fills:      refusesUploads,
+			startsFull: refusesUploads,
+			readOnly:   readOnly,
+			isDamaged:  `exit 1: .*DATA/files.*"format"`,
+		},
+		"witness": {
+			command:    "witness --trust trust.txt --data DATA --key sign.pem --name w.example --http ADDRESS",
+			fills:      cannotSign,
+			startsFull: cannotSign,
+			readOnly:   readOnly,
+			isDamaged:  `exit 2: .*DATA/.*/checkpoint .*damaged`,
+		},
+		"auditor": {
+			command:    "audit --trust trust.txt --data DATA --key sign.pem --name a.example --http ADDRESS REGISTRY",
+			fills:      cannotSign,
+			startsFull: cannotSign,
+			readOnly:   readOnly,
+			isDamaged:  `exit 2: .*DATA/.*damaged`,
+		},
+		"keeper": {
+			command:    "zone keep --dir zone --data DATA --key online.pem --http ADDRESS",
+			startsFull: `503 .*cannot be signed`,
+			readOnly:   readOnly,
+			isDamaged:  `503 .*cannot be signed`,
+		},
+		"resolve": {
+			command:    "resolve --trust trust.txt --wallet DATA ALICE",
+			startsFull: `exit 3: .*DATA/.*no space left`,
+			readOnly:   `exit 3: .*DATA/.*read-only`,
+			isDamaged:  `exit 3: .*DATA/`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -131,7 +165,8 @@ func (p *program) check(err error) {
 func (p *program) start() *program {
 	p.Helper()
 	cmd := exec.Command("dcann", p.args...)
-	cmd.Dir, cmd.Env = p.fixture.dir, []string{"DCANN_REGISTRY=" + p.fixture.registry}
+	cmd.Dir = p.fixture.dir
+	cmd.Env = []string{"DCANN_REGISTRY=" + p.fixture.registry}
 	p.process = proc.Start(p.T, cmd)
 	return p
 }
@@ -150,7 +185,8 @@ func (p *program) stop() {
 // expect waits for an outcome.
 func (p *program) expect(outcome string) *program {
 	p.Helper()
-	want, got := regexp.MustCompile(`(?s)^(`+strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data))+")"), ""
+	want := regexp.MustCompile(`(?s)^(` + strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data)) + ")")
+	got := ""
 	err := testkit.Poll(p.Context(), waitTimeout, func() error {
 		select {
 		case <-p.process.Done():
@@ -174,7 +210,8 @@ func (p *program) expect(outcome string) *program {
 func (p *program) cosign() {
 	p.Helper()
 	checkpoint := strings.TrimPrefix(fetchStatusAndBody(http.MethodGet, p.fixture.registry+"/checkpoint", ""), "200 ")
-	if got := fetchStatusAndBody(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n"); !strings.HasPrefix(got, "200 ") {
+	got := fetchStatusAndBody(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n")
+	if !strings.HasPrefix(got, "200 ") {
 		p.Fatalf("POST /add-checkpoint: got %s: expected status 200", got)
 	}
 }

@@ -104,7 +104,8 @@ func TestFullDisk(t *testing.T) {
 	node.stop(syscall.SIGKILL)
 	var stderr strings.Builder
 	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--min-free", fmt.Sprint(minFree)}
-	if code := run(t.Context(), args, strings.NewReader(""), io.Discard, &stderr, nil); code != cli.ExitUnavailable || !strings.Contains(stderr.String(), "make space") {
+	code := run(t.Context(), args, strings.NewReader(""), io.Discard, &stderr, nil)
+	if code != cli.ExitUnavailable || !strings.Contains(stderr.String(), "make space") {
 		t.Fatalf("started on a full disk: exit code %d, %s: expected %d, and advice to make space", code, &stderr, cli.ExitUnavailable)
 	}
 
@@ -133,7 +134,10 @@ func TestFullDisk(t *testing.T) {
 // awaitRefusal repeats try until it fails, because a node checks its disk only from time to time.
 func awaitRefusal(t *testing.T, try func() error) (err error) {
 	t.Helper()
-	testkit.Eventually(t, "the node notices its full disk", func() bool { err = try(); return err != nil })
+	testkit.Eventually(t, "the node notices its full disk", func() bool {
+		err = try()
+		return err != nil
+	})
 	return err
 }
 

@@ -12,7 +12,9 @@ func TestMistypedEnvironmentVariableWarns(t *testing.T) {
 	for name, warns := range map[string]bool{"DCANN_WALLET_URL": false, "DCANN_ZONE_ROOT": false, "DCANN_WALLET_ULR": true} {
 		var output strings.Builder
 		s := new(cli.Session)
-		s.Stdout, s.Stderr, s.Env = &output, &output, map[string]string{name: "x"}
+		s.Stdout = &output
+		s.Stderr = &output
+		s.Env = map[string]string{name: "x"}
 		root := newRootCommand(s)
 		root.SetArgs([]string{"coalition", "status"})
 

@@ -55,7 +55,8 @@ func expectOutput(t *testing.T, env []string, line string, code int, patterns ..
 	var stdout, stderr strings.Builder
 	got := run(t.Context(), strings.Fields(line), nil, &stdout, &stderr, env)
 	for _, pattern := range patterns {
-		if output := stdout.String() + stderr.String(); got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(output) {
+		output := stdout.String() + stderr.String()
+		if got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(output) {
 			t.Errorf("dcann %s: exit code %d, %s: expected %d and %s", line, got, output, code, pattern)
 		}
 	}

@@ -36,7 +36,7 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 			answer := rogue.Must(http.Get(p.registryProxy.URL + "/explorer/record?id=" + query))
 			page := string(rogue.Must(io.ReadAll(answer.Body)))
 			answer.Body.Close()
-			commandResult{t, answer.StatusCode, page, ""}.expect(http.StatusOK, want...)
+			commandResult{t: t, code: answer.StatusCode, stdout: page}.expect(http.StatusOK, want...)
 		}
 	})
 }

@@ -40,7 +40,8 @@ func TestGlobalFlags(t *testing.T) {
 		t.Fatalf("flagOfField lacks one of %q", cli.SharedFlags())
 	}
 
-	commands, g := documentedCommands(), loadCallGraph(t)
+	commands := documentedCommands()
+	g := loadCallGraph(t)
 	for _, c := range commands {
 		for _, d := range g.describing(c) {
 			d.builds = d.returnsCommand
@@ -138,14 +139,17 @@ func (g callGraph) declaring(f any) (found []*declaration) {
 // flagsRead returns the flags that the code reachable from roots reads. A call through an interface reaches the
 // methods of that name of all types that this code names. Every command reads --output, for its errors.
 func (g callGraph) flagsRead(roots []*declaration) []string {
-	flags, seen := []string{"output"}, map[*declaration]bool{}
-	named, dynamic := map[*types.TypeName]bool{}, map[string]bool{}
+	flags := []string{"output"}
+	seen := map[*declaration]bool{}
+	named := map[*types.TypeName]bool{}
+	dynamic := map[string]bool{}
 	var visit func(d *declaration)
 	visit = func(d *declaration) {
 		if seen[d] {
 			return
 		}
-		seen[d], flags = true, append(flags, d.flags...)
+		seen[d] = true
+		flags = append(flags, d.flags...)
 		for _, name := range d.dynamic {
 			dynamic[name] = true
 		}
@@ -197,7 +201,9 @@ func loadCallGraph(t *testing.T) callGraph {
 		t.Fatal("go list: ", err)
 	}
 
-	g, positions, exports := callGraph{}, token.NewFileSet(), map[string]string{}
+	g := callGraph{}
+	positions := token.NewFileSet()
+	exports := map[string]string{}
 	imports := sourceFirst{map[string]*types.Package{},
 		importer.ForCompiler(positions, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
 	for packages := json.NewDecoder(strings.NewReader(listed)); packages.More(); { // each follows its imports
@@ -222,7 +228,8 @@ func loadCallGraph(t *testing.T) callGraph {
 			files = append(files, file)
 		}
 		info := &types.Info{Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}}
-		if imports.checked[p.ImportPath], err = (&types.Config{Importer: imports}).Check(p.ImportPath, positions, files, info); err != nil {
+		imports.checked[p.ImportPath], err = (&types.Config{Importer: imports}).Check(p.ImportPath, positions, files, info)
+		if err != nil {
 			t.Fatal(err)
 		}
 		for _, file := range files {
@@ -236,7 +243,8 @@ func loadCallGraph(t *testing.T) callGraph {
 func (g callGraph) addFile(file *ast.File, info *types.Info, positions *token.FileSet) {
 	add := func(name *ast.Ident, n ast.Node) {
 		d := g.at(info.Defs[name])
-		d.from, d.to = positions.Position(n.Pos()), positions.Position(n.End())
+		d.from = positions.Position(n.Pos())
+		d.to = positions.Position(n.End())
 		if f, ok := info.Defs[name].(*types.Func); ok {
 			d.returnsCommand = strings.Contains(f.Signature().Results().String(), "cobra.Command")
 		}

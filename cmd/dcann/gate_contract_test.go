@@ -46,7 +46,8 @@ func TestGateContract(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newGateFixture(t, "")
 		s.start()
-		ctx, c := t.Context(), s.onboardAlice("")
+		ctx := t.Context()
+		c := s.onboardAlice("")
 
 		// Routes that need no token.
 		text, err := os.ReadFile(gateOpenAPI)
@@ -121,7 +122,8 @@ func (c *gateClient) confirm(name grant.Name) error {
 // TestGateContractHasEveryReason compares the reasons in the OpenAPI file, and their statuses, with the code.
 func TestGateContractHasEveryReason(t *testing.T) {
 	t.Parallel()
-	want, got := map[string]string{}, map[string]string{}
+	want := map[string]string{}
+	got := map[string]string{}
 	for _, file := range []string{"../../registry/grant/errors.go", "../../registry/vault/problem.go"} {
 		text, err := os.ReadFile(file)
 		if err != nil {

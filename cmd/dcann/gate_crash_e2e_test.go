@@ -57,7 +57,9 @@ func (c *gateClient) round(file string, size int) (r gateRound, err error) {
 func (c *gateClient) verify(rounds []gateRound) {
 	t := c.fixture.t
 	t.Helper()
-	status, events, seq := map[grant.Name]string{}, map[string]bool{}, map[grant.Name]uint64{}
+	status := map[grant.Name]string{}
+	events := map[string]bool{}
+	seq := map[grant.Name]uint64{}
 	held, err := c.Holder(t.Context())
 	c.fixture.check(err)
 	for _, g := range held.Grants {
@@ -75,7 +77,8 @@ func (c *gateClient) verify(rounds []gateRound) {
 	}
 	for _, r := range rounds {
 		has := func(e grant.Event) bool { return events[string(r.grant)+string(e)] }
-		if text, err := c.readFile(c.Session, r.file); text != r.content && (r.stored || !errors.Is(err, vault.NotFound)) {
+		text, err := c.readFile(c.Session, r.file)
+		if text != r.content && (r.stored || !errors.Is(err, vault.NotFound)) {
 			t.Errorf("file %s, acknowledged: %v, has %d of %d bytes: %v", r.file, r.stored, len(text), len(r.content), err)
 		}
 		if r.granted && (!has(grant.EventGranted) || !r.revoking && status[r.grant] != vault.Live) {
@@ -96,14 +99,16 @@ func TestGateSurvivesKills(t *testing.T) {
 	t.Parallel()
 	s := newGateFixture(t, "")
 	s.start()
-	c, random := s.onboardAlice(""), rand.New(rand.NewPCG(1, 2))
+	c := s.onboardAlice("")
+	random := rand.New(rand.NewPCG(1, 2))
 	s.expectGate(0, "verified", "backup", "--to", s.file("backup"))
 
 	var mu sync.Mutex
 	var rounds []gateRound
 	for kill := range 8 {
 		var clients sync.WaitGroup
-		whole, failed := make(chan struct{}, 1), make(chan error, 4)
+		whole := make(chan struct{}, 1)
+		failed := make(chan error, 4)
 		for client := range cap(failed) {
 			sizes := rand.New(rand.NewPCG(uint64(kill), uint64(client)))
 			clients.Go(func() {
@@ -195,12 +200,15 @@ func TestGateOnAFullDisk(t *testing.T) {
 	s.check(err)
 
 	// Now any write may fail. The store still has some free pages, so go on until they are used up.
-	filler, refused := fillDisk(t, disk, 0), 0
+	filler := fillDisk(t, disk, 0)
+	refused := 0
 	for i := range fresh {
 		r := &fresh[i]
 		text, unreadable := c.readFile(c.shopSession(r.grant), r.file)
 		_, err := c.Revoke(t.Context(), r.grant)
-		r.read, r.revoking, r.revoked = text != "", true, err == nil
+		r.read = text != ""
+		r.revoking = true
+		r.revoked = err == nil
 		if unreadable != nil || err != nil {
 			refused++
 		}

@@ -34,8 +34,10 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	store := storagetest.Postgres(t)(t)
 	s := newGateFixture(t, "")
 	s.start()
-	c, backup := s.onboardAlice(""), s.file("backup")
-	kept, revoked := c.mustDepositGrant(), c.mustDepositGrant()
+	c := s.onboardAlice("")
+	backup := s.file("backup")
+	kept := c.mustDepositGrant()
+	revoked := c.mustDepositGrant()
 
 	// Back up the gate while it is read-only. Revocations still work then, and must reach the new store.
 	s.stop(syscall.SIGTERM)
@@ -181,7 +183,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		cmd := exec.Command("dcann", append([]string{"gate", "--config", s.config}, args...)...)
 		cmd.Env = []string{"AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=" + secret}
 		r := proc.Run(t, cmd)
-		if output := r.Stdout + r.Stderr; r.Code == 0 || !strings.Contains(output, args[0]) || strings.Contains(output, secret) {
+		output := r.Stdout + r.Stderr
+		if r.Code == 0 || !strings.Contains(output, args[0]) || strings.Contains(output, secret) {
 			t.Errorf("%q: exit code %d: %s: expected a failure that names the flag, without the secret", args, r.Code, output)
 		}
 	}
@@ -217,7 +220,8 @@ func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
 		// Repeat the command with a truncated response to that request.
 		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
 		code, output := w.try(erase)
-		if sent, _ := proxy.Clear(); code != cli.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {
+		sent, _ := proxy.Clear()
+		if code != cli.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {
 			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, output)
 		}
 	})

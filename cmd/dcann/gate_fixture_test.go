@@ -141,7 +141,8 @@ func (s *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	r = r.Clone(r.Context())
-	r.URL.Scheme, r.URL.Host = to.Scheme, to.Host
+	r.URL.Scheme = to.Scheme
+	r.URL.Host = to.Host
 	answer, err := s.transport.RoundTrip(r)
 	if err == nil {
 		s.contract.Check(r, answer)
@@ -204,7 +205,8 @@ func (s *gateFixture) onboardAlice(invitation string) *gateClient {
 	s.check(err)
 
 	s.until(func() error {
-		if place, err = c.Disclose(ctx, "purchases", record.Strands[0].Disclosure); err == nil && place.State != vault.Ready {
+		place, err = c.Disclose(ctx, "purchases", record.Strands[0].Disclosure)
+		if err == nil && place.State != vault.Ready {
 			err = errors.New("the place is " + place.State)
 		}
 		return err
@@ -259,7 +261,8 @@ func (c *gateClient) shopSession(name grant.Name) *vault.Session {
 // expectShopRead expects that the shop is refused a.txt for this reason, or can read it if the reason is empty.
 func (c *gateClient) expectShopRead(name grant.Name, refusal grant.Reason) {
 	c.fixture.t.Helper()
-	if text, err := c.readFile(c.shopSession(name), "a.txt"); grant.ReasonOf(err) != refusal || (text == "hello") != (refusal == "") {
+	text, err := c.readFile(c.shopSession(name), "a.txt")
+	if grant.ReasonOf(err) != refusal || (text == "hello") != (refusal == "") {
 		c.fixture.t.Fatalf("the shop reads %q, %s: %v: expected the refusal %q", text, string(grant.ReasonOf(err)), err, string(refusal))
 	}
 }

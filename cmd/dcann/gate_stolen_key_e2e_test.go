@@ -119,9 +119,13 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 		t.Errorf("the warnings at the start are %q: want one about the stolen key", got)
 	}
 	awaitEndpoints(atHome, 1)
-	testkit.Eventually(t, "the gate warns of the strand abroad", func() bool { return strings.Contains(warnings(), "could not be accepted") })
+	testkit.Eventually(t, "the gate warns of the strand abroad", func() bool {
+		return strings.Contains(warnings(), "could not be accepted")
+	})
 
 	zone.down.Store(false)
-	testkit.Within(t, time.Minute+testkit.Patience, testkit.Condition("the gate stops warning", func() bool { return warnings() == "" }))
+	testkit.Within(t, time.Minute+testkit.Patience, testkit.Condition("the gate stops warning", func() bool {
+		return warnings() == ""
+	}))
 	awaitEndpoints(abroad, 1)
 }

@@ -47,7 +47,8 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 			return nil
 		})
 		s.expectGate(cli.ExitOK, ",2099-01,0,0,0\n", "customer", "list", "--month", "2099-01", "-o", "csv")
-		if bill := s.expectGate(cli.ExitOK, "", "customer", "list", "--month", "2020-01", "-o", "csv"); strings.Contains(bill, alice) {
+		bill := s.expectGate(cli.ExitOK, "", "customer", "list", "--month", "2020-01", "-o", "csv")
+		if strings.Contains(bill, alice) {
 			t.Errorf("the bill of a month before Alice joined is\n%s\nexpected no row for her", bill)
 		}
 		s.expectGate(cli.ExitUsage, "--yes", "customer", "purge", alice)
@@ -85,8 +86,10 @@ func TestGateBackupAndRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newGateFixture(t, "")
 		s.start()
-		c, backup := s.onboardAlice(""), s.file("backup")
-		kept, revoked := c.mustDepositGrant(), c.mustDepositGrant()
+		c := s.onboardAlice("")
+		backup := s.file("backup")
+		kept := c.mustDepositGrant()
+		revoked := c.mustDepositGrant()
 
 		s.expectGate(cli.ExitOK, "with the content of files", "backup", "--to", backup)
 		s.expectGate(cli.ExitUsage, "exists", "backup", "--to", backup)

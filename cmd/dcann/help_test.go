@@ -54,7 +54,8 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 // order, and only commands and flags that exist.
 func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	t.Parallel()
-	root, top := documentedCommands()[0], helpOf(t, "--help")
+	root := documentedCommands()[0]
+	top := helpOf(t, "--help")
 	indented := regexp.MustCompile(`(?m)^  \S.*(\n {6}.*)*`)
 
 	for audience, job := range map[string]string{

@@ -15,9 +15,12 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 		m := newDeployment(t)
 		private := m.addVaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
 		noTLS := m.addVaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
-		away, other := m.addVault("Silent Vault"), m.addVault("Other Vault")
+		away := m.addVault("Silent Vault")
+		other := m.addVault("Other Vault")
 		away.intercept(badGateway)
-		other.intercept(rewriteResponses(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) }))
+		other.intercept(rewriteResponses(vault.WellKnown[1:], func(text string) string {
+			return strings.ReplaceAll(text, other.id, away.id)
+		}))
 
 		p := newPerson(t, m.address)
 		p.mustRun("wallet", "init")

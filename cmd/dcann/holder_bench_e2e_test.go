@@ -140,7 +140,8 @@ func BenchmarkManyGrants(b *testing.B) {
 // The peak should stay under 64 MiB.
 func BenchmarkGrantList(b *testing.B) {
 	h := newHolderBench(b)
-	g, by := h.holder("wallet", 1)[0], h.signer(h.provider, "sign-1", "one-sign.pem")
+	g := h.holder("wallet", 1)[0]
+	by := h.signer(h.provider, "sign-1", "one-sign.pem")
 	_, _, reference := h.run("grant", "list")
 
 	var receipts []string

@@ -94,7 +94,9 @@ var clockActions = actionTable{
 	"wish list":        readOnlyAction("wish", "list"),
 
 	"grant approve, a sign-in": func(w *proxyFixture) action { return w.signInAction(w.anyCustomer().person) },
-	"compare questions":        func(w *proxyFixture) action { return w.anyCustomer().action("compare", "questions", w.coalition().id) },
+	"compare questions": func(w *proxyFixture) action {
+		return w.anyCustomer().action("compare", "questions", w.coalition().id)
+	},
 	"offer find": func(w *proxyFixture) action {
 		return w.anyCustomer().action("offer", "find", "--all", "--wallet-url", w.coalition().host)
 	},
@@ -108,7 +110,9 @@ var clockActions = actionTable{
 	"wish rm": func(w *proxyFixture) action {
 		c := w.anyCustomer()
 		c.mustRun("wish", "add", "bicycle")
-		return c.action("wish", "rm", "bicycle").verifiedBy(func() bool { return !strings.Contains(c.mustRun("wish", "list"), "bicycle") })
+		return c.action("wish", "rm", "bicycle").verifiedBy(func() bool {
+			return !strings.Contains(c.mustRun("wish", "list"), "bicycle")
+		})
 	},
 	"wallet init": func(w *proxyFixture) action {
 		return newPerson(w.t, w.address).action("wallet", "init").thenPrints("grant-1", "passport", "show")

@@ -50,7 +50,12 @@ func newTwoCountries(t *testing.T) *twoCountries {
 	}
 
 	m := newDeploymentAt(t, "http://"+addresses["xa"], orgAdmin.file("xa/accreditation.pem"))
-	return &twoCountries{m, m.addVault("Vault"), "http://" + addresses["xb"], orgAdmin.file("zone")}
+	return &twoCountries{
+		deployment: m,
+		provider:   m.addVault("Vault"),
+		xb:         "http://" + addresses["xb"],
+		zone:       orgAdmin.file("zone"),
+	}
 }
 
 // federatedActions has the actions with a wrong clock that need a root zone, or a short recovery window.

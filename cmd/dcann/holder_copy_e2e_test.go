@@ -60,7 +60,9 @@ func TestRevokeAfterMoveFromCopy(t *testing.T) {
 func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		unnamed, kept, revoked := d.grant, d.approve(d.laptop), d.approve(d.laptop)
+		unnamed := d.grant
+		kept := d.approve(d.laptop)
+		revoked := d.approve(d.laptop)
 		path := d.export()
 		d.laptop.mustRun("grant", "revoke", string(revoked.name))
 
@@ -108,7 +110,8 @@ func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		root := m.useBlobDirectory(first)
 		p, _ := m.addHolder(first)
 		large := strings.Repeat("large", 1<<19)
@@ -144,7 +147,8 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		p.mustRun("vault", "rm", "purchases/1-large")
 		p.mustRun("strand", "remove", "--id", "health")
 		p.expectExit(cli.ExitRefused, "since it has strand health", "vault", "export", path)
-		if entries := m.unzip(path); entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
+		entries := m.unzip(path)
+		if entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
 			t.Errorf("the good copy has changed: it has %d entries: expected 4, with the original contents", len(entries))
 		}
 	})
@@ -201,7 +205,9 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		shop, file, link := d.orgAdmin, d.orgAdmin.file("alice.grant"), d.orgAdmin.mustRun(d.requestArgs()...)
+		shop := d.orgAdmin
+		file := d.orgAdmin.file("alice.grant")
+		link := d.orgAdmin.mustRun(d.requestArgs()...)
 		text := shop.mustRun(d.fetchArgs("grant", link, d.laptop.mustRun("grant", "approve", "--yes", link))...)
 		d.check(os.WriteFile(file, []byte(text), 0o600))
 		stored, err := grant.Parse(text)

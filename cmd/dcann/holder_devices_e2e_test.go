@@ -94,7 +94,8 @@ func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		renewed, untouched := d.approve(d.laptop), d.approve(d.laptop)
+		renewed := d.approve(d.laptop)
+		untouched := d.approve(d.laptop)
 		d.laptop.mustRun("grant", "revoke", string(d.grant.name))
 		d.laptop.mustRun("grant", "renew", "--yes", string(renewed.name))
 		d.phone.expectGrants("live", "live", "replaced", "revoked") // so the phone knows the endings too

@@ -19,7 +19,8 @@ type twoDevices struct {
 
 func newTwoDevices(t *testing.T) *twoDevices {
 	d := &twoDevices{deployment: newDeployment(t)}
-	d.oldVault, d.newVault = d.addVault("Old Vault"), d.addVault("Next Vault")
+	d.oldVault = d.addVault("Old Vault")
+	d.newVault = d.addVault("Next Vault")
 	d.laptop, _ = d.addHolder(d.oldVault)
 	d.phone = newPerson(t, d.address)
 	d.phone.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", d.laptop.file("sheet"))

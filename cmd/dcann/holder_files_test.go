@@ -16,7 +16,8 @@ import (
 func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		p, _ := m.addHolder(first)
 
 		// The old vault says that its listing omits two files.
@@ -25,7 +26,9 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 				backend.ServeHTTP(w, r)
 				return
 			}
-			rewriteResponses(r.URL.Path[1:], func(list string) string { return strings.Replace(list, "{", `{"omitted":2,`, 1) })(w, r, backend)
+			rewriteResponses(r.URL.Path[1:], func(list string) string {
+				return strings.Replace(list, "{", `{"omitted":2,`, 1)
+			})(w, r, backend)
 		})
 		second.intercept(badGatewayAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
 
@@ -38,7 +41,8 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 func TestStalledTransferTimesOut(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		v, next := m.addVault("Vault"), m.addVault("Next Vault")
+		v := m.addVault("Vault")
+		next := m.addVault("Next Vault")
 		p, _ := m.addHolder(v)
 
 		// The vault stalls within each download, and never answers an upload.

@@ -146,7 +146,8 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectShopReads(d.grant, "boots")
-		if files := d.phone.mustRun("vault", "ls", "purchases"); strings.Contains(files, "conflict") || d.countPlaces(d.oldVault) != 0 {
+		files := d.phone.mustRun("vault", "ls", "purchases")
+		if strings.Contains(files, "conflict") || d.countPlaces(d.oldVault) != 0 {
 			t.Errorf("the old vault has %d places, and the files are\n%s\nexpected no place, and no conflict", d.countPlaces(d.oldVault), files)
 		}
 	})
@@ -200,7 +201,8 @@ func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
 		}
 
 		d.phone.expectExit(cli.ExitOK, "cancelled 1 move", cancel...)
-		if _, _, output := d.laptop.run(d.t.Context(), "vault", "ls", "purchases"); output != "" && !d.oldVault.legacy.Load() {
+		_, _, output := d.laptop.run(d.t.Context(), "vault", "ls", "purchases")
+		if output != "" && !d.oldVault.legacy.Load() {
 			d.t.Errorf("the laptop still says: %s: expected no warning", output)
 		}
 
@@ -225,7 +227,8 @@ func TestReceiptsSurviveRemovalOfLastStrand(t *testing.T) {
 func TestMoveMergesConcurrentChanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		first.legacy.Store(true) // it cannot freeze a place
 		p, _ := m.addHolder(first)
 		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
@@ -271,7 +274,8 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 			"both.conflict-45569da5": "phone", "z": "first"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
-		if files := p.mustRun("vault", "ls", "purchases"); strings.Contains(files, "deleted") || strings.Contains(files, "early") {
+		files := p.mustRun("vault", "ls", "purchases")
+		if strings.Contains(files, "deleted") || strings.Contains(files, "early") {
 			t.Errorf("the files are\n%s\nexpected the deleted ones to stay deleted", files)
 		}
 	})
@@ -280,7 +284,8 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 func TestGrantsFollowTheirStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		v, other := m.addVault("Vault"), m.addVault("Other Vault")
+		v := m.addVault("Vault")
+		other := m.addVault("Other Vault")
 		p, _ := m.addHolder(v)
 		p.mustRun("vault", "add", "returns", "--class", purchases)
 		both := m.approve(p)

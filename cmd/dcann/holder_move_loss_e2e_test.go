@@ -216,7 +216,8 @@ func TestRepeatedMoveRestoresFilesThatNewVaultLost(t *testing.T) {
 func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		root := m.useWebDAVUpstream(first)
 		p, _ := m.addHolder(first)
 		p.upload("purchases/2026.json", "boots")
@@ -232,7 +233,8 @@ func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		root := m.useBlobDirectory(first)
 		p, _ := m.addHolder(first)
 		large := strings.Repeat("large", 1<<19)

@@ -26,7 +26,8 @@ func (p *person) interruptMoveWhileCopying(to *testVault) {
 func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		root := m.useBlobDirectory(first)
 		p, _ := m.addHolder(first)
 		p.interruptMoveWhileCopying(second)

@@ -85,7 +85,10 @@ func (v *testVault) beforeRequest(method, segments string, do func()) {
 	var once sync.Once
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.Contains(r.URL.Path+"/", "/"+strings.Trim(segments, "/")+"/") {
-			once.Do(func() { v.intercept(nil); do() })
+			once.Do(func() {
+				v.intercept(nil)
+				do()
+			})
 		}
 		backend.ServeHTTP(w, r)
 	})
@@ -169,7 +172,8 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		root := m.useWebDAVUpstream(first)
 		p, _ := m.addHolder(first)
 		p.upload("purchases/a", "a")

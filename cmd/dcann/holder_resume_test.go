@@ -173,11 +173,16 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 			code           int
 			message        string
 		}{
-			{replace, nil, false, cli.ExitUnavailable, "during the download"},
-			{replace, withWeakETag, false, cli.ExitUnavailable, "during the download"},
-			{replace, withoutDigest, true, cli.ExitUnavailable, "during the download"},
-			{[]string{"vault", "rm", "purchases/scan"}, nil, false, cli.ExitUnavailable, "during the download"},
-			{replace, hidesChange, true, cli.ExitRefused, "does not match the digest"},
+			{change: replace, ignoresIfRange: false, code: cli.ExitUnavailable, message: "during the download"},
+			{change: replace, edit: withWeakETag, ignoresIfRange: false, code: cli.ExitUnavailable, message: "during the download"},
+			{change: replace, edit: withoutDigest, ignoresIfRange: true, code: cli.ExitUnavailable, message: "during the download"},
+			{
+				change:         []string{"vault", "rm", "purchases/scan"},
+				ignoresIfRange: false,
+				code:           cli.ExitUnavailable,
+				message:        "during the download",
+			},
+			{change: replace, edit: hidesChange, ignoresIfRange: true, code: cli.ExitRefused, message: "does not match the digest"},
 		} {
 			p.upload("purchases/scan", first)
 			time.Sleep(2 * time.Second)

@@ -40,7 +40,8 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 			httputil.NewSingleHostReverseProxy(to).ServeHTTP(w, r)
 		}))
 		defer watched.Close()
-		p.registryProxy, phone.registryProxy = watched, watched
+		p.registryProxy = watched
+		phone.registryProxy = watched
 
 		for _, device := range []*person{p, phone} {
 			device.expectStdoutContains("Corner Shop", "grant", "list")
@@ -64,13 +65,15 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		m := newDeployment(t)
 		v := m.addVault("Vault")
 		p, _ := m.addHolder(v)
-		kept, revoked := m.approve(p), m.approve(p)
+		kept := m.approve(p)
+		revoked := m.approve(p)
 
 		// Take a backup. The restore will lose all that follows it.
 		var backup bytes.Buffer
 		m.check(v.gate.Load().Backup(t.Context(), &backup, true))
 		p.mustRun("vault", "add", "returns", "--class", purchases)
-		later, unwanted := m.approve(p, "--strand", "purchases"), m.approve(p, "--strand", "purchases")
+		later := m.approve(p, "--strand", "purchases")
+		unwanted := m.approve(p, "--strand", "purchases")
 		placeless := m.approve(p, "--strand", "returns")
 		m.expectShopReads(kept, "shoes")
 		m.expectShopReads(later, "shoes")

@@ -19,7 +19,8 @@ func (p *person) secondDevice(m *deployment) *person {
 func TestRevokingEndsTheSuccessors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		p, _ := m.addHolder(first)
 		phone := p.secondDevice(m)
 
@@ -59,7 +60,9 @@ func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 		g := m.approve(p)
 
 		for _, lie := range []string{"revoked", "replaced", "expired", "gone"} {
-			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string { return strings.ReplaceAll(list, `"live"`, `"`+lie+`"`) }))
+			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
+				return strings.ReplaceAll(list, `"live"`, `"`+lie+`"`)
+			}))
 			p.expectStdoutContains("unconfirmed", "grant", "list")
 		}
 		p.mustRun("grant", "revoke", string(m.shop.ID))

@@ -140,7 +140,10 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
 		undelete := []string{"vault", "undelete", "purchases/2026.json"}
-		has := func(content string) { d.t.Helper(); d.phone.expectStdout(content, "vault", "get", undelete[2]) }
+		has := func(content string) {
+			d.t.Helper()
+			d.phone.expectStdout(content, "vault", "get", undelete[2])
+		}
 		d.laptop.upload("purchases/2026.json", "trash")
 
 		d.oldVault.failRequests(http.MethodPost, vault.PathDeleted)

@@ -12,9 +12,13 @@ import (
 func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		old, next := m.addVault("Old Vault"), m.addVault("Next Vault")
+		old := m.addVault("Old Vault")
+		next := m.addVault("Next Vault")
 		p, _ := m.addHolder(old)
-		link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Shapes, a.Since = []string{"purchase", "later"}, "2026-01" })
+		link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+			a.Shapes = []string{"purchase", "later"}
+			a.Since = "2026-01"
+		})
 
 		old.legacy.Store(true)
 		p.expectExit(cli.ExitRefused, "Old Vault cannot limit a grant", "grant", "approve", "--yes", link)

@@ -22,7 +22,8 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
 		p, _ := m.addHolder(m.addVault("Vault"))
-		first, second := m.approve(p), m.approve(p)
+		first := m.approve(p)
+		second := m.approve(p)
 
 		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
 		p.expectExit(cli.ExitOK, brief, "grant", "approve", "--yes", m.requestLink())
@@ -50,7 +51,11 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 		signIn := func(asked, want string, anew bool, flags ...string) {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
-			link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, asked })
+			link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+				a.SignIn = true
+				a.Shapes = []string{"purchase"}
+				a.Since = asked
+			})
 			var g holder.Grant
 			m.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
 			if g.Since != want || (g.Name != last) != anew {
@@ -74,7 +79,11 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 		m := newDeployment(t)
 		p, _ := m.addHolder(m.addVault("Vault"))
 		since := func(month string) string {
-			return m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, month })
+			return m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+				a.SignIn = true
+				a.Shapes = []string{"purchase"}
+				a.Since = month
+			})
 		}
 		signIn := func(link string, flags ...string) grant.Name {
 			t.Helper()
@@ -84,7 +93,11 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 			m.check(err)
 			return text.Grant
 		}
-		alone := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Permission, a.Life = true, grant.Permission{}, 0 })
+		alone := m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+			a.SignIn = true
+			a.Permission = grant.Permission{}
+			a.Life = 0
+		})
 		p.expectExit(cli.ExitOK, "All companies see the same", "grant", "approve", "--yes", alone)
 		p.expectExit(cli.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
 		p.expectGrants()

@@ -15,7 +15,8 @@ import (
 func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("Vault"), m.addVault("Other")
+		first := m.addVault("Vault")
+		second := m.addVault("Other")
 		p, _ := m.addHolder(first)
 
 		by := m.addOrganisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
@@ -28,7 +29,9 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
 			link := m.requestLink(func(a *grant.Ask, signer *grant.Signer) {
-				*signer, a.SignIn, a.Class = by, true, classes
+				*signer = by
+				a.SignIn = true
+				a.Class = classes
 			})
 			var g holder.Grant
 			m.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))

@@ -65,7 +65,8 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 		if _, err := sheet.Key([]jws.Multikey{jws.Multikey(strongest)}); err != nil {
 			t.Errorf("the sheet does not have the strongest key: %v", err)
 		}
-		if keys := p.mustRun("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
+		keys := p.mustRun("key", "list")
+		if strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
 		}
 
@@ -80,7 +81,8 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		first := m.addVault("First Vault")
+		second := m.addVault("Second Vault")
 		p := newPerson(t, m.address)
 		p.mustRun("wallet", "init")
 		disturbAll := func() {
@@ -105,14 +107,16 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		m.expectShopReads(g, "shoes")
 		p.expectStdout("socks", "vault", "get", "purchases/old/2025.json")
 		p.expectGrants("live", "live", "replaced", "replaced")
-		if after := until.FindAllString(p.mustRun("grant", "show", string(m.shop.ID)), -1); !slices.Contains(after, before) {
+		after := until.FindAllString(p.mustRun("grant", "show", string(m.shop.ID)), -1)
+		if !slices.Contains(after, before) {
 			t.Errorf("the successors say %q: expected one that says %q", after, before)
 		}
 		if deleted := p.mustRun("vault", "ls", "--deleted", "purchases"); deleted != "" {
 			t.Errorf("files were copied twice:\n%s", deleted)
 		}
 		first.intercept(badGateway) // the wallet has all that it needs from there
-		if receipts := p.mustRun("receipts"); strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
+		receipts := p.mustRun("receipts")
+		if strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
 			t.Errorf("the receipts are\n%s\nexpected two replacements, and a payment of 0.25 EUR", receipts)
 		}
 
@@ -167,7 +171,8 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		v, next := m.addVault("Vault"), m.addVault("Next Vault")
+		v := m.addVault("Vault")
+		next := m.addVault("Next Vault")
 		p, _ := m.addHolder(v)
 		g := m.approve(p)
 		m.expectShopReads(g, "shoes")
@@ -289,7 +294,8 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		v, p := m.addVault("Vault"), newPerson(t, m.address, "safe")
+		v := m.addVault("Vault")
+		p := newPerson(t, m.address, "safe")
 
 		// Create a passport as another wallet might: one real strand, and decoys up to the limit.
 		key, err := wallet.ReadKey(p.file("safe"))

@@ -32,7 +32,8 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 			{[]string{"renew", "--yes", "--days", "7"}, []string{"live", "replaced", "revoked"}},
 		} {
 			p, _ := m.addHolder(v)
-			phone, name := p.secondDevice(m), string(m.approve(p).name)
+			phone := p.secondDevice(m)
+			name := string(m.approve(p).name)
 
 			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
@@ -48,7 +49,8 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 		for _, vaultFails := range []bool{false, true} {
 			p, id := m.addHolder(v)
 			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault
-			name, arrive := string(m.approve(p).name), v.delayDeposit(t)
+			name := string(m.approve(p).name)
+			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil)
 			if vaultFails {
@@ -67,7 +69,8 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		old, next := m.addVault("Old Vault"), m.addVault("Next Vault")
+		old := m.addVault("Old Vault")
+		next := m.addVault("Next Vault")
 		m.restartEmpty(old, func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
 		laptop, _ := m.addHolder(old)
 		phone := laptop.secondDevice(m)
@@ -75,7 +78,8 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 		// The old vault is restored to a time before two grants, which the phone has moved to the new vault since.
 		var backup bytes.Buffer
 		m.check(old.gate.Load().Backup(t.Context(), &backup, true))
-		kept, ended := m.approve(laptop), m.approve(laptop)
+		kept := m.approve(laptop)
+		ended := m.approve(laptop)
 		phone.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")
 		m.check(old.gate.Load().Close())
 		m.restartEmpty(old, func(c *gate.Config) {
@@ -104,7 +108,8 @@ func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 			{[]string{"approve", "--yes", "--days", "7"}, []string{"live", "revoked"}},
 		} {
 			p, _ := m.addHolder(v)
-			link, arrive := m.requestLink(), v.delayDeposit(t)
+			link := m.requestLink()
+			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "approve", "--yes", link)
 			v.intercept(nil)
 

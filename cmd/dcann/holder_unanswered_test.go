@@ -66,7 +66,8 @@ func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		v, plain := m.addVault("Vault"), m.addVault("Plain Host")
+		v := m.addVault("Vault")
+		plain := m.addVault("Plain Host")
 		p, id := m.addHolder(v)
 		p.mustRun("strand", "add", "--id", "blog", "--provider", plain.id, "--path", "alice/blog", "--class", "Interest", id)
 

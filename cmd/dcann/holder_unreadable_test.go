@@ -98,7 +98,9 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		// obscure makes the vault list a grant in a format that the wallet cannot parse.
 		obscure := func(name grant.Name) {
 			text := m.removeGrantFile(p, name)
-			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string { return strings.Replace(list, text, "v2:0RhUgx", 1) }))
+			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
+				return strings.Replace(list, text, "v2:0RhUgx", 1)
+			}))
 		}
 
 		g := m.approve(p)

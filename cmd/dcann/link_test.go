@@ -18,7 +18,8 @@ import (
 func TestIdentityLinkLifecycle(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)
-		one, two := m.addVault("Vault One"), m.addVault("Vault Two")
+		one := m.addVault("Vault One")
+		two := m.addVault("Vault Two")
 		state := m.addOrganisation("State", "--role", "attestor")
 		bar := m.addOrganisation("Bar", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:AgeRange+Name")
 		alice, id := m.addHolder(one)
@@ -37,7 +38,8 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		}
 		request := func() string {
 			return m.requestLink(func(a *grant.Ask, by *grant.Signer) {
-				a.Permission, *by = grant.Permission{Purpose: a.Purpose}, bar
+				a.Permission = grant.Permission{Purpose: a.Purpose}
+				*by = bar
 				a.Links = []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"given_name"}}}
 			})
 		}

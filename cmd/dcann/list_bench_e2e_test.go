@@ -35,7 +35,10 @@ type listBench struct {
 func newListBench(b *testing.B) *listBench {
 	l := &listBench{B: b, dir: b.TempDir()}
 	var accreditation string
-	l.address, accreditation = devNode(b, func(c *node.Config) { c.LimitLoopback, c.CreationsPerHour = true, -1 })
+	l.address, accreditation = devNode(b, func(c *node.Config) {
+		c.LimitLoopback = true
+		c.CreationsPerHour = -1
+	})
 
 	l.run("key", "new", "--out", "owner.pem")
 	l.run("key", "new", "--out", "sign.pem")
@@ -56,11 +59,14 @@ func (l *listBench) check(err error) {
 // run returns the output of a command, its time, and the peak of its memory in MiB as Linux reports it.
 func (l *listBench) run(args ...string) (out string, took time.Duration, peak float64) {
 	cmd := exec.Command("dcann", args...)
-	cmd.Dir, cmd.Env = l.dir, append(os.Environ(), "DCANN_REGISTRY="+l.address, "DCANN_WALLET=wallet", "DCANN_PROOF_WAIT=0")
+	cmd.Dir = l.dir
+	cmd.Env = append(os.Environ(), "DCANN_REGISTRY="+l.address, "DCANN_WALLET=wallet", "DCANN_PROOF_WAIT=0")
 	var stdout, stderr strings.Builder
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 
-	began, p := time.Now(), proc.Start(l.B, cmd)
+	began := time.Now()
+	p := proc.Start(l.B, cmd)
 	defer p.Close()
 
 	tick := time.Tick(20 * time.Millisecond)

@@ -76,7 +76,8 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.BatchItems)
 		}
 		_, whole, _ := p.run(t.Context(), args[:4]...)
-		if text, err := os.ReadFile(p.file("out.csv")); string(text) != whole+"\n" || strings.Count(whole, ",active,") != rows-1 {
+		text, err := os.ReadFile(p.file("out.csv"))
+		if string(text) != whole+"\n" || strings.Count(whole, ",active,") != rows-1 {
 			t.Errorf("the file has %d bytes, %v: expected the %d of one run", len(text), err, len(whole)+1)
 		}
 	})

@@ -117,7 +117,8 @@ func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready server.R
 		}
 	}
 
-	if res := sendRequest(t, transportTo(t, ready.HTTP), http.MethodOptions, s.probePrefix+"/readyz", nil); res.StatusCode != 503 {
+	res := sendRequest(t, transportTo(t, ready.HTTP), http.MethodOptions, s.probePrefix+"/readyz", nil)
+	if res.StatusCode != 503 {
 		t.Errorf("OPTIONS /readyz, HAProxy's default probe, is %d: expected 503", res.StatusCode)
 	}
 	for _, address := range []string{ready.HTTP, ready.API} {

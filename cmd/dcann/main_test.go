@@ -59,7 +59,8 @@ func prepareTests() {
 	// The tests wait for disks and processes, so more of them run at once than there are processors, unless -parallel is given.
 	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 
-	outbound.Dial, service.Listen = inMemory.dial, inMemory.listen
+	outbound.Dial = inMemory.dial
+	service.Listen = inMemory.listen
 	skipDNSInVirtualTime()
 	serverprocess.SetDefaultLog = func(*slog.Logger) {}
 	serve.Clock = steadyClocks{}

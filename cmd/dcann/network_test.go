@@ -120,10 +120,12 @@ func (m *memoryNetwork) dial(d *net.Dialer, ctx context.Context, network, addres
 	l := m.listeners[key]
 	m.mu.Unlock()
 	if err == nil && l != nil {
-		up, down, from := newStream(), newStream(), &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 65000}
+		up := newStream()
+		down := newStream()
+		from := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 65000}
 		select {
-		case l.arrivals <- &memoryConn{up, down, to, from}:
-			return &memoryConn{down, up, from, to}, nil
+		case l.arrivals <- &memoryConn{in: up, out: down, local: to, remote: from}:
+			return &memoryConn{in: down, out: up, local: from, remote: to}, nil
 		case <-ctx.Done():
 			err = ctx.Err()
 		case <-l.closed:
@@ -140,7 +142,10 @@ type memoryListener struct {
 }
 
 func (l *memoryListener) Addr() net.Addr { return l.at }
-func (l *memoryListener) Close() error   { l.close(); return nil }
+func (l *memoryListener) Close() error {
+	l.close()
+	return nil
+}
 
 func (l *memoryListener) Accept() (net.Conn, error) {
 	select {

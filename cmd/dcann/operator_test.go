@@ -25,8 +25,10 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 
-		address, dir := strings.TrimPrefix(server.URL, "http://"), t.TempDir()
-		file, token := filepath.Join(dir, "node.yaml"), filepath.Join(dir, node.AdminTokenFile)
+		address := strings.TrimPrefix(server.URL, "http://")
+		dir := t.TempDir()
+		file := filepath.Join(dir, "node.yaml")
+		token := filepath.Join(dir, node.AdminTokenFile)
 		if err := os.WriteFile(file, []byte("data: .\nadmin: "+address+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +42,8 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 		}
 		for _, args := range [][]string{{"--config", file}, {"--config", file, "--admin", address}} {
 			shown = ""
-			if code := run(t.Context(), append([]string{"cluster", "status"}, args...), nil, &out, &out, nil); code != cli.ExitOK || shown != "localhost Bearer secret" {
+			code := run(t.Context(), append([]string{"cluster", "status"}, args...), nil, &out, &out, nil)
+			if code != cli.ExitOK || shown != "localhost Bearer secret" {
 				t.Errorf("%q: exit code %d, the node is shown %q: expected the token: %s", args, code, shown, &out)
 			}
 		}
@@ -65,7 +68,8 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 		} {
 			code, stdout, stderr := runAgainstAdmin(t, mux, append([]string{"-o", "json", "cluster"}, args...)...)
 			var got bytes.Buffer
-			if err := json.Compact(&got, []byte(stdout)); err != nil || code != cli.ExitOK || got.String() != want || stderr != "" {
+			err := json.Compact(&got, []byte(stdout))
+			if err != nil || code != cli.ExitOK || got.String() != want || stderr != "" {
 				t.Errorf("%q: exit code %d, %v: %s%s: expected %s", args, code, err, stdout, stderr, want)
 			}
 		}

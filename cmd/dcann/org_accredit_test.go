@@ -56,7 +56,9 @@ func TestAccredit(t *testing.T) {
 		}
 		accredit(http.NotFound, "--yes", cli.ExitRefused, "pending", "status 404", "Nothing is signed")
 		accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
-		accredit(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, "--yes", cli.ExitUnavailable, "pending", "status 503")
+		accredit(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(503)
+		}, "--yes", cli.ExitUnavailable, "pending", "status 503")
 		accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
 		accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
 		accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)
@@ -65,7 +67,10 @@ func TestAccredit(t *testing.T) {
 		// The applicant changes its record while the command checks the domain. That change must not be accredited.
 		update("--name", "Shop Two", "--use", "Advertising:Age")
 		meanwhile := func(flags ...string) http.HandlerFunc {
-			return func(w http.ResponseWriter, r *http.Request) { update(flags...); serves(id)(w, r) }
+			return func(w http.ResponseWriter, r *http.Request) {
+				update(flags...)
+				serves(id)(w, r)
+			}
 		}
 		accredit(meanwhile("--name", "Bank"), "--yes", cli.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
 			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")

@@ -34,7 +34,7 @@ func (p registeredProvider) runLine(line string) commandResult {
 		}
 	}
 	code, stdout, stderr := p.run(p.t.Context(), args...)
-	return commandResult{p.t, code, stdout, stderr}
+	return commandResult{t: p.t, code: code, stdout: stdout, stderr: stderr}
 }
 
 func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {

@@ -34,7 +34,8 @@ func BenchmarkQueue(b *testing.B) {
 	work.SetLimit(64)
 	for i := range b.N {
 		work.Go(func() error {
-			key, letters := testkit.Key(), rand.New(rand.NewPCG(1, uint64(i)))
+			key := testkit.Key()
+			letters := rand.New(rand.NewPCG(1, uint64(i)))
 			name := make([]byte, 12)
 			for i := range name {
 				name[i] = byte('a' + letters.IntN(26))

@@ -76,7 +76,9 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 func TestQueue(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
-		used, renamed, settled := a.apply("Firm 1"), a.apply("Old"), a.apply("Settled")
+		used := a.apply("Firm 1")
+		renamed := a.apply("Old")
+		settled := a.apply("Settled")
 		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
 		a.expect(cli.ExitOK, "nothing waits", "org", "queue")
 		a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
@@ -128,7 +130,8 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		ids := []string{a.apply("Stays"), a.apply("Renames"), a.apply("Adds a use"), a.apply("Suspended")}
-		unsigned, signed := a.file("decisions.json"), a.file("signed.json")
+		unsigned := a.file("decisions.json")
+		signed := a.file("signed.json")
 		a.mustRun(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
 
 		a.update(ids[1], "--name", "Bank")
@@ -149,7 +152,8 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 		a.interceptPosts(nil)
 		a.expect(cli.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
 			`refused +Suspended .*it is suspended now`, "submit", signed)
-		if active := a.mustRun("org", "list", "--status", "active"); strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
+		active := a.mustRun("org", "list", "--status", "active")
+		if strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
 			t.Errorf("the active organisations are\n%s\nexpected only %s", active, ids[0])
 		}
 	})
@@ -196,7 +200,8 @@ func browse(t testing.TB, address string, form url.Values, status int, want stri
 	for i := 0; i < len(header); i += 2 {
 		req.Header.Set(header[i], header[i+1])
 	}
-	req.Host, req.Close = req.Header.Get("Host"), true
+	req.Host = req.Header.Get("Host")
+	req.Close = true
 
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
@@ -212,7 +217,8 @@ func browse(t testing.TB, address string, form url.Values, status int, want stri
 
 // fillIn opens an application, and returns its address and its form with a decision.
 func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
-	page, form := link+"application?id="+id, url.Values{"verdict": {verdict}, "note": {note}}
+	page := link + "application?id=" + id
+	form := url.Values{"verdict": {verdict}, "note": {note}}
 	hidden := regexp.MustCompile(`name="(read|warned)" value="(\w+)"`)
 	for _, field := range hidden.FindAllStringSubmatch(browse(t, page, nil, 200, ""), -1) {
 		form.Set(field[1], field[2])
@@ -225,7 +231,8 @@ func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
 func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
-		fraud, grows := a.apply("Evergreen"), a.apply("Falcon")
+		fraud := a.apply("Evergreen")
+		grows := a.apply("Falcon")
 		a.setStatus(grows, "active")
 		a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
 		link, _ := startDesk(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
@@ -279,7 +286,9 @@ func TestDesk(t *testing.T) {
 		sold := a.apply("Seller")
 		a.setStatus(sold, "active")
 		a.update(sold, "--name", "Buyer")
-		firm, dir, address := a.apply("Firm 1"), a.file("desk"), freeAddress(t)
+		firm := a.apply("Firm 1")
+		dir := a.file("desk")
+		address := freeAddress(t)
 		a.apply("Silent", "--domain", localDomain(t, neverAnswers))
 
 		a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")

@@ -78,7 +78,8 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	organisation := func(domain string) string {
 		return p.mustRun("org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient", "--domain", domain)
 	}
-	outside, inside := organisation("public.example"), organisation("private.example")
+	outside := organisation("public.example")
+	inside := organisation("private.example")
 
 	asked := make(chan string, 1000)
 	site := startThirdPartySite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
@@ -104,7 +105,8 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	createPublicZone(p)
 	dcann := func(command string) *exec.Cmd {
 		cmd := exec.Command("dcann", strings.Fields(command)...)
-		cmd.Dir, cmd.Env = p.dir, []string{"HTTPS_PROXY=" + strings.Replace(proxy.URL, "//", "//anna:s3cr3t@", 1), "DCANN_CA=ca.pem",
+		cmd.Dir = p.dir
+		cmd.Env = []string{"HTTPS_PROXY=" + strings.Replace(proxy.URL, "//", "//anna:s3cr3t@", 1), "DCANN_CA=ca.pem",
 			"DCANN_REGISTRY=" + address, "DCANN_WALLET=wallet", "DCANN_ZONE=zone", "DCANN_ZONE_ROOT=zone/1.root.json"}
 		return cmd
 	}
@@ -189,7 +191,10 @@ func tunnel(w http.ResponseWriter, address string) {
 
 	_, _ = io.WriteString(client, "HTTP/1.1 200 OK\r\n\r\n")
 	var work sync.WaitGroup
-	work.Go(func() { _, _ = io.Copy(site, client); site.Close() })
+	work.Go(func() {
+		_, _ = io.Copy(site, client)
+		site.Close()
+	})
 	_, _ = io.Copy(client, site)
 	client.Close()
 	work.Wait()
@@ -202,7 +207,8 @@ func createPublicZone(p *person) {
 	}
 	in("cluster init --dir ./fr --country fr --log-host public.example --node n1=public.example:7500,0.0.0.0:443 " +
 		"--set tls-cert=./later --set tls-key=./later --set admin=off")
-	if err := os.WriteFile(p.file("fr.json"), []byte(in("zone entry --cluster ./fr --operator o --contact c --offline")), 0o600); err != nil {
+	err := os.WriteFile(p.file("fr.json"), []byte(in("zone entry --cluster ./fr --operator o --contact c --offline")), 0o600)
+	if err != nil {
 		p.t.Fatal(err)
 	}
 

@@ -213,7 +213,8 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 	if err := errors.Join(notes.Decode(&output), notes.Decode(&last)); err != nil {
 		t.Fatalf("%v: %s", err, stderr)
 	}
-	e, create := last.Error, strings.HasPrefix(last.Error.Again, "dcann passport create")
+	e := last.Error
+	create := strings.HasPrefix(last.Error.Again, "dcann passport create")
 	if e.Kind != "unavailable" || !strings.HasPrefix(output.Message, e.ID+": sending") || e.Outbox != p.outboxes()[0] || !create {
 		t.Errorf("got the note %+v and the error %+v: expected the same identifier, the outbox's path, and the command to retry", output, e)
 	}
@@ -228,7 +229,8 @@ func testInterruptedWrite(t *testing.T, p *person) {
 	})
 
 	create := []string{"passport", "create", "--rotation", p.file("a")}
-	if code, _, stderr := p.run(ctx, create...); code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
+	code, _, stderr := p.run(ctx, create...)
+	if code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
 		t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, stderr, cli.ExitUnavailable)
 	}
 	l, _ := p.readOutbox()
@@ -257,7 +259,8 @@ func testExpiredEntry(t *testing.T, p *person) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old.Command, old.Same = l.Command, l.Same
+	old.Command = l.Command
+	old.Same = l.Same
 	text, err := wire.Encode(old)
 	if err != nil {
 		t.Fatal(err)
@@ -282,7 +285,10 @@ func testConcurrentCommands(t *testing.T, p *person) {
 	all.Wait()
 
 	count := 0
-	made.Range(func(any, any) bool { count++; return true })
+	made.Range(func(any, any) bool {
+		count++
+		return true
+	})
 	if count != 4 || len(p.outboxes()) > 0 {
 		t.Errorf("four commands at once made %d passports, and left %v: expected 4, and no outbox", count, p.outboxes())
 	}
@@ -403,7 +409,8 @@ func testNonRegistryResponse(t *testing.T, p *person) {
 			w.WriteHeader(status)
 			fmt.Fprint(w, "<h1>Hello</h1>")
 		})
-		if code, _, stderr := p.run(t.Context(), create...); code == cli.ExitOK || !strings.Contains(stderr, "not a registry") {
+		code, _, stderr := p.run(t.Context(), create...)
+		if code == cli.ExitOK || !strings.Contains(stderr, "not a registry") {
 			t.Errorf("status %d: exit code %d, %s: expected a failure that says it is not a registry", status, code, stderr)
 		} else if !strings.Contains(stderr, p.outboxes()[0]+": delete that file to give it up") {
 			t.Errorf("status %d: %s: expected to be told how to give it up", status, stderr)

@@ -101,7 +101,9 @@ func (w *writerFixture) startServers() {
 	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	w.check(err)
 	w.t.Cleanup(func() { os.RemoveAll(sockets) })
-	w.vars["sockets"], w.vars["secret"], w.vars["api"] = sockets, w.alice.file("c/app.secret"), freeAddress(w.t)
+	w.vars["sockets"] = sockets
+	w.vars["secret"] = w.alice.file("c/app.secret")
+	w.vars["api"] = freeAddress(w.t)
 
 	devNode(w.t, func(c *node.Config) { c.Admin = "unix:" + sockets + "/node" })
 	w.mustRun(connectorInit + "$home/c")
@@ -133,7 +135,10 @@ func (w *writerFixture) proxy(name, network, address string) string {
 		return outbound.Dial(new(net.Dialer), ctx, network, address)
 	}
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: w.withFaults(name, &httputil.ReverseProxy{
-		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", r.In.Host },
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Scheme = "http"
+			r.Out.URL.Host = r.In.Host
+		},
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}})}}
 	server.Start()
 	w.t.Cleanup(server.Close)

@@ -24,7 +24,9 @@ import (
 // fault at each request, and a full disk.
 func TestOutputFilesSurviveFailures(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w, random, turn := newWriterFixture(t, t.TempDir()), rand.New(rand.NewPCG(1, 1)), 0
+		w := newWriterFixture(t, t.TempDir())
+		random := rand.New(rand.NewPCG(1, 1))
+		turn := 0
 		for _, row := range writers {
 			if row.slow {
 				continue
@@ -166,7 +168,8 @@ func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (c
 	code, output := tr.try(tr.row.line)
 	end()
 
-	now, all := tr.readTree(), maps.Clone(old)
+	now := tr.readTree()
+	all := maps.Clone(old)
 	maps.Copy(all, now)
 	maps.Copy(all, tr.good)
 	warned := tr.row.optional && strings.Contains(output, "WARNING")

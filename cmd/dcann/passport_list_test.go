@@ -24,7 +24,8 @@ func withoutStrand(t *testing.T, id string) interceptor {
 			return
 		}
 
-		answer, record := httptest.NewRecorder(), wire.Record{}
+		answer := httptest.NewRecorder()
+		record := wire.Record{}
 		r.Header.Del("Accept-Encoding")
 		backend.ServeHTTP(answer, r)
 		if err := wire.Decode(answer.Body.Bytes(), &record); err != nil {
@@ -89,7 +90,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.mustRun("passport", "create", "--rotation", h.file("new"), "--wallet", h.file("other"),
 		"--registry", strings.Replace(h.registryProxy.URL, "//", "//user:secret@", 1))
 	for _, form := range []string{"text", "json"} {
-		if list := h.mustRun("passport", "list", "-o", form, "--wallet", h.file("other")); strings.Contains(list, "secret") ||
+		list := h.mustRun("passport", "list", "-o", form, "--wallet", h.file("other"))
+		if strings.Contains(list, "secret") ||
 			!strings.Contains(list, "http") {
 			t.Errorf("expected the registry without its password:\n%s", list)
 		}
@@ -97,7 +99,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 
 	h.expectStdoutMatches(`granted +1 strand .*\n +purchases +at Vault One`, "passport", "show", h.id)
 	h.expectStdoutMatches(`strand purchases added at Vault One \(granted\)`, "passport", "history", h.id)
-	if public := h.mustRun("resolve", h.id) + h.mustRun(h.onNewDevice("passport", "show", h.id)...); strings.Contains(public, "purchases") {
+	public := h.mustRun("resolve", h.id) + h.mustRun(h.onNewDevice("passport", "show", h.id)...)
+	if strings.Contains(public, "purchases") {
 		t.Errorf("others see the strand:\n%s", public)
 	}
 	h.expectExit(cli.ExitOK, "name a rotation key with --key", h.onNewDevice("strand", "list", h.id)...)
@@ -159,7 +162,8 @@ func testRemovalWarnings(_ *testing.T, h keyHolder) {
 }
 
 func testOfflineSigning(t *testing.T, h keyHolder) {
-	safe, change := h.mustRun("key", "show", h.file("safe")), h.file("change.json")
+	safe := h.mustRun("key", "show", h.file("safe"))
+	change := h.file("change.json")
 	prepare := []string{"passport", "recover", "--unsigned", change, "--rotation", safe + "," + h.file("new"), h.id}
 	h.mustRun(prepare...)
 	h.expectExit(cli.ExitUsage, "never written over", prepare...)

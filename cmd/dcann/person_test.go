@@ -184,7 +184,7 @@ func newServerFixture(t *testing.T) serverFixture {
 		"--out", p.file("p.json"))
 	p.mustRun("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))
 	p.mustRun("zone", "publish", "--dir", p.file("zone"), "--key", p.file("online.pem"), p.file("p.json"))
-	return serverFixture{p, address, vault, alice, accreditation}
+	return serverFixture{person: p, registry: address, vault: vault, alice: alice, accreditation: accreditation}
 }
 
 func writeText(t *testing.T, path, text string) {

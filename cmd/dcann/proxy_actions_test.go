@@ -91,7 +91,8 @@ var holderActions = actionTable{
 		return w.anyCustomer().grantingAction("grant", "approve", w.requestLink())
 	},
 	"grant deny": func(w *proxyFixture) action {
-		c, link := w.anyCustomer(), w.requestLink()
+		c := w.anyCustomer()
+		link := w.requestLink()
 		before := c.liveGrants(w.first)
 		w.try(c.action("grant", "approve", "--yes", link), faultproxy.Rule{Fault: faultproxy.Named("lost"), Match: isDeposit})
 		return c.action("grant", "deny", link).verifiedBy(func() bool { return slices.Equal(c.liveGrants(w.first), before) })
@@ -116,7 +117,9 @@ var holderActions = actionTable{
 	"grant confirm": func(w *proxyFixture) action {
 		c := w.anyCustomer()
 		name := c.addUndepositedGrant()
-		return c.action("grant", "confirm", "--yes", name).orAlreadyDone("is live").verifiedBy(func() bool { return !c.hasEnded(name)() })
+		return c.action("grant", "confirm", "--yes", name).orAlreadyDone("is live").verifiedBy(func() bool {
+			return !c.hasEnded(name)()
+		})
 	},
 	"vault add": func(w *proxyFixture) action {
 		c := w.newCustomer()
@@ -124,12 +127,15 @@ var holderActions = actionTable{
 			verifiedBy(func() bool { return c.place(w.first, "health").State == vault.Ready })
 	},
 	"vault put": func(w *proxyFixture) action {
-		c, text := w.anyCustomer(), w.uniqueName()
+		c := w.anyCustomer()
+		text := w.uniqueName()
 		return c.action("vault", "put", "purchases/new", w.tempFile(text)).verifiedBy(func() bool { return c.content("new") == text })
 	},
 	"vault get": func(w *proxyFixture) action {
 		out := w.tempFile("old")
-		return w.anyCustomer().action("vault", "get", "purchases/2026.json", "--out", out).verifiedBy(func() bool { return textOf(out) == "shoes" })
+		return w.anyCustomer().action("vault", "get", "purchases/2026.json", "--out", out).verifiedBy(func() bool {
+			return textOf(out) == "shoes"
+		})
 	},
 	"vault ls": func(w *proxyFixture) action { return w.anyCustomer().action("vault", "ls", "purchases") },
 	"vault ls, deleted": func(w *proxyFixture) action {
@@ -141,21 +147,27 @@ var holderActions = actionTable{
 	"vault rm": func(w *proxyFixture) action {
 		c := w.anyCustomer()
 		c.upload("purchases/old", "socks")
-		return c.action("vault", "rm", "purchases/old").orAlreadyDone("not-found").verifiedBy(func() bool { return c.content("old") == "" })
+		return c.action("vault", "rm", "purchases/old").orAlreadyDone("not-found").verifiedBy(func() bool {
+			return c.content("old") == ""
+		})
 	},
 	"vault rm, a strand": func(w *proxyFixture) action {
 		c := w.newCustomer()
 		c.grantToShop()
-		return c.action("vault", "rm", "--yes", "purchases").verifiedBy(func() bool { return len(c.holdings(w.first).Places)+len(c.liveGrants(w.first)) == 0 })
+		return c.action("vault", "rm", "--yes", "purchases").verifiedBy(func() bool {
+			return len(c.holdings(w.first).Places)+len(c.liveGrants(w.first)) == 0
+		})
 	},
 	"vault undelete": func(w *proxyFixture) action {
-		c, name := w.anyCustomer(), w.uniqueName()
+		c := w.anyCustomer()
+		name := w.uniqueName()
 		c.upload("purchases/"+name, "good")
 		c.upload("purchases/"+name, "rubbish")
 		return c.action("vault", "undelete", "purchases/"+name).verifiedBy(func() bool { return c.content(name) == "good" })
 	},
 	"vault export": func(w *proxyFixture) action {
-		c, out := w.newCustomer(), w.orgAdmin.file(w.uniqueName()+".zip")
+		c := w.newCustomer()
+		out := w.orgAdmin.file(w.uniqueName() + ".zip")
 		_, file := c.grantToShop()
 		return c.action("vault", "export", out).verifiedBy(func() bool { return zipHas(out, "shoes", textOf(file)) })
 	},
@@ -193,7 +205,9 @@ var holderActions = actionTable{
 	},
 	"link add": func(w *proxyFixture) action {
 		c := w.newCustomer()
-		return c.action("link", "add", c.attestationFile()).verifiedBy(func() bool { return len(c.files(w.first, holder.LinksStrand)) == 1 })
+		return c.action("link", "add", c.attestationFile()).verifiedBy(func() bool {
+			return len(c.files(w.first, holder.LinksStrand)) == 1
+		})
 	},
 	"link list": func(w *proxyFixture) action {
 		c := w.anyCustomer()
@@ -244,7 +258,8 @@ var companyActions = actionTable{
 		return w.orgAdmin.action(w.fetchArgs("records", file, "purchase")...)
 	},
 	"fetch append": func(w *proxyFixture) action {
-		c, text := w.anyCustomer(), w.uniqueName()
+		c := w.anyCustomer()
+		text := w.uniqueName()
 		_, file := c.grantToShop()
 		before := len(c.files(w.first, "purchases"))
 		return w.orgAdmin.action(w.fetchArgs("append", file, w.tempFile(text))...).verifiedByOutput(func(name, _ string) bool {
@@ -286,7 +301,8 @@ func (c *club) acceptArgs() []string {
 
 var coalitionActions = actionTable{
 	"bench members": func(w *proxyFixture) action { // each run makes up new people, so a failed one may leave a member too
-		club, before := w.coalition(), w.countMembers()
+		club := w.coalition()
+		before := w.countMembers()
 		a := w.orgAdmin.action("bench", "members", club.id, "--provider", w.second.id, "-n", "1").
 			verifiedBy(func() bool { return w.countMembers() > before })
 		a.retriesLong = true
@@ -349,7 +365,8 @@ var providerActions = actionTable{
 	"gate upgrade":         idempotentProviderAction("upgrade"),
 	"gate customer show":   func(w *proxyFixture) action { return w.providerAction("customer", "show", w.anyCustomer().id) },
 	"gate customer set": func(w *proxyFixture) action {
-		c, plan := w.anyCustomer(), w.uniqueName()
+		c := w.anyCustomer()
+		plan := w.uniqueName()
 		return w.providerAction("customer", "set", c.id, "--plan", plan).verifiedBy(func() bool { return c.account().Plan == plan })
 	},
 	"gate customer purge": func(w *proxyFixture) action {
@@ -360,7 +377,9 @@ var providerActions = actionTable{
 	},
 	"gate customer erase": func(w *proxyFixture) action {
 		c := w.newCustomer()
-		return w.providerAction("customer", "erase", "--yes", c.id).verifiedBy(func() bool { return !strings.Contains(w.runAsProvider("place", "list"), c.id) })
+		return w.providerAction("customer", "erase", "--yes", c.id).verifiedBy(func() bool {
+			return !strings.Contains(w.runAsProvider("place", "list"), c.id)
+		})
 	},
 	"gate block": func(w *proxyFixture) action {
 		c := w.newCustomer()
@@ -383,13 +402,19 @@ var providerActions = actionTable{
 			verifiedBy(func() bool { return !strings.Contains(w.runAsProvider("invitation", "list"), id) })
 	},
 	"gate place add": func(w *proxyFixture) action {
-		c, name := w.anyCustomer(), w.uniqueName()
-		return w.providerAction("place", "add", c.id, name, "accounts/"+name).verifiedBy(func() bool { return c.place(w.first, name).Path != "" })
+		c := w.anyCustomer()
+		name := w.uniqueName()
+		return w.providerAction("place", "add", c.id, name, "accounts/"+name).verifiedBy(func() bool {
+			return c.place(w.first, name).Path != ""
+		})
 	},
 	"gate place remove": func(w *proxyFixture) action {
-		c, name := w.anyCustomer(), w.uniqueName()
+		c := w.anyCustomer()
+		name := w.uniqueName()
 		w.runAsProvider("place", "add", c.id, name, "accounts/"+name)
-		return w.providerAction("place", "remove", "accounts/"+name).orAlreadyDone("no place").verifiedBy(func() bool { return c.place(w.first, name).Path == "" })
+		return w.providerAction("place", "remove", "accounts/"+name).orAlreadyDone("no place").verifiedBy(func() bool {
+			return c.place(w.first, name).Path == ""
+		})
 	},
 	"gate file remove": func(w *proxyFixture) action {
 		c := w.anyCustomer()
@@ -400,6 +425,8 @@ var providerActions = actionTable{
 	"gate backup": func(w *proxyFixture) action {
 		w.anyCustomer()
 		to := w.orgAdmin.file(w.uniqueName())
-		return w.providerAction("backup", "--to", to).verifiedBy(func() bool { return strings.Contains(w.orgAdmin.mustRun("backup", "show", to), "verified") })
+		return w.providerAction("backup", "--to", to).verifiedBy(func() bool {
+			return strings.Contains(w.orgAdmin.mustRun("backup", "show", to), "verified")
+		})
 	},
 }

@@ -30,7 +30,8 @@ type schedule func(requests []string) []faultproxy.Rule
 
 // oneFault takes the faults in turn, each for one of a command's writes, or else for its last request.
 func oneFault() schedule {
-	random, turn := rand.New(rand.NewPCG(1, 2)), 0
+	random := rand.New(rand.NewPCG(1, 2))
+	turn := 0
 	return func(requests []string) []faultproxy.Rule {
 		turn++
 		rule := faultproxy.Rule{Fault: faultproxy.Faults[turn%len(faultproxy.Faults)], Skip: len(requests) - 1, Lasting: turn%2 == 0}
@@ -82,7 +83,8 @@ func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 		return
 	}
 
-	rules, scenes := choose(tr.baseline.requests), 0
+	rules := choose(tr.baseline.requests)
+	scenes := 0
 	for _, rule := range rules {
 		var got outcome
 		if tr.failed != nil {
@@ -110,7 +112,8 @@ func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 // repeatWith retries the action with a fault. rule.Skip is an index into the baseline's requests. A retry may skip some
 // of those, so the request is identified by its call site.
 func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
-	site, earlier := tr.baseline.sites[rule.Skip], tr.baseline.sites[:rule.Skip]
+	site := tr.baseline.sites[rule.Skip]
+	earlier := tr.baseline.sites[:rule.Skip]
 	rule.Skip = 0
 	for _, other := range earlier {
 		if other == site {
@@ -182,7 +185,8 @@ func nginxFrontend(t *testing.T) frontend {
 		}))
 		t.Cleanup(between.Close)
 
-		address, pages := "127.0.0.1:"+testkit.Port(t), t.TempDir()
+		address := "127.0.0.1:" + testkit.Port(t)
+		pages := t.TempDir()
 		var locations strings.Builder
 		for _, fault := range faultproxy.Faults {
 			handle := fmt.Sprint("return ", fault.Status)

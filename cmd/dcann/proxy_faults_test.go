@@ -81,7 +81,8 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 // disturbs each request.
 func TestNoFalseSuccessAtProxyFault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w, turn := newProxyFixture(t, "", nil), 0
+		w := newProxyFixture(t, "", nil)
+		turn := 0
 		for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 			for _, name := range slices.Sorted(maps.Keys(table)) {
 				turn++
@@ -144,7 +145,8 @@ func (tr *actionTrial) done(got outcome) bool {
 // validate fails the test unless an attempt has truly succeeded, or has exited as unavailable because of a fault.
 func (tr *actionTrial) validate(got outcome) {
 	already := tr.failed != nil && tr.alreadyDoneText != "" && strings.Contains(got.stderr, tr.alreadyDoneText)
-	tries, wrong := append(tr.failed, got.String()), ""
+	tries := append(tr.failed, got.String())
+	wrong := ""
 	tr.failed = nil
 
 	switch {
@@ -204,7 +206,8 @@ func (w *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) out
 	rule.Match = func(r *http.Request) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		got.requests, got.sites = append(got.requests, r.Method+" "+r.URL.Path), append(got.sites, site)
+		got.requests = append(got.requests, r.Method+" "+r.URL.Path)
+		got.sites = append(got.sites, site)
 		return (only == nil || *only == site) && (got.rule.Match == nil || got.rule.Match(r))
 	}
 

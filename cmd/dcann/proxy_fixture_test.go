@@ -62,7 +62,8 @@ func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture
 	t.Cleanup(func() { os.RemoveAll(sockets) })
 
 	w := &proxyFixture{deployment: newDeployment(t), sockets: sockets}
-	w.trust, w.attestor = w.tempFile(w.orgAdmin.mustRun("trust")+"\n"), w.addOrganisation("State", "--role", "attestor").ID
+	w.trust = w.tempFile(w.orgAdmin.mustRun("trust") + "\n")
+	w.attestor = w.addOrganisation("State", "--role", "attestor").ID
 	if front == nil {
 		front = func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(gate))
@@ -70,14 +71,16 @@ func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture
 			return s.Listener.Addr().String()
 		}
 	}
-	w.first, w.second = w.startGate("First", program, front), w.startGate("Second", program, front)
+	w.first = w.startGate("First", program, front)
+	w.second = w.startGate("Second", program, front)
 	return w
 }
 
 func onLocalhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
 func (w *proxyFixture) startGate(name, program string, front frontend) *proxiedGate {
-	address, socket := freeAddress(w.t), filepath.Join(w.sockets, name)
+	address := freeAddress(w.t)
+	socket := filepath.Join(w.sockets, name)
 	g := &proxiedGate{admin: "unix:" + socket + "-proxy"}
 	g.url = "http://" + onLocalhost(front(&w.proxy, forwardTo("tcp", address))) + "/"
 	g.id = string(w.addOrganisation(name, "--role", "provider", "--endpoint", g.url).ID)
@@ -145,7 +148,9 @@ func (w *proxyFixture) coalition() *club {
 		return w.club
 	}
 
-	address, host, admin := freeAddress(w.t), freeAddress(w.t), "unix:"+filepath.Join(w.sockets, "club")
+	address := freeAddress(w.t)
+	host := freeAddress(w.t)
+	admin := "unix:" + filepath.Join(w.sockets, "club")
 	id := w.addOrganisation("Club", "--role", "recipient", "--domain", onLocalhost(address), "--use", "NonCommercialResearch:"+purchases).ID
 	questions := w.tempFile(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
 "en":{"title":"Spending","age":"Age","value":"Euros"},"de":{"title":"Ausgaben","age":"Alter","value":"Euro"}}}`)
@@ -157,10 +162,16 @@ func (w *proxyFixture) coalition() *club {
 	offers := w.download(grant.OffersURL(onLocalhost(address)), "")
 	offer, err := grant.ParseOffer(strings.TrimSpace(offers))
 	w.check(err)
-	w.club = &club{string(id), offer.ID + "@" + string(id), w.tempFile(offers), "http://dcann-wallet." + onLocalhost(host)}
+	w.club = &club{
+		id:     string(id),
+		offer:  offer.ID + "@" + string(id),
+		offers: w.tempFile(offers),
+		host:   "http://dcann-wallet." + onLocalhost(host),
+	}
 
 	testkit.Until(w.t, func() error {
-		if code, _, stderr := w.orgAdmin.run(w.t.Context(), "offer", "show", w.club.offer, "--wallet-url", w.club.host); code != 0 {
+		code, _, stderr := w.orgAdmin.run(w.t.Context(), "offer", "show", w.club.offer, "--wallet-url", w.club.host)
+		if code != 0 {
 			return errors.New(stderr)
 		}
 		return nil
@@ -186,9 +197,11 @@ func (w *proxyFixture) telecom() string {
 		return w.telecomID
 	}
 
-	address, login := freeAddress(w.t), freeAddress(w.t)
+	address := freeAddress(w.t)
+	login := freeAddress(w.t)
 	if !isVirtual() { // only 127.0.0.1 has a domain name
-		address, login = "127.0.0.1:"+testkit.Port(w.t), "127.0.0.1:"+testkit.Port(w.t)
+		address = "127.0.0.1:" + testkit.Port(w.t)
+		login = "127.0.0.1:" + testkit.Port(w.t)
 	}
 	w.telecomID = string(w.addOrganisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
 
@@ -253,7 +266,7 @@ type customer struct {
 
 func (w *proxyFixture) newCustomer() *customer {
 	p, id := w.addHolder(&w.first.testVault)
-	return &customer{p, w, id, map[*proxiedGate]*vault.Session{}}
+	return &customer{person: p, fixture: w, id: id, sessions: map[*proxiedGate]*vault.Session{}}
 }
 
 // anyCustomer returns a shared customer, for actions that change neither the passport nor 2026.json. It is replaced
@@ -300,7 +313,8 @@ func (c *customer) place(g *proxiedGate, strand string) vault.Place {
 
 // files returns the contents of a strand by their names.
 func (c *customer) files(g *proxiedGate, strand string) map[string]string {
-	contents, path := map[string]string{}, c.place(g, strand).Path
+	contents := map[string]string{}
+	path := c.place(g, strand).Path
 	if path == "" {
 		return contents
 	}
@@ -335,7 +349,10 @@ func (c *customer) account() (a gate.Customer) {
 
 // grantToShop lets the shop read and append. It returns the grant's name, and the shop's file of it.
 func (c *customer) grantToShop(shapes ...string) (name, file string) {
-	link := c.fixture.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions, a.Shapes = append(a.Actions, grant.Append), shapes })
+	link := c.fixture.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+		a.Actions = append(a.Actions, grant.Append)
+		a.Shapes = shapes
+	})
 	var made struct{ Name, Grant string }
 	c.fixture.check(json.Unmarshal([]byte(c.mustRun("grant", "approve", "--yes", "-o", "json", link)), &made))
 	return made.Name, c.fixture.tempFile(made.Grant)

@@ -27,7 +27,8 @@ func removeStrandAction(w *proxyFixture) action {
 
 // recoverWalletAction must list the holder's grant on the new device, and lock the old device's key out of the gate.
 func recoverWalletAction(w *proxyFixture) action {
-	c, device := w.newCustomer(), newPerson(w.t, w.address)
+	c := w.newCustomer()
+	device := newPerson(w.t, w.address)
 	name, _ := c.grantToShop()
 
 	a := device.action("wallet", "recover", "--yes", "--undo", "none", "-o", "json", c.file("sheet")).

@@ -12,7 +12,8 @@ import (
 
 func TestRateLimitedLinesAreRetried(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		first, second := registry.NewID("xz", registry.OpIDOf([32]byte{1})), registry.NewID("xz", registry.OpIDOf([32]byte{2}))
+		first := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
+		second := registry.NewID("xz", registry.OpIDOf([32]byte{2}))
 		for _, command := range [][]string{{"resolve"}, {"watch", "--unverified", "--until-now"}} {
 			for retry, want := range map[string]int{"0s": cli.ExitUnavailable, "1m": cli.ExitOK} {
 				p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {

@@ -40,7 +40,8 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 		return p.mustRun("strand", "add", "--key", p.file(key), "--id", "shop", "--provider", vault, "--path", key,
 			"--visibility", "public", "--class", purchases, id)
 	}
-	anns, bobs := add("owner", ann), add("grant", bob)
+	anns := add("owner", ann)
+	bobs := add("grant", bob)
 	key, err := (&cli.Session{}).Keyring().Key(p.file("grant"))
 	m.check(err)
 
@@ -102,7 +103,8 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	stop()
 	_, _ = io.Copy(io.Discard, out)
 	const change = `"changes":[{"what":"strand","name":"shop","was":"https://b.example/owner/","now":"withheld (provider-suspended)"}]`
-	if code := <-ended; code != cli.ExitOK || !strings.Contains(line, change) || !strings.Contains(line, `"line":3,"id":"`+ann) {
+	code := <-ended
+	if code != cli.ExitOK || !strings.Contains(line, change) || !strings.Contains(line, `"line":3,"id":"`+ann) {
 		t.Errorf("exit code %d, %s: expected %s", code, line, change)
 	}
 }
@@ -142,7 +144,8 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 func TestGateProviderCommands(t *testing.T) {
 	t.Parallel()
 	s := newGateFixture(t, "")
-	ctx, alice := t.Context(), string(s.alice)
+	ctx := t.Context()
+	alice := string(s.alice)
 	s.expectGate(cli.ExitUnavailable, "no gate answers", "invite")
 	s.start("--invitations", "--max-file-bytes", "1KiB")
 	s.expectGate(cli.ExitUnavailable, "is in use by process")

@@ -47,7 +47,8 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 				{"watch", list, "--until-now", "--trust", trust},
 			} {
 				_, stdout, stderr := p.run(t.Context(), args...)
-				if output := strings.ReplaceAll(stdout+stderr, "Org "+want, ""); active.MatchString(output) || !strings.Contains(output, want) {
+				output := strings.ReplaceAll(stdout+stderr, "Org "+want, "")
+				if active.MatchString(output) || !strings.Contains(output, want) {
 					t.Errorf("%q: expected %s, and not active, in\n%s", args, want, output)
 				}
 			}

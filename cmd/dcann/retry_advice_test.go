@@ -24,7 +24,8 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 
 		p.interceptPosts(dropRequest)
 		args := []string{"passport", "move", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
-		if code, _, output := p.run(t.Context(), args...); code != cli.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
+		code, _, output := p.run(t.Context(), args...)
+		if code != cli.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
 			t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, output, cli.ExitUnavailable)
 		}
 	})

@@ -40,7 +40,8 @@ func TestScripts(t *testing.T) {
 					s.variables = regexp.MustCompile(`DCANN_\w+`).FindAllString(string(text), -1)
 					return errors.Join(err, setup(env))
 				}
-				params.Cmds["start"], params.Cmds["halt"] = s.start, s.halt
+				params.Cmds["start"] = s.start
+				params.Cmds["halt"] = s.halt
 				testscript.RunT(s, params)
 			})
 		})
@@ -94,7 +95,10 @@ func (s *virtualScript) execute(ts *testscript.TestScript, args []string) (code 
 	ctx, cancel := context.WithTimeout(s.Context(), 2*waitTimeout)
 	defer cancel()
 	code = run(ctx, expandGlobs(ts, args)[1:], &stdin, &stdout, &stderr, s.env(ts))
-	return code, func() { _, _ = stdout.WriteTo(ts.Stdout()); _, _ = stderr.WriteTo(ts.Stderr()) }
+	return code, func() {
+		_, _ = stdout.WriteTo(ts.Stdout())
+		_, _ = stderr.WriteTo(ts.Stderr())
+	}
 }
 
 func (s *virtualScript) start(ts *testscript.TestScript, neg bool, args []string) {

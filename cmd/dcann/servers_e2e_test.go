@@ -175,9 +175,11 @@ func (s serverCase) checkProcess(t *testing.T) {
 			t.Fatal(err)
 		}
 		writeText(t, damaged, "x")
-		private, public := `^503 not ready: .*`, `^503 not ready\n$`
+		private := `^503 not ready: .*`
+		public := `^503 not ready\n$`
 		if s.name == "gate" { // holders can still revoke
-			private, public = `^200 ok\nwarning: .*`, `^200 ok\n$`
+			private = `^200 ok\nwarning: .*`
+			public = `^200 ok\n$`
 		}
 		await(func() error { return checkResponse(ready.Monitor+"/readyz", private+filepath.Base(damaged), 0) })
 		await(func() error { return checkResponse(ready.HTTP+s.probePrefix+"/readyz", public, 2) })
@@ -194,7 +196,8 @@ func (s serverCase) probe(ready server.Readiness, serial int64) error {
 	patterns := map[string]string{ready.HTTP + s.probePrefix + "/livez": `^200 ok\n$`, ready.HTTP + s.probePrefix + "/readyz": `^200 ok\n$`,
 		ready.HTTP + "/metrics": `(?s)^200 .*\ndcann_certificate_expiry_timestamp_seconds.*\ndcann_ready 1\n`}
 	if s.organisation != "" {
-		patterns[ready.Monitor+"/metrics"], patterns[ready.HTTP+"/metrics"] = patterns[ready.HTTP+"/metrics"], `^4`
+		patterns[ready.Monitor+"/metrics"] = patterns[ready.HTTP+"/metrics"]
+		patterns[ready.HTTP+"/metrics"] = `^4`
 		patterns[ready.Monitor+"/readyz"] = `^200 ok\n`
 		patterns[ready.HTTP+"/.well-known/dcann-organisation"] = `^200 ` + s.organisation + `\ncontact: a@b.example\n$`
 	}
@@ -219,7 +222,8 @@ func checkResponse(url, pattern string, serial int64) error {
 	}
 	defer answer.Body.Close()
 	body, err := io.ReadAll(answer.Body)
-	if output := fmt.Sprintf("%d %s", answer.StatusCode, body); err != nil || !regexp.MustCompile(pattern).MatchString(output) {
+	output := fmt.Sprintf("%d %s", answer.StatusCode, body)
+	if err != nil || !regexp.MustCompile(pattern).MatchString(output) {
 		return fmt.Errorf("%s answers %.300q, %v: expected %s", url, output, err, pattern)
 	}
 	if answer.TLS != nil && answer.TLS.PeerCertificates[0].SerialNumber.Int64() != serial {

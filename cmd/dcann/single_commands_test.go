@@ -48,7 +48,7 @@ func runAt(t *testing.T, address string, args ...string) commandResult {
 	var stdout, stderr strings.Builder
 	env := []string{"DCANN_REGISTRY=" + address, "DCANN_WALLET=" + filepath.Join(t.TempDir(), "wallet")}
 	code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, env)
-	return commandResult{t, code, stdout.String(), stderr.String()}
+	return commandResult{t: t, code: code, stdout: stdout.String(), stderr: stderr.String()}
 }
 
 // privateFile returns a new file with this text and the mode 0600.
@@ -150,7 +150,9 @@ func TestStolenFlagRejectsInvalidTime(t *testing.T) {
 
 func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 	t.Parallel()
-	r, node, key := rogue.New(), rogue.NewNode(), testkit.Key()
+	r := rogue.New()
+	node := rogue.NewNode()
+	key := testkit.Key()
 	defer node.Close()
 	id := r.Create(&registry.Record{Kind: registry.Organisation, Name: "Telecom", Jurisdiction: rogue.Country, Domain: "telecom.example",
 		Roles: []registry.Role{registry.RoleAttestor},
@@ -178,7 +180,8 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 		der := rogue.Must(x509.MarshalPKCS8PrivateKey(rogue.Must(rsa.GenerateKey(rand.Reader, bits))))
 		return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	}
-	strong, own := rsaKey(2048), string(rogue.Must(testkit.Key().PEM()))
+	strong := rsaKey(2048)
+	own := string(rogue.Must(testkit.Key().PEM()))
 
 	for _, c := range []struct {
 		text    string
@@ -193,7 +196,8 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 		{own, 0o644, "others can read it"},
 		{"a secret\n", 0o600, "key file"},
 	} {
-		file, code := privateFile(t, c.text), cli.ExitOK
+		file := privateFile(t, c.text)
+		code := cli.ExitOK
 		rogue.Must(0, os.Chmod(file, c.mode))
 		if c.refusal != "" {
 			code = cli.ExitUsage

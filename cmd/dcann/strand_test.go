@@ -91,7 +91,8 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 			if err := os.Remove(outbox); err != nil {
 				t.Fatal(err)
 			}
-			if look := "dcann passport history " + string(l.ID) + " shows " + string(l.Op); !strings.Contains(stderr, look) {
+			look := "dcann passport history " + string(l.ID) + " shows " + string(l.Op)
+			if !strings.Contains(stderr, look) {
 				t.Errorf("%s: expected %q", stderr, look)
 			}
 			if history := p.mustRun("passport", "history", string(l.ID)); !strings.Contains(history, string(l.Op)) {

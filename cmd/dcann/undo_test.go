@@ -17,7 +17,10 @@ import (
 // daily.
 func TestUndoableOperations(t *testing.T) {
 	t.Parallel()
-	safe, middle, daily, thief := testkit.Key(), testkit.Key(), testkit.Key(), testkit.Key()
+	safe := testkit.Key()
+	middle := testkit.Key()
+	daily := testkit.Key()
+	thief := testkit.Key()
 	const historyStart = registry.Millis(1_795_000_000_000)
 
 	// build returns the history of a passport with one update by each signer, and the names of those updates.
@@ -52,13 +55,13 @@ func TestUndoableOperations(t *testing.T) {
 		now     registry.Millis
 		last    int // so many of the last operations can be undone
 	}{
-		{"the only one", []jws.PrivateKey{daily}, safe, soon, 1},
-		{"several", []jws.PrivateKey{daily, daily}, safe, soon, 2},
-		{"only what comes after one's own", []jws.PrivateKey{middle, daily}, middle, soon, 1},
-		{"too weak", []jws.PrivateKey{middle}, daily, soon, 0},
-		{"a stranger", []jws.PrivateKey{daily}, testkit.Key(), soon, 0},
-		{"too late", []jws.PrivateKey{daily}, safe, historyStart.Add(73 * time.Hour), 0},
-		{"nothing happened", nil, safe, soon, 0},
+		{name: "the only one", signers: []jws.PrivateKey{daily}, by: safe, now: soon, last: 1},
+		{name: "several", signers: []jws.PrivateKey{daily, daily}, by: safe, now: soon, last: 2},
+		{name: "only what comes after one's own", signers: []jws.PrivateKey{middle, daily}, by: middle, now: soon, last: 1},
+		{name: "too weak", signers: []jws.PrivateKey{middle}, by: daily, now: soon, last: 0},
+		{name: "a stranger", signers: []jws.PrivateKey{daily}, by: testkit.Key(), now: soon, last: 0},
+		{name: "too late", signers: []jws.PrivateKey{daily}, by: safe, now: historyStart.Add(73 * time.Hour), last: 0},
+		{name: "nothing happened", by: safe, now: soon, last: 0},
 	} {
 		history, ops := build(tt.signers...)
 		able, err := wallet.Undoable(history, tt.by, tt.now.Time())
@@ -77,7 +80,9 @@ func TestUndoableOperations(t *testing.T) {
 func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
-		safe, daily, thief := keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key())
+		safe := keyFileOf(t, testkit.Key())
+		daily := keyFileOf(t, testkit.Key())
+		thief := keyFileOf(t, testkit.Key())
 		do := func(args ...string) string {
 			t.Helper()
 			return strings.TrimSpace(runAt(t, address, args...).expect(cli.ExitOK).stdout)

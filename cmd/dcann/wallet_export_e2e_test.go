@@ -24,7 +24,9 @@ func testWalletRoundTrip(t *testing.T, h keyHolder) {
 			t.Fatal(err)
 		}
 	}
-	export, sealing, there := h.file("export"), "--passphrase-file="+h.file("passphrase"), "--wallet="+h.file("there")
+	export := h.file("export")
+	sealing := "--passphrase-file=" + h.file("passphrase")
+	there := "--wallet=" + h.file("there")
 
 	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
 	h.mustRun("wallet", "export", sealing, export)

@@ -29,7 +29,7 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 			args := []string{"watch", "--unverified", "--until-now", "--registry", address, "--wallet", p.file("company")}
 			args = append(args, strings.Fields(typed)...)
 			code := run(t.Context(), args, strings.NewReader(strings.Join(piped, "\n")), &stdout, &stderr, nil)
-			return commandResult{t, code, stdout.String(), stderr.String()}
+			return commandResult{t: t, code: code, stdout: stdout.String(), stderr: stderr.String()}
 		}
 
 		watch("-", alice).expect(cli.ExitOK, "first answers: 1 active", "!--state")

@@ -16,7 +16,8 @@ import (
 func (p *person) runWithoutWallet(args ...string) (stdout, stderr string) {
 	p.t.Helper()
 	var out, log bytes.Buffer
-	if code := run(p.t.Context(), args, strings.NewReader(""), &out, &log, []string{"DCANN_REGISTRY=" + p.registryProxy.URL}); code != 0 {
+	code := run(p.t.Context(), args, strings.NewReader(""), &out, &log, []string{"DCANN_REGISTRY=" + p.registryProxy.URL})
+	if code != 0 {
 		p.t.Fatalf("dcann %v: exit code %d: %s", args, code, &log)
 	}
 	return strings.TrimSpace(out.String()), log.String()

@@ -131,7 +131,8 @@ func unshownGlobalFlags(t *testing.T, program, root, command, text string) (line
 	var flags []string
 	for line := range strings.Lines(root) {
 		if m := flagLine.FindStringSubmatch(line); m != nil && !shown[m[2]] {
-			lines, flags = lines+line, append(flags, m[2])
+			lines = lines + line
+			flags = append(flags, m[2])
 			if m[3] != "" {
 				flags = append(flags, "1s") // a duration, and also a text
 			}

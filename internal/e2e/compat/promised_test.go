@@ -57,7 +57,8 @@ func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release)
 	if i < 0 {
 		t.Fatalf("-store %s: expected one of %s", *releaseToStore, all)
 	}
-	found, exceptions := find(all[i]), readExceptions(t)
+	found := find(all[i])
+	exceptions := readExceptions(t)
 	if t.Failed() {
 		t.FailNow()
 	}

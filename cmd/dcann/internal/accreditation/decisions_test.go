@@ -38,7 +38,8 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
 	active := applicationOf(t, "Shop", 1)
-	active.Standing.Status, active.unknown = registry.OrgActive, io.EOF
+	active.Standing.Status = registry.OrgActive
+	active.unknown = io.EOF
 	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)
 	reasoned.Reason = "see https://certified@state.example"
 
@@ -65,7 +66,8 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 	for _, blank := range []string{" ", "\u00a0", "\u3000", "\u2800", "\u3164"} {
 		padded := strings.Repeat("x"+strings.Repeat(blank, 80)+"to be signed: another", 1000)
 		d := applicationOf(t, "Shop", 0).Decide(Approved, 0, []string{padded})
-		d.Note, d.Changes = padded, []string{padded}
+		d.Note = padded
+		d.Changes = []string{padded}
 		got := shown(t, d, applicationOf(t, "Other", 0).Decide(Declined, 0, nil))
 		if len(got) > 11000 || strings.Contains(got, strings.Repeat(blank, 20)) || !strings.HasPrefix(got, "not signed") {
 			t.Errorf("padded with %+q, %d bytes are shown: %.300s", blank, len(got), got)

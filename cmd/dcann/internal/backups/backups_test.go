@@ -101,14 +101,39 @@ func TestRetention(t *testing.T) {
 		failure             error
 		reported            bool // the server is told of the backup
 	}{
-		"good":               {"2", "1 2 3", "3 5", Good, nil, true},
-		"keep all":           {"0", "1 2", "1 2 5", Good, nil, true},
-		"only good count":    {"2", "1.damaged 2 3.empty 4.damaged", "2 3.empty 4.damaged 5", Good, nil, true},
-		"a clock went back":  {"2", "1 2 8 9", "2 5 8 9", Good, nil, true},
-		"empty":              {"1", "1 2.damaged 3.empty", "1 2.damaged 5.empty", Empty, nil, true},
-		"damaged":            {"1", "1 2.damaged", "1 2.damaged 5.damaged", Damaged, nil, false},
-		"stale":              {"1", "1 2", "1 2 5.stale", Stale, nil, false},
-		"it fails its check": {"1", "1 2", "1 2", Good, io.ErrUnexpectedEOF, false},
+		"good":     {keep: "2", before: "1 2 3", after: "3 5", condition: Good, reported: true},
+		"keep all": {keep: "0", before: "1 2", after: "1 2 5", condition: Good, reported: true},
+		"only good count": {
+			keep:      "2",
+			before:    "1.damaged 2 3.empty 4.damaged",
+			after:     "2 3.empty 4.damaged 5",
+			condition: Good,
+			reported:  true,
+		},
+		"a clock went back": {keep: "2", before: "1 2 8 9", after: "2 5 8 9", condition: Good, reported: true},
+		"empty": {
+			keep:      "1",
+			before:    "1 2.damaged 3.empty",
+			after:     "1 2.damaged 5.empty",
+			condition: Empty,
+			reported:  true,
+		},
+		"damaged": {
+			keep:      "1",
+			before:    "1 2.damaged",
+			after:     "1 2.damaged 5.damaged",
+			condition: Damaged,
+			reported:  false,
+		},
+		"stale": {keep: "1", before: "1 2", after: "1 2 5.stale", condition: Stale, reported: false},
+		"it fails its check": {
+			keep:      "1",
+			before:    "1 2",
+			after:     "1 2",
+			condition: Good,
+			failure:   io.ErrUnexpectedEOF,
+			reported:  false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -46,7 +46,8 @@ func TestBenchPassportsAreAccepted(t *testing.T) {
 		if len(op.Record.Rotation) != 2 || len(op.Record.Strands) != 8 || len(op.Disclosures) != 1 {
 			t.Errorf("passport %d: %d rotation keys, %d digests, %d disclosed: expected 2, 8 and 1", n, len(op.Record.Rotation), len(op.Record.Strands), len(op.Disclosures))
 		}
-		if got := people.digestOf(n); op.Disclosures[0].Digest != got || op.Disclosures[0].Strand.Provider != testProvider {
+		got := people.digestOf(n)
+		if op.Disclosures[0].Digest != got || op.Disclosures[0].Strand.Provider != testProvider {
 			t.Errorf("passport %d: digest %s, expected %s", n, got, op.Disclosures[0].Digest)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 )
 
 func TestFillResumesOnlyFromFileOfIdentifiers(t *testing.T) {
-	id, gap := string(testProvider)+"\n", strings.Repeat("\x00", lineLen)
+	id := string(testProvider) + "\n"
+	gap := strings.Repeat("\x00", lineLen)
 	for content, accepted := range map[string]bool{
 		"":          true,
 		id + id[:9]: true, // an interrupted write

@@ -25,7 +25,10 @@ func passport(edits ...func(*wire.Record)) Facts {
 }
 
 func withheld(why registry.Withheld) func(*wire.Record) {
-	return func(r *wire.Record) { r.Strands[0].Endpoint, r.Strands[0].Withheld = nil, why }
+	return func(r *wire.Record) {
+		r.Strands[0].Endpoint = nil
+		r.Strands[0].Withheld = why
+	}
 }
 
 func TestCompareReportsChanges(t *testing.T) {
@@ -33,12 +36,16 @@ func TestCompareReportsChanges(t *testing.T) {
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
 	moved := func(r *wire.Record) { r.Strands[0].Endpoint[0] = "https://b/" }
 	noStrand := func(r *wire.Record) { r.Strands = nil }
-	usual, away := passport(), passport(withheld(registry.CountryUnreachable))
+	usual := passport()
+	away := passport(withheld(registry.CountryUnreachable))
 	for name, tt := range map[string]struct {
 		answers []Facts
 		want    string // one [list of changes] for each answer after the first
 	}{
-		"a later proof":          {[]Facts{usual, passport(func(r *wire.Record) { r.Proof.Origin, r.Proof.Size = "a.example/xa/2", 9 })}, "[]"},
+		"a later proof": {[]Facts{usual, passport(func(r *wire.Record) {
+			r.Proof.Origin = "a.example/xa/2"
+			r.Proof.Size = 9
+		})}, "[]"},
 		"the vault moves":        {[]Facts{usual, passport(moved), passport(moved)}, "[strand s: https://a/ -> https://b/][]"},
 		"the provider withdraws": {[]Facts{usual, passport(withheld(registry.Withdrawn))}, "[strand s: https://a/ -> withheld (withdrawn)]"},
 		"the provider's country is unreachable": {[]Facts{usual, away, usual, away, passport(moved)},
@@ -51,7 +58,9 @@ func TestCompareReportsChanges(t *testing.T) {
 		"a key is retired": {[]Facts{usual, passport(operation, func(r *wire.Record) {
 			r.Record = []byte(`{"keys":[{"id":"g","key":"z1","use":["grant"],"retired":5}]}`)
 		})}, "[key g: z1 [grant] -> z1 [grant] retired]"},
-		"the passport moves": {[]Facts{usual, refused(registry.InTransit), passport(func(r *wire.Record) { r.Proof.Origin = "b.example/xb" })},
+		"the passport moves": {[]Facts{usual, refused(registry.InTransit), passport(func(r *wire.Record) {
+			r.Proof.Origin = "b.example/xb"
+		})},
 			"[moving-to is new: xb status: active -> moved][country: xa -> xb moving-to is gone: it was xb status: moved -> active]"},
 		"the country is suspended": {[]Facts{usual, refused(registry.Suspended), usual},
 			"[status: active -> country-suspended][status: country-suspended -> active]"},
@@ -111,11 +120,11 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 		failure      error
 		want         string
 	}{
-		{"first answer", "a", nil, "true []"},
-		{"no change", "a", nil, ""},
-		{"delivery fails", "b", errors.New("broken pipe"), "false [status: a -> b]"},
-		{"delivery is repeated", "b", nil, "false [status: a -> b]"},
-		{"already delivered", "b", nil, ""},
+		{name: "first answer", status: "a", want: "true []"},
+		{name: "no change", status: "a"},
+		{name: "delivery fails", status: "b", failure: errors.New("broken pipe"), want: "false [status: a -> b]"},
+		{name: "delivery is repeated", status: "b", want: "false [status: a -> b]"},
+		{name: "already delivered", status: "b"},
 	} {
 		if got := run(step.status, step.failure); got != step.want {
 			t.Errorf("%s: reported %q: expected %q", step.name, got, step.want)

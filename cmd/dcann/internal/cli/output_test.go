@@ -58,7 +58,8 @@ func TestProgress(t *testing.T) {
 		now = now.Add(100 * time.Millisecond)
 	}
 	p.End()
-	if n := strings.Count(w.String(), "backup:"); n != 6 || !strings.Contains(w.String(), "40 % of 10 MiB") || !strings.HasSuffix(w.String(), "\r\x1b[K") {
+	n := strings.Count(w.String(), "backup:")
+	if n != 6 || !strings.Contains(w.String(), "40 % of 10 MiB") || !strings.HasSuffix(w.String(), "\r\x1b[K") {
 		t.Errorf("%d updates in %q: expected 6, one of them at 40 %%, and a cleared line at the end", n, w.String())
 	}
 }

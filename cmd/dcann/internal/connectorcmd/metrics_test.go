@@ -26,7 +26,9 @@ import (
 func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.Public(t)
-		v, shop, alice := w.Vault(nil), w.Company(nil), w.Passport()
+		v := w.Vault(nil)
+		shop := w.Company(nil)
+		alice := w.Passport()
 		var mended atomic.Bool
 		receiver := w.Server(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if !mended.Load() {
@@ -44,7 +46,10 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
-		defer func() { cancel(); running.Wait() }()
+		defer func() {
+			cancel()
+			running.Wait()
+		}()
 		running.Go(func() { c.Webhooks.Run(ctx) })
 
 		gathered := prometheus.NewRegistry()
@@ -59,7 +64,8 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 			}
 			page := httptest.NewRecorder()
 			promhttp.HandlerFor(gathered, promhttp.HandlerOpts{}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-			if line := `dcann_connector_webhook_failing{application="shop"} ` + value + "\n"; !strings.Contains(page.Body.String(), line) {
+			line := `dcann_connector_webhook_failing{application="shop"} ` + value + "\n"
+			if !strings.Contains(page.Body.String(), line) {
 				t.Errorf("expected %sin:\n%s", line, page.Body)
 			}
 		}

@@ -43,7 +43,10 @@ func inspect(t *testing.T, visit func(file string, n ast.Node), dirs ...string) 
 			}
 			parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
 			if err == nil {
-				ast.Inspect(parsed, func(n ast.Node) bool { visit(file, n); return true })
+				ast.Inspect(parsed, func(n ast.Node) bool {
+					visit(file, n)
+					return true
+				})
 			}
 			return err
 		})
@@ -71,7 +74,8 @@ func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 	inspect(t, func(_ string, n ast.Node) {
 		if spec, ok := n.(*ast.ValueSpec); ok {
 			value, _ := strconv.Unquote(spec.Values[0].(*ast.BasicLit).Value)
-			facts[spec.Names[0].Name], unused[spec.Names[0].Name] = fact.Fact(value), true
+			facts[spec.Names[0].Name] = fact.Fact(value)
+			unused[spec.Names[0].Name] = true
 		}
 	}, "internal/plumbing/fact")
 

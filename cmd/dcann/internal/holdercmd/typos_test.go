@@ -41,7 +41,8 @@ func TestCompareAnswerParsesTypedInput(t *testing.T) {
 
 func TestMistypedOfferNameGetsSuggestion(t *testing.T) {
 	o := offers.Listed{Offer: new(grant.Offer), Party: new(grant.Party)}
-	o.ID, o.Party.Record = "ebike", &registry.Record{Domain: "shop.example"}
+	o.ID = "ebike"
+	o.Party.Record = &registry.Record{Domain: "shop.example"}
 	for typed, near := range map[string]bool{"ebik@shop.example": true, "ebike@shop.exmple": true, "car@shop.example": false} {
 		if got := nearOffers(typed, []offers.Listed{o}); slices.Contains(got, "ebike@shop.example") != near {
 			t.Errorf("%s: got %v: expected ebike@shop.example to be suggested: %t", typed, got, near)

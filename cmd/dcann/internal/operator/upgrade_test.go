@@ -13,7 +13,10 @@ import (
 // levelFor picks the highest cluster version that all members support. It needs recent contact with each of them.
 func TestLevelFor(t *testing.T) {
 	t.Parallel()
-	millis := func(d time.Duration) *int64 { n := d.Milliseconds(); return &n }
+	millis := func(d time.Duration) *int64 {
+		n := d.Milliseconds()
+		return &n
+	}
 	leader := wire.NodeStatus{Name: "n1", Leader: true, MaxLevel: 3, Version: "v3"}
 	for name, test := range map[string]struct {
 		o     wire.Overview
@@ -21,18 +24,54 @@ func TestLevelFor(t *testing.T) {
 		says  string // part of the limit or of the error
 		fails bool
 	}{
-		"all members upgraded": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Second)}}},
-			3, "all members know no higher one", false},
-		"one member on an older release": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)}}},
-			2, "level 3 waits for a newer release on n2 (release v2)", false},
-		"never lowered": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Heard: millis(0)}}},
-			3, "n2", false},
-		"member never contacted":  {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}}, 0, "not heard from lately: n2", true},
-		"member down for an hour": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)}}}, 0, "remove --config FILE n2", true},
-		"member down for seconds": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)}, {Name: "n3", MaxLevel: 3}}},
-			0, "not heard from lately: n2, n3", true},
-		"member reports no version": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", Heard: millis(0)}}}, 0, "not heard from lately: n2", true},
-		"no leader":                 {wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{{Name: "n2", MaxLevel: 3}}}, 0, "node n2 knows of no leader", true},
+		"all members upgraded": {
+			o:     wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Second)}}},
+			level: 3,
+			says:  "all members know no higher one",
+			fails: false,
+		},
+		"one member on an older release": {
+			o:     wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)}}},
+			level: 2,
+			says:  "level 3 waits for a newer release on n2 (release v2)",
+			fails: false,
+		},
+		"never lowered": {
+			o:     wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Heard: millis(0)}}},
+			level: 3,
+			says:  "n2",
+			fails: false,
+		},
+		"member never contacted": {
+			o:     wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}},
+			level: 0,
+			says:  "not heard from lately: n2",
+			fails: true,
+		},
+		"member down for an hour": {
+			o:     wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)}}},
+			level: 0,
+			says:  "remove --config FILE n2",
+			fails: true,
+		},
+		"member down for seconds": {
+			o:     wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)}, {Name: "n3", MaxLevel: 3}}},
+			level: 0,
+			says:  "not heard from lately: n2, n3",
+			fails: true,
+		},
+		"member reports no version": {
+			o:     wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", Heard: millis(0)}}},
+			level: 0,
+			says:  "not heard from lately: n2",
+			fails: true,
+		},
+		"no leader": {
+			o:     wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{{Name: "n2", MaxLevel: 3}}},
+			level: 0,
+			says:  "node n2 knows of no leader",
+			fails: true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -36,7 +36,8 @@ func TestDesignDocStatesLogQueueSize(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if row := fmt.Sprintf("\n| log lines that wait for the reader of the log | %d MiB | – |", maxQueuedLog>>20); !strings.Contains(string(text), row) {
+	row := fmt.Sprintf("\n| log lines that wait for the reader of the log | %d MiB | – |", maxQueuedLog>>20)
+	if !strings.Contains(string(text), row) {
 		t.Errorf("node/DESIGN.md does not say %q", row)
 	}
 }

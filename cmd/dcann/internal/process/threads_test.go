@@ -8,10 +8,10 @@ func TestOnlyASmallMachineGetsMoreProcs(t *testing.T) {
 		procs, processors int
 		want              bool
 	}{
-		{"a small machine", "", 2, 2, true},
-		{"a large machine", "", 16, 16, false},
-		{"the operator's setting", "2", 2, 2, false},
-		{"a CPU limit", "", 2, 16, false},
+		{name: "a small machine", procs: 2, processors: 2, want: true},
+		{name: "a large machine", procs: 16, processors: 16, want: false},
+		{name: "the operator's setting", setting: "2", procs: 2, processors: 2, want: false},
+		{name: "a CPU limit", procs: 2, processors: 16, want: false},
 	} {
 		if got := needsMoreProcs(c.setting, c.procs, c.processors); got != c.want {
 			t.Errorf("%s: got %t, expected %t", c.name, got, c.want)

@@ -21,7 +21,8 @@ func (h *keyHistory) newKey() jws.Multikey { return testkit.Key().Public().Multi
 
 // update applies a change one minute after the last, and records it if it succeeds.
 func (h *keyHistory) update(c Change) error {
-	r, now := new(registry.Record), time.Unix(1795000000+60*int64(len(h.operations)), 0)
+	r := new(registry.Record)
+	now := time.Unix(1795000000+60*int64(len(h.operations)), 0)
 	if n := len(h.operations); n > 0 {
 		r = h.operations[n-1].Operation.Record.Clone()
 	}

@@ -47,9 +47,9 @@ func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 		key  string
 		want bool
 	}{
-		{"the only country's key", lone, "ours", true},
-		{"an unlisted key", lone, "mistyped", false},
-		{"two countries", two, "ours", false},
+		{name: "the only country's key", zone: lone, key: "ours", want: true},
+		{name: "an unlisted key", zone: lone, key: "mistyped", want: false},
+		{name: "two countries", zone: two, key: "ours", want: false},
 	} {
 		if got := awaitsCountries(c.zone, c.key); got != c.want {
 			t.Errorf("%s: awaitsCountries is %t: expected %t", c.name, got, c.want)
