@@ -24,14 +24,14 @@ import (
 // TestEncryptedBackupsOfEachServer takes three encrypted backups of each server with --keep 2, and restores the last.
 func TestEncryptedBackupsOfEachServer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w := newWriterFixture(t, t.TempDir())
+		f := newWriterFixture(t, t.TempDir())
 		for _, name := range []string{"wrongIdentity", "identity"} {
 			identity, err := age.GenerateX25519Identity()
-			w.check(err)
-			w.vars[name] = w.alice.writeFile(name, identity.String())
-			w.vars["recipient"] = identity.Recipient().String()
+			f.check(err)
+			f.vars[name] = f.alice.writeFile(name, identity.String())
+			f.vars["recipient"] = identity.Recipient().String()
 		}
-		w.vars["settings"] = w.alice.writeFile("node.yaml", "data: restored-node\nadmin: off\n")
+		f.vars["settings"] = f.alice.writeFile("node.yaml", "data: restored-node\nadmin: off\n")
 
 		// All three share the directory, so each must leave the others' files alone.
 		var kept []string
@@ -51,81 +51,81 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			{name: "node", backup: "backup", restore: "restore --config $settings", file: `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
-			w.expectExit(cli.ExitRefused, "is too full", backup+"1000TiB")
-			if last := w.lastBackup(server.name); last != 0 {
+			f.expectExit(cli.ExitRefused, "is too full", backup+"1000TiB")
+			if last := f.lastBackup(server.name); last != 0 {
 				t.Errorf("after a failed backup, the %s reports a last backup at %d: expected 0", server.name, last)
 			}
 
-			w.mustRun(backup + "0")
+			f.mustRun(backup + "0")
 			began := time.Now().Unix()
-			second := w.mustRun(backup + "0")
-			newest := w.mustRun(backup + "0")
+			second := f.mustRun(backup + "0")
+			newest := f.mustRun(backup + "0")
 			kept = append(kept, second, newest)
 
 			if !regexp.MustCompile(`/` + server.file + `\.backup\.age$`).MatchString(newest) {
 				t.Errorf("the backup is %s: expected a name like %s", newest, server.file)
 			}
-			if last := w.lastBackup(server.name); last < began {
+			if last := f.lastBackup(server.name); last < began {
 				t.Errorf("the last backup of the %s is of %d: expected %d or later", server.name, last, began)
 			}
-			w.checkEncryptedRestore(server.restore, newest)
+			f.checkEncryptedRestore(server.restore, newest)
 		}
 
-		w.vars["plain"] = w.alice.writeFile("plain", "not encrypted")
-		_, output := w.try("backup show --identity $identity $plain")
+		f.vars["plain"] = f.alice.writeFile("plain", "not encrypted")
+		_, output := f.try("backup show --identity $identity $plain")
 		if !strings.Contains(output, "--identity was not tried") {
 			t.Errorf("an identity for a file that is not encrypted: %s: expected a warning", output)
 		}
 
-		if files, _ := filepath.Glob(w.vars["dir"] + "/*"); !slices.Equal(files, kept) {
+		if files, _ := filepath.Glob(f.vars["dir"] + "/*"); !slices.Equal(files, kept) {
 			t.Errorf("the directory has %q: expected %q", files, kept)
 		}
-		if stored := lastbackup.Open(w.alice.file("g")).Seconds(); int64(stored) != w.lastBackup("gate") {
-			t.Errorf("after a restart, the gate's last backup would be of %.0f: expected %d", stored, w.lastBackup("gate"))
+		if stored := lastbackup.Open(f.alice.file("g")).Seconds(); int64(stored) != f.lastBackup("gate") {
+			t.Errorf("after a restart, the gate's last backup would be of %.0f: expected %d", stored, f.lastBackup("gate"))
 		}
 	})
 }
 
 // checkEncryptedRestore checks that showing, rehearsing and restoring a backup each need the right identity and the
 // whole file.
-func (w *writerFixture) checkEncryptedRestore(restore, path string) {
+func (f *writerFixture) checkEncryptedRestore(restore, path string) {
 	whole, err := os.ReadFile(path)
-	w.check(err)
-	w.vars["backup"] = path
-	w.vars["cut"] = w.alice.writeFile("cut", string(whole[:len(whole)-1]))
+	f.check(err)
+	f.vars["backup"] = path
+	f.vars["cut"] = f.alice.writeFile("cut", string(whole[:len(whole)-1]))
 
 	for _, command := range []string{"backup show", restore + " --rehearse $fresh", restore} {
-		w.expectExit(cli.ExitUsage, "is encrypted", command+" $backup")
-		w.expectExit(cli.ExitRefused, "does not open this backup", command+" --identity $wrongIdentity $backup")
-		w.expectExit(cli.ExitRefused, "damaged or cut off", command+" --identity $identity $cut")
-		w.mustRun(command + " --identity $wrongIdentity --identity $identity $backup")
+		f.expectExit(cli.ExitUsage, "is encrypted", command+" $backup")
+		f.expectExit(cli.ExitRefused, "does not open this backup", command+" --identity $wrongIdentity $backup")
+		f.expectExit(cli.ExitRefused, "damaged or cut off", command+" --identity $identity $cut")
+		f.mustRun(command + " --identity $wrongIdentity --identity $identity $backup")
 	}
 }
 
 // expectExit runs a command line, and expects an exit code and a text on stderr.
-func (w *writerFixture) expectExit(code int, text, line string) {
-	w.t.Helper()
-	if got, output := w.try(line); got != code || !strings.Contains(output, text) {
-		w.t.Errorf("dcann %s: exit code %d, %s: expected %d and %q", line, got, output, code, text)
+func (f *writerFixture) expectExit(code int, text, line string) {
+	f.t.Helper()
+	if got, output := f.try(line); got != code || !strings.Contains(output, text) {
+		f.t.Errorf("dcann %s: exit code %d, %s: expected %d and %q", line, got, output, code, text)
 	}
 }
 
 // lastBackup returns the Unix time of a server's last backup, as its metrics report it.
-func (w *writerFixture) lastBackup(server string) int64 {
+func (f *writerFixture) lastBackup(server string) int64 {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return outbound.Dial(new(net.Dialer), ctx, "unix", filepath.Join(w.vars["sockets"], server))
+		return outbound.Dial(new(net.Dialer), ctx, "unix", filepath.Join(f.vars["sockets"], server))
 	}
 	client := http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 
 	answer, err := client.Get("http://localhost/metrics")
-	w.check(err)
+	f.check(err)
 	defer answer.Body.Close()
 	metrics, err := io.ReadAll(answer.Body)
-	w.check(err)
+	f.check(err)
 
 	_, rest, _ := strings.Cut(string(metrics), "\n"+lastbackup.Metric+" ")
 	value, _, _ := strings.Cut(rest, "\n")
 	seconds, err := strconv.ParseFloat(value, 64)
-	w.check(err)
+	f.check(err)
 	return int64(seconds)
 }

@@ -10,46 +10,46 @@ import (
 
 func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		alice, _ := m.addHolder(m.addVault("First Vault"))
+		d := newDeployment(t)
+		alice, _ := d.addHolder(d.addVault("First Vault"))
 		const tea = `{"id":"1","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
 			`"priceCurrency":"EUR"}`
 		alice.upload("purchases/purchase/2026-02.amazon.ndjson", strings.Replace(tea, "-03-", "-02-", 1)+"\nno record\n")
 
 		// The shop gets a grant to read and append purchases.
-		shop, file, orders := m.orgAdmin, m.orgAdmin.file("alice.grant"), m.orgAdmin.file("orders.ndjson")
-		link := shop.mustRun(m.requestArgs("--action", "read,append", "--shape", "purchase")...)
-		grantText := shop.mustRun(m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)
+		shop, file, orders := d.orgAdmin, d.orgAdmin.file("alice.grant"), d.orgAdmin.file("orders.ndjson")
+		link := shop.mustRun(d.requestArgs("--action", "read,append", "--shape", "purchase")...)
+		grantText := shop.mustRun(d.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)
 		writeText(t, file, grantText)
 
 		// An invalid line stops the append. A BOM and CRLF are accepted.
-		m.check(os.WriteFile(orders, []byte(tea+"\n\n{}\n"), 0o600))
-		shop.expectExit(cli.ExitUsage, "line 3", m.fetchArgs("append", "--shape", "purchase", file, orders)...)
-		m.check(os.WriteFile(orders, []byte("\ufeff"+tea+"\r\n"), 0o600))
+		d.check(os.WriteFile(orders, []byte(tea+"\n\n{}\n"), 0o600))
+		shop.expectExit(cli.ExitUsage, "line 3", d.fetchArgs("append", "--shape", "purchase", file, orders)...)
+		d.check(os.WriteFile(orders, []byte("\ufeff"+tea+"\r\n"), 0o600))
 		for range 2 {
-			shop.expectStdoutMatches(`^purchase/2026-03\.added-`, m.fetchArgs("append", "--shape", "purchase", file, orders)...)
+			shop.expectStdoutMatches(`^purchase/2026-03\.added-`, d.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		}
 
 		// Reading skips the bad line and the duplicate, and can filter by month.
-		shop.expectExit(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1", m.fetchArgs("records", file, "purchase")...)
-		shop.expectStdoutMatches(`^\{"record":.*"signature":"valid","signer":"`+string(m.shop.ID)+`"\}$`,
-			m.fetchArgs("records", "--from", "2026-03", file, "purchase")...)
+		shop.expectExit(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1", d.fetchArgs("records", file, "purchase")...)
+		shop.expectStdoutMatches(`^\{"record":.*"signature":"valid","signer":"`+string(d.shop.ID)+`"\}$`,
+			d.fetchArgs("records", "--from", "2026-03", file, "purchase")...)
 		shop.expectStdoutMatches("^\ufeffid,.*\n1,2026-02-14,.*,amazon,none,,$",
-			m.fetchArgs("records", "--to", "2026-02", "-o", "csv", file, "purchase")...)
-		shop.expectStdoutMatches("^\ufeffid,.*dcann_reason$", m.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
+			d.fetchArgs("records", "--to", "2026-02", "-o", "csv", file, "purchase")...)
+		shop.expectStdoutMatches("^\ufeffid,.*dcann_reason$", d.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
 
-		shop.expectExit(cli.ExitUsage, "purchase", m.fetchArgs("records", file, "purchases")...)
-		shop.expectExit(cli.ExitUsage, "such as 2026-03", m.fetchArgs("records", "--from", "March", file, "purchase")...)
-		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("records", file, "viewing")...)
+		shop.expectExit(cli.ExitUsage, "purchase", d.fetchArgs("records", file, "purchases")...)
+		shop.expectExit(cli.ExitUsage, "such as 2026-03", d.fetchArgs("records", "--from", "March", file, "purchase")...)
+		shop.expectExit(cli.ExitRefused, "outside-grant", d.fetchArgs("records", file, "viewing")...)
 
 		// Alice grants fewer months than the shop has asked for.
-		link = shop.mustRun(m.requestArgs("--shape", "purchase", "--since", "2026-01")...)
+		link = shop.mustRun(d.requestArgs("--shape", "purchase", "--since", "2026-01")...)
 		alice.expectExit(cli.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
-		link = shop.mustRun(m.requestArgs("--shape", "purchase", "--since", "2026-01")...)
-		take := m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", "--since", "2026-03", link))
+		link = shop.mustRun(d.requestArgs("--shape", "purchase", "--since", "2026-01")...)
+		take := d.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", "--since", "2026-03", link))
 		shop.expectExit(cli.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
-		m.check(os.WriteFile(file, []byte(shop.mustRun(take...)), 0o600))
-		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
-		shop.expectExit(cli.ExitOK, "earlier months are left out", m.fetchArgs("records", "--from", "2026-02", file, "purchase")...)
+		d.check(os.WriteFile(file, []byte(shop.mustRun(take...)), 0o600))
+		shop.expectExit(cli.ExitRefused, "outside-grant", d.fetchArgs("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
+		shop.expectExit(cli.ExitOK, "earlier months are left out", d.fetchArgs("records", "--from", "2026-02", file, "purchase")...)
 	})
 }

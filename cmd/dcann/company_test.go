@@ -16,71 +16,71 @@ import (
 )
 
 // shopArgs returns a command line of the shop, with its key and its trust file.
-func (m *deployment) shopArgs(args ...string) []string {
-	trust := m.orgAdmin.file("shop-trust.txt")
+func (d *deployment) shopArgs(args ...string) []string {
+	trust := d.orgAdmin.file("shop-trust.txt")
 	if _, err := os.Stat(trust); err != nil {
-		m.check(os.WriteFile(trust, []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
+		d.check(os.WriteFile(trust, []byte(d.orgAdmin.mustRun("trust")+"\n"), 0o600))
 	}
-	return slices.Concat([]string{"--trust", trust, "--key", m.orgAdmin.file("Corner Shop sign")}, args)
+	return slices.Concat([]string{"--trust", trust, "--key", d.orgAdmin.file("Corner Shop sign")}, args)
 }
 
 // requestArgs returns the command line with which the shop asks for purchases.
-func (m *deployment) requestArgs(flags ...string) []string {
+func (d *deployment) requestArgs(flags ...string) []string {
 	defaults := []string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
-		"--redirect-uri", "https://shop.example/back", string(m.shop.ID)}
-	return slices.Concat([]string{"request"}, m.shopArgs(defaults...), flags)
+		"--redirect-uri", "https://shop.example/back", string(d.shop.ID)}
+	return slices.Concat([]string{"request"}, d.shopArgs(defaults...), flags)
 }
 
 // fetchArgs returns the shop's command line for a subcommand of dcann fetch.
-func (m *deployment) fetchArgs(what string, args ...string) []string {
-	return append([]string{"fetch", what}, m.shopArgs(args...)...)
+func (d *deployment) fetchArgs(what string, args ...string) []string {
+	return append([]string{"fetch", what}, d.shopArgs(args...)...)
 }
 
 func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		alice, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		alice, _ := d.addHolder(first)
 		alice.upload("purchases/a b#c?.txt", "socks")
-		shop, file, order := m.orgAdmin, m.orgAdmin.file("alice.grant"), m.orgAdmin.file("order.json")
-		m.check(os.WriteFile(order, []byte("hat"), 0o600))
+		shop, file, order := d.orgAdmin, d.orgAdmin.file("alice.grant"), d.orgAdmin.file("order.json")
+		d.check(os.WriteFile(order, []byte("hat"), 0o600))
 
 		// The shop gets a grant only from an approval of the same request.
-		link := shop.mustRun(m.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
+		link := shop.mustRun(d.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
-		shop.expectExit(cli.ExitRefused, "access-denied", m.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
+		shop.expectExit(cli.ExitRefused, "access-denied", d.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
 		answer := alice.mustRun("grant", "approve", "--yes", link)
-		shop.expectExit(cli.ExitRefused, "wrong-answer", m.fetchArgs("grant", shop.mustRun(m.requestArgs()...), answer)...)
-		text := shop.mustRun(m.fetchArgs("grant", link, answer)...)
+		shop.expectExit(cli.ExitRefused, "wrong-answer", d.fetchArgs("grant", shop.mustRun(d.requestArgs()...), answer)...)
+		text := shop.mustRun(d.fetchArgs("grant", link, answer)...)
 		if g, err := grant.Parse(text); err != nil || g.Consideration.Amount != "2.50" || g.Retention != 30 ||
 			g.Frequency.N != 9 || g.Terms == nil {
 			t.Fatalf("the grant is %+v, %v: expected the payment, retention, frequency and terms of the request", g, err)
 		}
 
 		// The grant file may be JSON, or UTF-16 text.
-		m.check(os.WriteFile(file, []byte(shop.mustRun(m.fetchArgs("grant", "-o", "json", link, answer)...)), 0o600))
-		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
+		d.check(os.WriteFile(file, []byte(shop.mustRun(d.fetchArgs("grant", "-o", "json", link, answer)...)), 0o600))
+		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		utf16 := "\xff\xfe" + strings.Join(strings.Split(text+"\r\n", ""), "\x00") + "\x00" // as PowerShell saves it
-		m.check(os.WriteFile(file, []byte(utf16), 0o600))
+		d.check(os.WriteFile(file, []byte(utf16), 0o600))
 
-		urls := strings.Fields(shop.mustRun(m.fetchArgs("ls", file)...))
+		urls := strings.Fields(shop.mustRun(d.fetchArgs("ls", file)...))
 		if len(urls) != 2 {
 			t.Fatalf("the files are %q: expected 2", urls)
 		}
-		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
-		shop.expectStdout("socks", m.fetchArgs("get", file, "a b#c?.txt")...)
-		shop.expectStdout("socks", m.fetchArgs("get", file, urls[1])...)
-		shop.expectExit(cli.ExitRefused, "not-found", m.fetchArgs("get", file, "none.json")...)
-		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("get", file, second.url+"s/x/2026.json")...)
-		alice.expectStdout("hat", "vault", "get", "purchases/"+shop.mustRun(m.fetchArgs("append", file, order)...))
+		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
+		shop.expectStdout("socks", d.fetchArgs("get", file, "a b#c?.txt")...)
+		shop.expectStdout("socks", d.fetchArgs("get", file, urls[1])...)
+		shop.expectExit(cli.ExitRefused, "not-found", d.fetchArgs("get", file, "none.json")...)
+		shop.expectExit(cli.ExitRefused, "outside-grant", d.fetchArgs("get", file, second.url+"s/x/2026.json")...)
+		alice.expectStdout("hat", "vault", "get", "purchases/"+shop.mustRun(d.fetchArgs("append", file, order)...))
 
 		// The output of dcann token works with any HTTP client.
 		r, err := http.NewRequest(http.MethodGet, urls[0], nil)
-		m.check(err)
-		r.Header.Set("Authorization", "Bearer "+shop.mustRun(append([]string{"token"}, m.shopArgs(file)...)...))
+		d.check(err)
+		r.Header.Set("Authorization", "Bearer "+shop.mustRun(append([]string{"token"}, d.shopArgs(file)...)...))
 		read, err := http.DefaultClient.Do(r)
-		m.check(err)
+		d.check(err)
 		defer read.Body.Close()
 		if content, _ := io.ReadAll(read.Body); string(content) != "shoes" {
 			t.Errorf("with the token: %s, %s: expected shoes", read.Status, content)
@@ -88,16 +88,16 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 
 		// After a move, the shop follows the grant to its successor at the new vault.
 		alice.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
-		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
+		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		first.intercept(badGateway) // the file has the successor now
-		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
+		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		if kept, _ := os.ReadFile(file); !bytes.HasPrefix(kept, []byte(text+"\n")) {
 			t.Errorf("the grant file has %s: expected it to begin with the first grant", kept)
 		}
 
 		// The vault is down, and then stalls within a download.
 		second.intercept(badGateway)
-		shop.expectExit(cli.ExitUnavailable, "unreachable", m.fetchArgs("get", file, "2026.json")...)
+		shop.expectExit(cli.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
 		second.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "2026.json") {
 				backend.ServeHTTP(w, r)
@@ -109,15 +109,15 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 			<-r.Context().Done()
 		})
 		// On a busy machine an earlier step may run out of time, with the same exit code.
-		shop.expectExit(cli.ExitUnavailable, "", m.fetchArgs("get", "--timeout", "1s", file, "2026.json")...)
+		shop.expectExit(cli.ExitUnavailable, "", d.fetchArgs("get", "--timeout", "1s", file, "2026.json")...)
 		second.intercept(nil)
 
-		shop.mustRun(m.fetchArgs("give-up", file)...)
-		shop.expectExit(cli.ExitRefused, "revoked", m.fetchArgs("get", file, "2026.json")...)
+		shop.mustRun(d.fetchArgs("give-up", file)...)
+		shop.expectExit(cli.ExitRefused, "revoked", d.fetchArgs("get", file, "2026.json")...)
 		var events []string
-		for line := range strings.Lines(shop.mustRun(m.fetchArgs("receipts", "-o", "json", file)...)) {
+		for line := range strings.Lines(shop.mustRun(d.fetchArgs("receipts", "-o", "json", file)...)) {
 			var r struct{ Event string }
-			m.check(json.Unmarshal([]byte(line), &r))
+			d.check(json.Unmarshal([]byte(line), &r))
 			events = append(events, r.Event)
 		}
 		if !slices.Equal(events, []string{"granted", "read", "revoked"}) {
@@ -128,8 +128,8 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 
 func TestCompanyCommandsRejectBadInput(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		shop := m.orgAdmin
+		d := newDeployment(t)
+		shop := d.orgAdmin
 		for text, flags := range map[string][]string{
 			`--life "3M": expected`:              {"--life", "3M"},
 			"expected P1D to P397D":              {"--life", "P398D"},
@@ -141,17 +141,17 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 			"expected 1s to 720h":                {"--valid", "721h"},
 			`--wallet-url "wallet.test"`:         {"--wallet-url", "wallet.test"},
 		} {
-			shop.expectExit(cli.ExitUsage, text, m.requestArgs(flags...)...)
+			shop.expectExit(cli.ExitUsage, text, d.requestArgs(flags...)...)
 		}
-		shop.expectExit(cli.ExitRefused, "use-not-accredited", m.requestArgs("--class", "Health")...)
-		shop.expectExit(cli.ExitRefused, "accredited domain", m.requestArgs("--redirect-uri", "https://other.example/")...)
-		shop.expectExit(cli.ExitRefused, "is not a current sign key", m.requestArgs("--key", shop.file("Corner Shop"))...)
+		shop.expectExit(cli.ExitRefused, "use-not-accredited", d.requestArgs("--class", "Health")...)
+		shop.expectExit(cli.ExitRefused, "accredited domain", d.requestArgs("--redirect-uri", "https://other.example/")...)
+		shop.expectExit(cli.ExitRefused, "is not a current sign key", d.requestArgs("--key", shop.file("Corner Shop"))...)
 
-		link := shop.mustRun(m.requestArgs()...)
-		shop.expectExit(cli.ExitUsage, "expected the whole URL", m.fetchArgs("grant", link, "https://shop.example/back")...)
+		link := shop.mustRun(d.requestArgs()...)
+		shop.expectExit(cli.ExitUsage, "expected the whole URL", d.fetchArgs("grant", link, "https://shop.example/back")...)
 		for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
-			m.check(os.WriteFile(shop.file("grant"), []byte(content), 0o600))
-			shop.expectExit(cli.ExitUsage, text, m.fetchArgs("ls", shop.file("grant"))...)
+			d.check(os.WriteFile(shop.file("grant"), []byte(content), 0o600))
+			shop.expectExit(cli.ExitUsage, text, d.fetchArgs("ls", shop.file("grant"))...)
 		}
 	})
 }

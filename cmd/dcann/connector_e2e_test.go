@@ -18,16 +18,16 @@ import (
 func TestConnectorMovesToPostgres(t *testing.T) {
 	t.Parallel()
 	database := storagetest.Postgres(t)(t)
-	w := newServerFixture(t)
-	w.mustRun("connector", "init", "--dir", w.file("c"), "--trust", w.file("trust.txt"), "--name", "Shop",
+	f := newServerFixture(t)
+	f.mustRun("connector", "init", "--dir", f.file("c"), "--trust", f.file("trust.txt"), "--name", "Shop",
 		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
-	config := " --config " + w.file("c/connector.yaml") + " "
+	config := " --config " + f.file("c/connector.yaml") + " "
 
 	// start runs a new connector, and returns the public keys of its ID tokens.
 	start := func(name, flags string) (keys string, stop func()) {
 		address := testkit.Address(t)
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
-			" --data "+w.file(name))...)
+			" --data "+f.file(name))...)
 		stop = func() { connector.Stop(os.Kill) }
 		testkit.Until(t, func() error { return checkResponse("http://"+address+"/keys", `^200 .*"kid"`, 0) })
 
@@ -41,15 +41,15 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	}
 	keys, stop := start("own", "")
 	backup := func(name string) {
-		expectOutput(t, nil, "connector backup"+config+"--data "+w.file(name)+" --to "+w.file(name+".backup"), cli.ExitOK, "verified")
+		expectOutput(t, nil, "connector backup"+config+"--data "+f.file(name)+" --to "+f.file(name+".backup"), cli.ExitOK, "verified")
 	}
 	backup("own")
 	stop()
 
-	restore := "connector restore" + config + w.file("own.backup") + " --store " + database + " --data "
-	expectOutput(t, nil, restore+w.file("own"), cli.ExitUsage, "connector.db exists")
-	expectOutput(t, nil, restore+w.file("a"), cli.ExitOK, "restored the backup")
-	expectOutput(t, nil, restore+w.file("a"), cli.ExitRefused, "this store has been used")
+	restore := "connector restore" + config + f.file("own.backup") + " --store " + database + " --data "
+	expectOutput(t, nil, restore+f.file("own"), cli.ExitUsage, "connector.db exists")
+	expectOutput(t, nil, restore+f.file("a"), cli.ExitOK, "restored the backup")
+	expectOutput(t, nil, restore+f.file("a"), cli.ExitRefused, "this store has been used")
 
 	for _, name := range []string{"a", "b"} {
 		if got, _ := start(name, "--store "+database); got != keys {

@@ -69,27 +69,27 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 }
 
 // expectExport runs dcann connector export, and expects an exit code and a text in its output.
-func (s *exportFixture) expectExport(out string, code int, part string) {
-	s.t.Helper()
-	runAt(s.t, s.world.Node, "connector", "export", "--api", s.api.Listener.Addr().String(), "--secret-file", s.secretFile,
+func (f *exportFixture) expectExport(out string, code int, part string) {
+	f.t.Helper()
+	runAt(f.t, f.world.Node, "connector", "export", "--api", f.api.Listener.Addr().String(), "--secret-file", f.secretFile,
 		"purchase", out).expect(code, part)
 }
 
 func TestConnectorExportReportsUnreachableCustomerAndResumes(t *testing.T) {
 	t.Parallel()
 	purchase, _ := shape.Find("purchase")
-	s := newExportFixture(t, strings.Join(strings.Fields(string(purchase.Example())), " "))
+	f := newExportFixture(t, strings.Join(strings.Fields(string(purchase.Example())), " "))
 	out := filepath.Join(t.TempDir(), "all.CSV")
 
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
-	s.expectExport(out, cli.ExitUnavailable, string(s.alice)+"  unreachable")
+	f.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	f.expectExport(out, cli.ExitUnavailable, string(f.alice)+"  unreachable")
 
-	s.vault.Serve(s.vault.Gate)
-	s.expectExport(out, cli.ExitOK, "not read: 0; records added: 1")
-	s.expectExport(out, cli.ExitUsage, "exists")
+	f.vault.Serve(f.vault.Gate)
+	f.expectExport(out, cli.ExitOK, "not read: 0; records added: 1")
+	f.expectExport(out, cli.ExitUsage, "exists")
 
 	text := string(rogue.Must(os.ReadFile(out)))
-	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "\n"+string(s.alice)+",") {
-		t.Errorf("the export is %q: expected a header and one row for %s", text, s.alice)
+	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "\n"+string(f.alice)+",") {
+		t.Errorf("the export is %q: expected a header and one row for %s", text, f.alice)
 	}
 }

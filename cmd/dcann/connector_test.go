@@ -12,27 +12,27 @@ import (
 
 func TestConnectorInit(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w := newServerFixture(t)
-		env := []string{"DCANN_REGISTRY=" + w.registry, "DCANN_TRUST=" + w.file("trust.txt"), "DCANN_WALLET=" + w.file("wallet"),
+		f := newServerFixture(t)
+		env := []string{"DCANN_REGISTRY=" + f.registry, "DCANN_TRUST=" + f.file("trust.txt"), "DCANN_WALLET=" + f.file("wallet"),
 			"DCANN_PROOF_WAIT=0", "DCANN_RETRY=1m"}
-		again := "connector init --dir " + w.file("c")
-		file := w.file("c/connector.yaml")
+		again := "connector init --dir " + f.file("c")
+		file := f.file("c/connector.yaml")
 		first := again + " --name Shop --url https://shop.example/id/ --redirect-uri https://shop.example/back"
 
 		// Invalid flags register nothing.
-		for flags, complaint := range map[string]string{
+		for flags, wantError := range map[string]string{
 			"--scope purchase":            "purchases",
 			"--life P999D":                "life",
 			"--purpose Nonsense":          "Nonsense",
 			"--url http://shop.example":   "expected https",
 			"--redirect-uri shop.example": "redirect URI",
 			"--webhook shop.example/hook": "webhook's URL",
-			"--company " + w.vault:        "either --name or --company",
+			"--company " + f.vault:        "either --name or --company",
 		} {
-			expectOutput(t, env, first+" "+flags, cli.ExitUsage, complaint)
+			expectOutput(t, env, first+" "+flags, cli.ExitUsage, wantError)
 		}
 		expectOutput(t, env, again, cli.ExitUsage, "does not exist yet")
-		if listed := w.mustRun("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
+		if listed := f.mustRun("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
 			t.Fatalf("wrong settings have registered a company: %s", listed)
 		}
 
@@ -46,23 +46,23 @@ func TestConnectorInit(t *testing.T) {
 		}
 		good := string(saved)
 		id := regexp.MustCompile(`did:\S+`).FindString(good)
-		w.mustRun("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
+		f.mustRun("org", "status", "--accreditation-key", f.accreditation, "--status", "active", id)
 		expectOutput(t, env, first, cli.ExitOK, "was not changed", id+" is active$", "has accredited")
 		expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
 
 		// A new scope needs a use, and that needs the rotation key.
 		writeText(t, file, strings.Replace(good, "\nscopes:\n", "\nscopes:\n  phone: {link: 'mobile:phone_number'}\n", 1))
-		if err := os.Rename(w.file("c/rotation.pem"), w.file("safe.pem")); err != nil {
+		if err := os.Rename(f.file("c/rotation.pem"), f.file("safe.pem")); err != nil {
 			t.Fatal(err)
 		}
 		expectOutput(t, env, again, cli.ExitUsage, "rotation key with --key")
-		expectOutput(t, env, again+" --key "+w.file("safe.pem"), cli.ExitOK, id+" is active$", `use ServiceProvision:.*TelephoneNumber`)
+		expectOutput(t, env, again+" --key "+f.file("safe.pem"), cli.ExitOK, id+" is active$", `use ServiceProvision:.*TelephoneNumber`)
 
 		// A second connector of the same company must be on its domain.
-		other := "connector init --company " + id + " --sign-key " + w.file("c/sign.pem") +
+		other := "connector init --company " + id + " --sign-key " + f.file("c/sign.pem") +
 			" --redirect-uri https://shop.example/back --dir "
-		expectOutput(t, env, other+w.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
-		expectOutput(t, env, other+w.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
+		expectOutput(t, env, other+f.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
+		expectOutput(t, env, other+f.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
 
 		// config check names each mistake in the generated file.
 		for _, c := range []struct{ old, new, complaint string }{
@@ -84,8 +84,8 @@ func TestConnectorInit(t *testing.T) {
 			writeText(t, file, strings.Replace(good, c.old, c.new, 1))
 			expectOutput(t, nil, "config check "+file, cli.ExitUsage, c.complaint)
 		}
-		secrets, _ := filepath.Glob(w.file("c/app.*"))
-		for _, secret := range append(secrets, w.file("c/sign.pem")) {
+		secrets, _ := filepath.Glob(f.file("c/app.*"))
+		for _, secret := range append(secrets, f.file("c/sign.pem")) {
 			if info, err := os.Stat(secret); err != nil || info.Mode().Perm() != 0o600 {
 				t.Errorf("%s: %v: expected that only its owner may read it", secret, err)
 			}

@@ -106,9 +106,9 @@ func csvPages(t *testing.T) (names []string) {
 
 // deploymentCSV runs the CSV commands of holders, companies and operators on data that contains formulas.
 func deploymentCSV(t *testing.T) csvOutputs {
-	m := newDeployment(t)
-	v := m.addVault("Vault")
-	alice, id := m.addHolder(v)
+	d := newDeployment(t)
+	v := d.addVault("Vault")
+	alice, id := d.addHolder(v)
 	alice.upload("purchases/purchase/2026-03.own.ndjson", formulaPurchase)
 
 	outputs := csvOutputs{}
@@ -118,52 +118,52 @@ func deploymentCSV(t *testing.T) csvOutputs {
 		outputs["dcann "+command] = stdout
 	}
 
-	link := m.orgAdmin.mustRun(m.requestArgs("--shape", "purchase")...)
-	given := m.orgAdmin.mustRun(m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)
-	write(m.orgAdmin, "fetch records", m.shopArgs(m.orgAdmin.writeFile("alice.grant", given), "purchase")...)
+	link := d.orgAdmin.mustRun(d.requestArgs("--shape", "purchase")...)
+	grantText := d.orgAdmin.mustRun(d.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)
+	write(d.orgAdmin, "fetch records", d.shopArgs(d.orgAdmin.writeFile("alice.grant", grantText), "purchase")...)
 
-	list := m.orgAdmin.writeFile("list.csv", "passport;name\n"+id+`;"`+formulaText+",=2+2\"\n")
-	write(m.orgAdmin, "resolve", list)
+	list := d.orgAdmin.writeFile("list.csv", "passport;name\n"+id+`;"`+formulaText+",=2+2\"\n")
+	write(d.orgAdmin, "resolve", list)
 	for _, command := range []string{"strand accept", "strand withdraw"} {
-		write(m.orgAdmin, command, "--key", m.orgAdmin.file("Vault sign"), "--provider", v.id, "--id", "other", list)
+		write(d.orgAdmin, command, "--key", d.orgAdmin.file("Vault sign"), "--provider", v.id, "--id", "other", list)
 	}
 
 	// Of the active organisations, only this one has a domain for "org recheck" to ask.
 	domain := localDomain(t, http.NotFound)
 	company := []string{"--role", "recipient", "--domain", domain, "--use", "Marketing:" + purchases}
-	m.orgAdmin.mustRun("org", "status", "--accreditation-key", m.accreditation, "--status", "suspended", string(m.shop.ID))
-	m.shop = m.addOrganisation("Shop;@2+2;", company...)
-	alice.mustRun("grant", "approve", "--yes", m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+	d.orgAdmin.mustRun("org", "status", "--accreditation-key", d.accreditation, "--status", "suspended", string(d.shop.ID))
+	d.shop = d.addOrganisation("Shop;@2+2;", company...)
+	alice.mustRun("grant", "approve", "--yes", d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 		a.RedirectURI = "http://" + domain + "/"
 	}))
 	write(alice, "owed")
-	write(m.orgAdmin, "org recheck")
+	write(d.orgAdmin, "org recheck")
 
-	m.orgAdmin.mustRun(append([]string{"org", "create", "--rotation", m.orgAdmin.file("Vault"), "--name", "Firm;=2+2;"}, company...)...)
-	write(m.orgAdmin, "org queue")
-	desk, _ := startDesk(t, m.address, m.orgAdmin.file("desk"), freeAddress(t))
+	d.orgAdmin.mustRun(append([]string{"org", "create", "--rotation", d.orgAdmin.file("Vault"), "--name", "Firm;=2+2;"}, company...)...)
+	write(d.orgAdmin, "org queue")
+	desk, _ := startDesk(t, d.address, d.orgAdmin.file("desk"), freeAddress(t))
 	outputs["cmd/dcann/internal/desk/list.go"] = browse(t, desk+"queue.csv", nil, http.StatusOK, "")
 	return outputs
 }
 
 func gateCSV(t *testing.T) csvOutputs {
-	s := newGateFixture(t, "")
-	s.start("--invitations")
-	code, _, _ := strings.Cut(s.expectGate(cli.ExitOK, "", "invite", "--label", formulaName), "\n")
-	s.onboardAlice(code)
+	f := newGateFixture(t, "")
+	f.start("--invitations")
+	code, _, _ := strings.Cut(f.expectGate(cli.ExitOK, "", "invite", "--label", formulaName), "\n")
+	f.onboardAlice(code)
 
 	return csvOutputs{
-		"dcann gate invitation list": s.expectGate(cli.ExitOK, "", "invitation", "list", "-o", "csv"),
-		"dcann gate customer list":   s.expectGate(cli.ExitOK, "", "customer", "list", "-o", "csv"),
-		"dcann gate customer show":   s.expectGate(cli.ExitOK, "", "customer", "show", "-o", "csv", string(s.alice)),
+		"dcann gate invitation list": f.expectGate(cli.ExitOK, "", "invitation", "list", "-o", "csv"),
+		"dcann gate customer list":   f.expectGate(cli.ExitOK, "", "customer", "list", "-o", "csv"),
+		"dcann gate customer show":   f.expectGate(cli.ExitOK, "", "customer", "show", "-o", "csv", string(f.alice)),
 	}
 }
 
 func connectorCSV(t *testing.T) csvOutputs {
-	s := newExportFixture(t, formulaPurchase)
+	f := newExportFixture(t, formulaPurchase)
 	out := filepath.Join(t.TempDir(), "all.csv")
-	s.expectExport(out, cli.ExitOK, "records added: 1")
-	records := s.api.URL + "/v1/customers/" + string(s.alice) + "/records/purchase?format=csv"
+	f.expectExport(out, cli.ExitOK, "records added: 1")
+	records := f.api.URL + "/v1/customers/" + string(f.alice) + "/records/purchase?format=csv"
 
 	return csvOutputs{
 		"dcann connector export":                 string(rogue.Must(os.ReadFile(out))),

@@ -48,36 +48,36 @@ func newDeployment(t *testing.T) *deployment {
 
 // newDeploymentAt is newDeployment for a registry that runs already. accreditation is the file of its key.
 func newDeploymentAt(t *testing.T, address, accreditation string) *deployment {
-	m := &deployment{t: t, address: address, accreditation: accreditation, vaults: map[registry.ID]*testVault{}}
-	m.orgAdmin = newPerson(t, m.address)
-	m.shop = m.addOrganisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
-	return m
+	d := &deployment{t: t, address: address, accreditation: accreditation, vaults: map[registry.ID]*testVault{}}
+	d.orgAdmin = newPerson(t, d.address)
+	d.shop = d.addOrganisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
+	return d
 }
 
-func (m *deployment) check(err error) {
-	m.t.Helper()
+func (d *deployment) check(err error) {
+	d.t.Helper()
 	if err != nil {
-		m.t.Fatal(err)
+		d.t.Fatal(err)
 	}
 }
 
 // addOrganisation registers and accredits an organisation, and returns its signer.
-func (m *deployment) addOrganisation(name string, flags ...string) grant.Signer {
-	owner := m.orgAdmin.file(name)
-	sign := m.orgAdmin.file(name + " sign")
-	m.orgAdmin.mustRun("key", "new", "--out", owner)
-	m.orgAdmin.mustRun("key", "new", "--out", sign)
-	id := m.orgAdmin.mustRun(append([]string{"org", "create", "--rotation", owner, "--sign-key", sign, "--name", name}, flags...)...)
-	m.setStatus(registry.ID(id), "active")
+func (d *deployment) addOrganisation(name string, flags ...string) grant.Signer {
+	owner := d.orgAdmin.file(name)
+	sign := d.orgAdmin.file(name + " sign")
+	d.orgAdmin.mustRun("key", "new", "--out", owner)
+	d.orgAdmin.mustRun("key", "new", "--out", sign)
+	id := d.orgAdmin.mustRun(append([]string{"org", "create", "--rotation", owner, "--sign-key", sign, "--name", name}, flags...)...)
+	d.setStatus(registry.ID(id), "active")
 	key, err := wallet.ReadKey(sign)
-	m.check(err)
+	d.check(err)
 	return grant.Signer{ID: registry.ID(id), KeyID: "sign-1", Key: key}
 }
 
 // setStatus returns when the status is published.
-func (m *deployment) setStatus(id registry.ID, status string) {
-	m.orgAdmin.mustRun("org", "status", "--accreditation-key", m.accreditation, "--status", status, string(id))
-	m.orgAdmin.mustRun("org", "check", string(id))
+func (d *deployment) setStatus(id registry.ID, status string) {
+	d.orgAdmin.mustRun("org", "status", "--accreditation-key", d.accreditation, "--status", status, string(id))
+	d.orgAdmin.mustRun("org", "check", string(id))
 }
 
 // testVault is a real gate whose requests a test can intercept.
@@ -98,12 +98,12 @@ func (v *testVault) intercept(handle interceptor) {
 }
 
 // addVault registers a provider, and starts its gate.
-func (m *deployment) addVault(name string) *testVault {
-	return m.addVaultAt(name, "http://localhost:%d/", newServer)
+func (d *deployment) addVault(name string) *testVault {
+	return d.addVaultAt(name, "http://localhost:%d/", newServer)
 }
 
 // addVaultAt starts a vault whose endpoint is address, with the port filled in.
-func (m *deployment) addVaultAt(name, address string, serve func(http.Handler) *httptest.Server) *testVault {
+func (d *deployment) addVaultAt(name, address string, serve func(http.Handler) *httptest.Server) *testVault {
 	v := new(testVault)
 	server := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var backend http.Handler = v.gate.Load()
@@ -116,29 +116,29 @@ func (m *deployment) addVaultAt(name, address string, serve func(http.Handler) *
 		}
 		backend.ServeHTTP(w, r)
 	}))
-	m.t.Cleanup(server.Close)
+	d.t.Cleanup(server.Close)
 
 	v.url = fmt.Sprintf(address, server.Listener.Addr().(*net.TCPAddr).Port)
-	by := m.addOrganisation(name, "--role", "provider", "--endpoint", v.url)
+	signer := d.addOrganisation(name, "--role", "provider", "--endpoint", v.url)
 
-	trust, err := resolver.Pinned([]byte(m.orgAdmin.mustRun("trust")+"\n"), m.address)
-	m.check(err)
-	v.id = string(by.ID)
-	m.vaults[by.ID] = v
-	v.config = gate.Config{Provider: by.ID, Key: by.Key, Trust: trust, Resolver: resolver.Options{Timeout: waitTimeout},
+	trust, err := resolver.Pinned([]byte(d.orgAdmin.mustRun("trust")+"\n"), d.address)
+	d.check(err)
+	v.id = string(signer.ID)
+	d.vaults[signer.ID] = v
+	v.config = gate.Config{Provider: signer.ID, Key: signer.Key, Trust: trust, Resolver: resolver.Options{Timeout: waitTimeout},
 		Limits: gate.Limits{LookupsPerSecond: -1}}
-	m.newStores(v)
-	m.start(v)
+	d.newStores(v)
+	d.start(v)
 	return v
 }
 
 // newStores gives the vault empty stores for its next start.
-func (m *deployment) newStores(v *testVault) {
-	rows, err := boltdb.Open(filepath.Join(m.t.TempDir(), "rows"))
-	m.check(err)
-	blobs, err := dir.Open(m.t.TempDir())
-	m.check(err)
-	m.t.Cleanup(func() {
+func (d *deployment) newStores(v *testVault) {
+	rows, err := boltdb.Open(filepath.Join(d.t.TempDir(), "rows"))
+	d.check(err)
+	blobs, err := dir.Open(d.t.TempDir())
+	d.check(err)
+	d.t.Cleanup(func() {
 		rows.Close()
 		blobs.Close()
 	})
@@ -146,16 +146,16 @@ func (m *deployment) newStores(v *testVault) {
 	v.config.Blobs = blobs
 }
 
-func (m *deployment) start(v *testVault) {
-	g, err := gate.New(m.t.Context(), v.config)
-	m.check(err)
-	m.t.Cleanup(func() { g.Close() })
+func (d *deployment) start(v *testVault) {
+	g, err := gate.New(d.t.Context(), v.config)
+	d.check(err)
+	d.t.Cleanup(func() { g.Close() })
 	v.gate.Store(g)
 }
 
 // addHolder creates a holder who stores "shoes" in purchases/2026.json at v. The recovery sheet is in the file "sheet".
-func (m *deployment) addHolder(v *testVault) (p *person, id string) {
-	p = newPerson(m.t, m.address)
+func (d *deployment) addHolder(v *testVault) (p *person, id string) {
+	p = newPerson(d.t, d.address)
 	id = p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
 	p.mustRun("vault", "add", "purchases", "--class", purchases, "--provider", v.id)
 	p.upload("purchases/2026.json", "shoes")
@@ -190,18 +190,18 @@ func (p *person) expectGrants(want ...string) {
 }
 
 // requestLink returns a link of the shop. change may edit what it asks, and who signs.
-func (m *deployment) requestLink(change ...func(*grant.Ask, *grant.Signer)) string {
-	m.requestCount++
-	by := m.shop
-	ask := grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "s", Nonce: fmt.Sprint(m.requestCount),
+func (d *deployment) requestLink(change ...func(*grant.Ask, *grant.Signer)) string {
+	d.requestCount++
+	signer := d.shop
+	ask := grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "s", Nonce: fmt.Sprint(d.requestCount),
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{dpv.PersonalDataPrefix + purchases},
 			Purpose:       dpv.PurposePrefix + "Marketing",
 			Consideration: &grant.Consideration{Kind: "money", Amount: "0.25", Currency: "EUR", Per: "access"}}}
 	for _, c := range change {
-		c(&ask, &by)
+		c(&ask, &signer)
 	}
-	r, err := ask.Sign(by, time.Now(), time.Hour)
-	m.check(err)
+	r, err := ask.Sign(signer, time.Now(), time.Hour)
+	d.check(err)
 	return r.Link("https://wallet.example/")
 }
 
@@ -212,26 +212,26 @@ type grantRef struct {
 }
 
 // approve has the holder approve a new request of the shop.
-func (m *deployment) approve(p *person, flags ...string) grantRef {
-	m.t.Helper()
-	args := append([]string{"grant", "approve", "--yes", m.requestLink()}, flags...)
+func (d *deployment) approve(p *person, flags ...string) grantRef {
+	d.t.Helper()
+	args := append([]string{"grant", "approve", "--yes", d.requestLink()}, flags...)
 	back, err := url.Parse(p.mustRun(args...))
-	m.check(err)
+	d.check(err)
 	return grantRef{registry.ID(back.Query().Get("provider")), grant.Name(back.Query().Get("grant"))}
 }
 
 // expectShopReads expects what the shop gets for 2026.json: its content, or the reason of a refusal. It follows successors.
-func (m *deployment) expectShopReads(g grantRef, want string) {
-	m.t.Helper()
-	ctx := m.t.Context()
-	record := &registry.Record{Endpoints: []registry.Endpoint{{URL: m.vaults[g.provider].url}}}
+func (d *deployment) expectShopReads(g grantRef, want string) {
+	d.t.Helper()
+	ctx := d.t.Context()
+	record := &registry.Record{Endpoints: []registry.Endpoint{{URL: d.vaults[g.provider].url}}}
 	at, err := vault.Discover(ctx, g.provider, record, http.DefaultTransport)
-	m.check(err)
-	s := at.As(m.shop, vault.ScopeOf(g.name))
+	d.check(err)
+	s := at.As(d.shop, vault.ScopeOf(g.name))
 
 	token, err := s.Token(ctx)
 	if e, ok := err.(*grant.Error); ok && e.Reason == grant.Replaced {
-		m.expectShopReads(grantRef{e.Provider, e.Successor}, want)
+		d.expectShopReads(grantRef{e.Provider, e.Successor}, want)
 		return
 	}
 
@@ -245,6 +245,6 @@ func (m *deployment) expectShopReads(g grantRef, want string) {
 		}
 	}
 	if got := string(content) + string(grant.ReasonOf(err)); got != want {
-		m.t.Errorf("the shop gets %q (%v): expected %q", got, err, want)
+		d.t.Errorf("the shop gets %q (%v): expected %q", got, err, want)
 	}
 }

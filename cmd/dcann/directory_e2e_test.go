@@ -28,7 +28,7 @@ import (
 func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
-	p := newServerFixture(t)
+	f := newServerFixture(t)
 	const (
 		noSpace        = `exit 3: .*(disk.* full|make space)`
 		readOnly       = `exit 1: .*read-only file system`
@@ -94,13 +94,13 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			disk := smallDisk(t, 32)
-			program := p.program(t, c.command, filepath.Join(disk, "data"))
+			program := f.program(t, c.command, filepath.Join(disk, "data"))
 			program.start().expect(`200 ok|exit 0`)
 			switch name {
 			case "witness", "auditor":
 				program.cosign()
 			case "resolve": // so that it has something new to keep
-				p.mustRun("passport", "rotate", "--key", p.file("vault.pem"), "--rotation", p.file("sign.pem"), p.alice)
+				f.mustRun("passport", "rotate", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
 			}
 
 			filler := fillDisk(t, disk, 0)
@@ -148,9 +148,9 @@ type program struct {
 }
 
 // program fills in the upper-case placeholders of a command line.
-func (w serverFixture) program(t *testing.T, command, data string) *program {
-	p := &program{T: t, fixture: w, data: data, address: testkit.Address(t)}
-	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", w.vault, "ALICE", w.alice, "REGISTRY", w.registry)
+func (f serverFixture) program(t *testing.T, command, data string) *program {
+	p := &program{T: t, fixture: f, data: data, address: testkit.Address(t)}
+	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", f.vault, "ALICE", f.alice, "REGISTRY", f.registry)
 	p.args = strings.Fields(values.Replace(command))
 	return p
 }

@@ -44,19 +44,19 @@ func gateTemplate(path string) string {
 // validates each response against that file.
 func TestGateContract(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		s := newGateFixture(t, "")
-		s.start()
+		f := newGateFixture(t, "")
+		f.start()
 		ctx := t.Context()
-		c := s.onboardAlice("")
+		c := f.onboardAlice("")
 
 		// Routes that need no token.
 		text, err := os.ReadFile(gateOpenAPI)
-		if _, served := s.get(s, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
+		if _, served := f.get(f, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
 			t.Errorf("the gate serves %d bytes: expected the %d of %s (%v)", len(served), len(text), gateOpenAPI, err)
 		}
-		s.get(s, gateIssuer+"dcann/livez")
-		s.get(s, gateIssuer+"dcann/readyz")
-		if status, _ := s.get(s, gateIssuer+s.path+"/a.txt"); status != http.StatusUnauthorized {
+		f.get(f, gateIssuer+"dcann/livez")
+		f.get(f, gateIssuer+"dcann/readyz")
+		if status, _ := f.get(f, gateIssuer+f.path+"/a.txt"); status != http.StatusUnauthorized {
 			t.Errorf("status %d without a token: expected 401", status)
 		}
 
@@ -64,42 +64,42 @@ func TestGateContract(t *testing.T) {
 		name := c.mustDepositGrant()
 		c.expectShopRead(name, "")
 		token, err := c.Token(ctx)
-		s.check(err)
+		f.check(err)
 		for header, value := range map[string]string{"Range": "bytes=1-2", "If-None-Match": "*"} {
-			r, _ := http.NewRequest(http.MethodGet, gateIssuer+s.path+"/a.txt", nil)
+			r, _ := http.NewRequest(http.MethodGet, gateIssuer+f.path+"/a.txt", nil)
 			r.Header = http.Header{header: {value}, "Authorization": {"Bearer " + token.AccessToken}}
-			answer, err := s.RoundTrip(r)
-			s.check(err)
+			answer, err := f.RoundTrip(r)
+			f.check(err)
 			answer.Body.Close()
 		}
 
 		// Writes, deleted versions and moves.
-		_, err = c.shopSession(name).Append(ctx, s.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
-		s.check(errors.Join(err, c.put("a.txt", "again"), c.put("b/c.txt", "c"), c.Delete(ctx, s.path, "a.txt")))
+		_, err = c.shopSession(name).Append(ctx, f.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
+		f.check(errors.Join(err, c.put("a.txt", "again"), c.put("b/c.txt", "c"), c.Delete(ctx, f.path, "a.txt")))
 		deleted, err := c.Deleted(ctx)
-		s.check(err)
+		f.check(err)
 		version, err := c.GetDeleted(ctx, deleted[0].ID)
-		s.check(err)
-		s.check(version.Body.Close())
-		_, err = c.Move(ctx, "purchases", vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop, Path: "s/next"}})
-		s.check(err)
-		s.check(c.Undelete(ctx, deleted[0].ID))
-		_, err = c.Files(ctx, s.path)
-		s.check(err)
+		f.check(err)
+		f.check(version.Body.Close())
+		_, err = c.Move(ctx, "purchases", vault.PlaceRequest{Path: f.path, To: vault.End{Provider: f.shop, Path: "s/next"}})
+		f.check(err)
+		f.check(c.Undelete(ctx, deleted[0].ID))
+		_, err = c.Files(ctx, f.path)
+		f.check(err)
 
 		// Grants and receipts.
-		s.check(c.confirm(name))
+		f.check(c.confirm(name))
 		_, err = c.Revoke(ctx, name)
-		s.check(err)
+		f.check(err)
 		c.expectShopRead(name, grant.Revoked)
 		for _, err := range c.Receipts(ctx, "") {
-			s.check(err)
+			f.check(err)
 		}
 		_, err = c.Gate.As(c.shop, vault.ScopeGrantee).News(ctx, "")
-		s.check(err)
-		s.check(c.DeletePlace(ctx, "purchases", s.path))
+		f.check(err)
+		f.check(c.DeletePlace(ctx, "purchases", f.path))
 
-		s.contract.CheckAllSeen()
+		f.contract.CheckAllSeen()
 	})
 }
 

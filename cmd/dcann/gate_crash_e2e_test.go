@@ -97,11 +97,11 @@ func (c *gateClient) verify(rounds []gateRound) {
 // a backup from before all that: the file of revocations must have every revocation, too.
 func TestGateSurvivesKills(t *testing.T) {
 	t.Parallel()
-	s := newGateFixture(t, "")
-	s.start()
-	c := s.onboardAlice("")
+	f := newGateFixture(t, "")
+	f.start()
+	c := f.onboardAlice("")
 	random := rand.New(rand.NewPCG(1, 2))
-	s.expectGate(0, "verified", "backup", "--to", s.file("backup"))
+	f.expectGate(0, "verified", "backup", "--to", f.file("backup"))
 
 	var mu sync.Mutex
 	var rounds []gateRound
@@ -136,18 +136,18 @@ func TestGateSurvivesKills(t *testing.T) {
 			t.Errorf("before the kill: %v", err)
 		}
 
-		s.stop(syscall.SIGKILL)
+		f.stop(syscall.SIGKILL)
 		clients.Wait()
-		s.start()
+		f.start()
 	}
 	c.verify(rounds)
 	t.Logf("%d rounds", len(rounds))
 
-	s.stop(syscall.SIGKILL)
-	s.check(os.RemoveAll(s.file("data")))
-	s.expectGate(0, "restored", "restore", s.file("backup"))
-	revocations, err := os.ReadFile(s.file("revocations"))
-	s.check(err)
+	f.stop(syscall.SIGKILL)
+	f.check(os.RemoveAll(f.file("data")))
+	f.expectGate(0, "restored", "restore", f.file("backup"))
+	revocations, err := os.ReadFile(f.file("revocations"))
+	f.check(err)
 	for _, r := range rounds {
 		if r.revoked && !strings.Contains(string(revocations), string(r.grant)) {
 			t.Errorf("the file of revocations lacks the one for %s", r.file)
@@ -159,10 +159,10 @@ func TestGateSurvivesKills(t *testing.T) {
 func TestGateOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := smallDisk(t, 64)
-	s := newGateFixture(t, filepath.Join(disk, "d"))
+	f := newGateFixture(t, filepath.Join(disk, "d"))
 	flags := []string{"--min-free", "16MiB", "--revocations", filepath.Join(disk, "revocations"), "--refresh", "5m"}
-	s.start(flags...)
-	c := s.onboardAlice("")
+	f.start(flags...)
+	c := f.onboardAlice("")
 
 	var rounds []gateRound
 	round := func(size int) error {
@@ -171,7 +171,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 		return err
 	}
 	for range 40 {
-		s.check(round(1000)) // these grants stay live
+		f.check(round(1000)) // these grants stay live
 	}
 	unread := func() (r gateRound) {
 		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustDepositGrant(), granted: true}
@@ -186,8 +186,8 @@ func TestGateOnAFullDisk(t *testing.T) {
 	if err := round(1000); !errors.Is(err, vault.Full) {
 		t.Errorf("an upload below --min-free: %v: expected %v", err, vault.Full)
 	}
-	s.until(func() error {
-		status, text := s.get(&s.transport, s.ready.Load().Monitor+"/readyz")
+	f.until(func() error {
+		status, text := f.get(&f.transport, f.ready.Load().Monitor+"/readyz")
 		if status != http.StatusOK || !strings.Contains(text, "nearly full") {
 			return fmt.Errorf("readyz: %d %s", status, text)
 		}
@@ -197,7 +197,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 	name := c.mustDepositGrant()
 	c.expectShopRead(name, "")
 	_, err := c.Revoke(t.Context(), name)
-	s.check(err)
+	f.check(err)
 
 	// Now any write may fail. The store still has some free pages, so go on until they are used up.
 	filler := fillDisk(t, disk, 0)
@@ -217,16 +217,16 @@ func TestGateOnAFullDisk(t *testing.T) {
 		t.Error("a full disk refused nothing, so this test shows nothing")
 	}
 
-	s.stop(syscall.SIGKILL)
-	s.check(os.Remove(filler))
-	s.start(flags...)
-	s.check(round(1001))
+	f.stop(syscall.SIGKILL)
+	f.check(os.Remove(filler))
+	f.start(flags...)
+	f.check(round(1001))
 	c.verify(append(rounds, fresh...))
 
 	// The gate also comes back without a restart.
 	filler = fillDisk(t, disk, 0)
 	_ = round(1001)
-	s.check(os.Remove(filler))
-	s.until(func() error { return round(1001) })
+	f.check(os.Remove(filler))
+	f.until(func() error { return round(1001) })
 	c.verify(rounds)
 }

@@ -32,30 +32,30 @@ import (
 func TestGateMigratesToPostgres(t *testing.T) {
 	t.Parallel()
 	store := storagetest.Postgres(t)(t)
-	s := newGateFixture(t, "")
-	s.start()
-	c := s.onboardAlice("")
-	backup := s.file("backup")
+	f := newGateFixture(t, "")
+	f.start()
+	c := f.onboardAlice("")
+	backup := f.file("backup")
 	kept := c.mustDepositGrant()
 	revoked := c.mustDepositGrant()
 
 	// Back up the gate while it is read-only. Revocations still work then, and must reach the new store.
-	s.stop(syscall.SIGTERM)
-	s.start("--read-only")
-	s.expectGate(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
+	f.stop(syscall.SIGTERM)
+	f.start("--read-only")
+	f.expectGate(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
 	if err := c.put("b.txt", "lost"); !errors.Is(err, vault.Unavailable) {
 		t.Errorf("a write to a read-only gate: %v: expected %v", err, vault.Unavailable)
 	}
 	_, err := c.Revoke(t.Context(), revoked)
-	s.check(err)
-	s.stop(syscall.SIGTERM)
+	f.check(err)
+	f.stop(syscall.SIGTERM)
 
-	s.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", s.file("new"), backup)
-	s.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
+	f.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", f.file("new"), backup)
+	f.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
 
-	s.start("--store", store)
-	s.expectGate(cli.ExitOK, "newest format", "upgrade")
-	s.check(os.Remove(s.dataFile("gate.db")))
+	f.start("--store", store)
+	f.expectGate(cli.ExitOK, "newest format", "upgrade")
+	f.check(os.Remove(f.dataFile("gate.db")))
 	c.expectShopRead(kept, "")
 	c.expectShopRead(revoked, grant.Revoked)
 }
@@ -63,55 +63,55 @@ func TestGateMigratesToPostgres(t *testing.T) {
 // TestGateUnderAServiceManager runs a gate with the environment that its unit gives it.
 func TestGateUnderAServiceManager(t *testing.T) {
 	t.Parallel()
-	s := newGateFixture(t, "")
+	f := newGateFixture(t, "")
 
 	dir, err := os.MkdirTemp("", "dcann-notify-") // the path of a socket must be short
-	s.check(err)
+	f.check(err)
 	defer os.RemoveAll(dir)
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "s")})
-	s.check(err)
+	f.check(err)
 	defer manager.Close()
-	s.check(manager.SetReadDeadline(time.Now().Add(waitTimeout)))
+	f.check(manager.SetReadDeadline(time.Now().Add(waitTimeout)))
 	awaitMessage := func(want string) {
 		buf := make([]byte, 4096)
 		for {
 			n, err := manager.Read(buf)
-			s.check(err)
+			f.check(err)
 			if strings.Contains(string(buf[:n]), want) {
 				return
 			}
 		}
 	}
-	s.env = []string{"NOTIFY_SOCKET=" + manager.LocalAddr().String(), "WATCHDOG_USEC=3000000"}
-	s.start()
+	f.env = []string{"NOTIFY_SOCKET=" + manager.LocalAddr().String(), "WATCHDOG_USEC=3000000"}
+	f.start()
 	awaitMessage("READY=1")
 	awaitMessage("WATCHDOG=1")
-	gate := s.processes[0].(*proc.Process)
+	gate := f.processes[0].(*proc.Process)
 	gate.Signal(syscall.SIGHUP)
-	c := s.onboardAlice("")
+	c := f.onboardAlice("")
 
-	monitor := s.ready.Load().Monitor
-	if status, text := s.get(&s.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
+	monitor := f.ready.Load().Monitor
+	if status, text := f.get(&f.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
 		t.Errorf("readyz: %d %s: expected 200 ok", status, text)
 	}
-	_, metrics := s.get(&s.transport, monitor+"/metrics")
+	_, metrics := f.get(&f.transport, monitor+"/metrics")
 	if !strings.Contains(metrics, `dcann_gate_requests_total{code="201",reason="",route="data"} 1`) ||
 		strings.Contains(metrics, "did:") {
 		t.Errorf("the metrics are\n%s\nexpected one counted upload, and no identifier", metrics)
 	}
 
 	page, err := os.ReadFile("../../docs/gate.md")
-	s.check(err)
+	f.check(err)
 	shared, err := os.ReadFile("../../docs/monitoring.md")
-	s.check(err)
-	_, ofAll, _ := strings.Cut(string(shared), "\n## The other servers\n")
+	f.check(err)
+	_, sharedMetrics, _ := strings.Cut(string(shared), "\n## The other servers\n")
 	for _, m := range regexp.MustCompile(`# TYPE (dcann_\w+)`).FindAllStringSubmatch(metrics, -1) {
-		if !strings.Contains(string(page)+ofAll, "`"+m[1]+"`") {
+		if !strings.Contains(string(page)+sharedMetrics, "`"+m[1]+"`") {
 			t.Errorf("docs/gate.md lacks the metric %s", m[1])
 		}
 	}
 	for _, path := range []string{"/metrics", "/v/metrics", "/v/dcann/metrics", "/v1/backup"} {
-		if status, _ := s.get(&s.transport, s.ready.Load().HTTP+path); status < 400 {
+		if status, _ := f.get(&f.transport, f.ready.Load().HTTP+path); status < 400 {
 			t.Errorf("the public address answers %s with %d: expected an error", path, status)
 		}
 	}
@@ -119,26 +119,26 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	// An upload in progress finishes despite SIGTERM. The client sends its first byte only when the gate asks for it.
 	body, sender := io.Pipe()
 	stored := make(chan error)
-	go func() { stored <- c.Put(t.Context(), s.path, "slow", vault.Upload{Body: body, Size: 2 << 20}) }()
+	go func() { stored <- c.Put(t.Context(), f.path, "slow", vault.Upload{Body: body, Size: 2 << 20}) }()
 	_, err = sender.Write(make([]byte, 1<<20))
-	s.check(err)
+	f.check(err)
 	gate.Signal(syscall.SIGTERM)
 	awaitMessage("STOPPING=1")
 	_, err = sender.Write(make([]byte, 1<<20))
-	s.check(errors.Join(err, sender.Close(), <-stored))
+	f.check(errors.Join(err, sender.Close(), <-stored))
 	if code := gate.Wait(); code != cli.ExitOK {
 		t.Errorf("exit code %d after SIGTERM: expected 0", code)
 	}
-	if _, err := os.Stat(s.file("ready")); err == nil {
+	if _, err := os.Stat(f.file("ready")); err == nil {
 		t.Error("the ready file is still there")
 	}
 
 	// The watchdog sends SIGABRT. The unit forbids a restart after status 2, with which Go would end.
-	unit := s.expectGate(cli.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
-	s.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
-	s.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does
-	s.start()
-	if code := s.stop(syscall.SIGABRT); code != -1 {
+	unit := f.expectGate(cli.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
+	f.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
+	f.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does
+	f.start()
+	if code := f.stop(syscall.SIGABRT); code != -1 {
 		t.Errorf("exit code %d: expected an end by the signal", code)
 	}
 }
@@ -148,7 +148,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	t.Parallel()
 	const secret = "s3cr3t"
-	s := newGateFixture(t, "")
+	f := newGateFixture(t, "")
 
 	files := &webdav.Handler{FileSystem: webdav.NewMemFS(), LockSystem: webdav.NewMemLS()}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -162,7 +162,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 	// This database closes every connection at once.
 	database, err := net.Listen("tcp", "127.0.0.1:0")
-	s.check(err)
+	f.check(err)
 	defer database.Close()
 	go func() {
 		for conn, err := database.Accept(); err == nil; conn, err = database.Accept() {
@@ -170,8 +170,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		}
 	}()
 
-	s.expectGate(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
-	s.expectGate(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
+	f.expectGate(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
+	f.expectGate(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
 	user := "gate:" + secret + "@" + database.Addr().String()
 	for _, args := range [][]string{
 		{"--store", "postgres://" + user + "/gate"},
@@ -180,7 +180,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		{"--bucket", "s3://key:" + secret + "@files", "--bucket-endpoint", server.URL},
 		{"--bucket", "s3://files", "--bucket-endpoint", server.URL, "--bucket-region", "here"},
 	} {
-		cmd := exec.Command("dcann", append([]string{"gate", "--config", s.config}, args...)...)
+		cmd := exec.Command("dcann", append([]string{"gate", "--config", f.config}, args...)...)
 		cmd.Env = []string{"AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=" + secret}
 		r := proc.Run(t, cmd)
 		output := r.Stdout + r.Stderr
@@ -189,17 +189,17 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		}
 	}
 
-	s.check(os.WriteFile(s.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
-	s.expectGate(cli.ExitUsage, "no server to check", "check")
-	s.expectGate(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
-	s.expectGate(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", s.file("credential"))
+	f.check(os.WriteFile(f.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
+	f.expectGate(cli.ExitUsage, "no server to check", "check")
+	f.expectGate(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
+	f.expectGate(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", f.file("credential"))
 
-	s.start("--upstream", server.URL, "--upstream-auth-file", s.file("credential"), "--log-level", "debug")
-	c := s.onboardAlice("")
+	f.start("--upstream", server.URL, "--upstream-auth-file", f.file("credential"), "--log-level", "debug")
+	c := f.onboardAlice("")
 	c.expectShopRead(c.mustDepositGrant(), "")
 	err = c.put("refused", "x")
-	s.stop(syscall.SIGTERM)
-	if !errors.Is(err, vault.UpstreamFailed) || strings.Contains(err.Error()+s.log(), secret) {
+	f.stop(syscall.SIGTERM)
+	if !errors.Is(err, vault.UpstreamFailed) || strings.Contains(err.Error()+f.log(), secret) {
 		t.Errorf("%v: expected a failure of the upstream, without the credential here or in the log", err)
 	}
 }
@@ -208,18 +208,18 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 // still find and delete some.
 func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w := newWriterFixture(t, t.TempDir())
+		f := newWriterFixture(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"
-		proxy := w.proxies["operator"]
+		proxy := f.proxies["operator"]
 
 		proxy.Clear()
-		w.mustRun(erase) // with nothing to delete, it does not prompt
+		f.mustRun(erase) // with nothing to delete, it does not prompt
 		requests, _ := proxy.Clear()
 		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
 
 		// Repeat the command with a truncated response to that request.
 		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
-		code, output := w.try(erase)
+		code, output := f.try(erase)
 		sent, _ := proxy.Clear()
 		if code != cli.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {
 			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, output)

@@ -48,94 +48,94 @@ type gateFixture struct {
 // newGateFixture registers all parties, and writes the gate's settings. Its data directory is data, or else a new one.
 func newGateFixture(t *testing.T, data string) *gateFixture {
 	address, accreditation := devNode(t)
-	s := &gateFixture{registry: address, contract: readGateContract(t),
+	f := &gateFixture{registry: address, contract: readGateContract(t),
 		transport: http.Transport{ExpectContinueTimeout: waitTimeout, DialContext: outbound.Using(new(net.Dialer))},
 		person:    newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
 
-	s.provider = registry.ID(s.mustRun("org", "create", "--rotation", s.file("vault.pem"), "--sign-key", s.file("sign.pem"),
+	f.provider = registry.ID(f.mustRun("org", "create", "--rotation", f.file("vault.pem"), "--sign-key", f.file("sign.pem"),
 		"--name", "Vault", "--role", "provider", "--jurisdiction", "fr", "--domain", "vault.example", "--endpoint", gateIssuer))
-	s.shop = registry.ID(s.mustRun("org", "create", "--rotation", s.file("shop.pem"), "--sign-key", s.file("shop-sign.pem"),
+	f.shop = registry.ID(f.mustRun("org", "create", "--rotation", f.file("shop.pem"), "--sign-key", f.file("shop-sign.pem"),
 		"--name", "Shop", "--role", "recipient", "--jurisdiction", "fr", "--domain", "shop.example",
 		"--use", "ServicePersonalisation:PurchasesAndSpendingHabit"))
-	for _, id := range []registry.ID{s.provider, s.shop} {
-		s.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", string(id))
+	for _, id := range []registry.ID{f.provider, f.shop} {
+		f.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", string(id))
 	}
-	s.alice = registry.ID(s.mustRun("--proof-wait", waitTimeout.String(), "passport", "create", "--rotation", s.file("alice.pem"),
-		"--grant-key", s.file("grant.pem"), "--auth-key", s.file("auth.pem")))
+	f.alice = registry.ID(f.mustRun("--proof-wait", waitTimeout.String(), "passport", "create", "--rotation", f.file("alice.pem"),
+		"--grant-key", f.file("grant.pem"), "--auth-key", f.file("auth.pem")))
 
 	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	s.check(err)
+	f.check(err)
 	t.Cleanup(func() { os.RemoveAll(short) })
 	if data == "" {
-		data = s.file("data")
+		data = f.file("data")
 	}
 
-	s.config = s.file("gate.yaml")
-	s.check(os.WriteFile(s.file("trust.txt"), []byte(s.mustRun("trust")+"\n"), 0o600))
-	s.check(os.WriteFile(s.config, fmt.Appendf(nil, `{provider: %q, sign-key: sign-1=sign.pem, trust: trust.txt, registry: %q,
+	f.config = f.file("gate.yaml")
+	f.check(os.WriteFile(f.file("trust.txt"), []byte(f.mustRun("trust")+"\n"), 0o600))
+	f.check(os.WriteFile(f.config, fmt.Appendf(nil, `{provider: %q, sign-key: sign-1=sign.pem, trust: trust.txt, registry: %q,
 data: %q, http: "127.0.0.1:0", monitor: "127.0.0.1:0", admin: "unix:%s/s", revocations: revocations, ready-file: ready,
 min-free: 1MiB, refresh: 1s, requests-per-second: -1, lookups-per-second: -1, max-grants: 100000, max-deposits: 100000}`,
-		s.provider, address, data, short), 0o600))
-	return s
+		f.provider, address, data, short), 0o600))
+	return f
 }
 
-func (s *gateFixture) check(err error) {
-	s.t.Helper()
+func (f *gateFixture) check(err error) {
+	f.t.Helper()
 	if err != nil {
-		s.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 }
 
 // until repeats a step until it succeeds.
-func (s *gateFixture) until(step func() error) {
-	s.t.Helper()
-	testkit.Until(s.t, step)
+func (f *gateFixture) until(step func() error) {
+	f.t.Helper()
+	testkit.Until(f.t, step)
 }
 
 // start runs the gate, and waits until it is ready.
-func (s *gateFixture) start(flags ...string) {
-	s.t.Helper()
-	_ = os.Remove(s.file("ready")) // a gate that was killed has left it
-	s.processes = append(s.processes, startCommand(s.t, s.env, append([]string{"gate", "--config", s.config}, flags...)...))
+func (f *gateFixture) start(flags ...string) {
+	f.t.Helper()
+	_ = os.Remove(f.file("ready")) // a gate that was killed has left it
+	f.processes = append(f.processes, startCommand(f.t, f.env, append([]string{"gate", "--config", f.config}, flags...)...))
 
 	var r server.Readiness
-	s.until(func() error { return readJSON(s.file("ready"), &r) })
-	s.ready.Store(&r)
+	f.until(func() error { return readJSON(f.file("ready"), &r) })
+	f.ready.Store(&r)
 }
 
 // stop sends a signal, and returns the exit code; -1 if a signal has ended the process.
-func (s *gateFixture) stop(signal os.Signal) int {
-	defer s.transport.CloseIdleConnections()
-	return s.processes[len(s.processes)-1].Stop(signal)
+func (f *gateFixture) stop(signal os.Signal) int {
+	defer f.transport.CloseIdleConnections()
+	return f.processes[len(f.processes)-1].Stop(signal)
 }
 
-func (s *gateFixture) log() (all string) {
-	for _, life := range s.processes {
+func (f *gateFixture) log() (all string) {
+	for _, life := range f.processes {
 		all += life.Log()
 	}
 	return all
 }
 
 // runGate runs a subcommand of dcann gate, and returns its exit code and all its output.
-func (s *gateFixture) runGate(args ...string) (int, string) {
+func (f *gateFixture) runGate(args ...string) (int, string) {
 	var stdout, stderr strings.Builder
-	code := run(s.t.Context(), append(append([]string{"gate"}, args...), "--config", s.config), nil, &stdout, &stderr, nil)
+	code := run(f.t.Context(), append(append([]string{"gate"}, args...), "--config", f.config), nil, &stdout, &stderr, nil)
 	return code, stdout.String() + stderr.String()
 }
 
 // expectGate runs a subcommand of dcann gate, expects an exit code and a text, and returns all its output.
-func (s *gateFixture) expectGate(code int, text string, args ...string) string {
-	s.t.Helper()
-	got, output := s.runGate(args...)
+func (f *gateFixture) expectGate(code int, text string, args ...string) string {
+	f.t.Helper()
+	got, output := f.runGate(args...)
 	if got != code || !strings.Contains(output, text) {
-		s.t.Fatalf("dcann gate %q: exit code %d, %s: expected %d and %q", args, got, output, code, text)
+		f.t.Fatalf("dcann gate %q: exit code %d, %s: expected %d and %q", args, got, output, code, text)
 	}
 	return output
 }
 
 // RoundTrip sends a request for the issuer to the gate's present address. It compares each answer with the OpenAPI file.
-func (s *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
-	to, err := url.Parse(s.ready.Load().HTTP)
+func (f *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
+	to, err := url.Parse(f.ready.Load().HTTP)
 	if err != nil {
 		return nil, err
 	}
@@ -143,27 +143,27 @@ func (s *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.URL.Scheme = to.Scheme
 	r.URL.Host = to.Host
-	answer, err := s.transport.RoundTrip(r)
+	answer, err := f.transport.RoundTrip(r)
 	if err == nil {
-		s.contract.Check(r, answer)
+		f.contract.Check(r, answer)
 	}
 	return answer, err
 }
 
 // get returns the status and the body of an answer to a request without a token.
-func (s *gateFixture) get(through http.RoundTripper, address string) (int, string) {
-	s.t.Helper()
+func (f *gateFixture) get(through http.RoundTripper, address string) (int, string) {
+	f.t.Helper()
 	answer, err := (&http.Client{Transport: through}).Get(address)
-	s.check(err)
+	f.check(err)
 	defer answer.Body.Close()
 	body, err := io.ReadAll(answer.Body)
-	s.check(err)
+	f.check(err)
 	return answer.StatusCode, string(body)
 }
 
-func (s *gateFixture) key(name string) jws.Signer {
-	key, err := wallet.ReadKey(s.file(name))
-	s.check(err)
+func (f *gateFixture) key(name string) jws.Signer {
+	key, err := wallet.ReadKey(f.file(name))
+	f.check(err)
 	return key
 }
 
@@ -174,37 +174,37 @@ type gateClient struct {
 	grantKey, shop grant.Signer
 }
 
-func (s *gateFixture) client() *gateClient {
-	s.t.Helper()
-	g, err := vault.Discover(s.t.Context(), s.provider, &registry.Record{Endpoints: []registry.Endpoint{{URL: gateIssuer}}}, s)
-	s.check(err)
-	return &gateClient{fixture: s,
-		Session:  g.As(grant.Signer{ID: s.alice, KeyID: "auth-1", Key: s.key("auth.pem")}, vault.ScopeHolder),
-		grantKey: grant.Signer{ID: s.alice, KeyID: "grant-1", Key: s.key("grant.pem")},
-		shop:     grant.Signer{ID: s.shop, KeyID: "sign-1", Key: s.key("shop-sign.pem")}}
+func (f *gateFixture) client() *gateClient {
+	f.t.Helper()
+	g, err := vault.Discover(f.t.Context(), f.provider, &registry.Record{Endpoints: []registry.Endpoint{{URL: gateIssuer}}}, f)
+	f.check(err)
+	return &gateClient{fixture: f,
+		Session:  g.As(grant.Signer{ID: f.alice, KeyID: "auth-1", Key: f.key("auth.pem")}, vault.ScopeHolder),
+		grantKey: grant.Signer{ID: f.alice, KeyID: "grant-1", Key: f.key("grant.pem")},
+		shop:     grant.Signer{ID: f.shop, KeyID: "sign-1", Key: f.key("shop-sign.pem")}}
 }
 
 // onboardAlice gives Alice a ready place, with the file a.txt.
-func (s *gateFixture) onboardAlice(invitation string) *gateClient {
-	s.t.Helper()
-	ctx, c := s.t.Context(), s.client()
+func (f *gateFixture) onboardAlice(invitation string) *gateClient {
+	f.t.Helper()
+	ctx, c := f.t.Context(), f.client()
 	var place vault.Place
-	s.until(func() (err error) { // fails until the registry has published Alice's keys
+	f.until(func() (err error) { // fails until the registry has published Alice's keys
 		place, err = c.Place(ctx, "purchases", invitation)
 		return err
 	})
-	s.path = place.Path
+	f.path = place.Path
 
-	s.mustRun("strand", "add", "--key", s.file("alice.pem"), "--id", "purchases", "--provider", string(s.provider), "--path", s.path,
-		"--class", "PurchasesAndSpendingHabit", string(s.alice))
+	f.mustRun("strand", "add", "--key", f.file("alice.pem"), "--id", "purchases", "--provider", string(f.provider), "--path", f.path,
+		"--class", "PurchasesAndSpendingHabit", string(f.alice))
 
-	node, err := client.New(s.registry, client.Options{})
-	s.check(err)
+	node, err := client.New(f.registry, client.Options{})
+	f.check(err)
 	defer node.Close()
-	record, err := node.Private(ctx, s.alice, "xz", s.key("alice.pem"))
-	s.check(err)
+	record, err := node.Private(ctx, f.alice, "xz", f.key("alice.pem"))
+	f.check(err)
 
-	s.until(func() error {
+	f.until(func() error {
 		place, err = c.Disclose(ctx, "purchases", record.Strands[0].Disclosure)
 		if err == nil && place.State != vault.Ready {
 			err = errors.New("the place is " + place.State)
@@ -212,7 +212,7 @@ func (s *gateFixture) onboardAlice(invitation string) *gateClient {
 		return err
 	})
 
-	s.check(c.put("a.txt", "hello"))
+	f.check(c.put("a.txt", "hello"))
 	return c
 }
 
@@ -268,4 +268,4 @@ func (c *gateClient) expectShopRead(name grant.Name, refusal grant.Reason) {
 }
 
 // dataFile returns the path of a file in the gate's default data directory.
-func (s *gateFixture) dataFile(name string) string { return filepath.Join(s.file("data"), name) }
+func (f *gateFixture) dataFile(name string) string { return filepath.Join(f.file("data"), name) }

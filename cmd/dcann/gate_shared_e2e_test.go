@@ -22,41 +22,41 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
 		"--bucket-endpoint", endpoint}
 
-	s := newGateFixture(t, "")
+	f := newGateFixture(t, "")
 	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
-		s.expectGate(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
+		f.expectGate(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
-	s.start()
-	c := s.onboardAlice("")
+	f.start()
+	c := f.onboardAlice("")
 	name := c.mustDepositGrant()
-	s.expectGate(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))
-	s.stop(syscall.SIGTERM)
+	f.expectGate(cli.ExitOK, "verified", "backup", "--to", f.file("backup"))
+	f.stop(syscall.SIGTERM)
 
-	s.expectGate(cli.ExitUsage, "gate.db has some", shared...)
-	s.check(os.RemoveAll(s.file("data")))
-	s.expectGate(cli.ExitOK, "restored", append([]string{"restore", s.file("backup")}, shared...)...)
+	f.expectGate(cli.ExitUsage, "gate.db has some", shared...)
+	f.check(os.RemoveAll(f.file("data")))
+	f.expectGate(cli.ExitOK, "restored", append([]string{"restore", f.file("backup")}, shared...)...)
 
-	s.start(append(shared, "--data", s.file("sibling"), "--revocations", s.file("sibling.revocations"), "--admin", "off")...)
-	sibling := s.ready.Load()
+	f.start(append(shared, "--data", f.file("sibling"), "--revocations", f.file("sibling.revocations"), "--admin", "off")...)
+	sibling := f.ready.Load()
 	c.expectShopRead(name, "")
 	shop := c.shopSession(name)
 	_, err := c.readFile(shop, "a.txt") // so the shop has a token from the sibling
-	s.check(err)
+	f.check(err)
 
 	// A revocation at one gate must take effect at the other.
-	s.start(shared...)
-	s.expectGate(cli.ExitOK, "with the content of files", "backup", "--to", s.file("second"))
+	f.start(shared...)
+	f.expectGate(cli.ExitOK, "with the content of files", "backup", "--to", f.file("second"))
 	_, err = c.Revoke(t.Context(), name)
-	s.check(err)
-	s.ready.Store(sibling)
+	f.check(err)
+	f.ready.Store(sibling)
 	if _, err := c.readFile(shop, "a.txt"); grant.ReasonOf(err) != grant.Revoked {
 		t.Errorf("at the other gate, after the revocation: %v: expected %v", err, grant.Revoked)
 	}
 
 	// A restore with the sibling's journal, which lacks the revocation, pauses the grant.
-	s.expectGate(cli.ExitOK, `"paused": 1`, "restore", "--data", s.file("third"), "--revocations", s.file("sibling.revocations"),
-		"-o", "json", s.file("second"))
-	if strings.Contains(s.log(), storagetest.Password) {
+	f.expectGate(cli.ExitOK, `"paused": 1`, "restore", "--data", f.file("third"), "--revocations", f.file("sibling.revocations"),
+		"-o", "json", f.file("second"))
+	if strings.Contains(f.log(), storagetest.Password) {
 		t.Error("the gates' log contains the storage password")
 	}
 }

@@ -53,11 +53,11 @@ func (w *twoCountries) follower() *federation.Follower {
 }
 
 // withPublicStrand returns a new passport at a registry, with a public strand at the provider.
-func (w *twoCountries) withPublicStrand(registryURL string) string {
-	p := newPerson(w.t, registryURL)
-	p.env = []string{"DCANN_ZONE=" + w.zone, "DCANN_ZONE_ROOT=" + w.zone + "/1.root.json"}
+func (f *twoCountries) withPublicStrand(registryURL string) string {
+	p := newPerson(f.t, registryURL)
+	p.env = []string{"DCANN_ZONE=" + f.zone, "DCANN_ZONE_ROOT=" + f.zone + "/1.root.json"}
 	id := p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
-	p.mustRun("vault", "add", "purchases", "--class", purchases, "--provider", w.provider.id)
+	p.mustRun("vault", "add", "purchases", "--class", purchases, "--provider", f.provider.id)
 	p.mustRun("strand", "edit", "purchases", "--visibility", "public")
 	return id
 }
@@ -66,14 +66,14 @@ func (w *twoCountries) withPublicStrand(registryURL string) string {
 // again by itself, also in a country that is unreachable at first.
 func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	t.Parallel()
-	w := newTwoCountries(t)
-	v := w.provider
-	zone := &cutOffZone{Follower: w.follower()}
-	w.check(v.gate.Load().Close())
+	f := newTwoCountries(t)
+	v := f.provider
+	zone := &cutOffZone{Follower: f.follower()}
+	f.check(v.gate.Load().Close())
 	v.config.Trust = zone
-	w.start(v)
+	f.start(v)
 
-	lookups := resolver.New(w.follower(), resolver.Options{Refresh: -1})
+	lookups := resolver.New(f.follower(), resolver.Options{Refresh: -1})
 	defer lookups.Close()
 	awaitEndpoints := func(id string, want int) {
 		t.Helper()
@@ -87,34 +87,34 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	}
 	warnings := func() string {
 		all, err := v.gate.Load().Ready(t.Context())
-		w.check(err)
+		f.check(err)
 		return strings.Join(all, "\n")
 	}
 
-	atHome := w.withPublicStrand(w.address)
-	abroad := w.withPublicStrand(w.xb)
+	atHome := f.withPublicStrand(f.address)
+	abroad := f.withPublicStrand(f.xb)
 	awaitEndpoints(atHome, 1)
 	awaitEndpoints(abroad, 1)
-	w.check(v.gate.Load().Close())
+	f.check(v.gate.Load().Close())
 
 	// A minute after a disclosure, a job accepts the strand if necessary. Run those jobs now, so that they cannot help later.
 	v.config.Resolver.Now = func() time.Time { return time.Now().Add(time.Minute) }
-	w.start(v)
-	w.check(v.gate.Load().Sweep(t.Context()))
-	w.check(v.gate.Load().Close())
+	f.start(v)
+	f.check(v.gate.Load().Sweep(t.Context()))
+	f.check(v.gate.Load().Close())
 	v.config.Resolver.Now = nil
 
-	next := w.orgAdmin.file("next")
-	w.orgAdmin.mustRun("key", "new", "--out", next)
-	w.orgAdmin.mustRun("org", "update", "--key", w.orgAdmin.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
+	next := f.orgAdmin.file("next")
+	f.orgAdmin.mustRun("key", "new", "--out", next)
+	f.orgAdmin.mustRun("org", "update", "--key", f.orgAdmin.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
 	awaitEndpoints(atHome, 0)
 	awaitEndpoints(abroad, 0)
 
 	key, err := wallet.ReadKey(next)
-	w.check(err)
+	f.check(err)
 	v.config.Key = key
 	zone.down.Store(true)
-	w.start(v)
+	f.start(v)
 	if got := warnings(); !strings.Contains(got, "reported as stolen") {
 		t.Errorf("the warnings at the start are %q: want one about the stolen key", got)
 	}

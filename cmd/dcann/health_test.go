@@ -26,9 +26,9 @@ func TestHealth(t *testing.T) {
 		defer server.Close()
 
 		for _, tt := range []struct {
-			args string
-			code int
-			says string
+			args     string
+			code     int
+			wantText string
 		}{
 			{server.URL, cli.ExitOK, "ok, but no witness"},
 			{server.URL + "/other", cli.ExitUnavailable, "no leader"},
@@ -38,8 +38,8 @@ func TestHealth(t *testing.T) {
 		} {
 			var out strings.Builder
 			code := run(t.Context(), append([]string{"health"}, strings.Fields(tt.args)...), strings.NewReader(""), &out, &out, nil)
-			if code != tt.code || !strings.Contains(out.String(), tt.says) {
-				t.Errorf("%s: exit code %d, %q: expected %d, %q", tt.args, code, out.String(), tt.code, tt.says)
+			if code != tt.code || !strings.Contains(out.String(), tt.wantText) {
+				t.Errorf("%s: exit code %d, %q: expected %d, %q", tt.args, code, out.String(), tt.code, tt.wantText)
 			}
 		}
 	})

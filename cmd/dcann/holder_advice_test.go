@@ -12,23 +12,23 @@ import (
 
 func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		private := m.addVaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
-		noTLS := m.addVaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
-		away := m.addVault("Silent Vault")
-		other := m.addVault("Other Vault")
+		d := newDeployment(t)
+		private := d.addVaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
+		noTLS := d.addVaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
+		away := d.addVault("Silent Vault")
+		other := d.addVault("Other Vault")
 		away.intercept(badGateway)
 		other.intercept(rewriteResponses(vault.WellKnown[1:], func(text string) string {
 			return strings.ReplaceAll(text, other.id, away.id)
 		}))
 
-		p := newPerson(t, m.address)
+		p := newPerson(t, d.address)
 		p.mustRun("wallet", "init")
 
 		for _, c := range []struct {
-			flags []string
-			says  string
-			retry bool
+			flags    []string
+			wantText string
+			retry    bool
 		}{
 			{[]string{away.id}, "Bad Gateway", true},
 			{[]string{private.id}, "add --allow-private", false},
@@ -38,9 +38,9 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 		} {
 			code, _, stderr := p.run(t.Context(),
 				append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
-			if code != cli.ExitUnavailable || !strings.Contains(stderr, c.says) ||
+			if code != cli.ExitUnavailable || !strings.Contains(stderr, c.wantText) ||
 				strings.Contains(stderr, "safe to type") != c.retry {
-				t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.says, c.retry)
+				t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.wantText, c.retry)
 			}
 		}
 	})
@@ -48,9 +48,9 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 
 func TestVaultAddReportsMissingGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		plain := m.addVault("Plain Vault")
-		p := newPerson(t, m.address)
+		d := newDeployment(t)
+		plain := d.addVault("Plain Vault")
+		p := newPerson(t, d.address)
 		p.mustRun("wallet", "init")
 
 		for status, mayHaveNoGate := range map[int]bool{

@@ -62,7 +62,7 @@ func TestEveryHolderCommandHasWrongClockCase(t *testing.T) {
 
 // readOnlyAction prepares a command that changes nothing.
 func readOnlyAction(args ...string) func(*proxyFixture) action {
-	return func(w *proxyFixture) action { return w.anyCustomer().action(args...) }
+	return func(f *proxyFixture) action { return f.anyCustomer().action(args...) }
 }
 
 // thenPrints counts the action as done if the command args then prints text.
@@ -93,86 +93,86 @@ var clockActions = actionTable{
 	"wallet show":      readOnlyAction("wallet", "show"),
 	"wish list":        readOnlyAction("wish", "list"),
 
-	"grant approve, a sign-in": func(w *proxyFixture) action { return w.signInAction(w.anyCustomer().person) },
-	"compare questions": func(w *proxyFixture) action {
-		return w.anyCustomer().action("compare", "questions", w.coalition().id)
+	"grant approve, a sign-in": func(f *proxyFixture) action { return f.signInAction(f.anyCustomer().person) },
+	"compare questions": func(f *proxyFixture) action {
+		return f.anyCustomer().action("compare", "questions", f.coalition().id)
 	},
-	"offer find": func(w *proxyFixture) action {
-		return w.anyCustomer().action("offer", "find", "--all", "--wallet-url", w.coalition().host)
+	"offer find": func(f *proxyFixture) action {
+		return f.anyCustomer().action("offer", "find", "--all", "--wallet-url", f.coalition().host)
 	},
-	"offer show": func(w *proxyFixture) action {
-		return w.anyCustomer().action("offer", "show", w.coalition().offer, "--wallet-url", w.coalition().host)
+	"offer show": func(f *proxyFixture) action {
+		return f.anyCustomer().action("offer", "show", f.coalition().offer, "--wallet-url", f.coalition().host)
 	},
-	"wish add": func(w *proxyFixture) action {
-		wish := w.uniqueName()
-		return w.anyCustomer().action("wish", "add", wish).thenPrints(wish, "wish", "list")
+	"wish add": func(f *proxyFixture) action {
+		wish := f.uniqueName()
+		return f.anyCustomer().action("wish", "add", wish).thenPrints(wish, "wish", "list")
 	},
-	"wish rm": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"wish rm": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.mustRun("wish", "add", "bicycle")
 		return c.action("wish", "rm", "bicycle").verifiedBy(func() bool {
 			return !strings.Contains(c.mustRun("wish", "list"), "bicycle")
 		})
 	},
-	"wallet init": func(w *proxyFixture) action {
-		return newPerson(w.t, w.address).action("wallet", "init").thenPrints("grant-1", "passport", "show")
+	"wallet init": func(f *proxyFixture) action {
+		return newPerson(f.t, f.address).action("wallet", "init").thenPrints("grant-1", "passport", "show")
 	},
-	"wallet export": func(w *proxyFixture) action {
-		out := w.orgAdmin.file(w.uniqueName())
-		return w.anyCustomer().action("wallet", "export", "--no-passphrase", out).verifiedBy(func() bool { return textOf(out) != "" })
+	"wallet export": func(f *proxyFixture) action {
+		out := f.orgAdmin.file(f.uniqueName())
+		return f.anyCustomer().action("wallet", "export", "--no-passphrase", out).verifiedBy(func() bool { return textOf(out) != "" })
 	},
-	"wallet import": func(w *proxyFixture) action {
-		out := w.orgAdmin.file(w.uniqueName())
-		w.anyCustomer().mustRun("wallet", "export", "--no-passphrase", out)
-		return newPerson(w.t, w.address).action("wallet", "import", out).thenPrints("purchases", "vault", "ls")
+	"wallet import": func(f *proxyFixture) action {
+		out := f.orgAdmin.file(f.uniqueName())
+		f.anyCustomer().mustRun("wallet", "export", "--no-passphrase", out)
+		return newPerson(f.t, f.address).action("wallet", "import", out).thenPrints("purchases", "vault", "ls")
 	},
-	"passport check": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport check": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		return p.action("passport", "check", id).verifiedBy(func() bool { return textOf(p.proofPath(id)) != "" })
 	},
-	"passport repair": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport repair": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		p.mustRun("passport", "check", id)
 		return p.action("passport", "repair", "--key", p.file("safe"), id)
 	},
-	"passport create": func(w *proxyFixture) action {
-		p := newPerson(w.t, w.address, "safe")
+	"passport create": func(f *proxyFixture) action {
+		p := newPerson(f.t, f.address, "safe")
 		return p.action("passport", "create", "--rotation", p.file("safe")).thenPrints("did:dcann:", "passport", "list")
 	},
-	"passport update": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport update": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		return p.action("passport", "update", "--key", p.file("daily"), "--grant-key", p.file("next"), id).
 			thenPrints("grant-1", "passport", "show", id)
 	},
-	"passport rotate": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport rotate": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		key := p.mustRun("key", "new", "--out", p.file("new"))
 		return p.action("passport", "rotate", "--key", p.file("safe"), "--rotation", p.file("new"), id).
 			thenPrints(key, "passport", "show", id)
 	},
-	"passport deactivate": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport deactivate": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		return p.action("passport", "deactivate", "--key", p.file("daily"), id).thenPrints("deactivate", "passport", "history", id)
 	},
-	"passport recover": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport recover": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		p.mustRun("passport", "deactivate", "--key", p.file("daily"), id)
 		return p.action("passport", "recover", "--key", p.file("safe"), id).thenPrints("undone", "passport", "history", id)
 	},
-	"strand add": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
-		return p.action("strand", "add", "--key", p.file("daily"), "--id", "notes", "--provider", w.first.id, "--path", "s/1", id).
+	"strand add": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
+		return p.action("strand", "add", "--key", p.file("daily"), "--id", "notes", "--provider", f.first.id, "--path", "s/1", id).
 			thenPrints("notes", "strand", "list", id)
 	},
-	"sign": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"sign": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		return p.action(p.prepareChange(id)...).verifiedBy(func() bool { // offline, so a fast clock shows only when it is sent
-			code, _, stderr := p.run(w.t.Context(), "submit", p.file("signed"))
+			code, _, stderr := p.run(f.t.Context(), "submit", p.file("signed"))
 			return code == 0 || strings.Contains(stderr, "the signing machine's clock")
 		})
 	},
-	"submit": func(w *proxyFixture) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"submit": func(f *proxyFixture) action {
+		p, id := withKeyFiles(f.t, f.address)
 		p.mustRun(p.prepareChange(id)...)
 		return p.action("submit", p.file("signed")).thenPrints("grant-1", "passport", "show", id)
 	},

@@ -24,18 +24,18 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 			t.Parallel()
 			if prepare := federatedActions[command]; prepare != nil {
 				countries := newTwoCountries(t)
-				w := &proxyFixture{deployment: countries.deployment}
+				f := &proxyFixture{deployment: countries.deployment}
 				for _, clock := range wrongClocks {
-					w.tryWithClock(command, prepare(countries), clock.offset, clock.words)
+					f.tryWithClock(command, prepare(countries), clock.offset, clock.words)
 				}
 			}
 
 			inBubble(t, func(t *testing.T) {
-				w := newProxyFixture(t, "", nil)
+				f := newProxyFixture(t, "", nil)
 				variants := actionsOf(command)
 				for _, name := range slices.Sorted(maps.Keys(variants)) {
 					for _, clock := range wrongClocks {
-						w.tryWithClock(command, variants[name](w), clock.offset, clock.words)
+						f.tryWithClock(command, variants[name](f), clock.offset, clock.words)
 					}
 				}
 			})
@@ -45,14 +45,14 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 
 // tryWithClock runs an action with a clock that is off by offset. A small offset must not matter. With a large one, the
 // command may fail with a message that contains words, but must still send its revocations.
-func (w *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
+func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 	if a.tookEffect == nil {
 		trial.baseline.stdout = a.user.mustRun(a.args...)
 	}
 
 	a.user.clockOffset = offset
-	got := w.try(a, faultproxy.Rule{})
+	got := f.try(a, faultproxy.Rule{})
 	a.user.clockOffset = 0
 
 	if command == "sign" { // it has no other clock to compare with
@@ -79,6 +79,6 @@ func (w *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	default:
 		return
 	}
-	w.t.Errorf("with a clock that is %v off, dcann %.60s %s: exit code %d\n%q\n%s\n%s", offset, a.args, wrong, got.code,
+	f.t.Errorf("with a clock that is %v off, dcann %.60s %s: exit code %d\n%q\n%s\n%s", offset, a.args, wrong, got.code,
 		got.requests, got.stdout, got.stderr)
 }

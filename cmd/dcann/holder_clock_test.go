@@ -32,13 +32,13 @@ var wrongClocks = []struct {
 }
 
 // signInAction approves a sign-in. It has taken effect if the shop, whose clock is right, accepts the answer.
-func (m *deployment) signInAction(p *person) action {
-	link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
+func (d *deployment) signInAction(p *person) action {
+	link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
 	return p.action("grant", "approve", "--yes", link).verifiedByOutput(func(stdout, _ string) bool {
 		request, err := grant.ParseLink(link)
-		m.check(err)
+		d.check(err)
 		back, err := url.Parse(stdout)
-		m.check(err)
+		d.check(err)
 		signIn, err := grant.ParseSignIn(back.Query().Get("signin"))
 		return err == nil && signIn.Answers(request, time.Now()) == nil
 	})
@@ -53,17 +53,17 @@ func (p *person) proofPath(id string) (path string) {
 // The e2e tests run every command with each clock.
 func TestWrongClockSignInAndRevocation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
 		for _, clock := range wrongClocks {
 			p.clockOffset = 0
-			g := m.approve(p)
-			m.check(os.Remove(p.proofPath(v.id)))
+			g := d.approve(p)
+			d.check(os.Remove(p.proofPath(v.id)))
 
 			p.clockOffset = clock.offset
 			correctable := clock.offset.Abs() < 5*time.Minute
-			signIn := m.signInAction(p)
+			signIn := d.signInAction(p)
 			if !correctable {
 				p.expectExit(cli.ExitRefused, clock.words, signIn.args...)
 			} else if !signIn.tookEffect(p.mustRun(signIn.args...), "") {
@@ -71,7 +71,7 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 			}
 
 			p.mustRun("grant", "revoke", "Corner Shop")
-			m.expectShopReads(g, "revoked")
+			d.expectShopReads(g, "revoked")
 			if saved := textOf(p.proofPath(v.id)) != ""; saved != correctable {
 				t.Errorf("%s: the vault's proof is saved: %t: expected %t", clock.words, saved, correctable)
 			}
@@ -81,10 +81,10 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 
 func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
-		g := m.approve(p)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
 		p.clockOffset = 400 * 24 * time.Hour // the grant seems to have expired
 
 		v.intercept(badGateway)
@@ -94,18 +94,18 @@ func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 		other, _ := devNode(t)
 		foreign := p.writeFile("foreign.txt", newPerson(t, other).mustRun("trust")+"\n")
 		p.expectExit(cli.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(g, "shoes")
 
 		p.mustRun("grant", "revoke", "Corner Shop")
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 	})
 }
 
 func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
 
 		var offline atomic.Bool
 		line := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -117,8 +117,8 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 		defer line.Close()
 		p.env = []string{"DCANN_REGISTRY=" + line.URL, "DCANN_TRUST=" + p.writeFile("trust.txt", p.mustRun("trust")+"\n")}
 
-		short := m.approve(p, "--days", "1")
-		long := m.approve(p)
+		short := d.approve(p, "--days", "1")
+		long := d.approve(p)
 		time.Sleep(time.Minute)
 		p.mustRun("passport", "check") // keeps the proof that stands in for the registry
 
@@ -131,15 +131,15 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 		offline.Store(false)
 		v.intercept(nil)
 		p.mustRun("grant", "list")
-		m.expectShopReads(short, "revoked")
-		m.expectShopReads(long, "revoked")
+		d.expectShopReads(short, "revoked")
+		d.expectShopReads(long, "revoked")
 	})
 }
 
 // replayingRegistry repeats the first proof of each record for ever. It dates all its responses back by behind.
-func (m *deployment) replayingRegistry(behind time.Duration) (address string) {
-	to, err := url.Parse(m.address)
-	m.check(err)
+func (d *deployment) replayingRegistry(behind time.Duration) (address string) {
+	to, err := url.Parse(d.address)
+	d.check(err)
 	backend := httputil.NewSingleHostReverseProxy(to)
 
 	var proofs sync.Map
@@ -153,24 +153,24 @@ func (m *deployment) replayingRegistry(behind time.Duration) (address string) {
 		answer.Header().Set("Date", time.Now().Add(-behind).UTC().Format(http.TimeFormat))
 		sendWithBody(w, answer, answer.Body.Bytes())
 	}))
-	m.t.Cleanup(server.Close)
+	d.t.Cleanup(server.Close)
 	return server.URL
 }
 
 func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const age = 6 * time.Minute
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
-		g := m.approve(p)
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		g := d.approve(p)
 
-		signIn := m.signInAction(p)
-		if !signIn.tookEffect(p.mustRun(append(signIn.args, "--registry", m.replayingRegistry(2*time.Hour))...), "") {
+		signIn := d.signInAction(p)
+		if !signIn.tookEffect(p.mustRun(append(signIn.args, "--registry", d.replayingRegistry(2*time.Hour))...), "") {
 			t.Error("a proxy's wrong Date has spoilt the sign-in")
 		}
 
-		lagging := m.replayingRegistry(0)
-		backdating := m.replayingRegistry(age)
+		lagging := d.replayingRegistry(0)
+		backdating := d.replayingRegistry(age)
 		for _, address := range []string{lagging, backdating} {
 			p.expectStdout("shoes", "vault", "get", "purchases/2026.json", "--registry", address)
 		}
@@ -185,6 +185,6 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 		}
 
 		p.expectExit(cli.ExitUnavailable, "may be missing", "grant", "revoke", "Corner Shop", "--registry", lagging)
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 	})
 }

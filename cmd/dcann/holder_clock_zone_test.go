@@ -49,10 +49,10 @@ func newTwoCountries(t *testing.T) *twoCountries {
 		})
 	}
 
-	m := newDeploymentAt(t, "http://"+addresses["xa"], orgAdmin.file("xa/accreditation.pem"))
+	d := newDeploymentAt(t, "http://"+addresses["xa"], orgAdmin.file("xa/accreditation.pem"))
 	return &twoCountries{
-		deployment: m,
-		provider:   m.addVault("Vault"),
+		deployment: d,
+		provider:   d.addVault("Vault"),
 		xb:         "http://" + addresses["xb"],
 		zone:       orgAdmin.file("zone"),
 	}
@@ -60,22 +60,22 @@ func newTwoCountries(t *testing.T) *twoCountries {
 
 // federatedActions has the actions with a wrong clock that need a root zone, or a short recovery window.
 var federatedActions = map[string]func(*twoCountries) action{
-	"passport erase": func(w *twoCountries) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport erase": func(f *twoCountries) action {
+		p, id := withKeyFiles(f.t, f.address)
 		p.mustRun("passport", "deactivate", "--key", p.file("safe"), id)
 		time.Sleep(1100 * time.Millisecond) // the recovery window
 		return p.action("passport", "erase", "--key", p.file("safe"), id).thenPrints("erased", "passport", "check", id)
 	},
-	"passport move": func(w *twoCountries) action {
-		p, id := withKeyFiles(w.t, w.address)
+	"passport move": func(f *twoCountries) action {
+		p, id := withKeyFiles(f.t, f.address)
 		return p.action("passport", "move", "--key", p.file("safe"), "--to", "xb", "--retry", "1m", id).
-			thenPrints(id, "passport", "show", "--registry", w.xb, id)
+			thenPrints(id, "passport", "show", "--registry", f.xb, id)
 	},
-	"grant revoke": func(w *twoCountries) action {
-		p, _ := w.addHolder(w.provider)
-		p.env = []string{"DCANN_ZONE=" + w.zone, "DCANN_ZONE_ROOT=" + w.zone + "/1.root.json"}
-		g := w.approve(p)
-		w.check(os.RemoveAll(p.file("wallet/zones"))) // a slow clock refuses a zone that it has to fetch
+	"grant revoke": func(f *twoCountries) action {
+		p, _ := f.addHolder(f.provider)
+		p.env = []string{"DCANN_ZONE=" + f.zone, "DCANN_ZONE_ROOT=" + f.zone + "/1.root.json"}
+		g := f.approve(p)
+		f.check(os.RemoveAll(p.file("wallet/zones"))) // a slow clock refuses a zone that it has to fetch
 		return p.action("grant", "revoke", "Corner Shop").thenPrints("Status: revoked", "grant", "show", string(g.name))
 	},
 }

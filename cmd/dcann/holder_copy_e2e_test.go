@@ -109,11 +109,11 @@ func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 
 func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		root := m.useBlobDirectory(first)
-		p, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		root := d.useBlobDirectory(first)
+		p, _ := d.addHolder(first)
 		large := strings.Repeat("large", 1<<19)
 		p.upload("purchases/1-large", large)
 		p.upload("purchases/deleted", "deleted")
@@ -128,26 +128,26 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 
 		// Make the next exports incomplete: one file is corrupt, and one vault is down.
 		p.upload("purchases/2026.json", "boots") // so the worse copies are worth keeping
-		m.tamperWithFiles(root, large, "L"+large[1:])
+		d.tamperWithFiles(root, large, "L"+large[1:])
 		second.intercept(badGateway)
 		for _, named := range []string{"purchases/1-large is left out", "files of health are left out"} {
 			p.expectExit(cli.ExitUnavailable, named, "vault", "export", path)
 		}
-		worse, _ := filepath.Glob(filepath.Join(folder, "copy.2*"))
-		if all, _ := os.ReadDir(folder); len(worse) != 2 || len(all) != 3 {
+		incomplete, _ := filepath.Glob(filepath.Join(folder, "copy.2*"))
+		if all, _ := os.ReadDir(folder); len(incomplete) != 2 || len(all) != 3 {
 			t.Fatalf("the folder has %v: expected the good export and two incomplete ones", all)
 		}
-		if entries := m.unzip(worse[0]); entries["purchases/2026.json"] != "boots" || len(entries) != 2 {
+		if entries := d.unzip(incomplete[0]); entries["purchases/2026.json"] != "boots" || len(entries) != 2 {
 			t.Errorf("the worse copy has %d entries, and %q: expected 2, and boots", len(entries), entries["purchases/2026.json"])
 		}
 
 		p.expectExit(cli.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
-			worse[0])
+			incomplete[0])
 
 		p.mustRun("vault", "rm", "purchases/1-large")
 		p.mustRun("strand", "remove", "--id", "health")
 		p.expectExit(cli.ExitRefused, "since it has strand health", "vault", "export", path)
-		entries := m.unzip(path)
+		entries := d.unzip(path)
 		if entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
 			t.Errorf("the good copy has changed: it has %d entries: expected 4, with the original contents", len(entries))
 		}
@@ -160,7 +160,7 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 		d.laptop.interruptMoveWhileCopying(d.newVault)
 		d.newVault.intercept(badGateway) // makes --abandon necessary
 
-		closing := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
+		closeArgs := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
 		for _, ending := range []string{"/", "/2026.json"} { // the listing, and the file
 			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/s/") && strings.HasSuffix(r.URL.Path, ending) {
@@ -169,10 +169,10 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 				}
 				backend.ServeHTTP(w, r)
 			})
-			d.phone.expectExit(cli.ExitUnavailable, "nothing is deleted", closing...)
+			d.phone.expectExit(cli.ExitUnavailable, "nothing is deleted", closeArgs...)
 		}
 		d.oldVault.intercept(nil)
-		d.phone.mustRun(closing...)
+		d.phone.mustRun(closeArgs...)
 		if saved := d.unzip(d.phone.file("last.zip")); saved["purchases/2026.json"] != "shoes" {
 			t.Errorf("the final export has %.40q: expected purchases/2026.json", saved)
 		}
@@ -242,16 +242,16 @@ func TestRecoveryFromWipedVault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
-		loses := func(v *testVault) {
+		wipe := func(v *testVault) {
 			d.newStores(v)
 			d.start(v)
 			d.laptop.expectExit(cli.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
 		}
-		loses(d.oldVault)
+		wipe(d.oldVault)
 		d.laptop.mustRun(d.moveFromCopyArgs(path)...)
 		d.laptop.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 
-		loses(d.newVault)
+		wipe(d.newVault)
 		d.laptop.mustRun("vault", "add", "purchases", "--class", purchases)
 		d.laptop.upload("purchases/2026.json", "shoes")
 	})

@@ -19,35 +19,35 @@ import (
 )
 
 // unzip returns the entries of a ZIP file.
-func (m *deployment) unzip(path string) map[string]string {
-	m.t.Helper()
+func (d *deployment) unzip(path string) map[string]string {
+	d.t.Helper()
 	archive, err := zip.OpenReader(path)
-	m.check(err)
+	d.check(err)
 	defer archive.Close()
 	entries := map[string]string{}
 	for _, e := range archive.File {
 		r, err := e.Open()
-		m.check(err)
+		d.check(err)
 		content, err := io.ReadAll(r)
-		m.check(err)
+		d.check(err)
 		entries[e.Name] = string(content)
 	}
 	return entries
 }
 
 // rezip packs a ZIP file again in a folder, as a file manager does. change may edit its entries.
-func (m *deployment) rezip(path string, change func(map[string]string)) string {
-	entries := m.unzip(path)
+func (d *deployment) rezip(path string, change func(map[string]string)) string {
+	entries := d.unzip(path)
 	change(entries)
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)
 	for name, content := range entries {
 		e, err := w.Create("copy/" + name)
-		m.check(err)
+		d.check(err)
 		_, _ = io.WriteString(e, content)
 	}
-	m.check(w.Close())
-	m.check(os.WriteFile(path+".again", packed.Bytes(), 0o600))
+	d.check(w.Close())
+	d.check(os.WriteFile(path+".again", packed.Bytes(), 0o600))
 	return path + ".again"
 }
 
@@ -79,10 +79,10 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d := newTwoDevices(t)
 
 		// Store a file with an old date, and a name that is invalid on Windows.
-		by := d.laptop.session(d, d.oldVault)
-		places, err := by.Places(t.Context())
+		session := d.laptop.session(d, d.oldVault)
+		places, err := session.Places(t.Context())
 		d.check(err)
-		d.check(by.Put(t.Context(), places[0].Path, "a:b/CON",
+		d.check(session.Put(t.Context(), places[0].Path, "a:b/CON",
 			vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
 
 		unnamed := d.approve(d.laptop) // the phone knows it from the copy alone
@@ -132,24 +132,24 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		d.expectShopReads(d.grant, "shoes")
 		d.laptop.interruptMoveWhileCopying(d.newVault) // a place that the passport does not name
 		path := d.phone.file("last.zip")
-		closing := []string{"passport", "close", "--out", path, "--yes"}
+		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
 		// Closing needs a confirmation, all vaults, and an export that is up to date.
-		d.phone.expectExit(cli.ExitUsage, "It deletes purchases at Next Vault", closing[:4]...)
+		d.phone.expectExit(cli.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
-		d.phone.expectExit(cli.ExitUnavailable, "Next Vault may still have your files", closing...)
+		d.phone.expectExit(cli.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
 		d.expectShopReads(d.grant, "shoes")
 		d.newVault.intercept(nil)
 		d.oldVault.beforeRequest(http.MethodGet, "/z", func() {
 			d.laptop.mustRun("vault", "add", "purchases", "--class", purchases) // ends the freeze
 			d.laptop.upload("purchases/late", "late")
 		})
-		d.phone.expectExit(cli.ExitUnavailable, "purchases/late has changed since the copy", closing...)
+		d.phone.expectExit(cli.ExitUnavailable, "purchases/late has changed since the copy", closeArgs...)
 
 		// It can be retried after each lost response.
 		d.oldVault.intercept(dropEachResponseOnce())
 		d.phone.interceptPosts(dropEachResponseOnce())
-		d.phone.retryUntilSuccess(2, closing...)
+		d.phone.retryUntilSuccess(2, closeArgs...)
 		d.phone.expectStdoutContains("deactivated", "passport", "show")
 		d.phone.expectStdoutContains("closed", "wallet", "show")
 		for _, command := range []string{"vault ls", "vault ls purchases", "grant list", "receipts"} {

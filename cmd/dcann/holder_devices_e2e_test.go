@@ -23,7 +23,7 @@ import (
 // A move or renewal replaces a grant with a successor. A concurrent revocation of either must end both.
 func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 	t.Parallel()
-	for name, story := range map[string]func(*twoDevices){
+	for name, scenario := range map[string]func(*twoDevices){
 		"phone revokes during a move": func(d *twoDevices) {
 			d.beforeDeposit(d.newVault, "grant", "revoke", string(d.grant.name))
 			d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveArgs()...)
@@ -55,7 +55,7 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				d := newTwoDevices(t)
-				story(d)
+				scenario(d)
 				d.laptop.expectGrants("revoked", "revoked")
 				d.expectShopReads(d.grant, "revoked")
 			})

@@ -15,10 +15,10 @@ import (
 
 func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		p, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		p, _ := d.addHolder(first)
 
 		// The old vault says that its listing omits two files.
 		first.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -40,10 +40,10 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 
 func TestStalledTransferTimesOut(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		next := m.addVault("Next Vault")
-		p, _ := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		next := d.addVault("Next Vault")
+		p, _ := d.addHolder(v)
 
 		// The vault stalls within each download, and never answers an upload.
 		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -75,11 +75,11 @@ func TestStalledTransferTimesOut(t *testing.T) {
 
 func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p := newPerson(t, m.address)
-		v := m.addVaultAt("Her Vault", "https://127.0.0.1:%d/", func(h http.Handler) *httptest.Server {
+		d := newDeployment(t)
+		p := newPerson(t, d.address)
+		v := d.addVaultAt("Her Vault", "https://127.0.0.1:%d/", func(h http.Handler) *httptest.Server {
 			s := newTLSServer(h)
-			m.check(os.WriteFile(p.file("ca"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}), 0o600))
+			d.check(os.WriteFile(p.file("ca"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}), 0o600))
 			return s
 		})
 		p.mustRun("wallet", "init")

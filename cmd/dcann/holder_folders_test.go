@@ -14,10 +14,10 @@ import (
 
 func TestFolderUploadAndDownload(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
-		m.check(os.MkdirAll(p.file("in/deep/er"), 0o700))
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		d.check(os.MkdirAll(p.file("in/deep/er"), 0o700))
 		files := map[string]string{"a.txt": "a", "empty": "", "deep/er/cafe\u0301 %20.txt": "coffee", "deep/b.txt": "b"}
 		for name, content := range files {
 			p.writeFile("in/"+name, content)
@@ -42,7 +42,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		// Bad files are reported, and do not stop the others.
 		p.writeFile("in/Icon\r", "")
 		p.writeFile("in/new", "new")
-		m.check(os.Symlink(p.file("in"), p.file("in/circle")))
+		d.check(os.Symlink(p.file("in"), p.file("in/circle")))
 		p.expectExit(cli.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
 		p.expectStdout("new", "vault", "get", "purchases/in/new")
 

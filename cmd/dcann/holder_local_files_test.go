@@ -11,9 +11,9 @@ import (
 
 func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
 
 		put := []string{"vault", "put", "purchases", p.writeFile("a", "a"), p.writeFile("b", "b"), "-o", "json"}
 		p.mustRun(put...)
@@ -21,11 +21,11 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 
 		// Replace the second file with a socket. The first must still be stored.
 		dir, err := os.MkdirTemp("", "") // the path of a socket must be short
-		m.check(err)
+		d.check(err)
 		defer os.RemoveAll(dir)
 		put[4] = filepath.Join(dir, "b")
 		socket, err := net.Listen("unix", put[4]) // not even root can open it as a file
-		m.check(err)
+		d.check(err)
 		defer socket.Close()
 
 		p.writeFile("a", "A")
@@ -38,14 +38,14 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 
 func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
 
 		// The output directory has symlinks to a directory and a file outside it.
-		m.check(os.Mkdir(p.file("out"), 0o700))
-		m.check(os.Mkdir(p.file("elsewhere"), 0o700))
-		m.check(os.Symlink(p.file("elsewhere"), p.file("out/link")))
-		m.check(os.Symlink(p.writeFile("elsewhere/notes", "hers"), p.file("out/notes")))
+		d.check(os.Mkdir(p.file("out"), 0o700))
+		d.check(os.Mkdir(p.file("elsewhere"), 0o700))
+		d.check(os.Symlink(p.file("elsewhere"), p.file("out/link")))
+		d.check(os.Symlink(p.writeFile("elsewhere/notes", "hers"), p.file("out/notes")))
 		for _, name := range []string{"link/notes", "link/new/file", "notes"} {
 			p.upload("purchases/"+name, "theirs")
 		}

@@ -26,11 +26,11 @@ import (
 // it.
 func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
-		by := d.laptop.session(d, d.oldVault)
+		session := d.laptop.session(d, d.oldVault)
 		var refused error
 		d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() {
-			places, _ := by.Places(d.t.Context())
-			refused = by.Put(d.t.Context(), places[0].Path, "late", vault.Upload{Body: strings.NewReader("precious"), Size: 8})
+			places, _ := session.Places(d.t.Context())
+			refused = session.Put(d.t.Context(), places[0].Path, "late", vault.Upload{Body: strings.NewReader("precious"), Size: 8})
 		})
 
 		d.laptop.mustRun(d.moveArgs()...)
@@ -74,10 +74,10 @@ func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 		d.laptop.expectStdout("", "strand", "move", "--list")
 
 		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 100 })
-		by := d.laptop.session(d, d.oldVault)
-		places, err := by.Places(t.Context())
+		session := d.laptop.session(d, d.oldVault)
+		places, err := session.Places(t.Context())
 		d.check(err)
-		d.check(by.Put(t.Context(), places[0].Path, "empty", vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
+		d.check(session.Put(t.Context(), places[0].Path, "empty", vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
 
 		d.laptop.mustRun(d.moveArgs()...)
 		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases")
@@ -156,9 +156,9 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 func TestUndeleteToTimeBeforeMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		var ahead atomic.Int64 // the offset of the gate's clock
+		var clockOffset atomic.Int64 // the offset of the gate's clock
 		d.restartEmpty(d.newVault, func(c *gate.Config) {
-			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 		})
 
 		p := d.laptop
@@ -166,12 +166,12 @@ func TestUndeleteToTimeBeforeMove(t *testing.T) {
 		p.upload("purchases/untouched", "hers")
 
 		before := time.Now().UTC().Format(time.RFC3339)
-		ahead.Store(int64(2 * time.Second))
+		clockOffset.Store(int64(2 * time.Second))
 		p.mustRun(d.moveArgs()...)
 		after := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
 
 		// After the move, a thief overwrites and deletes files.
-		ahead.Store(int64(4 * time.Second))
+		clockOffset.Store(int64(4 * time.Second))
 		p.upload("purchases/2026.json", "thief")
 		p.mustRun("vault", "rm", "purchases/deleted")
 		for range 2 { // the second must not bring the thief's version back
@@ -226,11 +226,11 @@ func TestReceiptsSurviveRemovalOfLastStrand(t *testing.T) {
 
 func TestMoveMergesConcurrentChanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
 		first.legacy.Store(true) // it cannot freeze a place
-		p, _ := m.addHolder(first)
+		p, _ := d.addHolder(first)
 		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
 			p.upload("purchases/"+name, "first")
 		}
@@ -249,8 +249,8 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		second.intercept(nil)
 
 		// Once all is copied, and before the passport changes, the phone writes to the old place.
-		phone := p.secondDevice(m)
-		m.approve(p)
+		phone := p.secondDevice(d)
+		d.approve(p)
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if strings.HasSuffix(r.URL.Path, "/operations") {
 				p.interceptPosts(nil)
@@ -283,16 +283,16 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 
 func TestGrantsFollowTheirStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		other := m.addVault("Other Vault")
-		p, _ := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		other := d.addVault("Other Vault")
+		p, _ := d.addHolder(v)
 		p.mustRun("vault", "add", "returns", "--class", purchases)
-		both := m.approve(p)
+		both := d.approve(p)
 		p.expectExit(cli.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
 		p.mustRun("grant", "revoke", string(both.name[:holder.ShortName]))
 
-		g := m.approve(p, "--strand", "purchases")
+		g := d.approve(p, "--strand", "purchases")
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
 				v.intercept(badGateway)
@@ -306,10 +306,10 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 			t.Errorf("the edit was not made: %s", strands)
 		}
 		p.expectGrants("live", "revoked") // the wallet's sign-in makes the gate see the new record
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(g, "shoes")
 
 		p.mustRun("grant", "renew", "--yes", string(g.name))
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(g, "shoes")
 
 		p.expectExit(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 		p.mustRun("strand", "edit", "returns", "--visibility", "public")
@@ -325,14 +325,14 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 
 func TestUndeleteToPointInTime(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		var ahead atomic.Int64 // the offset of the gate's clock
-		m.restartEmpty(v, func(c *gate.Config) {
-			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		var clockOffset atomic.Int64 // the offset of the gate's clock
+		d.restartEmpty(v, func(c *gate.Config) {
+			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(clockOffset.Load())) }
 		})
 
-		p, _ := m.addHolder(v)
+		p, _ := d.addHolder(v)
 		for _, name := range []string{"deleted", "untouched", "gone-before"} {
 			p.upload("purchases/"+name, "hers")
 		}
@@ -340,7 +340,7 @@ func TestUndeleteToPointInTime(t *testing.T) {
 		at := time.Now().UTC().Format(time.RFC3339)
 
 		// Later, a thief overwrites, adds and deletes files.
-		ahead.Store(int64(2 * time.Second))
+		clockOffset.Store(int64(2 * time.Second))
 		for _, name := range []string{"2026.json", "2026.json", "deleted", "planted", "planted"} {
 			p.upload("purchases/"+name, "thief")
 		}

@@ -157,7 +157,7 @@ func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 		d.oldVault.legacy.Store(true)
 
 		d.laptop.upload("purchases/0-missing", "missing")
-		failsAt := func(name string) {
+		failReads := func(name string) {
 			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodGet && strings.Contains(r.URL.Path, name) {
 					w.WriteHeader(http.StatusInternalServerError)
@@ -170,12 +170,12 @@ func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 
 		d.laptop.mustRun("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
 		d.laptop.mustRun("vault", "rm", "purchases/2026.json")
-		failsAt("missing") // all files: its storage is down
+		failReads("missing") // all files: its storage is down
 		d.laptop.expectExit(cli.ExitUnavailable, "copy purchases/0-missing", append(d.moveArgs(), "--abandon")...)
 
 		d.oldVault.intercept(nil)
 		d.laptop.upload("purchases/2026.json", "shoes")
-		failsAt("0-missing")
+		failReads("0-missing")
 		d.laptop.expectExit(cli.ExitRefused, "damaged at the old vault Old Vault: 0-missing.", d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")
 
@@ -215,16 +215,16 @@ func TestRepeatedMoveRestoresFilesThatNewVaultLost(t *testing.T) {
 
 func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		root := m.useWebDAVUpstream(first)
-		p, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		root := d.useWebDAVUpstream(first)
+		p, _ := d.addHolder(first)
 		p.upload("purchases/2026.json", "boots")
 		p.interruptMoveWhileCopying(second)
 
-		m.tamperWithFiles(root, "boots", "")
-		m.tamperWithFiles(root, "z", "")
+		d.tamperWithFiles(root, "boots", "")
+		d.tamperWithFiles(root, "z", "")
 		p.expectExit(cli.ExitOK, "might be out of date", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.expectStdout("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
 	})
@@ -232,26 +232,26 @@ func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 
 func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		root := m.useBlobDirectory(first)
-		p, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		root := d.useBlobDirectory(first)
+		p, _ := d.addHolder(first)
 		large := strings.Repeat("large", 1<<19)
 		for name, content := range map[string]string{"0-flipped": "flipped", "1-large": large, "2-missing": "missing"} {
 			p.upload("purchases/"+name, content)
 		}
-		g := m.approve(p)
+		g := d.approve(p)
 
-		m.tamperWithFiles(root, "flipped", "flapped")
-		m.tamperWithFiles(root, large, "L"+large[1:])
-		m.tamperWithFiles(root, "missing", "")
+		d.tamperWithFiles(root, "flipped", "flapped")
+		d.tamperWithFiles(root, large, "L"+large[1:])
+		d.tamperWithFiles(root, "missing", "")
 
 		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
 		p.expectExit(cli.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(g, "shoes")
 
-		m.tamperWithFiles(root, "flapped", "flipped") // the provider restores one
+		d.tamperWithFiles(root, "flapped", "flipped") // the provider restores one
 		p.expectExit(cli.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
 		p.expectStdout("flipped", "vault", "get", "purchases/0-flipped")
 		p.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")

@@ -25,14 +25,14 @@ func (p *person) interruptMoveWhileCopying(to *testVault) {
 // A file is corrupted at the old vault after a move has copied it. Cancelling the move must bring the good copy back.
 func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		root := m.useBlobDirectory(first)
-		p, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		root := d.useBlobDirectory(first)
+		p, _ := d.addHolder(first)
 		p.interruptMoveWhileCopying(second)
 
-		m.tamperWithFiles(root, "shoes", "sh0es")
+		d.tamperWithFiles(root, "shoes", "sh0es")
 		p.expectExit(cli.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
 
 		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")

@@ -53,30 +53,30 @@ func asLegacyGate(backend http.Handler) http.Handler {
 }
 
 // restartEmpty restarts the gate with empty stores and changed settings.
-func (m *deployment) restartEmpty(v *testVault, configure func(*gate.Config)) {
-	m.newStores(v)
+func (d *deployment) restartEmpty(v *testVault, configure func(*gate.Config)) {
+	d.newStores(v)
 	configure(&v.config)
-	m.start(v)
+	d.start(v)
 }
 
 // useBlobDirectory gives the gate a directory for its files, which a test can damage, and returns it.
-func (m *deployment) useBlobDirectory(v *testVault) string {
-	root := m.t.TempDir()
+func (d *deployment) useBlobDirectory(v *testVault) string {
+	root := d.t.TempDir()
 	blobs, err := dir.Open(root)
-	m.check(err)
-	m.t.Cleanup(func() { blobs.Close() })
-	m.restartEmpty(v, func(c *gate.Config) { c.Blobs = blobs })
+	d.check(err)
+	d.t.Cleanup(func() { blobs.Close() })
+	d.restartEmpty(v, func(c *gate.Config) { c.Blobs = blobs })
 	return root
 }
 
 // useWebDAVUpstream makes the gate store its files on a WebDAV server, and returns that server's directory.
-func (m *deployment) useWebDAVUpstream(v *testVault) string {
-	root := m.t.TempDir()
+func (d *deployment) useWebDAVUpstream(v *testVault) string {
+	root := d.t.TempDir()
 	server := newServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
-	m.t.Cleanup(server.Close)
+	d.t.Cleanup(server.Close)
 	behind, err := upstream.New(server.URL, upstream.Options{})
-	m.check(err)
-	m.restartEmpty(v, func(c *gate.Config) { c.Upstream, c.Blobs = behind, nil })
+	d.check(err)
+	d.restartEmpty(v, func(c *gate.Config) { c.Upstream, c.Blobs = behind, nil })
 	return root
 }
 
@@ -95,8 +95,8 @@ func (v *testVault) beforeRequest(method, segments string, do func()) {
 }
 
 // tamperWithFiles rewrites each file below a directory that has this content. It removes the file if with is empty.
-func (m *deployment) tamperWithFiles(root, content, with string) {
-	m.check(filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
+func (d *deployment) tamperWithFiles(root, content, with string) {
+	d.check(filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
 		if text, _ := os.ReadFile(path); string(text) != content {
 			return err
 		}
@@ -126,7 +126,7 @@ func (d *twoDevices) expectPlaces(v *testVault, want int) {
 }
 
 // withCurrentAndLegacyGates runs a scenario twice: with current gates, and with gates that act like earlier releases.
-func withCurrentAndLegacyGates(t *testing.T, story func(d *twoDevices)) {
+func withCurrentAndLegacyGates(t *testing.T, scenario func(d *twoDevices)) {
 	t.Parallel()
 	for name, earlier := range map[string]bool{"current": false, "legacy": true} {
 		t.Run(name, func(t *testing.T) {
@@ -134,7 +134,7 @@ func withCurrentAndLegacyGates(t *testing.T, story func(d *twoDevices)) {
 				d := newTwoDevices(t)
 				d.oldVault.legacy.Store(earlier)
 				d.newVault.legacy.Store(earlier)
-				story(d)
+				scenario(d)
 			})
 		})
 	}
@@ -171,11 +171,11 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 
 func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		root := m.useWebDAVUpstream(first)
-		p, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		root := d.useWebDAVUpstream(first)
+		p, _ := d.addHolder(first)
 		p.upload("purchases/a", "a")
 		p.expectExit(cli.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
 		p.expectExit(cli.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
@@ -183,13 +183,13 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 
 		// A move deletes the old place only with --yes.
 		for _, step := range []struct {
-			says, yes string
-			left      int
+			wantText, yes string
+			left          int
 		}{
-			{says: "To delete it: dcann strand move --yes", yes: "--yes=false", left: 1},
-			{says: "cannot be brought back", yes: "--yes", left: 0},
+			{wantText: "To delete it: dcann strand move --yes", yes: "--yes=false", left: 1},
+			{wantText: "cannot be brought back", yes: "--yes", left: 0},
 		} {
-			p.expectExit(cli.ExitOK, step.says, "strand", "move", "purchases", "--to", second.id, step.yes)
+			p.expectExit(cli.ExitOK, step.wantText, "strand", "move", "purchases", "--to", second.id, step.yes)
 			if left, _ := filepath.Glob(root + "/s/*/2026.json"); len(left) != step.left {
 				t.Errorf("after %s, the upstream has %v: expected %d files", step.yes, left, step.left)
 			}

@@ -23,10 +23,10 @@ func peakMemory(pid int64) (kB int64) {
 // The download of a 100 MB file breaks every 4 MB. Memory is sampled at each resumption.
 func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 	t.Parallel()
-	m := newDeployment(t)
-	v := m.addVault("Vault")
-	next := m.addVault("Next Vault")
-	p, _ := m.addHolder(v)
+	d := newDeployment(t)
+	v := d.addVault("Vault")
+	next := d.addVault("Next Vault")
+	p, _ := d.addHolder(v)
 	scan := randomText(1, 100_000_000)
 	p.upload("purchases/scan", scan)
 

@@ -83,15 +83,15 @@ func withWeakETag(h http.Header) {
 
 func TestDownloadsResume(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		next := m.addVault("Next Vault")
-		p, _ := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		next := d.addVault("Next Vault")
+		p, _ := d.addHolder(v)
 		scan := randomText(1, 100_000)
 		p.upload("purchases/scan", scan)
 
 		get := []string{"vault", "get", "purchases/scan", "--out", p.file("out")}
-		gets := func(line interceptor) {
+		expectDownload := func(line interceptor) {
 			t.Helper()
 			v.intercept(line)
 			p.writeFile("out", "old")
@@ -105,18 +105,18 @@ func TestDownloadsResume(t *testing.T) {
 		v.intercept(upstream.serve)
 		p.expectExit(cli.ExitUnavailable, "cut off", get...) // its ETag may miss a second write in the same second
 		time.Sleep(2 * time.Second)
-		gets(upstream.serve)
-		gets((&flakyDownload{cutAfter: 30_000, edit: withWeakETag}).serve)
+		expectDownload(upstream.serve)
+		expectDownload((&flakyDownload{cutAfter: 30_000, edit: withWeakETag}).serve)
 
 		line := &flakyDownload{cutAfter: 30_000}
-		gets(line.serve)
+		expectDownload(line.serve)
 		if n := line.requests.Load(); n != 4 {
 			t.Errorf("the download took %d requests: expected 4", n)
 		}
 
 		// The vault is down for ten seconds.
 		back := time.Now().Add(10 * time.Second)
-		gets((&flakyDownload{cutAfter: 30_000, onResume: func(*http.Request) {
+		expectDownload((&flakyDownload{cutAfter: 30_000, onResume: func(*http.Request) {
 			if time.Now().Before(back) {
 				panic(http.ErrAbortHandler)
 			}
@@ -124,7 +124,7 @@ func TestDownloadsResume(t *testing.T) {
 
 		// The connection breaks within the header.
 		var headerCut atomic.Bool
-		gets(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		expectDownload(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if strings.HasSuffix(r.URL.Path, "/scan") && !headerCut.Swap(true) {
 				conn, _, _ := http.NewResponseController(w).Hijack()
 				_, _ = conn.Write([]byte("HTTP/1.1 200 OK\r\nContent-Le"))
@@ -145,16 +145,16 @@ func TestDownloadsResume(t *testing.T) {
 			t.Error("the copy lacks the file")
 		}
 		p.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")
-		gets(badGateway)
+		expectDownload(badGateway)
 	})
 }
 
 func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
-		laptop := p.secondDevice(m)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		laptop := p.secondDevice(d)
 		first := randomText(1, 50_000)
 		replace := []string{"vault", "put", "purchases/scan", p.writeFile("second", randomText(2, len(first)))}
 
@@ -204,10 +204,10 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 
 func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
-		m.check(os.Mkdir(p.file("docs"), 0o700))
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		d.check(os.Mkdir(p.file("docs"), 0o700))
 		p.upload("purchases/docs/scan", "earlier")
 
 		const size = 1<<20 + 1 // so that the client waits for 100 Continue
@@ -223,14 +223,14 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 		} {
 			p.writeFile("docs/other", name)
 			path := p.writeFile("docs/scan", strings.Repeat("a", size))
-			m.check(os.Chtimes(path, written, written))
+			d.check(os.Chtimes(path, written, written))
 
 			var once sync.Once
 			v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/scan") {
 					once.Do(func() {
 						p.writeFile("docs/scan", strings.Repeat("b", change.size))
-						m.check(os.Chtimes(path, change.modified, change.modified))
+						d.check(os.Chtimes(path, change.modified, change.modified))
 					})
 				}
 				backend.ServeHTTP(w, r)

@@ -23,18 +23,18 @@ import (
 
 func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
-		g := m.approve(p)
-		phone := p.secondDevice(m)
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		g := d.approve(p)
+		phone := p.secondDevice(d)
 		phone.mustRun("grant", "list")
 
 		// Count the requests to the registry that name the shop.
-		to, err := url.Parse(m.address)
-		m.check(err)
+		to, err := url.Parse(d.address)
+		d.check(err)
 		var lookups atomic.Int32
 		watched := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if strings.Contains(r.URL.String(), string(m.shop.ID[len(m.shop.ID)-20:])) {
+			if strings.Contains(r.URL.String(), string(d.shop.ID[len(d.shop.ID)-20:])) {
 				lookups.Add(1)
 			}
 			httputil.NewSingleHostReverseProxy(to).ServeHTTP(w, r)
@@ -62,49 +62,49 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 
 func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
-		kept := m.approve(p)
-		revoked := m.approve(p)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		kept := d.approve(p)
+		revoked := d.approve(p)
 
 		// Take a backup. The restore will lose all that follows it.
 		var backup bytes.Buffer
-		m.check(v.gate.Load().Backup(t.Context(), &backup, true))
+		d.check(v.gate.Load().Backup(t.Context(), &backup, true))
 		p.mustRun("vault", "add", "returns", "--class", purchases)
-		later := m.approve(p, "--strand", "purchases")
-		unwanted := m.approve(p, "--strand", "purchases")
-		placeless := m.approve(p, "--strand", "returns")
-		m.expectShopReads(kept, "shoes")
-		m.expectShopReads(later, "shoes")
+		later := d.approve(p, "--strand", "purchases")
+		unwanted := d.approve(p, "--strand", "purchases")
+		placeless := d.approve(p, "--strand", "returns")
+		d.expectShopReads(kept, "shoes")
+		d.expectShopReads(later, "shoes")
 		p.mustRun("receipts")
-		m.expectShopReads(revoked, "shoes") // the holder never sees this receipt
+		d.expectShopReads(revoked, "shoes") // the holder never sees this receipt
 		p.mustRun("grant", "revoke", string(revoked.name))
 
 		nextSecond := time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
-		m.newStores(v)
+		d.newStores(v)
 		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs)
-		m.check(err)
-		m.start(v)
+		d.check(err)
+		d.start(v)
 		<-nextSecond // a second deposit then has another receipt
 
 		// Grants from before the backup are paused, and later ones are missing.
 		p.expectGrants("missing", "missing", "missing", "paused", "revoked")
 		p.expectExit(cli.ExitOK, "between numbers 0 and 2 are missing", "receipts")
 
-		m.expectShopReads(kept, "paused")
+		d.expectShopReads(kept, "paused")
 		p.expectExit(cli.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
 		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
-		m.expectShopReads(kept, "shoes")
-		m.expectShopReads(later, "shoes")
-		m.expectShopReads(revoked, "revoked") // the wallet has found it paused, and has repeated its ending
+		d.expectShopReads(kept, "shoes")
+		d.expectShopReads(later, "shoes")
+		d.expectShopReads(revoked, "revoked") // the wallet has found it paused, and has repeated its ending
 
 		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))
 		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
 		v.intercept(nil)
 		p.mustRun("grant", "revoke", string(unwanted.name), string(placeless.name), string(revoked.name))
-		m.expectShopReads(unwanted, "revoked")
-		m.expectShopReads(revoked, "revoked")
+		d.expectShopReads(unwanted, "revoked")
+		d.expectShopReads(revoked, "revoked")
 		p.expectGrants("dropped", "live", "live", "revoked", "revoked")
 		p.expectExit(cli.ExitRefused, "is dropped", "grant", "renew", "--yes", string(placeless.name))
 
@@ -113,25 +113,25 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.expectStdoutContains("promised you 0.50 EUR", "receipts", string(kept.name))
 
 		_, text, _ := strings.Cut(p.mustRun("grant", "show", "-o", "json", string(kept.name)), `"grant":`)
-		m.check(os.WriteFile(p.file("kept.grant"), []byte(strings.Split(text, `"`)[1]), 0o600))
-		m.check(os.WriteFile(p.file("trust"), []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
-		m.orgAdmin.expectStdoutContains("restored from a backup", "fetch", "receipts", "--trust", p.file("trust"),
-			"--key", m.orgAdmin.file("Corner Shop sign"), p.file("kept.grant"))
+		d.check(os.WriteFile(p.file("kept.grant"), []byte(strings.Split(text, `"`)[1]), 0o600))
+		d.check(os.WriteFile(p.file("trust"), []byte(d.orgAdmin.mustRun("trust")+"\n"), 0o600))
+		d.orgAdmin.expectStdoutContains("restored from a backup", "fetch", "receipts", "--trust", p.file("trust"),
+			"--key", d.orgAdmin.file("Corner Shop sign"), p.file("kept.grant"))
 	})
 }
 
 func TestRevokeByCompanyName(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
-		g := m.approve(p)
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		g := d.approve(p)
 		p.mustRun("grant", "revoke", "corner shop")
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 
 		// A second company of the same name makes the name ambiguous.
-		m.orgAdmin = newPerson(t, m.address)
-		m.shop = m.addOrganisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
-		m.approve(p)
+		d.orgAdmin = newPerson(t, d.address)
+		d.shop = d.addOrganisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
+		d.approve(p)
 		p.expectExit(cli.ExitUsage, "2 companies are called", "grant", "revoke", "Corner Shop")
 	})
 }

@@ -10,28 +10,28 @@ import (
 )
 
 // secondDevice returns another wallet for the same passport, set up from the recovery sheet.
-func (p *person) secondDevice(m *deployment) *person {
-	other := newPerson(p.t, m.address)
+func (p *person) secondDevice(d *deployment) *person {
+	other := newPerson(p.t, d.address)
 	other.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", p.file("sheet"))
 	return other
 }
 
 func TestRevokingEndsTheSuccessors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		p, _ := m.addHolder(first)
-		phone := p.secondDevice(m)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		p, _ := d.addHolder(first)
+		phone := p.secondDevice(d)
 
 		// The successor from a renewal.
-		renewed := m.approve(p)
+		renewed := d.approve(p)
 		p.mustRun("grant", "renew", "--yes", string(renewed.name))
 		p.mustRun("grant", "revoke", string(renewed.name))
-		m.expectShopReads(renewed, "revoked")
+		d.expectShopReads(renewed, "revoked")
 
 		// The successor from an interrupted move.
-		halfMoved := m.approve(p)
+		halfMoved := d.approve(p)
 		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
 		p.expectExit(cli.ExitUnavailable, "but the old grant may not have ended yet", "strand", "move", "purchases", "--to", second.id, "--yes")
 		first.intercept(nil)
@@ -40,24 +40,24 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		p.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
 
 		// A successor at another vault, which the revoking device has never seen.
-		moved := m.approve(p)
+		moved := d.approve(p)
 		phone.mustRun("grant", "list") // it never sees the successor
 		p.mustRun("strand", "move", "purchases", "--to", first.id, "--yes")
 		first.intercept(badGateway)
 		phone.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(moved.name))
 		first.intercept(nil)
 		phone.mustRun("grant", "revoke", string(moved.name))
-		m.expectShopReads(moved, "revoked")
+		d.expectShopReads(moved, "revoked")
 	})
 }
 
 // A vault that merely lists a grant as ended is not believed: the wallet still revokes that grant.
 func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, _ := m.addHolder(v)
-		g := m.approve(p)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
 
 		for _, lie := range []string{"revoked", "replaced", "expired", "gone"} {
 			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
@@ -65,11 +65,11 @@ func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 			}))
 			p.expectStdoutContains("unconfirmed", "grant", "list")
 		}
-		p.mustRun("grant", "revoke", string(m.shop.ID))
-		m.expectShopReads(g, "revoked")
+		p.mustRun("grant", "revoke", string(d.shop.ID))
+		d.expectShopReads(g, "revoked")
 
-		g = m.approve(p)
+		g = d.approve(p)
 		p.mustRun("strand", "remove", "--id", "purchases")
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 	})
 }

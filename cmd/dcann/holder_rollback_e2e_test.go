@@ -111,18 +111,18 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 
 func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
-		closing := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
+		closeArgs := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
 		put := []string{"vault", "put", "purchases", d.phone.writeFile("late", "late")}
 
 		if d.oldVault.legacy.Load() { // a legacy gate cannot freeze the place, so the wallet must notice the upload
 			d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() { d.phone.expectExit(cli.ExitOK, "", put...) })
-			d.laptop.expectExit(cli.ExitUnavailable, "has changed since the copy", closing...)
+			d.laptop.expectExit(cli.ExitUnavailable, "has changed since the copy", closeArgs...)
 		} else {
 			d.oldVault.failRequests(http.MethodGet, "/2026.json")
-			d.laptop.expectExit(cli.ExitUnavailable, "nothing is deleted", closing...)
+			d.laptop.expectExit(cli.ExitUnavailable, "nothing is deleted", closeArgs...)
 			d.phone.upload("purchases/between", "between")
 			d.oldVault.failRequests(http.MethodDelete, vault.PathPlaces)
-			d.laptop.expectExit(cli.ExitUnavailable, "dcann strand move --cancel purchases", closing...)
+			d.laptop.expectExit(cli.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
 			d.oldVault.intercept(nil)
 			d.phone.expectExit(cli.ExitRefused, "is being closed", put...)
 			d.phone.expectStdout("", "strand", "move", "--list")
@@ -130,7 +130,7 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 			d.phone.mustRun(put...)
 		}
 
-		d.laptop.mustRun(closing...)
+		d.laptop.mustRun(closeArgs...)
 		if saved := d.unzip(d.laptop.file("last.zip")); saved["purchases/late"] != "late" {
 			d.t.Errorf("the final export has %.40q: expected purchases/late", saved)
 		}

@@ -17,14 +17,14 @@ import (
 
 // withSnapshots restarts a gate on an empty database. snapshot copies the database, and restore rolls the gate back to
 // that copy.
-func (m *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
-	file := filepath.Join(m.t.TempDir(), "rows")
+func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
+	file := filepath.Join(d.t.TempDir(), "rows")
 	startOn := func(path string) {
 		rows, err := boltdb.Open(path)
-		m.check(err)
-		m.t.Cleanup(func() { rows.Close() })
+		d.check(err)
+		d.t.Cleanup(func() { rows.Close() })
 		v.config.Rows = rows
-		m.start(v)
+		d.start(v)
 	}
 
 	startOn(file)
@@ -32,7 +32,7 @@ func (m *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	snapshot = func() {
 		time.Sleep(time.Microsecond) // virtual time passes only when no transaction runs
 		rows, err := os.ReadFile(file)
-		m.check(errors.Join(err, os.WriteFile(file+".snapshot", rows, 0o600)))
+		d.check(errors.Join(err, os.WriteFile(file+".snapshot", rows, 0o600)))
 	}
 	restore = func() { startOn(file + ".snapshot") }
 	return snapshot, restore
@@ -62,12 +62,12 @@ func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 }
 
 // backdate makes the files of an upstream an hour older, so that the next change gives them a later time.
-func (m *deployment) backdate(root string) {
+func (d *deployment) backdate(root string) {
 	paths, _ := filepath.Glob(filepath.Join(root, "s", "*", "*"))
 	for _, path := range paths {
 		info, err := os.Stat(path)
-		m.check(err)
-		m.check(os.Chtimes(path, time.Time{}, info.ModTime().Add(-time.Hour)))
+		d.check(err)
+		d.check(os.Chtimes(path, time.Time{}, info.ModTime().Add(-time.Hour)))
 	}
 }
 

@@ -11,11 +11,11 @@ import (
 // neither deposit such a grant there nor move one there.
 func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		old := m.addVault("Old Vault")
-		next := m.addVault("Next Vault")
-		p, _ := m.addHolder(old)
-		link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+		d := newDeployment(t)
+		old := d.addVault("Old Vault")
+		next := d.addVault("Next Vault")
+		p, _ := d.addHolder(old)
+		link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 			a.Shapes = []string{"purchase", "later"}
 			a.Since = "2026-01"
 		})
@@ -40,10 +40,10 @@ func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 
 func TestSubscriptionIsRefusedAtLegacyGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		old := m.addVault("Old Vault")
-		p, _ := m.addHolder(old)
-		link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Subscribe} })
+		d := newDeployment(t)
+		old := d.addVault("Old Vault")
+		p, _ := d.addHolder(old)
+		link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Subscribe} })
 
 		old.legacy.Store(true)
 		p.expectExit(cli.ExitRefused, "Old Vault cannot tell a company of changes", "grant", "approve", "--yes", link)

@@ -20,17 +20,17 @@ import (
 
 func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
-		first := m.approve(p)
-		second := m.approve(p)
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		first := d.approve(p)
+		second := d.approve(p)
 
 		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
-		p.expectExit(cli.ExitOK, brief, "grant", "approve", "--yes", m.requestLink())
+		p.expectExit(cli.ExitOK, brief, "grant", "approve", "--yes", d.requestLink())
 		p.expectExit(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
 
 		var ended []struct{ Remaining []grant.Name }
-		m.check(json.Unmarshal([]byte(p.mustRun("grant", "revoke", "-o", "json", string(first.name))), &ended))
+		d.check(json.Unmarshal([]byte(p.mustRun("grant", "revoke", "-o", "json", string(first.name))), &ended))
 		if len(ended) != 1 || len(ended[0].Remaining) != 2 || !slices.Contains(ended[0].Remaining, second.name) {
 			t.Errorf("got %v, expected two remaining grants with %s", ended, second.name)
 		}
@@ -42,24 +42,24 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 
 func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
 
 		var last grant.Name
 
-		// signIn approves a request for the months since asked. It expects a grant since want, which is new only if anew is set.
-		signIn := func(asked, want string, anew bool, flags ...string) {
+		// signIn approves a request for the months since asked. It expects a grant since want, which is new only if wantNew is set.
+		signIn := func(asked, want string, wantNew bool, flags ...string) {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
-			link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+			link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 				a.SignIn = true
 				a.Shapes = []string{"purchase"}
 				a.Since = asked
 			})
 			var g holder.Grant
-			m.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
-			if g.Since != want || (g.Name != last) != anew {
-				t.Fatalf("asked since %q, got since %q in grant %s (previous: %s): expected %q, anew: %t", asked, g.Since, g.Name, last, want, anew)
+			d.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			if g.Since != want || (g.Name != last) != wantNew {
+				t.Fatalf("asked since %q, got since %q in grant %s (previous: %s): expected %q, new: %t", asked, g.Since, g.Name, last, want, wantNew)
 			}
 			last = g.Name
 		}
@@ -76,10 +76,10 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 
 func TestRepeatedSignInReusesGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
 		since := func(month string) string {
-			return m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+			return d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 				a.SignIn = true
 				a.Shapes = []string{"purchase"}
 				a.Since = month
@@ -88,12 +88,12 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 		signIn := func(link string, flags ...string) grant.Name {
 			t.Helper()
 			back, err := url.Parse(p.mustRun(append([]string{"grant", "approve", "--yes", link}, flags...)...))
-			m.check(err)
+			d.check(err)
 			text, err := grant.ParseSignIn(back.Query().Get("signin"))
-			m.check(err)
+			d.check(err)
 			return text.Grant
 		}
-		alone := m.requestLink(func(a *grant.Ask, _ *grant.Signer) {
+		alone := d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 			a.SignIn = true
 			a.Permission = grant.Permission{}
 			a.Life = 0

@@ -14,12 +14,12 @@ import (
 
 func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("Vault")
-		second := m.addVault("Other")
-		p, _ := m.addHolder(first)
+		d := newDeployment(t)
+		first := d.addVault("Vault")
+		second := d.addVault("Other")
+		p, _ := d.addHolder(first)
 
-		by := m.addOrganisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
+		by := d.addOrganisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
 			"--use", "Marketing:Name+EmailAddress+PhysicalAddress+TelephoneNumber")
 		const pd = dpv.PersonalDataPrefix
 		classes := []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
@@ -28,13 +28,13 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 		signIn := func(want string, flags ...string) grant.Name {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
-			link := m.requestLink(func(a *grant.Ask, signer *grant.Signer) {
+			link := d.requestLink(func(a *grant.Ask, signer *grant.Signer) {
 				*signer = by
 				a.SignIn = true
 				a.Class = classes
 			})
 			var g holder.Grant
-			m.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			d.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
 			if got := strings.Join(slices.Sorted(slices.Values(g.Strands)), " "); got != want {
 				t.Fatalf("the sign-in gives %q: expected %q", got, want)
 			}

@@ -80,34 +80,34 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 
 func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		first := m.addVault("First Vault")
-		second := m.addVault("Second Vault")
-		p := newPerson(t, m.address)
+		d := newDeployment(t)
+		first := d.addVault("First Vault")
+		second := d.addVault("Second Vault")
+		p := newPerson(t, d.address)
 		p.mustRun("wallet", "init")
-		disturbAll := func() {
+		dropResponses := func() {
 			p.interceptPosts(dropEachResponseOnce())
 			first.intercept(dropEachResponseOnce())
 			second.intercept(dropEachResponseOnce())
 		}
-		disturbAll()
+		dropResponses()
 		p.retryUntilSuccess(3, "vault", "add", "purchases", "--class", purchases, "--provider", first.id)
-		p.retryUntilSuccess(1, "grant", "approve", "--yes", m.requestLink())
+		p.retryUntilSuccess(1, "grant", "approve", "--yes", d.requestLink())
 		p.expectGrants("live")
 		first.intercept(nil)
 		p.upload("purchases/2026.json", "shoes")
 		p.upload("purchases/old/2025.json", "socks")
 
-		g := m.approve(p, "--days", "7")
+		g := d.approve(p, "--days", "7")
 		until := regexp.MustCompile(`That holds until .*`)
 		before := until.FindString(p.mustRun("grant", "show", string(g.name)))
 
-		disturbAll()
+		dropResponses()
 		p.retryUntilSuccess(8, "strand", "move", "purchases", "--to", second.id, "--yes")
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(g, "shoes")
 		p.expectStdout("socks", "vault", "get", "purchases/old/2025.json")
 		p.expectGrants("live", "live", "replaced", "replaced")
-		after := until.FindAllString(p.mustRun("grant", "show", string(m.shop.ID)), -1)
+		after := until.FindAllString(p.mustRun("grant", "show", string(d.shop.ID)), -1)
 		if !slices.Contains(after, before) {
 			t.Errorf("the successors say %q: expected one that says %q", after, before)
 		}
@@ -120,49 +120,49 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 			t.Errorf("the receipts are\n%s\nexpected two replacements, and a payment of 0.25 EUR", receipts)
 		}
 
-		disturbAll()
+		dropResponses()
 		p.retryUntilSuccess(4, "vault", "rm", "purchases", "--yes")
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 		p.expectStdout("", "vault", "ls")
-		disturbAll()
+		dropResponses()
 		p.retryUntilSuccess(3, "vault", "undelete", "purchases")
 		p.expectStdoutContains("Second Vault", "vault", "ls")
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 	})
 }
 
 func TestApproveRejectsInvalidRequests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
 
 		stranger := testkit.Key()
 		for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
-			"bad-signature":      func(_ *grant.Ask, by *grant.Signer) { by.Key = stranger },
+			"bad-signature":      func(_ *grant.Ask, signer *grant.Signer) { signer.Key = stranger },
 			"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },
 			"accredited domain":  func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "https://shop.example.evil.example/" },
 		} {
-			p.expectExit(cli.ExitRefused, reason, "grant", "approve", "--yes", m.requestLink(change))
-			p.expectExit(cli.ExitRefused, reason, "grant", "deny", m.requestLink(change))
+			p.expectExit(cli.ExitRefused, reason, "grant", "approve", "--yes", d.requestLink(change))
+			p.expectExit(cli.ExitRefused, reason, "grant", "deny", d.requestLink(change))
 		}
 		p.expectExit(cli.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
-		p.expectExit(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.requestLink())
-		p.expectExit(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.requestLink())
+		p.expectExit(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", d.requestLink())
+		p.expectExit(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", d.requestLink())
 		p.mustRun("vault", "add", "health", "--class", "Health")
 		p.expectExit(cli.ExitUsage, "strand health has no class, or a data class", "grant", "approve", "--yes", "--strand", "health",
-			m.requestLink())
-		p.expectStdout("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.requestLink())
+			d.requestLink())
+		p.expectStdout("https://shop.example/back?state=s&error=access_denied", "grant", "deny", d.requestLink())
 
 		// A link that was wrapped into several arguments still works.
-		wrapped := m.requestLink()
+		wrapped := d.requestLink()
 		p.mustRun("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
 		p.expectExit(cli.ExitOK, "no grant in force: --all", "grant", "list")
 		p.expectGrants()
 
-		m.approve(p)
-		m.setStatus(m.shop.ID, "suspended")
-		p.expectExit(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", m.requestLink())
+		d.approve(p)
+		d.setStatus(d.shop.ID, "suspended")
+		p.expectExit(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", d.requestLink())
 		p.expectGrants("live")
 		p.expectStdoutContains("grantee-inactive", "grant", "list", "--check")
 	})
@@ -170,13 +170,13 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 
 func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		next := m.addVault("Next Vault")
-		p, _ := m.addHolder(v)
-		g := m.approve(p)
-		m.expectShopReads(g, "shoes")
-		p.mustRun("grant", "revoke", string(m.shop.ID))
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		next := d.addVault("Next Vault")
+		p, _ := d.addHolder(v)
+		g := d.approve(p)
+		d.expectShopReads(g, "shoes")
+		p.mustRun("grant", "revoke", string(d.shop.ID))
 
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
@@ -207,15 +207,15 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 		// It lists the revoked grant as live, and another one that it has signed itself.
 		v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
 			var held vault.Holder
-			m.check(wire.Decode([]byte(list), &held))
-			hers, err := grant.Parse(held.Grants[0].Grant)
-			m.check(err)
-			hers.Jti = ""
-			forged, err := hers.Sign(grant.Signer{ID: hers.Iss, KeyID: hers.KeyID, Key: v.config.Key})
-			m.check(err)
+			d.check(wire.Decode([]byte(list), &held))
+			genuine, err := grant.Parse(held.Grants[0].Grant)
+			d.check(err)
+			genuine.Jti = ""
+			forged, err := genuine.Sign(grant.Signer{ID: genuine.Iss, KeyID: genuine.KeyID, Key: v.config.Key})
+			d.check(err)
 			held.Grants = []vault.Held{{Grant: held.Grants[0].Grant, Status: vault.Live}, {Grant: forged.Text(), Status: vault.Live}}
 			text, err := wire.Encode(held)
-			m.check(err)
+			d.check(err)
 			return string(text)
 		}))
 		p.expectExit(cli.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
@@ -225,25 +225,25 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 
 func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		p, _ := m.addHolder(m.addVault("Vault"))
-		g := m.approve(p)
+		d := newDeployment(t)
+		p, _ := d.addHolder(d.addVault("Vault"))
+		g := d.approve(p)
 		p.mustRun("passport", "check")
 
 		p.registryProxy.Close()
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
-		p.expectExit(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", m.requestLink())
+		p.expectExit(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", d.requestLink())
 		p.mustRun("grant", "revoke", string(g.name))
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 	})
 }
 
 func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		thief, id := m.addHolder(m.addVault("Vault")) // the thief has the holder's device
-		g := m.approve(thief)
-		his := m.approve(thief)
+		d := newDeployment(t)
+		thief, id := d.addHolder(d.addVault("Vault")) // the thief has the holder's device
+		g := d.approve(thief)
+		thiefsGrant := d.approve(thief)
 		thief.upload("purchases/2026.json", "junk")
 		thief.mustRun("vault", "rm", "purchases/2026.json")
 		thief.mustRun("key", "new", "--name", "his")
@@ -254,7 +254,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		thief.mustRun("passport", "deactivate", "--key", "his", id)
 
 		// The holder recovers on a new device, with the recovery sheet.
-		p := newPerson(t, m.address)
+		p := newPerson(t, d.address)
 		p.expectExit(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
 		p.interceptPosts(dropEachResponseOnce())
 		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
@@ -265,29 +265,29 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		record := p.mustRun("passport", "show")
 		for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
 			key, err := wallet.Dir(thief.file("wallet")).Key(name)
-			m.check(err)
+			d.check(err)
 			if strings.Contains(record, string(key.Public().Multikey())) {
 				t.Errorf("the thief's key %s is still in\n%s", name, record)
 			}
 		}
 
 		p.expectGrants("key-gone", "key-gone")
-		m.expectShopReads(g, "key-gone")
+		d.expectShopReads(g, "key-gone")
 		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
 		oldest := strings.Fields(versions[1])
 		p.mustRun("vault", "undelete", "purchases")
 		p.expectStdout("junk", "vault", "get", "purchases/2026.json")
 		p.mustRun("vault", "undelete", "purchases/2026.json", "--version", oldest[len(oldest)-2])
 		p.mustRun("grant", "renew", "--yes", string(g.name))
-		m.expectShopReads(g, "shoes")
-		m.expectShopReads(his, "key-gone")
+		d.expectShopReads(g, "shoes")
+		d.expectShopReads(thiefsGrant, "key-gone")
 
-		laptop := newPerson(t, m.address)
+		laptop := newPerson(t, d.address)
 		laptop.mustRun("wallet", "recover", "--keep-keys", thief.file("sheet"))
 		laptop.mustRun("vault", "add", "health", "--class", "Health")
 		p.upload("health/pulse", "62")
 		p.expectStdoutMatches(`has 8 digests.*\n +granted +2 strands`, "passport", "show")
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(g, "shoes")
 	})
 }
 

@@ -21,8 +21,8 @@ import (
 // A renewal times out, and reaches the gate only after the holder's next command. That command must prevail.
 func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
+		d := newDeployment(t)
+		v := d.addVault("Vault")
 		for _, c := range []struct {
 			then  []string // the next subcommand of dcann grant
 			wants []string // the statuses of all grants in the end
@@ -31,9 +31,9 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 			{[]string{"renew", "--yes"}, []string{"live", "replaced"}},
 			{[]string{"renew", "--yes", "--days", "7"}, []string{"live", "replaced", "revoked"}},
 		} {
-			p, _ := m.addHolder(v)
-			phone := p.secondDevice(m)
-			name := string(m.approve(p).name)
+			p, _ := d.addHolder(v)
+			phone := p.secondDevice(d)
+			name := string(d.approve(p).name)
 
 			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
@@ -47,9 +47,9 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 
 		// Removing the strand ends the renewal too, even if the vault fails at that moment.
 		for _, vaultFails := range []bool{false, true} {
-			p, id := m.addHolder(v)
+			p, id := d.addHolder(v)
 			p.mustRun("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault
-			name := string(m.approve(p).name)
+			name := string(d.approve(p).name)
 			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
 			v.intercept(nil)
@@ -68,23 +68,23 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 
 func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		old := m.addVault("Old Vault")
-		next := m.addVault("Next Vault")
-		m.restartEmpty(old, func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
-		laptop, _ := m.addHolder(old)
-		phone := laptop.secondDevice(m)
+		d := newDeployment(t)
+		old := d.addVault("Old Vault")
+		next := d.addVault("Next Vault")
+		d.restartEmpty(old, func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
+		laptop, _ := d.addHolder(old)
+		phone := laptop.secondDevice(d)
 
 		// The old vault is restored to a time before two grants, which the phone has moved to the new vault since.
 		var backup bytes.Buffer
-		m.check(old.gate.Load().Backup(t.Context(), &backup, true))
-		kept := m.approve(laptop)
-		ended := m.approve(laptop)
+		d.check(old.gate.Load().Backup(t.Context(), &backup, true))
+		kept := d.approve(laptop)
+		ended := d.approve(laptop)
 		phone.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")
-		m.check(old.gate.Load().Close())
-		m.restartEmpty(old, func(c *gate.Config) {
+		d.check(old.gate.Load().Close())
+		d.restartEmpty(old, func(c *gate.Config) {
 			_, err := gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewBufferString(textOf(c.Revocations)))
-			m.check(err)
+			d.check(err)
 		})
 
 		laptop.expectGrants("live", "live", "missing", "missing")
@@ -97,8 +97,8 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 // An approval times out, and reaches the gate only after the holder's next command. That command must prevail.
 func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
+		d := newDeployment(t)
+		v := d.addVault("Vault")
 		for _, c := range []struct {
 			then  []string // the next subcommand of dcann grant
 			wants []string // the statuses of all grants in the end
@@ -107,8 +107,8 @@ func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 			{[]string{"approve", "--yes"}, []string{"live"}},
 			{[]string{"approve", "--yes", "--days", "7"}, []string{"live", "revoked"}},
 		} {
-			p, _ := m.addHolder(v)
-			link := m.requestLink()
+			p, _ := d.addHolder(v)
+			link := d.requestLink()
 			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "approve", "--yes", link)
 			v.intercept(nil)

@@ -48,8 +48,8 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 // During a rolling upgrade, a current gate may serve the discovery document, and a legacy gate all other requests.
 func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
+		d := newDeployment(t)
+		v := d.addVault("Vault")
 		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if r.URL.Path != vault.WellKnown {
 				backend = asLegacyGate(backend)
@@ -57,7 +57,7 @@ func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 			backend.ServeHTTP(w, r)
 		})
 
-		p, _ := m.addHolder(v)
+		p, _ := d.addHolder(v)
 		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 		p.expectExit(cli.ExitRefused, "not-found", "vault", "get", "purchases/none")
 	})
@@ -65,10 +65,10 @@ func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 
 func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		plain := m.addVault("Plain Host")
-		p, id := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		plain := d.addVault("Plain Host")
+		p, id := d.addHolder(v)
 		p.mustRun("strand", "add", "--id", "blog", "--provider", plain.id, "--path", "alice/blog", "--class", "Interest", id)
 
 		plain.injectFault("404", nil)
@@ -78,7 +78,7 @@ func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 		plain.injectFault("404", nil)
 		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")
 
-		m.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
+		d.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
 		v.injectFault("404", nil)
 		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")
 	})

@@ -16,28 +16,28 @@ import (
 )
 
 // removeGrantFile removes a grant from the wallet, as if another device had signed it, and returns its text.
-func (m *deployment) removeGrantFile(p *person, name grant.Name) string {
+func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
 	path := p.file("wallet/grants/" + string(name) + ".json")
 	var file struct {
 		Grant string `json:"grant"`
 	}
-	m.check(readJSON(path, &file))
-	m.check(os.Remove(path))
+	d.check(readJSON(path, &file))
+	d.check(os.Remove(path))
 	return file.Grant
 }
 
 // withNewMember signs a grant again with an unknown JSON member, as a future release might. The gate would refuse it, so
 // an interceptor swaps the two grants in all traffic, and signs the receipts again.
-func (m *deployment) withNewMember(p *person, g grantRef) (name string) {
-	old, err := jws.Parse([]byte(m.removeGrantFile(p, g.name)), grant.MaxText)
-	m.check(err)
+func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
+	old, err := jws.Parse([]byte(d.removeGrantFile(p, g.name)), grant.MaxText)
+	d.check(err)
 	key, err := wallet.Dir(p.file("wallet")).Key("grant")
-	m.check(err)
+	d.check(err)
 	newer, err := jws.Sign(key, old.Header().Kid, grant.TypGrant, append([]byte(`{"weekdays":true,`), old.Payload()[1:]...))
-	m.check(err)
+	d.check(err)
 	name = string(newer.Name())
 
-	v := m.vaults[g.provider]
+	v := d.vaults[g.provider]
 	translate := func(text string) string {
 		if text == old.Compact() {
 			return newer.Compact()
@@ -48,7 +48,7 @@ func (m *deployment) withNewMember(p *person, g grantRef) (name string) {
 		}
 		r.Grant = grant.Name(name)
 		r, err = r.Sign(grant.Signer{ID: g.provider, KeyID: r.KeyID, Key: v.config.Key})
-		m.check(err)
+		d.check(err)
 		return r.Text()
 	}
 
@@ -65,11 +65,11 @@ func (m *deployment) withNewMember(p *person, g grantRef) (name string) {
 
 func TestUnreadableGrantWithANewMember(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		next := m.addVault("Next Vault")
-		p, _ := m.addHolder(m.addVault("Vault"))
-		g := m.approve(p)
-		name := m.withNewMember(p, g)
+		d := newDeployment(t)
+		next := d.addVault("Next Vault")
+		p, _ := d.addHolder(d.addVault("Vault"))
+		g := d.approve(p)
+		name := d.withNewMember(p, g)
 
 		p.expectStdoutMatches(name[:12]+` +unreadable .* Corner Shop +purchases`, "grant", "list")
 		p.expectStdoutContains("cannot read what it allows", "grant", "show", name)
@@ -79,51 +79,51 @@ func TestUnreadableGrantWithANewMember(t *testing.T) {
 		p.expectExit(cli.ExitRefused, "cannot be transferred", "strand", "move", "purchases", "--to", next.id, "--yes")
 		p.expectExit(cli.ExitRefused, "it is unreadable", "strand", "move", "purchases", "--to", next.id, "--yes",
 			"--from-copy", p.file("copy.zip"), "--grant", name)
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(g, "shoes")
 
 		file := p.file("wallet/grants/" + name)
-		m.check(os.Rename(file+".unreadable", file+".json")) // as the newer release would have saved it
+		d.check(os.Rename(file+".unreadable", file+".json")) // as the newer release would have saved it
 		p.mustRun("grant", "revoke", "Corner Shop")
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 		p.expectGrants("revoked")
 	})
 }
 
 func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		v := m.addVault("Vault")
-		p, id := m.addHolder(v)
+		d := newDeployment(t)
+		v := d.addVault("Vault")
+		p, id := d.addHolder(v)
 
 		// obscure makes the vault list a grant in a format that the wallet cannot parse.
 		obscure := func(name grant.Name) {
-			text := m.removeGrantFile(p, name)
+			text := d.removeGrantFile(p, name)
 			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
 				return strings.Replace(list, text, "v2:0RhUgx", 1)
 			}))
 		}
 
-		g := m.approve(p)
-		other := m.approve(p)
+		g := d.approve(p)
+		other := d.approve(p)
 		obscure(g.name)
 		p.expectGrants("live", "unreadable")
 		p.mustRun("vault", "export", p.file("copy.zip"))
 		p.mustRun("receipts")
 		p.expectExit(cli.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
-		m.expectShopReads(other, "revoked")
-		m.expectShopReads(g, "shoes")
+		d.expectShopReads(other, "revoked")
+		d.expectShopReads(g, "shoes")
 
 		p.mustRun("grant", "revoke", string(g.name[:12]))
-		m.expectShopReads(g, "revoked")
+		d.expectShopReads(g, "revoked")
 		p.expectGrants("revoked", "revoked")
 
-		renewed := m.approve(p)
+		renewed := d.approve(p)
 		output := p.mustRun("grant", "renew", "--yes", "-o", "json", string(renewed.name))
 		obscure(grant.Name(regexp.MustCompile(`"name": "(\w+)"`).FindStringSubmatch(output)[1]))
 		p.mustRun("grant", "revoke", string(renewed.name))
-		m.expectShopReads(renewed, "revoked")
+		d.expectShopReads(renewed, "revoked")
 
-		left := m.approve(p)
+		left := d.approve(p)
 		obscure(left.name)
 		p.expectExit(cli.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)
 	})

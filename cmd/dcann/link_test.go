@@ -17,69 +17,69 @@ import (
 // grant, a renewal and a move, to the removal of its strand.
 func TestIdentityLinkLifecycle(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := newDeployment(t)
-		one := m.addVault("Vault One")
-		two := m.addVault("Vault Two")
-		state := m.addOrganisation("State", "--role", "attestor")
-		bar := m.addOrganisation("Bar", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:AgeRange+Name")
-		alice, id := m.addHolder(one)
-		bob := newPerson(t, m.address)
-		bobs := bob.mustRun("wallet", "init", "--sheet", bob.file("sheet"))
-		m.check(os.WriteFile(m.orgAdmin.file("trust.txt"), []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
+		d := newDeployment(t)
+		one := d.addVault("Vault One")
+		two := d.addVault("Vault Two")
+		state := d.addOrganisation("State", "--role", "attestor")
+		bar := d.addOrganisation("Bar", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:AgeRange+Name")
+		alice, id := d.addHolder(one)
+		bob := newPerson(t, d.address)
+		bobID := bob.mustRun("wallet", "init", "--sheet", bob.file("sheet"))
+		d.check(os.WriteFile(d.orgAdmin.file("trust.txt"), []byte(d.orgAdmin.mustRun("trust")+"\n"), 0o600))
 
-		// desk returns the command line with which the attestor issues a link.
-		desk := func(passport string, more ...string) []string {
-			return append([]string{"attest", "--trust", m.orgAdmin.file("trust.txt"), "--attestor", string(state.ID), "--kind", "passport",
-				"--sign-key", m.orgAdmin.file("State sign"), "--claim", "given_name=Alice", passport}, more...)
+		// attestArgs returns the command line with which the attestor issues a link.
+		attestArgs := func(passport string, more ...string) []string {
+			return append([]string{"attest", "--trust", d.orgAdmin.file("trust.txt"), "--attestor", string(state.ID), "--kind", "passport",
+				"--sign-key", d.orgAdmin.file("State sign"), "--claim", "given_name=Alice", passport}, more...)
 		}
 		saved := func(text string) string {
-			m.check(os.WriteFile(alice.file("link"), []byte(text), 0o600))
+			d.check(os.WriteFile(alice.file("link"), []byte(text), 0o600))
 			return alice.file("link")
 		}
 		request := func() string {
-			return m.requestLink(func(a *grant.Ask, by *grant.Signer) {
+			return d.requestLink(func(a *grant.Ask, signer *grant.Signer) {
 				a.Permission = grant.Permission{Purpose: a.Purpose}
-				*by = bar
+				*signer = bar
 				a.Links = []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"given_name"}}}
 			})
 		}
 
-		// shows runs a command that makes a grant, expects the claims that it reveals, and returns its link.
-		shows := func(want string, args ...string) *grant.Attestation {
+		// expectRevealed runs a command that makes a grant, expects the claims that it reveals, and returns its link.
+		expectRevealed := func(want string, args ...string) *grant.Attestation {
 			t.Helper()
 			var made []holder.Grant
 			out := alice.mustRun(append(args, "--yes", "-o", "json")...)
-			m.check(json.Unmarshal([]byte("["+strings.Trim(out, "[]")+"]"), &made))
+			d.check(json.Unmarshal([]byte("["+strings.Trim(out, "[]")+"]"), &made))
 			g, err := grant.Parse(made[0].Text)
-			m.check(err)
+			d.check(err)
 			if got := attest.InWords(g.Shown()[0].Attested); got != want || g.Paths != nil {
 				t.Errorf("the grant shows %q, and has %q: expected %q", got, g.Paths, want)
 			}
 			return g.Shown()[0]
 		}
 
-		m.orgAdmin.expectExit(cli.ExitUsage, "1990-12-31", desk(id, "--claim", "birthdate=31.12.1990")...)
-		m.orgAdmin.expectExit(cli.ExitUsage, "has no claim", desk(id, "--claim", "iban=x")...)
-		m.orgAdmin.expectExit(cli.ExitUsage, "once for each", desk(id, "--claim", "given_name=Eve")...)
-		m.orgAdmin.expectExit(1, "identifier of a company", desk(string(bar.ID))...)
-		alice.expectExit(1, "and not about "+id, "link", "add", saved(m.orgAdmin.mustRun(desk(bobs)...)))
+		d.orgAdmin.expectExit(cli.ExitUsage, "1990-12-31", attestArgs(id, "--claim", "birthdate=31.12.1990")...)
+		d.orgAdmin.expectExit(cli.ExitUsage, "has no claim", attestArgs(id, "--claim", "iban=x")...)
+		d.orgAdmin.expectExit(cli.ExitUsage, "once for each", attestArgs(id, "--claim", "given_name=Eve")...)
+		d.orgAdmin.expectExit(1, "identifier of a company", attestArgs(string(bar.ID))...)
+		alice.expectExit(1, "and not about "+id, "link", "add", saved(d.orgAdmin.mustRun(attestArgs(bobID)...)))
 		alice.expectExit(1, "none that matches", "grant", "approve", "--yes", request())
 
 		// A truncated link is refused. One that an editor has quoted and wrapped is accepted.
-		first := m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
+		first := d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
 		alice.expectExit(cli.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
 		alice.mustRun("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))
 		alice.upload("identity-links/broken.sd-jwt", "no link")
 		alice.expectExit(cli.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
 
 		alice.expectExit(cli.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
-		shows("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())
+		expectRevealed("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())
 		alice.mustRun("grant", "revoke", "Bar")
-		old := shows("age_over_18=yes", "grant", "approve", request())
+		old := expectRevealed("age_over_18=yes", "grant", "approve", request())
 
 		// A renewal takes the newest link, but only if it says the same.
-		alice.mustRun("link", "add", saved(m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31")...)))
-		if renewed := shows("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
+		alice.mustRun("link", "add", saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31")...)))
+		if renewed := expectRevealed("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
 			t.Errorf("the renewed grant's link expires at %d: expected later than %d", renewed.Exp, old.Exp)
 		}
 		noSuccessor := func(why string) {
@@ -87,15 +87,15 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			alice.expectExit(1, why, "grant", "renew", "--yes", "Bar")
 			alice.expectExit(1, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		}
-		alice.mustRun("link", "add", saved(m.orgAdmin.mustRun(desk(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
+		alice.mustRun("link", "add", saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
 		noSuccessor("says something else now")
 		alice.mustRun("link", "remove", "passport")
 		noSuccessor("is removed")
-		alice.mustRun("link", "add", saved(m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31")...)))
+		alice.mustRun("link", "add", saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31")...)))
 		alice.mustRun("strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		alice.expectGrants("live", "replaced", "replaced", "revoked")
 
-		m.setStatus(state.ID, "suspended")
+		d.setStatus(state.ID, "suspended")
 		alice.expectExit(1, "not an active, accredited attestor", "grant", "approve", "--yes", request())
 		alice.expectExit(1, "does not count now", "grant", "renew", "--yes", "Bar")
 		alice.mustRun("vault", "rm", "--yes", holder.LinksStrand)

@@ -18,11 +18,11 @@ import (
 // A strand was replaced after the registry's last published proof. strand accept must sign for the new strand.
 func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		m := &deployment{t: t}
-		m.address, m.accreditation = devNode(t)
-		p := newPerson(t, m.address, "owner")
-		m.orgAdmin = p
-		vault := string(m.addOrganisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
+		d := &deployment{t: t}
+		d.address, d.accreditation = devNode(t)
+		p := newPerson(t, d.address, "owner")
+		d.orgAdmin = p
+		vault := string(d.addOrganisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
 		ann := p.mustRun("passport", "create", "--rotation", p.file("owner"))
 		add := []string{"strand", "add", "--key", p.file("owner"), "--id", "shop", "--provider", vault, "--visibility", "public",
 			"--class", purchases, ann, "--path"}

@@ -30,16 +30,16 @@ import (
 // be cached, and after SIGTERM a server fails /readyz while it serves on.
 func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	t.Parallel()
-	w := newServerFixture(t)
-	paths := pathsToWalk(t, w.alice)
-	servers := append(serverCases(t, w), serverCase{name: "node", command: "serve", settings: "dev: true\nmin-free: 1MiB"})
+	f := newServerFixture(t)
+	paths := pathsToWalk(t, f.alice)
+	servers := append(serverCases(t, f), serverCase{name: "node", command: "serve", settings: "dev: true\nmin-free: 1MiB"})
 	expectRowForEachServer(t, rootFor(&cli.Session{}), servers)
 
-	walkPaths(t, w.registry, paths) // this node has the passport
+	walkPaths(t, f.registry, paths) // this node has the passport
 	for _, s := range servers {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			s.dir = w.file(s.name + "-server")
+			s.dir = f.file(s.name + "-server")
 			p, ready := s.startWithLongDelay(t)
 			for _, address := range []string{ready.HTTP, ready.API, ready.Monitor, ready.Admin} {
 				if address != "" {

@@ -85,7 +85,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 // node to join it again.
 func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		for _, tt := range []struct{ nodes, prints, says string }{
+		for _, tt := range []struct{ nodes, prints, wantText string }{
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,
 				"n2           bb  differs from n1: do this\nNOT IN ORDER at index 7: n2\n", "found a problem on n2"},
 			{`{"name":"n2","problem":"it is down"}`,
@@ -95,8 +95,8 @@ func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 				_, _ = fmt.Fprintf(w, `{"index":7,"equal":false,"full":false,"nodes":[{"name":"n1","hash":"aa"},%s]}`, tt.nodes)
 			})
 			code, stdout, stderr := runAgainstAdmin(t, handler, "cluster", "check")
-			if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !strings.Contains(stderr, tt.says) || strings.Contains(stderr, "joined") {
-				t.Errorf("exit code %d:\n%s%s\nexpected\n%s%s", code, stdout, stderr, tt.prints, tt.says)
+			if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !strings.Contains(stderr, tt.wantText) || strings.Contains(stderr, "joined") {
+				t.Errorf("exit code %d:\n%s%s\nexpected\n%s%s", code, stdout, stderr, tt.prints, tt.wantText)
 			}
 		}
 	})

@@ -244,7 +244,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 				t.Errorf("expected that a file still approves it: %t, in\n%s", inFile, got)
 			}
 		}
-		alerts := func(ids ...string) {
+		expectAlerts := func(ids ...string) {
 			t.Helper()
 			got := browse(t, link, nil, 200, "")
 			for _, id := range []string{fraud, grows} {
@@ -261,12 +261,12 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		older := a.writeFile("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
 		decide(fraud, "declined", true)
 		decide(grows, "", true)
-		alerts()
+		expectAlerts()
 
 		a.expect(cli.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"), older)
 		a.mustRun("submit", a.file("signed.json"))
-		alerts(fraud, grows)
+		expectAlerts(fraud, grows)
 		browse(t, link, nil, 200, "Declined (1)")
 		browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
 
@@ -274,9 +274,9 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		decide(fraud, "approved", false)
 		decide(fraud, "declined", false)
 		decide(grows, "approved", false)
-		alerts(fraud)
+		expectAlerts(fraud)
 		a.setStatus(fraud, "suspended")
-		alerts()
+		expectAlerts()
 	})
 }
 

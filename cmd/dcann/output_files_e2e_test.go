@@ -16,12 +16,12 @@ import (
 
 func TestOutputFilesSurviveEveryProxyFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		w := newWriterFixture(t, t.TempDir())
+		f := newWriterFixture(t, t.TempDir())
 		for _, row := range writers {
 			if row.server == "" {
 				continue
 			}
-			tr, hits := w.newTrial(row), 0
+			tr, hits := f.newTrial(row), 0
 			for i := range tr.requests {
 				for _, fault := range fileFaults {
 					if tr.withFault(fault, i) {
@@ -41,13 +41,13 @@ func TestOutputFilesSurviveEveryProxyFault(t *testing.T) {
 func TestOutputFilesSurviveFullDisk(t *testing.T) {
 	disk := smallDisk(t, 2)
 	inBubble(t, func(t *testing.T) {
-		w := newWriterFixture(t, filepath.Join(disk, "dir"))
+		f := newWriterFixture(t, filepath.Join(disk, "dir"))
 		for _, row := range writers {
-			tr := w.newTrial(row)
+			tr := f.newTrial(row)
 			for free := int64(0); free < 1<<20; free = 2*free + int64(os.Getpagesize()) {
 				code := tr.run(fmt.Sprintf("%d free bytes", free), tr.start, func() func() {
 					filler := fillDisk(t, disk, free)
-					return func() { w.check(os.Remove(filler)) }
+					return func() { f.check(os.Remove(filler)) }
 				})
 				if code == cli.ExitOK && free == 0 && !row.optional && row.preserves == nil { // a file may have room inside
 					t.Errorf("dcann %s succeeds on a full disk: expected a failure", row.line)

@@ -40,115 +40,115 @@ var (
 
 // newWriterFixture starts the servers. The writers write in dir.
 func newWriterFixture(t *testing.T, dir string) *writerFixture {
-	w := &writerFixture{deployment: newDeployment(t), proxies: map[string]*faultproxy.Proxy{"gate": {}, "registry": {}, "operator": {}, "": {}}}
-	w.gate = w.addVault("Vault")
-	w.gate.intercept(func(to http.ResponseWriter, r *http.Request, backend http.Handler) {
-		w.withFaults("gate", backend).ServeHTTP(to, r)
+	f := &writerFixture{deployment: newDeployment(t), proxies: map[string]*faultproxy.Proxy{"gate": {}, "registry": {}, "operator": {}, "": {}}}
+	f.gate = f.addVault("Vault")
+	f.gate.intercept(func(to http.ResponseWriter, r *http.Request, backend http.Handler) {
+		f.withFaults("gate", backend).ServeHTTP(to, r)
 	})
 
-	alice, id := w.deployment.addHolder(w.gate)
+	alice, id := f.deployment.addHolder(f.gate)
 	alice.upload("purchases/large", strings.Repeat("a line of a large file\n", 1000))
-	w.approve(alice)
-	w.alice = alice
-	w.vars = map[string]string{
+	f.approve(alice)
+	f.alice = alice
+	f.vars = map[string]string{
 		"dir":           dir,
 		"out":           filepath.Join(dir, "out"),
 		"alice":         id,
-		"shop":          string(w.shop.ID),
-		"vault":         w.gate.id,
-		"shopKey":       w.orgAdmin.file("Corner Shop sign"),
-		"vaultKey":      w.orgAdmin.file("Vault sign"),
+		"shop":          string(f.shop.ID),
+		"vault":         f.gate.id,
+		"shopKey":       f.orgAdmin.file("Corner Shop sign"),
+		"vaultKey":      f.orgAdmin.file("Vault sign"),
 		"key":           alice.file("key"),
 		"otherKey":      alice.file("other"),
-		"accreditation": w.accreditation,
+		"accreditation": f.accreditation,
 		"home":          alice.dir,
-		"trust":         alice.writeFile("trust", w.orgAdmin.mustRun("trust")+"\n"),
+		"trust":         alice.writeFile("trust", f.orgAdmin.mustRun("trust")+"\n"),
 		"passphrase":    alice.writeFile("passphrase", "a long passphrase"),
 	}
-	alice.env = []string{"DCANN_REGISTRY=http://" + w.proxy("registry", "tcp", strings.TrimPrefix(w.address, "http://"))}
+	alice.env = []string{"DCANN_REGISTRY=http://" + f.proxy("registry", "tcp", strings.TrimPrefix(f.address, "http://"))}
 
-	w.mustRun("key new --out $key; key new --out $otherKey")
-	w.vars["applicant"] = w.mustRun("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
+	f.mustRun("key new --out $key; key new --out $otherKey")
+	f.vars["applicant"] = f.mustRun("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
 		"--endpoint https://applicant.example/")
-	w.vars["bob"] = w.mustRun("passport create --rotation $key")
-	w.vars["gone"] = w.mustRun("passport create --rotation $key,$otherKey")
-	w.mustRun("strand add --key $key --id open --provider $vault --path s/1 --class Interest --visibility public $bob")
-	history := w.mustRun("passport deactivate --yes --key $otherKey $gone; passport history $gone")
+	f.vars["bob"] = f.mustRun("passport create --rotation $key")
+	f.vars["gone"] = f.mustRun("passport create --rotation $key,$otherKey")
+	f.mustRun("strand add --key $key --id open --provider $vault --path s/1 --class Interest --visibility public $bob")
+	history := f.mustRun("passport deactivate --yes --key $otherKey $gone; passport history $gone")
 	operations := regexp.MustCompile(`\sbciq\w+`).FindAllString(history, -1)
-	w.vars["ending"] = strings.TrimSpace(operations[len(operations)-1])
+	f.vars["ending"] = strings.TrimSpace(operations[len(operations)-1])
 
-	w.vars["replacedGrant"] = w.replacedGrant()
-	w.startServers()
-	return w
+	f.vars["replacedGrant"] = f.replacedGrant()
+	f.startServers()
+	return f
 }
 
 // replacedGrant returns the shop's file of a grant that another holder has renewed since.
-func (w *writerFixture) replacedGrant() string {
-	holder, _ := w.deployment.addHolder(w.gate)
-	link := w.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Append} })
+func (f *writerFixture) replacedGrant() string {
+	holder, _ := f.deployment.addHolder(f.gate)
+	link := f.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Append} })
 	answer := holder.mustRun("grant", "approve", "--yes", link)
-	text := w.alice.mustRun(append(w.expand("fetch grant --trust $trust --key $shopKey"), link, answer)...)
+	text := f.alice.mustRun(append(f.expand("fetch grant --trust $trust --key $shopKey"), link, answer)...)
 	holder.mustRun("grant", "renew", "--yes", "Corner Shop")
 
-	w.alice.writeFile("grant", text)
-	_, output := w.try("fetch ls --trust $trust --key $shopKey $home/grant")
-	w.vars["successor"] = regexp.MustCompile(`bciq\w+`).FindString(output)
+	f.alice.writeFile("grant", text)
+	_, output := f.try("fetch ls --trust $trust --key $shopKey $home/grant")
+	f.vars["successor"] = regexp.MustCompile(`bciq\w+`).FindString(output)
 	return text + "\n"
 }
 
 // startServers starts a node, a gate and a connector with sockets for their operators.
-func (w *writerFixture) startServers() {
+func (f *writerFixture) startServers() {
 	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
-	w.check(err)
-	w.t.Cleanup(func() { os.RemoveAll(sockets) })
-	w.vars["sockets"] = sockets
-	w.vars["secret"] = w.alice.file("c/app.secret")
-	w.vars["api"] = freeAddress(w.t)
+	f.check(err)
+	f.t.Cleanup(func() { os.RemoveAll(sockets) })
+	f.vars["sockets"] = sockets
+	f.vars["secret"] = f.alice.file("c/app.secret")
+	f.vars["api"] = freeAddress(f.t)
 
-	devNode(w.t, func(c *node.Config) { c.Admin = "unix:" + sockets + "/node" })
-	w.mustRun(connectorInit + "$home/c")
+	devNode(f.t, func(c *node.Config) { c.Admin = "unix:" + sockets + "/node" })
+	f.mustRun(connectorInit + "$home/c")
 	for name, line := range map[string]string{
 		"gate":      "gate --provider $vault --sign-key $vaultKey --trust $trust --data $home/g --min-free 1MiB",
 		"connector": "connector --config $home/c/connector.yaml --api $api",
 	} {
-		ready := w.alice.file(name + ".ready")
-		startCommand(w.t, nil, append(w.expand(line), "--http", "127.0.0.1:0", "--registry", w.address, "--ready-file", ready,
+		ready := f.alice.file(name + ".ready")
+		startCommand(f.t, nil, append(f.expand(line), "--http", "127.0.0.1:0", "--registry", f.address, "--ready-file", ready,
 			"--admin", "unix:"+sockets+"/"+name)...)
-		testkit.Until(w.t, func() error { return readJSON(ready, new(any)) })
+		testkit.Until(f.t, func() error { return readJSON(ready, new(any)) })
 	}
 	for _, name := range []string{"node", "gate", "connector"} {
-		w.vars[name+"Admin"] = "unix:" + w.proxy("operator", "unix", sockets+"/"+name)
+		f.vars[name+"Admin"] = "unix:" + f.proxy("operator", "unix", sockets+"/"+name)
 	}
-	w.vars["connectorAPI"] = w.proxy("operator", "tcp", w.vars["api"])
+	f.vars["connectorAPI"] = f.proxy("operator", "tcp", f.vars["api"])
 }
 
 // proxy starts a proxy in front of a server, and returns its address.
-func (w *writerFixture) proxy(name, network, address string) string {
+func (f *writerFixture) proxy(name, network, address string) string {
 	own := address + "-proxy"
 	if network == "tcp" {
-		own = freeAddress(w.t)
+		own = freeAddress(f.t)
 	}
-	l, err := service.Listen(new(net.ListenConfig), w.t.Context(), network, own)
-	w.check(err)
+	l, err := service.Listen(new(net.ListenConfig), f.t.Context(), network, own)
+	f.check(err)
 
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, network, address)
 	}
-	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: w.withFaults(name, &httputil.ReverseProxy{
+	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: f.withFaults(name, &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme = "http"
 			r.Out.URL.Host = r.In.Host
 		},
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}})}}
 	server.Start()
-	w.t.Cleanup(server.Close)
+	f.t.Cleanup(server.Close)
 	return own
 }
 
 // withFaults wraps a server in the faults of the named proxy.
-func (w *writerFixture) withFaults(name string, server http.Handler) http.Handler {
+func (f *writerFixture) withFaults(name string, server http.Handler) http.Handler {
 	return http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
-		switch fault, met := w.proxies[name].Take(r); {
+		switch fault, met := f.proxies[name].Take(r); {
 		case !met:
 			server.ServeHTTP(to, r)
 		case fault == brokenOff, fault == shortened:
@@ -175,31 +175,31 @@ func (w *writerFixture) withFaults(name string, server http.Handler) http.Handle
 
 // expand returns the arguments of a command line. $fresh is a new path each time. $leaver is the wallet of a holder who
 // may close the passport.
-func (w *writerFixture) expand(line string) (args []string) {
-	w.vars["fresh"] = w.alice.file(rand.Text())
-	if strings.Contains(line, "$leaver") && w.vars["leaver"] == "" {
-		leaver, _ := w.deployment.addHolder(w.gate)
-		w.vars["leaver"] = leaver.file("wallet")
+func (f *writerFixture) expand(line string) (args []string) {
+	f.vars["fresh"] = f.alice.file(rand.Text())
+	if strings.Contains(line, "$leaver") && f.vars["leaver"] == "" {
+		leaver, _ := f.deployment.addHolder(f.gate)
+		f.vars["leaver"] = leaver.file("wallet")
 	}
 	for word := range strings.FieldsSeq(line) {
-		args = append(args, os.Expand(word, func(name string) string { return w.vars[name] }))
+		args = append(args, os.Expand(word, func(name string) string { return f.vars[name] }))
 	}
 	return args
 }
 
 // mustRun runs command lines with semicolons between them, and returns the output of the last.
-func (w *writerFixture) mustRun(lines string) (stdout string) {
-	w.t.Helper()
+func (f *writerFixture) mustRun(lines string) (stdout string) {
+	f.t.Helper()
 	for line := range strings.SplitSeq(lines, ";") {
 		if line != "" {
-			stdout = w.alice.mustRun(w.expand(line)...)
+			stdout = f.alice.mustRun(f.expand(line)...)
 		}
 	}
 	return stdout
 }
 
 // try runs a command line, and returns its exit code and stderr.
-func (w *writerFixture) try(line string) (code int, output string) {
-	code, _, output = w.alice.run(w.t.Context(), w.expand(line)...)
+func (f *writerFixture) try(line string) (code int, output string) {
+	code, _, output = f.alice.run(f.t.Context(), f.expand(line)...)
 	return code, output
 }

@@ -26,7 +26,7 @@ type writer struct {
 	slow           bool   // only the e2e tests run it
 
 	// preserves is for a command that adds to $out in place. It reports whether $out still has all that it had.
-	preserves func(w *writerFixture, was, now string) bool
+	preserves func(f *writerFixture, was, now string) bool
 }
 
 const (
@@ -57,15 +57,15 @@ func keepsLines(_ *writerFixture, was, now string) bool {
 }
 
 // keepsAnswer reports whether the state file of dcann watch still knows Alice's passport.
-func keepsAnswer(w *writerFixture, _, now string) bool {
-	state, err := changes.Open(w.alice.writeFile("state", now))
+func keepsAnswer(f *writerFixture, _, now string) bool {
+	state, err := changes.Open(f.alice.writeFile("state", now))
 	if err != nil {
 		return false
 	}
 	defer state.Close()
 
 	known := true
-	seen := []changes.Seen{{ID: registry.ID(w.vars["alice"]), Facts: changes.Facts{}}}
+	seen := []changes.Seen{{ID: registry.ID(f.vars["alice"]), Facts: changes.Facts{}}}
 	err = state.Update(seen, func(_ int, first bool, _ []changes.Change) error {
 		known = !first
 		return nil

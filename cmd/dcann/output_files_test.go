@@ -24,14 +24,14 @@ import (
 // fault at each request, and a full disk.
 func TestOutputFilesSurviveFailures(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w := newWriterFixture(t, t.TempDir())
+		f := newWriterFixture(t, t.TempDir())
 		random := rand.New(rand.NewPCG(1, 1))
 		turn := 0
 		for _, row := range writers {
 			if row.slow {
 				continue
 			}
-			tr := w.newTrial(row)
+			tr := f.newTrial(row)
 			for i, request := range tr.requests {
 				if download.MatchString(request) {
 					tr.withFault(shortened, i)
@@ -54,9 +54,9 @@ var (
 // tree has the content of each file below $dir, by its path.
 type tree map[string]string
 
-func (w *writerFixture) readTree() tree {
+func (f *writerFixture) readTree() tree {
 	files := tree{}
-	w.check(filepath.WalkDir(w.vars["dir"], func(path string, e fs.DirEntry, err error) error {
+	f.check(filepath.WalkDir(f.vars["dir"], func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}
@@ -67,12 +67,12 @@ func (w *writerFixture) readTree() tree {
 	return files
 }
 
-func (w *writerFixture) writeTree(files tree) {
-	w.check(os.RemoveAll(w.vars["dir"]))
-	w.check(os.Mkdir(w.vars["dir"], 0o700))
+func (f *writerFixture) writeTree(files tree) {
+	f.check(os.RemoveAll(f.vars["dir"]))
+	f.check(os.Mkdir(f.vars["dir"], 0o700))
 	for path, content := range files {
-		w.check(os.MkdirAll(filepath.Dir(path), 0o700))
-		w.check(os.WriteFile(path, []byte(content), 0o600))
+		f.check(os.MkdirAll(filepath.Dir(path), 0o700))
+		f.check(os.WriteFile(path, []byte(content), 0o600))
 	}
 }
 
@@ -85,34 +85,34 @@ type writerTrial struct {
 }
 
 // newTrial runs a writer without a fault. If it never replaces a file, it then runs over its own result.
-func (w *writerFixture) newTrial(row writer) *writerTrial {
-	tr := &writerTrial{writerFixture: w, row: row}
+func (f *writerFixture) newTrial(row writer) *writerTrial {
+	tr := &writerTrial{writerFixture: f, row: row}
 	tr.prepare()
 	time.Sleep(time.Second) // so that a file with a time in it changes
 
-	w.proxies[row.server].Clear()
-	shared := filepath.Join(w.vars["dir"], ".new") // durable.WriteFile takes this name, which is safe only under a lock
-	w.check(os.WriteFile(shared, nil, 0o600))
-	code, output := w.try(row.line)
+	f.proxies[row.server].Clear()
+	shared := filepath.Join(f.vars["dir"], ".new") // durable.WriteFile takes this name, which is safe only under a lock
+	f.check(os.WriteFile(shared, nil, 0o600))
+	code, output := f.try(row.line)
 	if os.Remove(shared) != nil {
-		w.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
+		f.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
 	}
-	tr.requests, _ = w.proxies[row.server].Clear()
-	tr.good = w.readTree()
+	tr.requests, _ = f.proxies[row.server].Clear()
+	tr.good = f.readTree()
 	wroteNothing := maps.Equal(tr.start, tr.good)
 	askedNothing := row.server != "" && tr.requests == nil
 	if code != cli.ExitOK || wroteNothing || askedNothing {
-		w.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, output, row.server)
+		f.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, output, row.server)
 		tr.requests = nil
 	}
 	tr.replaceLeaver()
 
 	switch {
 	case row.preserves != nil:
-		other := tree{w.vars["out"]: "her notes\n"}
-		w.writeTree(other)
-		if code, _ := w.try(row.line); code == cli.ExitOK || !maps.Equal(w.readTree(), other) {
-			w.t.Errorf("dcann %s does not refuse a file that is not its own", row.line)
+		other := tree{f.vars["out"]: "her notes\n"}
+		f.writeTree(other)
+		if code, _ := f.try(row.line); code == cli.ExitOK || !maps.Equal(f.readTree(), other) {
+			f.t.Errorf("dcann %s does not refuse a file that is not its own", row.line)
 		}
 	case !row.replaces:
 		tr.run("a file in the way", tr.good, func() func() { return func() {} })

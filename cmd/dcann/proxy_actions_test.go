@@ -54,8 +54,8 @@ func (c *customer) hasEnded(name string) func() bool {
 
 // readGrantsAction prepares a command that reads a holder's grants.
 func readGrantsAction(args ...string) func(*proxyFixture) action {
-	return func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	return func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.grantToShop()
 		return c.action(args...)
 	}
@@ -81,115 +81,115 @@ var holderActions = actionTable{
 	"grant list": readGrantsAction("grant", "list"),
 	"grant show": readGrantsAction("grant", "show", "Corner Shop"),
 	"owed":       readGrantsAction("owed"),
-	"receipts": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"receipts": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		name, file := c.grantToShop()
-		w.orgAdmin.mustRun(w.fetchArgs("ls", file)...)
+		f.orgAdmin.mustRun(f.fetchArgs("ls", file)...)
 		return c.action("receipts", name).verifiedByOutput(func(stdout, _ string) bool { return strings.Contains(stdout, " read ") })
 	},
-	"grant approve": func(w *proxyFixture) action {
-		return w.anyCustomer().grantingAction("grant", "approve", w.requestLink())
+	"grant approve": func(f *proxyFixture) action {
+		return f.anyCustomer().grantingAction("grant", "approve", f.requestLink())
 	},
-	"grant deny": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		link := w.requestLink()
-		before := c.liveGrants(w.first)
-		w.try(c.action("grant", "approve", "--yes", link), faultproxy.Rule{Fault: faultproxy.Named("lost"), Match: isDeposit})
-		return c.action("grant", "deny", link).verifiedBy(func() bool { return slices.Equal(c.liveGrants(w.first), before) })
+	"grant deny": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		link := f.requestLink()
+		before := c.liveGrants(f.first)
+		f.try(c.action("grant", "approve", "--yes", link), faultproxy.Rule{Fault: faultproxy.Named("lost"), Match: isDeposit})
+		return c.action("grant", "deny", link).verifiedBy(func() bool { return slices.Equal(c.liveGrants(f.first), before) })
 	},
-	"grant open": func(w *proxyFixture) action {
-		c := w.newCustomer()
+	"grant open": func(f *proxyFixture) action {
+		c := f.newCustomer()
 		c.mustRun("strand", "edit", "purchases", "--visibility", "public")
 		return c.grantingAction("grant", "open", "purchases", "--licence", "https://licence.example/")
 	},
-	"grant revoke": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"grant revoke": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		name, _ := c.grantToShop()
 		return c.action("grant", "revoke", name).verifiedBy(c.hasEnded(name))
 	},
-	"grant renew": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"grant renew": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		name, _ := c.grantToShop()
-		before := len(c.liveGrants(w.first))
+		before := len(c.liveGrants(f.first))
 		return c.action("grant", "renew", "--yes", name).orAlreadyDone("is replaced").
-			verifiedBy(func() bool { return c.hasEnded(name)() && len(c.liveGrants(w.first)) == before })
+			verifiedBy(func() bool { return c.hasEnded(name)() && len(c.liveGrants(f.first)) == before })
 	},
-	"grant confirm": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"grant confirm": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		name := c.addUndepositedGrant()
 		return c.action("grant", "confirm", "--yes", name).orAlreadyDone("is live").verifiedBy(func() bool {
 			return !c.hasEnded(name)()
 		})
 	},
-	"vault add": func(w *proxyFixture) action {
-		c := w.newCustomer()
+	"vault add": func(f *proxyFixture) action {
+		c := f.newCustomer()
 		return c.action("vault", "add", "health", "--class", "Health").
-			verifiedBy(func() bool { return c.place(w.first, "health").State == vault.Ready })
+			verifiedBy(func() bool { return c.place(f.first, "health").State == vault.Ready })
 	},
-	"vault put": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		text := w.uniqueName()
-		return c.action("vault", "put", "purchases/new", w.tempFile(text)).verifiedBy(func() bool { return c.content("new") == text })
+	"vault put": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		text := f.uniqueName()
+		return c.action("vault", "put", "purchases/new", f.tempFile(text)).verifiedBy(func() bool { return c.content("new") == text })
 	},
-	"vault get": func(w *proxyFixture) action {
-		out := w.tempFile("old")
-		return w.anyCustomer().action("vault", "get", "purchases/2026.json", "--out", out).verifiedBy(func() bool {
+	"vault get": func(f *proxyFixture) action {
+		out := f.tempFile("old")
+		return f.anyCustomer().action("vault", "get", "purchases/2026.json", "--out", out).verifiedBy(func() bool {
 			return textOf(out) == "shoes"
 		})
 	},
-	"vault ls": func(w *proxyFixture) action { return w.anyCustomer().action("vault", "ls", "purchases") },
-	"vault ls, deleted": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"vault ls": func(f *proxyFixture) action { return f.anyCustomer().action("vault", "ls", "purchases") },
+	"vault ls, deleted": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.upload("purchases/versions", "one")
 		c.upload("purchases/versions", "two")
 		return c.action("vault", "ls", "--deleted")
 	},
-	"vault rm": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"vault rm": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.upload("purchases/old", "socks")
 		return c.action("vault", "rm", "purchases/old").orAlreadyDone("not-found").verifiedBy(func() bool {
 			return c.content("old") == ""
 		})
 	},
-	"vault rm, a strand": func(w *proxyFixture) action {
-		c := w.newCustomer()
+	"vault rm, a strand": func(f *proxyFixture) action {
+		c := f.newCustomer()
 		c.grantToShop()
 		return c.action("vault", "rm", "--yes", "purchases").verifiedBy(func() bool {
-			return len(c.holdings(w.first).Places)+len(c.liveGrants(w.first)) == 0
+			return len(c.holdings(f.first).Places)+len(c.liveGrants(f.first)) == 0
 		})
 	},
-	"vault undelete": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		name := w.uniqueName()
+	"vault undelete": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		name := f.uniqueName()
 		c.upload("purchases/"+name, "good")
 		c.upload("purchases/"+name, "rubbish")
 		return c.action("vault", "undelete", "purchases/"+name).verifiedBy(func() bool { return c.content(name) == "good" })
 	},
-	"vault export": func(w *proxyFixture) action {
-		c := w.newCustomer()
-		out := w.orgAdmin.file(w.uniqueName() + ".zip")
+	"vault export": func(f *proxyFixture) action {
+		c := f.newCustomer()
+		out := f.orgAdmin.file(f.uniqueName() + ".zip")
 		_, file := c.grantToShop()
 		return c.action("vault", "export", out).verifiedBy(func() bool { return zipHas(out, "shoes", textOf(file)) })
 	},
-	"strand edit": func(w *proxyFixture) action {
-		c := w.newCustomer()
+	"strand edit": func(f *proxyFixture) action {
+		c := f.newCustomer()
 		return c.action("strand", "edit", "purchases", "--tag", "boots").verifiedBy(func() bool {
-			place := c.place(w.first, "purchases")
+			place := c.place(f.first, "purchases")
 			d, err := registry.ParseDisclosure(place.Disclosure)
 			return err == nil && place.State == vault.Ready && slices.Contains(d.Strand.Tags, "boots")
 		})
 	},
 	"strand remove": removeStrandAction,
-	"strand move": func(w *proxyFixture) action {
-		c := w.newCustomer()
+	"strand move": func(f *proxyFixture) action {
+		c := f.newCustomer()
 		c.grantToShop()
-		return c.action("strand", "move", "purchases", "--yes", "--to", w.second.id).verifiedBy(func() bool {
-			return c.files(w.second, "purchases")["2026.json"] == "shoes" && len(c.liveGrants(w.second)) == 1 &&
-				len(c.holdings(w.first).Places)+len(c.liveGrants(w.first)) == 0
+		return c.action("strand", "move", "purchases", "--yes", "--to", f.second.id).verifiedBy(func() bool {
+			return c.files(f.second, "purchases")["2026.json"] == "shoes" && len(c.liveGrants(f.second)) == 1 &&
+				len(c.holdings(f.first).Places)+len(c.liveGrants(f.first)) == 0
 		})
 	},
-	"passport close": func(w *proxyFixture) action {
-		c := w.newCustomer()
+	"passport close": func(f *proxyFixture) action {
+		c := f.newCustomer()
 		c.grantToShop()
 		return c.action("passport", "close", "--yes", "--out", c.file("copy.zip")).verifiedBy(func() bool {
 			left := c.account()
@@ -197,28 +197,28 @@ var holderActions = actionTable{
 		})
 	},
 	"wallet recover": recoverWalletAction,
-	"link get": func(w *proxyFixture) action {
-		c := w.newCustomer()
-		a := c.action("link", "get", w.telecom()).verifiedBy(func() bool { return len(c.files(w.first, holder.LinksStrand)) == 1 })
-		a.browser = loginBrowser{w.t, w.uniqueName()}
+	"link get": func(f *proxyFixture) action {
+		c := f.newCustomer()
+		a := c.action("link", "get", f.telecom()).verifiedBy(func() bool { return len(c.files(f.first, holder.LinksStrand)) == 1 })
+		a.browser = loginBrowser{f.t, f.uniqueName()}
 		return a
 	},
-	"link add": func(w *proxyFixture) action {
-		c := w.newCustomer()
+	"link add": func(f *proxyFixture) action {
+		c := f.newCustomer()
 		return c.action("link", "add", c.attestationFile()).verifiedBy(func() bool {
-			return len(c.files(w.first, holder.LinksStrand)) == 1
+			return len(c.files(f.first, holder.LinksStrand)) == 1
 		})
 	},
-	"link list": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"link list": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.mustRun("link", "add", c.attestationFile())
 		return c.action("link", "list")
 	},
-	"link remove": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"link remove": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.mustRun("link", "add", c.attestationFile())
 		return c.action("link", "remove", "passport").orAlreadyDone("you have no link").
-			verifiedBy(func() bool { return len(c.files(w.first, holder.LinksStrand)) == 0 })
+			verifiedBy(func() bool { return len(c.files(f.first, holder.LinksStrand)) == 0 })
 	},
 }
 
@@ -236,9 +236,9 @@ func (c *customer) addUndepositedGrant() string {
 
 // fetchAction prepares a command of the shop that reads under a grant.
 func fetchAction(what string, args ...string) func(*proxyFixture) action {
-	return func(w *proxyFixture) action {
-		_, file := w.anyCustomer().grantToShop()
-		return w.orgAdmin.action(append(w.fetchArgs(what, file), args...)...)
+	return func(f *proxyFixture) action {
+		_, file := f.anyCustomer().grantToShop()
+		return f.orgAdmin.action(append(f.fetchArgs(what, file), args...)...)
 	}
 }
 
@@ -246,48 +246,48 @@ var companyActions = actionTable{
 	"fetch ls":       fetchAction("ls"),
 	"fetch get":      fetchAction("get", "2026.json"),
 	"fetch receipts": fetchAction("receipts"),
-	"fetch grant": func(w *proxyFixture) action {
-		link := w.requestLink()
-		return w.orgAdmin.action(w.fetchArgs("grant", link, w.anyCustomer().mustRun("grant", "approve", "--yes", link))...)
+	"fetch grant": func(f *proxyFixture) action {
+		link := f.requestLink()
+		return f.orgAdmin.action(f.fetchArgs("grant", link, f.anyCustomer().mustRun("grant", "approve", "--yes", link))...)
 	},
-	"fetch records": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"fetch records": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.upload("purchases/purchase/2026-03.shop.ndjson",
 			`{"id":"1","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
 		_, file := c.grantToShop("purchase")
-		return w.orgAdmin.action(w.fetchArgs("records", file, "purchase")...)
+		return f.orgAdmin.action(f.fetchArgs("records", file, "purchase")...)
 	},
-	"fetch append": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		text := w.uniqueName()
+	"fetch append": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		text := f.uniqueName()
 		_, file := c.grantToShop()
-		before := len(c.files(w.first, "purchases"))
-		return w.orgAdmin.action(w.fetchArgs("append", file, w.tempFile(text))...).verifiedByOutput(func(name, _ string) bool {
-			files := c.files(w.first, "purchases")
+		before := len(c.files(f.first, "purchases"))
+		return f.orgAdmin.action(f.fetchArgs("append", file, f.tempFile(text))...).verifiedByOutput(func(name, _ string) bool {
+			files := c.files(f.first, "purchases")
 			return len(files) == before+1 && files[name] == text
 		})
 	},
-	"fetch give-up": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"fetch give-up": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		name, file := c.grantToShop()
-		return w.orgAdmin.action(w.fetchArgs("give-up", file)...).verifiedBy(c.hasEnded(name))
+		return f.orgAdmin.action(f.fetchArgs("give-up", file)...).verifiedBy(c.hasEnded(name))
 	},
-	"fetch successor": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"fetch successor": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		name, file := c.grantToShop()
 		c.mustRun("grant", "renew", "--yes", name)
-		all := c.holdings(w.first).Grants
+		all := c.holdings(f.first).Grants
 		next := all[slices.IndexFunc(all, func(h vault.Held) bool { return string(h.Name) == name })].Successor
-		return w.orgAdmin.action(w.fetchArgs("successor", file, string(next), w.first.id)...).verifiedByOutput(func(stdout, _ string) bool {
+		return f.orgAdmin.action(f.fetchArgs("successor", file, string(next), f.first.id)...).verifiedByOutput(func(stdout, _ string) bool {
 			g, err := grant.Parse(stdout)
 			return err == nil && g.Name == next && strings.Contains(textOf(file), stdout)
 		})
 	},
-	"token": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"token": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		_, file := c.grantToShop()
-		return w.orgAdmin.action(append([]string{"token"}, w.shopArgs(file)...)...).verifiedByOutput(func(token, _ string) bool {
-			return w.download(w.first.url+c.place(w.first, "purchases").Path+"/2026.json", token) == "shoes"
+		return f.orgAdmin.action(append([]string{"token"}, f.shopArgs(file)...)...).verifiedByOutput(func(token, _ string) bool {
+			return f.download(f.first.url+c.place(f.first, "purchases").Path+"/2026.json", token) == "shoes"
 		})
 	},
 }
@@ -300,58 +300,58 @@ func (c *club) acceptArgs() []string {
 }
 
 var coalitionActions = actionTable{
-	"bench members": func(w *proxyFixture) action { // each run makes up new people, so a failed one may leave a member too
-		club := w.coalition()
-		before := w.countMembers()
-		a := w.orgAdmin.action("bench", "members", club.id, "--provider", w.second.id, "-n", "1").
-			verifiedBy(func() bool { return w.countMembers() > before })
+	"bench members": func(f *proxyFixture) action { // each run makes up new people, so a failed one may leave a member too
+		club := f.coalition()
+		before := f.countMembers()
+		a := f.orgAdmin.action("bench", "members", club.id, "--provider", f.second.id, "-n", "1").
+			verifiedBy(func() bool { return f.countMembers() > before })
 		a.retriesLong = true
 		return a
 	},
-	"bench customers": func(w *proxyFixture) action {
-		before := w.countMembers()
-		a := w.orgAdmin.action("bench", "customers", w.requestLink(), "--provider", w.second.id, "-n", "1").
-			verifiedBy(func() bool { return w.countMembers() > before })
+	"bench customers": func(f *proxyFixture) action {
+		before := f.countMembers()
+		a := f.orgAdmin.action("bench", "customers", f.requestLink(), "--provider", f.second.id, "-n", "1").
+			verifiedBy(func() bool { return f.countMembers() > before })
 		a.retriesLong = true
 		return a
 	},
-	"offer accept": func(w *proxyFixture) action { return w.newCustomer().grantingAction(w.coalition().acceptArgs()...) },
-	"offer take": func(w *proxyFixture) action {
-		answer := w.newCustomer().mustRun(w.coalition().acceptArgs()...)
-		return w.orgAdmin.action("offer", "take", "--trust", w.trust, "--key", w.orgAdmin.file("Club sign"), "--file", w.club.offers, answer)
+	"offer accept": func(f *proxyFixture) action { return f.newCustomer().grantingAction(f.coalition().acceptArgs()...) },
+	"offer take": func(f *proxyFixture) action {
+		answer := f.newCustomer().mustRun(f.coalition().acceptArgs()...)
+		return f.orgAdmin.action("offer", "take", "--trust", f.trust, "--key", f.orgAdmin.file("Club sign"), "--file", f.club.offers, answer)
 	},
-	"compare answer": func(w *proxyFixture) action {
-		c := w.newCustomer()
-		return c.action(w.coalition().answerArgs()...).verifiedBy(func() bool {
+	"compare answer": func(f *proxyFixture) action {
+		c := f.newCustomer()
+		return c.action(f.coalition().answerArgs()...).verifiedBy(func() bool {
 			has := c.account()
 			return has.Files == 2 && has.Grants == 1
 		})
 	},
-	"compare show": func(w *proxyFixture) action {
-		c := w.newCustomer()
-		c.mustRun(w.coalition().answerArgs()...)
-		return c.action("compare", "show", w.club.id, "-o", "json")
+	"compare show": func(f *proxyFixture) action {
+		c := f.newCustomer()
+		c.mustRun(f.coalition().answerArgs()...)
+		return c.action("compare", "show", f.club.id, "-o", "json")
 	},
-	"compare withdraw": func(w *proxyFixture) action {
-		c := w.newCustomer()
-		c.mustRun(w.coalition().answerArgs()...)
-		return c.action("compare", "withdraw", w.club.id, "--yes").
-			verifiedBy(func() bool { return len(c.holdings(w.first).Places) == 1 && len(c.liveGrants(w.first)) == 0 })
+	"compare withdraw": func(f *proxyFixture) action {
+		c := f.newCustomer()
+		c.mustRun(f.coalition().answerArgs()...)
+		return c.action("compare", "withdraw", f.club.id, "--yes").
+			verifiedBy(func() bool { return len(c.holdings(f.first).Places) == 1 && len(c.liveGrants(f.first)) == 0 })
 	},
 }
 
-func (w *proxyFixture) providerAction(args ...string) action {
-	return w.orgAdmin.action(w.first.adminArgs(args...)...)
+func (f *proxyFixture) providerAction(args ...string) action {
+	return f.orgAdmin.action(f.first.adminArgs(args...)...)
 }
-func (w *proxyFixture) runAsProvider(args ...string) string {
-	return w.orgAdmin.mustRun(w.first.adminArgs(args...)...)
+func (f *proxyFixture) runAsProvider(args ...string) string {
+	return f.orgAdmin.mustRun(f.first.adminArgs(args...)...)
 }
 
 // idempotentProviderAction prepares a provider's command that changes nothing, or the same each time.
 func idempotentProviderAction(args ...string) func(*proxyFixture) action {
-	return func(w *proxyFixture) action {
-		w.anyCustomer()
-		return w.providerAction(args...)
+	return func(f *proxyFixture) action {
+		f.anyCustomer()
+		return f.providerAction(args...)
 	}
 }
 
@@ -363,70 +363,70 @@ var providerActions = actionTable{
 	"gate file orphans":    idempotentProviderAction("file", "orphans", "-o", "json"),
 	"gate promote":         idempotentProviderAction("promote", "--yes"),
 	"gate upgrade":         idempotentProviderAction("upgrade"),
-	"gate customer show":   func(w *proxyFixture) action { return w.providerAction("customer", "show", w.anyCustomer().id) },
-	"gate customer set": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		plan := w.uniqueName()
-		return w.providerAction("customer", "set", c.id, "--plan", plan).verifiedBy(func() bool { return c.account().Plan == plan })
+	"gate customer show":   func(f *proxyFixture) action { return f.providerAction("customer", "show", f.anyCustomer().id) },
+	"gate customer set": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		plan := f.uniqueName()
+		return f.providerAction("customer", "set", c.id, "--plan", plan).verifiedBy(func() bool { return c.account().Plan == plan })
 	},
-	"gate customer purge": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"gate customer purge": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.upload("purchases/versions", "one")
 		c.upload("purchases/versions", "two")
-		return w.providerAction("customer", "purge", "--yes", c.id).verifiedBy(func() bool { return c.account().DeletedBytes == 0 })
+		return f.providerAction("customer", "purge", "--yes", c.id).verifiedBy(func() bool { return c.account().DeletedBytes == 0 })
 	},
-	"gate customer erase": func(w *proxyFixture) action {
-		c := w.newCustomer()
-		return w.providerAction("customer", "erase", "--yes", c.id).verifiedBy(func() bool {
-			return !strings.Contains(w.runAsProvider("place", "list"), c.id)
+	"gate customer erase": func(f *proxyFixture) action {
+		c := f.newCustomer()
+		return f.providerAction("customer", "erase", "--yes", c.id).verifiedBy(func() bool {
+			return !strings.Contains(f.runAsProvider("place", "list"), c.id)
 		})
 	},
-	"gate block": func(w *proxyFixture) action {
-		c := w.newCustomer()
-		return w.providerAction("block", c.id).verifiedBy(func() bool { return c.account().Status == "blocked" })
+	"gate block": func(f *proxyFixture) action {
+		c := f.newCustomer()
+		return f.providerAction("block", c.id).verifiedBy(func() bool { return c.account().Status == "blocked" })
 	},
-	"gate unblock": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		w.runAsProvider("block", c.id)
-		return w.providerAction("unblock", c.id).verifiedBy(func() bool { return c.account().Status == "active" })
+	"gate unblock": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		f.runAsProvider("block", c.id)
+		return f.providerAction("unblock", c.id).verifiedBy(func() bool { return c.account().Status == "active" })
 	},
-	"gate invite": func(w *proxyFixture) action { // nobody has the code of an invitation whose answer was lost
-		return w.providerAction("invite").verifiedByOutput(func(code, stderr string) bool {
+	"gate invite": func(f *proxyFixture) action { // nobody has the code of an invitation whose answer was lost
+		return f.providerAction("invite").verifiedByOutput(func(code, stderr string) bool {
 			_, id, _ := strings.Cut(stderr, "its id is ")
-			return code != "" && id != "" && strings.Contains(w.runAsProvider("invitation", "list"), id)
+			return code != "" && id != "" && strings.Contains(f.runAsProvider("invitation", "list"), id)
 		})
 	},
-	"gate invitation cancel": func(w *proxyFixture) action {
-		_, id, _ := strings.Cut(w.try(w.providerAction("invite"), faultproxy.Rule{}).stderr, "its id is ")
-		return w.providerAction("invitation", "cancel", id).orAlreadyDone("no invitation has this id").
-			verifiedBy(func() bool { return !strings.Contains(w.runAsProvider("invitation", "list"), id) })
+	"gate invitation cancel": func(f *proxyFixture) action {
+		_, id, _ := strings.Cut(f.try(f.providerAction("invite"), faultproxy.Rule{}).stderr, "its id is ")
+		return f.providerAction("invitation", "cancel", id).orAlreadyDone("no invitation has this id").
+			verifiedBy(func() bool { return !strings.Contains(f.runAsProvider("invitation", "list"), id) })
 	},
-	"gate place add": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		name := w.uniqueName()
-		return w.providerAction("place", "add", c.id, name, "accounts/"+name).verifiedBy(func() bool {
-			return c.place(w.first, name).Path != ""
+	"gate place add": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		name := f.uniqueName()
+		return f.providerAction("place", "add", c.id, name, "accounts/"+name).verifiedBy(func() bool {
+			return c.place(f.first, name).Path != ""
 		})
 	},
-	"gate place remove": func(w *proxyFixture) action {
-		c := w.anyCustomer()
-		name := w.uniqueName()
-		w.runAsProvider("place", "add", c.id, name, "accounts/"+name)
-		return w.providerAction("place", "remove", "accounts/"+name).orAlreadyDone("no place").verifiedBy(func() bool {
-			return c.place(w.first, name).Path == ""
+	"gate place remove": func(f *proxyFixture) action {
+		c := f.anyCustomer()
+		name := f.uniqueName()
+		f.runAsProvider("place", "add", c.id, name, "accounts/"+name)
+		return f.providerAction("place", "remove", "accounts/"+name).orAlreadyDone("no place").verifiedBy(func() bool {
+			return c.place(f.first, name).Path == ""
 		})
 	},
-	"gate file remove": func(w *proxyFixture) action {
-		c := w.anyCustomer()
+	"gate file remove": func(f *proxyFixture) action {
+		c := f.anyCustomer()
 		c.upload("purchases/old", "socks")
-		return w.providerAction("file", "remove", c.place(w.first, "purchases").Path+"/old").orAlreadyDone("no such file").
+		return f.providerAction("file", "remove", c.place(f.first, "purchases").Path+"/old").orAlreadyDone("no such file").
 			verifiedBy(func() bool { return c.content("old") == "" })
 	},
-	"gate backup": func(w *proxyFixture) action {
-		w.anyCustomer()
-		to := w.orgAdmin.file(w.uniqueName())
-		return w.providerAction("backup", "--to", to).verifiedBy(func() bool {
-			return strings.Contains(w.orgAdmin.mustRun("backup", "show", to), "verified")
+	"gate backup": func(f *proxyFixture) action {
+		f.anyCustomer()
+		to := f.orgAdmin.file(f.uniqueName())
+		return f.providerAction("backup", "--to", to).verifiedBy(func() bool {
+			return strings.Contains(f.orgAdmin.mustRun("backup", "show", to), "verified")
 		})
 	},
 }

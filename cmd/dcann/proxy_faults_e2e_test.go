@@ -63,10 +63,10 @@ func everyRequest(requests []string) []faultproxy.Rule {
 }
 
 // runActions runs all actions of the tables, in the order of their names.
-func (w *proxyFixture) runActions(choose schedule, tables ...actionTable) {
+func (f *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 	for _, table := range tables {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
-			w.runAction(name, table[name], choose)
+			f.runAction(name, table[name], choose)
 		}
 	}
 }
@@ -74,17 +74,17 @@ func (w *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 // runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so
 // the retry of a failed attempt is used for the next rule. The action is set up again after it has succeeded, after a
 // write has lost its response, or if the retry skips the request that the rule is for.
-func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
-	tr := actionTrial{fixture: w, name: name, action: prepare(w)}
-	tr.baseline = w.try(tr.action, faultproxy.Rule{})
+func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
+	tr := actionTrial{fixture: f, name: name, action: prepare(f)}
+	tr.baseline = f.try(tr.action, faultproxy.Rule{})
 	tr.validate(tr.baseline)
 	if len(tr.baseline.requests) == 0 {
-		w.t.Errorf("%s sent no request to a gate: expected at least one", name)
+		f.t.Errorf("%s sent no request to a gate: expected at least one", name)
 		return
 	}
 
 	rules := choose(tr.baseline.requests)
-	scenes := 0
+	setups := 0
 	for _, rule := range rules {
 		var got outcome
 		if tr.failed != nil {
@@ -92,21 +92,21 @@ func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 			tr.validate(got)
 		}
 		if !got.hit {
-			scenes++
+			setups++
 			tr.reset(prepare)
-			got = w.try(tr.action, rule)
+			got = f.try(tr.action, rule)
 			tr.validate(got)
 		}
 
 		if !got.hit && isVirtual() { // in real time, the first run may have had to repeat a request
-			w.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
+			f.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
 		}
 		if rule.Fault.Lost && isWrite(tr.baseline.requests[rule.Skip]) {
 			tr.finish()
 		}
 	}
 	tr.finish()
-	w.t.Logf("%s: %d requests, %d faults, %d set-ups", name, len(tr.baseline.requests), len(rules), scenes)
+	f.t.Logf("%s: %d requests, %d faults, %d set-ups", name, len(tr.baseline.requests), len(rules), setups)
 }
 
 // repeatWith retries the action with a fault. rule.Skip is an index into the baseline's requests. A retry may skip some
@@ -137,7 +137,7 @@ func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
 // writes back.
 func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		w := newProxyFixture(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
+		f := newProxyFixture(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()
 				gate.ServeHTTP(answer, r)
@@ -150,7 +150,7 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 		})
 
 		for _, name := range []string{"vault put", "vault get", "vault ls", "vault rm", "vault rm, a strand", "vault undelete", "owed"} {
-			w.runAction(name, holderActions[name], func(requests []string) []faultproxy.Rule {
+			f.runAction(name, holderActions[name], func(requests []string) []faultproxy.Rule {
 				return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
 					return r.Fault.Status/100 != 2 || r.Skip < len(requests)-3
 				})
@@ -162,10 +162,10 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 // internal/e2e/released also runs this test, with a gate of a release that does not send vault.HeaderGate.
 func TestNoFalseSuccessBehindNginx(t *testing.T) {
 	t.Parallel()
-	w := newProxyFixture(t, *gateProgram, nginxFrontend(t))
-	w.runActions(oneFault(), holderActions, companyActions)
+	f := newProxyFixture(t, *gateProgram, nginxFrontend(t))
+	f.runActions(oneFault(), holderActions, companyActions)
 	for _, name := range []string{"grant revoke", "vault put", "vault get", "vault rm"} {
-		w.runAction(name, holderActions[name], everyFault)
+		f.runAction(name, holderActions[name], everyFault)
 	}
 }
 

@@ -81,34 +81,34 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 // disturbs each request.
 func TestNoFalseSuccessAtProxyFault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		w := newProxyFixture(t, "", nil)
+		f := newProxyFixture(t, "", nil)
 		turn := 0
 		for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 			for _, name := range slices.Sorted(maps.Keys(table)) {
 				turn++
 				fault := faultproxy.Faults[turn%len(faultproxy.Faults)]
-				w.runWithOneFault(name, table[name], faultproxy.Rule{Fault: fault, Lasting: turn%2 == 0})
+				f.runWithOneFault(name, table[name], faultproxy.Rule{Fault: fault, Lasting: turn%2 == 0})
 			}
 		}
 	})
 }
 
 // runWithOneFault injects the fault at the action's first write or, if it has none, at its last request.
-func (w *proxyFixture) runWithOneFault(name string, prepare func(*proxyFixture) action, rule faultproxy.Rule) {
-	tr := actionTrial{fixture: w, name: name, action: prepare(w)}
+func (f *proxyFixture) runWithOneFault(name string, prepare func(*proxyFixture) action, rule faultproxy.Rule) {
+	tr := actionTrial{fixture: f, name: name, action: prepare(f)}
 	atWrite := rule
 	atWrite.Match = func(r *http.Request) bool { return tr.tookEffect != nil && isWrite(r.Method+" "+r.URL.Path) }
-	got := w.try(tr.action, atWrite)
+	got := f.try(tr.action, atWrite)
 	if !got.hit {
 		tr.baseline = got
 		tr.validate(got)
 		tr.reset(prepare)
 		rule.Skip = len(got.requests) - 1
-		got = w.try(tr.action, rule)
+		got = f.try(tr.action, rule)
 	}
 
 	if !got.hit {
-		w.t.Errorf("dcann %s: no fault was injected", name)
+		f.t.Errorf("dcann %s: no fault was injected", name)
 	}
 	tr.validate(got)
 	tr.finish()
@@ -189,16 +189,16 @@ func (o outcome) String() string {
 type callSite [64]uintptr
 
 // try runs an action once, while the proxy follows rule.
-func (w *proxyFixture) try(a action, rule faultproxy.Rule) outcome { return w.tryAt(a, rule, nil) }
+func (f *proxyFixture) try(a action, rule faultproxy.Rule) outcome { return f.tryAt(a, rule, nil) }
 
 // tryAt applies the rule only to the requests from one site, unless that is nil.
-func (w *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) outcome {
+func (f *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) outcome {
 	var mu sync.Mutex
 	var site callSite
 	rule.Lasting = rule.Lasting && !a.retriesLong
 	got := outcome{rule: rule}
 
-	ctx := httptrace.WithClientTrace(w.t.Context(), &httptrace.ClientTrace{GetConn: func(string) {
+	ctx := httptrace.WithClientTrace(f.t.Context(), &httptrace.ClientTrace{GetConn: func(string) {
 		mu.Lock()
 		defer mu.Unlock()
 		site = currentSite()
@@ -211,10 +211,10 @@ func (w *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) out
 		return (only == nil || *only == site) && (got.rule.Match == nil || got.rule.Match(r))
 	}
 
-	w.proxy.Set(rule)
+	f.proxy.Set(rule)
 	a.user.stdoutCopy = a.browser
 	got.code, got.stdout, got.stderr = a.user.run(ctx, a.args...)
-	_, got.hit = w.proxy.Clear()
+	_, got.hit = f.proxy.Clear()
 	return got
 }
 

@@ -61,9 +61,9 @@ func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture
 	}
 	t.Cleanup(func() { os.RemoveAll(sockets) })
 
-	w := &proxyFixture{deployment: newDeployment(t), sockets: sockets}
-	w.trust = w.tempFile(w.orgAdmin.mustRun("trust") + "\n")
-	w.attestor = w.addOrganisation("State", "--role", "attestor").ID
+	f := &proxyFixture{deployment: newDeployment(t), sockets: sockets}
+	f.trust = f.tempFile(f.orgAdmin.mustRun("trust") + "\n")
+	f.attestor = f.addOrganisation("State", "--role", "attestor").ID
 	if front == nil {
 		front = func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(gate))
@@ -71,29 +71,29 @@ func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture
 			return s.Listener.Addr().String()
 		}
 	}
-	w.first = w.startGate("First", program, front)
-	w.second = w.startGate("Second", program, front)
-	return w
+	f.first = f.startGate("First", program, front)
+	f.second = f.startGate("Second", program, front)
+	return f
 }
 
 func onLocalhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
-func (w *proxyFixture) startGate(name, program string, front frontend) *proxiedGate {
-	address := freeAddress(w.t)
-	socket := filepath.Join(w.sockets, name)
+func (f *proxyFixture) startGate(name, program string, front frontend) *proxiedGate {
+	address := freeAddress(f.t)
+	socket := filepath.Join(f.sockets, name)
 	g := &proxiedGate{admin: "unix:" + socket + "-proxy"}
-	g.url = "http://" + onLocalhost(front(&w.proxy, forwardTo("tcp", address))) + "/"
-	g.id = string(w.addOrganisation(name, "--role", "provider", "--endpoint", g.url).ID)
-	w.serve(program, "gate", "--provider", g.id, "--sign-key", w.orgAdmin.file(name+" sign"), "--http", address, "--min-free", "1MiB",
+	g.url = "http://" + onLocalhost(front(&f.proxy, forwardTo("tcp", address))) + "/"
+	g.id = string(f.addOrganisation(name, "--role", "provider", "--endpoint", g.url).ID)
+	f.serve(program, "gate", "--provider", g.id, "--sign-key", f.orgAdmin.file(name+" sign"), "--http", address, "--min-free", "1MiB",
 		"--admin", "unix:"+socket, "--no-notices", "--requests-per-second", "-1", "--lookups-per-second", "-1")
 
-	l, err := service.Listen(new(net.ListenConfig), w.t.Context(), "unix", socket+"-proxy")
-	w.check(err)
-	s := unstartedServer(w.proxy.Handler(forwardTo("unix", socket)))
+	l, err := service.Listen(new(net.ListenConfig), f.t.Context(), "unix", socket+"-proxy")
+	f.check(err)
+	s := unstartedServer(f.proxy.Handler(forwardTo("unix", socket)))
 	s.Listener.Close()
 	s.Listener = l
 	s.Start()
-	w.t.Cleanup(s.Close)
+	f.t.Cleanup(s.Close)
 	return g
 }
 
@@ -110,27 +110,27 @@ func forwardTo(network, address string) http.Handler {
 }
 
 // serve starts a server, and waits until it is ready.
-func (w *proxyFixture) serve(program string, args ...string) {
-	data := w.orgAdmin.file(w.uniqueName())
-	args = append(args, "--registry", w.address, "--trust", w.trust, "--data", data, "--ready-file", data+".ready")
+func (f *proxyFixture) serve(program string, args ...string) {
+	data := f.orgAdmin.file(f.uniqueName())
+	args = append(args, "--registry", f.address, "--trust", f.trust, "--data", data, "--ready-file", data+".ready")
 	if program == "" {
-		startCommand(w.t, nil, args...)
+		startCommand(f.t, nil, args...)
 	} else {
-		proc.Start(w.t, exec.Command(program, args...))
+		proc.Start(f.t, exec.Command(program, args...))
 	}
-	testkit.Until(w.t, func() error { return readJSON(data+".ready", new(server.Readiness)) })
+	testkit.Until(f.t, func() error { return readJSON(data+".ready", new(server.Readiness)) })
 }
 
 // uniqueName returns a word that no other call returns.
-func (w *proxyFixture) uniqueName() string {
-	w.names++
-	return fmt.Sprintf("n%05d", w.names)
+func (f *proxyFixture) uniqueName() string {
+	f.names++
+	return fmt.Sprintf("n%05d", f.names)
 }
 
 // tempFile returns the path of a new file with this text.
-func (w *proxyFixture) tempFile(text string) string {
-	path := w.orgAdmin.file(w.uniqueName())
-	writeText(w.t, path, text)
+func (f *proxyFixture) tempFile(text string) string {
+	path := f.orgAdmin.file(f.uniqueName())
+	writeText(f.t, path, text)
 	return path
 }
 
@@ -143,46 +143,46 @@ func (g *proxiedGate) adminArgs(args ...string) []string {
 type club struct{ id, offer, offers, host string }
 
 // coalition starts the coalition and the wallet host on first use.
-func (w *proxyFixture) coalition() *club {
-	if w.club != nil {
-		return w.club
+func (f *proxyFixture) coalition() *club {
+	if f.club != nil {
+		return f.club
 	}
 
-	address := freeAddress(w.t)
-	host := freeAddress(w.t)
-	admin := "unix:" + filepath.Join(w.sockets, "club")
-	id := w.addOrganisation("Club", "--role", "recipient", "--domain", onLocalhost(address), "--use", "NonCommercialResearch:"+purchases).ID
-	questions := w.tempFile(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
+	address := freeAddress(f.t)
+	host := freeAddress(f.t)
+	admin := "unix:" + filepath.Join(f.sockets, "club")
+	id := f.addOrganisation("Club", "--role", "recipient", "--domain", onLocalhost(address), "--use", "NonCommercialResearch:"+purchases).ID
+	questions := f.tempFile(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
 "en":{"title":"Spending","age":"Age","value":"Euros"},"de":{"title":"Ausgaben","age":"Alter","value":"Euro"}}}`)
-	w.serve("", "coalition", "--coalition", string(id), "--sign-key", w.orgAdmin.file("Club sign"), "--http", address, "--admin", admin,
+	f.serve("", "coalition", "--coalition", string(id), "--sign-key", f.orgAdmin.file("Club sign"), "--http", address, "--admin", admin,
 		"--questions", questions, "--class", purchases, "--poll", "24h")
-	w.orgAdmin.mustRun("coalition", "publish", "--admin", admin, "--retry", "1m")
+	f.orgAdmin.mustRun("coalition", "publish", "--admin", admin, "--retry", "1m")
 
-	w.serve("", "wallet", "serve", "--http", host)
-	offers := w.download(grant.OffersURL(onLocalhost(address)), "")
+	f.serve("", "wallet", "serve", "--http", host)
+	offers := f.download(grant.OffersURL(onLocalhost(address)), "")
 	offer, err := grant.ParseOffer(strings.TrimSpace(offers))
-	w.check(err)
-	w.club = &club{
+	f.check(err)
+	f.club = &club{
 		id:     string(id),
 		offer:  offer.ID + "@" + string(id),
-		offers: w.tempFile(offers),
+		offers: f.tempFile(offers),
 		host:   "http://dcann-wallet." + onLocalhost(host),
 	}
 
-	testkit.Until(w.t, func() error {
-		code, _, stderr := w.orgAdmin.run(w.t.Context(), "offer", "show", w.club.offer, "--wallet-url", w.club.host)
+	testkit.Until(f.t, func() error {
+		code, _, stderr := f.orgAdmin.run(f.t.Context(), "offer", "show", f.club.offer, "--wallet-url", f.club.host)
 		if code != 0 {
 			return errors.New(stderr)
 		}
 		return nil
 	})
-	return w.club
+	return f.club
 }
 
 // countMembers counts the customers of the second gate who have a file and a grant.
-func (w *proxyFixture) countMembers() (n int) {
+func (f *proxyFixture) countMembers() (n int) {
 	var customers []gate.Customer
-	w.check(json.Unmarshal([]byte(w.orgAdmin.mustRun(w.second.adminArgs("customer", "list", "-o", "json")...)), &customers))
+	f.check(json.Unmarshal([]byte(f.orgAdmin.mustRun(f.second.adminArgs("customer", "list", "-o", "json")...)), &customers))
 	for _, c := range customers {
 		if c.Files == 1 && c.Grants == 1 {
 			n++
@@ -192,21 +192,21 @@ func (w *proxyFixture) countMembers() (n int) {
 }
 
 // telecom starts an attestor with the demo's login on first use, and returns its identifier.
-func (w *proxyFixture) telecom() string {
-	if w.telecomID != "" {
-		return w.telecomID
+func (f *proxyFixture) telecom() string {
+	if f.telecomID != "" {
+		return f.telecomID
 	}
 
-	address := freeAddress(w.t)
-	login := freeAddress(w.t)
+	address := freeAddress(f.t)
+	login := freeAddress(f.t)
 	if !isVirtual() { // only 127.0.0.1 has a domain name
-		address = "127.0.0.1:" + testkit.Port(w.t)
-		login = "127.0.0.1:" + testkit.Port(w.t)
+		address = "127.0.0.1:" + testkit.Port(f.t)
+		login = "127.0.0.1:" + testkit.Port(f.t)
 	}
-	w.telecomID = string(w.addOrganisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
+	f.telecomID = string(f.addOrganisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
 
-	startCommand(w.t, nil, "demo", "login", "--http", login)
-	testkit.Until(w.t, func() error {
+	startCommand(f.t, nil, "demo", "login", "--http", login)
+	testkit.Until(f.t, func() error {
 		answer, err := http.Get("http://" + login)
 		if err == nil {
 			answer.Body.Close()
@@ -214,9 +214,9 @@ func (w *proxyFixture) telecom() string {
 		return err
 	})
 
-	w.serve("", "attestor", "--attestor", w.telecomID, "--sign-key", w.orgAdmin.file("Telecom sign"), "--kind", "mobile",
+	f.serve("", "attestor", "--attestor", f.telecomID, "--sign-key", f.orgAdmin.file("Telecom sign"), "--kind", "mobile",
 		"--http", address, "--oidc-issuer", "http://"+login, "--oidc-client-id", "dcann")
-	return w.telecomID
+	return f.telecomID
 }
 
 // loginBrowser logs in at each address that is written to it.
@@ -243,15 +243,15 @@ func (b loginBrowser) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func (w *proxyFixture) download(address, token string) string {
+func (f *proxyFixture) download(address, token string) string {
 	r, err := http.NewRequest(http.MethodGet, address, nil)
-	w.check(err)
+	f.check(err)
 	r.Header.Set("Authorization", "Bearer "+token)
 	answer, err := http.DefaultClient.Do(r)
-	w.check(err)
+	f.check(err)
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
-	w.check(err)
+	f.check(err)
 	return string(text)
 }
 
@@ -264,19 +264,19 @@ type customer struct {
 	sessions map[*proxiedGate]*vault.Session
 }
 
-func (w *proxyFixture) newCustomer() *customer {
-	p, id := w.addHolder(&w.first.testVault)
-	return &customer{person: p, fixture: w, id: id, sessions: map[*proxiedGate]*vault.Session{}}
+func (f *proxyFixture) newCustomer() *customer {
+	p, id := f.addHolder(&f.first.testVault)
+	return &customer{person: p, fixture: f, id: id, sessions: map[*proxiedGate]*vault.Session{}}
 }
 
 // anyCustomer returns a shared customer, for actions that change neither the passport nor 2026.json. It is replaced
 // every 12 calls to keep its lists short.
-func (w *proxyFixture) anyCustomer() *customer {
-	if w.uses%12 == 0 {
-		w.sharedCustomer = w.newCustomer()
+func (f *proxyFixture) anyCustomer() *customer {
+	if f.uses%12 == 0 {
+		f.sharedCustomer = f.newCustomer()
 	}
-	w.uses++
-	return w.sharedCustomer
+	f.uses++
+	return f.sharedCustomer
 }
 
 func (c *customer) signer(use string) grant.Signer {
@@ -360,7 +360,7 @@ func (c *customer) grantToShop(shapes ...string) (name, file string) {
 
 // attestationFile returns a file with a new identity link for the customer.
 func (c *customer) attestationFile() string {
-	w := c.fixture
-	return w.tempFile(w.orgAdmin.mustRun("attest", "--trust", w.trust, "--attestor", string(w.attestor), "--kind", "passport",
-		"--sign-key", w.orgAdmin.file("State sign"), "--claim", "given_name=Alice", c.id))
+	f := c.fixture
+	return f.tempFile(f.orgAdmin.mustRun("attest", "--trust", f.trust, "--attestor", string(f.attestor), "--kind", "passport",
+		"--sign-key", f.orgAdmin.file("State sign"), "--claim", "given_name=Alice", c.id))
 }

@@ -11,8 +11,8 @@ import (
 // gate. Their output must then warn of what the gate has not confirmed.
 
 // removeStrandAction must remove the strand and end its grant, at the latest with the next command.
-func removeStrandAction(w *proxyFixture) action {
-	c := w.newCustomer()
+func removeStrandAction(f *proxyFixture) action {
+	c := f.newCustomer()
 	name, _ := c.grantToShop()
 
 	a := c.action("strand", "remove", "--id", "purchases").verifiedByOutput(func(_, stderr string) bool {
@@ -26,19 +26,19 @@ func removeStrandAction(w *proxyFixture) action {
 }
 
 // recoverWalletAction must list the holder's grant on the new device, and lock the old device's key out of the gate.
-func recoverWalletAction(w *proxyFixture) action {
-	c := w.newCustomer()
-	device := newPerson(w.t, w.address)
+func recoverWalletAction(f *proxyFixture) action {
+	c := f.newCustomer()
+	device := newPerson(f.t, f.address)
 	name, _ := c.grantToShop()
 
 	a := device.action("wallet", "recover", "--yes", "--undo", "none", "-o", "json", c.file("sheet")).
 		verifiedByOutput(func(stdout, stderr string) bool {
-			warned := strings.Contains(stderr, w.first.url) && strings.Contains(stderr, "may accept the removed keys")
+			warned := strings.Contains(stderr, f.first.url) && strings.Contains(stderr, "may accept the removed keys")
 			if warned && strings.Contains(stdout, `"incomplete": true`) {
 				stdout = device.mustRun("grant", "list", "-o", "json")
 			}
 
-			_, err := c.sessionAt(w.first).Token(w.t.Context()) // with the removed key
+			_, err := c.sessionAt(f.first).Token(f.t.Context()) // with the removed key
 			return strings.Contains(stdout, name) && (vault.Refused(err) || errors.Is(err, vault.Unauthorised))
 		})
 	a.needsNoGate = true

@@ -30,13 +30,13 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		servers = append(servers, startCommand(t, nil, "serve", "--config", fmt.Sprintf("%s/n%d/node.yaml", dir, i)))
 	}
 	registries := strings.Join(nodes, ",")
-	party := func() *person {
+	newUser := func() *person {
 		p := newPerson(t, nodes[0])
 		p.env = []string{"DCANN_REGISTRY=" + registries, "DCANN_TRUST=" + dir + "/trust.txt", "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
 		return p
 	}
-	orgAdmin, alice := party(), party()
-	types := func(p *person, args ...string) (stdout string) {
+	orgAdmin, alice := newUser(), newUser()
+	runUntilOK := func(p *person, args ...string) (stdout string) {
 		t.Helper()
 		testkit.Until(t, func() error {
 			code, out, output := p.run(t.Context(), args...)
@@ -51,9 +51,9 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	organisation := func(name string, flags ...string) string {
 		orgAdmin.mustRun("key", "new", "--name", name)
 		orgAdmin.mustRun("key", "new", "--name", name+"-sign")
-		id := types(orgAdmin, append([]string{"org", "create", "--proof-wait=0", "--rotation", name, "--sign-key", name + "-sign",
+		id := runUntilOK(orgAdmin, append([]string{"org", "create", "--proof-wait=0", "--rotation", name, "--sign-key", name + "-sign",
 			"--name", name}, flags...)...)
-		types(orgAdmin, "org", "status", "--accreditation-key", dir+"/accreditation.pem", "--status", "active", id)
+		runUntilOK(orgAdmin, "org", "status", "--accreditation-key", dir+"/accreditation.pem", "--status", "active", id)
 		return id
 	}
 	port := testkit.Port(t)
@@ -63,20 +63,20 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		"--data", orgAdmin.file("gate"), "--http", "127.0.0.1:"+port, "--admin", "off", "--min-free", "1MiB",
 		"--trust", dir+"/trust.txt", "--registry", registries))
 
-	types(alice, "wallet", "init")
-	types(alice, "vault", "add", "purchases", "--class", purchases, "--provider", provider)
-	types(alice, "vault", "put", "purchases", alice.writeFile("2026.json", "shoes"))
+	runUntilOK(alice, "wallet", "init")
+	runUntilOK(alice, "vault", "add", "purchases", "--class", purchases, "--provider", provider)
+	runUntilOK(alice, "vault", "put", "purchases", alice.writeFile("2026.json", "shoes"))
 
-	link := types(orgAdmin, "request", shop, "--key", "shop-sign", "--class", purchases, "--purpose", "Marketing", "--life", "P90D",
+	link := runUntilOK(orgAdmin, "request", shop, "--key", "shop-sign", "--class", purchases, "--purpose", "Marketing", "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back")
-	back := types(alice, "grant", "approve", "--yes", link)
-	grantText := types(orgAdmin, "fetch", "grant", "--key", "shop-sign", link, back)
+	back := runUntilOK(alice, "grant", "approve", "--yes", link)
+	grantText := runUntilOK(orgAdmin, "fetch", "grant", "--key", "shop-sign", link, back)
 	read := []string{"fetch", "get", "--key", "shop-sign", orgAdmin.writeFile("grant", grantText), "2026.json"}
-	if got := types(orgAdmin, read...); got != "shoes" {
+	if got := runUntilOK(orgAdmin, read...); got != "shoes" {
 		t.Errorf("the shop reads %q: expected shoes", got)
 	}
 
-	types(alice, "grant", "revoke", shop)
+	runUntilOK(alice, "grant", "revoke", shop)
 	testkit.Eventually(t, "the shop gets an answer", func() bool {
 		code, out, output := orgAdmin.run(t.Context(), read...)
 		if code != cli.ExitUnavailable && (code != cli.ExitRefused || !strings.Contains(output, "revoked")) {

@@ -29,26 +29,26 @@ import (
 // TestAcceptResolveAndWatchCSVList has a provider accept a spreadsheet, and a company resolve and watch it.
 func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	t.Parallel()
-	m := &deployment{t: t}
-	m.address, m.accreditation = devNode(t)
-	p := newPerson(t, m.address, "owner", "grant")
-	m.orgAdmin = p
-	vault := string(m.addOrganisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
+	d := &deployment{t: t}
+	d.address, d.accreditation = devNode(t)
+	p := newPerson(t, d.address, "owner", "grant")
+	d.orgAdmin = p
+	vault := string(d.addOrganisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
 	ann := p.mustRun("passport", "create", "--rotation", p.file("owner"), "--grant-key", p.file("grant"))
 	bob := p.mustRun("passport", "create", "--rotation", p.file("grant"))
 	add := func(key, id string) string {
 		return p.mustRun("strand", "add", "--key", p.file(key), "--id", "shop", "--provider", vault, "--path", key,
 			"--visibility", "public", "--class", purchases, id)
 	}
-	anns := add("owner", ann)
-	bobs := add("grant", bob)
+	annStrand := add("owner", ann)
+	bobStrand := add("grant", bob)
 	key, err := (&cli.Session{}).Keyring().Key(p.file("grant"))
-	m.check(err)
+	d.check(err)
 
 	// The list is as a spreadsheet saves it: a title row, semicolons, Latin-1, an empty cell, and stray case and spaces.
 	list := p.writeFile("customers.csv",
 		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
-			ann, anns, strings.ToUpper(bob)))
+			ann, annStrand, strings.ToUpper(bob)))
 
 	accept := []string{"strand", "accept", "--key", p.file("Vault sign")}
 	p.expectExit(cli.ExitUsage, "add --provider", append(accept, list)...)
@@ -67,17 +67,17 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	})
 	p.expectResult(cli.ExitRefused,
 		fmt.Sprintf("%s  accepted %s\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s",
-			ann, anns, bob, bobs), append(accept, "--provider", vault, list)...)
+			ann, annStrand, bob, bobStrand), append(accept, "--provider", vault, list)...)
 
 	p.writeFile("wallet/trust.txt", p.mustRun("trust")+"\n")
-	if anns[0] == '-' { // CSV output escapes what looks like a formula
-		anns = "'" + anns
+	if annStrand[0] == '-' { // CSV output escapes what looks like a formula
+		annStrand = "'" + annStrand
 	}
 	p.expectResult(cli.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
 		`dcann_status;dcann_endpoints;dcann_withheld;dcann_grant_keys;dcann_proved_as_of;dcann_detail
 '=Zoë;%s;%s;active;shop=https://a.example/owner/;;grant-1=%s;TIME;
 Nobody;;;invalid;;;;;there is no identifier: the cell is empty
-"B;b";%s ;shop;active;shop=https://a.example/grant/;;;TIME;`, ann, anns, key.Public().Multikey(), strings.ToUpper(bob)),
+"B;b";%s ;shop;active;shop=https://a.example/grant/;;;TIME;`, ann, annStrand, key.Public().Multikey(), strings.ToUpper(bob)),
 		"resolve", list, "-o", "csv")
 
 	watch := []string{"watch", "--until-now", list}
@@ -94,11 +94,11 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	ended := make(chan int, 1)
 	go func() {
 		defer printed.Close()
-		ended <- run(ctx, []string{"watch", list, "--every", "200ms", "-o", "json", "--wallet", p.file("wallet"), "--registry", m.address},
+		ended <- run(ctx, []string{"watch", list, "--every", "200ms", "-o", "json", "--wallet", p.file("wallet"), "--registry", d.address},
 			strings.NewReader(""), printed, io.Discard, nil)
 	}()
 
-	m.setStatus(registry.ID(vault), "suspended")
+	d.setStatus(registry.ID(vault), "suspended")
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	stop()
 	_, _ = io.Copy(io.Discard, out)
@@ -111,9 +111,9 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 
 func TestWalletHonoursRetryAfter(t *testing.T) {
 	t.Parallel()
-	m := newDeployment(t)
-	v := m.addVault("Vault")
-	p, _ := m.addHolder(v)
+	d := newDeployment(t)
+	v := d.addVault("Vault")
+	p, _ := d.addHolder(v)
 
 	var refused sync.Map
 	limit := func(seconds int) interceptor { // as a proxy does it, without the gate's JSON
@@ -143,67 +143,67 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 
 func TestGateProviderCommands(t *testing.T) {
 	t.Parallel()
-	s := newGateFixture(t, "")
+	f := newGateFixture(t, "")
 	ctx := t.Context()
-	alice := string(s.alice)
-	s.expectGate(cli.ExitUnavailable, "no gate answers", "invite")
-	s.start("--invitations", "--max-file-bytes", "1KiB")
-	s.expectGate(cli.ExitUnavailable, "is in use by process")
-	s.until(func() error {
-		if _, err := s.client().Place(ctx, "purchases", ""); !errors.Is(err, vault.InvitationNeeded) {
+	alice := string(f.alice)
+	f.expectGate(cli.ExitUnavailable, "no gate answers", "invite")
+	f.start("--invitations", "--max-file-bytes", "1KiB")
+	f.expectGate(cli.ExitUnavailable, "is in use by process")
+	f.until(func() error {
+		if _, err := f.client().Place(ctx, "purchases", ""); !errors.Is(err, vault.InvitationNeeded) {
 			return errors.Join(errors.New("expected that an invitation is needed"), err)
 		}
 		return nil
 	})
 
-	s.expectGate(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
-	code, _, _ := strings.Cut(s.expectGate(cli.ExitOK, "valid for one passport", "invite"), "\n")
-	c := s.onboardAlice(code)
+	f.expectGate(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
+	code, _, _ := strings.Cut(f.expectGate(cli.ExitOK, "valid for one passport", "invite"), "\n")
+	c := f.onboardAlice(code)
 	if err := c.put("large", strings.Repeat("x", 1025)); !errors.Is(err, vault.TooLarge) {
 		t.Errorf("a file above --max-file-bytes: %v: expected %v", err, vault.TooLarge)
 	}
 	name := c.mustDepositGrant()
-	list := s.expectGate(cli.ExitOK, "", "place", "list")
-	if !regexp.MustCompile(alice + ` +purchases +` + s.path + ` +1 +5 bytes`).MatchString(list) {
+	list := f.expectGate(cli.ExitOK, "", "place", "list")
+	if !regexp.MustCompile(alice + ` +purchases +` + f.path + ` +1 +5 bytes`).MatchString(list) {
 		t.Errorf("the list is\n%s\nexpected Alice's place, with 1 file of 5 bytes", list)
 	}
 
-	s.expectGate(cli.ExitOK, "blocked", "block", alice)
-	s.expectGate(cli.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
+	f.expectGate(cli.ExitOK, "blocked", "block", alice)
+	f.expectGate(cli.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
 	c.expectShopRead(name, grant.StrandGone)
-	s.expectGate(cli.ExitOK, "unblocked", "unblock", alice)
+	f.expectGate(cli.ExitOK, "unblocked", "unblock", alice)
 	c.expectShopRead(name, "")
-	s.expectGate(cli.ExitRefused, "never had a folder", "block", string(s.shop))
+	f.expectGate(cli.ExitRefused, "never had a folder", "block", string(f.shop))
 
-	s.expectGate(cli.ExitOK, "removed", "file", "remove", s.path+"/a.txt")
+	f.expectGate(cli.ExitOK, "removed", "file", "remove", f.path+"/a.txt")
 	c.expectShopRead(name, vault.NotFound)
-	s.expectGate(cli.ExitRefused, "no such file", "file", "remove", s.path+"/a.txt")
-	s.expectGate(cli.ExitOK, "removed", "place", "remove", s.path)
+	f.expectGate(cli.ExitRefused, "no such file", "file", "remove", f.path+"/a.txt")
+	f.expectGate(cli.ExitOK, "removed", "place", "remove", f.path)
 	c.expectShopRead(name, grant.Revoked)
 
 	// An account may have the name of a route for monitoring.
-	s.expectGate(cli.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
-	s.expectGate(cli.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
-	s.path = "metrics"
-	s.check(c.put("readyz", "mine"))
+	f.expectGate(cli.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
+	f.expectGate(cli.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
+	f.path = "metrics"
+	f.check(c.put("readyz", "mine"))
 	if text, err := c.readFile(c.Session, "readyz"); text != "mine" {
 		t.Errorf("metrics/readyz has %q, %v: expected mine", text, err)
 	}
-	s.expectGate(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
-	s.mustRun("passport", "deactivate", "--key", s.file("alice.pem"), alice)
-	s.until(func() error {
-		if _, list := s.runGate("place", "list", "--gone"); !strings.Contains(list, "metrics") {
+	f.expectGate(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
+	f.mustRun("passport", "deactivate", "--key", f.file("alice.pem"), alice)
+	f.until(func() error {
+		if _, list := f.runGate("place", "list", "--gone"); !strings.Contains(list, "metrics") {
 			return errors.New("the place of a deactivated passport is not listed: " + list)
 		}
 		return nil
 	})
 
-	if log := s.log(); strings.Contains(log, code) || strings.Contains(log, "a.txt") {
+	if log := f.log(); strings.Contains(log, code) || strings.Contains(log, "a.txt") {
 		t.Error("the log has an invitation or the name of a file")
 	}
-	s.until(func() error { // a line comes after its answer
+	f.until(func() error { // a line comes after its answer
 		for _, call := range []string{"invite", "block", "files/remove"} {
-			if !regexp.MustCompile(`"operator's call" \S.* call="POST /v1/` + call + `" arguments=.* outcome=done`).MatchString(s.log()) {
+			if !regexp.MustCompile(`"operator's call" \S.* call="POST /v1/` + call + `" arguments=.* outcome=done`).MatchString(f.log()) {
 				return errors.New("the log lacks the call " + call)
 			}
 		}

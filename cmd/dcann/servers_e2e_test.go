@@ -39,11 +39,11 @@ type serverCase struct {
 }
 
 // serverCases returns a case for each server, and creates the organisations and files that their settings refer to.
-func serverCases(t *testing.T, w serverFixture) []serverCase {
+func serverCases(t *testing.T, f serverFixture) []serverCase {
 	organisation := func(name string, flags ...string) string {
-		id := w.mustRun(append([]string{"org", "create", "--rotation", w.file("vault.pem"), "--sign-key", w.file("sign.pem"),
+		id := f.mustRun(append([]string{"org", "create", "--rotation", f.file("vault.pem"), "--sign-key", f.file("sign.pem"),
 			"--name", name, "--domain", name + ".example", "--role"}, flags...)...)
-		w.mustRun("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
+		f.mustRun("org", "status", "--accreditation-key", f.accreditation, "--status", "active", id)
 		return id
 	}
 	attestor := organisation("attestor", "attestor")
@@ -53,17 +53,17 @@ func serverCases(t *testing.T, w serverFixture) []serverCase {
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
 	t.Cleanup(oidc.Close)
-	writeText(t, w.file("questions.json"), `{"v": 1, "id": "age", "every": "quarter", "by": {"age": [18, 50]}, "edges": [0, 10],
+	writeText(t, f.file("questions.json"), `{"v": 1, "id": "age", "every": "quarter", "by": {"age": [18, 50]}, "edges": [0, 10],
 		"texts": {"en": {"title": "Ages", "age": "Age", "value": "Years at work"}}}`)
 
 	const allShort = "CONFIG DATA HTTP LISTEN KEY NAME DIR URL ONCE TLS_CERT LOG_LEVEL READY_FILE SHUTDOWN_DELAY SHUTDOWN_GRACE TRUSTED_PROXIES"
-	resolves := "trust: ../trust.txt\nregistry: " + w.registry + "\n"
+	resolves := "trust: ../trust.txt\nregistry: " + f.registry + "\n"
 	signs := resolves + "sign-key: ../sign.pem\nadmin: off\nmonitor: 127.0.0.1:0\ncontact: a@b.example\n"
 	cosigns := "trust: ../trust.txt\nkey: ../sign.pem\nname: cosigner.example\n"
 
 	return []serverCase{
-		{name: "gate", command: "gate", alias: "listen", ignoredEnv: "LISTEN", probePrefix: "/dcann", organisation: w.vault,
-			settings: signs + "min-free: 1MiB\nprovider: " + w.vault},
+		{name: "gate", command: "gate", alias: "listen", ignoredEnv: "LISTEN", probePrefix: "/dcann", organisation: f.vault,
+			settings: signs + "min-free: 1MiB\nprovider: " + f.vault},
 		{name: "attestor", command: "attestor", alias: "listen", ignoredEnv: "LISTEN", organisation: attestor,
 			settings: signs + "kind: mobile\noidc-client-id: a\noidc-issuer: " + oidc.URL + "\nattestor: " + attestor},
 		{name: "coalition", command: "coalition", alias: "listen", ignoredEnv: "LISTEN", organisation: club,
@@ -76,7 +76,7 @@ func serverCases(t *testing.T, w serverFixture) []serverCase {
 		{name: "wallet", command: "wallet serve", alias: "http", ignoredEnv: "HTTP SHUTDOWN_GRACE",
 			settings: resolves + "min-free: 1MiB\noffers-refresh: 0s"},
 		{name: "witness", command: "witness", alias: "listen", ignoredEnv: allShort, settings: cosigns},
-		{name: "auditor", command: "audit", alias: "listen", ignoredEnv: allShort, settings: cosigns + "url: " + w.registry},
+		{name: "auditor", command: "audit", alias: "listen", ignoredEnv: allShort, settings: cosigns + "url: " + f.registry},
 		{name: "keeper", command: "zone keep", alias: "listen", ignoredEnv: allShort, settings: "dir: ../zone\nkey: ../online.pem"},
 	}
 }
@@ -85,11 +85,11 @@ func serverCases(t *testing.T, w serverFixture) []serverCase {
 // servers.
 func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 	t.Parallel()
-	w := newServerFixture(t)
-	for _, s := range serverCases(t, w) {
+	f := newServerFixture(t)
+	for _, s := range serverCases(t, f) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			s.dir = w.file(s.name + "-server")
+			s.dir = f.file(s.name + "-server")
 			if err := os.Mkdir(s.dir, 0o700); err != nil {
 				t.Fatal(err)
 			}

@@ -71,7 +71,7 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 			"passport create": append([]string{"passport", "create", "--rotation", p.file("bob")}, strand...),
 		} {
 			t.Log(name)
-			refuses := func() {
+			expectNothingSent := func() {
 				t.Helper()
 				p.interceptPosts(func(http.ResponseWriter, *http.Request, http.Handler) { t.Error("the strand was sent") })
 				// The wallet directory is a file, so the wallet can keep nothing.
@@ -80,20 +80,20 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 					t.Errorf("exit code %d, %s: expected to be told that nothing is sent", code, stderr)
 				}
 			}
-			refuses()
+			expectNothingSent()
 
 			p.interceptPosts(dropResponse)
 			_, _, stderr := p.run(t.Context(), command...)
-			refuses()
+			expectNothingSent()
 			p.interceptPosts(nil)
 
 			l, outbox := p.readOutbox()
 			if err := os.Remove(outbox); err != nil {
 				t.Fatal(err)
 			}
-			look := "dcann passport history " + string(l.ID) + " shows " + string(l.Op)
-			if !strings.Contains(stderr, look) {
-				t.Errorf("%s: expected %q", stderr, look)
+			advice := "dcann passport history " + string(l.ID) + " shows " + string(l.Op)
+			if !strings.Contains(stderr, advice) {
+				t.Errorf("%s: expected %q", stderr, advice)
 			}
 			if history := p.mustRun("passport", "history", string(l.ID)); !strings.Contains(history, string(l.Op)) {
 				t.Errorf("the registry has not taken %s: %s", l.Op, history)

@@ -64,12 +64,12 @@ func TestUndoableOperations(t *testing.T) {
 		{name: "nothing happened", by: safe, now: soon, last: 0},
 	} {
 		history, ops := build(tt.signers...)
-		able, err := wallet.Undoable(history, tt.by, tt.now.Time())
-		if err != nil || len(able) != tt.last {
-			t.Fatalf("%s: %v, %v: expected %d operations", tt.name, able, err, tt.last)
+		undoable, err := wallet.Undoable(history, tt.by, tt.now.Time())
+		if err != nil || len(undoable) != tt.last {
+			t.Fatalf("%s: %v, %v: expected %d operations", tt.name, undoable, err, tt.last)
 		}
 		for i, want := range ops[len(ops)-tt.last:] {
-			d := rogue.Must(wallet.Recover(history, able[i].Op))
+			d := rogue.Must(wallet.Recover(history, undoable[i].Op))
 			if d.Undo != want || d.Seq != uint64(len(ops)+1) || d.Prev != history.Lineage().Head {
 				t.Errorf("%s: got undo %s, seq %d, prev %s: expected %s, %d, %s", tt.name, d.Undo, d.Seq, d.Prev, want, len(ops)+1, history.Lineage().Head)
 			}

@@ -25,8 +25,8 @@ func applicationOf(t *testing.T, name string, epoch uint64) *Application {
 	return &Application{Head: op, Standing: wire.Standing{Status: registry.OrgPending, Epoch: epoch}}
 }
 
-// shown returns what dcann sign prints for decisions.
-func shown(t *testing.T, decisions ...Decision) string {
+// signingPrompt returns what dcann sign prints for decisions.
+func signingPrompt(t *testing.T, decisions ...Decision) string {
 	f, err := ParseFile("file", (&File{V: fileVersion, Type: fileType, Decisions: decisions}).Bytes())
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 		"stays active":                active.Decide(Approved, 0, nil),
 		"is not known":                active.Decide(Approved, 0, nil),
 	} {
-		if got := shown(t, d); !strings.Contains(got, want) {
+		if got := signingPrompt(t, d); !strings.Contains(got, want) {
 			t.Errorf("expected %q in\n%s", want, got)
 		}
 	}
@@ -68,7 +68,7 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 		d := applicationOf(t, "Shop", 0).Decide(Approved, 0, []string{padded})
 		d.Note = padded
 		d.Changes = []string{padded}
-		got := shown(t, d, applicationOf(t, "Other", 0).Decide(Declined, 0, nil))
+		got := signingPrompt(t, d, applicationOf(t, "Other", 0).Decide(Declined, 0, nil))
 		if len(got) > 11000 || strings.Contains(got, strings.Repeat(blank, 20)) || !strings.HasPrefix(got, "not signed") {
 			t.Errorf("padded with %+q, %d bytes are shown: %.300s", blank, len(got), got)
 		}
@@ -84,7 +84,7 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 	many := applicationOf(t, "Shop", 1)
 	many.accredited = applicationOf(t, "Shop", 1).Head.Record
 	many.accredited.Uses = make([]registry.Purpose, 30)
-	if got := shown(t, many.Decide(Approved, 0, nil)); !strings.Contains(got, "and 11 more changes") {
+	if got := signingPrompt(t, many.Decide(Approved, 0, nil)); !strings.Contains(got, "and 11 more changes") {
 		t.Errorf("30 changes are shown as\n%s\nexpected the last 11 to be summarised", got)
 	}
 }

@@ -31,7 +31,7 @@ type machine struct {
 func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 
 // backUp returns the new file and the command's messages. meanwhile runs in the midst of the copy, and may make it fail.
-func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, said string, _ error) {
+func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	from := Source{
 		Copy: func(w io.Writer) (Result, error) {
@@ -49,11 +49,11 @@ func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) 
 	return strings.TrimSpace(stdout.String()), stderr.String(), err
 }
 
-func (m *machine) mustBackUp(keep int) (said string) {
+func (m *machine) mustBackUp(keep int) (messages string) {
 	m.t.Helper()
-	_, said, err := m.backUp(keep, Good, func() error { return nil })
+	_, messages, err := m.backUp(keep, Good, func() error { return nil })
 	check(m.t, err)
-	return said
+	return messages
 }
 
 func exists(path string) bool {
@@ -61,9 +61,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// nights simulates nightly backups of two servers with the same name into one directory. It tracks which files must
+// retentionSimulation simulates nightly backups of two servers with the same name into one directory. It tracks which files must
 // survive. A history is the life of one database, between its creation or restore and its loss.
-type nights struct {
+type retentionSimulation struct {
 	t        *testing.T
 	random   *rand.Rand
 	keep     int
@@ -72,12 +72,12 @@ type nights struct {
 	lastGood map[string]string // by history
 }
 
-func (n *nights) newHistory(m *machine) {
+func (n *retentionSimulation) newHistory(m *machine) {
 	m.history = lastbackup.NewHistory(fmt.Sprint(n.random.Uint64()), m.now())
 }
 
-// mishap may give a machine a random accident, or a wrong clock.
-func (n *nights) mishap(m, other *machine) {
+// injectAccident may give a machine a random accident, or a wrong clock.
+func (n *retentionSimulation) injectAccident(m, other *machine) {
 	switch n.random.IntN(16) {
 	case 0: // its disk is lost
 		m.data = n.t.TempDir()
@@ -96,7 +96,7 @@ func (n *nights) mishap(m, other *machine) {
 }
 
 // backUp makes a backup with a random result. It may prune only files of its own history, and never the last good one.
-func (n *nights) backUp(m *machine, meanwhile func()) {
+func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	condition := []Condition{Good, Good, Good, Good, Good, Empty, Stale, Damaged}[n.random.IntN(8)]
 	var failure error
 	if n.random.IntN(10) == 0 {
@@ -131,14 +131,14 @@ func (n *nights) backUp(m *machine, meanwhile func()) {
 func TestRetentionKeepsLastGoodBackupOfEachHistory(t *testing.T) {
 	for seed := range 6 {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) { playNights(t, seed) })
+			testkit.Virtual(t, func(t *testing.T) { simulateRetention(t, seed) })
 		})
 	}
 }
 
-func playNights(t *testing.T, seed int) {
+func simulateRetention(t *testing.T, seed int) {
 	dir := t.TempDir()
-	n := &nights{t: t, random: rand.New(rand.NewPCG(uint64(seed), 0)), keep: 1 + seed%3,
+	n := &retentionSimulation{t: t, random: rand.New(rand.NewPCG(uint64(seed), 0)), keep: 1 + seed%3,
 		owners: map[string]string{}, lastGood: map[string]string{}}
 	for i := range n.machines {
 		n.machines[i] = &machine{t: t, data: t.TempDir(), dir: dir}
@@ -150,7 +150,7 @@ func playNights(t *testing.T, seed int) {
 		i := n.random.IntN(2)
 		first := n.machines[i]
 		second := n.machines[1-i]
-		n.mishap(first, second)
+		n.injectAccident(first, second)
 		n.backUp(first, func() { n.backUp(second, func() {}) })
 	}
 	if files, _ := filepath.Glob(dir + "/*"); !slices.Equal(files, slices.Sorted(maps.Keys(n.owners))) {
@@ -204,14 +204,14 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 			if test.restored {
 				m.history = lastbackup.NewHistory("second", time.Time{})
 			}
-			var said string
+			var messages string
 			for range 4 {
-				said = m.mustBackUp(3)
+				messages = m.mustBackUp(3)
 			}
 
 			for file := range strings.FieldsSeq(test.before) {
 				stays := slices.Contains(strings.Fields(test.after), file)
-				if named := strings.Contains(said, pathOf(file)); exists(pathOf(file)) != stays || named != stays {
+				if named := strings.Contains(messages, pathOf(file)); exists(pathOf(file)) != stays || named != stays {
 					t.Errorf("day %s exists: %t, has a warning: %t: expected %t", file, exists(pathOf(file)), named, stays)
 				}
 			}
@@ -224,23 +224,23 @@ func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	m.mustBackUp(1)
 
 	m.history = lastbackup.NewHistory("emptied", time.Time{})
-	_, said, err := m.backUp(1, Empty, func() error { return nil })
+	_, messages, err := m.backUp(1, Empty, func() error { return nil })
 	check(t, err)
-	if strings.Contains(said, "rm --") || !strings.Contains(said, "restore the newest good one") {
-		t.Errorf("an empty backup says %q: expected the advice to restore, and no rm command", said)
+	if strings.Contains(messages, "rm --") || !strings.Contains(messages, "restore the newest good one") {
+		t.Errorf("an empty backup says %q: expected the advice to restore, and no rm command", messages)
 	}
 
-	if said := m.mustBackUp(1); !strings.Contains(said, "rm --") {
-		t.Errorf("a good backup says %q: expected an rm command", said)
+	if messages := m.mustBackUp(1); !strings.Contains(messages, "rm --") {
+		t.Errorf("a good backup says %q: expected an rm command", messages)
 	}
 }
 
 func TestBackupOfUnknownHistoryPrunesNothing(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)
-	said := m.mustBackUp(1)
-	if files, _ := os.ReadDir(m.dir); len(files) != 2 || !strings.Contains(said, "restart it") {
-		t.Errorf("it leaves %v, and says %q: expected both backups and a warning", files, said)
+	messages := m.mustBackUp(1)
+	if files, _ := os.ReadDir(m.dir); len(files) != 2 || !strings.Contains(messages, "restart it") {
+		t.Errorf("it leaves %v, and says %q: expected both backups and a warning", files, messages)
 	}
 }
 
@@ -252,8 +252,8 @@ func TestFutureDatedBackupWarnsAndSetsNoMetric(t *testing.T) {
 	}
 
 	m.offset = 0
-	if said := m.mustBackUp(1); !strings.Contains(said, "is dated in the future") {
-		t.Errorf("the next backup says %q: expected a warning", said)
+	if messages := m.mustBackUp(1); !strings.Contains(messages, "is dated in the future") {
+		t.Errorf("the next backup says %q: expected a warning", messages)
 	}
 	if lastbackup.Open(m.data).Seconds() == 0 {
 		t.Error("the metric is 0: expected the time of the next backup")

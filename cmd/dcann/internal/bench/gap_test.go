@@ -38,18 +38,18 @@ func TestGapWritesFailOverToNextNode(t *testing.T) {
 	t.Parallel()
 
 	// On a busy machine a short run may do too little, so it is repeated with a longer duration.
-	for duration := 50 * time.Millisecond; !gapWritesGoOnElsewhere(t, duration); duration *= 4 {
+	for duration := 50 * time.Millisecond; !checkGapFailover(t, duration); duration *= 4 {
 		if duration > time.Minute {
 			t.Fatalf("in %s there were not two writes and a read", duration)
 		}
 	}
 }
 
-// gapWritesGoOnElsewhere returns false if the duration was too short for two writes and a read.
-func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
+// checkGapFailover returns false if the duration was too short for two writes and a read.
+func checkGapFailover(t *testing.T, duration time.Duration) bool {
 	t.Helper()
 	var refused sync.Map // bodies
-	var taken, strangers atomic.Int64
+	var taken, firstAttempts atomic.Int64
 	busy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		refused.Store(string(body), true)
@@ -58,19 +58,19 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 	}))
 	t.Cleanup(busy.Close)
 
-	leads := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		if _, ok := refused.Load(string(body)); r.Method == http.MethodPost && !ok {
-			strangers.Add(1)
+			firstAttempts.Add(1)
 		}
 		taken.Add(1)
 		if r.Method == http.MethodPost {
 			w.WriteHeader(http.StatusCreated)
 		}
 	}))
-	t.Cleanup(leads.Close)
+	t.Cleanup(leader.Close)
 
-	targets, err := newTargets(new(cli.Session), []string{busy.URL, leads.URL})
+	targets, err := newTargets(new(cli.Session), []string{busy.URL, leader.URL})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 	if r.WriteTries["503 unavailable"] != 1 || int64(r.Writes) != taken.Load() || r.Unfinished != 0 {
 		t.Errorf("%d writes acknowledged of %d taken, tried again: %v, %d unfinished: expected all, after one refusal", r.Writes, taken.Load(), r.WriteTries, r.Unfinished)
 	}
-	if got := strangers.Load(); got != int64(r.Writes-1) {
+	if got := firstAttempts.Load(); got != int64(r.Writes-1) {
 		t.Errorf("%d of %d writes had not been refused before: expected all but the first", got, r.Writes)
 	}
 	if r.Reads != 0 || r.ReadErrors[targets[0].address+" 503 unavailable"] != r.ReadFailed {

@@ -37,7 +37,7 @@ func TestCompareReportsChanges(t *testing.T) {
 	moved := func(r *wire.Record) { r.Strands[0].Endpoint[0] = "https://b/" }
 	noStrand := func(r *wire.Record) { r.Strands = nil }
 	usual := passport()
-	away := passport(withheld(registry.CountryUnreachable))
+	unreachable := passport(withheld(registry.CountryUnreachable))
 	for name, tt := range map[string]struct {
 		answers []Facts
 		want    string // one [list of changes] for each answer after the first
@@ -48,10 +48,10 @@ func TestCompareReportsChanges(t *testing.T) {
 		})}, "[]"},
 		"the vault moves":        {[]Facts{usual, passport(moved), passport(moved)}, "[strand s: https://a/ -> https://b/][]"},
 		"the provider withdraws": {[]Facts{usual, passport(withheld(registry.Withdrawn))}, "[strand s: https://a/ -> withheld (withdrawn)]"},
-		"the provider's country is unreachable": {[]Facts{usual, away, usual, away, passport(moved)},
+		"the provider's country is unreachable": {[]Facts{usual, unreachable, usual, unreachable, passport(moved)},
 			"[][][][strand s: https://a/ -> https://b/]"},
-		"unreachable at first": {[]Facts{away, away, usual, passport(moved)}, "[][][strand s: https://a/ -> https://b/]"},
-		"a new strand, unseen": {[]Facts{passport(noStrand), away, usual}, "[strand-provider s is new: p][strand s is new: https://a/]"},
+		"unreachable at first": {[]Facts{unreachable, unreachable, usual, passport(moved)}, "[][][strand s: https://a/ -> https://b/]"},
+		"a new strand, unseen": {[]Facts{passport(noStrand), unreachable, usual}, "[strand-provider s is new: p][strand s is new: https://a/]"},
 		"a strand goes": {[]Facts{usual, passport(noStrand, operation)},
 			"[strand s is gone: it was https://a/ strand-provider s is gone: it was p]"},
 		"a private change": {[]Facts{usual, passport(operation)}, "[operation: 0 (h) -> 1 (i)]"},
@@ -100,20 +100,20 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 
 	// run records a status, and returns what the callback got: whether it is the first answer, and the changes. The callback
 	// returns failure.
-	run := func(status string, failure error) (told string) {
+	run := func(status string, failure error) (reported string) {
 		s, err := Open(path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close()
 		err = s.Update([]Seen{{ID: "id", Facts: Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
-			told = fmt.Sprint(first, changes)
+			reported = fmt.Sprint(first, changes)
 			return failure
 		})
 		if !errors.Is(err, failure) {
 			t.Fatal(err)
 		}
-		return told
+		return reported
 	}
 	for _, step := range []struct {
 		name, status string

@@ -29,9 +29,9 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		v := w.Vault(nil)
 		shop := w.Company(nil)
 		alice := w.Passport()
-		var mended atomic.Bool
+		var repaired atomic.Bool
 		receiver := w.Server(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if !mended.Load() {
+			if !repaired.Load() {
 				w.WriteHeader(http.StatusGone)
 			}
 		}))
@@ -77,7 +77,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		after(4*time.Minute, "", "0")
 		after(2*time.Minute, "the webhook of the application shop keeps failing: "+
 			"the application answered with status 410: expected 2xx", "1")
-		mended.Store(true)
+		repaired.Store(true)
 		after(6*time.Minute, "", "0")
 	})
 }

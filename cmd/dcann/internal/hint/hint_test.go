@@ -80,7 +80,7 @@ func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 	}, "internal/plumbing/fact")
 
 	inspect(t, func(file string, n ast.Node) {
-		name, subjects := marking(n)
+		name, subjects := parseFactCall(n)
 		if name == "" {
 			return
 		}
@@ -95,8 +95,8 @@ func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 	}
 }
 
-// marking returns the name of the fact in a call fact.NAME.Of(err, …), and one word for each subject.
-func marking(n ast.Node) (name string, subjects []any) {
+// parseFactCall returns the name of the fact in a call fact.NAME.Of(err, …), and one word for each subject.
+func parseFactCall(n ast.Node) (name string, subjects []any) {
 	call, _ := n.(*ast.CallExpr)
 	if call == nil {
 		return "", nil

@@ -11,7 +11,7 @@ import (
 // Former bug: settings after a line --- were ignored without a message.
 func TestSettingsAreOneDocument(t *testing.T) {
 	t.Parallel()
-	for text, says := range map[string]string{
+	for text, wantError := range map[string]string{
 		"name: n1\nhttp: :80\n":                  "",
 		"---\nname: n1\n":                        "",
 		"\ufeffname:\u00a0n1\r\u00a0\rhttp: :80": "",
@@ -23,7 +23,7 @@ func TestSettingsAreOneDocument(t *testing.T) {
 		strings.Repeat("#\n", maxConfigFile):     "expected at most",
 	} {
 		_, err := readConfig(strings.NewReader(text), "node.yaml")
-		if says == "" {
+		if wantError == "" {
 			if err != nil {
 				t.Errorf("%.40q: got %v: expected no error", text, err)
 			}
@@ -31,8 +31,8 @@ func TestSettingsAreOneDocument(t *testing.T) {
 		}
 
 		var usage cli.UsageError
-		if !errors.As(err, &usage) || !strings.Contains(err.Error(), says) {
-			t.Errorf("%.40q: got %v: expected a usage error with %q", text, err, says)
+		if !errors.As(err, &usage) || !strings.Contains(err.Error(), wantError) {
+			t.Errorf("%.40q: got %v: expected a usage error with %q", text, err, wantError)
 		}
 	}
 }

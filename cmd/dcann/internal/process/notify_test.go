@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// manager counts the messages of a Notifier inside a synctest bubble.
-type manager struct {
+// fakeServiceManager counts the messages of a Notifier inside a synctest bubble.
+type fakeServiceManager struct {
 	net.Conn
-	said map[string]int
+	messages map[string]int
 }
 
-func (m *manager) SetWriteDeadline(time.Time) error { return nil }
+func (m *fakeServiceManager) SetWriteDeadline(time.Time) error { return nil }
 
-func (m *manager) Write(p []byte) (int, error) {
-	m.said[string(p)]++
+func (m *fakeServiceManager) Write(p []byte) (int, error) {
+	m.messages[string(p)]++
 	return len(p), nil
 }
 
@@ -26,7 +26,7 @@ func (m *manager) Write(p []byte) (int, error) {
 func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := &manager{said: map[string]int{}}
+		m := &fakeServiceManager{messages: map[string]int{}}
 		n := &Notifier{conn: m, every: 30 * time.Second}
 		free := make(chan struct{})
 		go n.Live(t.Context(), func(ctx context.Context) error {
@@ -40,13 +40,13 @@ func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		if len(m.said) > 0 {
-			t.Errorf("a node that is stuck says %v: expected no message", m.said)
+		if len(m.messages) > 0 {
+			t.Errorf("a node that is stuck says %v: expected no message", m.messages)
 		}
 		close(free)
 		time.Sleep(10*time.Minute + time.Second)
 		synctest.Wait()
-		if got := m.said["WATCHDOG=1"]; got < 40 {
+		if got := m.messages["WATCHDOG=1"]; got < 40 {
 			t.Errorf("%d signs of life in 10 minutes: expected at least two in each 30 s", got)
 		}
 	})
@@ -56,12 +56,12 @@ func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		m := &manager{said: map[string]int{}}
+		m := &fakeServiceManager{messages: map[string]int{}}
 		go (&Notifier{conn: m}).Starting(t.Context())
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		if got := m.said["EXTEND_TIMEOUT_USEC=30000000"]; got < 240 {
-			t.Errorf("it asked %d times for 30 s more within an hour: %v: expected at least 240 times", got, m.said)
+		if got := m.messages["EXTEND_TIMEOUT_USEC=30000000"]; got < 240 {
+			t.Errorf("it asked %d times for 30 s more within an hour: %v: expected at least 240 times", got, m.messages)
 		}
 	})
 }

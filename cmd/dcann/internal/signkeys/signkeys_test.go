@@ -57,7 +57,7 @@ func TestKeyringAfterHundredReplacements(t *testing.T) {
 	}
 
 	// Invalid changes, by a part of their error.
-	for says, flags := range map[string]Change{
+	for wantError, flags := range map[string]Change{
 		"no longer in use":   {Replace: []Key{{Key: first}}},
 		"keys in use":        {Replace: []Key{{"sign-99", h.newKey()}}},
 		"nothing to replace": {Replace: []Key{{Key: ring[100].Key}}},
@@ -67,8 +67,8 @@ func TestKeyringAfterHundredReplacements(t *testing.T) {
 		`no key "sign-1000"`: {Stolen: []Theft{{ID: "sign-1000"}}},
 		"both name":          {Remove: []string{"sign-101"}, Retire: []string{"sign-101"}},
 	} {
-		if err := h.update(flags); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%+v: %v: expected %q", flags, err, says)
+		if err := h.update(flags); err == nil || !strings.Contains(err.Error(), wantError) {
+			t.Errorf("%+v: %v: expected %q", flags, err, wantError)
 		}
 	}
 

@@ -15,9 +15,9 @@ import (
 
 func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	for _, c := range []struct {
-		failure error
-		ready   bool
-		says    string
+		failure  error
+		ready    bool
+		wantText string
 	}{
 		{registry.Unavailable, true, "does not serve its log now"},
 		{registry.Unverifiable, true, "fails the audit"},
@@ -27,8 +27,8 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 		p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
 		p.readiness.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
 		warnings, err := p.ready()
-		if said := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(said, c.says) {
-			t.Errorf("%v: %s: expected ready to be %t, and %q", c.failure, said, c.ready, c.says)
+		if got := fmt.Sprint(warnings, err); (err == nil) != c.ready || !strings.Contains(got, c.wantText) {
+			t.Errorf("%v: %s: expected ready to be %t, and %q", c.failure, got, c.ready, c.wantText)
 		}
 	}
 }
