@@ -161,7 +161,8 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 		// Make two bad versions of the second file: one truncated, and one with a wrong state hash but a valid checksum.
 		whole := n.read(second)
 		cut := n.forged(second, whole[:len(whole)-1])
-		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(n.stateHash("backup", "show", second)), bytes.Repeat([]byte("0"), 64), 1)
+		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(n.stateHash("backup", "show", second)),
+			bytes.Repeat([]byte("0"), 64), 1)
 		sum := sha256.Sum256(body)
 
 		want := n.stateHash("backup", "show", first)
@@ -206,7 +207,8 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 		file := n.writeAndBackUpChanges().File
 
 		want := n.stateHash(n.restoreArgs(n.file("then"))...)
-		got := n.stateHash(n.restoreArgs("--changes", n.backups, "--until", then.Format("2006-01-02 15:04:05.000 -0700"), fullBackup)...)
+		got := n.stateHash(n.restoreArgs("--changes", n.backups,
+			"--until", then.Format("2006-01-02 15:04:05.000 -0700"), fullBackup)...)
 		if got != want {
 			t.Errorf("got the hash %s: expected %s, of a backup at that time", got, want)
 		}
@@ -256,6 +258,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 		if code == cli.ExitOK || !strings.Contains(output.String(), "interrupted: nothing was restored") {
 			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &output)
 		}
+
 		config := args[2]
 		n.check(filepath.Walk(filepath.Join(filepath.Dir(config), "data"), func(path string, info os.FileInfo, err error) error {
 			if err == nil && !info.IsDir() && info.Name() != "LOCK" && info.Size() > 0 {
@@ -298,6 +301,7 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 		breakChain := func() {
 			n.check(os.Rename(last.File, strings.TrimSuffix(last.File, ".changes")+"9.changes"))
 		}
+
 		for range 3 {
 			breakChain()
 			last = n.writeAndBackUpChanges()
@@ -317,6 +321,7 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 				t.Errorf("the fourth gap: exit code %d, %s: expected a refusal with %q", code, output, want)
 			}
 		}
+
 		if _, _, output := n.run(t.Context(), n.restoreArgs("--changes", n.backups, fullBackup)...); !strings.Contains(output, "take a later backup") {
 			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", output)
 		}

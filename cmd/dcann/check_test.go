@@ -30,7 +30,8 @@ func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 			}))
 			defer replaying.Close()
 
-			op := p.mustRun("--wallet", p.file(wallet), "passport", "rotate", "--key", p.file("a.pem"), "--rotation", p.file("b.pem"), id)
+			op := p.mustRun("--wallet", p.file(wallet), "passport", "rotate", "--key", p.file("a.pem"),
+				"--rotation", p.file("b.pem"), id)
 			if wallet == "thief" {
 				p.run(t.Context(), "--retry", "2m", "passport", "check", id) // the holder's wallet sees the rotation
 			}
@@ -55,7 +56,8 @@ func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
 		p.mustRun("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
 
-		_, _, output := p.run(t.Context(), "org", "update", "--key", p.file("owner.pem"), "--sign-key", "next="+p.file("new.pem"), "--remove", "sign-1", vault)
+		_, _, output := p.run(t.Context(), "org", "update", "--key", p.file("owner.pem"),
+			"--sign-key", "next="+p.file("new.pem"), "--remove", "sign-1", vault)
 		if want := "accept these strands again"; !strings.Contains(output, want) {
 			t.Errorf("org update printed %s: expected %q", output, want)
 		}

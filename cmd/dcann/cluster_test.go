@@ -143,6 +143,7 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 				if code != test.code || stdout != "" {
 					t.Errorf("exit code %d: expected %d: %s%s", code, test.code, stdout, stderr)
 				}
+
 				left, err := os.ReadDir(dir)
 				if err != nil || len(left) > 0 {
 					t.Errorf("the directory has %v, %v: expected it to be empty", left, err)
@@ -174,6 +175,7 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			t.Fatal(err)
 		}
@@ -277,6 +279,7 @@ func TestRestoreInterrupted(t *testing.T) {
 	if !strings.Contains(out.String(), "damaged archive") {
 		t.Errorf("the second restore printed %s: expected it to get as far as the damaged archive", &out)
 	}
+
 	left, err := filepath.Glob(filepath.Join(dir, "d", "*"))
 	if err != nil || len(left) > 1 || len(left) == 1 && filepath.Base(left[0]) != "LOCK" {
 		t.Errorf("the data directory has %v, %v: expected at most LOCK", left, err)

@@ -31,12 +31,14 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		}
 
 		// Reading skips the bad line and the duplicate, and can filter by month.
-		shop.expectExit(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1", d.fetchArgs("records", file, "purchase")...)
+		shop.expectExit(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1",
+			d.fetchArgs("records", file, "purchase")...)
 		shop.expectStdoutMatches(`^\{"record":.*"signature":"valid","signer":"`+string(d.shop.ID)+`"\}$`,
 			d.fetchArgs("records", "--from", "2026-03", file, "purchase")...)
 		shop.expectStdoutMatches("^\ufeffid,.*\n1,2026-02-14,.*,amazon,none,,$",
 			d.fetchArgs("records", "--to", "2026-02", "-o", "csv", file, "purchase")...)
-		shop.expectStdoutMatches("^\ufeffid,.*dcann_reason$", d.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
+		shop.expectStdoutMatches("^\ufeffid,.*dcann_reason$",
+			d.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
 
 		shop.expectExit(cli.ExitUsage, "purchase", d.fetchArgs("records", file, "purchases")...)
 		shop.expectExit(cli.ExitUsage, "such as 2026-03", d.fetchArgs("records", "--from", "March", file, "purchase")...)
@@ -49,7 +51,8 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		take := d.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", "--since", "2026-03", link))
 		shop.expectExit(cli.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
 		d.check(os.WriteFile(file, []byte(shop.mustRun(take...)), 0o600))
-		shop.expectExit(cli.ExitRefused, "outside-grant", d.fetchArgs("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
+		shop.expectExit(cli.ExitRefused, "outside-grant",
+			d.fetchArgs("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
 		shop.expectExit(cli.ExitOK, "earlier months are left out", d.fetchArgs("records", "--from", "2026-02", file, "purchase")...)
 	})
 }

@@ -68,6 +68,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		if len(urls) != 2 {
 			t.Fatalf("the files are %q: expected 2", urls)
 		}
+
 		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		shop.expectStdout("socks", d.fetchArgs("get", file, "a b#c?.txt")...)
 		shop.expectStdout("socks", d.fetchArgs("get", file, urls[1])...)
@@ -120,6 +121,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 			d.check(json.Unmarshal([]byte(line), &r))
 			events = append(events, r.Event)
 		}
+
 		if !slices.Equal(events, []string{"granted", "read", "revoked"}) {
 			t.Errorf("the receipts say %v: expected granted, read and revoked", events)
 		}
@@ -143,6 +145,7 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 		} {
 			shop.expectExit(cli.ExitUsage, text, d.requestArgs(flags...)...)
 		}
+
 		shop.expectExit(cli.ExitRefused, "use-not-accredited", d.requestArgs("--class", "Health")...)
 		shop.expectExit(cli.ExitRefused, "accredited domain", d.requestArgs("--redirect-uri", "https://other.example/")...)
 		shop.expectExit(cli.ExitRefused, "is not a current sign key", d.requestArgs("--key", shop.file("Corner Shop"))...)
@@ -170,7 +173,8 @@ func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
 			for _, address := range []string{site.URL, strings.Replace(site.URL, "https", "http", 1)} {
 				_, err := (&http.Client{Transport: transport}).Get(address)
 				if err == nil || strings.Contains(err.Error(), "--allow-private") != hint {
-					t.Errorf("dcann %s, %s: got %v: expected a refusal, with a hint at --allow-private: %t", command, address, err, hint)
+					t.Errorf("dcann %s, %s: got %v: expected a refusal, with a hint at --allow-private: %t",
+						command, address, err, hint)
 				}
 			}
 		}

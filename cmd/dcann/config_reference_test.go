@@ -130,6 +130,7 @@ func configReference(docs []fieldDoc) ([]byte, error) {
 			return "`" + flagOf(strings.TrimPrefix(field, "Config.")) + "`"
 		}))
 	}
+
 	for _, d := range docs {
 		var list []*pflag.Flag
 		for _, field := range d.fields {

@@ -39,10 +39,12 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 		body, _ := io.ReadAll(answer.Body)
 		return string(body), stop
 	}
+
 	keys, stop := start("own", "")
 	backup := func(name string) {
 		expectOutput(t, nil, "connector backup"+config+"--data "+f.file(name)+" --to "+f.file(name+".backup"), cli.ExitOK, "verified")
 	}
+
 	backup("own")
 	stop()
 

@@ -31,6 +31,7 @@ func TestConnectorInit(t *testing.T) {
 		} {
 			expectOutput(t, env, first+" "+flags, cli.ExitUsage, wantError)
 		}
+
 		expectOutput(t, env, again, cli.ExitUsage, "does not exist yet")
 		if listed := f.mustRun("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
 			t.Fatalf("wrong settings have registered a company: %s", listed)
@@ -56,7 +57,8 @@ func TestConnectorInit(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectOutput(t, env, again, cli.ExitUsage, "rotation key with --key")
-		expectOutput(t, env, again+" --key "+f.file("safe.pem"), cli.ExitOK, id+" is active$", `use ServiceProvision:.*TelephoneNumber`)
+		expectOutput(t, env, again+" --key "+f.file("safe.pem"), cli.ExitOK, id+" is active$",
+			`use ServiceProvision:.*TelephoneNumber`)
 
 		// A second connector of the same company must be on its domain.
 		other := "connector init --company " + id + " --sign-key " + f.file("c/sign.pem") +
@@ -84,6 +86,7 @@ func TestConnectorInit(t *testing.T) {
 			writeText(t, file, strings.Replace(good, c.old, c.new, 1))
 			expectOutput(t, nil, "config check "+file, cli.ExitUsage, c.complaint)
 		}
+
 		secrets, _ := filepath.Glob(f.file("c/app.*"))
 		for _, secret := range append(secrets, f.file("c/sign.pem")) {
 			if info, err := os.Stat(secret); err != nil || info.Mode().Perm() != 0o600 {

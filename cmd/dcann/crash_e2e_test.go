@@ -46,12 +46,14 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 				}
 			})
 		}
+
 		work.Wait()
 		node.stop(syscall.SIGKILL)
 		if n := len(acks) - before; n < limit {
 			t.Fatalf("round %d: %d operations acknowledged before the writers gave up: expected %d", round, n, limit)
 		}
 	}
+
 	last := startNode(t, data)
 	last.expectOperations(acks)
 	t.Logf("%d operations acknowledged in %d rounds", len(acks), rounds)

@@ -42,6 +42,7 @@ func TestCSVOutputEscapesFormulas(t *testing.T) {
 			tried = append(tried, writer)
 		}
 	}
+
 	for _, writer := range slices.Concat(csvCommands(), csvPages(t)) {
 		if !slices.Contains(tried, writer) {
 			t.Errorf("%s writes CSV: add its output to this test", writer)
@@ -96,6 +97,7 @@ func csvPages(t *testing.T) (names []string) {
 		}
 		return err
 	}
+
 	for _, dir := range []string{"cmd", "federation", "internal/apps", "node", "resolver"} {
 		if err := fs.WalkDir(source, dir, visit); err != nil {
 			t.Fatal(err)

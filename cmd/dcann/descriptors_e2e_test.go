@@ -40,6 +40,7 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 		_, _ = io.Copy(io.Discard, res.Body)
 		res.Body.Close()
 	}
+
 	var acks []acknowledged
 	for range 20 {
 		err := writePassport(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) })

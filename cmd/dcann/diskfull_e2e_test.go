@@ -85,6 +85,7 @@ func TestFullDisk(t *testing.T) {
 		}
 		return nil
 	}
+
 	if err := writes(node, 20); err != nil {
 		t.Fatal(err)
 	}
@@ -94,6 +95,7 @@ func TestFullDisk(t *testing.T) {
 	if !errors.Is(refusal, registry.Unavailable) || !strings.Contains(refusal.Error(), "nearly full") {
 		t.Fatalf("got %v: expected unavailable, and why", refusal)
 	}
+
 	expectUnavailable(t, node)
 	node.expectOperations(acks)
 
@@ -126,6 +128,7 @@ func TestFullDisk(t *testing.T) {
 	if err := writes(node, 20); err != nil {
 		t.Fatalf("after the disk had space again: %v", err)
 	}
+
 	node.expectOperations(acks)
 	node.stop(syscall.SIGKILL)
 	startNode(t, data).expectOperations(acks)

@@ -54,6 +54,7 @@ func TestGateContract(t *testing.T) {
 		if _, served := f.get(f, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
 			t.Errorf("the gate serves %d bytes: expected the %d of %s (%v)", len(served), len(text), gateOpenAPI, err)
 		}
+
 		f.get(f, gateIssuer+"dcann/livez")
 		f.get(f, gateIssuer+"dcann/readyz")
 		if status, _ := f.get(f, gateIssuer+f.path+"/a.txt"); status != http.StatusUnauthorized {
@@ -95,6 +96,7 @@ func TestGateContract(t *testing.T) {
 		for _, err := range c.Receipts(ctx, "") {
 			f.check(err)
 		}
+
 		_, err = c.Gate.As(c.shop, vault.ScopeGrantee).News(ctx, "")
 		f.check(err)
 		f.check(c.DeletePlace(ctx, "purchases", f.path))
@@ -135,12 +137,14 @@ func TestGateContractHasEveryReason(t *testing.T) {
 			}
 		}
 	}
+
 	schema, _ := readGateContract(t).At("#/components/schemas/Reason")
 	for _, group := range schema["oneOf"].([]any) {
 		for _, reason := range group.(map[string]any)["enum"].([]any) {
 			got[reason.(string)] = group.(map[string]any)["title"].(string)
 		}
 	}
+
 	if !maps.Equal(got, want) {
 		t.Errorf("%s has\n%v\nthe code has\n%v", gateOpenAPI, got, want)
 	}

@@ -65,6 +65,7 @@ func (c *gateClient) verify(rounds []gateRound) {
 	for _, g := range held.Grants {
 		status[g.Name] = g.Status
 	}
+
 	for line, err := range c.Receipts(t.Context(), "") {
 		c.fixture.check(err)
 		receipt, err := grant.ParseReceipt(line.Receipt)
@@ -75,6 +76,7 @@ func (c *gateClient) verify(rounds []gateRound) {
 		seq[receipt.Grant]++
 		events[string(receipt.Grant)+string(receipt.Event)] = true
 	}
+
 	for _, r := range rounds {
 		has := func(e grant.Event) bool { return events[string(r.grant)+string(e)] }
 		text, err := c.readFile(c.Session, r.file)
@@ -140,6 +142,7 @@ func TestGateSurvivesKills(t *testing.T) {
 		clients.Wait()
 		f.start()
 	}
+
 	c.verify(rounds)
 	t.Logf("%d rounds", len(rounds))
 
@@ -170,12 +173,15 @@ func TestGateOnAFullDisk(t *testing.T) {
 		rounds = append(rounds, r)
 		return err
 	}
+
 	for range 40 {
 		f.check(round(1000)) // these grants stay live
 	}
+
 	unread := func() (r gateRound) {
 		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustDepositGrant(), granted: true}
 	}
+
 	var fresh []gateRound
 	for range 40 {
 		fresh = append(fresh, unread())
@@ -186,6 +192,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 	if err := round(1000); !errors.Is(err, vault.Full) {
 		t.Errorf("an upload below --min-free: %v: expected %v", err, vault.Full)
 	}
+
 	f.until(func() error {
 		status, text := f.get(&f.transport, f.ready.Load().Monitor+"/readyz")
 		if status != http.StatusOK || !strings.Contains(text, "nearly full") {
@@ -213,6 +220,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 			refused++
 		}
 	}
+
 	if refused == 0 {
 		t.Error("a full disk refused nothing, so this test shows nothing")
 	}

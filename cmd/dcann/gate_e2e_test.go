@@ -46,11 +46,13 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	if err := c.put("b.txt", "lost"); !errors.Is(err, vault.Unavailable) {
 		t.Errorf("a write to a read-only gate: %v: expected %v", err, vault.Unavailable)
 	}
+
 	_, err := c.Revoke(t.Context(), revoked)
 	f.check(err)
 	f.stop(syscall.SIGTERM)
 
-	f.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", f.file("new"), backup)
+	f.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store,
+		"--revocations", f.file("new"), backup)
 	f.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
 
 	f.start("--store", store)
@@ -82,6 +84,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 			}
 		}
 	}
+
 	f.env = []string{"NOTIFY_SOCKET=" + manager.LocalAddr().String(), "WATCHDOG_USEC=3000000"}
 	f.start()
 	awaitMessage("READY=1")
@@ -94,6 +97,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	if status, text := f.get(&f.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
 		t.Errorf("readyz: %d %s: expected 200 ok", status, text)
 	}
+
 	_, metrics := f.get(&f.transport, monitor+"/metrics")
 	if !strings.Contains(metrics, `dcann_gate_requests_total{code="201",reason="",route="data"} 1`) ||
 		strings.Contains(metrics, "did:") {
@@ -110,6 +114,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 			t.Errorf("docs/gate.md lacks the metric %s", m[1])
 		}
 	}
+
 	for _, path := range []string{"/metrics", "/v/metrics", "/v/dcann/metrics", "/v1/backup"} {
 		if status, _ := f.get(&f.transport, f.ready.Load().HTTP+path); status < 400 {
 			t.Errorf("the public address answers %s with %d: expected an error", path, status)
@@ -192,7 +197,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	f.check(os.WriteFile(f.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
 	f.expectGate(cli.ExitUsage, "no server to check", "check")
 	f.expectGate(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
-	f.expectGate(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", f.file("credential"))
+	f.expectGate(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL,
+		"--upstream-auth-file", f.file("credential"))
 
 	f.start("--upstream", server.URL, "--upstream-auth-file", f.file("credential"), "--log-level", "debug")
 	c := f.onboardAlice("")

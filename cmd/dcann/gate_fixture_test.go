@@ -60,6 +60,7 @@ func newGateFixture(t *testing.T, data string) *gateFixture {
 	for _, id := range []registry.ID{f.provider, f.shop} {
 		f.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", string(id))
 	}
+
 	f.alice = registry.ID(f.mustRun("--proof-wait", waitTimeout.String(), "passport", "create", "--rotation", f.file("alice.pem"),
 		"--grant-key", f.file("grant.pem"), "--auth-key", f.file("auth.pem")))
 
@@ -217,7 +218,8 @@ func (f *gateFixture) onboardAlice(invitation string) *gateClient {
 }
 
 func (c *gateClient) put(name, content string) error {
-	return c.Put(c.fixture.t.Context(), c.fixture.path, name, vault.Upload{Body: strings.NewReader(content), Size: int64(len(content))})
+	return c.Put(c.fixture.t.Context(), c.fixture.path, name,
+		vault.Upload{Body: strings.NewReader(content), Size: int64(len(content))})
 }
 
 // readFile reads a file. It also returns the part of a file whose transfer broke off.
@@ -263,7 +265,8 @@ func (c *gateClient) expectShopRead(name grant.Name, refusal grant.Reason) {
 	c.fixture.t.Helper()
 	text, err := c.readFile(c.shopSession(name), "a.txt")
 	if grant.ReasonOf(err) != refusal || (text == "hello") != (refusal == "") {
-		c.fixture.t.Fatalf("the shop reads %q, %s: %v: expected the refusal %q", text, string(grant.ReasonOf(err)), err, string(refusal))
+		c.fixture.t.Fatalf("the shop reads %q, %s: %v: expected the refusal %q",
+			text, string(grant.ReasonOf(err)), err, string(refusal))
 	}
 }
 

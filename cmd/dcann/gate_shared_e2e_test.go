@@ -26,6 +26,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
 		f.expectGate(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
+
 	f.start()
 	c := f.onboardAlice("")
 	name := c.mustDepositGrant()

@@ -85,6 +85,7 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 			return err
 		})
 	}
+
 	warnings := func() string {
 		all, err := v.gate.Load().Ready(t.Context())
 		f.check(err)
@@ -118,6 +119,7 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	if got := warnings(); !strings.Contains(got, "reported as stolen") {
 		t.Errorf("the warnings at the start are %q: want one about the stolen key", got)
 	}
+
 	awaitEndpoints(atHome, 1)
 	testkit.Eventually(t, "the gate warns of the strand abroad", func() bool {
 		return strings.Contains(warnings(), "could not be accepted")

@@ -39,6 +39,7 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		if err := c.put("a.txt", "third"); !errors.Is(err, vault.Quota) || !strings.Contains(err.Error(), "room again from") {
 			t.Errorf("a vault full of versions: %v: expected a quota error that says when there is room again", err)
 		}
+
 		f.until(func() error { // a read is counted after its answer
 			row := regexp.MustCompile(alice + `,'=Anna Berg,'@plus,active,[-\d]+,5,,1,1,1,5,5,[-\d]+,10,5,10\n`)
 			if _, bill := f.runGate("customer", "list", "-o", "csv"); !row.MatchString(bill) {
@@ -51,6 +52,7 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		if strings.Contains(bill, alice) {
 			t.Errorf("the bill of a month before Alice joined is\n%s\nexpected no row for her", bill)
 		}
+
 		f.expectGate(cli.ExitUsage, "--yes", "customer", "purge", alice)
 		f.expectGate(cli.ExitOK, "deleted versions: 0 bytes", "customer", "purge", "--yes", alice)
 		f.check(c.put("a.txt", "third"))
@@ -112,11 +114,13 @@ func TestGateBackupAndRestore(t *testing.T) {
 				f.check(c.put("a.txt", "again"))
 			}
 		}
+
 		output := f.expectGate(cli.ExitRefused, "no good copy of 1 of the files", "backup", "--to", f.file("partial"))
 		output += f.mustRun("backup", "show", f.file("partial"))
 		if strings.Contains(output, "verified") {
 			t.Errorf("a backup that lacks a file: %s: expected it not to be called verified", output)
 		}
+
 		f.expectGate(cli.ExitRefused, ".damaged.backup", nightly...)
 		if files, _ := os.ReadDir(dir); len(files) != 3 {
 			t.Errorf("%v are left: expected that no backup which lacks files displaces the good one", files)
@@ -147,7 +151,8 @@ func TestGateBackupAndRestore(t *testing.T) {
 		f.stop(syscall.SIGKILL)
 		f.check(errors.Join(os.RemoveAll(f.file("data")), os.Rename(f.file("revocations"), f.file("elsewhere"))))
 		f.expectGate(cli.ExitUsage, "no such file", "restore", "--replay", f.file("mistyped"), backup)
-		f.expectGate(cli.ExitOK, `"paused": 0`, "restore", "--data", f.file("other"), "--replay", f.file("elsewhere"), "-o", "json", backup)
+		f.expectGate(cli.ExitOK, `"paused": 0`, "restore", "--data", f.file("other"),
+			"--replay", f.file("elsewhere"), "-o", "json", backup)
 		f.expectGate(cli.ExitOK, "2 grants are paused", "restore", backup)
 		f.start()
 		c.expectShopRead(revoked, grant.Paused)

@@ -89,6 +89,7 @@ func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 			p.expectExit(cli.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
 				"wallet", "init", "--sheet", p.file("sheet"), "--registry", noProofs.URL)
 		}
+
 		p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
 		if _, err := os.Stat(p.file("sheet")); err != nil {
 			t.Errorf("after a successful repeat: %v: expected a recovery sheet", err)

@@ -112,6 +112,7 @@ func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 		h.check(err)
 		grants = append(grants, g)
 	}
+
 	h.run("grant", "list", "--wallet", dir)
 	return grants
 }
@@ -156,6 +157,7 @@ func BenchmarkGrantList(b *testing.B) {
 		content.Event = grant.EventRead
 		content.Path = g.Paths[0]
 	}
+
 	h.check(walletfile.Write(h.file("wallet", "grants", string(g.Name)+".json"),
 		map[string]any{"v": 1, "grant": g.Text(), "company": "shop", "receipts": receipts}))
 
@@ -187,6 +189,7 @@ func BenchmarkFolder(b *testing.B) {
 		fsyncs += time.Since(began)
 		h.check(f.Close())
 	}
+
 	address := testkit.Address(b)
 	b.Setenv("RCLONE_CONFIG", h.file("rclone.conf"))
 	h.serve("http://"+address+"/", "rclone", "serve", "webdav", "--addr", address, "dav")

@@ -180,7 +180,8 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 			code, _, stderr := p.run(t.Context(), "vault", "get", "purchases/2026.json", "--registry", address)
 			refused := code == cli.ExitRefused && strings.Contains(stderr, " old: ")
 			if !refused || strings.Contains(stderr, "clock") != (address == backdating) {
-				t.Errorf("backdated: %t: exit code %d, %s: expected a refusal of the old proof, which names the clock only if backdated", address == backdating, code, stderr)
+				t.Errorf("backdated: %t: exit code %d, %s: expected a refusal of the old proof, which names the clock only if backdated",
+					address == backdating, code, stderr)
 			}
 		}
 

@@ -24,7 +24,8 @@ func newTwoCountries(t *testing.T) *twoCountries {
 	for country, address := range addresses {
 		orgAdmin.mustRun("cluster", "init", "--dir", orgAdmin.file(country), "--country", country, "--log-host", country+".example",
 			"--node", "n1="+freeAddress(t)+","+address, "--recovery-window", "1s")
-		orgAdmin.writeFile(country+".json", orgAdmin.mustRun("zone", "entry", "--cluster", orgAdmin.file(country), "--operator", "o", "--contact", "c"))
+		orgAdmin.writeFile(country+".json",
+			orgAdmin.mustRun("zone", "entry", "--cluster", orgAdmin.file(country), "--operator", "o", "--contact", "c"))
 	}
 
 	// Publish a root zone with both countries.

@@ -133,6 +133,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		for _, named := range []string{"purchases/1-large is left out", "files of health are left out"} {
 			p.expectExit(cli.ExitUnavailable, named, "vault", "export", path)
 		}
+
 		incomplete, _ := filepath.Glob(filepath.Join(folder, "copy.2*"))
 		if all, _ := os.ReadDir(folder); len(incomplete) != 2 || len(all) != 3 {
 			t.Fatalf("the folder has %v: expected the good export and two incomplete ones", all)
@@ -171,6 +172,7 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 			})
 			d.phone.expectExit(cli.ExitUnavailable, "nothing is deleted", closeArgs...)
 		}
+
 		d.oldVault.intercept(nil)
 		d.phone.mustRun(closeArgs...)
 		if saved := d.unzip(d.phone.file("last.zip")); saved["purchases/2026.json"] != "shoes" {
@@ -278,7 +280,8 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		}))...)
 
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
-		d.laptop.expectExit(cli.ExitRefused, "damaged or absent in the copy: other. Nothing has changed", d.moveFromCopyArgs(damaged)...)
+		d.laptop.expectExit(cli.ExitRefused, "damaged or absent in the copy: other. Nothing has changed",
+			d.moveFromCopyArgs(damaged)...)
 		d.expectPlaces(d.newVault, 0)
 
 		// The new vault corrupts what it stores.
@@ -291,6 +294,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		d.laptop.expectStdoutContains("Old Vault", "vault", "ls")
 
 		d.newVault.intercept(nil)
-		d.laptop.expectExit(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-", d.moveFromCopyArgs(damaged, "--abandon")...)
+		d.laptop.expectExit(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-",
+			d.moveFromCopyArgs(damaged, "--abandon")...)
 	})
 }

@@ -158,6 +158,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		if left := d.countPlaces(d.oldVault) + d.countPlaces(d.newVault); left != 0 {
 			t.Errorf("the vaults have %d places: expected 0", left)
 		}
+
 		saved := map[string]string{}
 		copies, _ := filepath.Glob(d.phone.file("last*.zip"))
 		for _, path := range copies {
@@ -165,6 +166,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 				saved[name] = content
 			}
 		}
+
 		receipts := strings.Count(saved["dcann.copy/grants/"+string(d.grant.name)+".json"], `"eyJ`) - 1 // each JWS but the grant
 		if saved["purchases/late"] != "late" || saved["purchases-2/2026.json"] != "shoes" || receipts != 3 {
 			t.Errorf("the exports have %d receipts, and %.40q: expected 3 receipts, and the files of both places", receipts, saved)

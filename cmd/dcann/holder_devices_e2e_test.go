@@ -122,6 +122,7 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 		if !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
 			t.Errorf("the vault was asked to end %v: expected %v", ended, want)
 		}
+
 		d.phone.expectExit(cli.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")
 		d.expectShopReads(renewed, "shoes")
 		d.expectShopReads(untouched, "shoes")
@@ -134,6 +135,7 @@ func TestRenewAndRevokeListVaultOnce(t *testing.T) {
 		for range 5 {
 			d.approve(d.laptop)
 		}
+
 		var lists atomic.Int32
 		d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if r.URL.Path == "/"+vault.PathHolder {

@@ -67,6 +67,7 @@ func TestStalledTransferTimesOut(t *testing.T) {
 		} {
 			p.expectExit(cli.ExitUnavailable, "no data was transferred for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
 		}
+
 		if _, err := os.Stat(p.file("out")); err == nil {
 			t.Error("the output file exists after a stalled download: expected none")
 		}

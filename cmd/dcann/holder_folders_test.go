@@ -22,6 +22,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		for name, content := range files {
 			p.writeFile("in/"+name, content)
 		}
+
 		p.expectExit(cli.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
 		p.writeFile("in/a.txt", "A")
 		p.expectExit(cli.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
@@ -36,6 +37,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 				t.Errorf("%s has %q, %v: expected %q", name, got, err, want)
 			}
 		}
+
 		p.expectExit(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
 		p.expectExit(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
 

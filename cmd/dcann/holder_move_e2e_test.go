@@ -38,7 +38,8 @@ func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 			d.phone.expectStdout("precious", "vault", "get", "purchases/late")
 		}
 		if (refused == nil) != d.oldVault.legacy.Load() || d.countPlaces(d.oldVault) != 0 {
-			d.t.Errorf("the upload got %v, and the old vault has %d places: expected a refusal only at a current gate, and no place", refused, d.countPlaces(d.oldVault))
+			d.t.Errorf("the upload got %v, and the old vault has %d places: expected a refusal only at a current gate, and no place",
+				refused, d.countPlaces(d.oldVault))
 		}
 	})
 }
@@ -77,7 +78,8 @@ func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 		session := d.laptop.session(d, d.oldVault)
 		places, err := session.Places(t.Context())
 		d.check(err)
-		d.check(session.Put(t.Context(), places[0].Path, "empty", vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
+		d.check(session.Put(t.Context(), places[0].Path, "empty",
+			vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
 
 		d.laptop.mustRun(d.moveArgs()...)
 		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases")
@@ -148,7 +150,8 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 		d.expectShopReads(d.grant, "boots")
 		files := d.phone.mustRun("vault", "ls", "purchases")
 		if strings.Contains(files, "conflict") || d.countPlaces(d.oldVault) != 0 {
-			t.Errorf("the old vault has %d places, and the files are\n%s\nexpected no place, and no conflict", d.countPlaces(d.oldVault), files)
+			t.Errorf("the old vault has %d places, and the files are\n%s\nexpected no place, and no conflict",
+				d.countPlaces(d.oldVault), files)
 		}
 	})
 }
@@ -180,6 +183,7 @@ func TestUndeleteToTimeBeforeMove(t *testing.T) {
 				p.expectStdout(want, "vault", "get", "purchases/"+name)
 			}
 		}
+
 		p.upload("purchases/planted", "thief")
 		p.mustRun("vault", "rm", "purchases/planted")
 		p.expectExit(cli.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
@@ -274,6 +278,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 			"both.conflict-45569da5": "phone", "z": "first"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
+
 		files := p.mustRun("vault", "ls", "purchases")
 		if strings.Contains(files, "deleted") || strings.Contains(files, "early") {
 			t.Errorf("the files are\n%s\nexpected the deleted ones to stay deleted", files)
@@ -305,6 +310,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		if strands := p.mustRun("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
 			t.Errorf("the edit was not made: %s", strands)
 		}
+
 		p.expectGrants("live", "revoked") // the wallet's sign-in makes the gate see the new record
 		d.expectShopReads(g, "shoes")
 
@@ -336,6 +342,7 @@ func TestUndeleteToPointInTime(t *testing.T) {
 		for _, name := range []string{"deleted", "untouched", "gone-before"} {
 			p.upload("purchases/"+name, "hers")
 		}
+
 		p.mustRun("vault", "rm", "purchases/gone-before")
 		at := time.Now().UTC().Format(time.RFC3339)
 

@@ -51,7 +51,8 @@ func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 		t.Logf("dcann %s: %d requests; %d kB at the first break, %d kB at the last", args[:2], line.requests.Load(),
 			first.Load(), last.Load())
 		if line.requests.Load() < 25 || first.Load() == 0 || last.Load()-first.Load() > 30_000 {
-			t.Errorf("dcann %s: %d requests, memory from %d to %d kB: expected at least 25 requests, and at most 30 MB of growth", args[:2], line.requests.Load(), first.Load(), last.Load())
+			t.Errorf("dcann %s: %d requests, memory from %d to %d kB: expected at least 25 requests, and at most 30 MB of growth",
+				args[:2], line.requests.Load(), first.Load(), last.Load())
 		}
 	}
 
@@ -61,6 +62,7 @@ func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 			t.Errorf("the file %q (%d bytes) differs from the upload (%d bytes)", name, len(got), len(scan))
 		}
 	}
+
 	if !zipHas(p.file("copy.zip"), scan) {
 		t.Error("the export lacks the uploaded file")
 	}

@@ -144,6 +144,7 @@ func TestDownloadsResume(t *testing.T) {
 		if !zipHas(p.file("copy.zip"), scan) {
 			t.Error("the copy lacks the file")
 		}
+
 		p.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")
 		expectDownload(badGateway)
 	})

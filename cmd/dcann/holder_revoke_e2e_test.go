@@ -47,12 +47,14 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 			device.expectStdoutContains("Corner Shop", "grant", "list")
 			device.expectStdoutContains("Corner Shop", "receipts")
 		}
+
 		p.expectStdoutContains("Corner Shop", "grant", "renew", "--yes", string(g.name))
 		phone.expectStdoutContains("Corner Shop", "grant", "list")
 		p.expectExit(cli.ExitOK, "does not cover the strand", "strand", "edit", "purchases", "--class", "Health")
 		if n := lookups.Load(); n != 0 {
 			t.Errorf("the shop was looked up %d times: expected 0", n)
 		}
+
 		p.mustRun("grant", "list", "--check")
 		if lookups.Load() == 0 {
 			t.Error("--check has not looked the shop up")

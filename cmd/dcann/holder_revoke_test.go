@@ -33,7 +33,8 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		// The successor from an interrupted move.
 		halfMoved := d.approve(p)
 		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
-		p.expectExit(cli.ExitUnavailable, "but the old grant may not have ended yet", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.expectExit(cli.ExitUnavailable, "but the old grant may not have ended yet",
+			"strand", "move", "purchases", "--to", second.id, "--yes")
 		first.intercept(nil)
 		p.mustRun("grant", "revoke", string(halfMoved.name))
 		p.expectGrants("replaced", "revoked", "revoked", "revoked")
@@ -65,6 +66,7 @@ func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 			}))
 			p.expectStdoutContains("unconfirmed", "grant", "list")
 		}
+
 		p.mustRun("grant", "revoke", string(d.shop.ID))
 		d.expectShopReads(g, "revoked")
 

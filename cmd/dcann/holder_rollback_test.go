@@ -34,6 +34,7 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 		rows, err := os.ReadFile(file)
 		d.check(errors.Join(err, os.WriteFile(file+".snapshot", rows, 0o600)))
 	}
+
 	restore = func() { startOn(file + ".snapshot") }
 	return snapshot, restore
 }
@@ -52,6 +53,7 @@ func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	if len(others) != len(beside) {
 		d.t.Fatalf("the extra archives are %v: expected %d", others, len(beside))
 	}
+
 	for i, path := range others {
 		if got := d.unzip(path)[entry]; got != beside[i] {
 			d.t.Errorf("the other copy has %q: expected %q", got, beside[i])

@@ -59,10 +59,12 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 			var g holder.Grant
 			d.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
 			if g.Since != want || (g.Name != last) != wantNew {
-				t.Fatalf("asked since %q, got since %q in grant %s (previous: %s): expected %q, new: %t", asked, g.Since, g.Name, last, want, wantNew)
+				t.Fatalf("asked since %q, got since %q in grant %s (previous: %s): expected %q, new: %t",
+					asked, g.Since, g.Name, last, want, wantNew)
 			}
 			last = g.Name
 		}
+
 		signIn("2026-01", "2026-01", true)
 		signIn("2026-02", "2026-01", false)
 		signIn("2025-01", "2025-01", true)
@@ -85,6 +87,7 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 				a.Since = month
 			})
 		}
+
 		signIn := func(link string, flags ...string) grant.Name {
 			t.Helper()
 			back, err := url.Parse(p.mustRun(append([]string{"grant", "approve", "--yes", link}, flags...)...))
@@ -93,6 +96,7 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 			d.check(err)
 			return text.Grant
 		}
+
 		alone := d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 			a.SignIn = true
 			a.Permission = grant.Permission{}
@@ -106,7 +110,9 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 		if again := signIn(since("2026-02")); first == "" || again != first {
 			t.Errorf("the sign-ins name %q and %q: expected the same grant", first, again)
 		}
-		p.expectExit(cli.ExitRefused, "revoke grant "+string(first), "grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
+
+		p.expectExit(cli.ExitRefused, "revoke grant "+string(first),
+			"grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
 		p.expectGrants("live")
 		p.mustRun("grant", "revoke", string(first))
 		signIn(since("2026-02"))

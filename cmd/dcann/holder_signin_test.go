@@ -40,6 +40,7 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 			}
 			return g.Name
 		}
+
 		add := func(strand, class string, v *testVault) {
 			p.mustRun("vault", "add", strand, "--class", class, "--provider", v.id)
 		}
@@ -53,11 +54,13 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 		if again := signIn("name"); again != old {
 			t.Errorf("after leaving out a strand: got grant %s: expected %s to be reused", again, old)
 		}
+
 		add("email", "EmailAddress", first)
 		wider := signIn("email name")
 		if again := signIn("email name"); again != wider {
 			t.Errorf("after adding a strand: got grant %s: expected %s to be reused", again, wider)
 		}
+
 		classes = append(classes, pd+"TelephoneNumber") // no grant covers this, and home stays out all the same
 		signIn("email name")
 		add("phone", "TelephoneNumber", second)

@@ -65,6 +65,7 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 		if _, err := sheet.Key([]jws.Multikey{jws.Multikey(strongest)}); err != nil {
 			t.Errorf("the sheet does not have the strongest key: %v", err)
 		}
+
 		keys := p.mustRun("key", "list")
 		if strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
@@ -90,6 +91,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 			first.intercept(dropEachResponseOnce())
 			second.intercept(dropEachResponseOnce())
 		}
+
 		dropResponses()
 		p.retryUntilSuccess(3, "vault", "add", "purchases", "--class", purchases, "--provider", first.id)
 		p.retryUntilSuccess(1, "grant", "approve", "--yes", d.requestLink())
@@ -114,6 +116,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		if deleted := p.mustRun("vault", "ls", "--deleted", "purchases"); deleted != "" {
 			t.Errorf("files were copied twice:\n%s", deleted)
 		}
+
 		first.intercept(badGateway) // the wallet has all that it needs from there
 		receipts := p.mustRun("receipts")
 		if strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
@@ -146,6 +149,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 			p.expectExit(cli.ExitRefused, reason, "grant", "approve", "--yes", d.requestLink(change))
 			p.expectExit(cli.ExitRefused, reason, "grant", "deny", d.requestLink(change))
 		}
+
 		p.expectExit(cli.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
 		p.expectExit(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", d.requestLink())
 		p.expectExit(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", d.requestLink())
@@ -307,6 +311,7 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 		for len(d.Record.Strands) < registry.MaxStrands-1 {
 			d.Record.Strands = append(d.Record.Strands, registry.NewDecoy())
 		}
+
 		m.check(d.Pad(key, old))
 		op, err := d.Sign(key, time.Now())
 		m.check(err)

@@ -34,6 +34,7 @@ func TestIndexPageOfANode(t *testing.T) {
 				t.Errorf("%s is empty", match[1])
 			}
 		}
+
 		if want := []string{"explorer/", "openapi.yaml", ".well-known/dcann-registry"}; !slices.Equal(links, want) {
 			t.Errorf("the links are %q, expected %q", links, want)
 		}

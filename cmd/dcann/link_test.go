@@ -32,10 +32,12 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			return append([]string{"attest", "--trust", d.orgAdmin.file("trust.txt"), "--attestor", string(state.ID), "--kind", "passport",
 				"--sign-key", d.orgAdmin.file("State sign"), "--claim", "given_name=Alice", passport}, more...)
 		}
+
 		saved := func(text string) string {
 			d.check(os.WriteFile(alice.file("link"), []byte(text), 0o600))
 			return alice.file("link")
 		}
+
 		request := func() string {
 			return d.requestLink(func(a *grant.Ask, signer *grant.Signer) {
 				a.Permission = grant.Permission{Purpose: a.Purpose}
@@ -82,12 +84,15 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		if renewed := expectRevealed("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
 			t.Errorf("the renewed grant's link expires at %d: expected later than %d", renewed.Exp, old.Exp)
 		}
+
 		noSuccessor := func(why string) {
 			t.Helper()
 			alice.expectExit(1, why, "grant", "renew", "--yes", "Bar")
 			alice.expectExit(1, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		}
-		alice.mustRun("link", "add", saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
+
+		alice.mustRun("link", "add",
+			saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
 		noSuccessor("says something else now")
 		alice.mustRun("link", "remove", "passport")
 		noSuccessor("is removed")

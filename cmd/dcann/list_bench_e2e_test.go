@@ -117,6 +117,7 @@ func (l *listBench) customers(n int) []string {
 			return err
 		})
 	}
+
 	l.check(work.Wait())
 	return rows
 }
@@ -171,9 +172,11 @@ func BenchmarkAcceptList(b *testing.B) {
 		_, took, _ := l.run("strand", "accept", "--key", "sign.pem", "--id", "shop", id)
 		reference += took
 	}
+
 	list := l.table(b.N, customers)
 	_, byName, _ := l.run("strand", "accept", "--key", "sign.pem", "--id", "shop", list, "--out", "accepted.txt")
-	_, byDigest, _ := l.run("strand", "withdraw", "--key", "sign.pem", "--provider", string(l.provider), list, "--out", "withdrawn.txt")
+	_, byDigest, _ := l.run("strand", "withdraw", "--key", "sign.pem", "--provider", string(l.provider), list,
+		"--out", "withdrawn.txt")
 
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(byName.Seconds(), "s-by-name")

@@ -65,6 +65,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 		for n := 1; n < rows; n++ {
 			list += fmt.Sprintf("%d,%s\n", n, registry.NewID("xz", registry.OpIDOf([32]byte{byte(n), byte(n >> 8)})))
 		}
+
 		args := []string{"resolve", p.writeFile("list.csv", list), "-o", "csv", "--out", p.file("out.csv")}
 		p.expectExit(cli.ExitUnavailable, "type the same command again", args...)
 		if _, err := os.Stat(p.file("out.csv")); err == nil {
@@ -75,6 +76,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 		if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
 			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.BatchItems)
 		}
+
 		_, whole, _ := p.run(t.Context(), args[:4]...)
 		text, err := os.ReadFile(p.file("out.csv"))
 		if string(text) != whole+"\n" || strings.Count(whole, ",active,") != rows-1 {

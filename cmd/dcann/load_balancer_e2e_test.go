@@ -121,6 +121,7 @@ func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready server.R
 	if res.StatusCode != 503 {
 		t.Errorf("OPTIONS /readyz, HAProxy's default probe, is %d: expected 503", res.StatusCode)
 	}
+
 	for _, address := range []string{ready.HTTP, ready.API} {
 		if address != "" && !sendRequest(t, transportTo(t, address), http.MethodGet, "/no/such/path", nil).Close {
 			t.Errorf("%s keeps a connection open while it drains", address)

@@ -41,6 +41,7 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 			expectNewer(t, name+" "+text, read(text), newer)
 		}
 	}
+
 	for version, newer := range map[byte]bool{2: true, 0: false} {
 		expectNewer(t, "leaf", errorOfParse(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
 	}
@@ -51,6 +52,7 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 		b := append(binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header))), header...)
 		return errorOfParse(archive.Verify(bytes.NewReader(append(b, sum[:]...))))
 	}
+
 	expectNewer(t, "backup 2", backup("dcann archive 2\n", "{}"), true)
 	expectNewer(t, "backup 10", backup("dcann archive 10\n", "{}"), true)
 	expectNewer(t, "backup with a new member", backup("dcann archive 1\n", `{"more":1}`), true)

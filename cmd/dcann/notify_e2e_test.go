@@ -35,7 +35,8 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 	}
 
 	ready := filepath.Join(dir, "ready")
-	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(dir, "d"), "--http", "127.0.0.1:0", "--min-free", "1048576", "--ready-file", ready)
+	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(dir, "d"), "--http", "127.0.0.1:0",
+		"--min-free", "1048576", "--ready-file", ready)
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+address.Name, "WATCHDOG_USEC=90000")
 	node := proc.Start(t, cmd)
 
@@ -56,10 +57,12 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 			}
 		}
 	}
+
 	awaitMessage("READY=1")
 	if _, err := os.Stat(ready); err != nil {
 		t.Errorf("at READY=1: %v: expected the ready file to exist", err)
 	}
+
 	for range 3 {
 		awaitMessage("WATCHDOG=1")
 	}
@@ -69,6 +72,7 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 	if code := node.Wait(); code != cli.ExitOK {
 		t.Fatalf("exit code %d after SIGTERM: expected 0", code)
 	}
+
 	for _, text := range output {
 		if strings.Contains(text, "STOPPING=1") && text != output[len(output)-1] {
 			t.Errorf("the messages are %q: expected STOPPING=1 only at the end", output)

@@ -29,7 +29,8 @@ func testReadFromOlderNode(t *testing.T, h keyHolder) {
 		code, out, output := h.run(t.Context(), append(strings.Fields(command), "--key", h.file("phone"), h.id)...)
 		if code != cli.ExitOK || !strings.Contains(out, "purchases") || !strings.Contains(output, "runs an older release") ||
 			strings.Contains(output+out, "unverifiable") || strings.Contains(output+out, "key with --key") {
-			t.Errorf("%s: exit code %d: %s\n%s\nexpected the strand, and only a note about the older release", command, code, output, out)
+			t.Errorf("%s: exit code %d: %s\n%s\nexpected the strand, and only a note about the older release",
+				command, code, output, out)
 		}
 	}
 	h.expectExit(cli.ExitRefused, "runs an older release", "strand", "remove", "--key", h.file("phone"), "--id", "other", h.id)

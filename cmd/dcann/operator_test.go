@@ -73,6 +73,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 				t.Errorf("%q: exit code %d, %v: %s%s: expected %s", args, code, err, stdout, stderr, want)
 			}
 		}
+
 		var output bytes.Buffer
 		(&cli.Session{Stderr: &output, Output: "json"}).Say("a %s", "note")
 		if !json.Valid(output.Bytes()) || !strings.Contains(output.String(), `"message": "a note"`) {

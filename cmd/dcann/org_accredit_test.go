@@ -31,9 +31,11 @@ func TestAccredit(t *testing.T) {
 		if !strings.Contains(hint, "http://"+domain+"/.well-known/dcann-organisation") || !strings.Contains(hint, id) {
 			t.Errorf("org create says %q: expected where to put the identifier", hint)
 		}
+
 		update := func(flags ...string) {
 			p.mustRun(append([]string{"org", "update", "--key", p.file("shop.pem"), id}, flags...)...)
 		}
+
 		serves := func(text string) http.HandlerFunc {
 			return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
 		}
@@ -54,6 +56,7 @@ func TestAccredit(t *testing.T) {
 				t.Errorf("expected %q in\n%s", status, shown)
 			}
 		}
+
 		accredit(http.NotFound, "--yes", cli.ExitRefused, "pending", "status 404", "Nothing is signed")
 		accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
 		accredit(func(w http.ResponseWriter, _ *http.Request) {
@@ -72,6 +75,7 @@ func TestAccredit(t *testing.T) {
 				serves(id)(w, r)
 			}
 		}
+
 		accredit(meanwhile("--name", "Bank"), "--yes", cli.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
 			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")
 		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", cli.ExitOK, "Advertising:Interest (not accredited)",

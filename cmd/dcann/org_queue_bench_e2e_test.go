@@ -30,6 +30,7 @@ func BenchmarkQueue(b *testing.B) {
 	for range 64 {
 		domains = append(domains, localDomain(b, neverAnswers))
 	}
+
 	var work errgroup.Group
 	work.SetLimit(64)
 	for i := range b.N {

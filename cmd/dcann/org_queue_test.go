@@ -97,12 +97,15 @@ func TestQueue(t *testing.T) {
 		for _, e := range queue {
 			got = append(got, fmt.Sprintln(e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses))
 		}
+
 		const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
 			"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
 			"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
 		if strings.Join(got, "") != want || a.domainRequests.Load() != 1 {
-			t.Errorf("after %d requests to the domain, the queue is\n%s\nexpected 1 request, and\n%s", a.domainRequests.Load(), got, want)
+			t.Errorf("after %d requests to the domain, the queue is\n%s\nexpected 1 request, and\n%s",
+				a.domainRequests.Load(), got, want)
 		}
+
 		a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
 			"org", "accredit", "--accreditation-key", a.key, twin)
 
@@ -120,7 +123,8 @@ func TestQueue(t *testing.T) {
 		// The domain now lists only one company.
 		a.domainFile.Store(&used)
 		a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
-		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit", "--accreditation-key", a.key, "--yes", twin, used)
+		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit",
+			"--accreditation-key", a.key, "--yes", twin, used)
 		a.update(twin, "--domain", localDomain(t, neverAnswers))
 		a.expect(cli.ExitOK, `(?s)1 of 1 organisations are still unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
 	})
@@ -200,6 +204,7 @@ func browse(t testing.TB, address string, form url.Values, status int, want stri
 	for i := 0; i < len(header); i += 2 {
 		req.Header.Set(header[i], header[i+1])
 	}
+
 	req.Host = req.Header.Get("Host")
 	req.Close = true
 
@@ -244,6 +249,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 				t.Errorf("expected that a file still approves it: %t, in\n%s", inFile, got)
 			}
 		}
+
 		expectAlerts := func(ids ...string) {
 			t.Helper()
 			got := browse(t, link, nil, 200, "")
@@ -253,6 +259,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 				}
 			}
 		}
+
 		decide(fraud, "approved", false)
 		decide(fraud, "declined", false)
 		decide(fraud, "approved", false)
@@ -326,6 +333,7 @@ func TestDesk(t *testing.T) {
 		if again, _ := startDesk(t, a.registryProxy.URL, dir, address); again != link {
 			t.Errorf("the link has changed to %s: expected %s", again, link)
 		}
+
 		browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
 		csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
 		a.expect(cli.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),

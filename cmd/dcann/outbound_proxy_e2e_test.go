@@ -78,6 +78,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	organisation := func(domain string) string {
 		return p.mustRun("org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient", "--domain", domain)
 	}
+
 	outside := organisation("public.example")
 	inside := organisation("private.example")
 
@@ -205,6 +206,7 @@ func createPublicZone(p *person) {
 	in := func(command string) string {
 		return p.mustRun(strings.Fields(strings.ReplaceAll(command, "./", p.dir+"/"))...)
 	}
+
 	in("cluster init --dir ./fr --country fr --log-host public.example --node n1=public.example:7500,0.0.0.0:443 " +
 		"--set tls-cert=./later --set tls-key=./later --set admin=off")
 	err := os.WriteFile(p.file("fr.json"), []byte(in("zone entry --cluster ./fr --operator o --contact c --offline")), 0o600)
@@ -216,6 +218,7 @@ func createPublicZone(p *person) {
 	for _, name := range []string{"anna", "ben", "cleo"} {
 		members += " --member " + name + "=" + in("zone key --out ./"+name+".pem")
 	}
+
 	in("zone init --threshold 2 --online-key ./online.pem --country ./fr.json --need-witnesses 1 --need-auditors 1 --decision 1 " +
 		"--reason founders --out ./p.json --auditor " + in("witness key --key ./auditor.pem --name auditor.example") +
 		"@https://auditor.example" + members)

@@ -107,6 +107,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 			p.interceptPosts(nil)
 			return args
 		}
+
 		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
 		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--outbox"}
@@ -136,6 +137,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		if code != cli.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
 			t.Errorf("exit code %d, %s, %v: expected to be told that it was undone", code, stderr, p.outboxes())
 		}
+
 		p.mustRun(end...)
 		if shown := p.mustRun("passport", "show", alice); !strings.Contains(shown, "deactivated") {
 			t.Errorf("after dcann %v, typed once more:\n%s\nexpected the status deactivated", end, shown)
@@ -202,7 +204,8 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 
 	code, stdout, stderr := p.run(t.Context(), "passport", "create", "-o", "json", "--rotation", p.file("a"))
 	if code != cli.ExitUnavailable || stdout != "" || sent.Load() != 1 {
-		t.Errorf("exit code %d, stdout %q, %d requests: expected %d, no output, and 1 request", code, stdout, sent.Load(), cli.ExitUnavailable)
+		t.Errorf("exit code %d, stdout %q, %d requests: expected %d, no output, and 1 request",
+			code, stdout, sent.Load(), cli.ExitUnavailable)
 	}
 
 	notes := json.NewDecoder(strings.NewReader(stderr))
@@ -213,10 +216,12 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 	if err := errors.Join(notes.Decode(&output), notes.Decode(&last)); err != nil {
 		t.Fatalf("%v: %s", err, stderr)
 	}
+
 	e := last.Error
 	create := strings.HasPrefix(last.Error.Again, "dcann passport create")
 	if e.Kind != "unavailable" || !strings.HasPrefix(output.Message, e.ID+": sending") || e.Outbox != p.outboxes()[0] || !create {
-		t.Errorf("got the note %+v and the error %+v: expected the same identifier, the outbox's path, and the command to retry", output, e)
+		t.Errorf("got the note %+v and the error %+v: expected the same identifier, the outbox's path, and the command to retry",
+			output, e)
 	}
 }
 
@@ -233,6 +238,7 @@ func testInterruptedWrite(t *testing.T, p *person) {
 	if code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
 		t.Errorf("exit code %d: %s: expected %d, and the command as the last line", code, stderr, cli.ExitUnavailable)
 	}
+
 	l, _ := p.readOutbox()
 	p.interceptPosts(nil)
 	if id := p.mustRun(create...); id != string(l.ID) {
@@ -334,7 +340,8 @@ func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no spac
 func testUnwritableStdout(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	var stderr bytes.Buffer
-	code := run(t.Context(), create, strings.NewReader(""), fullDiskWriter{}, &stderr, []string{"DCANN_REGISTRY=" + p.registryProxy.URL})
+	code := run(t.Context(), create, strings.NewReader(""), fullDiskWriter{}, &stderr,
+		[]string{"DCANN_REGISTRY=" + p.registryProxy.URL})
 	if code != cli.ExitRefused || !strings.Contains(stderr.String(), "no space left") {
 		t.Errorf("exit code %d: %s: expected a failure that names the full disk", code, &stderr)
 	}
@@ -356,6 +363,7 @@ func testLatin1KeyName(t *testing.T, p *person) {
 	if code != cli.ExitUnavailable || !strings.Contains(stderr, `"message"`) || !strings.Contains(stderr, `"error"`) {
 		t.Errorf("exit code %d, %s: expected a message and an error", code, stderr)
 	}
+
 	l, _ := p.readOutbox()
 	p.interceptPosts(nil)
 	if made := p.mustRun(create...); !strings.Contains(made, string(l.ID)) {
@@ -387,6 +395,7 @@ func testQuotaRefusal(t *testing.T, p *person) {
 	if code, _, stderr := p.run(t.Context(), update...); code != cli.ExitRefused || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s: expected to keep nothing", code, stderr)
 	}
+
 	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		p.interceptPosts(quota)
 		dropResponse(w, r, backend)
@@ -416,6 +425,7 @@ func testNonRegistryResponse(t *testing.T, p *person) {
 			t.Errorf("status %d: %s: expected to be told how to give it up", status, stderr)
 		}
 	}
+
 	p.interceptPosts(nil)
 	if id := p.mustRun(create...); id != string(l.ID) {
 		t.Errorf("the last command made %s, the first %s", id, l.ID)

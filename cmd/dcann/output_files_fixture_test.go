@@ -116,6 +116,7 @@ func (f *writerFixture) startServers() {
 			"--admin", "unix:"+sockets+"/"+name)...)
 		testkit.Until(f.t, func() error { return readJSON(ready, new(any)) })
 	}
+
 	for _, name := range []string{"node", "gate", "connector"} {
 		f.vars[name+"Admin"] = "unix:" + f.proxy("operator", "unix", sockets+"/"+name)
 	}
@@ -134,6 +135,7 @@ func (f *writerFixture) proxy(name, network, address string) string {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, network, address)
 	}
+
 	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: f.withFaults(name, &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme = "http"

@@ -162,6 +162,7 @@ func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
 	for _, list := range notWriters {
 		known = append(known, strings.Split(list, ", ")...)
 	}
+
 	for _, w := range writers {
 		c, _, _ := commands[0].Find(strings.Fields(w.line))
 		known = append(known, strings.TrimPrefix(c.CommandPath(), "dcann "))
@@ -169,6 +170,7 @@ func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
 			t.Errorf("mayWrite overlooks %s", c.CommandPath())
 		}
 	}
+
 	for _, c := range commands[1:] {
 		if mayWrite(c) && !slices.Contains(known, strings.TrimPrefix(c.CommandPath(), "dcann ")) {
 			t.Errorf("%s may write a file that exists: add it to writers, or to notWriters", c.CommandPath())

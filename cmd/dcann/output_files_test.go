@@ -97,6 +97,7 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 	if os.Remove(shared) != nil {
 		f.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
 	}
+
 	tr.requests, _ = f.proxies[row.server].Clear()
 	tr.good = f.readTree()
 	wroteNothing := maps.Equal(tr.start, tr.good)
@@ -178,6 +179,7 @@ func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (c
 			tr.t.Errorf("dcann %s, with %s: %s %s. Exit code %d: %s", tr.row.line, fault, filepath.Base(path), wrong, code, output)
 		}
 	}
+
 	tr.replaceLeaver()
 	return code
 }

@@ -103,6 +103,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	if strings.Contains(public, "purchases") {
 		t.Errorf("others see the strand:\n%s", public)
 	}
+
 	h.expectExit(cli.ExitOK, "name a rotation key with --key", h.onNewDevice("strand", "list", h.id)...)
 	h.expectStdoutMatches(`granted strand added, changed or removed`, h.onNewDevice("passport", "history", h.id)...)
 	h.expectExit(cli.ExitRefused, "forbidden", h.onNewDevice("strand", "list", "--key", h.file("grant"), h.id)...)
@@ -188,10 +189,12 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	h.expectExit(cli.ExitUsage, "not a prepared change, or is incomplete", sign("safe", save(string(text[:len(text)/2])))...)
 	forged := regexp.MustCompile(`("operation": "[^"]*\.)[\w-]{8}`).ReplaceAllString(string(text), "${1}AAAAAAAA")
 	h.expectExit(cli.ExitRefused, "unverifiable", sign("safe", save(forged))...)
-	h.expectExit(cli.ExitRefused, "it is too early", "submit", save(h.mustRun(sign("safe", change, "--send-in", time.Hour.String())...)))
+	h.expectExit(cli.ExitRefused, "it is too early",
+		"submit", save(h.mustRun(sign("safe", change, "--send-in", time.Hour.String())...)))
 
 	outdated := h.mustRun(sign("safe", change, "--send-in", "1m")...)
-	h.expectExit(cli.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`, sign("safe", change, "--out", h.file("signed"))...)
+	h.expectExit(cli.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`,
+		sign("safe", change, "--out", h.file("signed"))...)
 
 	h.interceptPosts(dropResponse)
 	h.expectExit(cli.ExitUnavailable, "type the same command again", "submit", h.file("signed"))

@@ -46,9 +46,11 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		var output strings.Builder
 		code := run(t.Context(), args, strings.NewReader(""), io.Discard, &output, env)
 		if code != cli.ExitUsage || !strings.Contains(output.String(), "is not expanded") {
-			t.Errorf("%v with %s %s: exit code %d, %s: expected a usage error about the unexpanded path", words, f.Name, value, code, &output)
+			t.Errorf("%v with %s %s: exit code %d, %s: expected a usage error about the unexpanded path",
+				words, f.Name, value, code, &output)
 		}
 	}
+
 	var visit func(c *cobra.Command)
 	visit = func(c *cobra.Command) {
 		for _, below := range c.Commands() {
@@ -65,6 +67,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 			}
 		})
 	}
+
 	visit(rootFor(&cli.Session{}))
 	if tried < 70 {
 		t.Errorf("found %d settings with paths: expected those of ten servers", tried)

@@ -33,6 +33,7 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 	for _, c := range change {
 		c(&config)
 	}
+
 	n, err := node.Open(t.Context(), config, "test", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

@@ -318,7 +318,8 @@ var coalitionActions = actionTable{
 	"offer accept": func(f *proxyFixture) action { return f.newCustomer().grantingAction(f.coalition().acceptArgs()...) },
 	"offer take": func(f *proxyFixture) action {
 		answer := f.newCustomer().mustRun(f.coalition().acceptArgs()...)
-		return f.orgAdmin.action("offer", "take", "--trust", f.trust, "--key", f.orgAdmin.file("Club sign"), "--file", f.club.offers, answer)
+		return f.orgAdmin.action("offer", "take", "--trust", f.trust, "--key", f.orgAdmin.file("Club sign"),
+			"--file", f.club.offers, answer)
 	},
 	"compare answer": func(f *proxyFixture) action {
 		c := f.newCustomer()

@@ -105,6 +105,7 @@ func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 			tr.finish()
 		}
 	}
+
 	tr.finish()
 	f.t.Logf("%s: %d requests, %d faults, %d set-ups", name, len(tr.baseline.requests), len(rules), setups)
 }
@@ -201,6 +202,7 @@ func nginxFrontend(t *testing.T) frontend {
 			}
 			fmt.Fprintf(&locations, "location = /fault/%s { internal; %s; }\n", fault.Name, handle)
 		}
+
 		storagetest.NginxProxy(t, address,
 			fmt.Sprintf("server { listen %s; %s location / { proxy_pass %s; } }", address, &locations, between.URL))
 		return address

@@ -60,9 +60,11 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 			unused[command] = true
 		}
 	}
+
 	for command := range withoutActions {
 		unused[command] = true
 	}
+
 	for _, c := range documentedCommands() {
 		command := strings.TrimPrefix(c.CommandPath(), "dcann ")
 		has := func(flag string) bool { return c.Flags().Lookup(flag) != nil }
@@ -72,6 +74,7 @@ func TestEveryGateCommandHasFaultCase(t *testing.T) {
 		}
 		delete(unused, command)
 	}
+
 	if len(unused) > 0 {
 		t.Errorf("these commands do not exist: %v", unused)
 	}
@@ -110,6 +113,7 @@ func (f *proxyFixture) runWithOneFault(name string, prepare func(*proxyFixture) 
 	if !got.hit {
 		f.t.Errorf("dcann %s: no fault was injected", name)
 	}
+
 	tr.validate(got)
 	tr.finish()
 }

@@ -151,7 +151,8 @@ func (f *proxyFixture) coalition() *club {
 	address := freeAddress(f.t)
 	host := freeAddress(f.t)
 	admin := "unix:" + filepath.Join(f.sockets, "club")
-	id := f.addOrganisation("Club", "--role", "recipient", "--domain", onLocalhost(address), "--use", "NonCommercialResearch:"+purchases).ID
+	id := f.addOrganisation("Club", "--role", "recipient", "--domain", onLocalhost(address),
+		"--use", "NonCommercialResearch:"+purchases).ID
 	questions := f.tempFile(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
 "en":{"title":"Spending","age":"Age","value":"Euros"},"de":{"title":"Ausgaben","age":"Alter","value":"Euro"}}}`)
 	f.serve("", "coalition", "--coalition", string(id), "--sign-key", f.orgAdmin.file("Club sign"), "--http", address, "--admin", admin,

@@ -29,12 +29,14 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	for i := range nodes {
 		servers = append(servers, startCommand(t, nil, "serve", "--config", fmt.Sprintf("%s/n%d/node.yaml", dir, i)))
 	}
+
 	registries := strings.Join(nodes, ",")
 	newUser := func() *person {
 		p := newPerson(t, nodes[0])
 		p.env = []string{"DCANN_REGISTRY=" + registries, "DCANN_TRUST=" + dir + "/trust.txt", "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
 		return p
 	}
+
 	orgAdmin, alice := newUser(), newUser()
 	runUntilOK := func(p *person, args ...string) (stdout string) {
 		t.Helper()
@@ -48,6 +50,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		})
 		return stdout
 	}
+
 	organisation := func(name string, flags ...string) string {
 		orgAdmin.mustRun("key", "new", "--name", name)
 		orgAdmin.mustRun("key", "new", "--name", name+"-sign")
@@ -56,6 +59,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		runUntilOK(orgAdmin, "org", "status", "--accreditation-key", dir+"/accreditation.pem", "--status", "active", id)
 		return id
 	}
+
 	port := testkit.Port(t)
 	provider := organisation("vault", "--role", "provider", "--endpoint", "http://localhost:"+port+"/")
 	shop := organisation("shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)

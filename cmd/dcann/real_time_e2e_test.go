@@ -40,6 +40,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 		return p.mustRun("strand", "add", "--key", p.file(key), "--id", "shop", "--provider", vault, "--path", key,
 			"--visibility", "public", "--class", purchases, id)
 	}
+
 	annStrand := add("owner", ann)
 	bobStrand := add("grant", bob)
 	key, err := (&cli.Session{}).Keyring().Key(p.file("grant"))
@@ -131,6 +132,7 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 			backend.ServeHTTP(w, r)
 		}
 	}
+
 	v.intercept(limit(2))
 	p.mustRun("vault", "put", "purchases", p.writeFile("a.txt", "a"), p.writeFile("b.txt", "b"))
 	p.expectStdout("b", "vault", "get", "purchases/b.txt")
@@ -162,6 +164,7 @@ func TestGateProviderCommands(t *testing.T) {
 	if err := c.put("large", strings.Repeat("x", 1025)); !errors.Is(err, vault.TooLarge) {
 		t.Errorf("a file above --max-file-bytes: %v: expected %v", err, vault.TooLarge)
 	}
+
 	name := c.mustDepositGrant()
 	list := f.expectGate(cli.ExitOK, "", "place", "list")
 	if !regexp.MustCompile(alice + ` +purchases +` + f.path + ` +1 +5 bytes`).MatchString(list) {
@@ -189,6 +192,7 @@ func TestGateProviderCommands(t *testing.T) {
 	if text, err := c.readFile(c.Session, "readyz"); text != "mine" {
 		t.Errorf("metrics/readyz has %q, %v: expected mine", text, err)
 	}
+
 	f.expectGate(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
 	f.mustRun("passport", "deactivate", "--key", f.file("alice.pem"), alice)
 	f.until(func() error {
@@ -201,6 +205,7 @@ func TestGateProviderCommands(t *testing.T) {
 	if log := f.log(); strings.Contains(log, code) || strings.Contains(log, "a.txt") {
 		t.Error("the log has an invitation or the name of a file")
 	}
+
 	f.until(func() error { // a line comes after its answer
 		for _, call := range []string{"invite", "block", "files/remove"} {
 			if !regexp.MustCompile(`"operator's call" \S.* call="POST /v1/` + call + `" arguments=.* outcome=done`).MatchString(f.log()) {

@@ -70,6 +70,7 @@ func commandReference() string {
 			}
 		}
 	}
+
 	for _, c := range commands {
 		page.WriteString(referenceSection(c))
 	}

@@ -53,6 +53,7 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 				}
 			}
 		}
+
 		if listed := p.mustRun("org", "list"); active.MatchString(listed) {
 			t.Errorf("org list: expected none to be active in\n%s", listed)
 		}

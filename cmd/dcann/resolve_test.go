@@ -75,11 +75,13 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 		}
 		fmt.Fprintf(&list, "%s\r\n", text)
 	}
+
 	code, stdout, stderr := resolveList(t, listServer(t, foundLine), list.String(), "-o", "json")
 	want := fmt.Sprintf("%d of %d identifiers were not resolved: %d invalid", len(bad), lines, len(bad))
 	if code != cli.ExitRefused || !strings.Contains(stderr, want) {
 		t.Errorf("exit code %d, %s: expected 1, with %q", code, stderr, want)
 	}
+
 	answers := json.NewDecoder(strings.NewReader(stdout))
 	for n := 1; n <= lines; n++ {
 		var got struct{ Line, Status int }
@@ -94,6 +96,7 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 			t.Fatalf("answer %d is of line %d with status %d: expected status %d", n, got.Line, got.Status, want)
 		}
 	}
+
 	code, stdout, _ = resolveList(t, listServer(t, foundLine), "\nx\x1b\n\n")
 	if code != cli.ExitRefused || !strings.HasPrefix(stdout, `x\x1b  invalid: `) || !strings.HasSuffix(stdout, "(line 2)\n") {
 		t.Errorf("text output: exit code %d, %q: expected a refusal of line 2, with its control character escaped", code, stdout)

@@ -37,7 +37,8 @@ func TestResolveAdvisesNoRetryForUnreadableList(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		id := registry.NewID("xz", registry.OpIDOf([32]byte{}))
 
-		code, _, output := p.run(t.Context(), "resolve", string(id), p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
+		code, _, output := p.run(t.Context(), "resolve", string(id),
+			p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
 		if code != cli.ExitRefused || !strings.Contains(output, "out.partial") || strings.Contains(output, "type the same command again") {
 			t.Errorf("exit code %d: %s: expected a refusal that names out.partial, without advice to retry", code, output)
 		}

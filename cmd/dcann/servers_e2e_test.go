@@ -46,6 +46,7 @@ func serverCases(t *testing.T, f serverFixture) []serverCase {
 		f.mustRun("org", "status", "--accreditation-key", f.accreditation, "--status", "active", id)
 		return id
 	}
+
 	attestor := organisation("attestor", "attestor")
 	club := organisation("club", "recipient", "--use", "NonCommercialResearch:AgeRange")
 
@@ -140,6 +141,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 	for name := range strings.FieldsSeq(s.ignoredEnv) {
 		cmd.Env = append(cmd.Env, "DCANN_"+name+"=/wrong")
 	}
+
 	p := proc.Start(t, cmd)
 	await := func(try func() error) {
 		t.Helper()
@@ -206,6 +208,7 @@ func (s serverCase) probe(ready server.Readiness, serial int64) error {
 			return err
 		}
 	}
+
 	if !strings.HasPrefix(ready.HTTP, "https://") {
 		return fmt.Errorf("the address is %s: expected https", ready.HTTP)
 	}

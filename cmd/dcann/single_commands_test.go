@@ -162,6 +162,7 @@ func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 		return runAt(t, node.URL, "attest", "--trust", privateFile(t, "log "+r.Key()+"\nquorum none\n"), "--attestor", string(id),
 			"--sign-key", keyFileOf(t, key), "--kind", "mobile", "--claim", "phone_number=+33612345678", string(r.Alice))
 	}
+
 	attest().expect(cli.ExitRefused, "ask the operator")
 	r.Accredit(id, registry.OrgActive, 1)
 	attest().expect(cli.ExitOK)
@@ -180,6 +181,7 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 		der := rogue.Must(x509.MarshalPKCS8PrivateKey(rogue.Must(rsa.GenerateKey(rand.Reader, bits))))
 		return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	}
+
 	strong := rsaKey(2048)
 	own := string(rogue.Must(testkit.Key().PEM()))
 
@@ -202,7 +204,8 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 		if c.refusal != "" {
 			code = cli.ExitUsage
 		}
-		checkSettings(t, "attestor", "kind: mobile\noidc-issuer: https://login.example\noidc-client-id: dcann\noidc-client-key: "+file).
+		checkSettings(t, "attestor",
+			"kind: mobile\noidc-issuer: https://login.example\noidc-client-id: dcann\noidc-client-key: "+file).
 			expect(code, c.refusal)
 	}
 }
@@ -241,6 +244,7 @@ func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 		runAgainstCoalition(t, "status", s).expect(cli.ExitOK, want)
 	}
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
-		runAgainstCoalition(t, "publish", coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(cli.ExitOK, want)
+		runAgainstCoalition(t, "publish",
+			coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(cli.ExitOK, want)
 	}
 }

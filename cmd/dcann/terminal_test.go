@@ -53,7 +53,8 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 		mux.HandleFunc(wire.PathResolve, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", wire.TypeNDJSON)
 			answer(w, 200, wire.TypeNDJSON, map[string]any{"id": id, "status": 200, "record": record})
-			answer(w, 200, wire.TypeNDJSON, map[string]any{"id": id, "status": 404, "problem": map[string]any{"status": 404, "detail": evil}})
+			answer(w, 200, wire.TypeNDJSON,
+				map[string]any{"id": id, "status": 404, "problem": map[string]any{"status": 404, "detail": evil}})
 		})
 		mux.HandleFunc(wire.PathRegistry, func(w http.ResponseWriter, _ *http.Request) {
 			answer(w, 404, wire.TypeProblem, map[string]any{"type": wire.ProblemBase + "not-found", "status": 404, "detail": evil})

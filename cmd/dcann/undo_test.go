@@ -38,6 +38,7 @@ func TestUndoableOperations(t *testing.T) {
 			now++
 			return op.Name
 		}
+
 		add(wallet.Create("xz", passportOf(safe, middle, daily)), safe)
 		var ops []registry.OpID
 		for _, s := range signers {
@@ -47,6 +48,7 @@ func TestUndoableOperations(t *testing.T) {
 		}
 		return history, ops
 	}
+
 	soon := historyStart.Add(time.Hour)
 	for _, tt := range []struct {
 		name    string
@@ -71,7 +73,8 @@ func TestUndoableOperations(t *testing.T) {
 		for i, want := range ops[len(ops)-tt.last:] {
 			d := rogue.Must(wallet.Recover(history, undoable[i].Op))
 			if d.Undo != want || d.Seq != uint64(len(ops)+1) || d.Prev != history.Lineage().Head {
-				t.Errorf("%s: got undo %s, seq %d, prev %s: expected %s, %d, %s", tt.name, d.Undo, d.Seq, d.Prev, want, len(ops)+1, history.Lineage().Head)
+				t.Errorf("%s: got undo %s, seq %d, prev %s: expected %s, %d, %s",
+					tt.name, d.Undo, d.Seq, d.Prev, want, len(ops)+1, history.Lineage().Head)
 			}
 		}
 	}
@@ -87,6 +90,7 @@ func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
 			t.Helper()
 			return strings.TrimSpace(runAt(t, address, args...).expect(cli.ExitOK).stdout)
 		}
+
 		id := do("passport", "create", "--rotation", safe+","+daily)
 		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
 

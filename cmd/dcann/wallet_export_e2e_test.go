@@ -24,6 +24,7 @@ func testWalletRoundTrip(t *testing.T, h keyHolder) {
 			t.Fatal(err)
 		}
 	}
+
 	export := h.file("export")
 	sealing := "--passphrase-file=" + h.file("passphrase")
 	there := "--wallet=" + h.file("there")

@@ -55,6 +55,7 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		update("--grant-key", "three="+p.file("grant.pem"))
 		watch("-", bob).expect(cli.ExitOK, "!first answers")
 		if left, _ := filepath.Glob(pattern); len(left) != 1 {

@@ -55,6 +55,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 		if code != cli.ExitUnavailable || !strings.Contains(stderr, p.file("wallet/outbox")) {
 			t.Fatalf("exit code %d, %s: expected the object to be kept in the wallet directory", code, stderr)
 		}
+
 		p.interceptPosts(nil)
 		if id := p.mustRun(create...); !strings.Contains(stderr, id) {
 			t.Errorf("the second command made %s, and the first another: %s", id, stderr)
@@ -64,6 +65,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 		if !strings.Contains(stderr, "WARNING: the signed change cannot be saved") {
 			t.Errorf("without a wallet directory: %s: expected a warning", stderr)
 		}
+
 		p.mustRun("passport", "show", id)
 		if code, _, stderr := p.run(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
 			t.Errorf("with a missing --outbox: exit code %d, %s: expected a usage error", code, stderr)
@@ -84,6 +86,7 @@ func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
 		if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
 			t.Errorf("with an unusable --wallet: exit code %d, %s: expected a usage error, and that nothing is sent", code, stderr)
 		}
+
 		digest, stderr := p.runWithoutWallet(add...)
 		if !strings.Contains(stderr, "WARNING: strand health was not saved") || !strings.Contains(stderr, "Note its digest, "+digest) {
 			t.Errorf("%s: expected a warning with the digest", stderr)

@@ -37,9 +37,11 @@ func TestGoAPI(t *testing.T) {
 	for fact := range maps.Clone(current) { // a pointer has the methods of its value
 		current[valueMethod.ReplaceAllString(fact, "$1.(*$2).$3")] = true
 	}
+
 	for _, release := range released.All() {
 		reportUnlessExcepted(t, release, "go", moved.resolveAll(addedIn(t, release, "go")).missingFrom(current))
 	}
+
 	var broken []string
 	for name, before := range publicPackages(t, releaseTree(t, released.Last())) {
 		if packages[name] == nil {
@@ -68,6 +70,7 @@ func publicPackages(t *testing.T, dir string) map[string]*types.Package {
 			paths = append(paths, path)
 		}
 	}
+
 	if len(paths) < 10 {
 		t.Fatalf("%s has only the packages %q: expected at least 10", dir, paths)
 	}

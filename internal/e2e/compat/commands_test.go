@@ -31,6 +31,7 @@ func TestCommands(t *testing.T) {
 		f.addCommands(t, releaseBinary(t, r), "dcann")
 		return f
 	}
+
 	if updateGoldenIfAsked(t, "commands", commandsOf) {
 		return
 	}
@@ -128,6 +129,7 @@ func unshownGlobalFlags(t *testing.T, program, root, command, text string) (line
 	for _, m := range flagLine.FindAllStringSubmatch(text, -1) {
 		shown[m[2]] = true
 	}
+
 	var flags []string
 	for line := range strings.Lines(root) {
 		if m := flagLine.FindStringSubmatch(line); m != nil && !shown[m[2]] {
@@ -138,6 +140,7 @@ func unshownGlobalFlags(t *testing.T, program, root, command, text string) (line
 			}
 		}
 	}
+
 	if _, ok := helpOf(t, program, command, flags...); !ok {
 		return ""
 	}

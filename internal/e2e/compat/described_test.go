@@ -97,6 +97,7 @@ func (f facts) addOpenAPI(server string, text []byte) error {
 			}
 		}
 	}
+
 	f.addSchema(doc, server+"problem ", doc.get(doc.get(top["components"])["schemas"])["Problem"], nil)
 	return nil
 }

@@ -56,6 +56,7 @@ func reportUnlessExcepted(t *testing.T, release released.Release, guard string, 
 			t.Errorf("exceptions.txt: %s no longer differs from %s: remove its line", e.subject, release)
 		}
 	}
+
 	if len(findings) > 0 {
 		t.Errorf("programs written against %s break. Keep the old form beside the new one, and mark it as deprecated:\n%s",
 			release, strings.Join(findings, "\n"))

@@ -113,6 +113,7 @@ func (f facts) addType(path, name string, t types.Type) {
 			f.add(subject+"."+m.Name(), typeString(method.Type()))
 		}
 	}
+
 	for method := range types.NewMethodSet(types.NewPointer(t)).Methods() {
 		if m := method.Obj(); m.Exported() && ofValue.Lookup(nil, m.Name()) == nil {
 			f.add(path+".(*"+name+")."+m.Name(), typeString(method.Type()))
@@ -152,6 +153,7 @@ func typeString(t types.Type) string {
 		}
 		return strings.Join(texts, ", ")
 	}
+
 	text := "func(" + list(f.Params())
 	if f.Variadic() {
 		text += "..."

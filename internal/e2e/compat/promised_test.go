@@ -57,6 +57,7 @@ func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release)
 	if i < 0 {
 		t.Fatalf("-store %s: expected one of %s", *releaseToStore, all)
 	}
+
 	found := find(all[i])
 	exceptions := readExceptions(t)
 	if t.Failed() {
@@ -71,10 +72,12 @@ func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release)
 			}
 		}
 	}
+
 	var text []byte
 	for _, fact := range slices.Sorted(maps.Keys(found)) {
 		text = append(text, fact+"\n"...)
 	}
+
 	path := goldenPath(all[i], guard)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)

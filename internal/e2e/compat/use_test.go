@@ -67,6 +67,7 @@ func runScripts(t *testing.T, program, release string) facts {
 			t.Run(filepath.Base(script), func(t *testing.T) { newScriptRunner(t, program, seen[i]).run(string(text), release) })
 		})
 	}
+
 	running.Wait()
 	all := facts{}
 	for _, f := range seen {
@@ -126,6 +127,7 @@ func (u *scriptRunner) run(script, release string) {
 		if m == nil {
 			u.t.Fatalf("line %d is no step", i+1)
 		}
+
 		variable, member := m[1], m[2]
 		eventually := m[3] != ""
 		verb, rest := m[4], m[5]

@@ -73,14 +73,17 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 			t.Errorf("padded with %+q, %d bytes are shown: %.300s", blank, len(got), got)
 		}
 	}
+
 	flooded := applicationOf(t, "Shop", 0).Decide(Approved, 0, slices.Repeat([]string{"x"}, 1000))
 	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
 		t.Error("a file with 1000 warnings is accepted")
 	}
+
 	flooded.Warnings, flooded.Changes = nil, flooded.Warnings
 	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
 		t.Error("a file with 1000 changes is accepted")
 	}
+
 	many := applicationOf(t, "Shop", 1)
 	many.accredited = applicationOf(t, "Shop", 1).Head.Record
 	many.accredited.Uses = make([]registry.Purpose, 30)

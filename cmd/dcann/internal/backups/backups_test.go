@@ -147,6 +147,7 @@ func TestRetention(t *testing.T) {
 				reported = true
 				return nil
 			}
+
 			err := save(io.Discard, from, "--dir", dir, "--keep", test.keep, "--min-free", "0")
 			if !errors.Is(err, test.failure) || reported != test.reported {
 				t.Errorf("error %v, reported %t: expected %v, %t", err, reported, test.failure, test.reported)

@@ -25,6 +25,7 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 			_, err := io.WriteString(w, "backup")
 			return Result{Series: from.Series, History: history, Point: "1"}, err
 		}
+
 		from.Copy = func(w io.Writer, previous Range) (Range, error) {
 			last := 1 + uint64(time.Since(began)/time.Second)
 			if last > previous.Last+100 {

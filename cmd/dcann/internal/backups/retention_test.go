@@ -153,6 +153,7 @@ func simulateRetention(t *testing.T, seed int) {
 		n.injectAccident(first, second)
 		n.backUp(first, func() { n.backUp(second, func() {}) })
 	}
+
 	if files, _ := filepath.Glob(dir + "/*"); !slices.Equal(files, slices.Sorted(maps.Keys(n.owners))) {
 		t.Errorf("the directory has %q: expected only finished backups", files)
 	}
@@ -192,10 +193,12 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 			pathOf := func(file string) string {
 				return filepath.Join(m.dir, "a-1999010"+file[:1]+"T000000Z"+file[1:]+".backup")
 			}
+
 			for file := range strings.FieldsSeq(test.before) {
 				check(t, os.WriteFile(pathOf(file), nil, 0o600))
 				check(t, os.Chtimes(pathOf(file), time.Time{}, date(int(file[0]-'0')).Add(time.Hour)))
 			}
+
 			if test.recorded != 0 {
 				check(t, lastbackup.Open(m.data).Set(date(test.recorded).Add(time.Hour)))
 			}

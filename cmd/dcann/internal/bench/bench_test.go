@@ -39,13 +39,16 @@ func TestBenchPassportsAreAccepted(t *testing.T) {
 		if op.ID != id || seen[id] {
 			t.Errorf("passport %d: identifier %s, expected %s, never given before", n, id, op.ID)
 		}
+
 		seen[id] = true
 		if _, err := (*registry.Lineage)(nil).Check(op, registry.Env{Now: registry.MillisOf(now), Policy: &policy}); err != nil {
 			t.Errorf("passport %d: %v", n, err)
 		}
 		if len(op.Record.Rotation) != 2 || len(op.Record.Strands) != 8 || len(op.Disclosures) != 1 {
-			t.Errorf("passport %d: %d rotation keys, %d digests, %d disclosed: expected 2, 8 and 1", n, len(op.Record.Rotation), len(op.Record.Strands), len(op.Disclosures))
+			t.Errorf("passport %d: %d rotation keys, %d digests, %d disclosed: expected 2, 8 and 1",
+				n, len(op.Record.Rotation), len(op.Record.Strands), len(op.Disclosures))
 		}
+
 		got := people.digestOf(n)
 		if op.Disclosures[0].Digest != got || op.Disclosures[0].Strand.Provider != testProvider {
 			t.Errorf("passport %d: digest %s, expected %s", n, got, op.Disclosures[0].Digest)
@@ -97,17 +100,20 @@ func TestPickerFollowsZipfDistribution(t *testing.T) {
 	for range draws {
 		counts[pick.next()]++
 	}
+
 	// By Zipf's law the first of 10,000 gets 1/H(10000) = 10.2 % of all draws, and the second half of that.
 	for i, want := range []float64{0.1022, 0.0511, 0.0341} {
 		if got := float64(counts[i]) / draws; math.Abs(got-want) > 0.005 {
 			t.Errorf("identifier %d was chosen in %.4f of draws: expected %.4f", i, got, want)
 		}
 	}
+
 	for i, n := range counts[hotSet:] {
 		if n > 0 {
 			t.Fatalf("identifier %d was chosen: expected none after the first %d", hotSet+i, hotSet)
 		}
 	}
+
 	if _, err := newPicker("normal", 10, 0); err == nil {
 		t.Error("an unknown distribution was taken")
 	}
@@ -166,7 +172,8 @@ func TestLoadCountsOnlySuccesses(t *testing.T) {
 	// Each path gets 10 requests. Three paths succeed, with bodies of 5, 21 and 0 bytes.
 	r := load.run(context.Background())
 	if r.Requests != 30 || r.Items != 10*(5+21) || r.Bytes != 10*(5+21) || r.latency.TotalCount() != 30 {
-		t.Errorf("%d answered with %d items and %d bytes, %d latencies: expected 30, 260, 260, 30", r.Requests, r.Items, r.Bytes, r.latency.TotalCount())
+		t.Errorf("%d answered with %d items and %d bytes, %d latencies: expected 30, 260, 260, 30",
+			r.Requests, r.Items, r.Bytes, r.latency.TotalCount())
 	}
 	if r.Errors["409 conflict"] != 10 || r.Errors["refused in a batch"] != 30 || len(r.Errors) != 3 {
 		t.Errorf("errors %v: expected 10 conflicts, 30 refused items, 10 broken connections", r.Errors)

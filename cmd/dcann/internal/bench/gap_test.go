@@ -85,7 +85,8 @@ func checkGapFailover(t *testing.T, duration time.Duration) bool {
 	}
 	// Only the first write meets the node that refuses, because the client then stays with the other node.
 	if r.WriteTries["503 unavailable"] != 1 || int64(r.Writes) != taken.Load() || r.Unfinished != 0 {
-		t.Errorf("%d writes acknowledged of %d taken, tried again: %v, %d unfinished: expected all, after one refusal", r.Writes, taken.Load(), r.WriteTries, r.Unfinished)
+		t.Errorf("%d writes acknowledged of %d taken, tried again: %v, %d unfinished: expected all, after one refusal",
+			r.Writes, taken.Load(), r.WriteTries, r.Unfinished)
 	}
 	if got := firstAttempts.Load(); got != int64(r.Writes-1) {
 		t.Errorf("%d of %d writes had not been refused before: expected all but the first", got, r.Writes)
@@ -103,9 +104,11 @@ func TestReportsAddUp(t *testing.T) {
 	for i := range 3 {
 		one.took(time.Duration(i+1) * time.Millisecond)
 	}
+
 	for range 5 {
 		two.took(10 * time.Millisecond)
 	}
+
 	sum := sumReports([]*result{one, two})
 	if sum.Requests != 8 || sum.Seconds != 4 || sum.PerSecond != 2 || sum.Errors["429 quota"] != 3 || sum.Errors["503"] != 1 {
 		t.Errorf("sum %+v: expected 8 answers in 4 s, 3 over quota and one 503", sum)

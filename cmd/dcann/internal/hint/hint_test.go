@@ -91,7 +91,8 @@ func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 	}, libraries...)
 
 	if len(unused) > 0 || len(facts) != len(hints) {
-		t.Errorf("there are %d facts and %d hints, and no library states %v: expected a hint and a use for each fact", len(facts), len(hints), unused)
+		t.Errorf("there are %d facts and %d hints, and no library states %v: expected a hint and a use for each fact",
+			len(facts), len(hints), unused)
 	}
 }
 

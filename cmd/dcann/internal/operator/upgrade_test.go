@@ -17,6 +17,7 @@ func TestLevelFor(t *testing.T) {
 		n := d.Milliseconds()
 		return &n
 	}
+
 	leader := wire.NodeStatus{Name: "n1", Leader: true, MaxLevel: 3, Version: "v3"}
 	for name, test := range map[string]struct {
 		o        wire.Overview

@@ -45,6 +45,7 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	for range 2 * maxQueuedLog >> 10 {
 		log.Info("a line", "filling", strings.Repeat("x", 1<<10))
 	}
+
 	c, err := client.New(n.URL(), client.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -64,6 +65,7 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 			t.Error(err)
 		}
 	}
+
 	res, err := http.Get(n.URL() + "/metrics")
 	if err != nil {
 		t.Fatal(err)
@@ -73,6 +75,7 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	if err != nil || !regexp.MustCompile(`(?m)^dcann_log_lines_dropped_total [1-9]`).Match(metrics) {
 		t.Errorf("the metrics are\n%s\n%v: expected dcann_log_lines_dropped_total above 0", metrics, err)
 	}
+
 	stop()
 	if err := errors.Join(<-ended, n.Close()); err != nil {
 		t.Error(err)

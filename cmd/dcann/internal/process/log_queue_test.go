@@ -56,10 +56,12 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 			log.Info("line", "number", i, "filling", strings.Repeat("x", 1000))
 			synctest.Wait() // the first line is being written, so it has left the queue
 		}
+
 		dropped := q.Dropped()
 		if dropped == 0 || dropped > lines/2+lines/4 {
 			t.Errorf("%d of %d lines of 1 KB are lost: expected those that do not fit into %d bytes", dropped, lines, maxQueuedLog)
 		}
+
 		close(r.reads)
 		q.end(time.Hour)
 		text := strings.Split(strings.TrimSpace(r.text.String()), "\n")
@@ -69,6 +71,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 		if !strings.Contains(text[0], "number=0 ") || !strings.Contains(text[1], fmt.Sprintf("lines=%d", dropped)) {
 			t.Errorf("after the first line comes %q: expected that %d are missing", text[1], dropped)
 		}
+
 		for i, line := range text[2:] {
 			if want := fmt.Sprintf("number=%d ", int(dropped)+1+i); !strings.Contains(line, want) {
 				t.Fatalf("line %d is %.100q: expected %s", i, line, want)
@@ -89,10 +92,12 @@ func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 		for range 3 {
 			log.Info("unread")
 		}
+
 		synctest.Wait()
 		if q.Dropped() != 3 {
 			t.Errorf("%d lines are counted as lost: expected 3", q.Dropped())
 		}
+
 		r.gone = false
 		log.Info("read")
 		q.end(time.Hour)

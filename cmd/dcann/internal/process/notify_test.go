@@ -43,6 +43,7 @@ func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 		if len(m.messages) > 0 {
 			t.Errorf("a node that is stuck says %v: expected no message", m.messages)
 		}
+
 		close(free)
 		time.Sleep(10*time.Minute + time.Second)
 		synctest.Wait()

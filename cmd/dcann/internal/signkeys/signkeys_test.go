@@ -46,10 +46,12 @@ func TestKeyringAfterHundredReplacements(t *testing.T) {
 	for i := 0; i < 100 && err == nil; i++ {
 		err = h.update(Change{Replace: []Key{{Key: h.newKey()}}})
 	}
+
 	ring := registry.KeyringOf(h.operations)
 	if err != nil || len(ring) != 101 {
 		t.Fatalf("%d keys: %v: expected 101", len(ring), err)
 	}
+
 	for i, k := range ring {
 		if k.Stolen || k.InUse() != (i == 100) || k.ID != fmt.Sprintf("sign-%d", i+1) {
 			t.Errorf("key %d: %+v: expected sign-%d, not stolen, and in use only if it is the last", i, k, i+1)

@@ -38,6 +38,7 @@ func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
 	country := func(key string) federation.Country {
 		return federation.Country{Status: federation.Period{Status: federation.Active}, Cosigner: federation.Cosigner{Key: key}}
 	}
+
 	lone := federation.Countries{Countries: []federation.Country{country("ours"), {Status: federation.Period{Status: federation.Left}}}}
 	two := federation.Countries{Countries: []federation.Country{country("ours"), country("theirs")}}
 

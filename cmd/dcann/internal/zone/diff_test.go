@@ -20,6 +20,7 @@ func TestDiffShowsEveryField(t *testing.T) {
 	if len(fields) < 25 {
 		t.Fatalf("found %d fields: expected at least 25", len(fields))
 	}
+
 	for _, field := range fields {
 		changeValue(t, field) // optional settings are shown only if they are set
 	}
