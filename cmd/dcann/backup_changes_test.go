@@ -74,7 +74,8 @@ func (n *backedUpNode) writeAndBackUpChanges() (saved backups.SavedChanges) {
 func (n *backedUpNode) stateHash(args ...string) string {
 	n.t.Helper()
 	var shown struct{ StateHash string }
-	n.check(json.Unmarshal([]byte(n.mustRun(append(args, "-o", "json")...)), &shown))
+	printed := n.mustRun(append(args, "-o", "json")...)
+	n.check(json.Unmarshal([]byte(printed), &shown))
 	if shown.StateHash == "" {
 		n.t.Fatalf("dcann %s gives no state hash", args)
 	}
@@ -322,7 +323,8 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 			}
 		}
 
-		if _, _, output := n.run(t.Context(), n.restoreArgs("--changes", n.backups, fullBackup)...); !strings.Contains(output, "take a later backup") {
+		_, _, output = n.run(t.Context(), n.restoreArgs("--changes", n.backups, fullBackup)...)
+		if !strings.Contains(output, "take a later backup") {
 			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", output)
 		}
 

@@ -38,7 +38,8 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
 		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2},{"name":"n2","maxLevel":2,"heardMillis":5}]}`))
+			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,` +
+				`"nodes":[{"name":"n1","leader":true,"maxLevel":2},{"name":"n2","maxLevel":2,"heardMillis":5}]}`))
 		})
 		sent := ""
 		mux.HandleFunc("POST /level", func(w http.ResponseWriter, r *http.Request) {
@@ -49,8 +50,8 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 		})
 
 		code, _, stderr := runAgainstAdmin(t, mux, "cluster", "upgrade")
-		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the state has level 2, it was 1") {
-			t.Fatalf("exit code %d, sent level %q, %s: expected success, and a rise from level 1 to 2", code, sent, stderr)
+		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the cluster version is 2, it was 1") {
+			t.Fatalf("exit code %d, sent level %q, %s: expected success, and a rise from version 1 to 2", code, sent, stderr)
 		}
 	})
 }
@@ -182,8 +183,11 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 
 		code, _, stderr := runAgainstAdmin(t, http.NotFoundHandler(), "backup", "--to", filepath.Join(dir, "c"))
 		left, err := os.ReadDir(dir)
-		if err != nil || len(left) != 1 || left[0].Name() != filepath.Base(written.Name()) || !strings.Contains(stderr, "removed "+killed.Name()) {
+		if err != nil || len(left) != 1 || left[0].Name() != filepath.Base(written.Name()) {
 			t.Errorf("exit code %d, it leaves %v, %v: expected only what is still written: %s", code, left, err, stderr)
+		}
+		if !strings.Contains(stderr, "removed "+killed.Name()) {
+			t.Errorf("the backup printed %s: expected it to report the removal of %s", stderr, killed.Name())
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -17,15 +16,17 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		alice.upload("purchases/purchase/2026-02.amazon.ndjson", strings.Replace(tea, "-03-", "-02-", 1)+"\nno record\n")
 
 		// The shop gets a grant to read and append purchases.
-		shop, file, orders := d.orgAdmin, d.orgAdmin.file("alice.grant"), d.orgAdmin.file("orders.ndjson")
+		shop := d.orgAdmin
+		file := shop.file("alice.grant")
+		orders := shop.file("orders.ndjson")
 		link := shop.mustRun(d.requestArgs("--action", "read,append", "--shape", "purchase")...)
 		grantText := shop.mustRun(d.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)
 		writeText(t, file, grantText)
 
 		// An invalid line stops the append. A BOM and CRLF are accepted.
-		d.check(os.WriteFile(orders, []byte(tea+"\n\n{}\n"), 0o600))
+		writeText(t, orders, tea+"\n\n{}\n")
 		shop.expectExit(cli.ExitUsage, "line 3", d.fetchArgs("append", "--shape", "purchase", file, orders)...)
-		d.check(os.WriteFile(orders, []byte("\ufeff"+tea+"\r\n"), 0o600))
+		writeText(t, orders, "\ufeff"+tea+"\r\n")
 		for range 2 {
 			shop.expectStdoutMatches(`^purchase/2026-03\.added-`, d.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		}
@@ -50,7 +51,7 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		link = shop.mustRun(d.requestArgs("--shape", "purchase", "--since", "2026-01")...)
 		take := d.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", "--since", "2026-03", link))
 		shop.expectExit(cli.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
-		d.check(os.WriteFile(file, []byte(shop.mustRun(take...)), 0o600))
+		writeText(t, file, shop.mustRun(take...))
 		shop.expectExit(cli.ExitRefused, "outside-grant",
 			d.fetchArgs("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
 		shop.expectExit(cli.ExitOK, "earlier months are left out", d.fetchArgs("records", "--from", "2026-02", file, "purchase")...)

@@ -19,7 +19,7 @@ import (
 func (d *deployment) shopArgs(args ...string) []string {
 	trust := d.orgAdmin.file("shop-trust.txt")
 	if _, err := os.Stat(trust); err != nil {
-		d.check(os.WriteFile(trust, []byte(d.orgAdmin.mustRun("trust")+"\n"), 0o600))
+		writeText(d.t, trust, d.orgAdmin.mustRun("trust")+"\n")
 	}
 	return slices.Concat([]string{"--trust", trust, "--key", d.orgAdmin.file("Corner Shop sign")}, args)
 }
@@ -43,8 +43,10 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		second := d.addVault("Second Vault")
 		alice, _ := d.addHolder(first)
 		alice.upload("purchases/a b#c?.txt", "socks")
-		shop, file, order := d.orgAdmin, d.orgAdmin.file("alice.grant"), d.orgAdmin.file("order.json")
-		d.check(os.WriteFile(order, []byte("hat"), 0o600))
+		shop := d.orgAdmin
+		file := shop.file("alice.grant")
+		order := shop.file("order.json")
+		writeText(t, order, "hat")
 
 		// The shop gets a grant only from an approval of the same request.
 		link := shop.mustRun(d.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
@@ -59,10 +61,10 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		}
 
 		// The grant file may be JSON, or UTF-16 text.
-		d.check(os.WriteFile(file, []byte(shop.mustRun(d.fetchArgs("grant", "-o", "json", link, answer)...)), 0o600))
+		writeText(t, file, shop.mustRun(d.fetchArgs("grant", "-o", "json", link, answer)...))
 		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		utf16 := "\xff\xfe" + strings.Join(strings.Split(text+"\r\n", ""), "\x00") + "\x00" // as PowerShell saves it
-		d.check(os.WriteFile(file, []byte(utf16), 0o600))
+		writeText(t, file, utf16)
 
 		urls := strings.Fields(shop.mustRun(d.fetchArgs("ls", file)...))
 		if len(urls) != 2 {
@@ -153,7 +155,7 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 		link := shop.mustRun(d.requestArgs()...)
 		shop.expectExit(cli.ExitUsage, "expected the whole URL", d.fetchArgs("grant", link, "https://shop.example/back")...)
 		for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
-			d.check(os.WriteFile(shop.file("grant"), []byte(content), 0o600))
+			writeText(t, shop.file("grant"), content)
 			shop.expectExit(cli.ExitUsage, text, d.fetchArgs("ls", shop.file("grant"))...)
 		}
 	})

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -103,7 +104,7 @@ func TestGateSurvivesKills(t *testing.T) {
 	f.start()
 	c := f.onboardAlice("")
 	random := rand.New(rand.NewPCG(1, 2))
-	f.expectGate(0, "verified", "backup", "--to", f.file("backup"))
+	f.expectGate(cli.ExitOK, "verified", "backup", "--to", f.file("backup"))
 
 	var mu sync.Mutex
 	var rounds []gateRound
@@ -148,7 +149,7 @@ func TestGateSurvivesKills(t *testing.T) {
 
 	f.stop(syscall.SIGKILL)
 	f.check(os.RemoveAll(f.file("data")))
-	f.expectGate(0, "restored", "restore", f.file("backup"))
+	f.expectGate(cli.ExitOK, "restored", "restore", f.file("backup"))
 	revocations, err := os.ReadFile(f.file("revocations"))
 	f.check(err)
 	for _, r := range rounds {

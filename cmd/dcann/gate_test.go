@@ -179,7 +179,8 @@ func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
 		hint := regexp.MustCompile(`--accept-loss (\S+)`).FindStringSubmatch(f.expectGate(cli.ExitRefused, "the store is empty"))
 		f.expectGate(cli.ExitUsage, "a time in the past", "--accept-loss", "2999-01-01T00:00:00Z")
 		f.start("--accept-loss", hint[1])
-		output := f.expectGate(cli.ExitOK, "has no customers", "backup", "--to", f.file("backup")) + f.mustRun("backup", "show", f.file("backup"))
+		output := f.expectGate(cli.ExitOK, "has no customers", "backup", "--to", f.file("backup"))
+		output += f.mustRun("backup", "show", f.file("backup"))
 		if strings.Contains(output, "verified") {
 			t.Errorf("the backup of an empty store: %s: expected it not to be called verified", output)
 		}

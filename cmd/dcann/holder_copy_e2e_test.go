@@ -211,7 +211,7 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 		file := d.orgAdmin.file("alice.grant")
 		link := d.orgAdmin.mustRun(d.requestArgs()...)
 		text := shop.mustRun(d.fetchArgs("grant", link, d.laptop.mustRun("grant", "approve", "--yes", link))...)
-		d.check(os.WriteFile(file, []byte(text), 0o600))
+		writeText(t, file, text)
 		stored, err := grant.Parse(text)
 		d.check(err)
 		d.laptop.upload("purchases/other", "other")

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -115,8 +114,8 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.expectStdoutContains("promised you 0.50 EUR", "receipts", string(kept.name))
 
 		_, text, _ := strings.Cut(p.mustRun("grant", "show", "-o", "json", string(kept.name)), `"grant":`)
-		d.check(os.WriteFile(p.file("kept.grant"), []byte(strings.Split(text, `"`)[1]), 0o600))
-		d.check(os.WriteFile(p.file("trust"), []byte(d.orgAdmin.mustRun("trust")+"\n"), 0o600))
+		writeText(t, p.file("kept.grant"), strings.Split(text, `"`)[1])
+		writeText(t, p.file("trust"), d.orgAdmin.mustRun("trust")+"\n")
 		d.orgAdmin.expectStdoutContains("restored from a backup", "fetch", "receipts", "--trust", p.file("trust"),
 			"--key", d.orgAdmin.file("Corner Shop sign"), p.file("kept.grant"))
 	})

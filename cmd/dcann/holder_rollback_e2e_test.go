@@ -14,6 +14,9 @@ import (
 
 // Tests of vault export, vault undelete and passport close when a vault has lost files, or changes meanwhile.
 // holder_rollback_test.go has the cases that run without the tag e2e.
+//
+// The holder starts with "shoes" in purchases/2026.json. expectExport takes the content that this file must have in the
+// main export, and then in the extra archive that keeps a conflicting version, if one is expected.
 
 // An export must not overwrite an earlier one that has data which the vault has lost.
 func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {

@@ -30,7 +30,8 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 		p.expectExit(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
 
 		var ended []struct{ Remaining []grant.Name }
-		d.check(json.Unmarshal([]byte(p.mustRun("grant", "revoke", "-o", "json", string(first.name))), &ended))
+		printed := p.mustRun("grant", "revoke", "-o", "json", string(first.name))
+		d.check(json.Unmarshal([]byte(printed), &ended))
 		if len(ended) != 1 || len(ended[0].Remaining) != 2 || !slices.Contains(ended[0].Remaining, second.name) {
 			t.Errorf("got %v, expected two remaining grants with %s", ended, second.name)
 		}
@@ -57,7 +58,8 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 				a.Since = asked
 			})
 			var g holder.Grant
-			d.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			printed := p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)
+			d.check(json.Unmarshal([]byte(printed), &g))
 			if g.Since != want || (g.Name != last) != wantNew {
 				t.Fatalf("asked since %q, got since %q in grant %s (previous: %s): expected %q, new: %t",
 					asked, g.Since, g.Name, last, want, wantNew)

@@ -34,7 +34,8 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 				a.Class = classes
 			})
 			var g holder.Grant
-			d.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			printed := p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)
+			d.check(json.Unmarshal([]byte(printed), &g))
 			if got := strings.Join(slices.Sorted(slices.Values(g.Strands)), " "); got != want {
 				t.Fatalf("the sign-in gives %q: expected %q", got, want)
 			}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +24,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		alice, id := d.addHolder(one)
 		bob := newPerson(t, d.address)
 		bobID := bob.mustRun("wallet", "init", "--sheet", bob.file("sheet"))
-		d.check(os.WriteFile(d.orgAdmin.file("trust.txt"), []byte(d.orgAdmin.mustRun("trust")+"\n"), 0o600))
+		writeText(t, d.orgAdmin.file("trust.txt"), d.orgAdmin.mustRun("trust")+"\n")
 
 		// attestArgs returns the command line with which the attestor issues a link.
 		attestArgs := func(passport string, more ...string) []string {
@@ -33,9 +32,11 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 				"--sign-key", d.orgAdmin.file("State sign"), "--claim", "given_name=Alice", passport}, more...)
 		}
 
-		saved := func(text string) string {
-			d.check(os.WriteFile(alice.file("link"), []byte(text), 0o600))
-			return alice.file("link")
+		saved := func(text string) string { return alice.writeFile("link", text) }
+		addLinkWithBirthdate := func(date string) {
+			t.Helper()
+			link := d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate="+date)...)
+			alice.mustRun("link", "add", saved(link))
 		}
 
 		request := func() string {
@@ -63,9 +64,9 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		d.orgAdmin.expectExit(cli.ExitUsage, "1990-12-31", attestArgs(id, "--claim", "birthdate=31.12.1990")...)
 		d.orgAdmin.expectExit(cli.ExitUsage, "has no claim", attestArgs(id, "--claim", "iban=x")...)
 		d.orgAdmin.expectExit(cli.ExitUsage, "once for each", attestArgs(id, "--claim", "given_name=Eve")...)
-		d.orgAdmin.expectExit(1, "identifier of a company", attestArgs(string(bar.ID))...)
-		alice.expectExit(1, "and not about "+id, "link", "add", saved(d.orgAdmin.mustRun(attestArgs(bobID)...)))
-		alice.expectExit(1, "none that matches", "grant", "approve", "--yes", request())
+		d.orgAdmin.expectExit(cli.ExitRefused, "identifier of a company", attestArgs(string(bar.ID))...)
+		alice.expectExit(cli.ExitRefused, "and not about "+id, "link", "add", saved(d.orgAdmin.mustRun(attestArgs(bobID)...)))
+		alice.expectExit(cli.ExitRefused, "none that matches", "grant", "approve", "--yes", request())
 
 		// A truncated link is refused. One that an editor has quoted and wrapped is accepted.
 		first := d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
@@ -80,29 +81,28 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		old := expectRevealed("age_over_18=yes", "grant", "approve", request())
 
 		// A renewal takes the newest link, but only if it says the same.
-		alice.mustRun("link", "add", saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31")...)))
+		addLinkWithBirthdate("1990-12-31")
 		if renewed := expectRevealed("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
 			t.Errorf("the renewed grant's link expires at %d: expected later than %d", renewed.Exp, old.Exp)
 		}
 
 		noSuccessor := func(why string) {
 			t.Helper()
-			alice.expectExit(1, why, "grant", "renew", "--yes", "Bar")
-			alice.expectExit(1, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
+			alice.expectExit(cli.ExitRefused, why, "grant", "renew", "--yes", "Bar")
+			alice.expectExit(cli.ExitRefused, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		}
 
-		alice.mustRun("link", "add",
-			saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
+		addLinkWithBirthdate(time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))
 		noSuccessor("says something else now")
 		alice.mustRun("link", "remove", "passport")
 		noSuccessor("is removed")
-		alice.mustRun("link", "add", saved(d.orgAdmin.mustRun(attestArgs(id, "--claim", "birthdate=1990-12-31")...)))
+		addLinkWithBirthdate("1990-12-31")
 		alice.mustRun("strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		alice.expectGrants("live", "replaced", "replaced", "revoked")
 
 		d.setStatus(state.ID, "suspended")
-		alice.expectExit(1, "not an active, accredited attestor", "grant", "approve", "--yes", request())
-		alice.expectExit(1, "does not count now", "grant", "renew", "--yes", "Bar")
+		alice.expectExit(cli.ExitRefused, "not an active, accredited attestor", "grant", "approve", "--yes", request())
+		alice.expectExit(cli.ExitRefused, "does not count now", "grant", "renew", "--yes", "Bar")
 		alice.mustRun("vault", "rm", "--yes", holder.LinksStrand)
 		if left := alice.mustRun("grant", "list"); left != "" {
 			t.Errorf("a grant for links outlives their strand: %s", left)

@@ -34,7 +34,8 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 		}
 
 		var out bytes.Buffer
-		if code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil); code != cli.ExitUnavailable || !strings.Contains(out.String(), token) {
+		code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil)
+		if code != cli.ExitUnavailable || !strings.Contains(out.String(), token) {
 			t.Errorf("without a token: exit code %d: %s: expected to be told which file is missing", code, &out)
 		}
 		if err := os.WriteFile(token, []byte("secret\n"), 0o600); err != nil {
@@ -96,7 +97,8 @@ func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 				_, _ = fmt.Fprintf(w, `{"index":7,"equal":false,"full":false,"nodes":[{"name":"n1","hash":"aa"},%s]}`, tt.nodes)
 			})
 			code, stdout, stderr := runAgainstAdmin(t, handler, "cluster", "check")
-			if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !strings.Contains(stderr, tt.wantText) || strings.Contains(stderr, "joined") {
+			rightAdvice := strings.Contains(stderr, tt.wantText) && !strings.Contains(stderr, "joined")
+			if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !rightAdvice {
 				t.Errorf("exit code %d:\n%s%s\nexpected\n%s%s", code, stdout, stderr, tt.prints, tt.wantText)
 			}
 		}

@@ -40,7 +40,10 @@ var (
 
 // newWriterFixture starts the servers. The writers write in dir.
 func newWriterFixture(t *testing.T, dir string) *writerFixture {
-	f := &writerFixture{deployment: newDeployment(t), proxies: map[string]*faultproxy.Proxy{"gate": {}, "registry": {}, "operator": {}, "": {}}}
+	f := &writerFixture{
+		deployment: newDeployment(t),
+		proxies:    map[string]*faultproxy.Proxy{"gate": {}, "registry": {}, "operator": {}, "": {}},
+	}
 	f.gate = f.addVault("Vault")
 	f.gate.intercept(func(to http.ResponseWriter, r *http.Request, backend http.Handler) {
 		f.withFaults("gate", backend).ServeHTTP(to, r)

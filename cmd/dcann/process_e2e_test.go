@@ -17,7 +17,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 // nodeProcess is dcann serve in a process of its own. Its data directory remains after it ends.
@@ -47,7 +46,8 @@ func (p *nodeProcess) start(program []string, stderr io.Writer, data string, fla
 	t.Helper()
 
 	ready := filepath.Join(t.TempDir(), "ready")
-	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--admin", "off", "--ready-file", ready, "--min-free", "1048576"}
+	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--admin", "off",
+		"--ready-file", ready, "--min-free", "1048576"}
 	cmd := exec.Command(program[0], slices.Concat(program[1:], args, flags)...)
 	cmd.Stderr = stderr
 	p.Process = proc.Start(t, cmd)
@@ -83,7 +83,7 @@ func writePassport(ctx context.Context, c *client.Client, changes int, each func
 	content := registry.Content{Act: registry.Create, Country: "xz"}
 	for range 1 + changes {
 		content.Iat = time.Now().Unix()
-		content.Record = &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+		content.Record = passportOf(key)
 		op, err := content.Sign(key)
 		if err != nil {
 			return err

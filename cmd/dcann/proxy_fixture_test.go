@@ -183,7 +183,8 @@ func (f *proxyFixture) coalition() *club {
 // countMembers counts the customers of the second gate who have a file and a grant.
 func (f *proxyFixture) countMembers() (n int) {
 	var customers []gate.Customer
-	f.check(json.Unmarshal([]byte(f.orgAdmin.mustRun(f.second.adminArgs("customer", "list", "-o", "json")...)), &customers))
+	printed := f.orgAdmin.mustRun(f.second.adminArgs("customer", "list", "-o", "json")...)
+	f.check(json.Unmarshal([]byte(printed), &customers))
 	for _, c := range customers {
 		if c.Files == 1 && c.Grants == 1 {
 			n++
@@ -344,7 +345,8 @@ func (c *customer) liveGrants(g *proxiedGate) (names []string) {
 
 // account returns the first gate's view of the customer.
 func (c *customer) account() (a gate.Customer) {
-	c.fixture.check(json.Unmarshal([]byte(c.fixture.orgAdmin.mustRun(c.fixture.first.adminArgs("customer", "show", c.id, "-o", "json")...)), &a))
+	printed := c.fixture.runAsProvider("customer", "show", c.id, "-o", "json")
+	c.fixture.check(json.Unmarshal([]byte(printed), &a))
 	return a
 }
 

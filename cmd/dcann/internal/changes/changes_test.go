@@ -42,31 +42,65 @@ func TestCompareReportsChanges(t *testing.T) {
 		answers []Facts
 		want    string // one [list of changes] for each answer after the first
 	}{
-		"a later proof": {[]Facts{usual, passport(func(r *wire.Record) {
-			r.Proof.Origin = "a.example/xa/2"
-			r.Proof.Size = 9
-		})}, "[]"},
-		"the vault moves":        {[]Facts{usual, passport(moved), passport(moved)}, "[strand s: https://a/ -> https://b/][]"},
-		"the provider withdraws": {[]Facts{usual, passport(withheld(registry.Withdrawn))}, "[strand s: https://a/ -> withheld (withdrawn)]"},
-		"the provider's country is unreachable": {[]Facts{usual, unreachable, usual, unreachable, passport(moved)},
-			"[][][][strand s: https://a/ -> https://b/]"},
-		"unreachable at first": {[]Facts{unreachable, unreachable, usual, passport(moved)}, "[][][strand s: https://a/ -> https://b/]"},
-		"a new strand, unseen": {[]Facts{passport(noStrand), unreachable, usual}, "[strand-provider s is new: p][strand s is new: https://a/]"},
-		"a strand goes": {[]Facts{usual, passport(noStrand, operation)},
-			"[strand s is gone: it was https://a/ strand-provider s is gone: it was p]"},
-		"a private change": {[]Facts{usual, passport(operation)}, "[operation: 0 (h) -> 1 (i)]"},
-		"a key is retired": {[]Facts{usual, passport(operation, func(r *wire.Record) {
-			r.Record = []byte(`{"keys":[{"id":"g","key":"z1","use":["grant"],"retired":5}]}`)
-		})}, "[key g: z1 [grant] -> z1 [grant] retired]"},
-		"the passport moves": {[]Facts{usual, refused(registry.InTransit), passport(func(r *wire.Record) {
-			r.Proof.Origin = "b.example/xb"
-		})},
-			"[moving-to is new: xb status: active -> moved][country: xa -> xb moving-to is gone: it was xb status: moved -> active]"},
-		"the country is suspended": {[]Facts{usual, refused(registry.Suspended), usual},
-			"[status: active -> country-suspended][status: country-suspended -> active]"},
-		"the country is untrusted": {[]Facts{usual, refused(registry.Misdirected)}, "[status: active -> country-untrusted]"},
-		"deactivated, then erased": {[]Facts{usual, Of(&wire.Record{Status: registry.Deactivated}), Of(&wire.Record{Status: registry.Erased})},
-			"[status: active -> deactivated][status: deactivated -> erased]"},
+		"a later proof": {
+			answers: []Facts{usual, passport(func(r *wire.Record) {
+				r.Proof.Origin = "a.example/xa/2"
+				r.Proof.Size = 9
+			})},
+			want: "[]",
+		},
+		"the vault moves": {
+			answers: []Facts{usual, passport(moved), passport(moved)},
+			want:    "[strand s: https://a/ -> https://b/][]",
+		},
+		"the provider withdraws": {
+			answers: []Facts{usual, passport(withheld(registry.Withdrawn))},
+			want:    "[strand s: https://a/ -> withheld (withdrawn)]",
+		},
+		"the provider's country is unreachable": {
+			answers: []Facts{usual, unreachable, usual, unreachable, passport(moved)},
+			want:    "[][][][strand s: https://a/ -> https://b/]",
+		},
+		"unreachable at first": {
+			answers: []Facts{unreachable, unreachable, usual, passport(moved)},
+			want:    "[][][strand s: https://a/ -> https://b/]",
+		},
+		"a new strand, unseen": {
+			answers: []Facts{passport(noStrand), unreachable, usual},
+			want:    "[strand-provider s is new: p][strand s is new: https://a/]",
+		},
+		"a strand goes": {
+			answers: []Facts{usual, passport(noStrand, operation)},
+			want:    "[strand s is gone: it was https://a/ strand-provider s is gone: it was p]",
+		},
+		"a private change": {
+			answers: []Facts{usual, passport(operation)},
+			want:    "[operation: 0 (h) -> 1 (i)]",
+		},
+		"a key is retired": {
+			answers: []Facts{usual, passport(operation, func(r *wire.Record) {
+				r.Record = []byte(`{"keys":[{"id":"g","key":"z1","use":["grant"],"retired":5}]}`)
+			})},
+			want: "[key g: z1 [grant] -> z1 [grant] retired]",
+		},
+		"the passport moves": {
+			answers: []Facts{usual, refused(registry.InTransit), passport(func(r *wire.Record) {
+				r.Proof.Origin = "b.example/xb"
+			})},
+			want: "[moving-to is new: xb status: active -> moved][country: xa -> xb moving-to is gone: it was xb status: moved -> active]",
+		},
+		"the country is suspended": {
+			answers: []Facts{usual, refused(registry.Suspended), usual},
+			want:    "[status: active -> country-suspended][status: country-suspended -> active]",
+		},
+		"the country is untrusted": {
+			answers: []Facts{usual, refused(registry.Misdirected)},
+			want:    "[status: active -> country-untrusted]",
+		},
+		"deactivated, then erased": {
+			answers: []Facts{usual, Of(&wire.Record{Status: registry.Deactivated}), Of(&wire.Record{Status: registry.Erased})},
+			want:    "[status: active -> deactivated][status: deactivated -> erased]",
+		},
 	} {
 		var last Facts
 		var got strings.Builder

@@ -40,7 +40,7 @@ func TestStatusOfALeader(t *testing.T) {
 		{Name: "n2", Address: "a:2", Voter: true},
 	}})
 
-	want := `leader: n1, commit index: 9, state level: 1
+	want := `leader: n1, commit index: 9, cluster version: 1
 NAME  ADDRESS  ROLE    LAST  APPLIED  LAG  CONTACT  LEVEL  VERSION  HEALTHY
 n1    -        leader  9     9        0    -        1      v1       yes
 n2    a:2      voter   -     -        -    none     -      -        no

@@ -20,63 +20,79 @@ func TestLevelFor(t *testing.T) {
 
 	leader := wire.NodeStatus{Name: "n1", Leader: true, MaxLevel: 3, Version: "v3"}
 	for name, test := range map[string]struct {
-		o        wire.Overview
+		overview wire.Overview
 		level    uint32
 		wantText string // part of the limit or of the error
 		fails    bool
 	}{
 		"all members upgraded": {
-			o:        wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Second)}}},
+			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+				leader,
+				{Name: "n2", MaxLevel: 3, Heard: millis(time.Second)},
+			}},
 			level:    3,
 			wantText: "all members know no higher one",
-			fails:    false,
 		},
 		"one member on an older release": {
-			o:        wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)}}},
+			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+				leader,
+				{Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)},
+			}},
 			level:    2,
-			wantText: "level 3 waits for a newer release on n2 (release v2)",
-			fails:    false,
+			wantText: "cluster version 3 waits for a newer release on n2 (release v2)",
 		},
 		"never lowered": {
-			o:        wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Heard: millis(0)}}},
+			overview: wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{
+				leader,
+				{Name: "n2", MaxLevel: 2, Heard: millis(0)},
+			}},
 			level:    3,
 			wantText: "n2",
-			fails:    false,
 		},
 		"member never contacted": {
-			o:        wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}},
-			level:    0,
+			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+				leader,
+				{Name: "n2", MaxLevel: 3},
+			}},
 			wantText: "not heard from lately: n2",
 			fails:    true,
 		},
 		"member down for an hour": {
-			o:        wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)}}},
-			level:    0,
+			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+				leader,
+				{Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)},
+			}},
 			wantText: "remove --config FILE n2",
 			fails:    true,
 		},
 		"member down for seconds": {
-			o:        wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)}, {Name: "n3", MaxLevel: 3}}},
-			level:    0,
+			overview: wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{
+				leader,
+				{Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)},
+				{Name: "n3", MaxLevel: 3},
+			}},
 			wantText: "not heard from lately: n2, n3",
 			fails:    true,
 		},
 		"member reports no version": {
-			o:        wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", Heard: millis(0)}}},
-			level:    0,
+			overview: wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{
+				leader,
+				{Name: "n2", Heard: millis(0)},
+			}},
 			wantText: "not heard from lately: n2",
 			fails:    true,
 		},
 		"no leader": {
-			o:        wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{{Name: "n2", MaxLevel: 3}}},
-			level:    0,
+			overview: wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{
+				{Name: "n2", MaxLevel: 3},
+			}},
 			wantText: "node n2 knows of no leader",
 			fails:    true,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			level, limit, err := levelFor(test.o)
+			level, limit, err := levelFor(test.overview)
 			if test.fails {
 				if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), test.wantText) {
 					t.Fatalf("%v: expected Unavailable that says %q", err, test.wantText)

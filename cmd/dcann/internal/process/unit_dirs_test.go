@@ -13,21 +13,81 @@ func TestUnitClaimsOnlyItsOwnDirectories(t *testing.T) {
 		needs      Needs
 		has, lacks string // patterns that the unit must match, and must not
 	}{
-		"the data":                     {Needs{Data: "/srv/100% it's"}, `^#   install -d -o dcann -m 0700 '/srv/100% it'\\''s'$`, "Runtime"},
-		"a mounted disk":               {Needs{Data: "/data"}, `^RequiresMountsFor="/data"$`, "^Wants=.*time-sync"},
-		"a socket in /run":             {Needs{Data: "/d", Writes: []string{"/run"}}, "'/run' is the system's", "install.*/run|Runtime"},
-		"a file in /tmp":               {Needs{Data: "/d", Writes: []string{"/tmp"}}, "^PrivateTmp=no$", "install.*/tmp"},
-		"data in /var/lib":             {Needs{Data: "/var/lib/"}, "^PrivateTmp=yes$", "install"},
-		"below /run":                   {Needs{Data: "/d", Writes: []string{"/run/a", "/var/run/b"}}, `^RuntimeDirectory="a" "b"$`, "install.*/run"},
-		"in /var/run/lock":             {Needs{Data: "/d", Writes: []string{"/var/run/lock"}}, "is the system's", "Runtime"},
-		"a web server's directory":     {Needs{Data: "/d", Writes: []string{"/srv/www"}}, `test -d '/srv/www' \|\| install`, "0700.*www"},
-		"settings in /tmp":             {Needs{Data: "/d", Reads: []string{"/tmp/r.yaml"}}, "^PrivateTmp=no$", "ReadWritePaths=.*tmp"},
-		"a key on a disk":              {Needs{Data: "/d", Reads: []string{"/keys/k.pem"}}, `^RequiresMountsFor="/keys/k.pem" `, "ReadWritePaths=.*keys"},
-		"the node's key":               {Needs{Data: "/var/lib/dcann-wallet"}, "^Inacc.*=-/etc/dcann/checkpoint-key.pem$", "^Inacc.*wallet"},
-		"the node's socket":            {Needs{Data: "/var/lib/dcann-gate"}, "^InaccessiblePaths=-/var/lib/dcann$", "^Inacc.*lib/dcann-gate"},
-		"data in the node's directory": {Needs{Data: "/var/lib/dcann/gate"}, "^Inacc.*=-/var/lib/dcann-gate$", "^Inacc.*/var/lib/dcann$"},
-		"own key in /etc/dcann":        {Needs{Data: "/d", Reads: []string{"/etc/dcann/key.pem"}}, "^Inacc.*checkpoint", "^Inacc.*/key.pem"},
-		"a newline in a path":          {Needs{Data: "/d\nUser=root"}, "systemctl enable systemd-time-wait-sync", "^User=root"},
+		"the data": {
+			needs: Needs{Data: "/srv/100% it's"},
+			has:   `^#   install -d -o dcann -m 0700 '/srv/100% it'\\''s'$`,
+			lacks: "Runtime",
+		},
+		"a mounted disk": {
+			needs: Needs{Data: "/data"},
+			has:   `^RequiresMountsFor="/data"$`,
+			lacks: "^Wants=.*time-sync",
+		},
+		"a socket in /run": {
+			needs: Needs{Data: "/d", Writes: []string{"/run"}},
+			has:   "'/run' is the system's",
+			lacks: "install.*/run|Runtime",
+		},
+		"a file in /tmp": {
+			needs: Needs{Data: "/d", Writes: []string{"/tmp"}},
+			has:   "^PrivateTmp=no$",
+			lacks: "install.*/tmp",
+		},
+		"data in /var/lib": {
+			needs: Needs{Data: "/var/lib/"},
+			has:   "^PrivateTmp=yes$",
+			lacks: "install",
+		},
+		"below /run": {
+			needs: Needs{Data: "/d", Writes: []string{"/run/a", "/var/run/b"}},
+			has:   `^RuntimeDirectory="a" "b"$`,
+			lacks: "install.*/run",
+		},
+		"in /var/run/lock": {
+			needs: Needs{Data: "/d", Writes: []string{"/var/run/lock"}},
+			has:   "is the system's",
+			lacks: "Runtime",
+		},
+		"a web server's directory": {
+			needs: Needs{Data: "/d", Writes: []string{"/srv/www"}},
+			has:   `test -d '/srv/www' \|\| install`,
+			lacks: "0700.*www",
+		},
+		"settings in /tmp": {
+			needs: Needs{Data: "/d", Reads: []string{"/tmp/r.yaml"}},
+			has:   "^PrivateTmp=no$",
+			lacks: "ReadWritePaths=.*tmp",
+		},
+		"a key on a disk": {
+			needs: Needs{Data: "/d", Reads: []string{"/keys/k.pem"}},
+			has:   `^RequiresMountsFor="/keys/k.pem" `,
+			lacks: "ReadWritePaths=.*keys",
+		},
+		"the node's key": {
+			needs: Needs{Data: "/var/lib/dcann-wallet"},
+			has:   "^Inacc.*=-/etc/dcann/checkpoint-key.pem$",
+			lacks: "^Inacc.*wallet",
+		},
+		"the node's socket": {
+			needs: Needs{Data: "/var/lib/dcann-gate"},
+			has:   "^InaccessiblePaths=-/var/lib/dcann$",
+			lacks: "^Inacc.*lib/dcann-gate",
+		},
+		"data in the node's directory": {
+			needs: Needs{Data: "/var/lib/dcann/gate"},
+			has:   "^Inacc.*=-/var/lib/dcann-gate$",
+			lacks: "^Inacc.*/var/lib/dcann$",
+		},
+		"own key in /etc/dcann": {
+			needs: Needs{Data: "/d", Reads: []string{"/etc/dcann/key.pem"}},
+			has:   "^Inacc.*checkpoint",
+			lacks: "^Inacc.*/key.pem",
+		},
+		"a newline in a path": {
+			needs: Needs{Data: "/d\nUser=root"},
+			has:   "systemctl enable systemd-time-wait-sync",
+			lacks: "^User=root",
+		},
 	} {
 		var unit strings.Builder
 		c.needs.User = "dcann"
