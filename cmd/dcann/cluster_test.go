@@ -154,8 +154,8 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 	}
 }
 
-// TestBackupRemovesAbandonedPartialFiles checks that a backup removes the unfinished files of killed backups. Each can be as large
-// as the registry.
+// TestBackupRemovesAbandonedPartialFiles checks that a backup removes the unfinished files of killed backups. Each can
+// be as large as the registry.
 func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		dir := t.TempDir()

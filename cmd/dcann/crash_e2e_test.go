@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// TestNodeKilledUnderLoadKeepsAcknowledgedWrites kills a node under many writers, several times on the same data. After each restart the
-// node must have every operation that it had acknowledged, and must take writes again.
+// TestNodeKilledUnderLoadKeepsAcknowledgedWrites kills a node under many writers, several times on the same data. After
+// each restart the node must have every operation that it had acknowledged, and must take writes again.
 func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
 	const rounds, writers = 4, 16

@@ -50,8 +50,8 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	}
 }
 
-// TestHelpShowsFirstStepsForEachAudience checks that dcann --help leads each audience to a page that has the commands of its first job in
-// order, and only commands and flags that exist.
+// TestHelpShowsFirstStepsForEachAudience checks that dcann --help leads each audience to a page that has the commands of
+// its first job in order, and only commands and flags that exist.
 func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	t.Parallel()
 	root := documentedCommands()[0]

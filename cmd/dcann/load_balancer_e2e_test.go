@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on: each answer at each address says whether it may
-// be cached, and after SIGTERM a server fails /readyz while it serves on.
+// TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on: each answer at each address
+// says whether it may be cached, and after SIGTERM a server fails /readyz while it serves on.
 func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)

@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// runInNetworkNamespace runs the test again in a process whose only network is a loopback device, and whose /etc/hosts has these
-// lines. It returns true in that process. That needs root, as smallDisk does.
+// runInNetworkNamespace runs the test again in a process whose only network is a loopback device, and whose /etc/hosts
+// has these lines. It returns true in that process. That needs root, as smallDisk does.
 func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	t.Helper()
 	const mark = "ISOLATED_TEST"
@@ -53,8 +53,8 @@ func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	return true
 }
 
-// TestProxyAllReachesThirdParties has programs reach an organisation's domain and a country of the root zone. Only a proxy leads
-// to their public address, and it takes every tunnel to the test's own site.
+// TestProxyAllReachesThirdParties has programs reach an organisation's domain and a country of the root zone. Only a
+// proxy leads to their public address, and it takes every tunnel to the test's own site.
 func TestProxyAllReachesThirdParties(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // no route leads there
@@ -63,7 +63,8 @@ func TestProxyAllReachesThirdParties(t *testing.T) {
 	}
 }
 
-// TestProxyByNameReachesThirdPartiesWithoutDNS is TestProxyAllReachesThirdParties on a machine where their names do not resolve.
+// TestProxyByNameReachesThirdPartiesWithoutDNS is TestProxyAllReachesThirdParties on a machine where their names do not
+// resolve.
 func TestProxyByNameReachesThirdPartiesWithoutDNS(t *testing.T) {
 	t.Parallel()
 	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n") {

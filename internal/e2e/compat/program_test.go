@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
-// TestProgramForFirstReleaseStillWorks runs a program that uses the deprecated names: with the release that it was written against, and with
-// this tree. Each talks to its own node.
+// TestProgramForFirstReleaseStillWorks runs a program that uses the deprecated names: with the release that it was
+// written against, and with this tree. Each talks to its own node.
 func TestProgramForFirstReleaseStillWorks(t *testing.T) {
 	const want = `before: true true true
 names: true true

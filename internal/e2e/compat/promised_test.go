@@ -44,8 +44,9 @@ func requireNoneRemoved(t *testing.T, guard string, current facts) {
 	}
 }
 
-// updateGoldenIfAsked reports whether -store names a release. If so, it writes the guard's list for that release, with the facts that
-// no earlier list has. A fact under an exception for an earlier release is listed again, since nothing else guards it.
+// updateGoldenIfAsked reports whether -store names a release. If so, it writes the guard's list for that release, with
+// the facts that no earlier list has. A fact under an exception for an earlier release is listed again, since nothing
+// else guards it.
 func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release) facts) bool {
 	t.Helper()
 	if *releaseToStore == "" {

@@ -26,8 +26,8 @@ import (
 // stepTimeout is how long one step may take, with all its tries.
 const stepTimeout = 2 * time.Minute
 
-// TestScriptOutputStaysCompatible runs the scripts in testdata with this tree. Every step must succeed, and must show every JSON member and
-// metric that it showed with a release. A script has one step a line:
+// TestScriptOutputStaysCompatible runs the scripts in testdata with this tree. Every step must succeed, and must show
+// every JSON member and metric that it showed with a release. A script has one step a line:
 //
 //	dcann ARGUMENTS             run a command with -o json
 //	login ACCOUNT ARGUMENTS     the same, and log in at the address that it prints
@@ -41,7 +41,8 @@ const stepTimeout = 2 * time.Minute
 //	without RELEASE             this release skips the steps up to the next empty line
 //	since RELEASE               so do all releases before this one
 //
-// $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at $ADDR_REGISTRY.
+// $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at
+// $ADDR_REGISTRY.
 func TestScriptOutputStaysCompatible(t *testing.T) {
 	t.Parallel()
 	if updateGoldenIfAsked(t, "use", func(r released.Release) facts { return runScripts(t, releaseBinary(t, r), r.String()) }) {

@@ -61,8 +61,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// retentionSimulation simulates nightly backups of two servers with the same name into one directory. It tracks which files must
-// survive. A history is the life of one database, between its creation or restore and its loss.
+// retentionSimulation simulates nightly backups of two servers with the same name into one directory. It tracks which
+// files must survive. A history is the life of one database, between its creation or restore and its loss.
 type retentionSimulation struct {
 	t        *testing.T
 	random   *rand.Rand
