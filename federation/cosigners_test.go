@@ -14,9 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// mldsaCosigner returns the zone entry of a cosigner with a new ML-DSA key, and its signer.
 func mldsaCosigner(name string) (federation.Cosigner, note.Signer) {
 	private, public, err := formats.GenerateMLDSAKey(name)
-	return federation.Cosigner{Key: rogue.Must(public, err), URL: "https://" + name}, rogue.Must(formats.NewSignerForCosignatureV1(private))
+	cosigner := federation.Cosigner{Key: rogue.Must(public, err), URL: "https://" + name}
+	return cosigner, rogue.Must(formats.NewSignerForCosignatureV1(private))
 }
 
 func TestCosignersWithMLDSAKeys(t *testing.T) {
@@ -29,14 +31,17 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	p.Countries.Auditors[0], _ = mldsaCosigner("auditor.example")
 	w.must(p.Check(nil, w.now))
 
+	// A checkpoint of fr that de has cosigned counts for the witness de, and for no other.
 	text := proof.Checkpoint{Origin: "fr.example/fr", Size: 1}.Text()
 	signed := string(rogue.Must(note.Sign(&note.Note{Text: text}, signer)))
-	for _, witness := range rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr")))).Witnesses("fr.example/fr") {
+	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
+	for _, witness := range trust.Witnesses("fr.example/fr") {
 		if _, _, ok := witness.Cosignature(signed); ok != (witness.Name == "de") {
-			t.Errorf("the cosignature of de counts for %s: %t", witness.Name, ok)
+			t.Errorf("cosignature of de counts for %s = %t, want %t", witness.Name, ok, !ok)
 		}
 	}
 
+	// Duplicate and malformed keys are refused.
 	ee.Cosigner = de.Cosigner
 	w.refuses(p.Check(nil, w.now), registry.Invalid, "the cosigner of country de already")
 	ee.Cosigner, _ = mldsaCosigner("ee.example/witness")
@@ -44,6 +49,8 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	w.refuses(p.Check(nil, w.now), registry.Invalid, "expected NAME+HASH+KEY")
 }
 
+// ML-DSA keys are large. With 25 countries and 8 auditors the trust file just fits its size limit. With long cosigner
+// names it does not, and the proposal must be refused.
 func TestOversizedTrustFileIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -61,7 +68,7 @@ func TestOversizedTrustFileIsRefused(t *testing.T) {
 			p.Countries.Auditors[i], _ = mldsaCosigner(fmt.Sprint("auditor", i, ".example", path))
 		}
 		if err := p.Check(nil, w.now); (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
-			t.Errorf("with paths of %d bytes: %v: expected %q", len(path), err, refusal)
+			t.Errorf("names with paths of %d bytes: got error %v, want %q", len(path), err, refusal)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package federation_test
 
 import (
 	"bytes"
-	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
@@ -20,7 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// public returns the first proposal of a zone that is no test network.
+// public returns the founding proposal of a production zone with these countries and one auditor.
 func public(w *world, codes ...registry.Country) *board.Proposal {
 	p := w.founding()
 	p.Countries.Auditors = []federation.Cosigner{cosigner("auditor.example", testkit.Key())}
@@ -37,6 +36,8 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 	type P = *board.Proposal
 	type C = *federation.Country
 	shared := testkit.Key()
+
+	// Each case breaks a valid proposal in one way. Its key is a part of the expected error.
 	for want, change := range map[string]func(p P, de, fr C){
 		"the accreditation of country de already": func(_ P, de, fr C) { fr.Accreditation = de.Accreditation },
 		"the cosigner of country de already":      func(_ P, de, fr C) { de.Cosigner, fr.Cosigner = cosigner("a", shared), cosigner("b", shared) },
@@ -71,53 +72,74 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 		change(p, p.Countries.Find("de"), p.Countries.Find("fr"))
 		w.refuses(p.Check(nil, w.now), registry.Invalid, want)
 	}
+
+	// A country cannot be deleted from a published zone.
 	p := w.propose()
 	p.Countries.Countries = nil
 	w.refuses(p.Check(w.published(), w.now), registry.Invalid, "xz is missing")
 }
 
+// The quorum for fr is two witnesses and the auditor. Neither fr itself nor the suspended pl counts as a witness.
 func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := public(w, "fr", "de", "ee", "it", "pl")
-	w.must(cmp.Or(p.SetStatus("pl", w.period(federation.Suspended)), p.Check(nil, w.now)))
+	w.must(p.SetStatus("pl", w.period(federation.Suspended)))
+	w.must(p.Check(nil, w.now))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
-	for names, want := range map[string]bool{"de it A": true, "de ee it": false, "de fr A": false, "de pl A": false} {
+	for names, want := range map[string]bool{
+		"de it auditor:auditor.example": true,
+		"de ee it":                      false,
+		"de fr auditor:auditor.example": false,
+		"de pl auditor:auditor.example": false,
+	} {
 		signed := map[string]bool{}
-		for name := range strings.FieldsSeq(strings.Replace(names, "A", "auditor:auditor.example", 1)) {
+		for name := range strings.FieldsSeq(names) {
 			signed[name] = true
 		}
 		if trust.IsQuorum(signed) != want {
-			t.Errorf("%s are a quorum: expected %t", names, want)
+			t.Errorf("IsQuorum(%s) = %t, want %t", names, !want, want)
 		}
 	}
 }
 
-// Whatever is changed in the file of a proposal, a member sees it, and earlier signatures no longer count.
+// The test changes the last character of each value in a signed proposal. If the result is still a valid proposal, the
+// summary for the board's members must show the change, and the old signatures must not count.
 func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := public(w, "fr", "de")
-	w.must(cmp.Or(p.Sign(nil, w.keys["anna"], w.now), p.Sign(nil, w.keys["ben"], w.now)))
+	w.must(p.Sign(nil, w.keys["anna"], w.now))
+	w.must(p.Sign(nil, w.keys["ben"], w.now))
+
 	text, valid := rogue.Must(p.JSON()), 0
-	for _, end := range regexp.MustCompile(`\w"?,?\n`).FindAllIndex(text[:bytes.Index(text, []byte(`"signatures"`))], -1) {
+	body := text[:bytes.Index(text, []byte(`"signatures"`))]
+	valueEnds := regexp.MustCompile(`\w"?,?\n`).FindAllIndex(body, -1)
+	for _, end := range valueEnds {
 		changed := bytes.Clone(text)
 		changed[end[0]]++
 		if q, err := board.ParseProposal(changed); err == nil && q.Check(nil, w.now) == nil {
-			counts := q.Missing(nil) == nil
+			stillSigned := q.Missing(nil) == nil
 			q.Signatures = nil
 			valid++
-			if counts || slices.Equal(q.Changes(nil), p.Changes(nil)) {
-				t.Errorf("unnoticed: …%s", changed[end[0]-30:end[1]])
+			excerpt := changed[end[0]-30 : end[1]]
+			if stillSigned {
+				t.Errorf("the signatures still count after the edit …%s", excerpt)
+			}
+			if slices.Equal(q.Changes(nil), p.Changes(nil)) {
+				t.Errorf("Changes does not show the edit …%s", excerpt)
 			}
 		}
 	}
-	if valid < 15 || p.Missing(nil) != nil {
-		t.Errorf("%d changes were tried; %v", valid, p.Missing(nil))
+	if valid < 15 {
+		t.Errorf("%d edits gave a valid proposal, want at least 15", valid)
+	}
+	if err := p.Missing(nil); err != nil {
+		t.Errorf("the unedited proposal lacks signatures: %v", err)
 	}
 }
 
-// The name in a public zone leads to this machine.
+// A production zone lists an endpoint whose host name resolves to loopback. The resolver must not connect to it.
 func TestNoRequestReachesAPrivateAddress(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -126,17 +148,19 @@ func TestNoRequestReachesAPrivateAddress(t *testing.T) {
 	w.dir = federation.Dir(t.TempDir())
 	w.must(w.publish(p, "anna", "ben"))
 	w.root = w.read("1.root.json")
+
 	f := w.follow(t.TempDir())
 	w.must(f.Refresh(t.Context()))
 	_, _, err := resolver.New(f, resolver.Options{Timeout: time.Minute}).Inspect(t.Context(), "fr")
 	w.refuses(err, resolver.Unreachable, "prohibited IP")
+
 	if _, err := (&http.Client{Transport: f.Transport()}).Get(w.node.URL); err == nil ||
 		!strings.Contains(err.Error(), "must begin with https") {
-		t.Error(err)
+		t.Errorf("GET over plain http: got %v, want an error that asks for https", err)
 	}
 }
 
-// BenchmarkVerify verifies a zone of up to 250 countries from its files, as a newcomer does.
+// BenchmarkVerify verifies a zone of up to 250 countries from its files, without any cached state.
 func BenchmarkVerify(b *testing.B) {
 	w := newWorld(b)
 	var codes []registry.Country
@@ -147,6 +171,7 @@ func BenchmarkVerify(b *testing.B) {
 	}
 	p := public(w, codes...)
 	for i := range codes {
+		// Each country is witnessed by the next three.
 		p.Countries.Countries[i].WitnessedBy = slices.Concat(codes, codes)[i+1:][:3]
 	}
 	w.dir = federation.Dir(b.TempDir())

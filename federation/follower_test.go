@@ -2,7 +2,6 @@ package federation_test
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -27,6 +26,8 @@ import (
 
 func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	t.Parallel()
+
+	// These helpers build attacks: each changes the files that the follower fetches next.
 	targets := func(version int64, signers ...string) func(*world) {
 		return func(w *world) {
 			forge(w, "1.targets.json", federation.RoleFile("targets", version),
@@ -73,7 +74,8 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 		"a root that is left out": {func(w *world) {
 			p := w.propose()
 			p.Board = board.Of(w.published())
-			w.must(cmp.Or(w.publish(p, "anna", "ben"), os.Remove(filepath.Join(string(w.dir), "2.root.json"))))
+			w.must(w.publish(p, "anna", "ben"))
+			w.must(os.Remove(filepath.Join(string(w.dir), "2.root.json")))
 		}, "a root file is missing"},
 		"two zones of one version": {func(w *world) {
 			restore := w.backup()
@@ -86,11 +88,12 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
+
 			c.attack(w)
 			before := w.follower.Zone()
 			w.refuses(w.refresh(), registry.Unverifiable, c.want)
 			if z := w.follower.Zone(); z.Version != before.Version || z.Roles != before.Roles {
-				t.Errorf("the follower has %+v: expected %+v", z.Roles, before.Roles)
+				t.Errorf("the follower has %+v, want %+v", z.Roles, before.Roles)
 			}
 		})
 	}
@@ -99,11 +102,15 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+
+	// A thief of the online key fast-forwards the timestamp, and the follower accepts that.
 	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Version += 3000 })
 	w.must(w.refresh())
-	thiefs, stolen := w.backup(), w.keys["online"]
+	restoreThiefsFiles := w.backup()
+	stolen := w.keys["online"]
 	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Version -= 3000 })
 
+	// The board replaces ben's key and the online key. Both the old and the new board must reach their threshold.
 	p := w.propose()
 	p.Board = board.Of(w.published())
 	delete(w.keys, "online")
@@ -111,43 +118,56 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	w.refuses(w.publish(p, "anna", "new"), registry.Forbidden, "1 more of the board must sign: ben, cleo")
 	w.refuses(w.publish(p, "anna", "ben"), registry.Forbidden, "1 more of the new board")
 	w.must(w.publish(p, "anna", "cleo"))
+
+	// The old keys can no longer sign.
 	w.refuses(w.propose().Sign(w.published(), w.keys["ben"], w.now), registry.Forbidden, "no member")
 	w.refuses(board.Keep(t.Context(), w.dir, w.keeper, stolen, w.now), registry.Forbidden, "online key")
-	rotated, first := w.backup(), w.root
+
+	// A follower with the old copy can be pinned to the new root.
+	restoreRotatedFiles, first := w.backup(), w.root
 	repinned := t.TempDir()
 	w.root = w.read("2.root.json")
-	w.must(cmp.Or(os.CopyFS(repinned, os.DirFS(string(w.follower.Dir()))), w.follow(repinned).Refresh(t.Context())))
+	w.must(os.CopyFS(repinned, os.DirFS(string(w.follower.Dir()))))
+	w.must(w.follow(repinned).Refresh(t.Context()))
 	w.root = first
 
 	// The follower gets no further than the new root. Still, the stolen key is of no use from then on.
 	w.must(os.Remove(filepath.Join(string(w.dir), "2.targets.json")))
 	w.refuses(w.refresh(), registry.Unavailable, "2.targets.json")
-	thiefs()
+	restoreThiefsFiles()
 	w.refuses(w.refresh(), registry.Unverifiable, "got 0, want 1")
-	rotated()
+	restoreRotatedFiles()
 	w.must(w.refresh())
 	if z := rogue.Must(federation.Verify(t.Context(), w.root, w.follower.Dir(), w.now)); z.Version.Root.Version != 2 {
-		t.Errorf("a newcomer finds %+v in the follower's copy", z.Roles)
+		t.Errorf("the follower's copy has the roles %+v, want root version 2", z.Roles)
 	}
 }
 
+// Without the keeper, which re-signs timestamp and snapshot, a zone warns after 12 hours, is stale after 24 hours and
+// is unusable after 7 days.
 func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 	t.Parallel()
-	for _, kept := range []bool{true, false} {
+	for _, keeperRuns := range []bool{true, false} {
 		w := newWorld(t)
 		began := w.now
 		for _, hours := range []int{11, 13, 23, 25, 4 * 24, 7*24 - 1, 7*24 + 1} { // on both sides of each limit
 			w.now = began.Add(time.Duration(hours) * time.Hour)
-			if kept {
+			if keeperRuns {
 				w.must(w.keep())
 			}
 			refusal := w.refresh()
 			r, err := w.follower.Registry(t.Context(), rogue.Country)
-			warns, stale, ended := len(w.follower.Zone().Warnings(w.now)) > 0, err != nil || r.Zone.Stale, errors.Is(err, resolver.Stale)
-			if warns != (!kept && hours > 12) || stale != (!kept && hours > 24) || stale != (refusal != nil) ||
-				ended != (!kept && hours > 7*24) {
-				t.Fatalf("kept: %t; after %d hours: warns %t, stale %t, %v, %v", kept, hours, warns, stale, refusal, err)
+
+			check := func(what string, got bool, afterHours int) {
+				if want := !keeperRuns && hours > afterHours; got != want {
+					t.Fatalf("keeper runs %t, after %d hours: %s = %t, want %t (refresh: %v, lookup: %v)",
+						keeperRuns, hours, what, got, want, refusal, err)
+				}
 			}
+			check("warns", len(w.follower.Zone().Warnings(w.now)) > 0, 12)
+			check("stale", err != nil || r.Zone.Stale, 24)
+			check("refresh fails", refusal != nil, 24)
+			check("unusable", errors.Is(err, resolver.Stale), 7*24)
 		}
 	}
 }
@@ -157,21 +177,30 @@ func TestBoardRenewsExpiredZone(t *testing.T) {
 	w := newWorld(t)
 	w.now = w.now.AddDate(1, 1, 0)
 	w.refuses(w.keep(), registry.Unverifiable, "propose --renew")
+
 	p := w.propose()
 	w.refuses(w.publish(p), registry.Invalid, "--renew")
 	p.Board = board.Of(w.published())
-	w.must(cmp.Or(w.publish(p, "ben", "cleo"), w.keep(), w.refresh()))
+	w.must(w.publish(p, "ben", "cleo"))
+	w.must(w.keep())
+	w.must(w.refresh())
 }
 
 func TestKeeperSurvivesRollbackUnlessDecisionIsLost(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	restore := w.backup()
-	for range 3 { // only its own files are lost: its versions rise all the same
+
+	// If a restore loses only timestamps and snapshots, the keeper's versions still rise.
+	for range 3 {
 		w.now = w.now.Add(time.Hour)
-		w.must(cmp.Or(w.keep(), w.keep(), w.refresh()))
+		w.must(w.keep())
+		w.must(w.keep())
+		w.must(w.refresh())
 		restore()
 	}
+
+	// If it loses a decision of the board, the keeper refuses to sign, also after a restart.
 	w.now = w.now.Add(time.Hour)
 	w.setStatus(federation.Suspended)
 	w.must(w.keep())
@@ -197,20 +226,26 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 		old, p := w.read(federation.TimestampFile), w.propose()
 		p.Board = board.Of(w.published())
 		w.must(w.publish(p, "anna", "ben"))
+
+		// Simulate a crash before the timestamp, and the files in unwritten, were written.
 		w.write(federation.TimestampFile, old)
 		for _, name := range unwritten {
 			w.must(os.Remove(filepath.Join(string(w.dir), name)))
 		}
-		_ = w.keep() // its own copy may wait for the rest
+		_ = w.keep() // both may fail until the publication is complete
 		_ = w.refresh()
 		if w.follower.Zone().Version.Root.Version != 1 {
-			t.Error("half of a decision is followed")
+			t.Errorf("without %v: the follower has the roles %+v, want root version 1", unwritten, w.follower.Zone().Roles)
 		}
 		if other := w.propose(); len(unwritten) < 2 {
 			other.Countries.Quorum.Witnesses++
 			w.refuses(w.publish(other, "anna", "ben"), registry.Conflict, "a different 2.targets.json")
 		}
-		w.must(cmp.Or(w.publish(p, "anna", "cleo"), w.keep(), w.refresh()))
+
+		// Publishing the same proposal again completes it, once.
+		w.must(w.publish(p, "anna", "cleo"))
+		w.must(w.keep())
+		w.must(w.refresh())
 		w.refuses(w.publish(p), registry.Conflict, "next version is 3")
 	}
 }
@@ -219,28 +254,31 @@ func TestFollowerFallsBackToRegistryMirror(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.setStatus(federation.Leaving)
+
+	// The root host disappears. The registry's node first redirects, and then serves a copy of the zone.
 	mirror := filepath.Join(t.TempDir(), "zone")
 	w.must(os.Rename(string(w.dir), mirror))
 	w.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound))
 	w.refuses(w.follower.Refresh(t.Context()), registry.Unavailable, string(w.dir))
 	if n := w.node.Requests.Load(); n != 1 {
-		t.Errorf("%d requests: expected no redirect to be followed", n)
+		t.Errorf("%d requests, want no redirect to be followed", n)
 	}
+
 	w.node.Show(http.FileServer(http.Dir(filepath.Dir(mirror))))
 	w.must(w.follower.Refresh(t.Context()))
 	if w.follower.Zone().Version.Targets.Version != 2 {
-		t.Error(w.follower.Zone().Roles)
+		t.Errorf("after a refresh from the mirror: roles %+v, want targets version 2", w.follower.Zone().Roles)
 	}
 
 	warning := zonewatch.RefreshWarnings(w.follower)
 	if len(warning) != 1 || !strings.HasSuffix(warning[0], "'zone' gives no usable root zone: no such file or directory") {
-		t.Errorf("while a node's copy serves, the warnings are %q, for %v", warning, w.follower.SourceErrors())
+		t.Errorf("with the root host down: warnings %q (source errors %v), want one about the missing directory", warning, w.follower.SourceErrors())
 	}
 
 	w.must(os.Rename(mirror, string(w.dir)))
 	w.must(w.follower.Refresh(t.Context()))
 	if warning := zonewatch.RefreshWarnings(w.follower); warning != nil {
-		t.Errorf("after the host's return, the warnings are %q", warning)
+		t.Errorf("after the root host is back: warnings %q, want none", warning)
 	}
 }
 
@@ -257,6 +295,7 @@ func (a altered) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	return a.Source.Open(ctx, name)
 }
 
+// Whatever bytes are spliced into one file of a zone, Verify fails or returns the original zone.
 func FuzzAnAlteredFileChangesNothing(f *testing.F) {
 	w := newWorld(f)
 	p := w.propose()
@@ -275,7 +314,7 @@ func FuzzAnAlteredFileChangesNothing(f *testing.F) {
 		_, _ = federation.ParseCountries(file.Text)
 		z, err := federation.Verify(t.Context(), w.root, altered{w.dir, file}, w.now)
 		if err == nil && (z.Version != want.Version || !reflect.DeepEqual(z.Countries, want.Countries)) {
-			t.Errorf("accepted: %s", file.Text)
+			t.Errorf("Verify returned a different zone for the altered file %s", file.Text)
 		}
 	})
 }

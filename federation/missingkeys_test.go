@@ -15,7 +15,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// decide publishes a decision about the registry's country. The follower is not told.
+// These tests cover a registry that already uses a key which the resolver's copy of the zone does not list yet.
+
+// decide publishes a change to the zone entry of the registry's country. It does not refresh the follower.
 func (w *world) decide(edit func(*federation.Country)) {
 	w.Helper()
 	p := w.propose()
@@ -31,10 +33,11 @@ func (w *world) rotateLog() {
 	w.decide(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: w.registry.Key()}) })
 }
 
+// isStale fails the test unless a lookup succeeded and its stale flag equals want.
 func (w *world) isStale(want bool, r *resolver.Result, err error) {
 	w.Helper()
 	if err != nil || r.Proof.Stale != want {
-		w.Fatalf("%+v, %v: expected an answer with stale %t", r, err, want)
+		w.Fatalf("got %+v, %v, want an answer with stale %t", r, err, want)
 	}
 }
 
@@ -44,17 +47,21 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	resolve := w.resolving(w.follower)
 	after := func(later time.Duration, stale bool) { t.Helper(); r, err := resolve(later); w.isStale(stale, r, err) }
 	after(0, false)
+
+	// The resolver meets a new checkpoint key, refreshes the zone and finds the key there.
 	w.rotateLog()
 	after(time.Minute, false)
 
+	// While the zone's host is down, the resolver serves its last answer as stale.
 	w.rotateLog()
 	away := string(w.dir) + ".away"
 	w.must(os.Rename(string(w.dir), away))
 	after(time.Minute, true)
 	w.must(os.Rename(away, string(w.dir)))
-	after(time.Second, true) // the budget is used up
+	after(time.Second, true) // refreshes are rate-limited
 	after(5*time.Second, false)
 
+	// A key that the board has never admitted is refused.
 	w.registry.LogKey = testkit.Key()
 	for _, later := range []time.Duration{time.Minute, 0} { // the second time takes no refresh
 		w.refuses(failure(resolve(later)), resolver.Unverifiable, "a key of the trust file")
@@ -66,8 +73,11 @@ func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
 	w := newWorld(t)
 	w.must(os.RemoveAll(string(w.dir)))
 	v := w.registry.Seal()
+
+	// Overwrite the end of the checkpoint's signature.
 	v.Note = v.Text() + v.Note[len(v.Text()):len(v.Note)-8] + "AAAAAA=\n"
 	w.node.Show(v)
+
 	r := resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
 	defer r.Close()
 	w.refuses(failure(r.Resolve(t.Context(), string(w.registry.Alice))), resolver.Unverifiable, "not for this text")
@@ -87,14 +97,21 @@ func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+
+	// Only the node serves the zone with the new key. The root host still has the old version.
 	restore, later := w.backup(), t.TempDir()
 	w.rotateLog()
 	w.must(os.CopyFS(later, os.DirFS(string(w.dir))))
 	restore()
 	v, files := w.registry.Seal(), http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
 	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-		map[bool]http.Handler{true: files, false: v}[strings.HasPrefix(r.URL.Path, wire.PathZone)].ServeHTTP(out, r)
+		if strings.HasPrefix(r.URL.Path, wire.PathZone) {
+			files.ServeHTTP(out, r)
+			return
+		}
+		v.ServeHTTP(out, r)
 	})
+
 	r := resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
 	defer r.Close()
 	w.must(failure(r.Resolve(t.Context(), string(w.registry.Alice))))

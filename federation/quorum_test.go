@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// The base zone has three countries and needs two witnesses and one auditor, so it has none to spare.
 func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -19,7 +20,7 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	type P = *board.Proposal
 	for name, c := range map[string]struct {
 		change func(P)
-		want   []string
+		want   []string // a part of each expected warning
 	}{
 		"a renewal":        {func(P) {}, nil},
 		"a fourth country": {func(p P) { p.SetCountry(country("it"), w.period("")) }, nil},
@@ -42,7 +43,7 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		w.must(p.Check(base, w.now))
 		got := slices.DeleteFunc(p.Changes(base), func(line string) bool { return !strings.HasPrefix(line, "WARNING: ") })
 		if !slices.EqualFunc(got, c.want, strings.Contains) {
-			t.Errorf("%s: %q: expected %q", name, got, c.want)
+			t.Errorf("%s: got warnings %q, want %q", name, got, c.want)
 		}
 	}
 }

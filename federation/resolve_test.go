@@ -1,7 +1,6 @@
 package federation_test
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -28,6 +27,7 @@ func (w *world) resolving(trust resolver.Trust) func(time.Duration) (*resolver.R
 	}
 }
 
+// failure returns only the error of a lookup.
 func failure(_ *resolver.Result, err error) error { return err }
 
 func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
@@ -38,25 +38,33 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	_, err := w.follower.Registry(t.Context(), "xa")
 	w.refuses(err, resolver.Untrusted, "no country xa")
 
+	// A suspension takes effect with the next refresh.
 	w.setStatus(federation.Suspended)
 	w.must(w.follower.Refresh(t.Context()))
 	w.refuses(failure(resolve(0)), resolver.Suspended, `by decision "2027/1": "a reason"`) // although it is cached
 	w.setStatus(federation.Leaving)
 	w.must(w.follower.Refresh(t.Context()))
 
+	// The registry follows a newer zone than the resolver: answers are first stale, then refused.
 	w.setStatus(federation.Active)
 	w.registry.Follow(w.published().Version)
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
-		t.Error("the country follows a later zone, and its last answer is not marked")
+		t.Error("the registry follows a newer zone: Proof.Stale = false, want true")
 	}
 	w.refuses(failure(resolve(proof.MaxAge)), resolver.Stale, "targets version 4 of the root zone, and this resolver has only 1 and 3")
+
+	// The zone's timestamp expires after a day, and its snapshot after a week.
 	w.must(w.follower.Refresh(t.Context()))
-	if rogue.Must(resolve(0)).Proof.ZoneStale || !rogue.Must(resolve(25*time.Hour)).Proof.ZoneStale {
-		t.Error("expected the mark only after the timestamp has expired")
+	if rogue.Must(resolve(0)).Proof.ZoneStale {
+		t.Error("after a refresh: ZoneStale = true, want false")
+	}
+	if !rogue.Must(resolve(25 * time.Hour)).Proof.ZoneStale {
+		t.Error("after 25 hours: ZoneStale = false, want true")
 	}
 	w.refuses(failure(resolve(6*24*time.Hour)), resolver.Stale, "snapshot expired")
 }
 
+// The registry and the resolver have each seen a different zone with the same version number.
 func TestResolverDetectsSplitZone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -68,10 +76,11 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	w.must(w.refresh())
 	w.refuses(failure(w.resolving(w.follower)(0)), resolver.Unverifiable, "is split")
 
-	// A node cannot cover that up.
+	// A node cannot hide the split by replacing or omitting the zone entry in its proof.
 	for want, last := range map[string]*proof.Entry{"not the last one": {JWS: w.published().Version.Text()},
 		"expected its last entry": nil} {
 		b := w.registry.Seal().ZoneBundle()
+
 		b.Subject.Last = last
 		_, err := proof.Verify(b, rogue.Must(w.follower.Registry(t.Context(), rogue.Country)).Signers, nil, w.now)
 		w.refuses(err, registry.Unverifiable, want)
@@ -87,11 +96,13 @@ func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 		w := newWorld(t)
 		resolve := w.resolving(w.follower)
 		w.must(failure(resolve(0)))
+
 		p := w.propose()
 		c := *p.Countries.Find(rogue.Country)
 		change(&c, new(country(rogue.Country)))
 		p.SetCountry(c, w.period(""))
-		w.must(cmp.Or(w.publish(p, "anna", "ben"), w.follower.Refresh(t.Context())))
+		w.must(w.publish(p, "anna", "ben"))
+		w.must(w.follower.Refresh(t.Context()))
 		w.refuses(failure(resolve(0)), resolver.Unverifiable, want)
 	}
 }
@@ -101,17 +112,17 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	admit := func(keys []jws.Multikey) {
-		p := w.propose()
-		c := *p.Countries.Find(rogue.Country)
-		c.Accreditation = keys
-		p.SetCountry(c, w.period(""))
-		w.must(w.publish(p, "anna", "ben"))
+		w.decide(func(c *federation.Country) { c.Accreditation = keys })
 	}
+
+	// The zone lists another key than the one that the registry uses.
 	own := w.published().Find(rogue.Country).Accreditation
 	admit(country(rogue.Country).Accreditation)
 	w.must(w.follower.Refresh(t.Context()))
 	resolve := w.resolving(w.follower)
 	w.refuses(failure(resolve(0)), resolver.Unverifiable, "accredits with the key")
+
+	// If the node does not say which zone it follows, the lookup fails as unreachable.
 	v, silent := w.registry.Seal(), resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
 	defer silent.Close()
 	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
@@ -122,6 +133,8 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 		v.ServeHTTP(out, r)
 	})
 	w.refuses(failure(silent.Resolve(t.Context(), string(w.registry.Alice))), resolver.Unreachable, "")
+
+	// The board admits the registry's key. Only the registry has seen that so far.
 	admit(own)
 	w.registry.Follow(w.published().Version)
 	w.refuses(failure(resolve(0)), resolver.Stale, "this resolver has only")
@@ -133,20 +146,18 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	list := func(logs []federation.Log) {
-		p := w.propose()
-		c := *p.Countries.Find(rogue.Country)
-		c.Logs = logs
-		p.SetCountry(c, w.period(""))
-		w.must(w.publish(p, "anna", "ben"))
+		w.decide(func(c *federation.Country) { c.Logs = logs })
 	}
 	own := w.published().Find(rogue.Country).Logs
 	list(country(rogue.Country).Logs)
 	w.must(w.follower.Refresh(t.Context()))
 	list(own)
+
+	// The follower learns of the registry's key while the node is answering.
 	v := w.registry.Seal()
 	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if err := w.follower.Refresh(r.Context()); err != nil {
-			t.Error(err)
+			t.Errorf("refresh during the lookup: %v", err)
 		}
 		v.ServeHTTP(out, r)
 	})
@@ -158,6 +169,8 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 func TestOwnTrustFileAddsToZoneRequirements(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+
+	// resolveWithTrustFile resolves with an additional trust file that names this log and requires its own witness.
 	under := func(log string) error {
 		text := "log " + log + "\nwitness own " + cosigner("shop.example", testkit.Key()).Key + "\nquorum own"
 		return failure(w.resolving(resolver.Demanding(w.follower, rogue.Must(proof.ParseTrust([]byte(text)))))(0))
@@ -179,14 +192,17 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 		w.registry.Follow(w.published().Version)
 		w.must(failure(resolve(time.Minute)))
 	}
+
+	// The registry is restored from a backup that is older than both decisions, and starts a new log.
 	backup.Origin, backup.Epoch, backup.Skew = backup.Origin+"/2", 2, w.registry.Skew
 	w.registry = backup
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
 		t.Error("the zone lacks the new log, and the last answer is not marked")
 	}
+
 	w.change(func(c *federation.Country) { c.Logs = []federation.Log{{Key: backup.Key()}} })
 	if p := rogue.Must(resolve(time.Minute)).Proof; p.Stale || p.Origin != backup.Origin {
-		t.Errorf("after the board has listed the new log: %+v", p)
+		t.Errorf("after the board has listed the new log: got %+v, want a fresh proof from %s", p, backup.Origin)
 	}
 }
 
@@ -212,10 +228,15 @@ func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 		r := resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
 		w.node.Show(w.registry.Seal())
 		w.must(failure(r.Resolve(t.Context(), string(w.registry.Alice))))
+
 		w.change(c.edit)
 		w.node.Fail(registry.Unavailable)
-		if found, err := r.Resolve(t.Context(), string(w.registry.Alice)); (err == nil) != c.stands || c.stands && !found.Proof.Stale {
-			t.Errorf("%s: %+v, %v", name, found, err)
+
+		found, err := r.Resolve(t.Context(), string(w.registry.Alice))
+		if (err == nil) != c.stands {
+			t.Errorf("%s: got error %v, want an answer from the cache: %t", name, err, c.stands)
+		} else if c.stands && !found.Proof.Stale {
+			t.Errorf("%s: got %+v, want it marked as stale", name, found)
 		}
 		r.Close()
 	}

@@ -12,11 +12,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
+// One of two sources never answers. RefreshQuickly, which commands use, gives up on it after 2 seconds. Refresh, which
+// servers use, waits for the whole timeout. The clock is synthetic.
 func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	synctest.Test(t, func(t *testing.T) {
-		silent := memnet.Serve(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })).URL
+		hang := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
+		silent := memnet.Serve(t, http.HandlerFunc(hang)).URL
 		for _, sources := range [][]string{{silent, string(w.dir)}, {string(w.dir), silent}} {
 			f := rogue.Must(federation.NewFollower(federation.Config{Root: w.root, Dir: federation.Dir(t.TempDir()),
 				Sources: sources, Now: w.clock}))
@@ -24,7 +27,7 @@ func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 			takes := func(refresh func(context.Context) error, want time.Duration) {
 				began := time.Now()
 				if err := refresh(t.Context()); err != nil || time.Since(began) != want {
-					t.Errorf("%v: %v after %s: expected a zone after %s", sources, err, time.Since(began), want)
+					t.Errorf("sources %v: got error %v after %s, want success after %s", sources, err, time.Since(began), want)
 				}
 			}
 			takes(f.RefreshQuickly, 2*time.Second)

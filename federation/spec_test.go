@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// withSpecVersion has, for each role, a function that signs a new and otherwise good file with a spec_version.
+// withSpecVersion maps each TUF role to a function that publishes a valid new file of that role with the given
+// spec_version.
 var withSpecVersion = map[string]func(w *world, spec string){
 	"root": func(w *world, spec string) {
 		var digest string
@@ -45,7 +46,7 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 	for role, sign := range withSpecVersion {
 		for spec, refusal := range map[string]string{"1.1.0": "", "2.0.0": "upgrade dcann", "10.0.0": "upgrade dcann", "": "expected 1."} {
 			if role != "timestamp" && spec != "1.1.0" && spec != "2.0.0" {
-				continue // one function judges the versions of all roles
+				continue // all roles share one check, so one role covers the odd versions
 			}
 			t.Run(role+" "+spec, func(t *testing.T) {
 				t.Parallel()
@@ -54,9 +55,11 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 				w.must(next.Sign(w.published(), w.keys["anna"], w.now))
 				w.must(next.Sign(w.published(), w.keys["ben"], w.now))
 				sign(w, spec)
-				_, newcomer := federation.Verify(t.Context(), w.root, w.dir, w.now)
-				_, member := board.Published(w.dir, nil)
-				for _, err := range []error{newcomer, member, w.refresh(), w.keep()} {
+
+				// Every reader of the zone must come to the same result.
+				_, verifyErr := federation.Verify(t.Context(), w.root, w.dir, w.now)
+				_, publishedErr := board.Published(w.dir, nil)
+				for _, err := range []error{verifyErr, publishedErr, w.refresh(), w.keep()} {
 					if refusal == "" {
 						w.must(err)
 					} else {
@@ -70,7 +73,7 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 				restarted := w.follow(string(w.follower.Dir()))
 				w.must(restarted.Load())
 				if restarted.Zone().Roles != before {
-					t.Errorf("the follower has %v: expected its last good zone, %v", restarted.Zone().Roles, before)
+					t.Errorf("the follower has %v, want its last good zone, %v", restarted.Zone().Roles, before)
 				}
 			})
 		}
@@ -97,7 +100,7 @@ func TestCopyOfNewerTUFVersionIsNotReportedAsDamaged(t *testing.T) {
 		err := w.follow(copied).Load()
 		w.refuses(err, registry.Invalid, "upgrade dcann")
 		if strings.Contains(err.Error(), "damaged") {
-			t.Errorf("%s: %v", role, err)
+			t.Errorf("%s: got %v, want an error that does not call the copy damaged", role, err)
 		}
 	}
 }

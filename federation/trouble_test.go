@@ -21,14 +21,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// These tests cover faulty sources and disks, and single steps of the client workflow in the TUF specification, whose
+// section numbers they cite.
+
+// Hosts of static files often answer a missing file with something other than 404. No error may show the password.
 func TestRefreshFromStaticFileHosts(t *testing.T) {
 	t.Parallel()
 	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n<!doctype html>") }
 	forbidden := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
 	for name, c := range map[string]struct {
-		missing http.HandlerFunc
-		empty   bool
-		want    string
+		missing http.HandlerFunc // answers for a file that does not exist
+		empty   bool             // the host serves no file at all
+		want    string           // a part of the error, or empty for success
 	}{
 		"a bucket":          {forbidden, false, ""},
 		"a private bucket":  {forbidden, true, "timestamp.json is unavailable: status 403"},
@@ -56,13 +60,13 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 			if c.want == "" {
 				w.must(err)
 				if w.follower.Zone().Version.Targets.Version != 2 {
-					t.Error(w.follower.Zone().Roles)
+					t.Errorf("got roles %+v, want targets version 2", w.follower.Zone().Roles)
 				}
 				return
 			}
 			w.refuses(err, registry.Unavailable, c.want)
 			if strings.Contains(err.Error(), "s3cr3t") {
-				t.Error(err)
+				t.Errorf("the error shows the password: %v", err)
 			}
 		})
 	}
@@ -85,6 +89,8 @@ func TestSlowRefreshNeitherBlocksNorRollsBackAnother(t *testing.T) {
 	old := federation.Dir(t.TempDir())
 	w.must(os.CopyFS(string(old), os.DirFS(string(w.dir))))
 	w.setStatus(federation.Suspended)
+
+	// While one follower reads the old zone, a second one stores the new zone in the same directory.
 	slow := w.follower
 	err := slow.RefreshFrom(t.Context(), watched{old, func(string) {
 		done := make(chan error, 1)
@@ -100,7 +106,7 @@ func TestSlowRefreshNeitherBlocksNorRollsBackAnother(t *testing.T) {
 	for _, f := range []*federation.Follower{slow, w.follow(string(slow.Dir()))} {
 		w.must(f.Load())
 		if f.Zone().Version.Targets.Version != 2 {
-			t.Error(f.Zone().Roles)
+			t.Errorf("got roles %+v, want targets version 2", f.Zone().Roles)
 		}
 	}
 }
@@ -109,19 +115,30 @@ func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{".lock", ".new"} { // as on a read-only disk, and on a full one
 		w := newWorld(t)
+
+		// A directory in the place of the file makes the write fail.
 		obstacle := filepath.Join(string(w.follower.Dir()), name)
 		w.must(errors.Join(os.RemoveAll(obstacle), os.MkdirAll(filepath.Join(obstacle, "x"), 0o700)))
 		p := w.propose()
 		p.Board = board.Of(w.published())
 		w.must(w.publish(p, "anna", "ben"))
+
 		f := w.follow(string(w.follower.Dir()))
 		w.refuses(f.Refresh(t.Context()), federation.ErrNotStored, name)
-		if f.Zone().Version.Root.Version != 2 || !f.CopyFails() || w.node.Requests.Load() != 0 {
-			t.Errorf("%s: %+v, %t, %d requests", name, f.Zone().Roles, f.CopyFails(), w.node.Requests.Load())
+		switch {
+		case f.Zone().Version.Root.Version != 2:
+			t.Errorf("with %s blocked: Zone().Version.Root.Version = %v, want 2", name, f.Zone().Version.Root.Version)
+		case !f.CopyFails():
+			t.Errorf("with %s blocked: CopyFails() = false, want true", name)
+		case w.node.Requests.Load() != 0:
+			t.Errorf("with %s blocked: node.Requests.Load() = %v, want 0", name, w.node.Requests.Load())
 		}
 		w.must(errors.Join(os.RemoveAll(obstacle), f.Refresh(t.Context())))
-		if z := rogue.Must(federation.Verify(t.Context(), w.root, f.Dir(), w.now)); z.Version.Root.Version != 2 || f.CopyFails() {
-			t.Errorf("%s: the copy has %+v, %t", name, z.Roles, f.CopyFails())
+		switch z := rogue.Must(federation.Verify(t.Context(), w.root, f.Dir(), w.now)); {
+		case z.Version.Root.Version != 2:
+			t.Errorf("after %s is unblocked: Version.Root.Version = %v, want 2", name, z.Version.Root.Version)
+		case f.CopyFails():
+			t.Errorf("after %s is unblocked: CopyFails() = true, want false", name)
 		}
 	}
 }
@@ -141,7 +158,7 @@ func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
 	w.now = w.now.AddDate(0, 0, 366)
 	w.refuses(w.follower.RefreshFrom(t.Context(), watched{w.dir, func(name string) {
 		if name != "2.root.json" {
-			t.Errorf("%s is fetched", name)
+			t.Errorf("fetched %s, want only 2.root.json", name)
 		}
 	}}), registry.Unverifiable, "root expired")
 }
@@ -172,7 +189,7 @@ func TestAnotherTimestampOfTheSameVersionIsDiscarded(t *testing.T) {
 	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.Add(time.Minute) })
 	w.must(w.refresh())
 	if w.follower.Zone().Roles != want {
-		t.Errorf("%+v: expected %+v", w.follower.Zone().Roles, want)
+		t.Errorf("got roles %+v, want the unchanged %+v", w.follower.Zone().Roles, want)
 	}
 }
 
@@ -197,7 +214,7 @@ func TestRootChainResumesAfterLimit(t *testing.T) {
 		chain, err := federation.RootsUpTo(t.Context(), newest.Text, w.dir, 2)
 		w.must(err)
 		if newest = chain[len(chain)-1]; newest.Name != want {
-			t.Errorf("the walk ends at %s: expected %s", newest.Name, want)
+			t.Errorf("the walk ends at %s, want %s", newest.Name, want)
 		}
 	}
 }

@@ -22,14 +22,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// world is a board of three of which two decide, its zone with one country, and a follower. Only the test
-// moves its clock.
+// world is a published test zone with one country, that country's registry and a follower. The zone's board is anna,
+// ben and cleo, of whom two must sign. Only the test moves the clock.
 type world struct {
 	testing.TB
 	now      time.Time
-	keys     map[string]jws.PrivateKey
-	dir      federation.Dir
-	root     []byte
+	keys     map[string]jws.PrivateKey // by the name of a member, and "online"
+	dir      federation.Dir            // where the board publishes
+	root     []byte                    // the root file that followers pin
 	registry *rogue.Registry
 	node     *rogue.Node
 
@@ -40,18 +40,21 @@ func newWorld(t testing.TB) *world {
 	w := &world{TB: t, now: time.Now(), keys: map[string]jws.PrivateKey{}, dir: federation.Dir(t.TempDir()), registry: rogue.New(),
 		node: rogue.NewNode()}
 	t.Cleanup(w.node.Close)
+
 	p := w.founding()
 	p.Countries.Test = true
 	c := country(rogue.Country)
 	c.Endpoints, c.Logs, c.Accreditation = []string{w.node.URL}, []federation.Log{{Key: w.registry.Key()}}, w.registry.Accreditation()
 	p.SetCountry(c, w.period(""))
 	w.must(w.publish(p, "anna", "ben"))
+
 	w.root = w.read("1.root.json")
 	w.follower, w.keeper = w.follow(t.TempDir()), w.follow(t.TempDir())
 	w.must(w.refresh())
 	return w
 }
 
+// founding returns a first proposal that has the board and no country.
 func (w *world) founding() *board.Proposal {
 	p := board.Propose(nil, w.now)
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: 2, Online: w.public("online")}
@@ -61,6 +64,7 @@ func (w *world) founding() *board.Proposal {
 	return p
 }
 
+// public returns the public key with this name, and generates it on first use.
 func (w *world) public(name string) jws.Multikey {
 	if _, ok := w.keys[name]; !ok {
 		w.keys[name] = testkit.Key()
@@ -72,6 +76,7 @@ func cosigner(name string, key jws.Signer) federation.Cosigner {
 	return federation.Cosigner{Key: rogue.Must(witness.NewCosigner(name, key)).Key(), URL: "https://" + name}
 }
 
+// country returns a valid zone entry with new keys.
 func country(code registry.Country) federation.Country {
 	host := string(code) + ".example"
 	return federation.Country{
@@ -81,6 +86,7 @@ func country(code registry.Country) federation.Country {
 	}
 }
 
+// period returns a status that begins now.
 func (w *world) period(s federation.Status) federation.Period {
 	return federation.Period{Status: s, Since: w.now, Reason: "a reason", Decision: "2027/1"}
 }
@@ -92,13 +98,15 @@ func (w *world) must(err error) {
 	}
 }
 
+// refuses fails the test unless err has this kind and contains text.
 func (w *world) refuses(err, kind error, text string) {
 	w.Helper()
 	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {
-		w.Fatalf("%v: expected %v with %q", err, kind, text)
+		w.Fatalf("got %v, want %v with %q", err, kind, text)
 	}
 }
 
+// follow returns a new follower of the zone that stores its copy in dir.
 func (w *world) follow(dir string) *federation.Follower {
 	f := rogue.Must(federation.NewFollower(federation.Config{Root: w.root, Dir: federation.Dir(dir),
 		Sources: []string{string(w.dir)}, Now: w.clock}))
@@ -114,10 +122,12 @@ func (w *world) refresh() error {
 	return w.follower.RefreshFrom(w.Context(), w.dir)
 }
 
+// keep runs the keeper once, which renews timestamp and snapshot with the online key.
 func (w *world) keep() error {
 	return board.Keep(w.Context(), w.dir, w.keeper, w.keys["online"], w.now)
 }
 
+// published returns the zone in the board's directory, or nil if there is none.
 func (w *world) published() *federation.Zone { z, _ := board.Published(w.dir, nil); return z }
 
 func (w *world) propose() *board.Proposal { return board.Propose(w.published(), w.now) }
@@ -132,6 +142,7 @@ func (w *world) publish(p *board.Proposal, members ...string) error {
 	return board.Publish(w.dir, p, w.keys["online"], w.now)
 }
 
+// setStatus publishes a new status for the registry's country.
 func (w *world) setStatus(s federation.Status) {
 	w.Helper()
 	p := w.propose()
@@ -161,19 +172,20 @@ func forge[T metadata.Roles](w *world, from, to string, change func(*T), signers
 	m.ClearSignatures()
 	for _, name := range signers {
 		key := w.keys[name]
-		id := rogue.Must(rogue.Must(metadata.KeyFromPublicKey(ed25519.PublicKey(key.Public().Ed25519()))).ID())
-		m.Signatures = append(m.Signatures, metadata.Signature{KeyID: id,
-			Signature: rogue.Must(key.Sign(rogue.Must(cjson.EncodeCanonical(m.Signed))))})
+		public := rogue.Must(metadata.KeyFromPublicKey(ed25519.PublicKey(key.Public().Ed25519())))
+		canonical := rogue.Must(cjson.EncodeCanonical(m.Signed))
+		signature := metadata.Signature{KeyID: rogue.Must(public.ID()), Signature: rogue.Must(key.Sign(canonical))}
+		m.Signatures = append(m.Signatures, signature)
 	}
 	w.write(to, rogue.Must(m.ToBytes(false)))
 }
 
-// forgeTimestamp is what a thief of the online key can do.
+// forgeTimestamp changes the timestamp and signs it again, as a thief of the online key can.
 func (w *world) forgeTimestamp(change func(*metadata.TimestampType)) {
 	forge(w, federation.TimestampFile, federation.TimestampFile, change, "online")
 }
 
-// forgeSnapshot has the online key vouch for a version of targets.
+// forgeSnapshot writes a new snapshot and timestamp that point to this version of targets.
 func (w *world) forgeSnapshot(targets int64) {
 	last := w.follower.Zone().Timestamp().Version
 	forge(w, federation.RoleFile("snapshot", last), federation.RoleFile("snapshot", last+1), func(s *metadata.SnapshotType) {

@@ -7,20 +7,25 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// An ask is a holder's signed request to read their own record. Its iat may be 60 seconds off in either direction.
 func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 	t.Parallel()
 	now := start.Unix()
 	for iat, good := range map[int64]bool{now - 61: false, now - 60: true, now + 60: true, now + 61: false,
 		math.MaxInt64: false} {
-		text := must(AskContent{Iss: provider(), Aud: "de", Iat: iat}.Sign(key(t, "b")))(t).Compact()
-		err := must(ParseAsk([]byte(text)))(t).Check("de", start+999, passport(t, "a b"))
+		content := AskContent{Iss: provider(), Aud: "de", Iat: iat}
+		text := must(content.Sign(key(t, "b")))(t).Compact()
+		ask := must(ParseAsk([]byte(text)))(t)
+
+		err := ask.Check("de", start+999, passport(t, "a b")) // in the last millisecond of the second
+
 		if good != (err == nil) {
-			t.Errorf("iat %d s from now: %v", iat-now, err)
+			t.Errorf("iat %d s from now: got error %v, want valid: %t", iat-now, err, good)
 		}
 	}
 }
 
-// FuzzAsk signs any payload. What is accepted has all its members.
+// FuzzAsk signs arbitrary payloads, and checks that ParseAsk accepts only those with all required members.
 func FuzzAsk(f *testing.F) {
 	f.Add([]byte(`{"v":1,"iss":"` + provider() + `","aud":"de","iat":1}`))
 	f.Add([]byte(`{"v":1,"iss":"` + provider() + `","aud":["de"],"iat":1}`))
@@ -35,7 +40,7 @@ func FuzzAsk(f *testing.F) {
 		if err != nil {
 			wantForm(t, err)
 		} else if a.V != 1 || a.Iss.Country() == "" || len(a.Aud) != 2 || a.Iat <= 0 {
-			t.Errorf("accepted %+v", a.AskContent)
+			t.Errorf("ParseAsk accepted %+v, which lacks a valid v, iss, aud or iat", a.AskContent)
 		}
 	})
 }
@@ -47,10 +52,10 @@ func FuzzBounds(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		if d, err := ParseDays(text); err == nil && (d.String() != text || d.Duration() <= 0) {
-			t.Errorf("%q is read as %s", text, d)
+			t.Errorf("ParseDays(%q) = %s, want a positive duration with the same spelling", text, d)
 		}
 		if n, err := ParseFrequency(text); err == nil && (n.String() != text || n.IsZero()) {
-			t.Errorf("%q is read as %s", text, n)
+			t.Errorf("ParseFrequency(%q) = %s, want a non-zero frequency with the same spelling", text, n)
 		}
 	})
 }

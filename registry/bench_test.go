@@ -11,7 +11,7 @@ func usual(tb testing.TB, rotation string) []byte {
 	d := disclosure(tb, st)
 	r := passport(tb, rotation, d)
 	r.Strands = append(r.Strands, decoys(7)...)
-	k := key(tb, rotation[:len(rotation)/2])
+	k := key(tb, rotation[:len(rotation)/2]) // the first of the two names
 	content := Content{Act: Create, Country: "fr", Iat: start.Unix(), Record: r}
 	return must(content.Sign(k, d))(tb).Bytes()
 }

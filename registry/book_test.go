@@ -16,7 +16,7 @@ func (b *book) at(id ID) *Replay {
 	return NewReplay(b.policy)
 }
 
-// keep adds a record to the book if its operation was accepted.
+// keep stores r if err is nil, and passes the outcome and the error through.
 func (b *book) keep(r *Replay, o Outcome, err error) (Outcome, error) {
 	if err == nil {
 		b.records[o.ID] = r
@@ -45,6 +45,7 @@ func (b *book) SubmitAcceptance(a *Acceptance, now Millis) (Outcome, error) {
 	return b.at(a.Sub).ApplyAcceptance(a, b.at(a.Iss), now)
 }
 
+// The remaining methods forward to the Replay of the record.
 func (b *book) Lineage(id ID) *Lineage                           { return b.at(id).Lineage() }
 func (b *book) InForce(id ID) *Record                            { return b.at(id).InForce() }
 func (b *book) Operations(id ID) []Accepted                      { return b.at(id).Operations() }

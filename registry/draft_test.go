@@ -38,13 +38,13 @@ func TestSignedContentRoundTrips(t *testing.T) {
 			}
 			read := must(ParseOperation(signed.Bytes()))(t)
 			if !reflect.DeepEqual(read.Content, want) {
-				t.Errorf("read %+v, signed %+v", read.Content, want)
+				t.Errorf("parsed content %+v, want %+v", read.Content, want)
 			}
 			if c.Record != nil && !reflect.DeepEqual(read.Record, c.Record) {
-				t.Errorf("read %+v, signed %+v", read.Record, c.Record)
+				t.Errorf("parsed record %+v, want %+v", read.Record, c.Record)
 			}
 			if !reflect.DeepEqual(read.Disclosures, ds) {
-				t.Errorf("read %+v, sent %+v", read.Disclosures, ds)
+				t.Errorf("parsed disclosures %+v, want %+v", read.Disclosures, ds)
 			}
 		})
 	}
@@ -64,6 +64,8 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 		_, err := c.Sign(key(t, "a"))
 		t.Run(name, func(t *testing.T) { wantKind(t, err, Invalid) })
 	}
+
+	// This acceptance lacks the member "accepted".
 	_, err := AcceptanceContent{Iss: provider(), Sub: provider(), Strand: decoys(1)[0], Iat: 1}.Sign(key(t, "a"), "sign-1")
 	wantKind(t, err, Invalid)
 }
@@ -74,16 +76,17 @@ func TestNewDisclosure(t *testing.T) {
 	s.Tags = []string{"frequent-flyer"}
 	one, other := must(NewDisclosure(s))(t), must(NewDisclosure(s))(t)
 	if one.Text == other.Text || one.Digest == other.Digest || one.Subject(provider()) == other.Subject(provider()) {
-		t.Error("two disclosures of a strand are equal: the salt hides nothing")
+		t.Error("two disclosures of one strand share text, digest or subject, want a new salt for each")
 	}
 	if read := must(ParseDisclosure(one.Text))(t); !reflect.DeepEqual(read, one) {
-		t.Errorf("read %+v, made %+v", read, one)
+		t.Errorf("parsed disclosure %+v, want %+v", read, one)
 	}
 	s.Path = ".."
 	_, err := NewDisclosure(s)
 	wantKind(t, err, Invalid)
 }
 
+// PadStrands adds decoys up to the next power of two, at least 8, and keeps the real digests.
 func TestPadStrands(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]int{0: 8, 1: 8, 8: 8, 9: 16, 16: 16, 17: 32, 33: 64, 64: 64} {
@@ -92,11 +95,11 @@ func TestPadStrands(t *testing.T) {
 		r := passport(t, "a")
 		r.Strands = padded
 		if len(padded) != want || r.check() != nil {
-			t.Errorf("%d padded to %d (%v): expected %d", n, len(padded), r.check(), want)
+			t.Errorf("%d padded to %d (%v), want %d", n, len(padded), r.check(), want)
 		}
 		for _, d := range real {
 			if !reflect.DeepEqual(r.form().Strands, digestList(padded)) || !slices.Contains(padded, d) {
-				t.Fatalf("%s was lost", d)
+				t.Fatalf("digest %s is missing from the padded list %v or from the record's JSON form", d, padded)
 			}
 		}
 	}

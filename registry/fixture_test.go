@@ -70,6 +70,7 @@ func (k testKey) Sign(input []byte) ([]byte, error) {
 	return rawSignature(r, s), nil
 }
 
+// sign returns a P-256 signature whose s may be high or low.
 func (k testKey) sign(input []byte) (r, s *big.Int, err error) {
 	digest := sha256.Sum256(input)
 	der, err := k.p256.Sign(nil, digest[:], crypto.SHA256)
@@ -81,6 +82,7 @@ func (k testKey) sign(input []byte) (r, s *big.Int, err error) {
 	return sig.R, sig.S, err
 }
 
+// rawSignature encodes a P-256 signature as JWS does: r and s, 32 bytes each.
 func rawSignature(r, s *big.Int) []byte {
 	sig := make([]byte, 64)
 	r.FillBytes(sig[:32])
@@ -97,6 +99,7 @@ func check(tb testing.TB, err error) {
 	}
 }
 
+// must unwraps a result: must(f())(t) returns the value of f, and fails t if f returned an error.
 func must[T any](v T, err error) func(testing.TB) T {
 	return func(tb testing.TB) T {
 		tb.Helper()
@@ -110,11 +113,11 @@ func wantKind(tb testing.TB, err error, kind Kind) {
 	tb.Helper()
 	switch {
 	case err == nil:
-		tb.Errorf("accepted: expected %s", kind)
+		tb.Errorf("got no error, want %s", kind)
 	case !errors.Is(err, kind):
-		tb.Errorf("%s (%v): expected %s", KindOf(err), err, kind)
+		tb.Errorf("%s (%v), want %s", KindOf(err), err, kind)
 	case len(err.Error()) < 12 || len(err.Error()) > 600:
-		tb.Errorf("message of %d bytes: %s", len(err.Error()), err)
+		tb.Errorf("got a message of %d bytes, want 12 to 600: %s", len(err.Error()), err)
 	}
 }
 
@@ -134,6 +137,7 @@ func disclosure(tb testing.TB, s Strand) Disclosure {
 	return disclosureText(tb, must(encodeJSON([]any{jws.EncodeBase64(salt[:16]), s}))(tb))
 }
 
+// disclosureText encodes any bytes as a disclosure, also malformed ones.
 func disclosureText(tb testing.TB, plain []byte) Disclosure {
 	tb.Helper()
 	text := jws.EncodeBase64(plain)
@@ -160,7 +164,8 @@ func decoys(n int) []Digest {
 	return ds
 }
 
-// passport returns a record with these rotation keys, one grant key, and the digests of ds.
+// passport returns a record with one grant key and the digests of ds. rotation names the rotation keys, strongest
+// first, as in "a b".
 func passport(tb testing.TB, rotation string, ds ...Disclosure) *Record {
 	r := &Record{Kind: Passport, Keys: []Key{{ID: "grant-1", Key: key(tb, "grant-1").multikey(), Use: []Use{UseGrant}}}}
 	r.Rotation = keys(tb, rotation)
@@ -178,6 +183,7 @@ func keys(tb testing.TB, names string) (ks []jws.Multikey) {
 	return ks
 }
 
+// organisation returns the record of a provider with the signing key sign-1.
 func organisation(tb testing.TB, rotation, name string) *Record {
 	return &Record{
 		Kind: Organisation, Rotation: keys(tb, rotation), Name: name, LEI: "529900T8BM49AURSDO55", Jurisdiction: "fr",

@@ -46,7 +46,7 @@ func formatKeys(t *testing.T, text string) map[string]testKey {
 		}
 		check(t, err)
 		if string(k.multikey()) != m[4] {
-			t.Errorf("FORMAT.md, key %s: %s: it is %s", m[1], m[4], k.multikey())
+			t.Errorf("FORMAT.md, key %s: got %s, want %s", m[1], m[4], k.multikey())
 		}
 		keys[m[1]] = k
 	}
@@ -57,14 +57,16 @@ func formatKeys(t *testing.T, text string) map[string]testKey {
 // a registry.
 func TestFormatExamples(t *testing.T) {
 	t.Parallel()
-	text, told := formatFile(t)
+	text, examples := formatFile(t)
 	keys := formatKeys(t, text)
 	seen := map[string]bool{}
-	get := func(label string) string { seen[label] = true; return told[label] }
+
+	// example returns the example with this label, and notes that it was checked.
+	get := func(label string) string { seen[label] = true; return examples[label] }
 	is := func(label, want string) {
 		t.Helper()
 		if get(label) != want {
-			t.Errorf("FORMAT.md, %s:\n    %s\nit is:\n    %s", label, told[label], want)
+			t.Errorf("FORMAT.md, %s:\n    %s\nit is:\n    %s", label, examples[label], want)
 		}
 	}
 	signed := func(signer, kid, typ, payload string) jws.Message {
@@ -75,6 +77,7 @@ func TestFormatExamples(t *testing.T) {
 		return must(jws.Sign(k, kid, typ, []byte(get(payload))))(t)
 	}
 
+	// The policy.
 	policy := signed("registry", "", TypPolicy, "policy payload").Compact()
 	is("policy", policy)
 	p := must(ParsePolicy([]byte(policy), nil))(t)
@@ -86,15 +89,17 @@ func TestFormatExamples(t *testing.T) {
 		return must(h.Submit(op, now))(t)
 	}
 
+	// A provider and its accreditation.
 	org := submit(signed("provider", "", TypOperation, "organisation payload"), "")
 	is("organisation name", string(org.Name))
 	status := signed("registry", "", TypStatus, "status payload").Compact()
 	is("status", status)
 	must(h.SubmitStatus(must(ParseStatus([]byte(status)))(t), now))(t)
 	if _, standing := h.Accreditation(org.ID); standing != OrgActive {
-		t.Errorf("after the status, the organisation is %s", standing)
+		t.Errorf("after the status, the organisation is %s, want active", standing)
 	}
 
+	// A passport with one strand.
 	disclosure := jws.EncodeBase64([]byte(get("salt and strand")))
 	is("disclosure", disclosure)
 	d := must(ParseDisclosure(disclosure))(t)
@@ -108,21 +113,23 @@ func TestFormatExamples(t *testing.T) {
 	is("identifier", string(o.ID))
 	is("passport subject", fmt.Sprintf("%x", o.ID.Subject()))
 
+	// The provider accepts the strand.
 	acceptance := signed("sign-1", string(org.ID)+"#sign-1", TypAcceptance, "acceptance payload")
 	header, _, _ = acceptance.Parts()
 	is("acceptance header", string(header))
 	is("acceptance", acceptance.Compact())
 	must(h.SubmitAcceptance(must(ParseAcceptance([]byte(acceptance.Compact())))(t), now))(t)
 	if a := h.Acceptance(o.ID, d.Digest); a == nil || !a.Accepted {
-		t.Errorf("after the acceptance, the strand is %+v", a)
+		t.Errorf("after the acceptance, the strand is %+v, want it accepted", a)
 	}
 
+	// A theft and its recovery.
 	is("theft name", string(submit(signed("phone", "", TypOperation, "theft payload"), "").Name))
 	is("recovery name", string(submit(signed("paper", "", TypOperation, "recovery payload"), "").Name))
 	if ops := h.Operations(o.ID); len(ops) != 3 || !ops[1].Undone || !h.InForce(o.ID).Entitled(keys["new phone"].multikey()) {
-		t.Errorf("after the recovery, the operations are %+v", ops)
+		t.Errorf("after the recovery: got %+v, want 3 operations with the theft undone and the new phone's key in force", ops)
 	}
-	for label := range told {
+	for label := range examples {
 		if !seen[label] {
 			t.Errorf("FORMAT.md, %s: no test looks at this example", label)
 		}
@@ -168,7 +175,7 @@ func TestFormatMembers(t *testing.T) {
 		slices.Sort(told)
 		slices.Sort(want)
 		if !slices.Equal(told, want) {
-			t.Errorf("FORMAT.md, %s: members %v: expected %v", heading, told, want)
+			t.Errorf("FORMAT.md, %s: members %v, want %v", heading, told, want)
 		}
 	}
 }
@@ -209,7 +216,7 @@ func TestFormatLimits(t *testing.T) {
 	} {
 		want := fmt.Sprintf(c.format, c.limits...)
 		if !strings.Contains(strings.Join(strings.Fields(section(text, c.heading)), " "), want) {
-			t.Errorf("FORMAT.md, %s: expected it to say %q", c.heading, want)
+			t.Errorf("FORMAT.md, %s, want it to say %q", c.heading, want)
 		}
 	}
 }

@@ -28,10 +28,10 @@ func seeds(f *testing.F, fn func(h history, st step)) {
 func wantForm(t *testing.T, err error) {
 	t.Helper()
 	if k := KindOf(err); k != Invalid && k != TooLarge {
-		t.Errorf("%s: %v", k, err)
+		t.Errorf("got kind %s (%v), want invalid or too-large", k, err)
 	}
 	if len(err.Error()) > 1000 {
-		t.Errorf("message of %d bytes", len(err.Error()))
+		t.Errorf("got a message of %d bytes, want at most 1000", len(err.Error()))
 	}
 }
 
@@ -49,7 +49,7 @@ func FuzzParseOperation(f *testing.F) {
 		}
 		sameAgain(t, op, raw)
 		if op.Act == Create && op.ID != NewID(op.Country, op.Name) || op.ID.Country() == "" {
-			t.Errorf("%s", op.ID)
+			t.Errorf("got ID %q, want one with a country that, for a create, derives from the operation's name", op.ID)
 		}
 	})
 }
@@ -77,7 +77,7 @@ func FuzzPayload(f *testing.F) {
 		sameAgain(t, op, raw)
 		again, err := op.Content.Sign(k) // what was read can be written, and means the same
 		if err != nil {
-			t.Fatalf("%s: %v", payload, err)
+			t.Fatalf("cannot sign the parsed payload %s again: %v", payload, err)
 		}
 		if string(must(op.Content.encode())(t)) != string(again.Message().Payload()) {
 			t.Errorf("%s\nis written as\n%s", payload, again.Message().Payload())
@@ -102,13 +102,13 @@ func FuzzParseDisclosure(f *testing.F) {
 			return
 		}
 		if d.Text != text || d.Digest != digestOfText(text) || DigestOf(d.Digest.Bytes()) != d.Digest {
-			t.Errorf("%q: %+v", text, d)
+			t.Errorf("ParseDisclosure(%q) = %+v, want the same text and its digest", text, d)
 		}
 		// The URL of a strand lies below its provider's endpoint, whatever the strand's path is.
 		base := must(url.Parse("https://vault.example/v1/"))(t)
 		end := must(url.Parse(d.Strand.Endpoint(Endpoint{URL: base.String()})))(t)
 		if got := base.ResolveReference(end).String(); !strings.HasPrefix(got, base.String()) || got != end.String() {
-			t.Errorf("path %q leads to %s", d.Strand.Path, got)
+			t.Errorf("path %q leads to %s, want a URL below %s", d.Strand.Path, got, base)
 		}
 	})
 }
@@ -125,7 +125,7 @@ func FuzzParseID(f *testing.F) {
 			return
 		}
 		if string(id) != s || NewID(id.Country(), OpIDOf(id.Create().Digest())) != id || len(s) != 69 || s != strings.ToLower(s) {
-			t.Errorf("%q is %s", s, id)
+			t.Errorf("ParseID(%q) = %s, want only the canonical spelling to be accepted", s, id)
 		}
 	})
 }
@@ -143,7 +143,7 @@ func FuzzParseStatus(f *testing.F) {
 			return
 		}
 		if s.Message().Compact() != string(raw) || must(ReplayStatus(raw))(t).StatusContent != s.StatusContent {
-			t.Errorf("%q is %+v", raw, s)
+			t.Errorf("ParseStatus(%q) = %+v, which does not round-trip", raw, s)
 		}
 	})
 }
@@ -161,7 +161,7 @@ func FuzzParseAcceptance(f *testing.F) {
 			return
 		}
 		if a.Message().Compact() != string(raw) || string(a.Iss)+"#"+a.KeyID != a.Message().Header().Kid {
-			t.Errorf("%q is %+v", raw, a)
+			t.Errorf("ParseAcceptance(%q) = %+v, which does not round-trip", raw, a)
 		}
 	})
 }
@@ -192,11 +192,11 @@ func FuzzParsePolicy(f *testing.F) {
 			return
 		}
 		if p.Window() <= 0 || p.Window().Seconds() != float64(p.RecoveryWindow) || len(p.Accreditation) == 0 {
-			t.Errorf("%s is %+v", payload, p)
+			t.Errorf("ParsePolicy(%s) = %+v, want a positive recovery window and an accreditation key", payload, p)
 		}
 		again := must(p.Sign(k))(t)
 		if _, err := ParsePolicy([]byte(again.Compact()), nil); err != nil {
-			t.Error(err)
+			t.Errorf("cannot parse the policy after signing it again: %v", err)
 		}
 	})
 }
@@ -211,13 +211,13 @@ func FuzzEndpointURL(f *testing.F) {
 		}
 		u, err := url.Parse(s)
 		if err != nil || u.String() != s || u.Scheme != "https" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Hostname() == "" {
-			t.Fatalf("%q is %+v, %v", s, u, err)
+			t.Fatalf("accepted %q, which parses as %+v, %v, want a canonical https URL with only host and path", s, u, err)
 		}
 		// The path of a strand is appended to the endpoint. The result must lie below the endpoint, however a
 		// URL library resolves it.
 		to := u.ResolveReference(must(url.Parse("./s/8f3c/"))(t))
 		if to.String() != s+"s/8f3c/" || to.JoinPath("x").Host != u.Host || strings.Contains(to.Path, "/../") || strings.Contains(to.Path, "//") {
-			t.Errorf("%q leads to %s", s, to)
+			t.Errorf("endpoint %q leads to %s, want a URL below it", s, to)
 		}
 	})
 }

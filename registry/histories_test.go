@@ -22,7 +22,7 @@ var update = flag.Bool("update", false, "write testdata/histories anew")
 type history struct {
 	Rule   string `json:"rule"`
 	Policy string `json:"policy"`         // the signed policy, in force from the beginning
-	Level  uint32 `json:"level,omitzero"` // the lowest of a registry that plays it so
+	Level  uint32 `json:"level,omitzero"` // the lowest cluster version at which the history holds
 	Steps  []step `json:"steps"`
 	End    []end  `json:"end,omitempty"` // how the records stand after the last step
 }
@@ -40,7 +40,7 @@ type step struct {
 	Head       OpID    `json:"head,omitempty"`  // with conflict
 	Country    Country `json:"country,omitempty"`
 	RetryAfter int64   `json:"retryAfterMillis,omitempty"`
-	Says       string  `json:"says,omitempty"` // a part of this implementation's message; others say it otherwise
+	Says       string  `json:"says,omitempty"` // a part of this implementation's message; others may differ
 }
 
 // end is what a record must be like after the last step.
@@ -62,6 +62,7 @@ type end struct {
 	Operations int       `json:"operations"` // held, undone ones too
 }
 
+// endOf returns the current state of a record in the form of a history file.
 func endOf(h *book, id ID) end {
 	l := h.Lineage(id)
 	e := end{ID: id, Status: l.Status, Head: l.Head, Seq: l.Seq, Version: l.RecordSeq}
@@ -125,9 +126,9 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 	t.Helper()
 	if st.Error == "" {
 		if err != nil {
-			t.Errorf("refused: %v", err)
+			t.Errorf("got %v, want the step to be accepted", err)
 		} else if o.Known != st.Known {
-			t.Errorf("known %v: expected %v", o.Known, st.Known)
+			t.Errorf("known %v, want %v", o.Known, st.Known)
 		}
 		return
 	}
@@ -136,14 +137,16 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 		return
 	}
 	if !strings.Contains(err.Error(), st.Says) {
-		t.Errorf("message %q: expected to say %q", err, st.Says)
+		t.Errorf("message %q, want to say %q", err, st.Says)
 	}
 	var e *Error
 	if errors.As(err, &e) && (e.Head != st.Head || e.Country != st.Country || e.RetryAfter != time.Duration(st.RetryAfter)*time.Millisecond) {
-		t.Errorf("head %s, country %s, retry after %v: expected %s, %s, %d ms", e.Head, e.Country, e.RetryAfter, st.Head, st.Country, st.RetryAfter)
+		t.Errorf("head %s, country %s, retry after %v, want %s, %s, %d ms", e.Head, e.Country, e.RetryAfter, st.Head, st.Country, st.RetryAfter)
 	}
+
+	// Conflict needs a head, Misdirected a country and Quota a wait. No other kind may have them.
 	if (st.Error == Conflict) != (st.Head != "") || (st.Error == Misdirected) != (st.Country != "") || (st.Error == Quota) != (st.RetryAfter > 0) {
-		t.Errorf("%s: head %q, country %q, retry after %d ms", st.Error, st.Head, st.Country, st.RetryAfter)
+		t.Errorf("details do not fit the kind %s: head %q, country %q, retry after %d ms", st.Error, st.Head, st.Country, st.RetryAfter)
 	}
 }
 
@@ -207,21 +210,22 @@ func playFile(t *testing.T, name string, text []byte) {
 		}
 		st.compare(t, o, err)
 		if t.Failed() {
-			t.Fatalf("step %d", i)
+			t.Fatalf("stopped at step %d", i)
 		}
 		if st.Error != "" {
 			refused++
 		}
-		if changed := !reflect.DeepEqual(before, snapshot(h)); changed == (st.Error != "" || st.Known) {
-			t.Fatalf("step %d: state changed %v", i, changed)
+		wantChange := st.Error == "" && !st.Known
+		if changed := !reflect.DeepEqual(before, snapshot(h)); changed != wantChange {
+			t.Fatalf("step %d: state changed = %t, want %t", i, changed, wantChange)
 		}
 	}
 	if strings.HasPrefix(name, "valid_") != (refused == 0) || strings.HasPrefix(name, "invalid_") != (refused > 0) {
-		t.Errorf("%d refusals in %s", refused, name)
+		t.Errorf("%d refusals in %s, want none in a valid_ file and some in an invalid_ file", refused, name)
 	}
 	for _, want := range f.End {
 		if got := endOf(h, want.ID); !reflect.DeepEqual(got, want) {
-			t.Errorf("ends as %+v: expected %+v", got, want)
+			t.Errorf("ends as %+v, want %+v", got, want)
 		}
 	}
 }

@@ -7,11 +7,12 @@ import (
 	"time"
 )
 
+// ISO 3166 leaves aa, qm to qz, xa to xz and zz to users. xk is in use for Kosovo.
 func TestUserAssigned(t *testing.T) {
 	t.Parallel()
 	for c, want := range map[Country]bool{"aa": true, "zz": true, "qm": true, "qz": true, "xa": true, "xz": true, "xk": false, "ql": false, "fr": false, "ab": false, "zy": false, "": false} {
 		if c.UserAssigned() != want {
-			t.Errorf("%s: expected %v", c, want)
+			t.Errorf("Country(%q).UserAssigned() = %t, want %t", c, !want, want)
 		}
 	}
 }
@@ -21,7 +22,7 @@ func TestUnparsedID(t *testing.T) {
 	t.Parallel()
 	for _, id := range []ID{"", "did:dcann:fr:b", "x"} {
 		if id.Country() != "" || id.Create() != "" {
-			t.Errorf("%q: %q, %q", id, id.Country(), id.Create())
+			t.Errorf("ID %q: got country %q and create %q, want both empty", id, id.Country(), id.Create())
 		}
 		wantKind(t, Home(nil).Check(id, "fr"), Misdirected)
 	}
@@ -34,18 +35,23 @@ func TestMillis(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 11, 21, 12, 0, 0, 999_999_999, time.UTC)
 	m := MillisOf(at)
-	if m.Time() != at.Truncate(time.Millisecond) || m.Unix() != at.Unix() || m.Add(time.Second)-m != 1000 {
-		t.Errorf("%v is %d", at, m)
+	switch {
+	case m.Time() != at.Truncate(time.Millisecond):
+		t.Errorf("MillisOf(%v): Time() = %v, want %v", at, m.Time(), at.Truncate(time.Millisecond))
+	case m.Unix() != at.Unix():
+		t.Errorf("MillisOf(%v): Unix() = %v, want %v", at, m.Unix(), at.Unix())
+	case m.Add(time.Second)-m != 1000:
+		t.Errorf("MillisOf(%v): Add(time.Second)-m = %v, want 1000", at, m.Add(time.Second)-m)
 	}
 }
 
 func TestKindOf(t *testing.T) {
 	t.Parallel()
 	if k := KindOf(errors.New("disk")); k != Internal {
-		t.Errorf("a stranger's error is %s", k)
+		t.Errorf("KindOf(plain error) = %s, want internal", k)
 	}
 	_, err := ParseID("x")
 	if k := KindOf(errors.Join(errors.New("with"), err)); k != Invalid {
-		t.Errorf("a wrapped error is %s", k)
+		t.Errorf("KindOf(wrapped parse error) = %s, want invalid", k)
 	}
 }

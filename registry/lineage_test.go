@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// In these tests, "a b" lists the rotation keys of a passport, strongest first. A stronger key can undo the operations
+// of a weaker one for 72 hours.
+
 // Former bug: a thief with a weak key retired the holder's keys. The recover that undid this could not list
 // the keys as they had been, because it was compared with the thief's record.
 func TestRecoverUndoesKeyRetirement(t *testing.T) {
@@ -38,7 +41,7 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 		t.Helper()
 		got, _ := c.h.Lineage(c.id).FinalAt(DefaultRecoveryWindow)
 		if got != want {
-			t.Errorf("final at %d: expected %d", got, want)
+			t.Errorf("final at %d, want %d", got, want)
 		}
 	}
 	c.do("a", c.draft(Create, passport(t, "a b")))
@@ -50,6 +53,7 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	final(0)
 	c.refuse(Forbidden, "", "a", c.undo(x0, passport(t, "a b")))
 
+	// b puts a new key c first. Now an update by a can be undone too.
 	weak = c.now
 	x := c.do("b", c.draft(Update, passport(t, "c a b")))
 	final(weak.Add(72 * time.Hour))
@@ -57,6 +61,8 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	op := c.do("a", c.draft(Update, passport(t, "a b"))) // second in "c a b": c could undo it
 	final(y.Add(72 * time.Hour))
 	c.refuse(Forbidden, "", "a", c.undo(x, passport(t, "a b")))
+
+	// Each recover brings back the deadline from before the undone operation.
 	c.do("c", c.undo(op, passport(t, "c a b")))
 	final(weak.Add(72 * time.Hour)) // a can undo b again
 	c.do("a", c.undo(x, passport(t, "a b")))

@@ -6,6 +6,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// TestMain limits each property test to 25 random cases.
 func TestMain(m *testing.M) {
 	testkit.Sample(25)
 	m.Run()

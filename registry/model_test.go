@@ -29,11 +29,12 @@ type modelOp struct {
 	time   Millis
 	base   *modelOp // the operation that carries the base (DESIGN 6); nil for a create
 
-	forgiven bool // undone, and out of the quotas
-	forgave  bool // a recover that has taken operations out of them
+	forgiven bool // it was undone, and no longer counts towards the quotas
+	forgave  bool // it is a recover that has refunded quota
 }
 
 const (
+	noRank      = 99               // the rank of a key that is not a rotation key: weaker than all
 	modelWindow = 72 * 3600 * 1000 // ms
 	modelKnown  = Kind("known")
 )
@@ -97,6 +98,7 @@ func (m *model) judge(r *modelRecord, op *modelOp, now Millis) Kind {
 	return ""
 }
 
+// rotation returns the rotation keys in op's record, strongest first.
 func rotation(op *modelOp) []string {
 	var names []string
 	for _, k := range op.Record.Rotation {
@@ -106,12 +108,12 @@ func rotation(op *modelOp) []string {
 }
 
 // rank returns a signer's place among the rotation keys in op's record. A signer that is not among them gets
-// 99, the weakest rank.
+// noRank.
 func rank(op *modelOp, signer string) int {
 	if i := slices.Index(rotation(op), signer); i >= 0 {
 		return i
 	}
-	return 99
+	return noRank
 }
 
 func (r *modelRecord) top() *modelOp  { return r.stack[len(r.stack)-1] }
@@ -130,6 +132,7 @@ func (r *modelRecord) place(undo OpID) int {
 	return max(0, slices.IndexFunc(r.stack, func(o *modelOp) bool { return o.name == undo }))
 }
 
+// entitled reports whether op's signer may do op now.
 func (r *modelRecord) entitled(op *modelOp, now Millis) bool {
 	switch op.Act {
 	case Recover:
@@ -137,9 +140,9 @@ func (r *modelRecord) entitled(op *modelOp, now Millis) bool {
 		return at > 0 && now-r.stack[at].time <= modelWindow && r.outranks(op.signer, at)
 	case Erase:
 		return r.accepted[0].Record.Kind == Passport && r.top().Act == Deactivate &&
-			rank(r.inForce(), op.signer) < 99 && now-r.top().time > modelWindow
+			rank(r.inForce(), op.signer) < noRank && now-r.top().time > modelWindow
 	}
-	return rank(r.inForce(), op.signer) < 99
+	return rank(r.inForce(), op.signer) < noRank
 }
 
 // outranks reports whether signer may undo the operation at index at of the stack and all later ones.
@@ -151,7 +154,7 @@ func (r *modelRecord) outranks(signer string, at int) bool {
 			return false
 		}
 	}
-	return mine < 99
+	return mine < noRank
 }
 
 // fits makes the checks of a record that need the record before it, or the held disclosures.
@@ -166,6 +169,8 @@ func (r *modelRecord) fits(op *modelOp, now Millis) bool {
 	if op.Record.Kind != before.Record.Kind {
 		return false
 	}
+
+	// A retired key keeps its time of retirement.
 	for _, k := range op.Record.Keys {
 		for _, b := range before.Record.Keys {
 			if b.Key == k.Key && b.Retired != nil && (k.Retired == nil || *k.Retired != *b.Retired) {
@@ -173,6 +178,8 @@ func (r *modelRecord) fits(op *modelOp, now Millis) bool {
 			}
 		}
 	}
+
+	// The ids of keys and strands are unique.
 	names := make(map[string]int)
 	for _, k := range op.Record.Keys {
 		names[k.ID]++
@@ -192,6 +199,7 @@ func (r *modelRecord) fits(op *modelOp, now Millis) bool {
 	return true
 }
 
+// foretold reports whether op retires a key at a time in the future.
 func foretold(op *modelOp, now Millis) bool {
 	if op.Record == nil {
 		return false
@@ -199,6 +207,7 @@ func foretold(op *modelOp, now Millis) bool {
 	return slices.ContainsFunc(op.Record.Keys, func(k Key) bool { return k.Retired != nil && *k.Retired > int64(now)/1000 })
 }
 
+// overQuota reports whether op exceeds 10 operations an hour, 30 a day, or 3 deactivations a day.
 func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 	if op.Act == Recover || op.Act == Erase {
 		return false
@@ -221,6 +230,7 @@ func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 	return hour >= 10 || day >= 30 || op.Act == Deactivate && stops >= 3
 }
 
+// push applies an accepted operation.
 func (r *modelRecord) push(op *modelOp) {
 	r.drop(op.time)
 	r.accepted = append(r.accepted, op)
@@ -247,7 +257,8 @@ func (r *modelRecord) push(op *modelOp) {
 	r.drop(op.time)
 }
 
-// forgive takes undone and all later operations out of the quotas, if the recover by may still do that today.
+// forgive takes undone and all later operations out of the quotas. Three recovers a day may do that, or six if they
+// leave nothing that can be undone.
 func (r *modelRecord) forgive(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {
@@ -257,10 +268,13 @@ func (r *modelRecord) forgive(by, undone *modelOp) {
 	}
 	by.forgave = today < 3 || today < 6 && r.finalAt(by.time) == 0
 	for _, o := range r.accepted[1:] {
-		o.forgiven = o.forgiven || by.forgave && o.time >= undone.time
+		if by.forgave && o.time >= undone.time {
+			o.forgiven = true
+		}
 	}
 }
 
+// drop deletes the disclosures that no record refers to any more.
 func (r *modelRecord) drop(now Millis) {
 	for d := range r.held {
 		if !r.refers(d, now) {

@@ -32,7 +32,7 @@ func TestWithhold(t *testing.T) {
 		"no provider any more":  {yes, with(func(p *ProviderView) { p.Endpoints = nil }), ProviderUnknown},
 	} {
 		if got := Withhold(c.accepted, c.p); got != c.want {
-			t.Errorf("%s: %q, expected %q", name, got, c.want)
+			t.Errorf("%s: Withhold = %q, want %q", name, got, c.want)
 		}
 	}
 }

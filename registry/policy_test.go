@@ -45,13 +45,13 @@ func TestPolicySuccession(t *testing.T) {
 			if c.kind != "" {
 				wantKind(t, err, c.kind)
 				if p != nil {
-					t.Error("a policy came with the error")
+					t.Errorf("got policy %+v with the error, want nil", p)
 				}
 				return
 			}
 			check(t, err)
 			if got, want := must(encodeJSON(p))(t), must(encodeJSON(c.p))(t); string(got) != string(want) {
-				t.Errorf("got %s, expected %s", got, want)
+				t.Errorf("got %s, want %s", got, want)
 			}
 		})
 	}
@@ -84,18 +84,22 @@ func TestMalformedPolicyIsRefused(t *testing.T) {
 			_, err := ParsePolicy(signedPolicy(t, p, "registry"), nil)
 			wantKind(t, err, Invalid)
 			if _, err := p.Sign(key(t, "registry")); KindOf(err) != Invalid {
-				t.Errorf("signed: %v", err)
+				t.Errorf("Sign: got %v, want invalid", err)
 			}
 		})
 	}
-	p := policy(t, "qm") // a test network may undo in seconds
+
+	// A test country may have a window of seconds.
+	p := policy(t, "qm")
 	p.RecoveryWindow = 5
 	_, err := ParsePolicy(signedPolicy(t, p, "registry"), nil)
 	check(t, err)
+
+	// A wrong signature, an oversized text and a statement of another type are refused.
 	good := string(signedPolicy(t, policy(t, "fr"), "registry"))
 	_, err = ParsePolicy([]byte(good[:len(good)-4]+"AAAA"), nil)
 	if err == nil || KindOf(err) != BadSignature && KindOf(err) != Invalid {
-		t.Errorf("a wrong signature: %v", err)
+		t.Errorf("wrong signature: got %v, want bad-signature or invalid", err)
 	}
 	_, err = ParsePolicy([]byte(strings.Repeat("x", MaxStatement+1)), nil)
 	wantKind(t, err, TooLarge)

@@ -18,6 +18,8 @@ func TestRulesMatchModel(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
 		p := newPlay(tt)
+
+		// Actions that are listed twice are drawn twice as often. rapid runs the one without a name after each action.
 		t.Repeat(map[string]func(*rapid.T){
 			"create":    func(t *rapid.T) { p.operation(t, Create) },
 			"update":    func(t *rapid.T) { p.operation(t, Update) },
@@ -177,6 +179,7 @@ func (p *play) signed(k jws.Multikey) testKey {
 	panic("no such key: " + k)
 }
 
+// operation draws an operation, signs it and submits it. It usually creates one or two records, and no more.
 func (p *play) operation(t *rapid.T, act Act) {
 	if len(p.ids) == 0 && !seldom(t, "too early") {
 		act = Create
@@ -223,6 +226,7 @@ func (p *play) burst(t *rapid.T) {
 	}
 }
 
+// sign returns the text of an operation. If forged is set, one bit of the signature is flipped.
 func (p *play) sign(k testKey, c Content, forged bool, ds []Disclosure) []byte {
 	msg := must(jws.Sign(k, string(k.multikey()), TypOperation, must(c.encode())(p.tb)))(p.tb)
 	if forged {
@@ -238,7 +242,7 @@ func (p *play) sign(k testKey, c Content, forged bool, ds []Disclosure) []byte {
 func (p *play) submit(t *rapid.T, raw []byte, mo *modelOp) {
 	op, err := ParseOperation(raw)
 	if err != nil {
-		t.Fatalf("%v", err)
+		t.Fatalf("ParseOperation: %v", err)
 	}
 	mo.Content, mo.name = op.Content, op.Name
 	want := p.m.submit(mo, p.now)
@@ -265,6 +269,7 @@ func (p *play) submit(t *rapid.T, raw []byte, mo *modelOp) {
 	p.now++
 }
 
+// replay submits an accepted operation a second time.
 func (p *play) replay(t *rapid.T) {
 	if len(p.raws) == 0 {
 		return
@@ -305,7 +310,7 @@ func (p *play) compare(t *rapid.T) {
 			status = Deactivated
 		}
 		if l.Status != status || l.Head != r.last().name || l.Seq != r.last().Seq || l.Updated != r.last().time {
-			t.Fatalf("%+v: the model says %s, %+v", l, status, r.last())
+			t.Fatalf("got lineage %+v, but the model has status %s and head %+v", l, status, r.last())
 		}
 		if final, _ := l.FinalAt(DefaultRecoveryWindow); final != r.finalAt(p.now) && max(final, r.finalAt(p.now)) >= p.now {
 			t.Fatalf("final at %d: the model says %d, at %d", final, r.finalAt(p.now), p.now)

@@ -10,11 +10,20 @@ func TestEmptyReplayHasNoState(t *testing.T) {
 	t.Parallel()
 	h := newBook(policy(t, "fr"))
 	id := NewID("fr", provider().Create())
-	if h.Lineage(id) != nil || h.InForce(id) != nil || h.Operations(id) != nil || h.Held(id) != nil || h.Acceptance(id, decoys(1)[0]) != nil {
-		t.Error("there is something of a record that never was")
+	switch {
+	case h.Lineage(id) != nil:
+		t.Errorf("unknown record: Lineage(id) = %v, want nil", h.Lineage(id))
+	case h.InForce(id) != nil:
+		t.Errorf("unknown record: InForce(id) = %v, want nil", h.InForce(id))
+	case h.Operations(id) != nil:
+		t.Errorf("unknown record: Operations(id) = %v, want nil", h.Operations(id))
+	case h.Held(id) != nil:
+		t.Errorf("unknown record: Held(id) = %v, want nil", h.Held(id))
+	case h.Acceptance(id, decoys(1)[0]) != nil:
+		t.Errorf("unknown record: Acceptance(id, decoys(1)[0]) = %v, want nil", h.Acceptance(id, decoys(1)[0]))
 	}
 	if a, standing := h.Accreditation(id); a != (Accreditation{}) || standing != OrgPending {
-		t.Errorf("%+v, %s", a, standing)
+		t.Errorf("unknown record: got accreditation %+v and standing %s, want none and pending", a, standing)
 	}
 }
 
@@ -24,15 +33,17 @@ func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	s := newScene(t)
 	s.do("a", s.draft(Create, passport(t, "a b")))
 	weak := s.do("b", s.draft(Update, passport(t, "a b")))
+
 	short := *policy(t, "fr")
 	short.RecoveryWindow, short.PerHour = 1, 3
 	s.h.SetPolicy(&short)
+
 	s.do("b", s.draft(Update, passport(t, "a b")))
 	s.refuse(Quota, "3 operations an hour", "b", s.draft(Update, passport(t, "a b")))
 	s.refuse(Forbidden, "at most 1s old", "a", s.undo(weak, passport(t, "a b")))
 }
 
-// A clone goes on by itself: neither an operation nor what it undoes changes the original.
+// Applying a recover to a clone does not change the original.
 func TestReplayClone(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -40,11 +51,15 @@ func TestReplayClone(t *testing.T) {
 	theft := s.do("b", s.draft(Update, passport(t, "c")))
 	original := s.h.records[s.id]
 	before := snapshot(s.h)
+
 	undo := must(ParseOperation(s.sign("a", s.undo(theft, passport(t, "a")))))(t)
 	clone := original.Clone()
 	must(clone.Apply(undo, s.now))(t)
-	if !clone.Operations()[1].Undone || !reflect.DeepEqual(before, snapshot(s.h)) {
-		t.Errorf("the clone has %+v, and the original %+v", clone.Lineage(), original.Lineage())
+	if !clone.Operations()[1].Undone {
+		t.Errorf("the clone has %+v, want the theft undone", clone.Lineage())
+	}
+	if !reflect.DeepEqual(before, snapshot(s.h)) {
+		t.Errorf("the original has changed to %+v", original.Lineage())
 	}
 }
 
@@ -58,29 +73,33 @@ func TestReplayParse(t *testing.T) {
 	for _, text := range [][]byte{create.Bytes(), raw} {
 		want := must(ParseOperation(text))(t)
 		if got := must(h.Parse(text))(t); !reflect.DeepEqual(got, want) {
-			t.Errorf("%+v: expected %+v", got, want)
+			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
 	bad := passport(t, "a b")
 	bad.Rotation[1] = "z6Mkbad"
 	_, err := h.Parse(s.sign("a", s.draft(Update, bad)))
 	wantKind(t, err, Invalid)
+
+	// Overwrite the end of the signature: Parse accepts the text, and Check refuses it.
 	must(h.Apply(create, s.now))(t)
-	forged := must(h.Parse(append(append(raw[:len(raw)-3:len(raw)-3], "AA"...), '~')))(t)
+	tampered := string(raw[:len(raw)-3]) + "AA~"
+	forged := must(h.Parse([]byte(tampered)))(t)
 	wantKind(t, h.Check(forged, s.now), BadSignature)
 }
 
-// What was accepted under other limits is not judged again by those of a policy that came later.
+// ReplayPast does not apply the quota and clock skew of a later policy to operations that were accepted earlier.
 func TestReplayPastIgnoresLimitsOfLaterPolicy(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	h := ReplayPast("fr", *policy(t, "fr"))
 	must(h.Apply(s.do("a", s.draft(Create, passport(t, "a b"))), s.now))(t)
+
 	strict := *policy(t, "fr")
 	strict.PerHour, strict.MaxClockSkew = 1, 1
 	h.SetPolicy(&strict)
 	must(h.Apply(s.do("a", s.draft(Update, passport(t, "a b"))), s.now.Add(time.Hour/2)))(t)
 	if strict.PerHour != 1 {
-		t.Error("the policy was changed")
+		t.Errorf("SetPolicy changed its argument: PerHour = %d, want 1", strict.PerHour)
 	}
 }

@@ -17,12 +17,18 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// Scenarios about the form of operations: JSON, signatures and sizes.
+//
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
+// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+
 // scenario is a rule, and the function that tests it.
 type scenario struct {
 	rule string
 	run  func(*scene)
 }
 
+// scenarios returns all scenarios by the name of their file in testdata/histories.
 func scenarios() map[string]scenario {
 	all := make(map[string]scenario)
 	for _, m := range []map[string]scenario{
@@ -109,16 +115,13 @@ var jsonScenarios = map[string]scenario{
 		s.edits(passport(s, "a"), "payload.act", `"act":"create",`, ``, `"act":"create"`, `"act":"Create"`, `"act":"create"`, `"act":""`)
 		s.edits(passport(s, "a"), "payload.v", `"v":1,`, ``)
 		for _, c := range []struct{ act, part, by string }{
-			{"update", `"country"`, ``}, // none of these has a country
+			{"update", `"id"`, `"country":"fr","id"`}, // only a create has a country
 			{"update", `"prev":` + op + `,`, ``}, {"update", id, ``}, {"update", `"seq":1`, `"seq":0`}, {"update", `"seq"`, `"undo":` + op + `,"seq"`},
 			{"deactivate", `}`, `,"record":{"kind":"passport","rotation":[],"keys":[],"strands":[]}}`}, {"deactivate", `}`, `,"undo":` + op + `}`},
 			{"erase", `}`, `,"to":"de"}`}, {"recover", `"undo":` + op + `,`, ``},
 		} {
 			content := s.draft(Act(c.act), passport(s, "a"))
 			content.Undo = create.Name
-			if c.by == "" && c.part == `"country"` {
-				c.part, c.by = `"id"`, `"country":"fr","id"`
-			}
 			s.refuseText(Invalid, "payload.", s.edit("a", content, c.part, c.by))
 		}
 	}},
@@ -143,6 +146,7 @@ var jsonScenarios = map[string]scenario{
 	}},
 }
 
+// standard maps a character of base64url to the standard base64 alphabet.
 func standard(c rune) rune {
 	switch c {
 	case '-':
@@ -222,7 +226,7 @@ var signatureScenarios = map[string]scenario{
 			payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)), string(good), bad, 1)
 			s.refuseText(Invalid, "", s.signText("a", header, payload))
 			if s.Failed() {
-				s.Fatal(name)
+				s.Fatalf("stopped at the bad key %q", name)
 			}
 		}
 	}},

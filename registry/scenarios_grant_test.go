@@ -5,6 +5,11 @@ import (
 	"time"
 )
 
+// Scenarios about the data uses that organisations declare, and about localhost in test countries.
+//
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
+// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+
 // shop returns the record of a recipient with these uses.
 func shop(s *scene, uses ...Purpose) *Record {
 	r := organisation(s, "a b", "Shop")
@@ -12,14 +17,16 @@ func shop(s *scene, uses ...Purpose) *Record {
 	return r
 }
 
+// use returns a declared use of these data classes. max may be nil.
 func use(max *Bounds, classes ...string) Purpose {
 	return Purpose{Purpose: []string{service}, Class: classes, Max: max}
 }
 
+// accredited fails the test unless exactly these uses of the current organisation are accredited.
 func (s *scene) accredited(want ...Purpose) {
 	s.Helper()
 	if got := s.h.at(s.id).AccreditedUses(); !reflect.DeepEqual(got, want) {
-		s.Errorf("accredited uses %+v: expected %+v", got, want)
+		s.Errorf("accredited uses %+v, want %+v", got, want)
 	}
 }
 
@@ -60,32 +67,39 @@ var grantScenarios = map[string]scenario{
 			old, added := use(&Bounds{Life: 90}, purchases, biometric), use(nil, purchases)
 			s.do("a", s.draft(Create, shop(s, old)))
 			s.accredited()
-			s.status("", "", "registry", s.about(OrgActive, 1))
+			s.mustSetStatus(s.about(OrgActive, 1))
 			s.accredited(old)
+
+			// The order of classes does not matter. A new use is not accredited.
 			turned := use(&Bounds{Life: 90}, biometric, purchases)
 			s.do("a", s.draft(Update, shop(s, added, turned)))
 			s.standing(OrgActive)
 			s.accredited(turned)
+
+			// A use with other bounds or classes is a new use.
 			for _, other := range []Purpose{use(nil, purchases, biometric), use(&Bounds{Life: 91}, purchases, biometric),
 				use(old.Max, purchases)} {
 				s.do("a", s.draft(Update, shop(s, other)))
 				s.accredited()
 			}
+
+			// A new status accredits the uses that the record has then.
 			s.do("a", s.draft(Update, shop(s, added, old)))
-			s.status("", "", "registry", s.about(OrgSuspended, 1))
+			s.mustSetStatus(s.about(OrgSuspended, 1))
 			s.accredited()
-			s.status("", "", "registry", s.about(OrgActive, 1))
+			s.mustSetStatus(s.about(OrgActive, 1))
 			s.accredited(added, old)
 			s.wait(time.Hour)
 			s.do("a", s.draft(Update, shop(s, old, use(nil, biometric))))
 			s.accredited(old)
 
+			// Deactivation and suspension end all uses.
 			for _, end := range []func(){
 				func() { s.do("b", s.draft(Deactivate, nil)) },
-				func() { s.status("", "", "registry", s.about(OrgSuspended, 1)) },
+				func() { s.mustSetStatus(s.about(OrgSuspended, 1)) },
 			} {
 				s.do("a", s.draft(Create, shop(s, old)))
-				s.status("", "", "registry", s.about(OrgActive, 1))
+				s.mustSetStatus(s.about(OrgActive, 1))
 				end()
 				s.accredited()
 			}

@@ -5,6 +5,11 @@ import (
 	"time"
 )
 
+// Scenarios about quotas, and about the order of checks.
+//
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
+// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+
 var quotaScenarios = map[string]scenario{
 	"invalid_quota_hour": {"10 operations an hour; a recover still passes (DESIGN 6, rule 7)", func(s *scene) {
 		s.do("a", s.draft(Create, passport(s, "a b")))
@@ -24,8 +29,9 @@ var quotaScenarios = map[string]scenario{
 		s.file.Level = 7
 		s.do("a", s.draft(Create, passport(s, "a b")))
 		theft := s.do("b", s.draft(Update, passport(s, "c d")))
-		for range 3 + 8 { // three of his recovers give quota back
-			s.do("c", s.undo(s.do("d", s.draft(Update, passport(s, "c d"))), passport(s, "c d")))
+		for range 3 + 8 { // 3 recovers refund their quota, and 8 more use it up
+			update := s.do("d", s.draft(Update, passport(s, "c d")))
+			s.do("c", s.undo(update, passport(s, "c d")))
 		}
 		s.refuse(Quota, "10 operations an hour", "c", s.draft(Update, passport(s, "c d")))
 		s.do("a", s.undo(theft, passport(s, "a")))
@@ -37,19 +43,22 @@ var quotaScenarios = map[string]scenario{
 	"invalid_quota_refunds": {"six recovers a day give quota back, so a history cannot grow without end (DESIGN 6, rule 7)", func(s *scene) {
 		s.file.Level = 7
 		s.do("a", s.draft(Create, passport(s, "a b")))
-		s.do("a", s.undo(s.do("b", s.draft(Deactivate, nil)), passport(s, "a b")))
-		for range 5 + 9 {
-			s.do("a", s.undo(s.do("b", s.draft(Update, passport(s, "a b"))), passport(s, "a b")))
+		stop := s.do("b", s.draft(Deactivate, nil))
+		s.do("a", s.undo(stop, passport(s, "a b")))
+		for range 5 + 9 { // 5 more recovers refund their quota, and 9 use it up
+			update := s.do("b", s.draft(Update, passport(s, "a b")))
+			s.do("a", s.undo(update, passport(s, "a b")))
 		}
 		s.refuse(Quota, "10 operations an hour", "b", s.draft(Update, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
 		s.do("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
 		s.refuse(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a b")))
-		s.retry(12 * time.Second) // until the first update that counts is
+		s.retry(12 * time.Second) // until the first update that counts is an hour old
 	}},
 	"invalid_quota_day": {"30 operations a day (DESIGN 6, rule 7)", func(s *scene) {
 		s.do("a", s.draft(Create, passport(s, "a")))
 		for i := range 29 {
+			// Nine updates an hour stay below the hourly quota.
 			s.now = start.Add(time.Duration(i/9+1) * time.Hour).Add(time.Duration(i%9) * time.Second)
 			s.do("a", s.draft(Update, passport(s, "a")))
 		}
@@ -80,7 +89,7 @@ var quotaScenarios = map[string]scenario{
 				s.do("a", s.draft(Update, passport(s, "a")))
 			}
 		}
-		s.refuse(Quota, "30 operations a day", "a", s.draft(Update, passport(s, "a"))) // the hour's is used up too
+		s.refuse(Quota, "30 operations a day", "a", s.draft(Update, passport(s, "a"))) // the hourly quota is used up too
 		s.retry(time.Duration(start.Add(24*time.Hour)-s.now) * time.Millisecond)
 	}},
 }
@@ -89,7 +98,7 @@ var quotaScenarios = map[string]scenario{
 func (s *scene) retry(want time.Duration) {
 	s.Helper()
 	if s.last == nil || s.last.RetryAfter != want {
-		s.Errorf("retry after %v: expected %v", s.last.RetryAfter, want)
+		s.Errorf("retry after %v, want %v", s.last.RetryAfter, want)
 	}
 }
 

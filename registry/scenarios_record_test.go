@@ -8,6 +8,11 @@ import (
 	"strings"
 )
 
+// Scenarios about the content of records and strands.
+//
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
+// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+
 // sorted goes through m by ascending keys, so that a scenario is the same in every run.
 func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
@@ -28,12 +33,12 @@ func (s *scene) holds(want ...Disclosure) {
 	}
 	slices.Sort(ids)
 	if !slices.EqualFunc(ids, want, func(id string, d Disclosure) bool { return d.Strand.ID == id }) {
-		s.Errorf("holds %v: expected %d", ids, len(want))
+		s.Errorf("the registry holds the strands %v, want %+v", ids, want)
 	}
 }
 
-// records changes a good record in several ways. An operation that creates one of the results must be
-// invalid, and the error must name the place of the change.
+// records applies each change to a good record, and expects a create with the result to be invalid. A key of changes
+// has the form "part of the error: name of the case".
 func (s *scene) records(good func() *Record, changes map[string]func(*Record)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
@@ -205,6 +210,7 @@ var recordScenarios = map[string]scenario{
 	}},
 }
 
+// uses makes r a recipient with one declared use.
 func uses(r *Record, purposes []string, classes ...string) {
 	r.Roles = append(r.Roles, RoleRecipient)
 	r.Uses = []Purpose{{Purpose: purposes, Class: classes}}
@@ -228,8 +234,8 @@ var goodEndpoints = []string{
 	"https://xn--bcher-kva.example/", "https://vault.example/caf%C3%A9/", "https://1.vault.example/~x/", "https://vault.example:444/", "https://0x7f.example/", "https://a/",
 }
 
-// strands changes a good strand in several ways. An operation that creates a passport with one of the results
-// must be invalid, and the error must name the place of the change.
+// strands applies each change to a good strand, and expects a create with the result to be invalid. A key of changes
+// has the form "part of the error: name of the case".
 func (s *scene) strands(changes map[string]func(*Strand)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
@@ -331,15 +337,15 @@ var strandScenarios = map[string]scenario{
 		named.Keys[0].ID = "x"
 		s.refuse(Invalid, "also that of a key or another strand", "a", s.draft(Update, named))
 		s.refuse(Invalid, "also that of a key or another strand", "a", s.draft(Create, passport(s, "a", first, other)), first, other)
-		s.do("a", s.draft(Update, passport(s, "a", other)), other) // in its place it may come
+		s.do("a", s.draft(Update, passport(s, "a", other)), other) // replacing the first strand is allowed
 	}},
 	"valid_disclosures": {"a held disclosure need not be sent again; it goes when no record in force or within reach of a recover refers to it (DESIGN 5)", func(s *scene) {
 		x, y := disclosure(s, strand("x", Public)), disclosure(s, strand("y", Granted))
 		r := passport(s, "a b", x, y)
 		r.Strands = append(r.Strands, decoys(6)...)
-		s.do("a", s.draft(Create, r), x) // y is kept from the registry
+		s.do("a", s.draft(Create, r), x) // y is not disclosed
 		s.holds(x)
-		s.do("a", s.draft(Update, r), y) // now it is not
+		s.do("a", s.draft(Update, r), y) // now it is
 		s.holds(x, y)
 		out := s.now
 		s.do("b", s.draft(Update, passport(s, "a b", y)))

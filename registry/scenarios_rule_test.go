@@ -8,6 +8,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// Scenarios about the sequence of operations, recovery, deactivation and erasure.
+//
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
+// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+
 const window = DefaultRecoveryWindow
 
 var placeScenarios = map[string]scenario{

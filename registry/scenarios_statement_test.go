@@ -9,6 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// Scenarios about status statements of the registry, and acceptances of strands by providers.
+//
+// TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
+// "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
+
 // about returns a status statement about the scene's organisation. It names the head of the record.
 func (s *scene) about(status OrgStatus, epoch uint64) StatusContent {
 	return StatusContent{Sub: s.id, Head: s.head(), Status: status, Epoch: epoch}
@@ -17,19 +22,19 @@ func (s *scene) about(status OrgStatus, epoch uint64) StatusContent {
 var organisationScenarios = map[string]scenario{
 	"valid_accreditation": {"an organisation is pending until a status names its head (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a b", "Vault")))
-		s.status("", "", "registry", s.about(OrgActive, 1))
+		s.mustSetStatus(s.about(OrgActive, 1))
 		s.do("a", s.draft(Update, organisation(s, "a b", "Vault"))) // the same values: still active
 		suspended := s.about(OrgSuspended, 1)
 		suspended.Reason = "complaint 17"
-		s.status("", "", "registry", suspended)
-		s.status("", "", "registry", s.about(OrgActive, 2))
+		s.mustSetStatus(suspended)
+		s.mustSetStatus(s.about(OrgActive, 2))
 	}},
 	"valid_rename": {"an organisation that changes its name is pending again, until a status names a head with it (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a b", "Vault")))
-		s.status("", "", "registry", s.about(OrgActive, 1))
+		s.mustSetStatus(s.about(OrgActive, 1))
 		s.do("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
 		s.standing(OrgPending)
-		s.status("", "", "registry", s.about(OrgActive, 1))
+		s.mustSetStatus(s.about(OrgActive, 1))
 		s.standing(OrgActive)
 		for _, change := range []func(*Record){
 			func(r *Record) { r.LEI = "" }, func(r *Record) { r.Jurisdiction = "be" }, func(r *Record) { r.Domain = "other.example" },
@@ -50,7 +55,7 @@ var organisationScenarios = map[string]scenario{
 	}},
 	"valid_rename_undone": {"an organisation renamed by a thief is active again once it recovers (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a b", "Vault")))
-		s.status("", "", "registry", s.about(OrgActive, 1))
+		s.mustSetStatus(s.about(OrgActive, 1))
 		theft := s.do("b", s.draft(Update, organisation(s, "b", "Thief")))
 		s.standing(OrgPending)
 		s.do("a", s.undo(theft, organisation(s, "a b", "Vault")))
@@ -58,8 +63,8 @@ var organisationScenarios = map[string]scenario{
 	}},
 	"valid_rename_while_suspended": {"suspended stays suspended, whatever the organisation changes (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a b", "Vault")))
-		s.status("", "", "registry", s.about(OrgActive, 1))
-		s.status("", "", "registry", s.about(OrgSuspended, 1))
+		s.mustSetStatus(s.about(OrgActive, 1))
+		s.mustSetStatus(s.about(OrgSuspended, 1))
 		s.do("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
 		s.standing(OrgSuspended)
 	}},
@@ -70,7 +75,7 @@ var organisationScenarios = map[string]scenario{
 		text := must(c.Sign(key(s, "registry")))(s).Compact()
 		s.statusText("", "", text, false)
 		s.statusText("", "", text, true)
-		s.status("", "", "registry", s.about(OrgSuspended, 1))
+		s.mustSetStatus(s.about(OrgSuspended, 1))
 		s.statusText("", "", text, true)
 		s.wait(time.Hour)
 		s.statusText("", "", text, true)
@@ -87,15 +92,15 @@ var organisationScenarios = map[string]scenario{
 	}},
 	"invalid_status_epoch": {"epoch never falls (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a", "Vault")))
-		s.status("", "", "registry", s.about(OrgActive, 4))
+		s.mustSetStatus(s.about(OrgActive, 4))
 		s.status(Conflict, "epoch is 3", "registry", s.about(OrgActive, 3))
 		s.status(Conflict, "epoch is 1", "registry", s.about(OrgRevoked, 1))
-		s.status("", "", "registry", s.about(OrgSuspended, 4))
+		s.mustSetStatus(s.about(OrgSuspended, 4))
 	}},
 	"invalid_status_after_revoked": {"revoked is final (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a", "Vault")))
-		s.status("", "", "registry", s.about(OrgActive, 1))
-		s.status("", "", "registry", s.about(OrgRevoked, 1))
+		s.mustSetStatus(s.about(OrgActive, 1))
+		s.mustSetStatus(s.about(OrgRevoked, 1))
 		s.do("a", s.draft(Update, organisation(s, "a", "New Vault")))
 		for _, status := range []OrgStatus{OrgActive, OrgSuspended, OrgRevoked} {
 			s.status(Conflict, "final", "registry", s.about(status, 2))
@@ -110,7 +115,7 @@ var organisationScenarios = map[string]scenario{
 		c.Head = create.Name
 		s.status(Conflict, "name", "registry", c) // it names an operation before the change of name
 		c.Status = OrgSuspended
-		s.status("", "", "registry", c)
+		s.mustSetStatus(c)
 	}},
 	"invalid_status_subject": {"only organisations known here have a status (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, passport(s, "a")))
@@ -123,16 +128,20 @@ var organisationScenarios = map[string]scenario{
 		s.do("a", s.draft(Create, organisation(s, "a", "Vault")))
 		s.do("a", s.draft(Deactivate, nil))
 		s.status(Gone, "deactivated", "registry", s.about(OrgActive, 1))
-		s.status("", "", "registry", func() StatusContent { c := s.about(OrgRevoked, 1); c.Head = s.id.Create(); return c }())
+
+		// A deactivated organisation can still be revoked.
+		revocation := s.about(OrgRevoked, 1)
+		revocation.Head = s.id.Create()
+		s.mustSetStatus(revocation)
 	}},
 	"invalid_status_iat": {"a status is not older than the one in force, and 10 minutes from the clock at most (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a", "Vault")))
 		s.status(Invalid, "iat", "registry", s.about(OrgActive, 1).at(s.now-660_000))
 		s.status(Invalid, "iat", "registry", s.about(OrgActive, 1).at(s.now+660_000))
 		now := s.now
-		s.status("", "", "registry", s.about(OrgActive, 1).at(now))
+		s.mustSetStatus(s.about(OrgActive, 1).at(now))
 		s.status(Conflict, "iat", "registry", s.about(OrgSuspended, 1).at(now-1000))
-		s.status("", "", "registry", s.about(OrgSuspended, 1).at(now)) // among equals, log order
+		s.mustSetStatus(s.about(OrgSuspended, 1).at(now)) // with equal iat, the later in the log wins
 	}},
 	"invalid_status_form": {"a status has its members, and no others (DESIGN 6)", func(s *scene) {
 		s.do("a", s.draft(Create, organisation(s, "a", "Vault")))
@@ -175,7 +184,7 @@ func (c StatusContent) at(now Millis) StatusContent {
 func (s *scene) standing(want OrgStatus) {
 	s.Helper()
 	if _, got := s.h.Accreditation(s.id); got != want {
-		s.Errorf("stands as %s: expected %s", got, want)
+		s.Errorf("got standing %s, want %s", got, want)
 	}
 }
 
@@ -264,7 +273,7 @@ var acceptanceScenarios = map[string]scenario{
 			probe(c, "b", "sign-1")
 		}
 		if len(said) != 1 {
-			s.Errorf("%d answers can be told apart: %v", len(said), said)
+			s.Errorf("got %d different refusals, want one for granted strands and decoys alike: %v", len(said), said)
 		}
 	}},
 	"invalid_acceptance_key_retired": {"a retired sign key accepts nothing any more (DESIGN 6, 7)", func(s *scene) {
@@ -289,7 +298,7 @@ var acceptanceScenarios = map[string]scenario{
 		at(Invalid, now+660, true)
 		at("", now, true)
 		at(Conflict, now-1, false)
-		at("", now, false) // among equals, log order
+		at("", now, false) // with equal iat, the later in the log wins
 	}},
 	"invalid_acceptance_gone": {"a deactivated passport's strands are not accepted, nor by a deactivated provider (DESIGN 6)", func(s *scene) {
 		x, _, _, vault := s.placed()

@@ -21,6 +21,7 @@ type scene struct {
 	last *Error // the last refusal by the rules
 }
 
+// newScene returns an empty registry of the country fr.
 func newScene(t *testing.T) *scene {
 	p := policy(t, "fr")
 	msg := must(p.Sign(key(t, "registry")))(t)
@@ -67,7 +68,8 @@ func (s *scene) edit(signer string, content Content, part, by string, ds ...Disc
 	return AppendOperation(nil, msg, ds)
 }
 
-// post submits the text of an operation and records the step.
+// post submits the text of an operation and records the step. It expects a refusal of this kind that contains says or,
+// if kind is empty, success. known says that the operation was accepted before.
 func (s *scene) post(raw []byte, known bool, kind Kind, says string) *Operation {
 	s.Helper()
 	st := step{Time: s.now, Operation: string(raw), Known: known, Error: kind, Says: says}
@@ -131,6 +133,12 @@ func (s *scene) wait(d time.Duration) { s.now = s.now.Add(d) }
 // head returns the head of the scene's record.
 func (s *scene) head() OpID { return s.h.Lineage(s.id).Head }
 
+// mustSetStatus submits a status statement, signed by the registry, that must be accepted.
+func (s *scene) mustSetStatus(c StatusContent) {
+	s.Helper()
+	s.status("", "", "registry", c)
+}
+
 // status submits a status statement; kind is empty if it must be accepted.
 func (s *scene) status(kind Kind, says, signer string, c StatusContent) {
 	s.Helper()
@@ -140,6 +148,7 @@ func (s *scene) status(kind Kind, says, signer string, c StatusContent) {
 	s.statusText(kind, says, must(c.Sign(key(s, signer)))(s).Compact(), false)
 }
 
+// statusText is like post, for the text of a status statement.
 func (s *scene) statusText(kind Kind, says, text string, known bool) {
 	s.Helper()
 	st := step{Time: s.now, Status: text, Known: known, Error: kind, Says: says}
@@ -161,6 +170,7 @@ func (s *scene) accept(kind Kind, says, signer, keyID string, c AcceptanceConten
 	return text
 }
 
+// acceptText is like post, for the text of an acceptance.
 func (s *scene) acceptText(kind Kind, says, text string, known bool) {
 	s.Helper()
 	st := step{Time: s.now, Acceptance: text, Known: known, Error: kind, Says: says}

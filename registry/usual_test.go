@@ -7,6 +7,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// usualPayload and usualDisclosure are fast paths for JSON as this package writes it. They may decline any text, but
+// what they accept must decode exactly as with jws.DecodeJSON.
+
 // usualTexts returns payloads and disclosures as this package writes them.
 func usualTexts(t testing.TB) (texts [][]byte) {
 	record := &Record{Kind: Passport, Rotation: []jws.Multikey{"r", "s"}, Strands: []Digest{"d", "e"},
@@ -28,21 +31,23 @@ func usualTexts(t testing.TB) (texts [][]byte) {
 	return texts
 }
 
-// readsAsUsual reports whether text has a usual form, and then checks that jws.DecodeJSON reads the same.
+// readsAsUsual reports whether a fast path accepts text. It fails the test if the result differs from
+// jws.DecodeJSON's.
 func readsAsUsual(t *testing.T, text []byte) bool {
 	return sameAsDecoded(t, text, usualPayload) || sameAsDecoded(t, text, usualDisclosure)
 }
 
+// sameAsDecoded does that for one fast path, which must return the zero value if it declines.
 func sameAsDecoded[T any](t *testing.T, text []byte, read func([]byte) (T, bool)) bool {
 	var want T
 	got, ok := read(text)
 	if ok {
 		if err := jws.DecodeJSON(text, &want); err != nil {
-			t.Errorf("%s is read, but is not valid: %v", text, err)
+			t.Errorf("the fast path accepts %s, but DecodeJSON fails: %v", text, err)
 		}
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%s is read as %+v: expected %+v", text, got, want)
+		t.Errorf("%s is read as %+v, want %+v", text, got, want)
 	}
 	return ok
 }
@@ -51,8 +56,10 @@ func TestFastPathDecodersMatchDecodeJSON(t *testing.T) {
 	puts := []string{"", "0", "9", "-", ".5", "a", `"`, `\`, `\n`, "\n", " ", "\xff", "é", ",", "]", "}", "null", `"x",`, `,"tags":[]`}
 	for _, text := range usualTexts(t) {
 		if !readsAsUsual(t, text) {
-			t.Errorf("%s is not recognised", text)
+			t.Errorf("the fast path declines %s, want it accepted", text)
 		}
+
+		// At each position: truncate the text, insert a fragment, and replace a byte by a fragment.
 		for i := range len(text) + 1 {
 			readsAsUsual(t, text[:i])
 			for _, put := range puts {

@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// A word is a fast matcher for a simple regular expression. The inputs cover lengths beyond each limit, and every byte
+// at the start, in the middle and at the end.
 func TestWordMatcherAgreesWithRegexp(t *testing.T) {
 	texts := []string{"é", "aé"}
 	for n := range 70 {
@@ -19,7 +21,7 @@ func TestWordMatcherAgreesWithRegexp(t *testing.T) {
 		re := regexp.MustCompile(w.String())
 		for _, s := range texts {
 			if got := w.MatchString(s); got != re.MatchString(s) {
-				t.Errorf("%s matches %q: %v", w, s, got)
+				t.Errorf("pattern %s: MatchString(%q) = %t, but regexp says %t", w, s, got, !got)
 			}
 		}
 	}

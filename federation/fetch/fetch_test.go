@@ -15,22 +15,30 @@ import (
 	"code.dny.dev/ssrf"
 )
 
-// answerWith is a name server for one question over TCP.
+// answerWith acts as a DNS server over TCP: it answers one query on c with an A record for a.
 func answerWith(c net.Conn, a netip.Addr) {
 	defer c.Close()
 	m := make([]byte, 512)
 	if _, err := c.Read(m); err != nil {
 		return
 	}
-	question := m[14 : 14+bytes.IndexByte(m[14:], 0)+5]
-	m = slices.Concat(m[2:4], []byte{0x85, 0x80, 0, 1, 0, 1, 0, 0, 0, 0}, question,
-		[]byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4}, a.AsSlice())
-	_, _ = c.Write(append([]byte{0, byte(len(m))}, m...))
+	const questionAt = 2 + 12 // after the length prefix and the header
+	id := m[2:4]
+	nameLength := bytes.IndexByte(m[questionAt:], 0) + 1
+	question := m[questionAt : questionAt+nameLength+4] // name, type and class
+
+	header := []byte{0x85, 0x80, 0, 1, 0, 1, 0, 0, 0, 0}     // a response with one question and one answer
+	record := []byte{0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4} // same name, type A, class IN, TTL 0, 4 bytes
+	response := slices.Concat(id, header, question, record, a.AsSlice())
+	_, _ = c.Write(append([]byte{0, byte(len(response))}, response...))
 }
 
+// One name resolves first to a public address, then to private ones. The dialer must check the address on every dial.
 func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	t.Parallel()
 	d, allowed := newDialer(), errors.New("allowed; the test sends nothing")
+
+	// Abort every dial before it connects: with the guard's error, or else with allowed.
 	guard := d.Control
 	d.Timeout, d.Control = time.Minute, func(network, address string, c syscall.RawConn) error {
 		return cmp.Or(guard(network, address, c), allowed)
@@ -41,8 +49,12 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 			go answerWith(theirs, netip.MustParseAddr(address))
 			return ours, nil
 		}}
-		if _, err := d.Dial("tcp4", "registry.example.:443"); !errors.Is(err, []error{allowed, ssrf.ErrProhibitedIP}[min(i, 1)]) {
-			t.Errorf("%s: %v", address, err)
+		want := ssrf.ErrProhibitedIP
+		if i == 0 {
+			want = allowed
+		}
+		if _, err := d.Dial("tcp4", "registry.example.:443"); !errors.Is(err, want) {
+			t.Errorf("name resolves to %s: got %v, want %v", address, err, want)
 		}
 	}
 }

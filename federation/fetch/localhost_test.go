@@ -7,6 +7,7 @@ import (
 	"testing"
 )
 
+// The guarded transport refuses loopback. WithLocalhost allows the name localhost, but still no literal address.
 func TestWithLocalhostAddsOnlyLocalhost(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.NotFoundHandler())
@@ -23,10 +24,10 @@ func TestWithLocalhostAddsOnlyLocalhost(t *testing.T) {
 			answer.Body.Close()
 		}
 		if (err == nil) != c.reached {
-			t.Errorf("%T, %s: %v", c.transport, c.url, err)
+			t.Errorf("%T, GET %s: got error %v, want success: %t", c.transport, c.url, err, c.reached)
 		}
 	}
 	if onlyLoopback("tcp", "192.0.2.1:8080", nil) == nil { // a function call: nothing is dialled
-		t.Error("localhost may be another machine")
+		t.Error("onlyLoopback accepted 192.0.2.1, want an error")
 	}
 }

@@ -66,7 +66,7 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 		}
 		answer.Body.Close()
 		if answer.StatusCode != step.want {
-			t.Errorf("%s: status %d: expected %d", step.name, answer.StatusCode, step.want)
+			t.Errorf("%s: status %d, want %d", step.name, answer.StatusCode, step.want)
 		}
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"code.dny.dev/ssrf"
 )
 
-// newProxy returns a proxy that connects to server, whatever it is asked for, and tells what that was.
+// newProxy starts a CONNECT proxy that requires the login anna:s3cr3t. It sends each requested host to asked, and
+// always connects to server.
 func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.URL {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.Host
@@ -75,16 +76,18 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 			if err == nil {
 				res.Body.Close()
 			}
-			if (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) ||
-				strings.Contains(err.Error(), "s3cr3t")) {
-				t.Errorf("%v: expected %q", err, c.want)
+			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got error %v, want %q", err, c.want)
+			}
+			if err != nil && strings.Contains(err.Error(), "s3cr3t") {
+				t.Errorf("the error shows the password: %v", err)
 			}
 			got := ""
 			if len(asked) > 0 {
 				got = <-asked
 			}
 			if got != c.asked {
-				t.Errorf("the proxy was asked for %q: expected %q", got, c.asked)
+				t.Errorf("the proxy was asked for %q, want %q", got, c.asked)
 			}
 		})
 	}
@@ -123,11 +126,11 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 				res.Body.Close()
 			}
 			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-				t.Errorf("%v: expected %q", err, c.want)
+				t.Errorf("got %v, want %q", err, c.want)
 			}
 			close(asked)
-			if <-asked != c.asked {
-				t.Errorf("expected the proxy to be asked for %q", c.asked)
+			if got := <-asked; got != c.asked {
+				t.Errorf("the proxy was asked for %q, want %q", got, c.asked)
 			}
 		})
 	}

@@ -14,11 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// trustIn returns a trust file that names only the log of r.
 func trustIn(r *rogue.Registry) *proof.Trust {
 	return rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
 }
 
-// accusation is a file that claims that the view breaks a rule.
+// accusation returns an evidence file which claims that the log in v breaks a rule.
 func accusation(v rogue.View, policies ...proof.Entry) []byte {
 	file := Evidence{Claim: Rule, Checkpoints: []string{v.Note}, Prefix: proof.Prefix{Size: v.Size, Root: v.Root},
 		Policies: policies}.Line()
@@ -28,15 +29,23 @@ func accusation(v rogue.View, policies ...proof.Entry) []byte {
 	return file
 }
 
-// expect checks a file. want is a part of the lie that it must prove, or empty if it must prove none.
+// expect runs Check on an evidence file. want is a part of the violation that it must prove, or empty if Check must
+// refuse the evidence.
 func expect(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	t.Helper()
 	lie, err := Check(bytes.NewReader(file), trustIn(r))
-	if want == "" && !errors.Is(err, registry.Unverifiable) || want != "" && (err != nil || !strings.Contains(lie.Detail, want)) {
-		t.Errorf("proved: %v, error: %v: expected to prove %q", lie, err, want)
+	if want == "" {
+		if !errors.Is(err, registry.Unverifiable) {
+			t.Errorf("Check = %v, %v, want the evidence refused as unverifiable", lie, err)
+		}
+		return
+	}
+	if err != nil || !strings.Contains(lie.Detail, want) {
+		t.Errorf("Check = %v, %v, want a violation with %q", lie, err, want)
 	}
 }
 
+// Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log.
 func TestCheckProvesEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
@@ -46,25 +55,25 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 		write func(R)
 		want  string
 	}{
-		"an honest life":         {func(r R) { r.Update(); r.Accept(false); r.MoveVault("https://a.example/"); erase(r, 73*time.Hour) }, ""},
-		"a recovery":             {func(r R) { r.Deactivate(); r.Append(merkle.TypeRecover, of(r.Alice), 2, "") }, ""},
-		"a restore":              {func(r R) { r.Origin += "/5"; r.Epoch = 5 }, ""},
-		"a type of the future":   {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
-		"a wrong map":            {func(r R) { f := r.Fork(); r.Update(); r.TakeMap(f) }, "seals a wrong map"},
-		"an erase of the active": {R.Erase, "was not deactivated"},
-		"an early erase":         {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
-		"life after an erase":    {func(r R) { erase(r, 73*time.Hour); r.Update() }, "was already erased"},
-		"an erased organisation": {func(r R) { r.Append(merkle.TypeErase, of(r.Vault), 1, "") }, "erases an organisation"},
-		"an update of the ended": {func(r R) { r.Deactivate(); r.Update() }, "follows a deactivation"},
-		"a second create":        {func(r R) { r.Append(merkle.TypeCreate, of(r.Alice), 1, "") }, "follows 1 earlier entries"},
-		"no create":              {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
-		"a gap in operations":    {func(r R) { r.Append(merkle.TypeUpdate, of(r.Vault), 3, "") }, "sequence number 3: expected 1"},
-		"a standing twice":       {func(r R) { r.Append(merkle.TypeSuspended, of(r.Vault), 1, "") }, "sequence number 1: expected 2"},
-		"a strand begun again":   {func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") }, "expected 1"},
-		"a record as a strand":   {func(r R) { r.Append(merkle.TypeWithdrawn, of(r.Alice), 1, "") }, "a different kind"},
-		"a foreign policy":       {func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") }, "not filed under the policy"},
-		"the old origin":         {func(r R) { r.Epoch++ }, "under its old origin"},
-		"another epoch's origin": {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},
+		"a valid history":              {func(r R) { r.Update(); r.Accept(false); r.MoveVault("https://a.example/"); erase(r, 73*time.Hour) }, ""},
+		"a recovery":                   {func(r R) { r.Deactivate(); r.Append(merkle.TypeRecover, of(r.Alice), 2, "") }, ""},
+		"a restore":                    {func(r R) { r.Origin += "/5"; r.Epoch = 5 }, ""},
+		"a reserved leaf type":         {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
+		"a wrong map":                  {func(r R) { f := r.Fork(); r.Update(); r.TakeMap(f) }, "seals a wrong map"},
+		"an erase of an active record": {R.Erase, "was not deactivated"},
+		"an early erase":               {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
+		"an update after an erase":     {func(r R) { erase(r, 73*time.Hour); r.Update() }, "was already erased"},
+		"an erased organisation":       {func(r R) { r.Append(merkle.TypeErase, of(r.Vault), 1, "") }, "erases an organisation"},
+		"an update after deactivation": {func(r R) { r.Deactivate(); r.Update() }, "follows a deactivation"},
+		"a second create":              {func(r R) { r.Append(merkle.TypeCreate, of(r.Alice), 1, "") }, "follows 1 earlier entries"},
+		"no create":                    {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
+		"a gap in operations":          {func(r R) { r.Append(merkle.TypeUpdate, of(r.Vault), 3, "") }, "sequence number 3: expected 1"},
+		"a standing twice":             {func(r R) { r.Append(merkle.TypeSuspended, of(r.Vault), 1, "") }, "sequence number 1: expected 2"},
+		"a strand begun again":         {func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") }, "expected 1"},
+		"a record as a strand":         {func(r R) { r.Append(merkle.TypeWithdrawn, of(r.Alice), 1, "") }, "a different kind"},
+		"a foreign policy":             {func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") }, "not filed under the policy"},
+		"the old origin":               {func(r R) { r.Epoch++ }, "under its old origin"},
+		"another epoch's origin":       {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},
 		"a revocation taken back": {func(r R) {
 			r.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
 			r.SetStatus(merkle.TypeActive, registry.OrgActive)
@@ -78,29 +87,34 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 			expect(t, r, accusation(v, v.Bundle("", proof.Query{}).Policy.Entries...), c.want)
 		})
 	}
+
+	// Two malformed logs: one without its final seal, and one whose time goes back.
 	r := rogue.New()
 	v := r.Seal()
 	expect(t, r, accusation(v.With(v.Leaves[:v.Size-1])), "does not end in a seal")
-	expect(t, r, accusation(v.With(append(v.Leaves,
-		rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))))), "ms before")
+	backdated := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))
+	expect(t, r, accusation(v.With(append(v.Leaves, backdated))), "ms before")
 }
 
-// accusations returns files against an honest log, made of what it has signed and of what a stranger can
-// make.
+// accusations returns an honest registry and false evidence against it. The evidence mixes checkpoints that the
+// registry has signed with data that anybody can forge.
 func accusations() (r *rogue.Registry, files [][]byte) {
 	r = rogue.New()
 	small := r.Seal()
 	forged := r.Fork()
 	forged.Erase()
 	r.Update()
+
 	large, unsigned, stranger := r.Seal(), forged.Seal(), rogue.New().Seal()
 	unsigned.Note = large.Note
 	otherLeaves := large
 	otherLeaves.Leaves = unsigned.Leaves
+
 	wrongRoot := rogue.Must(large.Prefix(small.Size, large))
 	wrongRoot.Root[0]++
 	wrongEpoch := large.Sealed()
 	wrongEpoch.Seal.Epoch++
+
 	both := []string{small.Note, large.Note}
 	for _, e := range []Evidence{
 		{},
@@ -131,13 +145,17 @@ func FuzzAnHonestLogCannotBeFramed(f *testing.F) {
 	})
 }
 
+// The erasure comes too early by the attached policy. But that policy is another registry's, so it proves nothing.
 func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	r.Deactivate()
 	r.Skew = time.Hour
 	r.Erase()
-	expect(t, r, accusation(r.Seal(), rogue.New().Seal().Bundle("", proof.Query{}).Policy.Entries...), "")
+
+	view := r.Seal()
+	foreignPolicy := rogue.New().Seal().Bundle("", proof.Query{}).Policy.Entries
+	expect(t, r, accusation(view, foreignPolicy...), "")
 }
 
 // A fork is proved at all sizes, from tiles and from the proof that a witness is sent.
@@ -153,12 +171,16 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 		for m := int64(1); m <= n; m++ {
 			honest := v.With(v.Leaves[:m])
 			if err := Compare(large.Checkpoint, honest.Checkpoint, tiles); err != nil {
-				t.Fatalf("sizes %d and %d: %v", m, n, err)
+				t.Fatalf("honest log at sizes %d and %d: got %v, want no error", m, n, err)
 			}
-			if m < n && m&(m-1) != 0 && merkle.GrownFrom(large.Request(m).Growth, n, m) != honest.Root {
+
+			powerOfTwo := m&(m-1) == 0 // then the consistency proof omits the old root
+			if m < n && !powerOfTwo && merkle.GrownFrom(large.Request(m).Growth, n, m) != honest.Root {
 				t.Errorf("the proof from size %d to %d claims another root", m, n)
 			}
-			expect(t, r, Compare(v.With(leaves[:m]).Checkpoint, large.Checkpoint, tiles).(*Lie).Evidence.Line(), "has forked")
+			forked := v.With(leaves[:m])
+			lie := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*Lie)
+			expect(t, r, lie.Evidence.Line(), "has forked")
 		}
 	}
 }

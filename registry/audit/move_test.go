@@ -11,16 +11,25 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// An auditor sees only the leaves of a log. From their types, numbers and times alone, it must detect an invalid move
+// of a passport between countries.
 func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 	t.Parallel()
-	types := map[byte]merkle.Type{'c': merkle.TypeCreate, 'u': merkle.TypeUpdate, 'r': merkle.TypeRecover,
+	const valid = "<nil>" // how a nil error is printed
+	types := map[byte]merkle.Type{
+		'c': merkle.TypeCreate,
+		'u': merkle.TypeUpdate,
+		'r': merkle.TypeRecover,
 		'd': merkle.TypeDeactivate,
-		't': merkle.TypeTransfer, 'm': merkle.TypeMoved, 'a': merkle.TypeArrived, 'p': merkle.TypePending}
-	// Each word is a type and a seq, a millisecond after the word before. With "+" it is 72 hours later
-	// still.
+		't': merkle.TypeTransfer,
+		'm': merkle.TypeMoved,
+		'a': merkle.TypeArrived,
+		'p': merkle.TypePending,
+	}
+	// Each word is a leaf: the letter of its type and its sequence number. "+" lets the recovery window pass first.
 	for history, want := range map[string]string{
-		"c0 t1 r2 t3 m3+ a7 u8": "<nil>",
-		"a4 t5 m5+":             "<nil>",
+		"c0 t1 r2 t3 m3+ a7 u8": valid,
+		"a4 t5 m5+":             valid,
 		"c0 t1 u2":              "follows a transfer",
 		"c0 t1 m1":              "final only after",
 		"c0 t1 r2 m2+":          "without a transfer",
@@ -36,12 +45,16 @@ func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 		var leaves []merkle.Leaf
 		var now int64
 		for word := range strings.FieldsSeq(history) {
-			now += 1 + int64(len(word)-2)*registry.DefaultRecoveryWindow.Milliseconds()
-			leaves = append(leaves,
-				rogue.Must(merkle.NewLeaf(types[word[0]], merkle.Key{1}, uint64(word[1]-'0'), now, [32]byte{1})))
+			now++
+			if strings.HasSuffix(word, "+") {
+				now += registry.DefaultRecoveryWindow.Milliseconds()
+			}
+			seq := uint64(word[1] - '0')
+			leaf := rogue.Must(merkle.NewLeaf(types[word[0]], merkle.Key{1}, seq, now, [32]byte{1}))
+			leaves = append(leaves, leaf)
 		}
 		if err := audit.NewReplay("registry.example/fr").Add(leaves...); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s: %v: expected %q", history, err, want)
+			t.Errorf("%s: got %v, want %q", history, err, want)
 		}
 	}
 }

@@ -21,7 +21,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// node is one of several nodes that a client knows.
+// These tests cover a client with several base URLs, and its failover between them.
+
+// node is a fake registry node that counts its requests. Its handler can be replaced.
 type node struct {
 	*httptest.Server
 	calls  atomic.Int32
@@ -53,6 +55,7 @@ func nodes(t *testing.T, count int, o Options) ([]*node, *Client) {
 	return all, c
 }
 
+// accept accepts the operation "op~" at position 7, and refuses any other body.
 func accept(w http.ResponseWriter, r *http.Request) {
 	if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
 		problem(w, registry.Errorf(registry.Invalid, "sent %q", body))
@@ -67,6 +70,7 @@ func refuses(kind registry.Kind) http.HandlerFunc {
 
 func hangsUp(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
+// called returns the number of requests that each node has received.
 func called(all []*node) (n []int32) {
 	for _, node := range all {
 		n = append(n, node.calls.Load())
@@ -74,7 +78,7 @@ func called(all []*node) (n []int32) {
 	return n
 }
 
-// TestFailoverToNextNode: if a node cannot answer now, the client asks the next one at once, even without
+// If a node cannot answer now, the client asks the next one at once, even without
 // Options.Retry. Later calls begin with the node that answered.
 func TestFailoverToNextNode(t *testing.T) {
 	t.Parallel()
@@ -87,7 +91,7 @@ func TestFailoverToNextNode(t *testing.T) {
 		{"gone", nil, []int32{0, 2, 0}, ""},
 		{"hangs up", hangsUp, []int32{1, 2, 0}, ""},
 		{"unavailable", refuses(registry.Unavailable), []int32{1, 2, 0}, ""},
-		{"a proxy without it", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }, []int32{1, 2, 0}, ""},
+		{"503 from a proxy", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }, []int32{1, 2, 0}, ""},
 		{"quota", refuses(registry.Quota), []int32{2, 0, 0}, registry.Quota},
 		{"conflict", refuses(registry.Conflict), []int32{2, 0, 0}, registry.Conflict},
 		{"internal", refuses(registry.Internal), []int32{2, 0, 0}, registry.Internal},
@@ -97,7 +101,7 @@ func TestFailoverToNextNode(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				all, c := nodes(t, 3, Options{})
 				if c.Base() != all[0].URL {
-					t.Errorf("the first asked is %s", c.Base())
+					t.Errorf("Base() = %s, want the first node, %s", c.Base(), all[0].URL)
 				}
 				if tt.first == nil {
 					all[0].Server.Close()
@@ -107,21 +111,21 @@ func TestFailoverToNextNode(t *testing.T) {
 				for range 2 {
 					done, err := c.Submit(t.Context(), []byte("op~"))
 					if tt.kind == "" && (err != nil || done.Position != 7) || tt.kind != "" && !errors.Is(err, tt.kind) {
-						t.Errorf("got %+v, %v: expected kind %q", done, err, tt.kind)
+						t.Errorf("got %+v, %v, want kind %q", done, err, tt.kind)
 					}
 				}
 				if got := called(all); !slices.Equal(got, tt.calls) {
-					t.Errorf("calls %v: expected %v", got, tt.calls)
+					t.Errorf("calls %v, want %v", got, tt.calls)
 				}
 				if tt.kind == "" && c.Base() != all[1].URL {
-					t.Errorf("asked from now on: %s, expected %s", c.Base(), all[1].URL)
+					t.Errorf("after the failover, Base() = %s, want %s", c.Base(), all[1].URL)
 				}
 			})
 		})
 	}
 }
 
-// TestFailoverWhenAllNodesAreUnavailable: if no node can answer, each is asked once. With Options.Retry they are all asked again, until
+// If no node can answer, each is asked once. With Options.Retry they are all asked again, until
 // one answers.
 func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 	t.Parallel()
@@ -131,10 +135,10 @@ func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 			n.does(refuses(registry.Unavailable))
 		}
 		if _, err := c.Submit(t.Context(), []byte("op~")); !errors.Is(err, registry.Unavailable) {
-			t.Errorf("got %v: expected unavailable", err)
+			t.Errorf("got %v, want unavailable", err)
 		}
 		if got := called(all); !slices.Equal(got, []int32{1, 1, 1}) {
-			t.Errorf("calls %v: expected each once", got)
+			t.Errorf("calls %v, want each once", got)
 		}
 
 		all, c = nodes(t, 3, Options{Retry: time.Minute})
@@ -149,10 +153,10 @@ func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 			accept(w, r)
 		})
 		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Position != 7 {
-			t.Errorf("got %+v, %v", done, err)
+			t.Errorf("with retries: got %+v, %v, want position 7", done, err)
 		}
 		if got := called(all); !slices.Equal(got, []int32{3, 3, 3}) {
-			t.Errorf("calls %v: expected each three times", got)
+			t.Errorf("calls %v, want each three times", got)
 		}
 	})
 }
@@ -162,7 +166,7 @@ type transport func(*http.Request) (*http.Response, error)
 
 func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// TestFailoverStopsWhenContextIsDone: when the caller's context is done, no other node is asked.
+// When the caller's context is done, no other node is asked.
 func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -178,12 +182,12 @@ func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := c.Submit(ctx, []byte("op~")); err == nil || asked != 1 {
-			t.Errorf("got %v after %d requests", err, asked)
+			t.Errorf("got %v after %d requests, want an error after 1", err, asked)
 		}
 	})
 }
 
-// TestConcurrentFailoversSkipNoNode: many calls fail at one node at the same time. They all go on to the next node,
+// Many calls fail at one node at the same time. They all go on to the next node,
 // and do not skip it.
 func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 	t.Parallel()
@@ -201,23 +205,25 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 		for range many {
 			calls.Go(func() {
 				if _, err := c.Submit(t.Context(), []byte("op~")); err != nil {
-					t.Error(err)
+					t.Errorf("Submit: %v", err)
 				}
 			})
 		}
 		calls.Wait()
 		if got := called(all); !slices.Equal(got, []int32{many, many, 0}) {
-			t.Errorf("calls %v: expected %v", got, []int32{many, many, 0})
+			t.Errorf("calls %v, want %v", got, []int32{many, many, 0})
 		}
 	})
 }
 
-// TestBatchResumesOnNextNode: if a node answers only the beginning of a batch, only the rest is sent to the
+// If a node answers only the beginning of a batch, only the rest is sent to the
 // next node.
 func TestBatchResumesOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 2, Options{})
+
+		// answer returns a handler that breaks the connection after most lines.
 		answer := func(most int) http.HandlerFunc {
 			return func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set(wire.HeaderIndex, "7.42")
@@ -247,26 +253,30 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 			return nil
 		})
 		if err != nil || !slices.Equal(got, sent) {
-			t.Errorf("got %v, %v", got, err)
+			t.Errorf("SubmitBatch: got %v, %v, want answers for %v", got, err, sent)
 		}
+
+		// A later read waits for the highest index of the batch.
 		all[1].does(func(w http.ResponseWriter, r *http.Request) {
 			if index := r.URL.Query().Get(wire.ParamMinIndex); index != "7.42" {
-				t.Errorf("the read waits for %q: expected 7.42", index)
+				t.Errorf("the read waits for %q, want 7.42", index)
 			}
 			io.WriteString(w, `{"id":"`+string(someID)+`"}`)
 		})
 		if _, err := c.Record(t.Context(), someID); err != nil {
-			t.Error(err)
+			t.Errorf("Record: %v", err)
 		}
 	})
 }
 
-// TestEventsResumeOnNextNode: a live stream that breaks is resumed at another node. It also begins there if the
+// A live stream that breaks is resumed at another node. It also begins there if the
 // first node cannot answer.
 func TestEventsResumeOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 3, Options{})
+
+		// twoEventsThenAbort sends the two events after the cursor, and breaks the connection.
 		two := func(w http.ResponseWriter, r *http.Request) {
 			from := 0
 			if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
@@ -287,27 +297,36 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 		var got []uint64
 		lost := 0
 		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
-			if got = append(got, e.Position); len(got) == 8 {
+			got = append(got, e.Position)
+			if len(got) == 8 {
 				stop()
 			}
 			return nil
 		})
-		if !errors.Is(err, context.Canceled) || !slices.Equal(got, []uint64{0, 1, 2, 3, 4, 5, 6, 7}) || all[2].calls.Load() == 0 || lost < 3 {
-			t.Errorf("got %v, %v, calls %v, lost %d times", got, err, called(all), lost)
+		switch {
+		case !errors.Is(err, context.Canceled):
+			t.Errorf("stream over several nodes: err = %v, want %v", err, context.Canceled)
+		case !slices.Equal(got, []uint64{0, 1, 2, 3, 4, 5, 6, 7}):
+			t.Errorf("stream over several nodes: got = %v, want %v", got, []uint64{0, 1, 2, 3, 4, 5, 6, 7})
+		case all[2].calls.Load() == 0:
+			t.Error("stream over several nodes: all[2].calls.Load() is not set")
+		case lost < 3:
+			t.Errorf("stream over several nodes: lost = %v, want at least 3", lost)
 		}
 
+		// If no node answers, the stream never begins.
 		all, c = nodes(t, 3, Options{})
 		for _, n := range all {
 			n.does(refuses(registry.Unavailable))
 		}
-		err = c.Events(t.Context(), Follow{Live: true, Disconnected: func(error) { t.Error("lost what never was") }}, func(wire.Event) error { return nil })
+		err = c.Events(t.Context(), Follow{Live: true, Disconnected: func(error) { t.Error("Disconnected was called before any connection") }}, func(wire.Event) error { return nil })
 		if !errors.Is(err, registry.Unavailable) || !slices.Equal(called(all), []int32{1, 1, 1}) {
-			t.Errorf("no node: %v, calls %v", err, called(all))
+			t.Errorf("no node available: got %v and calls %v, want unavailable and one call each", err, called(all))
 		}
 	})
 }
 
-// TestFreshness: a read stores the Freshness of its answer, if the caller asks for it.
+// A read stores the Freshness of its answer, if the caller asks for it.
 func TestFreshness(t *testing.T) {
 	t.Parallel()
 	var header atomic.Value
@@ -348,9 +367,10 @@ func TestFreshness(t *testing.T) {
 	} {
 		header.Store(value)
 		for name, read := range reads {
+			// Begin with values that the read must overwrite.
 			got := Freshness{wire.CursorAt(0, 1), time.Hour, true}
 			if err := read(WithFreshness(t.Context(), &got)); err != nil || got != want {
-				t.Errorf("%s, %q: %+v, %v, expected %+v", name, value, got, err, want)
+				t.Errorf("%s with staleness header %q: got %+v, %v, want %+v", name, value, got, err, want)
 			}
 		}
 	}
@@ -363,6 +383,6 @@ func TestSubmitReturnsIndex(t *testing.T) {
 		io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
 	})
 	if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Index != wire.CursorAt(0, 42) {
-		t.Errorf("got %+v, %v: expected index 42", done, err)
+		t.Errorf("got %+v, %v, want index 42", done, err)
 	}
 }

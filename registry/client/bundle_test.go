@@ -27,7 +27,8 @@ func answering(t *testing.T, body func(path string) []byte) *Client {
 	return c
 }
 
-// logOf returns the checkpoint and the tiles of a log of seals. Logs of one epoch begin alike.
+// logOf returns the checkpoint and the tiles of a log of seals. With the same epoch, a shorter log is a prefix of a
+// longer one. With another epoch, it is a fork.
 func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
 	leaves := make([]merkle.Leaf, size)
 	for i := range leaves {
@@ -41,13 +42,15 @@ func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
 	return proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log.Root()}, tiles
 }
 
+// Each case checks an older checkpoint against a log of 700 leaves.
 func TestCheckGrowth(t *testing.T) {
 	t.Parallel()
 	newer, tiles := logOf(700, 1)
 	for _, tc := range []struct {
-		size          int64
-		epoch         uint64
-		altered, want string
+		size    int64
+		epoch   uint64
+		altered string // the tile in which the server flips a bit
+		want    string // a part of the error, or empty for success
 	}{
 		{1, 1, "", ""}, {256, 1, "", ""}, {300, 1, "", ""}, {700, 1, "", ""},
 		{701, 1, "", "has shrunk from 701 to 700"},
@@ -58,15 +61,21 @@ func TestCheckGrowth(t *testing.T) {
 		{300, 1, "/tile/1/000.p/2", "tiles of the log"},
 	} {
 		older, _ := logOf(tc.size, tc.epoch)
-		err := answering(t, func(path string) []byte {
+		c := answering(t, func(path string) []byte {
 			tile := slices.Clone(tiles[path])
 			if path == tc.altered {
 				tile[0] ^= 1
 			}
 			return tile
-		}).CheckGrowth(t.Context(), older, newer)
-		if (err == nil) != (tc.want == "") || err != nil && (!errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tc.want)) {
-			t.Errorf("%+v: %v", tc, err)
+		})
+
+		err := c.CheckGrowth(t.Context(), older, newer)
+		if tc.want == "" {
+			if err != nil {
+				t.Errorf("%+v: unexpected error: %v", tc, err)
+			}
+		} else if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%+v: got %v, want unverifiable with %q", tc, err, tc.want)
 		}
 	}
 }
@@ -85,9 +94,10 @@ func TestBundleRefusesBadPages(t *testing.T) {
 		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
 	} {
 		tc.page.V = 1
-		_, _, err := answering(t, func(string) []byte { return tc.page.JSON() }).Bundle(t.Context(), id, proof.Query{}, false)
+		c := answering(t, func(string) []byte { return tc.page.JSON() })
+		_, _, err := c.Bundle(t.Context(), id, proof.Query{}, false)
 		if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%v: expected %q", err, tc.want)
+			t.Errorf("got %v, want %q", err, tc.want)
 		}
 	}
 }

@@ -33,6 +33,7 @@ func fake(t *testing.T, o Options, f http.HandlerFunc) *Client {
 	return c
 }
 
+// problem answers with the problem document for err.
 func problem(w http.ResponseWriter, err error) {
 	p := wire.ProblemOf(err)
 	body, _ := wire.Encode(p)
@@ -50,7 +51,7 @@ func TestProblemDocumentBecomesTypedError(t *testing.T) {
 	_, err := c.Submit(t.Context(), []byte("x~"))
 	var typed *registry.Error
 	if !errors.Is(err, registry.Conflict) || !errors.As(err, &typed) || typed.Head != head {
-		t.Fatalf("got %v: expected a conflict that says the head", err)
+		t.Fatalf("got %v, want a conflict that says the head", err)
 	}
 }
 
@@ -64,7 +65,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 		http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
 	})
 	if _, err := c.Record(t.Context(), someID); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("got %v: expected unverifiable", err)
+		t.Errorf("got %v, want unverifiable", err)
 	}
 	if elsewhere.Load() {
 		t.Error("the redirect was followed")
@@ -80,7 +81,7 @@ func TestAnswersAreCapped(t *testing.T) {
 		}
 	})
 	if _, err := c.Registry(t.Context()); !errors.Is(err, registry.Unverifiable) || !strings.Contains(fmt.Sprint(err), "longer") {
-		t.Errorf("got %v: expected to be told that the answer is too long", err)
+		t.Errorf("got %v, want to be told that the answer is too long", err)
 	}
 }
 
@@ -91,7 +92,7 @@ func TestLinesAreCapped(t *testing.T) {
 	})
 	err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return nil })
 	if !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("got %v: expected unverifiable", err)
+		t.Errorf("got %v, want unverifiable", err)
 	}
 }
 
@@ -101,7 +102,7 @@ func TestRecordWithWrongIDIsRefused(t *testing.T) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other"}`)
 	})
 	if _, err := c.Record(t.Context(), someID); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("got %v: expected unverifiable", err)
+		t.Errorf("got %v, want unverifiable", err)
 	}
 }
 
@@ -114,10 +115,10 @@ func TestRetry(t *testing.T) {
 		calls int32
 		kind  registry.Kind // "" if it succeeds in the end
 	}{
-		{"unavailable, and asked to", time.Minute, &registry.Error{Kind: registry.Unavailable}, 2, ""},
-		{"quota, and asked to", time.Minute, &registry.Error{Kind: registry.Quota}, 2, ""},
-		{"unavailable, and not asked to", 0, &registry.Error{Kind: registry.Unavailable}, 1, registry.Unavailable},
-		{"quota that outlasts what was asked", time.Second, &registry.Error{Kind: registry.Quota, RetryAfter: time.Hour}, 1, registry.Quota},
+		{"unavailable, with retries", time.Minute, &registry.Error{Kind: registry.Unavailable}, 2, ""},
+		{"quota, with retries", time.Minute, &registry.Error{Kind: registry.Quota}, 2, ""},
+		{"unavailable, without retries", 0, &registry.Error{Kind: registry.Unavailable}, 1, registry.Unavailable},
+		{"quota with a wait beyond the retry period", time.Second, &registry.Error{Kind: registry.Quota, RetryAfter: time.Hour}, 1, registry.Quota},
 		{"conflict", time.Minute, &registry.Error{Kind: registry.Conflict}, 1, registry.Conflict},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -126,7 +127,7 @@ func TestRetry(t *testing.T) {
 				var calls atomic.Int32
 				c := fake(t, Options{Retry: tt.retry}, func(w http.ResponseWriter, r *http.Request) {
 					if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
-						t.Errorf("try %d sent %q", calls.Load()+1, body)
+						t.Errorf("attempt %d sent %q, want op~", calls.Load()+1, body)
 					}
 					if calls.Add(1) == 1 {
 						problem(w, tt.first)
@@ -136,13 +137,13 @@ func TestRetry(t *testing.T) {
 				})
 				done, err := c.Submit(t.Context(), []byte("op~"))
 				if calls.Load() != tt.calls {
-					t.Errorf("%d calls: expected %d", calls.Load(), tt.calls)
+					t.Errorf("%d calls, want %d", calls.Load(), tt.calls)
 				}
 				if tt.kind == "" && (err != nil || done.Position != 7) {
-					t.Errorf("got %v, %v: expected position 7", done, err)
+					t.Errorf("got %v, %v, want position 7", done, err)
 				}
 				if tt.kind != "" && !errors.Is(err, tt.kind) {
-					t.Errorf("got %v: expected %s", err, tt.kind)
+					t.Errorf("got %v, want %s", err, tt.kind)
 				}
 			})
 		})
@@ -157,7 +158,7 @@ func TestRefusedConnectionIsUnavailable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Registry(t.Context()); !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), base) {
-		t.Errorf("got %v: expected unavailable, naming the registry", err)
+		t.Errorf("got %v, want unavailable, naming the registry", err)
 	}
 }
 
@@ -207,13 +208,13 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := asked.Load(); got != tt.want {
-				t.Errorf("the read asked for %v", got)
+				t.Errorf("the read has the query %v, want %s", got, tt.want)
 			}
 		})
 	}
 }
 
-// TestBatchResumesAfterBrokenConnection: if a connection breaks in the middle of a batch, no operation is lost, and
+// If a connection breaks in the middle of a batch, no operation is lost, and
 // none is answered twice.
 func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
@@ -245,7 +246,7 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 			return nil
 		})
 		if err != nil || !slices.Equal(got, sent) || calls.Load() != 2 {
-			t.Errorf("%d calls, %v, %v: expected 2 calls and every operation answered once", calls.Load(), got, err)
+			t.Errorf("%d calls, %v, %v, want 2 calls and every operation answered once", calls.Load(), got, err)
 		}
 	})
 }
@@ -257,10 +258,11 @@ func TestBatchIsSentInParts(t *testing.T) {
 		calls.Add(1)
 		body, err := io.ReadAll(r.Body)
 		if err != nil || len(body) > batchBytes {
-			t.Errorf("a request of %d bytes, %v", len(body), err)
+			t.Errorf("got a request of %d bytes, %v, want at most %d", len(body), err, batchBytes)
 		}
 		for line := range strings.Lines(string(body)) {
 			if len(line) > 10 {
+				// Echo the operation's name without its padding.
 				line = line[:9] + "\"\n"
 			}
 			fmt.Fprintf(w, `{"status":201,"op":%s}`+"\n", strings.TrimSpace(line))
@@ -284,12 +286,12 @@ func TestBatchIsSentInParts(t *testing.T) {
 		}
 	}
 	if err := c.SubmitBatch(t.Context(), parts(2*batchLines+1, 0), each); err != nil || got != 2*batchLines+1 || calls.Load() != 3 {
-		t.Errorf("%d answers in %d requests, %v", got, calls.Load(), err)
+		t.Errorf("split by lines: got %d answers in %d requests, %v, want %d in 3", got, calls.Load(), err, 2*batchLines+1)
 	}
 	got = 0
 	calls.Store(0)
 	if err := c.SubmitBatch(t.Context(), parts(300, 30<<10), each); err != nil || got != 300 || calls.Load() != 3 {
-		t.Errorf("of 30 KiB each: %d answers in %d requests, %v", got, calls.Load(), err)
+		t.Errorf("split by bytes: got %d answers in %d requests, %v, want 300 in 3", got, calls.Load(), err)
 	}
 }
 
@@ -300,7 +302,7 @@ func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
 	})
 	ops := slices.Values([][]byte{[]byte("a"), []byte("b")})
 	if err := c.SubmitBatch(t.Context(), ops, func(wire.BatchLine) error { return nil }); !errors.Is(err, registry.Unavailable) {
-		t.Errorf("got %v: expected unavailable, since one operation was not answered", err)
+		t.Errorf("got %v, want unavailable, since one operation was not answered", err)
 	}
 }
 
@@ -310,11 +312,11 @@ func TestResolveRefusesLineWithWrongID(t *testing.T) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other","status":404}`+"\n")
 	})
 	if err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return nil }); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("got %v: expected unverifiable", err)
+		t.Errorf("got %v, want unverifiable", err)
 	}
 }
 
-// TestCallbackErrorIsNotRetried: an error of the caller's function is returned as it is, even if it looks like one
+// An error of the caller's function is returned as it is, even if it looks like one
 // that could be retried.
 func TestCallbackErrorIsNotRetried(t *testing.T) {
 	t.Parallel()
@@ -327,12 +329,12 @@ func TestCallbackErrorIsNotRetried(t *testing.T) {
 		own := registry.Errorf(registry.Unavailable, "the caller's disk is full")
 		err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return own })
 		if err != error(own) || calls.Load() != 1 {
-			t.Errorf("%d calls, %v: expected one call and the caller's error", calls.Load(), err)
+			t.Errorf("%d calls, %v, want one call and the caller's error", calls.Load(), err)
 		}
 	})
 }
 
-// TestEventsResume: if a live stream breaks, no event is repeated and none is missing.
+// If a live stream breaks, no event is repeated and none is missing.
 func TestEventsResume(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -356,23 +358,24 @@ func TestEventsResume(t *testing.T) {
 		var got []uint64
 		lost := 0
 		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
-			if got = append(got, e.Position); len(got) == 5 {
+			got = append(got, e.Position)
+			if len(got) == 5 {
 				stop()
 			}
 			return nil
 		})
 		if !errors.Is(err, context.Canceled) || len(got) < 5 || lost < 2 {
-			t.Fatalf("got %v, %v, %d disconnections", got, err, lost)
+			t.Fatalf("got positions %v, %v and %d disconnections, want 5 events, a cancellation and at least 2 disconnections", got, err, lost)
 		}
 		for i, position := range got {
 			if position != uint64(i) {
-				t.Fatalf("got positions %v: expected every one once, in order", got)
+				t.Fatalf("got positions %v, want every one once, in order", got)
 			}
 		}
 	})
 }
 
-// TestEventsRetryWhileNodeIsUnavailable: with Options.Retry, a node that cannot answer yet is asked again. This is
+// With Options.Retry, a node that cannot answer yet is asked again. This is
 // so before the first event, and also in the middle of a journal that is read to its end.
 func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 	t.Parallel()
@@ -401,7 +404,7 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 				return nil
 			})
 			if live && err != enough || !live && err != nil || !slices.Equal(got, []uint64{2, 4}) {
-				t.Errorf("live %v: got %v, %v: expected the events of the second and the fourth answer", live, got, err)
+				t.Errorf("live %v: got %v, %v, want the events of the second and the fourth answer", live, got, err)
 			}
 		}
 	})
@@ -420,7 +423,7 @@ func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 			enough := errors.New("enough")
 			err := c.Events(t.Context(), Follow{Live: true, Seals: seals}, func(e wire.Event) error {
 				if e.Epoch != 9 || e.Root == "" || e.Seq != nil {
-					t.Errorf("a seal: %+v", e)
+					t.Errorf("got seal %+v, want epoch 9, a root and no seq", e)
 				}
 				if e.Position == 2 {
 					return enough
@@ -432,13 +435,13 @@ func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 				want = []string{"seals=true", "after=9.1&seals=true"}
 			}
 			if err != enough || !slices.Equal(asked, want) {
-				t.Errorf("asked %q, %v: expected %q", asked, err, want)
+				t.Errorf("asked %q, %v, want %q", asked, err, want)
 			}
 		}
 	})
 }
 
-// TestEventsReconnectBeforeFirstEvent: a live stream has begun even if it breaks before its first event.
+// A live stream has begun even if it breaks before its first event.
 func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -452,7 +455,7 @@ func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 		})
 		enough := errors.New("enough")
 		if err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return enough }); err != enough {
-			t.Errorf("got %v after %d calls: expected the event of the second", err, calls.Load())
+			t.Errorf("got %v after %d calls, want the event of the second", err, calls.Load())
 		}
 	})
 }
@@ -465,7 +468,7 @@ func TestEventsRefuseRepeatedPosition(t *testing.T) {
 		}
 	})
 	if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil }); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("got %v: expected unverifiable", err)
+		t.Errorf("got %v, want unverifiable", err)
 	}
 }
 
@@ -477,12 +480,12 @@ func TestIdleStreamTimesOut(t *testing.T) {
 			<-r.Context().Done()
 		})
 		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil }); !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), "silent") {
-			t.Errorf("got %v: expected to be told of the silence", err)
+			t.Errorf("got %v, want to be told of the silence", err)
 		}
 	})
 }
 
-// TestSlowCallbackDoesNotTimeOutStream: the time that a caller takes for a line does not count as silence of the
+// The time that a caller takes for a line does not count as silence of the
 // registry. The time between two heartbeats does not count either, however short Options.Timeout is.
 func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 	t.Parallel()
@@ -497,7 +500,7 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 		})
 		enough := errors.New("enough")
 		for _, live := range []bool{false, true} {
-			lost := func(err error) { t.Errorf("live %v: %v", live, err) }
+			lost := func(err error) { t.Errorf("live %v: unexpected disconnection: %v", live, err) }
 			err := c.Events(t.Context(), Follow{Live: live, Disconnected: lost}, func(e wire.Event) error {
 				if !live {
 					time.Sleep(2 * timeout)
@@ -507,7 +510,7 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 				return nil
 			})
 			if live && err != enough || !live && err != nil {
-				t.Errorf("live %v: %v", live, err)
+				t.Errorf("live %v: got %v, want the stream to deliver both events", live, err)
 			}
 		}
 	})
@@ -522,7 +525,7 @@ func TestResolutionErrors(t *testing.T) {
 		w.Write(body)
 	})
 	if _, err := c.ResolveDID(t.Context(), string(someID)); !errors.Is(err, registry.NotFound) || err.Error() != "no such passport" {
-		t.Errorf("got %v: expected not-found with the registry's words", err)
+		t.Errorf("got %v, want not-found with the registry's words", err)
 	}
 }
 
@@ -530,7 +533,7 @@ func TestNewRefusesInvalidURLs(t *testing.T) {
 	t.Parallel()
 	for _, base := range []string{"", "registry.example", "ftp://registry.example", "http://", "http://r.example/?q", "http://r.example/#f", "http://r.example,", "http://r.example,r.example:80"} {
 		if _, err := New(base, Options{}); !errors.Is(err, registry.Invalid) {
-			t.Errorf("New(%q): %v: expected invalid", base, err)
+			t.Errorf("New(%q): got %v, want invalid", base, err)
 		}
 	}
 }

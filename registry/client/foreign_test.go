@@ -21,6 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// These tests cover answers that come from something other than a registry, such as a proxy.
+
 func errorOf[T any](_ T, err error) error { return err }
 
 func ignore[T any](T) error { return nil }
@@ -69,6 +71,7 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 	return calls
 }
 
+// page returns a handler with a fixed response.
 func page(status int, typ, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", typ)
@@ -77,7 +80,7 @@ func page(status int, typ, body string) http.HandlerFunc {
 	}
 }
 
-// TestNonRegistryResponseIsErrNoRegistry: the answer of a proxy or a web server is not taken for the registry's. It
+// The answer of a proxy or a web server is not taken for the registry's. It
 // counts neither as a refusal, nor as a success, nor as a reason to try again.
 func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 	t.Parallel()
@@ -105,16 +108,22 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 			c, began := fake(t, Options{Retry: time.Minute}, tt.answer), time.Now()
 			for name, call := range everyCall(t) {
 				err := call(c)
-				if !errors.Is(err, ErrNoRegistry) || registry.KindOf(err) != registry.Unverifiable || time.Since(began) > 0 ||
-					!strings.Contains(err.Error(), tt.want) || tt.want != "No route" && !strings.Contains(err.Error(), c.Base()) {
-					t.Errorf("answer %d, %s: got %v: expected unverifiable, with %q", i, name, err, tt.want)
+				switch {
+				case !errors.Is(err, ErrNoRegistry) || registry.KindOf(err) != registry.Unverifiable:
+					t.Errorf("answer %d, %s: got %v, want ErrNoRegistry of kind unverifiable", i, name, err)
+				case time.Since(began) > 0:
+					t.Errorf("answer %d, %s: took %s, want no retry", i, name, time.Since(began))
+				case !strings.Contains(err.Error(), tt.want):
+					t.Errorf("answer %d, %s: got %v, want it to contain %q", i, name, err, tt.want)
+				case tt.want != "No route" && !strings.Contains(err.Error(), c.Base()):
+					t.Errorf("answer %d, %s: got %v, want it to name %s", i, name, err, c.Base())
 				}
 			}
 		}
 	})
 }
 
-// TestWrongScheme: a URL with the wrong scheme is an error at once, since no retry can help.
+// A URL with the wrong scheme is an error at once, since no retry can help.
 func TestWrongScheme(t *testing.T) {
 	t.Parallel()
 	plain, secure := httptest.NewServer(http.HandlerFunc(accept)), httptest.NewUnstartedServer(http.HandlerFunc(accept))
@@ -132,13 +141,13 @@ func TestWrongScheme(t *testing.T) {
 		}
 		_, err = c.Submit(t.Context(), []byte("op~"))
 		if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v: expected unverifiable, with %q", base, err, want)
+			t.Errorf("%s: got %v, want unverifiable, with %q", base, err, want)
 		}
 		c.Close()
 	}
 }
 
-// TestFailoverErrorKeepsAnswerOfEarlierNode: the last of several nodes may be down. The error then begins with what
+// The last of several nodes may be down. The error then begins with what
 // another node answered.
 func TestFailoverErrorKeepsAnswerOfEarlierNode(t *testing.T) {
 	t.Parallel()
@@ -154,7 +163,7 @@ func TestFailoverErrorKeepsAnswerOfEarlierNode(t *testing.T) {
 		for _, err := range []error{submitted, followed} {
 			both := strings.HasPrefix(fmt.Sprint(err), "nobody leads (and registry "+all[2].URL)
 			if !errors.Is(err, registry.Unavailable) || !both || retryAfter(err) != time.Second {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want unavailable with a wait of 1s, naming the second node's answer and then the third node", err)
 			}
 		}
 	})

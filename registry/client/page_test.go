@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// If a proxy or a login page answers in place of the registry, the error says so, and hides the URL's password.
 func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -33,9 +34,10 @@ func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = node.SubmitWith(t.Context(), wire.PathArrivals, "a.b.c", bytes.Repeat([]byte("{}\n"), 3))
-		if !errors.Is(err, client.ErrNoRegistry) || !strings.Contains(err.Error(), "a proxy or another web server") ||
-			strings.Contains(err.Error(), "s3cr3t") {
-			t.Errorf("%v: %v", c, err)
+		if !errors.Is(err, client.ErrNoRegistry) || !strings.Contains(err.Error(), "a proxy or another web server") {
+			t.Errorf("response %+v: got %v, want ErrNoRegistry with a hint at a proxy", c, err)
+		} else if strings.Contains(err.Error(), "s3cr3t") {
+			t.Errorf("response %+v: the error shows the password: %v", c, err)
 		}
 		node.Close()
 		host.Close()

@@ -15,6 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// These tests cover a registry that was restored from a backup. Each restore begins a new incarnation, and a cursor
+// such as 7.3 means incarnation 7, position 3.
+
 // refuseCursor answers like a registry that was restored after it had given out the cursor.
 func refuseCursor(w http.ResponseWriter, err registry.Error) {
 	err.Kind, err.Detail = registry.Conflict, "the registry was restored"
@@ -44,23 +47,29 @@ func TestEventsAfterARestore(t *testing.T) {
 	c := fake(t, Options{}, restored)
 	var got []string
 	each := func(e wire.Event) error { got = append(got, e.Cursor.String()); return nil }
+
+	// Without a Parted callback, a cursor that the restore has lost is an error.
 	follow := Follow{After: wire.CursorAt(7, 3)}
 	if err := c.Events(t.Context(), follow, each); !errors.Is(err, registry.Conflict) || len(got) > 0 {
-		t.Errorf("a reader that cannot forget: %v, %v: expected a conflict", got, err)
+		t.Errorf("without Parted: got %v, %v, want no events and a conflict", got, err)
 	}
+
+	// With the callback, the reader learns the last shared position, and the stream continues from there.
 	follow.Parted = func(last wire.Cursor, why error) {
 		got = append(got, "forget after "+last.String())
 		if !errors.Is(why, registry.Conflict) {
-			t.Error(why)
+			t.Errorf("Parted was called with %v, want a conflict", why)
 		}
 	}
 	if err := c.Events(t.Context(), follow, each); err != nil || !slices.Equal(got, []string{"forget after 8.1", "8.2", "8.3"}) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("with Parted: got %v, %v, want a rollback to 8.1 and then 8.2 and 8.3", got, err)
 	}
+
+	// A cursor that survived the restore needs no rollback.
 	got = nil
 	follow.After = wire.CursorAt(7, 1)
 	if err := c.Events(t.Context(), follow, each); err != nil || !slices.Equal(got, []string{"8.2", "8.3"}) {
-		t.Errorf("before the parting: %v, %v", got, err)
+		t.Errorf("from cursor 7.1: got %v, %v, want 8.2 and 8.3", got, err)
 	}
 }
 
@@ -81,13 +90,18 @@ func TestBareCursorAdoptsIncarnationOfFirstResponse(t *testing.T) {
 		enough, forgot := errors.New("enough"), wire.Cursor{}
 		err := c.Events(t.Context(), Follow{After: wire.CursorAt(0, 3), Live: true, Parted: func(last wire.Cursor, _ error) { forgot = last }},
 			func(wire.Event) error { return enough })
-		if err != enough || !slices.Equal(asked, []string{"3", "7.3", "8.1"}) || forgot != wire.CursorAt(8, 1) {
-			t.Errorf("%v: asked for events after %q, forgot what came after %s", err, asked, forgot)
+		switch {
+		case err != enough:
+			t.Errorf("stream from cursor 3: err = %v, want %v", err, enough)
+		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}):
+			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
+		case forgot != wire.CursorAt(8, 1):
+			t.Errorf("stream from cursor 3: forgot = %v, want %v", forgot, wire.CursorAt(8, 1))
 		}
 	})
 }
 
-// A registry that has lost what this client wrote says so once. After that, reads show it as it is.
+// If a restore has lost the client's last write, the next read fails with a conflict. Later reads succeed.
 func TestReadsAfterARestore(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -116,10 +130,10 @@ func TestReadsAfterARestore(t *testing.T) {
 		}
 		write()
 		if err := read(); !errors.Is(err, registry.Conflict) {
-			t.Errorf("%v: expected a conflict", err)
+			t.Errorf("got %v, want a conflict", err)
 		}
 		if err := read(); err != nil || asked.Load() != "" {
-			t.Errorf("the second read: %v, with min_index %q", err, asked.Load())
+			t.Errorf("second read: got %v with min_index %q, want success without min_index", err, asked.Load())
 		}
 
 		write()
@@ -127,7 +141,7 @@ func TestReadsAfterARestore(t *testing.T) {
 		var told error
 		err := c.Events(t.Context(), Follow{Live: true, Disconnected: func(err error) { told = err }}, func(wire.Event) error { return stop })
 		if err != stop || !errors.Is(told, registry.Conflict) {
-			t.Errorf("a live stream ends with %v, and said %v: expected it to say so and go on", err, told)
+			t.Errorf("live stream: ended with %v and reported %v, want it to report a conflict and continue", err, told)
 		}
 	})
 }

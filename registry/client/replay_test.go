@@ -57,7 +57,7 @@ func (h *history) add(key jws.PrivateKey, c registry.Content) *registry.Operatio
 	return op
 }
 
-// fetch serves the history as a registry would, and returns what the wallet makes of it.
+// fetch serves the history as a registry would, and returns the result of Client.Replay.
 func (h *history) fetch() (*registry.Replay, error) {
 	h.t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -92,7 +92,7 @@ func TestReplayAcceptsValidHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := replayed.InForce(); len(r.Rotation) != 1 || r.Rotation[0] != safe.Public().Multikey() || replayed.Lineage().Head != h.head.Name {
-		t.Errorf("in force is %v with head %s", r.Rotation, replayed.Lineage().Head)
+		t.Errorf("got rotation %v and head %s, want only the safe key and head %s", r.Rotation, replayed.Lineage().Head, h.head.Name)
 	}
 }
 
@@ -120,7 +120,11 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			// signature.
 			text := []byte(h.page.Operations[0].Operation)
 			at := bytes.IndexByte(text, '~') - 10
-			text[at] = map[bool]byte{true: 'B', false: 'A'}[text[at] == 'A']
+			if text[at] == 'A' {
+				text[at] = 'B'
+			} else {
+				text[at] = 'A'
+			}
 			h.page.Operations[0].Operation = string(text)
 		}, "signature"},
 		{"a history without its beginning", func(h *history) {
@@ -140,7 +144,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			tt.lie(h)
 			_, err := h.fetch()
 			if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tt.want) {
-				t.Errorf("got %v: expected unverifiable, with %q", err, tt.want)
+				t.Errorf("got %v, want unverifiable, with %q", err, tt.want)
 			}
 		})
 	}
@@ -153,6 +157,6 @@ func TestReplayOfErasedRecordIsGone(t *testing.T) {
 	h.add(key, registry.Content{Act: registry.Create, Record: passportOf(key)})
 	h.page.Operations[0].Operation = ""
 	if _, err := h.fetch(); !errors.Is(err, registry.Gone) {
-		t.Errorf("got %v: expected gone", err)
+		t.Errorf("got %v, want gone", err)
 	}
 }

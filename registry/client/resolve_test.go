@@ -72,10 +72,10 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 
 				got, err := statuses(t.Context(), c, "a", "b", "c", "d", "e")
 				if answers := strings.Join(got, ", "); err != nil || answers != tt.answers {
-					t.Errorf("got %s, %v: expected %s", answers, err, tt.answers)
+					t.Errorf("got %s, %v, want %s", answers, err, tt.answers)
 				}
 				if asked := strings.Join(server.asked, ", "); asked != tt.asked {
-					t.Errorf("asked %s: expected %s", asked, tt.asked)
+					t.Errorf("asked %s, want %s", asked, tt.asked)
 				}
 			})
 		})
@@ -92,7 +92,7 @@ func TestResolveStopsWaitingWithItsContext(t *testing.T) {
 
 		got, err := statuses(ctx, c, "a", "b", "c")
 		if !errors.Is(err, registry.Quota) || !slices.Equal(got, []string{"a 200"}) || time.Since(server.began) != time.Second {
-			t.Errorf("got %q, %v after %v: expected one answer and an error after 1s", got, err, time.Since(server.began))
+			t.Errorf("got %q, %v after %v, want one answer and an error after 1s", got, err, time.Since(server.began))
 		}
 	})
 }
@@ -107,10 +107,10 @@ func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
 
 		got, err := statuses(t.Context(), c, ids...)
 		if err != nil || len(got) != len(ids) || got[0] != "first 200" || got[len(got)-1] != "last 200" {
-			t.Errorf("got %q, %v: expected %d answers", got, err, len(ids))
+			t.Errorf("got %q, %v, want %d answers", got, err, len(ids))
 		}
 		if len(server.asked) != 2 || server.asked[1] != "20s [first last]" {
-			t.Errorf("asked %q: expected the limited line again, and the one that found no room", server.asked)
+			t.Errorf("asked %q, want the limited line again, and the one that found no room", server.asked)
 		}
 	})
 }

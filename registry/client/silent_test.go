@@ -25,27 +25,35 @@ func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
+// Each case gives three nodes a behaviour, calls every method twice, and checks how long that takes on a fake clock.
+// The client tries the next node after 2 seconds without a response.
 func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	word, down := refuses(registry.Forbidden), refuses(registry.Unavailable) // each call takes a refusal as its answer
+	// A healthy node answers Forbidden, because that is a final answer for every method.
+	word := refuses(registry.Forbidden)
+	down := refuses(registry.Unavailable)
 	silent, slow := delayed(time.Hour, word), delayed(21*s, word)
 	var began atomic.Pointer[time.Time]
 	electing := func(w http.ResponseWriter, r *http.Request) {
-		map[bool]http.HandlerFunc{true: down, false: word}[time.Since(*began.Load()) < 5*s](w, r)
+		if time.Since(*began.Load()) < 5*s {
+			down(w, r)
+			return
+		}
+		word(w, r)
 	}
 	for scene, tt := range map[string]struct {
 		nodes       [3]http.HandlerFunc
 		kind        registry.Kind
-		first, next time.Duration
+		first, next time.Duration // of the first and the second call
 	}{
-		"one is silent":        {[3]http.HandlerFunc{silent, word, word}, registry.Forbidden, 2 * s, 0},
-		"two are silent":       {[3]http.HandlerFunc{silent, silent, word}, registry.Forbidden, 4 * s, 0},
-		"all are silent":       {[3]http.HandlerFunc{silent, silent, silent}, registry.Unavailable, 34 * s, 34 * s},
-		"all are slow":         {[3]http.HandlerFunc{slow, slow, slow}, registry.Forbidden, 21 * s, 21 * s},
-		"only a slow one":      {[3]http.HandlerFunc{down, slow, hangsUp}, registry.Forbidden, 21 * s, 21 * s},
-		"the leader is silent": {[3]http.HandlerFunc{electing, electing, silent}, registry.Forbidden, 6 * s, 0},
-		"a proxy has lost one": {[3]http.HandlerFunc{http.NotFound, word, word}, registry.Forbidden, 0, 0},
+		"one is silent":               {[3]http.HandlerFunc{silent, word, word}, registry.Forbidden, 2 * s, 0},
+		"two are silent":              {[3]http.HandlerFunc{silent, silent, word}, registry.Forbidden, 4 * s, 0},
+		"all are silent":              {[3]http.HandlerFunc{silent, silent, silent}, registry.Unavailable, 34 * s, 34 * s},
+		"all are slow":                {[3]http.HandlerFunc{slow, slow, slow}, registry.Forbidden, 21 * s, 21 * s},
+		"only a slow one":             {[3]http.HandlerFunc{down, slow, hangsUp}, registry.Forbidden, 21 * s, 21 * s},
+		"the leader is silent":        {[3]http.HandlerFunc{electing, electing, silent}, registry.Forbidden, 6 * s, 0},
+		"a proxy answers 404 for one": {[3]http.HandlerFunc{http.NotFound, word, word}, registry.Forbidden, 0, 0},
 	} {
 		testkit.Virtual(t, func(t *testing.T) {
 			for name, call := range everyCall(t) {
@@ -57,7 +65,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 				for _, want := range []time.Duration{tt.first, tt.next} {
 					asked := time.Now()
 					if err := call(c); !errors.Is(err, tt.kind) || time.Since(asked) != want {
-						t.Errorf("%s, %s: %v after %s: expected %s after %s", scene, name, err, time.Since(asked), tt.kind, want)
+						t.Errorf("%s, %s: %v after %s, want %s after %s", scene, name, err, time.Since(asked), tt.kind, want)
 					}
 				}
 			}
@@ -70,6 +78,8 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 2, Options{})
 		var stalls atomic.Bool
+
+		// The first node answers liveness probes at once, writes after 10 seconds, and reads with one byte a second.
 		all[0].does(func(w http.ResponseWriter, r *http.Request) {
 			switch {
 			case r.URL.Path == wire.PathLive:
@@ -90,15 +100,15 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 		})
 		all[1].does(page(200, wire.TypeJSON, `{"country":"xb"}`))
 		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Tries != 1 {
-			t.Errorf("a slow write: %+v, %v", done, err)
+			t.Errorf("slow write: got %+v, %v, want success in one try", done, err)
 		}
 		if who, err := c.Registry(t.Context()); err != nil || who.Country != "xa" || all[1].calls.Load() > 0 {
-			t.Errorf("a slow answer: %s, %v, calls %v", who.Country, err, called(all))
+			t.Errorf("slow read: got country %s, %v and calls %v, want xa and no call to the second node", who.Country, err, called(all))
 		}
 		stalls.Store(true)
 		began := time.Now()
 		if who, err := c.Registry(t.Context()); err != nil || who.Country != "xb" || time.Since(began) != 2*time.Second {
-			t.Errorf("an answer that stands still: %s, %v after %s", who.Country, err, time.Since(began))
+			t.Errorf("stalled read: got country %s, %v after %s, want xb after 2s", who.Country, err, time.Since(began))
 		}
 	})
 }
@@ -114,7 +124,7 @@ func TestStreamStaysOpenAfterFailover(t *testing.T) {
 		})
 		events := 0
 		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { events++; return nil }); err != nil || events != 4 {
-			t.Errorf("%d events, %v", events, err)
+			t.Errorf("got %d events, %v, want 4", events, err)
 		}
 	})
 }

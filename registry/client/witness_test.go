@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
+// A witness need not serve its latest checkpoint. Latest then returns no checkpoint and no error. Only a status that
+// means a temporary failure is an error.
 func TestWitnessLatestToleratesMissingEndpoint(t *testing.T) {
 	t.Parallel()
 	for status, want := range map[int]error{
@@ -22,7 +24,7 @@ func TestWitnessLatestToleratesMissingEndpoint(t *testing.T) {
 		signed, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Latest(t.Context(), "log.example/xa")
 		server.Close()
 		if !errors.Is(err, want) || err == nil && signed != "" {
-			t.Errorf("status %d: %q, %v: expected %v", status, signed, err, want)
+			t.Errorf("status %d: got %q, %v, want no checkpoint and error %v", status, signed, err, want)
 		}
 	}
 }

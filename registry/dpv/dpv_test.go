@@ -48,19 +48,19 @@ func TestBundledTerms(t *testing.T) {
 		least  int
 	}{"personal data": {personalData(), root[:len(root)-1] + "/pd#", 200}, "purposes": {purposes(), root, 100}} {
 		if len(c.terms) < c.least {
-			t.Errorf("%s: %d terms", name, len(c.terms))
+			t.Errorf("%s: got %d terms, want at least %d", name, len(c.terms), c.least)
 		}
 		for iri, term := range c.terms {
 			if iri != term.IRI || !strings.HasPrefix(iri, c.prefix) || term.Label == "" {
-				t.Errorf("%s: %+v", name, term)
+				t.Errorf("%s: got term %+v, want a label and the IRI %s below %s", name, term, iri, c.prefix)
 			}
 			for _, b := range term.Broader {
 				broader, known := c.terms[b]
 				if !known && !strings.HasPrefix(b, root) {
-					t.Errorf("%s: %s is below %q", name, iri, b)
+					t.Errorf("%s: %s has the unknown broader term %q", name, iri, b)
 				}
 				if broader.Special && !term.Special {
-					t.Errorf("%s is below the special category %s, and is none", iri, b)
+					t.Errorf("%s is below the special category %s, but is not marked as special", iri, b)
 				}
 			}
 			if slices.Contains(term.Broader, root+"SpecialCategoryPersonalData") && !term.Special {
@@ -81,7 +81,7 @@ func TestFormatTerms(t *testing.T) {
 	_, section, _ := strings.Cut(string(text), "\n## Terms\n")
 	lists := regexp.MustCompile(`(?m)(^    .+\n)+`).FindAllString(section, -1)
 	if len(lists) != 2 {
-		t.Fatalf("FORMAT.md, Terms: %d lists: expected classes and purposes", len(lists))
+		t.Fatalf("FORMAT.md, Terms: %d lists, want classes and purposes", len(lists))
 	}
 	for i, c := range []struct {
 		prefix string

@@ -18,7 +18,7 @@ func wantOnly(t *testing.T, path, content string) {
 	t.Helper()
 	files, _ := os.ReadDir(filepath.Dir(path))
 	if got, err := os.ReadFile(path); err != nil || string(got) != content || len(files) != 1 {
-		t.Errorf("%.40q, %v, among %v: expected %.40q alone", got, err, files, content)
+		t.Errorf("got content %.40q, %v and files %v, want one file with %.40q", got, err, files, content)
 	}
 }
 
@@ -29,11 +29,11 @@ func TestFailedWriteKeepsOldFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := Create(path, []byte("new"), 0o600); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("a second Create: %v", err)
+		t.Errorf("second Create: got %v, want ErrExist", err)
 	}
 	half := io.MultiReader(strings.NewReader("ne"), iotest.ErrReader(io.ErrUnexpectedEOF))
 	if err := WriteVia(path+".tmp", path, half, 0o600); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("content that breaks off: %v", err)
+		t.Errorf("WriteVia with a failing reader: got %v, want ErrUnexpectedEOF", err)
 	}
 	wantOnly(t, path, "old")
 }
@@ -42,13 +42,21 @@ func TestWriteFileIgnoresLeftoverTempFile(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	path := filepath.Join(dir, "f")
-	err := errors.Join(MakeDir(dir, 0o700), os.WriteFile(filepath.Join(dir, ".new"), []byte("a longer text"), 0o644))
-	if err = errors.Join(err, WriteFile(path, []byte("new"), 0o600)); err != nil {
+
+	// A crash has left a temporary file with longer content and a wider mode.
+	if err := MakeDir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, ".new"), []byte("a longer text"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := WriteFile(path, []byte("new"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	wantOnly(t, path, "new")
 	if info, _ := os.Stat(path); runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v: expected 0600", info.Mode())
+		t.Errorf("mode %v, want 0600", info.Mode())
 	}
 }
 
@@ -59,7 +67,7 @@ func TestReplaceIsSafeForConcurrentWriters(t *testing.T) {
 	for range 8 {
 		writers.Go(func() {
 			if err := Replace(path, []byte(content), 0o600); err != nil {
-				t.Error(err)
+				t.Errorf("Replace: %v", err)
 			}
 		})
 	}
@@ -72,6 +80,6 @@ func TestSyncDirReportsErrors(t *testing.T) {
 	t.Parallel()
 	syncs := runtime.GOOS != "windows" // Windows does not sync directories
 	if err := SyncDir(filepath.Join(t.TempDir(), "gone")); syncs && !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("%v: expected that the directory does not exist", err)
+		t.Errorf("SyncDir of a missing directory: got %v, want ErrNotExist", err)
 	}
 }

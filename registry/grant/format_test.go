@@ -14,6 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// This file has the examples of FORMAT.md, which all tests of the package use as fixtures.
+
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
@@ -42,10 +44,12 @@ var (
 	now   = time.Unix(1795000000, 0)
 )
 
+// recordOf returns a record that lists the signer's key for this use.
 func recordOf(s grant.Signer, use registry.Use) *registry.Record {
 	return &registry.Record{Keys: []registry.Key{{ID: s.KeyID, Key: s.Key.Public().Multikey(), Use: []registry.Use{use}}}}
 }
 
+// company returns the shop as the registry knows it: accredited to use purchases for up to 90 days.
 func company() grant.Party {
 	r := recordOf(shop, registry.UseSign)
 	r.Roles, r.Domain = []registry.Role{registry.RoleRecipient}, "shop.example"
@@ -53,6 +57,7 @@ func company() grant.Party {
 		Uses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}}}
 }
 
+// ask returns the terms that the shop asks for.
 func ask() grant.Ask {
 	return grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "state-1", Nonce: "nonce-1",
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose,
@@ -62,13 +67,14 @@ func ask() grant.Ask {
 
 func request() *grant.Request { return must(ask().Sign(shop, now, 10*time.Minute)) }
 
+// given returns the grant with which Alice approves the shop's request.
 func given() *grant.Grant {
 	c := request().Approve(vault.ID, []string{"s/8f3c"}, 4, 0, now)
 	c.Jti = "AAECAwQFBgcICQoLDA0ODw"
 	return must(c.Sign(alice))
 }
 
-// chain returns receipts of given() with these events.
+// chain returns a chain of receipts for the example grant, one for each event, a minute apart.
 func chain(events ...grant.Event) (all []*grant.Receipt) {
 	c := grant.ReceiptContent{Grant: given().Name, Iat: now.Unix()}
 	for _, e := range events {
@@ -85,7 +91,9 @@ func chain(events ...grant.Event) (all []*grant.Receipt) {
 // TestFormatVectors makes the vectors of FORMAT.md again. Ed25519 signs the same text in the same way.
 func TestFormatVectors(t *testing.T) {
 	told := map[string]string{}
-	for _, m := range regexp.MustCompile(`(?m)^(The [a-z' ]+):\n\n    (.+)$`).FindAllStringSubmatch(string(must(os.ReadFile("../FORMAT.md"))), -1) {
+	format := string(must(os.ReadFile("../FORMAT.md")))
+	labelled := regexp.MustCompile(`(?m)^(The [a-z' ]+):\n\n    (.+)$`)
+	for _, m := range labelled.FindAllStringSubmatch(format, -1) {
 		told[m[1]] = m[2]
 	}
 	receipts := chain(grant.EventGranted, grant.EventRead)

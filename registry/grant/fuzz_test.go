@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// fuzzParts changes the header and the payload of a text, and not their base64.
+// fuzzParts fuzzes the decoded header and payload of the JWS seed. It keeps the signature, so only the seed verifies.
 func fuzzParts(f *testing.F, seed string, parse func(t *testing.T, text string)) {
 	parts := strings.Split(seed, ".")
 	f.Add(must(jws.DecodeBase64(parts[0])), must(jws.DecodeBase64(parts[1])))
@@ -18,9 +18,10 @@ func fuzzParts(f *testing.F, seed string, parse func(t *testing.T, text string))
 	})
 }
 
+// plainWords fails the test if the description of a grant contains control characters or markup.
 func plainWords(t *testing.T, w grant.Words) {
 	if all := strings.Join(append(w.Enforced, w.Promised...), ""); strings.ContainsAny(all, "\x1b\r\n<>") {
-		t.Errorf("%q", all)
+		t.Errorf("the description %q contains a control character or markup", all)
 	}
 }
 
@@ -33,10 +34,10 @@ func FuzzGrant(f *testing.F) {
 		plainWords(t, g.Words())
 		_ = grant.Check(&g.Content, facts())
 		if again, err := g.Content.Sign(alice); err != nil || !again.Permission.Equal(g.Permission) {
-			t.Errorf("signed again: %v", err)
+			t.Errorf("signing the parsed grant again fails or changes its permission: %v", err)
 		}
 		if _, err := g.Verify(recordOf(alice, registry.UseGrant)); (err == nil) != (text == given().Text()) {
-			t.Errorf("the signature: %v", err)
+			t.Errorf("Verify = %v, want success for the seed and for nothing else", err)
 		}
 	})
 }
@@ -49,7 +50,7 @@ func FuzzRequest(f *testing.F) {
 		}
 		plainWords(t, r.Words())
 		if err := r.Check(company(), now); (err == nil) != (text == request().Text()) {
-			t.Errorf("the check: %v", err)
+			t.Errorf("Check = %v, want success for the seed and for nothing else", err)
 		}
 		if g, err := r.Approve(vault.ID, []string{"s/1"}, 1, 0, now).Sign(alice); err != nil || r.AnsweredBy(&g.Content, r.Company) != nil {
 			t.Errorf("a request that cannot be granted: %v", err)
@@ -65,7 +66,7 @@ func FuzzAssertion(f *testing.F) {
 			return
 		}
 		if left := a.Until.Sub(now); left <= 0 || left > grant.MaxAssertionLife+2*grant.ClockSkew {
-			t.Errorf("it is good for %s", left)
+			t.Errorf("the assertion is valid for %s, want more than 0 and at most the maximum life plus skew", left)
 		}
 		_, _ = a.Verify(company().Record, registry.UseSign)
 	})
@@ -74,9 +75,11 @@ func FuzzAssertion(f *testing.F) {
 func FuzzReceipt(f *testing.F) {
 	fuzzParts(f, chain(grant.EventGranted, grant.EventRead)[1].Text(), func(t *testing.T, text string) {
 		if r, err := grant.ParseReceipt(text); err == nil {
-			again := must(grant.ParseReceipt(must(r.ReceiptContent.Sign(grant.Signer{ID: r.Iss, KeyID: "k", Key: vault.Key})).Text()))
+			signer := grant.Signer{ID: r.Iss, KeyID: "k", Key: vault.Key}
+			signed := must(r.ReceiptContent.Sign(signer))
+			again := must(grant.ParseReceipt(signed.Text()))
 			if again.ReceiptContent != r.ReceiptContent {
-				t.Errorf("signed again: %+v", again)
+				t.Errorf("after a round trip: got %+v, want %+v", again.ReceiptContent, r.ReceiptContent)
 			}
 		}
 	})

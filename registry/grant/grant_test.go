@@ -17,6 +17,7 @@ import (
 
 // The form of grants and assertions has its table in resolver/gate/testdata.
 
+// facts returns facts under which Check allows a read with the example grant.
 func facts() *grant.Facts {
 	holder := recordOf(alice, registry.UseGrant)
 	holder.Strands = []registry.Digest{"digest"}
@@ -58,12 +59,12 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 	} {
 		step.fault()
 		if err := grant.Check(&g.Content, f); grant.ReasonOf(err) != step.want {
-			t.Fatalf("%q (%v): expected %q", grant.ReasonOf(err), err, step.want)
+			t.Fatalf("%q (%v), want %q", grant.ReasonOf(err), err, step.want)
 		}
 	}
 }
 
-// TestFrequencyLimitMatchesFullAccessLog holds the few times that Accesses keeps against a list of all.
+// Accesses stores only the last few times. Its decisions must equal those made from a list of all accesses.
 func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 	base := given().Content
 	rapid.Check(t, func(t *rapid.T) {
@@ -80,10 +81,12 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 					inWindow++
 				}
 			}
+
+			// Reads within an hour of a counted read belong to the same access.
 			goesOn := f.Action == grant.Read && f.Now.Sub(read) < time.Hour
 			err := grant.Check(&g, f)
-			if (err == nil) != (goesOn || inWindow < g.Frequency.N) {
-				t.Fatalf("%d in the window: %v", inWindow, err)
+			if wantAllowed := goesOn || inWindow < g.Frequency.N; (err == nil) != wantAllowed {
+				t.Fatalf("%d accesses in the window: got %v, want allowed: %t", inWindow, err, wantAllowed)
 			}
 			if err == nil && !goesOn {
 				all, f.Accesses = append(all, f.Now), f.Accesses.Add(f.Action, g.Frequency, f.Now)
@@ -115,7 +118,7 @@ func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 		a, p, at := ask(), company(), now
 		c.edit(&a, &p, &at)
 		if err := must(a.Sign(shop, now, 10*time.Minute)).Check(p, at); !errors.Is(err, c.want) {
-			t.Errorf("%s: %v: expected %v", c.name, err, c.want)
+			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
 		}
 	}
 }
@@ -136,7 +139,7 @@ func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 				err = r.Check(p, now)
 			}
 			if (err == nil) != good {
-				t.Errorf("%s on %s: %v", address, domain, err)
+				t.Errorf("redirect to %s for the domain %s: got error %v, want valid: %t", address, domain, err, good)
 			}
 		}
 	}
@@ -144,6 +147,8 @@ func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 
 func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 	payload := string(must(jws.DecodeBase64(strings.Split(request().Text(), ".")[1])))
+
+	// Each case sets the header, or replaces old by new in the payload.
 	for _, c := range []struct{ header, old, new, says string }{
 		{`"alg":"EdDSA","kid":"sign-1"`, `"state"`, `"scope":"openid","nbf":1.5,"state"`, ""},
 		{`"alg":"Ed25519","kid":"sign-1","typ":"dcann-grant+jwt"`, "", "", "header.typ"},
@@ -165,7 +170,7 @@ func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 			err = r.Check(company(), now)
 		}
 		if (err == nil) != (c.says == "") || !strings.Contains(fmt.Sprint(err), c.says) {
-			t.Errorf("%s %s: %v: expected %q", c.header, c.new, err, c.says)
+			t.Errorf("%s %s: got %v, want %q", c.header, c.new, err, c.says)
 		}
 	}
 }
@@ -175,16 +180,16 @@ func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 	link := r.Link("https://wallet.example/")
 	for _, text := range []string{link, r.Text(), " <" + link + ">.\r\n", "\ufeff“" + link + "”", link[:70] + "\r\n  " + link[70:], link + "&utm=1"} {
 		if got, err := grant.ParseLink(text); err != nil || got.Text() != r.Text() {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("ParseLink(%q) did not return the request: %v", text, err)
 		}
 	}
 	for _, cut := range []string{link[:400], link[:len(link)-10]} {
 		if _, err := grant.ParseLink(cut); err == nil || !strings.Contains(err.Error(), "cut off") {
-			t.Errorf("a link that is cut off: %v", err)
+			t.Errorf("truncated link: got %v, want an error that says it is cut off", err)
 		}
 	}
 	if _, err := grant.ParseLink("https://wallet.example/"); err == nil || !strings.Contains(err.Error(), "#request=") {
-		t.Errorf("a link without its fragment: %v", err)
+		t.Errorf("link without a fragment: got %v, want an error that names #request=", err)
 	}
 }
 
@@ -192,8 +197,15 @@ func TestDeniedRedirectEscapesState(t *testing.T) {
 	a := ask()
 	a.RedirectURI, a.State = "https://shop.example/back?from=mail", "a&grant=x #y"
 	q := must(url.Parse(must(a.Sign(shop, now, time.Minute)).Denied())).Query()
-	if q.Get("state") != a.State || q.Get("from") != "mail" || q.Get("error") != "access_denied" || q.Has("grant") {
-		t.Error(q)
+	switch {
+	case q.Get("state") != a.State:
+		t.Errorf("query of the redirect: Get('state') = %v, want %v", q.Get("state"), a.State)
+	case q.Get("from") != "mail":
+		t.Errorf("query of the redirect: Get('from') = %v, want mail", q.Get("from"))
+	case q.Get("error") != "access_denied":
+		t.Errorf("query of the redirect: Get('error') = %v, want access_denied", q.Get("error"))
+	case q.Has("grant"):
+		t.Error("query of the redirect: Has('grant') = true, want false")
 	}
 }
 
@@ -208,7 +220,7 @@ func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 		c := given().Content
 		edit(&c)
 		if err := ask().AnsweredBy(&c, shop.ID); (err == nil) != (says == "") || !strings.Contains(fmt.Sprint(err), says) {
-			t.Errorf("%v: expected %q", err, says)
+			t.Errorf("got %v, want %q", err, says)
 		}
 	}
 }
@@ -229,8 +241,12 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 				faults = append(faults, err.Error())
 			}
 		}
-		if len(faults) != min(len(says), 1) || !strings.Contains(strings.Join(faults, ""), says) {
-			t.Errorf("%q: expected %q", faults, says)
+		wantFaults := 1
+		if says == "" {
+			wantFaults = 0
+		}
+		if len(faults) != wantFaults || !strings.Contains(strings.Join(faults, ""), says) {
+			t.Errorf("got %q, want %q", faults, says)
 		}
 	}
 }
@@ -238,11 +254,14 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 func TestReceiptNeedsKeyValidAtSigningTime(t *testing.T) {
 	receipts, record := chain(grant.EventGranted, grant.EventRead), recordOf(vault, registry.UseSign)
 	record.Keys[0].Retired = new(now.Unix())
-	if before, after := receipts[0].Verify(record), receipts[1].Verify(record); before != nil || !errors.Is(after, grant.KeyGone) {
-		t.Errorf("before the key was retired: %v; after: %v", before, after)
+	if err := receipts[0].Verify(record); err != nil {
+		t.Errorf("receipt from before the key's retirement: unexpected error: %v", err)
+	}
+	if err := receipts[1].Verify(record); !errors.Is(err, grant.KeyGone) {
+		t.Errorf("receipt from after the key's retirement: got %v, want %v", err, grant.KeyGone)
 	}
 	if err := receipts[0].Verify(recordOf(shop, registry.UseSign)); !errors.Is(err, registry.BadSignature) {
-		t.Errorf("with another key: %v", err)
+		t.Errorf("with another key: got %v, want a bad signature", err)
 	}
 }
 

@@ -13,15 +13,19 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// These tests cover identity links: attestations (SD-JWTs) in which, for example, a bank confirms a holder's IBAN.
+
 var bank = grant.Signer{ID: idOf("bank"), KeyID: "sign-1", Key: seeded(11)}
 
 const iban = "DE89370400440532013000"
 
+// attested returns the bank's claims about Alice, valid for 90 days.
 func attested() grant.Attested {
 	return grant.Attested{Iss: bank.ID, Sub: alice.ID, Kind: grant.LinkBank, Assurance: grant.AssuranceSubstantial, Iat: now.Unix(),
 		Exp: now.Unix() + 90*86400, Claims: map[string]any{"name": "Zoë <b>", "iban": iban}}
 }
 
+// attestor returns the bank as the registry knows it.
 func attestor() grant.Party {
 	return grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleAttestor}}, Standing: registry.OrgActive,
 		Keyring: registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}}}
@@ -30,12 +34,16 @@ func attestor() grant.Party {
 func TestParseAttestationRefusesMalformedText(t *testing.T) {
 	a, other := must(attested().Sign(bank)), must(attested().Sign(bank))
 	if again := must(grant.ParseAttestation(a.Text())); !reflect.DeepEqual(again.Attested, attested()) {
-		t.Fatalf("read again: %+v", again.Attested)
+		t.Fatalf("after a round trip: got %+v, want %+v", again.Attested, attested())
 	}
+
+	// bare has no disclosures. own and foreign disclose the IBAN of this attestation and of another.
 	bare := a.Show()
 	own, foreign := strings.TrimPrefix(a.Show("iban"), bare), strings.TrimPrefix(other.Show("iban"), other.Show())
 	plain := string(must(jws.DecodeBase64(strings.TrimSuffix(own, "~"))))
 	altered := jws.EncodeBase64([]byte(strings.Replace(plain, iban, "GB82WEST12345698765432", 1)))
+
+	// with signs the attestation again with this typ and one replacement in its payload.
 	with := func(typ, old, by string) string {
 		payload := strings.Replace(string(must(jws.DecodeBase64(strings.Split(bare, ".")[1]))), old, by, 1)
 		return must(jws.Sign(bank.Key, string(bank.ID)+"#sign-1", typ, []byte(payload))).Compact() + "~"
@@ -50,7 +58,7 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		bare + strings.Repeat("~", 4096): "at most 4096",
 
 		with(grant.TypGrant, "", ""):                                      "header.typ",
-		with(grant.TypAttestation, "1802776000", "1802776001"):            "at most 90 days",
+		with(grant.TypAttestation, "1802776000", "1802776001"):            "at most 90 days", // exp, a second later
 		with(grant.TypAttestation, "urn:dcann:link:bank", "bank"):         "vct",
 		with(grant.TypAttestation, "link:bank", "link:mobile") + own:      "has no claim",
 		with(grant.TypAttestation, "substantial", "total"):                "assurance",
@@ -59,7 +67,7 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		with(grant.TypAttestation, `"iss":"did:dcann:xz`, `"iss":"did:x`): "iss",
 	} {
 		if _, err := grant.ParseAttestation(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v: expected %q", err, want)
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }
@@ -84,7 +92,7 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 		for i, value := range append([]any{c.good}, c.bad...) {
 			a.Claims = map[string]any{c.claim: value}
 			if _, err := a.Sign(bank); (err == nil) != (i == 0) {
-				t.Errorf("%s %q: %v", c.claim, value, err)
+				t.Errorf("claim %s = %q: got error %v, want valid: %t", c.claim, value, err, i == 0)
 			}
 		}
 	}
@@ -113,14 +121,15 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 			c.edit(&p)
 		}
 		if err := a.Verify(p, alice.ID, now.Add(c.after)); grant.ReasonOf(err) != c.want || (err == nil) != (c.want == "") {
-			t.Errorf("%s: got %v, expected %q", name, err, c.want)
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 	if err := a.Verify(attestor(), idOf("bob"), now); !errors.Is(err, grant.NotYours) {
-		t.Errorf("for another passport: %v", err)
+		t.Errorf("for another passport: got %v, want %v", err, grant.NotYours)
 	}
 }
 
+// askAlone returns terms that ask only for a bank link, and for no data in a vault.
 func askAlone() grant.Ask {
 	a := ask()
 	a.Permission = grant.Permission{Purpose: purpose}
@@ -130,14 +139,23 @@ func askAlone() grant.Ask {
 
 func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	r, accredited := must(askAlone().Sign(shop, now, time.Minute)), company()
-	if !reflect.DeepEqual(r.Ask, askAlone()) || !strings.Contains(r.Words().Enforced[0], "only: IBAN; if you agree, also: name") {
-		t.Errorf("%+v: %q", r.Ask, r.Words())
+	switch {
+	case !reflect.DeepEqual(r.Ask, askAlone()):
+		t.Errorf("signed request: Ask = %v, want %v", r.Ask, askAlone())
+	case !strings.Contains(r.Words().Enforced[0], "only: IBAN; if you agree, also: name"):
+		t.Errorf("signed request: Words().Enforced[0] = %q, want it to contain %q", r.Words().Enforced[0], "only: IBAN; if you agree, also: name")
 	}
+
+	// The company must be accredited for the data classes of both claims, also the optional one.
 	accredited.Uses[0].Max.Frequency = registry.Frequency{N: 1, Per: 30}
 	for i, class := range []string{"BankAccount", "Name"} {
 		accredited.Uses[0].Class = append(accredited.Uses[0].Class, "https://w3id.org/dpv/pd#"+class)
-		if err := r.Check(accredited, now); (i == 0) != errors.Is(err, grant.UseNotAccredited) || i == 1 && err != nil {
-			t.Errorf("accredited up to %s: %v", class, err)
+		var want error
+		if i == 0 {
+			want = grant.UseNotAccredited
+		}
+		if err := r.Check(accredited, now); !errors.Is(err, want) {
+			t.Errorf("after adding the class %s: got %v, want %v", class, err, want)
 		}
 	}
 	for want, edit := range map[string]func(*grant.Ask){
@@ -152,7 +170,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 		a := askAlone()
 		edit(&a)
 		if _, err := a.Sign(shop, now, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v: expected %q", err, want)
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }
@@ -184,11 +202,11 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 			err = r.AnsweredBy(&g.Content, shop.ID)
 		}
 		if !strings.Contains(fmt.Sprint(err), c.want) {
-			t.Errorf("got %v: expected %q", err, c.want)
+			t.Errorf("got %v, want %q", err, c.want)
 		}
 	}
 	if err := (&grant.Content{Links: []string{a.Text()}}).Answers([]grant.LinkAsk{{Kind: grant.LinkBank}}); err == nil {
-		t.Error("a claim that was not asked for is taken")
+		t.Error("Answers accepted a claim that was not requested, want an error")
 	}
 }
 
@@ -201,7 +219,7 @@ func FuzzAttestation(f *testing.F) {
 			return
 		}
 		if err := a.Verify(attestor(), alice.ID, now); (err == nil) != (text == seed.Show()) || a.Text() != text+tail {
-			t.Errorf("%s: %v", a.Text(), err)
+			t.Errorf("%s: Verify = %v, want an unchanged text and success only for the seed", a.Text(), err)
 		}
 	})
 }

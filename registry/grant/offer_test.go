@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// listing returns the content of the example offer in FORMAT.md.
 func listing() grant.Listing {
 	l := grant.Listing{Ask: ask(), ID: "city-bike", Title: "Money for your purchases", Tags: []string{"bicycle", "sport"}}
 	l.State, l.Nonce = "", ""
@@ -44,15 +45,19 @@ func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 	assertion := must(grant.Assert(shop, issuer, now))
 	for _, text := range []string{request().Text(), assertion} {
 		asOffer := must(jws.Sign(shop.Key, string(shop.ID)+"#sign-1", grant.TypOffer, []byte(payloadOf(text)))).Compact()
-		_, asRequest := grant.ParseRequest(asOffer)
-		_, asAssertion := grant.ParseAssertion(asOffer, issuer, now)
-		if _, err := grant.ParseOffer(text); err == nil || asRequest == nil || asAssertion == nil {
-			t.Errorf("%s: as an offer %v; with an offer's typ %v and %v", payloadOf(text), err, asRequest, asAssertion)
+		if _, err := grant.ParseRequest(asOffer); err == nil {
+			t.Errorf("ParseRequest accepted %s with the typ of an offer", payloadOf(text))
+		}
+		if _, err := grant.ParseAssertion(asOffer, issuer, now); err == nil {
+			t.Errorf("ParseAssertion accepted %s with the typ of an offer", payloadOf(text))
+		}
+		if _, err := grant.ParseOffer(text); err == nil {
+			t.Errorf("ParseOffer accepted %s, which is not an offer", payloadOf(text))
 		}
 	}
 	for _, typ := range []string{grant.TypRequest, "JWT"} {
 		if _, err := grant.ParseOffer(offerWith(shop, typ, "", "")); err == nil {
-			t.Errorf("an offer with the typ %s is read", typ)
+			t.Errorf("ParseOffer accepted the typ %s", typ)
 		}
 	}
 }
@@ -64,41 +69,51 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 		line string
 		want error
 	}{
-		"markup stays text": {with("Money", "<b>Money</b>"), nil},
-		"forged":            {offerWith(forger, grant.TypOffer, "", ""), registry.BadSignature},
-		"another's":         {must(listing().Sign(vault, now, time.Hour)).Text(), registry.Forbidden},
-		"expired":           {must(listing().Sign(shop, now.Add(-time.Hour), time.Hour)).Text(), grant.Expired},
-		"in the future":     {must(listing().Sign(shop, now.Add(time.Hour), time.Hour)).Text(), registry.Invalid},
-		"endless":           {with(`"exp":1797592000`, `"exp":1797592001`), registry.Invalid},
-		"another class":     {with(purchases, health), grant.UseNotAccredited},
-		"beyond a bound":    {with(`"life":"P90D"`, `"life":"P91D"`), grant.UseNotAccredited},
-		"elsewhere":         {with("shop.example", "evil.example"), registry.Forbidden},
-		"huge":              {with("Money", strings.Repeat("x", grant.MaxText)), registry.TooLarge},
-		"a long title":      {with("Money", strings.Repeat("x", grant.MaxTitle)), registry.Invalid},
-		"an escape":         {with("Money", `\u001b[2J`), registry.Invalid},
-		"right to left":     {with("Money", `\u202eMoney`), registry.Invalid},
-		"markup in a tag":   {with("sport", "<b>"), registry.Invalid},
-		"a tag twice":       {with("sport", "bicycle"), registry.Invalid},
-		"a colon in the id": {with("city-bike", "a:b"), registry.Invalid},
-		"a nonce":           {with(`"v":1`, `"v":1,"nonce":"n"`), registry.Invalid},
-		"a later version":   {with(`"v":1`, `"v":2`), registry.Invalid},
+		"markup stays text":  {with("Money", "<b>Money</b>"), nil},
+		"forged":             {offerWith(forger, grant.TypOffer, "", ""), registry.BadSignature},
+		"of another company": {must(listing().Sign(vault, now, time.Hour)).Text(), registry.Forbidden},
+		"expired":            {must(listing().Sign(shop, now.Add(-time.Hour), time.Hour)).Text(), grant.Expired},
+		"in the future":      {must(listing().Sign(shop, now.Add(time.Hour), time.Hour)).Text(), registry.Invalid},
+		"valid too long":     {with(`"exp":1797592000`, `"exp":1797592001`), registry.Invalid},
+		"another class":      {with(purchases, health), grant.UseNotAccredited},
+		"beyond a bound":     {with(`"life":"P90D"`, `"life":"P91D"`), grant.UseNotAccredited},
+		"foreign redirect":   {with("shop.example", "evil.example"), registry.Forbidden},
+		"huge":               {with("Money", strings.Repeat("x", grant.MaxText)), registry.TooLarge},
+		"a long title":       {with("Money", strings.Repeat("x", grant.MaxTitle)), registry.Invalid},
+		"an escape":          {with("Money", `\u001b[2J`), registry.Invalid},
+		"right to left":      {with("Money", `\u202eMoney`), registry.Invalid},
+		"markup in a tag":    {with("sport", "<b>"), registry.Invalid},
+		"a tag twice":        {with("sport", "bicycle"), registry.Invalid},
+		"a colon in the id":  {with("city-bike", "a:b"), registry.Invalid},
+		"a nonce":            {with(`"v":1`, `"v":1,"nonce":"n"`), registry.Invalid},
+		"a later version":    {with(`"v":1`, `"v":2`), registry.Invalid},
 	} {
+		// The offer is on line 3, after a byte order mark, a comment and an empty line.
 		lines := grant.CheckOffers([]byte("\ufeff# a note\r\n\r\n "+c.line+" \r\n"), shop.ID, company(), now)
 		if len(lines) != 1 || lines[0].Number != 3 {
-			t.Fatalf("%s: got %v", name, lines)
+			t.Fatalf("%s: got %v, want one result, for line 3", name, lines)
 		}
 		if err := lines[0].Err; !errors.Is(err, c.want) && (err == nil || !errors.Is(registry.KindOf(err), c.want)) {
-			t.Errorf("%s: got %v, expected %v", name, err, c.want)
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
 	suspended := company()
 	suspended.Standing = registry.OrgSuspended
 	if err := offer().Check(suspended, now); !errors.Is(err, grant.GranteeInactive) {
-		t.Errorf("of a suspended company: %v", err)
+		t.Errorf("offer of a suspended company: got %v, want %v", err, grant.GranteeInactive)
 	}
+
+	// A repeated id is refused, and reading stops with an error after 20 offers.
 	lines := grant.CheckOffers([]byte(strings.Repeat(offer().Text()+"\n", 30)), shop.ID, company(), now)
-	if len(lines) != 21 || lines[0].Err != nil || lines[1].Err == nil || !errors.Is(lines[20].Err, registry.TooLarge) {
-		t.Errorf("30 lines with one id: %v", lines)
+	switch {
+	case len(lines) != 21:
+		t.Errorf("30 copies of one offer: len(lines) = %v, want 21", len(lines))
+	case lines[0].Err != nil:
+		t.Errorf("30 copies of one offer: lines[0].Err = %v, want nil", lines[0].Err)
+	case lines[1].Err == nil:
+		t.Error("30 copies of one offer: lines[1].Err is not set")
+	case !errors.Is(lines[20].Err, registry.TooLarge):
+		t.Errorf("30 copies of one offer: lines[20].Err = %v, want %v", lines[20].Err, registry.TooLarge)
 	}
 }
 
@@ -106,16 +121,22 @@ func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 	o := offer()
 	r := o.Request()
 	g := must(r.Approve(vault.ID, []string{"s/1"}, 4, 0, now).Sign(alice))
-	if err := o.AcceptedBy(&g.Content); err != nil || r.Nonce == o.Request().Nonce {
-		t.Errorf("%v; the nonce is %s", err, r.Nonce)
+	if err := o.AcceptedBy(&g.Content); err != nil {
+		t.Errorf("AcceptedBy(matching grant): unexpected error: %v", err)
+	}
+	if r.Nonce == o.Request().Nonce {
+		t.Errorf("two requests share the nonce %s, want a new one each time", r.Nonce)
 	}
 	if back := r.Approved(g); !strings.HasPrefix(back, "https://shop.example/back?provider=") {
-		t.Errorf("she returns to %s", back)
+		t.Errorf("the holder is redirected to %s, want the offer's redirect URI with the provider", back)
 	}
 	richer := g.Content
 	richer.Consideration = &grant.Consideration{Kind: "discount", Percent: 100}
-	if o.AcceptedBy(&given().Content) == nil || o.AcceptedBy(&richer) == nil {
-		t.Error("the answer to a request, or a grant with other terms, accepts the offer")
+	if o.AcceptedBy(&given().Content) == nil {
+		t.Error("AcceptedBy(grant for another request) = nil, want an error")
+	}
+	if o.AcceptedBy(&richer) == nil {
+		t.Error("AcceptedBy(grant with other terms) = nil, want an error")
 	}
 }
 
@@ -126,7 +147,7 @@ func FuzzOffer(f *testing.F) {
 			return
 		}
 		if err := o.Check(company(), now); (err == nil) != (text == offer().Text()) || strings.ContainsAny(o.Title, "\x1b\r\n") {
-			t.Errorf("%q: %v", o.Title, err)
+			t.Errorf("offer %q: Check = %v, want a printable title and success only for the seed", o.Title, err)
 		}
 	})
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// A grant can be limited to some shapes (types of record, such as purchase), and to the records since a month.
+
 func TestParseValidatesShapesAndSince(t *testing.T) {
 	var vectors struct {
 		Permissions []struct {
@@ -22,14 +24,16 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 		t.Fatal("no vectors:", err)
 	}
 	for _, v := range vectors.Permissions {
+		// Merge the vector's members into the example grant, and sign it again.
 		var content map[string]any
-		if err := json.Unmarshal(must(jws.Parse([]byte(given().Text()), grant.MaxText)).Payload(), &content); err != nil {
+		payload := must(jws.Parse([]byte(given().Text()), grant.MaxText)).Payload()
+		if err := json.Unmarshal(payload, &content); err != nil {
 			t.Fatal(err)
 		}
 		maps.Copy(content, v.Members)
 		signed := must(jws.Sign(alice.Key, string(alice.ID)+"#"+alice.KeyID, grant.TypGrant, must(json.Marshal(content))))
 		if _, err := grant.Parse(signed.Compact()); (err == nil) != v.Valid {
-			t.Errorf("%v: %v", v.Members, err)
+			t.Errorf("grant with %v: got error %v, want valid: %t", v.Members, err, v.Valid)
 		}
 	}
 }
@@ -38,18 +42,18 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 	ask := request().Ask
 	ask.Shapes = []string{"purchase", "name"}
 	for _, c := range []struct {
-		asked, given string
-		shapes       []string
-		answers      bool
+		askedSince, grantedSince string
+		shapes                   []string // of the grant
+		valid                    bool
 	}{
 		{"2026-01", "2026-01", ask.Shapes, true}, {"2026-01", "2026-06", []string{"name", "purchase"}, true},
 		{"", "2026-06", ask.Shapes, true}, {"2026-01", "2025-12", ask.Shapes, false}, {"2026-01", "", ask.Shapes, false},
 		{"", "", nil, false}, {"", "", ask.Shapes[:1], false},
 	} {
 		g := given().Content
-		ask.Since, g.Since, g.Shapes = c.asked, c.given, c.shapes
-		if err := ask.AnsweredBy(&g, shop.ID); (err == nil) != c.answers {
-			t.Errorf("%+v: %v", c, err)
+		ask.Since, g.Since, g.Shapes = c.askedSince, c.grantedSince, c.shapes
+		if err := ask.AnsweredBy(&g, shop.ID); (err == nil) != c.valid {
+			t.Errorf("%+v: AnsweredBy = %v, want valid: %t", c, err, c.valid)
 		}
 	}
 }
@@ -62,7 +66,7 @@ func TestWordsDescribeShapes(t *testing.T) {
 	open.Grantee, open.Terms = grant.Grantee{ID: grant.Anyone}, &grant.Terms{URI: "https://licence.example/"}
 	for _, w := range []grant.Words{g.Words(), open.Words()} {
 		if !slices.Contains(w.Enforced, want) || len(w.Enforced) != 4 {
-			t.Errorf("%q", w.Enforced)
+			t.Errorf("got %q, want 4 sentences, among them %q", w.Enforced, want)
 		}
 	}
 }

@@ -13,8 +13,8 @@ import (
 
 type members = map[string]any
 
-// signInVectors are also run by registry/client/js/test/signin.mjs.
-func signInVectors() (v struct {
+// signInVectorFile is testdata/signin.json. registry/client/js/test/signin.mjs runs the same vectors.
+type signInVectorFile struct {
 	Details []struct {
 		About, Asks string
 		Details     []any
@@ -36,7 +36,10 @@ func signInVectors() (v struct {
 		Life, Left int64
 		Near       bool
 	}
-}) {
+}
+
+func signInVectors() signInVectorFile {
+	var v signInVectorFile
 	if err := json.Unmarshal(must(os.ReadFile("testdata/signin.json")), &v); err != nil {
 		panic(err)
 	}
@@ -72,13 +75,13 @@ func TestParseRequestRecognisesSignIn(t *testing.T) {
 			got = "both"
 		}
 		if got != v.Asks {
-			t.Errorf("%s: %s (%v)", v.About, got, err)
+			t.Errorf("%s: got %s (%v), want %s", v.About, got, err, v.Asks)
 		}
 	}
 	ask := grant.Ask{SignIn: true, RedirectURI: "https://shop.example/"}
 	offer := grant.Listing{Ask: ask, ID: "a", Title: "A", Tags: []string{"a"}}
 	if _, err := offer.Sign(shop, now, time.Hour); err == nil {
-		t.Error("an offer asks for a sign-in")
+		t.Error("Sign accepted an offer that asks for a sign-in, want an error")
 	}
 }
 
@@ -86,8 +89,9 @@ func TestParseSignInVectors(t *testing.T) {
 	vectors := signInVectors()
 	vectors.Text["iss"] = alice.ID
 	for _, v := range vectors.Texts {
-		if _, err := grant.ParseSignIn(signedBy(alice, grant.TypSignIn, merged(vectors.Text, v.Members))); (err == nil) != v.Valid {
-			t.Errorf("%s: %v", v.About, err)
+		text := signedBy(alice, grant.TypSignIn, merged(vectors.Text, v.Members))
+		if _, err := grant.ParseSignIn(text); (err == nil) != v.Valid {
+			t.Errorf("%s: got error %v, want valid: %t", v.About, err, v.Valid)
 		}
 	}
 }
@@ -110,12 +114,14 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 			g.Links = []string{must(attested().Sign(bank)).Show(v.Shown...)}
 		}
 		if err := ask.CoveredBy(&g); (err == nil) != v.Covers {
-			t.Errorf("%s: %v", v.About, err)
+			t.Errorf("%s: CoveredBy = %v, want covered: %t", v.About, err, v.Covers)
 		}
 	}
 	for _, v := range vectors.Ends {
-		if g := (grant.Content{Iat: now.Unix() + v.Left - v.Life, Exp: now.Unix() + v.Left}); g.NearItsEnd(now) != v.Near {
-			t.Errorf("%+v", v)
+		end := now.Unix() + v.Left
+		g := grant.Content{Iat: end - v.Life, Exp: end}
+		if got := g.NearItsEnd(now); got != v.Near {
+			t.Errorf("%d of %d seconds left: NearItsEnd = %t, want %t", v.Left, v.Life, got, v.Near)
 		}
 	}
 }
@@ -125,7 +131,7 @@ func FuzzSignIn(f *testing.F) {
 	fuzzParts(f, seed.Text(), func(t *testing.T, text string) {
 		if s, err := grant.ParseSignIn(text); err == nil {
 			if _, err := s.Verify(recordOf(alice, "grant")); (err == nil) != (text == seed.Text()) {
-				t.Errorf("the signature: %v", err)
+				t.Errorf("Verify = %v, want success for the seed and for nothing else", err)
 			}
 		}
 	})

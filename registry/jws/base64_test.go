@@ -7,6 +7,8 @@ import (
 
 func TestBase64(t *testing.T) {
 	t.Parallel()
+
+	// Round trips of all short lengths, with bytes that encode to - and _.
 	for n := range 70 {
 		in := bytes.Repeat([]byte{0xfb, 0xff, 0x3e}, 30)[:n]
 		text := EncodeBase64(in)
@@ -15,10 +17,12 @@ func TestBase64(t *testing.T) {
 			func() ([]byte, error) { return DecodeBase64([]byte(text)) },
 		} {
 			if out, err := decode(); err != nil || !bytes.Equal(in, out) || out == nil {
-				t.Fatalf("%x: got %x, %v", in, out, err)
+				t.Fatalf("round trip of %x: got %x, %v", in, out, err)
 			}
 		}
 	}
+
+	// Malformed texts, each with a part of its error.
 	for text, message := range map[string]string{
 		"A": "impossible length", "AB": "trailing bits", "AAB": "trailing bits", "AA==": "padding at byte 2",
 		"AA=": "padding", "=": "padding", "AA\n": "line end at byte 2", "\r\nAA": "line end at byte 0",

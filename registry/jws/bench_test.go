@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// message is a signed text of the size of a usual create operation.
+// message returns a new key, and a message signed with it that has the size of a typical create operation.
 func message(tb testing.TB, alg Algorithm) (PrivateKey, Message) {
 	tb.Helper()
 	key, err := GenerateKey(alg)
@@ -50,7 +50,7 @@ func BenchmarkFromParts(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if len(FromParts(header, payload, sig).text) == 0 {
-			b.Fatal("empty")
+			b.Fatal("FromParts returned an empty text")
 		}
 	}
 }

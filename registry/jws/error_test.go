@@ -12,7 +12,14 @@ func TestErrorKind(t *testing.T) {
 	_, err := ParseName("x")
 	err = fmt.Errorf("read the head: %w", err)
 	var kind Kind
-	if !errors.Is(err, Invalid) || errors.Is(err, BadSignature) || !errors.As(err, &kind) || kind.Error() != "invalid" {
-		t.Errorf("got kind %q of %v", kind, err)
+	switch {
+	case !errors.Is(err, Invalid):
+		t.Errorf("wrapped error of ParseName: err = %v, want %v", err, Invalid)
+	case errors.Is(err, BadSignature):
+		t.Error("wrapped error of ParseName: errors.Is(err, BadSignature) = true, want false")
+	case !errors.As(err, &kind):
+		t.Error("wrapped error of ParseName: errors.As(err, &kind) = false, want true")
+	case kind.Error() != "invalid":
+		t.Errorf("wrapped error of ParseName: kind.Error() = %v, want invalid", kind.Error())
 	}
 }

@@ -29,8 +29,12 @@ func FuzzParse(f *testing.F) {
 		m, err := Parse(text, 1<<16)
 		if err != nil {
 			var e *Error
-			if !errors.As(err, &e) || e.Kind != Invalid && e.Kind != TooLarge || (e.Kind == TooLarge) != (len(text) > 1<<16) {
-				t.Errorf("%T: %v", err, err)
+			want := Invalid
+			if len(text) > 1<<16 {
+				want = TooLarge
+			}
+			if !errors.As(err, &e) || e.Kind != want {
+				t.Errorf("got %T (%v), want an *Error of kind %s", err, err, want)
 			}
 			return
 		}
@@ -44,10 +48,10 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%q came back from its parts as %q", text, again.Compact())
 		}
 		if h := m.Header(); h.Kid == "" || h.Typ == "" || h.Alg != Ed25519 && h.Alg != ES256 || len(sig) != SignatureLen || len(payload) == 0 {
-			t.Errorf("parsed %+v with a payload of %d and a signature of %d bytes", h, len(payload), len(sig))
+			t.Errorf("Parse accepted an incomplete message: header %+v, payload of %d bytes, signature of %d bytes", h, len(payload), len(sig))
 		}
 		if err := m.Verify(key.Public()); !errors.Is(err, BadSignature) {
-			t.Errorf("verified by a key that did not sign it: %v", err)
+			t.Errorf("Verify with an unrelated key: got %v, want a bad signature", err)
 		}
 	})
 }
@@ -83,7 +87,8 @@ func FuzzMultikey(f *testing.F) {
 			if perr != nil {
 				t.Fatal(perr)
 			}
-			text = encodeKey(t, multibase.Base58BTC, multicodec.P256Pub, append([]byte{2 | point[64]&1}, point[1:33]...))
+			compressed := append([]byte{2 | point[64]&1}, point[1:33]...) // the parity of y, then x
+			text = encodeKey(t, multibase.Base58BTC, multicodec.P256Pub, compressed)
 			again, err = NewPublicKey(k.p256)
 		}
 		if err != nil || text != s || string(k.Multikey()) != s || string(again.Multikey()) != s {

@@ -49,14 +49,34 @@ func TestDecodeJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v.Int != -1<<63 || v.Small != 255 || v.Ptr == nil || *v.Ptr != 0 || v.Text != "n\"\\n\U0001f600 {[ null -0 1.5" ||
-		!v.Flag || len(v.List) != 3 || v.Pair != [2]int{1, 2} || v.Map["null"] != "a" || v.Inner.Deep[1].N != 2 || v.Empty != "e" {
-		t.Errorf("got %+v", v)
+	switch {
+	case v.Int != -1<<63:
+		t.Errorf("decoded body: Int = %v, want %v", v.Int, -1<<63)
+	case v.Small != 255:
+		t.Errorf("decoded body: Small = %v, want 255", v.Small)
+	case v.Ptr == nil:
+		t.Error("decoded body: Ptr is not set")
+	case *v.Ptr != 0:
+		t.Errorf("decoded body: *Ptr = %v, want 0", *v.Ptr)
+	case v.Text != "n\"\\n\U0001f600 {[ null -0 1.5":
+		t.Errorf("decoded body: Text = %v, want %v", v.Text, "n\"\\n\U0001f600 {[ null -0 1.5")
+	case !v.Flag:
+		t.Error("decoded body: Flag = false, want true")
+	case len(v.List) != 3:
+		t.Errorf("decoded body: len(List) = %v, want 3", len(v.List))
+	case v.Pair != [2]int{1, 2}:
+		t.Errorf("decoded body: Pair = %v, want %v", v.Pair, [2]int{1, 2})
+	case v.Map["null"] != "a":
+		t.Errorf("decoded body: Map['null'] = %v, want a", v.Map["null"])
+	case v.Inner.Deep[1].N != 2:
+		t.Errorf("decoded body: Inner.Deep[1].N = %v, want 2", v.Inner.Deep[1].N)
+	case v.Empty != "e":
+		t.Errorf("decoded body: Empty = %v, want e", v.Empty)
 	}
 	// A member that is absent can be told from one that is zero or empty.
 	v = body{}
 	if err := DecodeJSON([]byte(`{}`), &v); err != nil || v.Ptr != nil || v.List != nil {
-		t.Errorf("got %+v, %v", v, err)
+		t.Errorf("empty object: got %+v, %v, want nil for Ptr and List", v, err)
 	}
 	if err := DecodeJSON([]byte(`{"list":[]}`), &v); err != nil || v.List == nil {
 		t.Errorf("an empty array looks absent: %v", err)
@@ -163,7 +183,7 @@ func TestDecodeJSONRefuses(t *testing.T) {
 			err := DecodeJSON([]byte(c.text), &v)
 			wantError(t, err, Invalid, c.message)
 			if len(err.Error()) > 600 {
-				t.Errorf("the message is %d bytes long", len(err.Error()))
+				t.Errorf("the message has %d bytes, want at most 600", len(err.Error()))
 			}
 			if strings.ContainsAny(err.Error(), "\n\x00") {
 				t.Errorf("the message %q is not printable", err)
@@ -175,7 +195,7 @@ func TestDecodeJSONRefuses(t *testing.T) {
 		t.Errorf("nesting of %d is refused: %v", MaxDepth, err)
 	}
 	if err := DecodeJSON([]byte(`{"any":[`+strings.Repeat(`[],{},`, 100)+`1]}`), &v); err != nil {
-		t.Errorf("what lies side by side counts as nested: %v", err)
+		t.Errorf("200 sibling values: got %v, want them not to count as nesting", err)
 	}
 }
 
@@ -231,11 +251,13 @@ func TestClosingQuote(t *testing.T) {
 		`""`: 1, `"a","b"`: 2, `"\""`: 3, `"\\",null"`: 3, `"\\\"" "`: 5, `"`: 1, `"\`: 2, `"\"`: 3, `"a\"\"b"`: 7,
 	} {
 		if got := closingQuote([]byte(text), 0); got != want {
-			t.Errorf("%s: the string ends at %d: expected %d", text, got, want)
+			t.Errorf("%s: the string ends at %d, want %d", text, got, want)
 		}
 	}
 }
 
+// usualHeader is a fast path. The test inserts and substitutes fragments at each position of a header. Whatever the
+// fast path accepts, DecodeJSON must decode to the same value.
 func TestFastPathHeaderMatchesDecodeJSON(t *testing.T) {
 	const usual = `{"alg":"Ed25519","kid":"k","typ":"t"}`
 	if _, ok := usualHeader([]byte(usual)); !ok {
@@ -246,7 +268,7 @@ func TestFastPathHeaderMatchesDecodeJSON(t *testing.T) {
 			for _, text := range []string{usual[:i] + put + usual[i:], usual[:i] + put + usual[min(i+1, len(usual)):]} {
 				var want Header
 				if got, ok := usualHeader([]byte(text)); ok && (DecodeJSON([]byte(text), &want) != nil || got != want) {
-					t.Errorf("%s: read as %+v: expected %+v", text, got, want)
+					t.Errorf("%s: read as %+v, want %+v", text, got, want)
 				}
 			}
 		}

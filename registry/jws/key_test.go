@@ -42,13 +42,13 @@ func wantError(tb testing.TB, err error, kind Kind, part string) {
 	tb.Helper()
 	var e *Error
 	if !errors.As(err, &e) {
-		tb.Fatalf("got error %v (%T), expected an *Error of kind %s", err, err, kind)
+		tb.Fatalf("got error %v (%T), want an *Error of kind %s", err, err, kind)
 	}
 	if !errors.Is(err, kind) {
-		tb.Errorf("got kind %s (%v), expected %s", e.Kind, err, kind)
+		tb.Errorf("got kind %s (%v), want %s", e.Kind, err, kind)
 	}
 	if !strings.Contains(err.Error(), part) {
-		tb.Errorf("got message %q, expected it to hold %q", err, part)
+		tb.Errorf("got message %q, want it to hold %q", err, part)
 	}
 }
 
@@ -74,7 +74,7 @@ func TestKnownMultikeys(t *testing.T) {
 		if c.key != "" {
 			text := encodeKey(t, multibase.Base58BTC, codec, fromHex(t, c.key))
 			if c.text != "" && text != c.text {
-				t.Errorf("the multiformats libraries write %s, expected %s", text, c.text)
+				t.Errorf("the multiformats libraries write %s, want %s", text, c.text)
 			}
 			c.text = text
 		}
@@ -84,7 +84,7 @@ func TestKnownMultikeys(t *testing.T) {
 			continue
 		}
 		if k.Algorithm() != c.alg || string(k.Multikey()) != c.text || k.String() != c.text || k.IsZero() {
-			t.Errorf("got %s, %s, zero %v; expected %s, %s", k.Algorithm(), k.Multikey(), k.IsZero(), c.alg, c.text)
+			t.Errorf("got %s, %s, zero %v, want %s, %s", k.Algorithm(), k.Multikey(), k.IsZero(), c.alg, c.text)
 		}
 	}
 }
@@ -155,7 +155,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 				t.Error("a key came with the error")
 			}
 			if len(err.Error()) > 600 {
-				t.Errorf("the message is %d bytes long", len(err.Error()))
+				t.Errorf("the message has %d bytes, want at most 600", len(err.Error()))
 			}
 		})
 	}
@@ -165,7 +165,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 			codec = multicodec.Ed25519Pub
 		}
 		if _, err := ParseMultikey(encodeKey(t, b58, codec, b)); err != nil {
-			t.Errorf("the key that the cases above spoil is itself refused: %v", err)
+			t.Errorf("the valid key behind these cases is refused: %v", err)
 		}
 	}
 }
@@ -190,7 +190,7 @@ func torsion(tb testing.TB) []*edwards25519.Point {
 	for i := 1; i < 8; i++ {
 		points = append(points, new(edwards25519.Point).Add(points[i-1], t8))
 		if points[i].Equal(points[0]) == 1 {
-			tb.Fatalf("the generator of the small subgroup has order %d, expected 8", i)
+			tb.Fatalf("the generator of the small subgroup has order %d, want 8", i)
 		}
 	}
 	return points
@@ -243,7 +243,7 @@ func TestEd25519Subgroup(t *testing.T) {
 		}
 	}
 	if points == 0 {
-		t.Error("none of them is a point, so that the check was not tested")
+		t.Error("no non-canonical encoding decodes to a point, so the check was not exercised")
 	}
 	// x = 0 with a sign, at y = 1 and y = -1.
 	one := append([]byte{1}, make([]byte, 31)...)
@@ -271,7 +271,7 @@ func TestBelowFieldPrime(t *testing.T) {
 				canonical := bytes.Equal(p.Bytes(), b)
 				seen[canonical]++
 				if got := belowFieldPrime(b); got != canonical {
-					t.Errorf("%x: got %v, expected %v", b, got, canonical)
+					t.Errorf("%x: got %v, want %v", b, got, canonical)
 				}
 			}
 		}
@@ -298,6 +298,8 @@ func TestNewPublicKey(t *testing.T) {
 			wantError(t, err, Invalid, "")
 		}
 	}
+
+	// NewPublicKey copies its argument.
 	raw := make(ed25519.PublicKey, 32)
 	key, err := GenerateKey(Ed25519)
 	if err != nil {

@@ -29,19 +29,19 @@ func TestRoundTrip(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := p.Verify(public); err != nil {
-				t.Error(err)
+				t.Errorf("Verify of the parsed message: %v", err)
 			}
 			if want := (Header{alg, string(key.Public().Multikey()), "dcann-op+sd-jwt"}); p.Header() != want {
-				t.Errorf("got header %+v, expected %+v", p.Header(), want)
+				t.Errorf("got header %+v, want %+v", p.Header(), want)
 			}
 			if p.Name() != m.Name() || p.Name() != NameOf(p.SigningInput()) {
-				t.Errorf("got name %s, expected %s", p.Name(), m.Name())
+				t.Errorf("got name %s, want %s", p.Name(), m.Name())
 			}
 			if !bytes.Equal(p.Payload(), m.Payload()) || !bytes.Equal(p.Signature(), m.Signature()) {
 				t.Error("payload or signature changed on the way")
 			}
 			if got := string(p.SigningInput()) + "." + EncodeBase64(p.Signature()); got != string(text) {
-				t.Errorf("signing input and signature make %s, expected %s", got, text)
+				t.Errorf("signing input and signature make %s, want %s", got, text)
 			}
 			// The message has a copy of the text, so it does not change with it.
 			for i := range text {
@@ -53,7 +53,7 @@ func TestRoundTrip(t *testing.T) {
 				t.Error("the message changed with the text it was read from, or by FromParts")
 			}
 			if err := rebuilt.Verify(public); err != nil {
-				t.Error(err)
+				t.Errorf("Verify of the rebuilt message: %v", err)
 			}
 			_ = append(p.SigningInput(), 'x')
 			if p.Compact() != m.Compact() {
@@ -118,7 +118,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		})
 	}
 	if _, err := Parse([]byte(h4+"."+p+"."+s), 1<<20); err != nil {
-		t.Errorf("the text that the cases above spoil is itself refused: %v", err)
+		t.Errorf("the valid text behind these cases is refused: %v", err)
 	}
 	t.Run("too long", func(t *testing.T) {
 		t.Parallel()
@@ -184,7 +184,7 @@ func TestParseValidatesHeader(t *testing.T) {
 				t.Errorf("the message %q does not say where", err)
 			}
 			if len(err.Error()) > 600 {
-				t.Errorf("the message is %d bytes long", len(err.Error()))
+				t.Errorf("the message has %d bytes, want at most 600", len(err.Error()))
 			}
 			if m.Header() != (Header{}) {
 				t.Errorf("a header came with the error: %+v", m.Header())
@@ -202,7 +202,7 @@ func TestParseValidatesHeader(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", header, err)
 		} else if m.Header() != (Header{ES256, "k", "t"}) {
-			t.Errorf("%s: got %+v", header, m.Header())
+			t.Errorf("%s: got %+v, want alg ES256, kid k and typ t", header, m.Header())
 		}
 	}
 }
@@ -226,12 +226,12 @@ func TestEveryCharacterIsSigned(t *testing.T) {
 					bad, err := Parse(text, len(text))
 					if err != nil {
 						if !errors.Is(err, Invalid) {
-							t.Fatalf("byte %d as %q: %v", i, c, err)
+							t.Fatalf("byte %d as %q: got %v, want invalid", i, c, err)
 						}
 						continue
 					}
 					if err := bad.Verify(key.Public()); !errors.Is(err, BadSignature) {
-						t.Fatalf("byte %d as %q: got %v, expected a bad signature", i, c, err)
+						t.Fatalf("byte %d as %q: got %v, want a bad signature", i, c, err)
 					}
 				}
 			}
@@ -245,11 +245,11 @@ func TestFromPartsWithInvalidHeaderFailsVerify(t *testing.T) {
 	_, payload, sig := m.Parts()
 	bad := FromParts([]byte(`{"alg":"Ed25519"}`), payload, sig)
 	if bad.Header() != (Header{}) {
-		t.Errorf("got header %+v of a header that no message can have", bad.Header())
+		t.Errorf("incomplete header: got %+v, want the zero Header", bad.Header())
 	}
 	wantError(t, bad.Verify(key.Public()), BadSignature, "alg")
 	if got := FromParts(nil, nil, nil).Compact(); got != ".." {
-		t.Errorf("got %q", got)
+		t.Errorf("FromParts of nothing = %q, want two dots", got)
 	}
 	// The zero message cannot be used, but its methods do not panic.
 	var zero Message

@@ -27,19 +27,24 @@ func TestName(t *testing.T) {
 	t.Parallel()
 	// SHA-256 of "abc" (FIPS 180-2), written by python3's hashlib and base64.
 	if got, want := NameOf([]byte("abc")), "bciqlu6awx6hqdt7kifaubxs5vyrchmadmgrzmf32ts2bb73b6iablli"; got != want {
-		t.Errorf("got %s, expected %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 	for _, input := range []string{"", "a", "abc", strings.Repeat("x", 1000)} {
 		name := NameOf([]byte(input))
 		if want := libraryName(t, multihash.SHA2_256, []byte(input)); name != want {
-			t.Errorf("got %s, expected %s as go-multihash has it", name, want)
+			t.Errorf("got %s, want %s as go-multihash has it", name, want)
 		}
 		digest, err := ParseName(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if digest != sha256.Sum256([]byte(input)) || FormatName(digest) != name || len(name) != NameLen {
-			t.Errorf("%s does not come back", name)
+		switch {
+		case digest != sha256.Sum256([]byte(input)):
+			t.Errorf("round trip of %s: digest = %v, want %v", name, digest, sha256.Sum256([]byte(input)))
+		case FormatName(digest) != name:
+			t.Errorf("round trip of %s: FormatName(digest) = %v, want %v", name, FormatName(digest), name)
+		case len(name) != NameLen:
+			t.Errorf("round trip of %s: len(name) = %v, want %v", name, len(name), NameLen)
 		}
 	}
 }
@@ -85,7 +90,7 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 				t.Error("a digest came with the error")
 			}
 			if len(err.Error()) > 600 {
-				t.Errorf("the message is %d bytes long", len(err.Error()))
+				t.Errorf("the message has %d bytes, want at most 600", len(err.Error()))
 			}
 		})
 	}
@@ -98,7 +103,7 @@ func TestParseNameAcceptsOnlySHA256Prefix(t *testing.T) {
 	for prefix := range 1 << 16 {
 		hash := append([]byte{byte(prefix >> 8), byte(prefix), 31}, make([]byte, 31)...)
 		if _, err := ParseName("b" + nameEncoding.EncodeToString(hash)); (err == nil) != (prefix == 0x1220) {
-			t.Fatalf("prefix %04x: %v", prefix, err)
+			t.Fatalf("prefix %04x: got error %v, want success for 1220 only", prefix, err)
 		}
 	}
 }

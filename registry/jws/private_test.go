@@ -41,7 +41,7 @@ func TestPrivateKeyPEM(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := key.Public().Verify([]byte("x"), sig); err != nil {
-			t.Error(err)
+			t.Errorf("signature of the parsed key does not verify: %v", err)
 		}
 	}
 	_, err := GenerateKey("EdDSA")
@@ -132,6 +132,8 @@ func TestPrivateKeyHidesItsSecret(t *testing.T) {
 		} else if scalar, err = key.secret().p256.Bytes(); err != nil {
 			t.Fatal(err)
 		}
+
+		// The forms in which fmt, slog or JSON could print the secret.
 		list := strings.Trim(fmt.Sprint(scalar[:8]), "[]")
 		secrets := []string{
 			string(scalar), fmt.Sprintf("%x", scalar[:8]), fmt.Sprintf("%X", scalar[:8]), list, strings.ReplaceAll(list, " ", ","),
@@ -190,12 +192,12 @@ func TestSignRefuses(t *testing.T) {
 		"DER": {key, der, nil}, "high s": {key, high, nil}, "none": {key, nil, nil}, "short": {key, high[:63], nil},
 	} {
 		if _, err := Sign(s, "k", "t", []byte("{}")); !errors.Is(err, Invalid) {
-			t.Errorf("%s: got %v, expected it to be refused", name, err)
+			t.Errorf("%s: got %v, want it to be refused", name, err)
 		}
 	}
 	locked := errors.New("the token is locked")
 	if _, err := Sign(badSigner{key, nil, locked}, "k", "t", []byte("{}")); !errors.Is(err, locked) {
-		t.Errorf("got %v, expected the signer's own error", err)
+		t.Errorf("got %v, want the signer's own error", err)
 	}
 	for _, c := range []struct{ kid, typ, payload string }{
 		{"", "t", "{}"}, {"k", "", "{}"}, {"k", "t", ""}, {"\xff", "t", "{}"}, {"k", "\xff", "{}"},
@@ -213,7 +215,7 @@ func TestSignRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	if p.Header().Kid != "a\"\\\n\x00<é\U0001f600" || m.Header() != p.Header() {
-		t.Errorf("got kid %q", p.Header().Kid)
+		t.Errorf("got kid %q, want the one that was signed, in an unchanged header", p.Header().Kid)
 	}
 }
 
@@ -241,7 +243,7 @@ func TestSignsWithLowS(t *testing.T) {
 	a, errA := ed.Sign([]byte("x"))
 	b, errB := ed.Sign([]byte("x"))
 	if errA != nil || errB != nil || !bytes.Equal(a, b) {
-		t.Errorf("%x and %x, %v, %v", a, b, errA, errB)
+		t.Errorf("got signatures %x and %x (errors %v, %v), want them equal", a, b, errA, errB)
 	}
 }
 
@@ -267,7 +269,7 @@ func FuzzPrivateKey(f *testing.F) {
 		if err != nil {
 			var e *Error
 			if !errors.As(err, &e) {
-				t.Errorf("%T: %v", err, err)
+				t.Errorf("got %T (%v), want an *Error", err, err)
 			}
 			return
 		}
@@ -284,7 +286,7 @@ func FuzzPrivateKey(f *testing.F) {
 			t.Fatal(err)
 		}
 		if err := again.Public().Verify(text, sig); err != nil {
-			t.Error(err)
+			t.Errorf("signature does not verify with the parsed key: %v", err)
 		}
 	})
 }

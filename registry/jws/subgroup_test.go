@@ -49,7 +49,7 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 	small := torsion(t)
 	for i, s := range small {
 		if inPrimeOrderSubgroup(s) {
-			t.Errorf("%d times the point of order 8 is said to be of prime order", i)
+			t.Errorf("inPrimeOrderSubgroup(torsion point %d) = true, want false", i)
 		}
 	}
 	seen := map[bool]int{}
@@ -63,7 +63,7 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 				for _, q := range []*edwards25519.Point{affine(t, sum), affine(t, new(edwards25519.Point).Negate(sum))} {
 					want := ofPrimeOrder(t, q)
 					if got := inPrimeOrderSubgroup(q); got != want {
-						t.Fatalf("%s and %d times the point of order 8, %x: said to be of prime order: %t, and is: %t", what, i, q.Bytes(), got, want)
+						t.Fatalf("%s plus torsion point %d: inPrimeOrderSubgroup(%x) = %t, want %t", what, i, q.Bytes(), got, want)
 					}
 					seen[want]++
 				}
@@ -71,7 +71,7 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 		}
 	}
 	if seen[true] != 200*4 { // one of eight has prime order; two points, with both signs
-		t.Errorf("of prime order are %d, of others %d: expected 800", seen[true], seen[false])
+		t.Errorf("saw %d points of prime order and %d others, want 800 of prime order", seen[true], seen[false])
 	}
 	for range 200 {
 		key, _, err := ed25519.GenerateKey(nil)
@@ -80,7 +80,7 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 		}
 		p, err := new(edwards25519.Point).SetBytes(key)
 		if err != nil || !inPrimeOrderSubgroup(p) {
-			t.Fatalf("the key %x is said not to be of prime order, or no point: %v", key, err)
+			t.Fatalf("generated key %x: want a point of prime order (decoding error: %v)", key, err)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func FuzzInPrimeOrderSubgroup(f *testing.F) {
 			return
 		}
 		if got, want := inPrimeOrderSubgroup(p), ofPrimeOrder(t, p); got != want {
-			t.Errorf("%x: said to be of prime order: %t, and is: %t", b, got, want)
+			t.Errorf("inPrimeOrderSubgroup(%x) = %t, want %t", b, got, want)
 		}
 	})
 }
@@ -107,14 +107,14 @@ func BenchmarkSubgroup(b *testing.B) {
 	b.Run("pairing", func(b *testing.B) {
 		for b.Loop() {
 			if !inPrimeOrderSubgroup(p) {
-				b.Fatal("refused")
+				b.Fatal("a point of prime order was refused")
 			}
 		}
 	})
 	b.Run("multiplication", func(b *testing.B) {
 		for b.Loop() {
 			if !ofPrimeOrder(b, p) {
-				b.Fatal("refused")
+				b.Fatal("a point of prime order was refused")
 			}
 		}
 	})

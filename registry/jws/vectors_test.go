@@ -57,8 +57,13 @@ func TestVectors(t *testing.T) {
 			t.Errorf("%s: %v", v.Note, err)
 		}
 		header, payload, _ := m.Parts()
-		if string(header) != v.Header || string(payload) != v.Payload || m.Name() != v.Name {
-			t.Errorf("%s: got %s, %s, %s", v.Note, header, payload, m.Name())
+		switch {
+		case string(header) != v.Header:
+			t.Errorf("%s: header = %v, want %v", v.Note, string(header), v.Header)
+		case string(payload) != v.Payload:
+			t.Errorf("%s: payload = %v, want %v", v.Note, string(payload), v.Payload)
+		case m.Name() != v.Name:
+			t.Errorf("%s: Name() = %v, want %v", v.Note, m.Name(), v.Name)
 		}
 		if _, err := jwxjws.Verify([]byte(v.Compact), jwxjws.WithKey(jwxAlgorithm(key), jwxKey(key))); err != nil {
 			t.Errorf("%s: jwx says %v", v.Note, err)
@@ -75,7 +80,7 @@ func TestVectors(t *testing.T) {
 			t.Fatal(err)
 		}
 		if again.Compact() != v.Compact {
-			t.Errorf("%s: signed again it is %s", v.Note, again.Compact())
+			t.Errorf("%s: signing again gives %s, want %s", v.Note, again.Compact(), v.Compact)
 		}
 	}
 }
@@ -107,7 +112,7 @@ func TestInteroperatesWithJWX(t *testing.T) {
 				t.Fatalf("jwx refuses what was signed here: %v", err)
 			}
 			if !bytes.Equal(payload, m.Payload()) {
-				t.Errorf("jwx reads %s, expected %s", payload, m.Payload())
+				t.Errorf("jwx reads %s, want %s", payload, m.Payload())
 			}
 
 			headers := jwxjws.NewHeaders()
@@ -145,7 +150,7 @@ func TestInteroperatesWithJWX(t *testing.T) {
 					t.Errorf("what jwx signed is refused: %v", err)
 				}
 				if theirs.Header() != m.Header() || !bytes.Equal(theirs.Payload(), m.Payload()) {
-					t.Errorf("got %+v, %s", theirs.Header(), theirs.Payload())
+					t.Errorf("message from jwx: got %+v, %s, want %+v, %s", theirs.Header(), theirs.Payload(), m.Header(), m.Payload())
 				}
 			}
 		})
@@ -174,7 +179,7 @@ func TestRFCExamples(t *testing.T) {
 	}
 	input, sig := split(t, eddsa)
 	if err := key.Verify(input, sig); err != nil {
-		t.Error(err)
+		t.Errorf("Ed25519 example: %v", err)
 	}
 	_, err = Parse([]byte(eddsa), 1000)
 	wantError(t, err, Invalid, `alg is "EdDSA"`)
@@ -192,12 +197,13 @@ func TestRFCExamples(t *testing.T) {
 	input, sig = split(t, es256)
 	wantError(t, key.Verify(input, sig), BadSignature, "high s") // as the example has it
 	if err := key.Verify(input, negateS(sig)); err != nil {
-		t.Error(err)
+		t.Errorf("ES256 example with low s: %v", err)
 	}
 	_, err = Parse([]byte(es256), 1000)
 	wantError(t, err, Invalid, "kid is missing")
 }
 
+// split returns the signing input and the decoded signature of a compact JWS.
 func split(tb testing.TB, text string) (input, sig []byte) {
 	tb.Helper()
 	i := bytes.LastIndexByte([]byte(text), '.')

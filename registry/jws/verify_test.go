@@ -86,7 +86,7 @@ func TestVerifyP256Signatures(t *testing.T) {
 		wantError(t, err, BadSignature, c.message)
 	}
 	if !ecdsa.Verify(key.Public().p256, digestOf(m), new(big.Int).SetBytes(r), new(big.Int).SetBytes(negateS(m.sig)[32:])) {
-		t.Error("the high s should be good but for the rule")
+		t.Error("crypto/ecdsa refuses the signature with high s, so that case does not test the low-s rule")
 	}
 }
 
@@ -102,10 +102,12 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 	t.Parallel()
 	key, m := message(t, Ed25519)
 	public := key.Public()
+
+	// Add the group order to S, which is little-endian. The result is equivalent, but not canonical.
 	order := new(big.Int).Lsh(big.NewInt(1), 252)
 	tail, ok := new(big.Int).SetString("27742317777372353535851937790883648493", 10)
 	if !ok {
-		t.Fatal("order")
+		t.Fatal("cannot parse the group order")
 	}
 	order.Add(order, tail)
 	s := new(big.Int).SetBytes(reversed(m.sig[32:]))
@@ -129,7 +131,7 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 		"65 bytes":              append(bytes.Clone(m.sig), 0),
 	} {
 		if err := public.Verify(m.SigningInput(), sig); !errors.Is(err, BadSignature) {
-			t.Errorf("%s: got %v, expected a bad signature", name, err)
+			t.Errorf("%s: got %v, want a bad signature", name, err)
 		}
 	}
 	// Signatures of the variants Ed25519ph and Ed25519ctx are not valid here.
@@ -138,7 +140,7 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 		message []byte
 		options *ed25519.Options
 	}{
-		"Ed25519ph":  {digest[:], &ed25519.Options{Hash: 7}},
+		"Ed25519ph":  {digest[:], &ed25519.Options{Hash: 7}}, // crypto.SHA512
 		"Ed25519ctx": {m.SigningInput(), &ed25519.Options{Context: "dcann"}},
 	} {
 		sig, err := key.secret().ed.Sign(nil, c.message, c.options)
@@ -146,7 +148,7 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := public.Verify(m.SigningInput(), sig); !errors.Is(err, BadSignature) {
-			t.Errorf("%s: got %v, expected a bad signature", name, err)
+			t.Errorf("%s: got %v, want a bad signature", name, err)
 		}
 	}
 }

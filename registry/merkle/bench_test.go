@@ -19,8 +19,10 @@ type filled struct {
 	keys []Key
 }
 
+// makers builds the map of each size on first use.
 var makers = map[int]func() *filled{1e6: sync.OnceValue(func() *filled { return fill(1e6) }), 1e7: sync.OnceValue(func() *filled { return fill(1e7) })}
 
+// fill builds a map of n random subjects.
 func fill(n int) *filled {
 	r := rand.New(rand.NewPCG(1, uint64(n)))
 	f := &filled{memory: newMemory(12), keys: make([]Key, n)}
@@ -36,6 +38,7 @@ func fill(n int) *filled {
 	return f
 }
 
+// sizes runs a benchmark on a map of one million subjects and, with -ten, of ten million.
 func sizes(b *testing.B, run func(b *testing.B, f *filled)) {
 	for _, n := range []int{1e6, 1e7} {
 		b.Run(fmt.Sprintf("%dM", n/1e6), func(b *testing.B) {

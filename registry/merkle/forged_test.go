@@ -5,7 +5,9 @@ import (
 	"slices"
 )
 
-// badLeaf has bytes that are no leaf, and a part of the expected error.
+// This file builds invalid leaves and proofs for the tests, the fuzz seeds and testdata/vectors.json.
+
+// badLeaf is an invalid encoding of a leaf, with a part of the expected error.
 type badLeaf struct {
 	why  string
 	leaf []byte
@@ -55,6 +57,8 @@ func forged(proof []byte, k Key) []forgery {
 	case proofAbsent:
 		all = append(all, forgery{"the key that the proof shows", Key(proof[1:]), proof})
 	}
+
+	// The other forgeries change the path. Each of its steps is a bit number and the hash of a sibling.
 	start := pathStart(proof)
 	head, path := proof[:start], slices.Collect(slices.Chunk(proof[start:], stepSize))
 	with := func(why string, steps ...[]byte) {
@@ -85,7 +89,7 @@ func forged(proof []byte, k Key) []forgery {
 	return all
 }
 
-// malformed is a proof that fits its root. But no map has this root, since its tree is wrong.
+// malformed is a proof that hashes to its root, but from a tree that breaks the map's rules.
 type malformed struct {
 	forgery
 	root Hash
@@ -111,7 +115,8 @@ func malformedTrees() (all []malformed) {
 				h = inner(bit, &aside, &h)
 			}
 		}
-		all = append(all, malformed{forgery{c.why, k, append(o.append([]byte{proofPresent}), path...)}, h})
+		proof := append(o.append([]byte{proofPresent}), path...)
+		all = append(all, malformed{forgery{c.why, k, proof}, h})
 	}
 	o.Count = 0
 	value = o.Value()
@@ -120,9 +125,17 @@ func malformedTrees() (all []malformed) {
 
 // pathStart returns where the path of a proof begins.
 func pathStart(proof []byte) int {
-	return [...]int{proofEmpty: 1, proofPresent: 1 + openingSize, proofAbsent: 1 + 64}[proof[0]]
+	switch proof[0] {
+	case proofPresent:
+		return 1 + openingSize
+	case proofAbsent:
+		return 1 + 64 // the key and the value of another subject
+	default:
+		return 1
+	}
 }
 
+// flipped returns a copy of b with one bit inverted.
 func flipped(b []byte, bit int) []byte {
 	b = slices.Clone(b)
 	b[bit/8] ^= 0x80 >> (bit % 8)

@@ -65,12 +65,12 @@ func FuzzParseTile(f *testing.F) {
 			t.Errorf("%s came back as %s", path, tile.Path())
 		}
 		if last := (tile.Index*tileWidth + int64(tile.Width)) << (tileHeight * max(tile.Level, 0)); tile.In(size) && last > size {
-			t.Errorf("%s is not in a log of size %d", path, size)
+			t.Errorf("tile %s: In(%d) = true, but the tile ends beyond the log", path, size)
 		}
 	})
 }
 
-// FuzzCheckSubject looks for a second proof of anything in a small map, and for proofs of what is not so.
+// FuzzCheckSubject checks that the only accepted proof for a key is the one that Prove returns.
 func FuzzCheckSubject(f *testing.F) {
 	m, contents, store := small(f, 12)
 	for _, c := range changesOf(contents)[:3] {

@@ -14,7 +14,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 		_, err := ParseLeaf(bad.leaf)
 		wantKind(t, err, Invalid)
 		if err != nil && !strings.Contains(err.Error(), bad.why) {
-			t.Errorf("%x: got %q, expected a message with %q", bad.leaf, err, bad.why)
+			t.Errorf("%x: got %q, want a message with %q", bad.leaf, err, bad.why)
 		}
 	}
 	for _, typ := range []Type{0, TypeSeal, 9} {
@@ -25,7 +25,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
-// TestOpeningTracksStanding follows organisations and passports through what can happen to them.
+// An opening summarises the leaves of a subject. Each case lists their types, and the standing that they result in.
 func TestOpeningTracksStanding(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -58,7 +58,7 @@ func TestOpeningTracksStanding(t *testing.T) {
 			o = o.Next(l)
 		}
 		if o.Standing != c.want || o.Count != uint64(len(c.types)) {
-			t.Errorf("%v: standing %#x, count %d; expected %#x", c.types, o.Standing, o.Count, c.want)
+			t.Errorf("%v: standing %#x, count %d, want %#x", c.types, o.Standing, o.Count, c.want)
 		}
 	}
 }
@@ -67,21 +67,26 @@ func TestOpeningTracksStanding(t *testing.T) {
 func TestRowKeepsOnlyNeededVersions(t *testing.T) {
 	t.Parallel()
 	opening := func(n uint64) Opening { return Opening{Count: n, Standing: Active} }
-	row := Row(nil).With(10, opening(1)).With(20, opening(2), 15, 19).With(30, opening(3), 15, 25)
+
+	// With takes the log size of the new version, its opening, and the older sizes that must stay readable.
+	row := Row(nil).With(10, opening(1))
+	row = row.With(20, opening(2), 15, 19)
+	row = row.With(30, opening(3), 15, 25)
 	for size, want := range map[int64]uint64{9: 0, 15: 1, 25: 2, 30: 3, 99: 3} {
 		if got := row.At(size).Count; got != want {
-			t.Errorf("at size %d: count %d, expected %d", size, got, want)
+			t.Errorf("at size %d: count %d, want %d", size, got, want)
 		}
 	}
 	if got := (Row{}).With(10, opening(1)).With(20, opening(2), 19).At(19).Count; got != 1 {
-		t.Errorf("just before the second version: count %d, expected 1", got)
+		t.Errorf("just before the second version: count %d, want 1", got)
 	}
 	row = row.With(40, opening(4), 30, 35)
 	if len(row) != 2*versionSize || row.At(35).Count != 3 {
-		t.Errorf("%d bytes, count %d at 35: expected two versions", len(row), row.At(35).Count)
+		t.Errorf("%d bytes, count %d at 35, want two versions", len(row), row.At(35).Count)
 	}
-	if row = row.With(50, opening(5)); len(row) != versionSize {
-		t.Errorf("%d bytes: expected one version", len(row))
+	row = row.With(50, opening(5))
+	if len(row) != versionSize {
+		t.Errorf("%d bytes, want one version", len(row))
 	}
 }
 

@@ -79,13 +79,13 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 		}
 		root, err := tlog.TreeHash(log.Size(), theirs)
 		if err != nil || log.Root() != root || log.Size() != int64(len(leaves)-len(rest)) {
-			t.Fatalf("size %d has the root %v, expected %v, %v", log.Size(), log.Root(), root, err)
+			t.Fatalf("size %d has the root %v, want %v, %v", log.Size(), log.Root(), root, err)
 		}
 		for _, tile := range tlog.NewTiles(tileHeight, 0, log.Size()) {
 			want, err := tlog.ReadTileData(tile, theirs)
 			ours := Tile{tile.L, tile.N, tile.W}
 			if got, _ := tiles.Tile(ours); err != nil || !slices.Equal(got, want) || !ours.In(log.Size()) {
-				t.Fatalf("size %d: tile %s has %d bytes, expected %d, %v", log.Size(), ours.Path(), len(got), len(want), err)
+				t.Fatalf("size %d: tile %s has %d bytes, want %d, %v", log.Size(), ours.Path(), len(got), len(want), err)
 			}
 		}
 		if log.Size() > 0 {
@@ -94,6 +94,7 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 	})
 }
 
+// checkProofs checks an inclusion proof and a consistency proof at a random index, with both implementations.
 func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 	size, root := log.Size(), log.Root()
 	index := rapid.Int64Range(0, size-1).Draw(t, "index")
@@ -103,10 +104,10 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 	}
 	leaf := leaves[index].Hash()
 	if err := CheckLeaf(proof, size, root, index, leaves[index]); err != nil {
-		t.Error(err)
+		t.Errorf("CheckLeaf: %v", err)
 	}
 	if err := tdproof.VerifyInclusion(rfc6962.DefaultHasher, uint64(index), uint64(size), leaf[:], bytesOf(proof), root[:]); err != nil {
-		t.Error(err)
+		t.Errorf("the reference refuses the inclusion proof: %v", err)
 	}
 
 	old, err := OpenLog(index+1, tiles)
@@ -118,10 +119,10 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 		t.Fatal(err)
 	}
 	if err := CheckGrowth(proof, size, root, old.Size(), oldRoot); err != nil {
-		t.Error(err)
+		t.Errorf("CheckGrowth: %v", err)
 	}
 	if err := tdproof.VerifyConsistency(rfc6962.DefaultHasher, uint64(old.Size()), uint64(size), bytesOf(proof), oldRoot[:], root[:]); err != nil {
-		t.Error(err)
+		t.Errorf("the reference refuses the consistency proof: %v", err)
 	}
 	for i := range proof {
 		bad := slices.Clone(proof)
@@ -138,12 +139,13 @@ func bytesOf(proof []Hash) [][]byte {
 	return all
 }
 
-// TestLogRefusesBadIndexesProofsAndTiles checks questions without an answer, altered tiles and altered proofs.
 func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	t.Parallel()
 	tiles, leaves := tileStore{}, numbered(1000)
 	log, pieces := Log{}.Append(leaves...)
 	tiles.add(pieces)
+
+	// Indexes and sizes out of range.
 	for _, index := range []int64{-1, 1000} {
 		_, err := log.ProveLeaf(index, tiles)
 		wantKind(t, err, Invalid)
@@ -156,6 +158,8 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 		_, err := OpenLog(size, tiles)
 		wantKind(t, err, Invalid)
 	}
+
+	// A valid proof with other arguments, and proofs of the wrong length.
 	proof, err := log.ProveLeaf(300, tiles)
 	if err != nil {
 		t.Fatal(err)
@@ -170,6 +174,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 		wantKind(t, CheckGrowth(proof, size, root, 300, root), Unproven)
 	}
 
+	// Damaged tiles.
 	tiles["tile/0/001"][40] ^= 1
 	_, err = log.ProveLeaf(300, tiles)
 	wantKind(t, err, Damaged)
@@ -177,7 +182,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	wantKind(t, err, Damaged)
 	tiles["tile/0/003"][40] ^= 1
 	if again, err := OpenLog(1000, tiles); err != nil || again.Root() == root {
-		t.Errorf("an altered tile gives the same root, %v", err)
+		t.Errorf("OpenLog with an altered tile: want another root and no error, got error %v", err)
 	}
 	tiles["tile/0/003"] = tiles["tile/0/003"][:64]
 	_, err = OpenLog(1000, tiles)

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The first tier plays only the first few of these histories.
+// This runs the property tests with more random cases than a plain go test does.
 func TestTreesLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 100)
 	t.Run("MapModel", TestMapModel)

@@ -63,16 +63,17 @@ func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memory)
 			count++
 		}
 		if count > bucketSize {
-			t.Fatalf("the range of %x has %d rows", c.Key, count)
+			t.Fatalf("the range of %x has %d rows, want at most %d", c.Key, count, bucketSize)
 		}
 	}
 
 	got, err := m.Update(next.Size(), changes, fetched.cursor(), nil)
 	if err != nil || got.Root() != next.Root() {
-		t.Fatalf("the fetched rows give the root %x, %v; expected %x", got.Root(), err, next.Root())
+		t.Fatalf("the fetched rows give the root %x, %v, want %x", got.Root(), err, next.Root())
 	}
 }
 
+// changesOf returns the contents as changes, sorted by key.
 func changesOf(contents map[Key]Opening) []Change {
 	changes := make([]Change, 0, len(contents))
 	for k, o := range contents {
@@ -85,7 +86,7 @@ func changesOf(contents map[Key]Opening) []Change {
 func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memory) {
 	t.Helper()
 	if got, want := m.Root(), naive(contents); got != want {
-		t.Fatalf("%d subjects at size %d have the root %x, expected %x", len(contents), m.Size(), got[:], want[:])
+		t.Fatalf("%d subjects at size %d have the root %x, want %x", len(contents), m.Size(), got[:], want[:])
 	}
 	asked := []Key{{}}
 	for i, c := range changesOf(contents) {
@@ -99,7 +100,7 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memory) {
 			t.Fatal(err)
 		}
 		if got, err := CheckSubject(proof, m.Root(), k); err != nil || got != contents[k] {
-			t.Fatalf("subject %x: proved %+v, %v; expected %+v", k, got, err, contents[k])
+			t.Fatalf("subject %x: proved %+v, %v, want %+v", k, got, err, contents[k])
 		}
 	}
 }
@@ -109,7 +110,7 @@ func checkStored(t rapid.TB, m, published Map, store *memory) {
 	t.Helper()
 	loaded, err := LoadMap(m.Size(), store.load())
 	if err != nil || loaded.Root() != m.Root() {
-		t.Fatalf("loaded %x, %v; expected %x", loaded.Root(), err, m.Root())
+		t.Fatalf("loaded %x, %v, want %x", loaded.Root(), err, m.Root())
 	}
 	var changes []Change
 	for k, row, _ := store.cursor().Seek(Key{}); row != nil; k, row, _ = after(store, k) {
@@ -119,15 +120,16 @@ func checkStored(t rapid.TB, m, published Map, store *memory) {
 	}
 	back, err := loaded.Update(published.Size(), changes, store.cursor(), nil)
 	if err != nil || back.Root() != published.Root() {
-		t.Fatalf("went back to %x, %v; expected %x", back.Root(), err, published.Root())
+		t.Fatalf("went back to %x, %v, want %x", back.Root(), err, published.Root())
 	}
 	again := newMemory(3)
 	built, err := BuildMap(m.Size(), store.cursor(), again.save)
 	if err != nil || built.Root() != m.Root() || !maps.Equal(again.buckets, store.buckets) {
-		t.Fatalf("built %x with %d buckets, %v; expected %x with %d", built.Root(), len(again.buckets), err, m.Root(), len(store.buckets))
+		t.Fatalf("built %x with %d buckets, %v, want %x with %d", built.Root(), len(again.buckets), err, m.Root(), len(store.buckets))
 	}
 }
 
+// after returns the row that follows the key k.
 func after(store *memory, k Key) (Key, Row, error) {
 	c := store.cursor()
 	_, _, _ = c.Seek(k)
@@ -159,7 +161,7 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 			store.write(size, changes)
 		}
 		if m.Root() != want {
-			t.Errorf("batches of %d: root %x, expected %x", batch, m.Root(), want)
+			t.Errorf("batches of %d: root %x, want %x", batch, m.Root(), want)
 		}
 		if buckets != nil && !maps.Equal(buckets, store.buckets) {
 			t.Errorf("batches of %d: other buckets than in batches of 1", batch)
@@ -167,6 +169,6 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 		buckets = store.buckets
 	}
 	if len(buckets) < 1000/bucketSize {
-		t.Errorf("%d buckets: expected more", len(buckets))
+		t.Errorf("got %d buckets, want at least %d", len(buckets), 1000/bucketSize)
 	}
 }

@@ -28,8 +28,10 @@ func newMemory(bits int) *memory {
 	return &memory{bits, make([][]storedRow, 1<<bits), map[string]Hash{}}
 }
 
+// part returns the index of the shard that holds k.
 func (m *memory) part(k *Key) int { return int(binary.BigEndian.Uint16(k[:])) >> (16 - m.bits) }
 
+// find returns the shard of k, and the position that k has or would have in it.
 func (m *memory) find(k *Key) (rows []storedRow, at int) {
 	rows = m.rows[m.part(k)]
 	return rows, sort.Search(len(rows), func(i int) bool { return compare(&rows[i].key, k) >= 0 })
@@ -51,6 +53,7 @@ func (m *memory) set(k Key, r Row) {
 	m.rows[m.part(&k)] = rows
 }
 
+// save stores the hash of a bucket. The zero hash deletes the bucket.
 func (m *memory) save(name []byte, h Hash) error {
 	if h == (Hash{}) {
 		delete(m.buckets, string(name))
@@ -152,9 +155,10 @@ func randomKey(r *rand.Rand) (k Key) {
 	return k
 }
 
+// wantKind fails the test unless err has this kind and a message of some length.
 func wantKind(t rapid.TB, err error, kind Kind) {
 	t.Helper()
 	if !errors.Is(err, kind) || len(err.Error()) < 10 {
-		t.Errorf("got %v, expected an error of kind %s", err, kind)
+		t.Errorf("got %v, want an error of kind %s", err, kind)
 	}
 }

@@ -29,13 +29,18 @@ func TestAlteredProofs(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 50, 1000} {
 		m, contents, store := small(t, n)
 		changes := changesOf(contents)
-		for _, k := range []Key{changesOf(map[Key]Opening{{1}: {}})[0].Key, append(changes, Change{})[n/2].Key} {
+		absent := Key{1}
+		var present Key // stays zero, and absent, in the empty map
+		if n > 0 {
+			present = changes[n/2].Key
+		}
+		for _, k := range []Key{absent, present} {
 			proof, err := m.Prove(k, store.cursor())
 			if err != nil {
 				t.Fatal(err)
 			}
 			if o, err := CheckSubject(proof, m.Root(), k); err != nil || o != contents[k] {
-				t.Fatalf("proved %+v, %v; expected %+v", o, err, contents[k])
+				t.Fatalf("proved %+v, %v, want %+v", o, err, contents[k])
 			}
 			for bit := range 8 * len(proof) {
 				wantRefused(t, flipped(proof, bit), m.Root(), k)
@@ -80,14 +85,16 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 				t.Fatal(err)
 			}
 			value := o.Value()
-			forged := append(append(append([]byte{proofAbsent}, k[:]...), value[:]...), proof[pathStart(proof):]...)
+			forged := append([]byte{proofAbsent}, k[:]...)
+			forged = append(forged, value[:]...)
+			forged = append(forged, proof[pathStart(proof):]...)
 			if _, err := CheckSubject(forged, m.Root(), absent); err == nil {
 				proofs++
 			}
 			wantRefused(t, forged, m.Root(), k)
 		}
 		if proofs != 1 {
-			t.Errorf("%x has %d proofs of absence, expected 1", absent, proofs)
+			t.Errorf("%x has %d proofs of absence, want 1", absent, proofs)
 		}
 	}
 }
@@ -97,10 +104,14 @@ func TestDamagedRow(t *testing.T) {
 	t.Parallel()
 	m, contents, store := small(t, 10)
 	changes := changesOf(contents)
+
+	// A flipped bit.
 	row := store.row(changes[4].Key)
 	row[9] ^= 1
 	_, err := m.Prove(changes[5].Key, store.cursor())
 	wantKind(t, err, Damaged)
+
+	// A truncated row.
 	store.set(changes[4].Key, row[1:])
 	_, err = m.Prove(changes[5].Key, store.cursor())
 	wantKind(t, err, Damaged)
@@ -108,6 +119,8 @@ func TestDamagedRow(t *testing.T) {
 	wantKind(t, err, Damaged)
 	_, err = m.Update(11, changes[5:6], store.cursor(), nil)
 	wantKind(t, err, Damaged)
+
+	// A duplicate key is the caller's mistake, and not damage.
 	_, err = m.Update(11, []Change{changes[5], changes[5]}, store.cursor(), nil)
 	wantKind(t, err, Invalid)
 }
@@ -139,6 +152,6 @@ func TestLoadMapRefuses(t *testing.T) {
 	}
 	read := errors.New("disk")
 	if _, err := LoadMap(1, func() ([]byte, Hash, error) { return nil, Hash{}, read }); !errors.Is(err, read) {
-		t.Errorf("got %v", err)
+		t.Errorf("with a failing reader: got %v, want %v", err, read)
 	}
 }

@@ -7,6 +7,8 @@ import (
 
 func TestTilePaths(t *testing.T) {
 	t.Parallel()
+
+	// A Tile is {level, index, width}.
 	for path, want := range map[string]Tile{
 		"tile/0/000":                    {0, 0, 256},
 		"tile/0/x001/x234/067":          {0, 1234067, 256},
@@ -18,7 +20,7 @@ func TestTilePaths(t *testing.T) {
 		"tile/0/x999/x999/x999/999.p/1": {0, 999_999_999_999, 1},
 	} {
 		if got, err := ParseTile(path); err != nil || got != want || got.Path() != path {
-			t.Errorf("%s: got %+v, %v, which is %s", path, got, err, got.Path())
+			t.Errorf("ParseTile(%s) = %+v, %v with path %s, want %+v", path, got, err, got.Path(), want)
 		}
 	}
 	for _, path := range []string{
@@ -44,7 +46,7 @@ func TestTilesInLog(t *testing.T) {
 		{Entries, 273, 112}: true, {Entries, 273, 113}: false,
 	} {
 		if tile.In(70_000) != want {
-			t.Errorf("%s: expected %t", tile.Path(), want)
+			t.Errorf("%s: In(70000) = %t, want %t", tile.Path(), !want, want)
 		}
 	}
 }
@@ -58,8 +60,10 @@ func TestEntries(t *testing.T) {
 	}
 	got, err := ParseEntries(bundle)
 	if err != nil || !slices.Equal(got, leaves) {
-		t.Errorf("got %d leaves, %v", len(got), err)
+		t.Errorf("round trip: got %d leaves, %v, want the same %d leaves", len(got), err, len(leaves))
 	}
+
+	// Each entry is a 2-byte length and a leaf. A tile holds at most 256 entries.
 	long := slices.Repeat(bundle[:2+LeafSize], 257)
 	wrong := slices.Clone(bundle)
 	wrong[1]++
@@ -70,6 +74,6 @@ func TestEntries(t *testing.T) {
 		wantKind(t, err, Invalid)
 	}
 	if _, err := ParseEntries(long[2+LeafSize:]); err != nil {
-		t.Error(err)
+		t.Errorf("256 entries: unexpected error: %v", err)
 	}
 }

@@ -131,7 +131,7 @@ func exampleLeaves(tb testing.TB) []Leaf {
 	return leaves
 }
 
-// openings returns what the leaves have come to.
+// openings returns the opening of each subject after these leaves.
 func openings(leaves []Leaf) map[Key]Opening {
 	contents := map[Key]Opening{}
 	for _, l := range leaves {
@@ -202,7 +202,7 @@ func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 			leaf, err := l.ProveLeaf(0, tiles)
 			growth, err2 := l.ProveGrowth(1, tiles)
 			if err != nil || err2 != nil {
-				t.Fatal(err, err2)
+				t.Fatalf("ProveLeaf: %v, ProveGrowth: %v", err, err2)
 			}
 			v.Leaf0, v.Growth = hexOf(leaf), hexOf(growth)
 		}

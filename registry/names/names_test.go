@@ -19,8 +19,8 @@ func TestRealNamesPass(t *testing.T) {
 		"Հայաստան և Բանկ", "ບໍລິສັດ ໝາກ", "₹ Bank", "საქართველოს ბანკი", "የኢትዮጵያ ንግድ ባንክ", "မြန်မာ့စီးပွားရေးဘဏ်", "Банк Apple", "Bank १२३",
 		"株式会社山﨑", "髙﨑銀行", "e-ΕΦΚΑ", "IT-Парк", "র\u200d্যাব", "ব্র্যাক ব্যাংক", "1.º de Maio", "Escola 2ª", "Banco Nº 5", "Escola (Nº 2)", "Colegio Mª Auxiliadora",
 	} {
-		if name := Normal(name); Check(name) != nil {
-			t.Errorf("%s: %v", name, Check(name))
+		if err := Check(Normal(name)); err != nil {
+			t.Errorf("Check(%q): unexpected error: %v", name, err)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 		{"a letter and its accent apart", "Socie\u0301te\u0301", `character 5, U+0065, is not in Unicode's composed form, NFC: write "\u00e9t\u00e9"`},
 	} {
 		if err := Check(tt.name); err == nil || !strings.Contains(err.Error(), tt.says) {
-			t.Errorf("%s: %+q: %v: expected it to be refused with %q", tt.what, tt.name, err, tt.says)
+			t.Errorf("%s: Check(%+q) = %v, want an error with %q", tt.what, tt.name, err, tt.says)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 		"lost \u202edata": false, "lost\u200bdata": false, "lost\ndata": false, "lost \uf8ff": false,
 	} {
 		if err := CheckText(text); (err == nil) != good {
-			t.Errorf("%+q: %v: expected it to pass %v", text, err, good)
+			t.Errorf("CheckText(%+q) = %v, want valid: %t", text, err, good)
 		}
 	}
 }
@@ -115,11 +115,12 @@ func TestNormal(t *testing.T) {
 		"\u0628\u0651\u064e": "\u0628\u064e\u0651", "\u0627\u0653": "\u0622", "\u212b": "\u212b",
 	} {
 		if got := Normal(from); got != to || Normal(got) != got {
-			t.Errorf("%+q becomes %+q: expected %+q", from, got, to)
+			t.Errorf("Normal(%+q) = %+q, want %+q, also when applied twice", from, got, to)
 		}
 	}
 }
 
+// Fold makes search ignore case and accents: each folded query must be a prefix of its folded name.
 func TestFold(t *testing.T) {
 	t.Parallel()
 	for asked, name := range map[string]string{
@@ -130,9 +131,11 @@ func TestFold(t *testing.T) {
 			t.Errorf("%q does not find %q: their forms are %q and %q", asked, name, Fold(asked), Fold(name))
 		}
 	}
+
+	// The results in the folding table do not fold any further.
 	for _, f := range folds {
 		if Fold(f[0]) != f[0] {
-			t.Errorf("%+q is folded on to %+q: expected it to stay", f[0], Fold(f[0]))
+			t.Errorf("Fold(%+q) = %+q, want it unchanged", f[0], Fold(f[0]))
 		}
 	}
 }
@@ -140,7 +143,7 @@ func TestFold(t *testing.T) {
 func BenchmarkCheck(b *testing.B) {
 	for b.Loop() {
 		if Check("Société Générale de Surveillance") != nil {
-			b.Fatal("refused")
+			b.Fatal("Check refused a valid name")
 		}
 	}
 }

@@ -12,20 +12,23 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// FuzzDetach reads what anybody can post to a registry.
+// FuzzDetach parses the body of an arrival: a signed statement with a proof bundle attached. Anybody can post one, so
+// any input must parse or fail as invalid or too large.
 func FuzzDetach(f *testing.F) {
 	r := rogue.New()
 	b := r.Seal().Bundle(r.Alice, proof.Query{})
 	b.Record.Closings = []proof.Closing{{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map}}
-	f.Add(proof.Attach(rogue.Must(wallet.Closing{Bundle: b}.Arrival(testkit.Key(), "xz", time.Now())), b.JSON()))
+	arrival := rogue.Must(wallet.Closing{Bundle: b}.Arrival(testkit.Key(), "xz", time.Now()))
+	f.Add(proof.Attach(arrival, b.JSON()))
+
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		statement, b, err := proof.Detach(raw)
 		if err == nil {
-			b.Country()
+			b.Country() // must not panic
 			_, err = registry.ParseArrival(statement)
 		}
 		if err != nil && !errors.Is(err, registry.Invalid) && !errors.Is(err, registry.TooLarge) {
-			t.Errorf("%s: %v", registry.KindOf(err), err)
+			t.Errorf("got kind %s (%v), want invalid or too-large", registry.KindOf(err), err)
 		}
 	})
 }

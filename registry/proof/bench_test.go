@@ -12,9 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// crowd makes the proofs of these subjects, and that of the next seal, as long as among ten million
-// passports. In such a map, 24 parts of the tree lie aside of a path, and half of the bits in the size of a
-// log are 1.
+// crowd pads the map and the log, so that the proofs of these subjects and of the next seal are as long as in a
+// registry of ten million passports: 24 siblings on a path in the map, and 12 in the log.
 func (w *world) crowd(keys ...merkle.Key) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, k := range keys {
@@ -38,11 +37,15 @@ func BenchmarkVerify(b *testing.B) {
 	trust := trustOf(b, strings.Replace(trustText, "quorum both", "quorum none", 1))
 	s := newScene(b)
 	s.cosigners = nil
+
+	// Bob's passport has 3 operations and an accepted strand.
 	bob := s.do("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}, s.strand)), s.strand).ID
 	for range 2 {
 		s.do("phone", s.draft(registry.Update, bob, passport([]string{"safe", "phone"}, s.strand)))
 	}
 	check(b, s.submitAcceptance(bob, s.strand, true, "sign-1"))
+
+	// This passport has 1,000 operations.
 	long := s.do("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}))).ID
 	for range 999 {
 		s.now = s.now.Add(time.Hour)
@@ -96,7 +99,7 @@ func zipped(text []byte) int {
 	return buf.Len()
 }
 
-// BenchmarkEd25519 is what the times above can be compared with.
+// BenchmarkEd25519 is the baseline for BenchmarkVerify: one signature check.
 func BenchmarkEd25519(b *testing.B) {
 	k := key("safe")
 	text := make([]byte, 1000)

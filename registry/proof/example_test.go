@@ -25,7 +25,7 @@ func Example() {
 	fmt.Println(answer.Record(bundle.Record.ID).Status(), "as of", answer.Time.Format(time.TimeOnly))
 	fmt.Println(answer.Strands[0].Strand.ID, "are at", answer.Strands[0].Endpoints[0])
 
-	bundle.Record.Entries = bundle.Record.Entries[:3] // without the recovery, a thief has it
+	bundle.Record.Entries = bundle.Record.Entries[:3] // hide the operation that undid a theft
 	_, err = proof.Verify(bundle, trust, nil, now)
 	fmt.Println(err)
 	// Output:

@@ -15,11 +15,16 @@ func TestVerifyRefusesFlippedBits(t *testing.T) {
 	flipBits(t, 1)
 }
 
-// flipBits divides the bytes of a bundle into 16 parts, and flips a bit in each byte of so many of them.
+// flipBits flips one bit at a time in the JSON of two bundles, and expects each result to be refused. Of every 16
+// bytes, it tries the first parts.
 func flipBits(t *testing.T, parts int) {
 	s := newScene(t)
+
+	// Bytes before the seal include the cosignatures, so they are checked with a quorum that needs all of them.
 	all := trustOf(t, strings.Replace(trustText, "witnesses any", "witnesses all", 1))
 	nobody := trustOf(t, strings.Replace(trustText, "quorum both", "quorum none", 1)) // faster to verify
+
+	// The verifier has seen both records before. Then the passport changes.
 	vault, alice := s.verify(s.bundle(s.vault, 0), nil), s.verify(s.bundle(s.alice, 0), nil)
 	known := func(k merkle.Key) *Subject {
 		if found := vault.Subject(k); found != nil {
@@ -38,7 +43,7 @@ func flipBits(t *testing.T, parts int) {
 				t.Parallel()
 				text := bytes.Clone(text)
 				for i := part; i < len(text); i += 16 {
-					bit := byte(1) << (i / 16 % 5) // enough to make another letter of any
+					bit := byte(1) << (i / 16 % 5) // one of the low five bits, so that most letters stay letters
 					text[i] ^= bit
 					trust := nobody
 					if i < seal {
@@ -46,7 +51,7 @@ func flipBits(t *testing.T, parts int) {
 					}
 					if parsed, err := ParseBundle(text); err == nil {
 						if _, err = Verify(parsed, trust, known, s.clock()); err == nil {
-							t.Errorf("believed with another bit at %d: %s", i, text[max(0, i-40):min(len(text), i+10)])
+							t.Errorf("Verify accepted a flipped bit in byte %d, near %s", i, text[max(0, i-40):min(len(text), i+10)])
 						}
 					}
 					text[i] ^= bit

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// A bundle that parses must round-trip, and every failure must have the kind Unverifiable.
 func FuzzParseBundle(f *testing.F) {
 	s := newScene(f)
 	known := s.verify(s.bundle(s.vault, 0), nil).Subject
@@ -20,7 +21,7 @@ func FuzzParseBundle(f *testing.F) {
 		b, err := ParseBundle(raw)
 		if err != nil {
 			if !errors.Is(err, registry.Unverifiable) {
-				t.Errorf("%s: %v", registry.KindOf(err), err)
+				t.Errorf("ParseBundle: got kind %s (%v), want unverifiable", registry.KindOf(err), err)
 			}
 			return
 		}
@@ -29,9 +30,9 @@ func FuzzParseBundle(f *testing.F) {
 		if err != nil || !bytes.Equal(again.JSON(), text) {
 			t.Fatalf("%v: %q is written as %q", err, raw, text)
 		}
-		Join(b, again)
+		Join(b, again) // must not panic
 		if _, err := Verify(b, trust, known, s.clock()); err != nil && !errors.Is(err, registry.Unverifiable) {
-			t.Errorf("%s: %v", registry.KindOf(err), err)
+			t.Errorf("Verify: got kind %s (%v), want unverifiable", registry.KindOf(err), err)
 		}
 	})
 }
@@ -43,7 +44,7 @@ func FuzzParsePages(f *testing.F) {
 	f.Add(append(first.JSON(), s.bundle(s.alice, 1).JSON()...))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if _, err := ParsePages(raw); err != nil && !errors.Is(err, registry.Unverifiable) {
-			t.Errorf("%s: %v", registry.KindOf(err), err)
+			t.Errorf("got kind %s (%v), want unverifiable", registry.KindOf(err), err)
 		}
 	})
 }
@@ -68,11 +69,11 @@ func FuzzParseTrust(f *testing.F) {
 		trust, err := ParseTrust([]byte(text))
 		if err != nil {
 			if !errors.Is(err, registry.Invalid) {
-				t.Errorf("%s: %v", registry.KindOf(err), err)
+				t.Errorf("got kind %s (%v), want invalid", registry.KindOf(err), err)
 			}
 			return
 		}
-		Verify(b, trust, nil, s.clock())
+		Verify(b, trust, nil, s.clock()) // must not panic
 	})
 }
 
@@ -87,7 +88,7 @@ func FuzzCheckpoint(f *testing.F) {
 		}
 		c, err := openCheckpoint(signed, trust)
 		if err == nil && (c.Size < 1 || !strings.HasPrefix(text, c.Origin+"\n")) {
-			t.Errorf("%q is read as %+v", text, c)
+			t.Errorf("openCheckpoint(%q) = %+v, want a positive size and the origin from the first line", text, c)
 		}
 	})
 }

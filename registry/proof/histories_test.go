@@ -11,13 +11,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Verify also accepts the histories of the rules (registry/testdata), as far as a registry accepts them.
+// Each history in registry/testdata is submitted to the in-memory registry. Verify must then arrive at the same state
+// for each record.
 func TestHistories(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../testdata/histories/*.json")
 	check(t, err)
 	if len(files) < 10 {
-		t.Fatalf("found %d histories", len(files))
+		t.Fatalf("found %d histories, want at least 10", len(files))
 	}
 	for _, path := range files {
 		t.Run(filepath.Base(path), func(t *testing.T) {
@@ -39,6 +40,8 @@ func TestHistories(t *testing.T) {
 				return // the world has the log of one country
 			}
 			w.enterPolicy(policy, h.Policy)
+
+			// Histories contain invalid steps, whose refusals are ignored here.
 			for _, step := range h.Steps {
 				w.now = step.Time
 				if op, err := registry.ParseOperation([]byte(step.Operation)); err == nil {
@@ -71,7 +74,7 @@ func (w *world) compare(t fataler, id registry.ID, b *Bundle, known Known, unsur
 	check(t, err)
 	r, want := a.Record(id), w.records[id]
 	if r.Status() != want.Lineage().Status {
-		t.Fatalf("%s is %s: expected %s", id, r.Status(), want.Lineage().Status)
+		t.Fatalf("%s is %s, want %s", id, r.Status(), want.Lineage().Status)
 	}
 	if r.Status() == registry.Erased {
 		return a
@@ -82,16 +85,16 @@ func (w *world) compare(t fataler, id registry.ID, b *Bundle, known Known, unsur
 		got.Stack, expected.Stack = nil, nil
 	}
 	if !reflect.DeepEqual(got, expected) || !reflect.DeepEqual(r.History().InForce(), want.InForce()) {
-		t.Fatalf("%+v\nexpected %+v", got, expected)
+		t.Fatalf("got lineage %+v\nwant %+v, with the same record in force", got, expected)
 	}
 	if acc, standing := want.Accreditation(); want.Lineage().Kind == registry.Organisation {
 		if got, _ := r.History().Accreditation(); got != acc || r.Standing() != standing {
-			t.Fatalf("%s, %+v: expected %s, %+v", r.Standing(), got, standing, acc)
+			t.Fatalf("got standing %s and accreditation %+v, want %s and %+v", r.Standing(), got, standing, acc)
 		}
 	}
 	for _, s := range a.Strands {
 		if state := want.Acceptance(s.Digest); s.Accepted != nil && (state == nil || *s.Accepted != *state) {
-			t.Fatalf("%+v: expected %+v", s.Accepted, state)
+			t.Fatalf("got acceptance %+v, want %+v", s.Accepted, state)
 		}
 	}
 	return a

@@ -28,17 +28,26 @@ func (k testKey) Public() jws.PublicKey             { return k.public }
 func (k testKey) Multikey() jws.Multikey            { return k.public.Multikey() }
 func (k testKey) Sign(input []byte) ([]byte, error) { return ed25519.Sign(k.PrivateKey, input), nil }
 
-// vkey returns the text of a note verifier key. Type 1 is for logs, and 4 for cosigners.
+// The algorithm bytes of keys for signed notes.
+const (
+	logKeyType      = 1
+	cosignerKeyType = 4
+)
+
+// vkey returns the text of a note verifier key.
 func vkey(name string, typ byte, k testKey) string {
 	public := append([]byte{typ}, k.PrivateKey.Public().(ed25519.PublicKey)...)
 	return fmt.Sprintf("%s+%08x+%s", name, keyHash(name, public), base64.StdEncoding.EncodeToString(public))
 }
 
+// skey returns the text of a log's note signer key.
 func skey(name string, k testKey) string {
-	public := append([]byte{1}, k.PrivateKey.Public().(ed25519.PublicKey)...)
-	return fmt.Sprintf("PRIVATE+KEY+%s+%08x+%s", name, keyHash(name, public), base64.StdEncoding.EncodeToString(append([]byte{1}, k.Seed()...)))
+	public := append([]byte{logKeyType}, k.PrivateKey.Public().(ed25519.PublicKey)...)
+	secret := append([]byte{logKeyType}, k.Seed()...)
+	return fmt.Sprintf("PRIVATE+KEY+%s+%08x+%s", name, keyHash(name, public), base64.StdEncoding.EncodeToString(secret))
 }
 
+// keyHash returns the key ID that signed notes use.
 func keyHash(name string, public []byte) uint32 {
 	sum := sha256.Sum256([]byte(name + "\n" + string(public)))
 	return binary.BigEndian.Uint32(sum[:])
@@ -61,12 +70,13 @@ func (c cosigner) testKey() testKey {
 func (c cosigner) Name() string { return c.name }
 
 func (c cosigner) KeyHash() uint32 {
-	return keyHash(c.name, append([]byte{4}, c.testKey().PrivateKey.Public().(ed25519.PublicKey)...))
+	return keyHash(c.name, append([]byte{cosignerKeyType}, c.testKey().PrivateKey.Public().(ed25519.PublicKey)...))
 }
 
 func (c cosigner) Sign(text []byte) ([]byte, error) {
-	sig := binary.BigEndian.AppendUint64(nil, uint64(c.at.Unix()))
-	return append(sig, ed25519.Sign(c.testKey().PrivateKey, fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", c.at.Unix(), text))...), nil
+	message := fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", c.at.Unix(), text)
+	timestamp := binary.BigEndian.AppendUint64(nil, uint64(c.at.Unix()))
+	return append(timestamp, ed25519.Sign(c.testKey().PrivateKey, message)...), nil
 }
 
 func check(tb fataler, err error) {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// question is a good bundle about Alice, which names her strand at the vault, and all that Verify needs. A
-// lie changes it.
+// question holds the arguments of Verify. It begins with a valid bundle about Alice and her strand, and each case
+// tampers with it.
 type question struct {
 	*scene
 	b     *Bundle
@@ -20,13 +20,13 @@ type question struct {
 	now   time.Time
 }
 
-// again makes the bundle again, after the scene has changed.
+// again publishes a new seal, and rebuilds the bundle under it.
 func (q *question) again() {
 	q.publish()
 	q.b, q.now = q.bundle(q.alice, 0, q.strand), q.clock()
 }
 
-// lies has ways in which a registry could deceive. Each error must name what is wrong.
+// lies lists ways in which a registry could deceive a verifier, each with a part of the expected error.
 var lies = map[string]struct {
 	lie  func(*question)
 	says string
@@ -39,7 +39,7 @@ var lies = map[string]struct {
 	"the log of another country": {func(q *question) {
 		q.origin = "registry.example/de"
 		q.again()
-		q.trust = trustOf(q, "log "+vkey(q.origin, 1, key(q.origin))+"\nquorum none")
+		q.trust = trustOf(q, "log "+vkey(q.origin, logKeyType, key(q.origin))+"\nquorum none")
 		q.b.Policy = nil
 	}, "belongs to country \"fr\", and the checkpoint is of registry.example/de"},
 	"a checkpoint that only witnesses signed": {func(q *question) {
@@ -65,7 +65,6 @@ var lies = map[string]struct {
 		q.do("safe", q.draft(registry.Update, q.alice, passport([]string{"safe"})))
 		size := q.log.Size()
 		q.sign()
-		q.b.Log = strings.Replace(q.proof, "index", "index", 1)
 		_, checkpoint, _ := strings.Cut(q.proof, "\n\n")
 		q.b.Log = q.prove(size-2, []byte(checkpoint))
 	}, "expected the last leaf"},
@@ -112,7 +111,7 @@ var lies = map[string]struct {
 		q.b, q.now = q.bundle(q.alice, 0, q.strand), q.now.Add(2*time.Minute)
 	}, "the answer is 6m"},
 	"the country's own cosigner": {func(q *question) {
-		q.trust = trustOf(q, "log "+vkey(originFR, 1, key(originFR))+"\nwitness own "+vkey("registry.example/witness", 4, key("own"))+"\nquorum own")
+		q.trust = trustOf(q, "log "+vkey(originFR, logKeyType, key(originFR))+"\nwitness own "+vkey("registry.example/witness", cosignerKeyType, key("own"))+"\nquorum own")
 		q.cosigners = []cosigner{{name: "registry.example/witness", key: "own"}}
 		q.again()
 	}, "0 good cosignatures: expected the quorum \"own\""},
@@ -131,6 +130,8 @@ var lies = map[string]struct {
 	}, "does not match the expected root hash"},
 	"bits that do not rise": {func(q *question) {
 		m := q.b.Record.Map
+
+		// Repeat the last step but one of the path. A step has 33 bytes.
 		step := len(m) - 33
 		q.b.Record.Map = append(append(m[:step:step], m[step-33:step]...), m[step:]...)
 	}, "expected ascending bits"},
@@ -190,7 +191,7 @@ var lies = map[string]struct {
 	"a second entry that nothing caused": {func(q *question) {
 		q.b.Record.Entries[0].Standing = &Bytes32{}
 	}, "expected no second leaf"},
-	"a status of nobody's": {func(q *question) {
+	"a status signed by an unknown key": {func(q *question) {
 		q.b = q.bundle(q.vault, 0)
 		c := registry.StatusContent{Sub: q.vault, Head: q.vault.Create(), Status: registry.OrgActive, Epoch: 1, Iat: q.now.Unix()}
 		msg, err := c.Sign(key("thief"))
@@ -242,7 +243,7 @@ var lies = map[string]struct {
 	"no policy": {func(q *question) { q.b.Policy = nil }, "does not prove the policy that its entries are judged by"},
 	"a policy with another log's key": {func(q *question) {
 		p := *q.policy
-		p.Version, p.Checkpoint = 2, []string{vkey(originFR, 1, key("other"))}
+		p.Version, p.Checkpoint = 2, []string{vkey(originFR, logKeyType, key("other"))}
 		q.setPolicy(p, "desk")
 		q.again()
 	}, "names other keys for checkpoints"},
@@ -293,8 +294,8 @@ func wantWrong(t testing.TB, err error, says string) {
 	t.Helper()
 	switch {
 	case err == nil:
-		t.Errorf("believed: expected an error that says %q", says)
+		t.Errorf("got no error, want one with %q", says)
 	case !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), says) || len(err.Error()) > 700:
-		t.Errorf("%s: %v\nexpected to say %q", registry.KindOf(err), err, says)
+		t.Errorf("got kind %s: %v\nwant unverifiable with %q, in at most 700 bytes", registry.KindOf(err), err, says)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The first tier plays only the first few of these histories.
+// This runs the property test with more random histories than a plain go test does.
 func TestVerifyMatchesRegistryLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 60)
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// What a registry accepts, Verify accepts, and it comes to the same state: from the beginning, and from
-// whatever the asker knew before (DESIGN 13).
+// Verify must accept every history that a registry accepts, and reach the same state: both from scratch, and from what
+// the verifier has proved earlier (DESIGN 13).
 func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
@@ -37,6 +37,7 @@ func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	})
 }
 
+// play is the state of one random history. Its methods are the actions that rapid chooses from.
 type play struct {
 	*scene
 	passports, organisations []registry.ID
@@ -68,6 +69,8 @@ func (p *play) organisation(t *rapid.T) *registry.Record {
 func (p *play) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *registry.Record) {
 	act := rapid.SampledFrom([]registry.Act{registry.Update, registry.Create, registry.Update, registry.Recover, registry.Recover, registry.Deactivate, registry.Erase}).Draw(t, "act")
 	id := rapid.SampledFrom(*ids).Draw(t, "id")
+
+	// Adjust the act to the record's status, so that histories often get as far as an erasure.
 	switch status := p.records[id].Lineage().Status; {
 	case act == registry.Create:
 		id = ""
@@ -79,6 +82,8 @@ func (p *play) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *
 	}
 	c := p.draft(act, id, record(t))
 	c.Iat += int64(rapid.SampledFrom([]int{0, -600, 600}).Draw(t, "iat"))
+
+	// A recover needs an operation that can still be undone.
 	signers := names
 	if history := p.records[id]; history != nil {
 		if act == registry.Recover {
@@ -148,6 +153,8 @@ func (p *play) verifyAll(t *rapid.T) {
 	p.publish()
 	for _, id := range slices.Concat(p.organisations, p.passports) {
 		p.compare(t, id, p.bundle(id, 0), nil, p.unsure)
+
+		// Verify again, with only the entries that are new since the last time.
 		known := func(k merkle.Key) *Subject { return p.seen[k] }
 		var from uint64
 		if before := p.seen[merkle.RecordKey(string(id))]; before != nil {

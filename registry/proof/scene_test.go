@@ -29,6 +29,7 @@ func (w *world) do(signer string, c registry.Content, ds ...registry.Disclosure)
 	return op
 }
 
+// passport returns a record with these rotation keys, strongest first, and these strands, padded to 8 digests.
 func passport(rotation []string, ds ...registry.Disclosure) *registry.Record {
 	r := &registry.Record{Kind: registry.Passport, Keys: []registry.Key{{ID: "grant-1", Key: key("grant-1").Multikey(), Use: []registry.Use{registry.UseGrant}}}}
 	r.Rotation = multikeys(rotation)
@@ -48,6 +49,7 @@ func multikeys(names []string) (ks []jws.Multikey) {
 	return ks
 }
 
+// organisation returns the record of a provider with the signing key sign-1.
 func organisation(name, url string) *registry.Record {
 	return &registry.Record{
 		Kind: registry.Organisation, Rotation: multikeys([]string{"vault", "vault-2"}), Name: name, Jurisdiction: "fr",
@@ -83,13 +85,16 @@ func newScene(tb testing.TB) *scene {
 	create := s.do("vault", s.draft(registry.Create, "", organisation("Vault One", "https://one.example/")))
 	s.vault = create.ID
 	check(tb, s.submitStatus(registry.StatusContent{Sub: s.vault, Head: create.Name, Status: registry.OrgActive, Epoch: 1}, "desk"))
+
 	s.strand = disclosure(tb, s.vault, "purchases")
 	s.alice = s.do("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}))).ID
 	s.do("phone", s.draft(registry.Update, s.alice, passport([]string{"safe", "phone"}, s.strand)), s.strand)
+
 	theft := s.do("phone", s.draft(registry.Update, s.alice, passport([]string{"thief"})))
 	undo := s.draft(registry.Recover, s.alice, passport([]string{"safe", "new phone"}, s.strand))
 	undo.Undo = theft.Name
 	s.do("safe", undo, s.strand)
+
 	check(tb, s.submitAcceptance(s.alice, s.strand, true, "sign-1"))
 	s.publish()
 	return s

@@ -12,30 +12,54 @@ func TestVerify(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	vault := s.verify(s.bundle(s.vault, 0), nil)
-	if r := vault.Record(s.vault); r.Standing() != registry.OrgActive || r.History().InForce().Name != "Vault One" {
-		t.Errorf("the vault is %s", r.Standing())
+	switch r := vault.Record(s.vault); {
+	case r.Standing() != registry.OrgActive:
+		t.Errorf("the vault: Standing() = %v, want %v", r.Standing(), registry.OrgActive)
+	case r.History().InForce().Name != "Vault One":
+		t.Errorf("the vault: History().InForce().Name = %v, want Vault One", r.History().InForce().Name)
 	}
 	if vault.Record(s.alice) != nil {
 		t.Error("the bundle of the vault proves something of Alice")
 	}
 
+	// Without the vault's history, the strand's endpoint is withheld.
 	light := s.verify(s.bundle(s.alice, 0, s.strand), nil)
-	if light.Strands[0].Withheld != ProviderUnproved || len(light.Strands[0].Endpoints) > 0 || light.Strands[0].Accepted != nil {
-		t.Errorf("%+v: the asker does not know the vault", light.Strands[0])
+	switch {
+	case light.Strands[0].Withheld != ProviderUnproved:
+		t.Errorf("provider unknown: light.Strands[0].Withheld = %v, want %v", light.Strands[0].Withheld, ProviderUnproved)
+	case len(light.Strands[0].Endpoints) > 0:
+		t.Errorf("provider unknown: len(light.Strands[0].Endpoints) = %v, want at most 0", len(light.Strands[0].Endpoints))
+	case light.Strands[0].Accepted != nil:
+		t.Errorf("provider unknown: light.Strands[0].Accepted = %v, want nil", light.Strands[0].Accepted)
 	}
+
+	// With the vault's history from the earlier answer, it is shown.
 	b := s.bundle(s.alice, 0, s.strand)
 	b.Policy.Entries = nil // the asker has them from the bundle of the vault
 	a := s.verify(b, vault.Subject)
 	st := a.Strands[0]
-	if len(st.Endpoints) != 1 || st.Endpoints[0] != "https://one.example/s/purchases/" || !st.Accepted.Accepted {
-		t.Errorf("%+v", st)
+	switch {
+	case len(st.Endpoints) != 1:
+		t.Errorf("provider known: len(Endpoints) = %v, want 1", len(st.Endpoints))
+	case st.Endpoints[0] != "https://one.example/s/purchases/":
+		t.Errorf("provider known: Endpoints[0] = %v, want https://one.example/s/purchases/", st.Endpoints[0])
+	case !st.Accepted.Accepted:
+		t.Error("provider known: Accepted.Accepted = false, want true")
 	}
 	alice := a.Record(s.alice)
-	if alice.Status() != registry.Active || alice.History().Lineage().Seq != 3 || !alice.History().Operations()[2].Undone {
-		t.Errorf("%+v", alice.History().Lineage())
+	switch {
+	case alice.Status() != registry.Active:
+		t.Errorf("Alice's record: alice.Status() = %v, want %v", alice.Status(), registry.Active)
+	case alice.History().Lineage().Seq != 3:
+		t.Errorf("Alice's record: alice.History().Lineage().Seq = %v, want 3", alice.History().Lineage().Seq)
+	case !alice.History().Operations()[2].Undone:
+		t.Error("Alice's record: alice.History().Operations()[2].Undone = false, want true")
 	}
-	if a.Quorum != "both" || !a.Time.Equal(s.seal.Time.Time()) {
-		t.Errorf("%+v", a.Checkpoint)
+	switch {
+	case a.Quorum != "both":
+		t.Errorf("checkpoint: Quorum = %v, want both", a.Quorum)
+	case !a.Time.Equal(s.seal.Time.Time()):
+		t.Error("checkpoint: Time.Equal(seal.Time.Time()) = false, want true")
 	}
 }
 
@@ -46,7 +70,7 @@ func TestVerifySelfContainedBundle(t *testing.T) {
 	b := s.bundle(s.alice, 0, s.strand)
 	b.Providers[0] = *s.history(s.vault, 0)
 	if got := s.verify(b, nil).Strands[0]; len(got.Endpoints) != 1 {
-		t.Errorf("%+v", got)
+		t.Errorf("got strand %+v, want one endpoint", got)
 	}
 }
 
@@ -56,7 +80,7 @@ func TestVerifyAbsence(t *testing.T) {
 	nobody := registry.NewID("fr", registry.OpIDOf([32]byte{1}))
 	r := s.verify(s.bundle(nobody, 0), nil).Record(nobody)
 	if r == nil || r.Status() != "" || r.History() != nil || r.Opening.Count != 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a proved absence: no status, history or entries", r)
 	}
 }
 
@@ -70,7 +94,7 @@ func TestVerifyErased(t *testing.T) {
 	s.publish()
 	erased := s.verify(s.bundle(s.alice, 4), alice.Subject)
 	if r := erased.Record(s.alice); r.Status() != registry.Erased || r.History() != nil {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want an erased record without history", r)
 	}
 
 	// Nothing comes after an erasure, not even the same create.
@@ -97,7 +121,7 @@ func TestVerifySubject(t *testing.T) {
 		k := merkle.StrandKey(string(s.alice), text)
 		a := s.verify(&Bundle{V: 1, Log: s.proof, Seal: s.seal, Subject: &Lookup{Key: Bytes32(k), Map: s.prover(k)}}, nil)
 		if got := a.Subject(k); got == nil || got.Opening.Standing != want {
-			t.Errorf("%+v: expected standing %d", got, want)
+			t.Errorf("got %+v, want standing %d", got, want)
 		}
 	}
 }
@@ -124,7 +148,7 @@ func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 			b := s.bundle(s.alice, 0, s.strand)
 			b.Providers[0] = *s.history(s.vault, 0)
 			if got := s.verify(b, nil).Strands[0]; got.Withheld != c.want || (got.Accepted != nil) != (c.want == "") {
-				t.Errorf("%+v: expected %q", got, c.want)
+				t.Errorf("got %+v, want %q", got, c.want)
 			}
 		})
 	}
@@ -138,7 +162,7 @@ func TestJoinCombinesPages(t *testing.T) {
 	first.Record.Entries, first.Record.More = first.Record.Entries[:1], true
 	from, more := first.Next()
 	if from != 2 || !more {
-		t.Fatalf("the next page begins at %d, %v: expected 2, after the create and its standing", from, more)
+		t.Fatalf("the next page begins at %d, %v, want 2, after the create and its standing", from, more)
 	}
 	s.do("vault", s.draft(registry.Update, s.vault, organisation("Vault One", "https://two.example/")))
 	s.publish()
@@ -149,7 +173,7 @@ func TestJoinCombinesPages(t *testing.T) {
 	joined, err := Join(first, last)
 	check(t, err)
 	if got := s.verify(joined, nil).Record(s.vault).History().InForce().Endpoints[0].URL; got != "https://two.example/" {
-		t.Errorf("got %s", got)
+		t.Errorf("the joined history ends with the endpoint %s, want https://two.example/", got)
 	}
 	_, err = Join(first, s.bundle(s.vault, 3))
 	wantWrong(t, err, "the page begins after 3 entries: expected 2")
@@ -157,7 +181,7 @@ func TestJoinCombinesPages(t *testing.T) {
 	wantWrong(t, err, "not about the same record")
 	whole := s.bundle(s.vault, 0)
 	if got, err := Join(first, whole); err != nil || got != whole {
-		t.Errorf("a page with the whole history: %v", err)
+		t.Errorf("Join with a page that has the whole history: want that page, got error %v", err)
 	}
 }
 
@@ -172,14 +196,14 @@ func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	s.publish()
 	a := s.verify(s.bundle(s.alice, 0, s.strand), vault.Subject)
 	if got := a.Strands[0]; got.Withheld != registry.ProviderSuspended || len(got.Endpoints) > 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got strand %+v, want it withheld because its provider is suspended", got)
 	}
 	from := a.Record(s.vault).From()
 	if from != 3 || a.Record(s.vault).History() != nil {
-		t.Errorf("the asker needs no more than %d entries: expected 3", from)
+		t.Errorf("From() = %d, want 3 and no current history", from)
 	}
 	if got := s.verify(s.bundle(s.vault, from), a.Subject).Record(s.vault); got.Standing() != registry.OrgSuspended || got.From() != 4 {
-		t.Errorf("%+v", got)
+		t.Errorf("got vault %+v, want it suspended, with 4 entries known", got)
 	}
 	_, err := Verify(old, s.trust(), a.Subject, s.clock())
 	wantWrong(t, err, "has 3 entries in the map, and 4 were proved before")

@@ -22,12 +22,12 @@ const originFR = "registry.example/fr"
 // start is the time at which every world begins: 17 November 2026.
 const start = registry.Millis(1_794_900_000_000)
 
-// world is a registry in memory. It judges by the same rules as a node, and makes bundles from what it
+// world is a registry in memory. It applies the same rules as a node, and builds proof bundles from what it has
 // stored.
 type world struct {
 	testing.TB
 	now     registry.Millis
-	batch   bool
+	batch   bool             // the clock stands still, as within one Raft entry
 	policy  *registry.Policy // in force
 	records map[registry.ID]*registry.Replay
 	stored  map[merkle.Key]*stored
@@ -47,15 +47,16 @@ type stored struct {
 	opening   merkle.Opening
 	before    merkle.Opening // without the last leaf
 	entries   []Entry
-	standings uint64
+	standings uint64 // how many leaves have changed the standing of an organisation
 	standing  registry.OrgStatus
 }
 
+// newWorld returns a registry of the country fr with its first policy, whose accreditation key is "desk".
 func newWorld(tb testing.TB) *world {
 	w := emptyWorld(tb)
 	p := registry.DefaultPolicy("fr")
 	p.Accreditation, p.Iat = []jws.Multikey{key("desk").Multikey()}, w.now.Unix()
-	p.Checkpoint = []string{vkey(originFR, 1, key(originFR))}
+	p.Checkpoint = []string{vkey(originFR, logKeyType, key(originFR))}
 	w.setPolicy(p, "desk")
 	return w
 }
@@ -79,15 +80,16 @@ func trustOf(tb testing.TB, text string) *Trust {
 
 var trustText = strings.Join([]string{
 	"# whom we believe",
-	"log " + vkey(originFR, 1, key(originFR)) + " https://registry.example/",
-	"witness one " + vkey("witness.example/1", 4, key("witness.example/1")),
-	"witness two " + vkey("witness.example/2", 4, key("witness.example/2")),
-	"witness auditor " + vkey("auditor.example/1", 4, key("auditor.example/1")),
+	"log " + vkey(originFR, logKeyType, key(originFR)) + " https://registry.example/",
+	"witness one " + vkey("witness.example/1", cosignerKeyType, key("witness.example/1")),
+	"witness two " + vkey("witness.example/2", cosignerKeyType, key("witness.example/2")),
+	"witness auditor " + vkey("auditor.example/1", cosignerKeyType, key("auditor.example/1")),
 	"group witnesses any one two",
 	"group both all witnesses auditor",
 	"quorum both", "",
 }, "\n")
 
+// at returns the state of a subject, and creates it on first use.
 func (w *world) at(k merkle.Key) *stored {
 	if w.stored[k] == nil {
 		w.stored[k] = new(stored)
@@ -140,7 +142,7 @@ func (w *world) enterPolicy(p *registry.Policy, text string) {
 	w.tick()
 }
 
-// submit is what a registry does with an operation.
+// submit applies an operation, and logs it unless it is refused or known.
 func (w *world) submit(op *registry.Operation) error {
 	r := w.records[op.ID]
 	if r == nil {
@@ -154,6 +156,8 @@ func (w *world) submit(op *registry.Operation) error {
 	k, text := merkle.RecordKey(string(op.ID)), op.Message().Compact()
 	s := w.at(k)
 	e := Entry{Time: w.now, JWS: text, Salt: w.enter(actTypes[op.Act], k, op.Seq, text)}
+
+	// An operation that changes an organisation's standing gets a second leaf.
 	if _, standing := r.Accreditation(); r.Lineage().Kind == registry.Organisation && standing != s.standing {
 		salt := w.enter(standingTypes[standing], k, s.standings, text)
 		e.Standing, s.standing, s.standings = &salt, standing, s.standings+1
@@ -163,7 +167,7 @@ func (w *world) submit(op *registry.Operation) error {
 	return nil
 }
 
-// submitStatus is what a registry does with a status.
+// submitStatus signs a status statement, applies it and logs it.
 func (w *world) submitStatus(c registry.StatusContent, signer string) error {
 	c.Iat = w.now.Unix()
 	msg, err := c.Sign(key(signer))
@@ -191,7 +195,7 @@ func (w *world) submitStatusText(text string) error {
 	return nil
 }
 
-// submitAcceptance is what a registry does with the statement of a provider.
+// submitAcceptance signs a provider's acceptance or withdrawal of a strand, applies it and logs it.
 func (w *world) submitAcceptance(passport registry.ID, d registry.Disclosure, accepted bool, signer string) error {
 	c := registry.AcceptanceContent{Iss: d.Strand.Provider, Sub: passport, Strand: d.Digest, Accepted: &accepted, Iat: w.now.Unix()}
 	msg, err := c.Sign(key(signer), signer)
@@ -262,6 +266,7 @@ func signNote(text, log string, others ...note.Signer) (string, error) {
 	return string(signed), err
 }
 
+// prove returns the C2SP tlog-proof of a leaf under this checkpoint.
 func (w *world) prove(index int64, checkpoint []byte) string {
 	hashes, err := w.log.ProveLeaf(index, w.tiles)
 	check(w, err)
@@ -272,14 +277,14 @@ func (w *world) prove(index int64, checkpoint []byte) string {
 	return string(p.Marshal())
 }
 
+// prover returns the map proof of a subject at the last seal.
 func (w *world) prover(k merkle.Key) Bytes {
 	p, err := w.map_.Prove(k, w.rows)
 	check(w, err)
 	return p
 }
 
-// history returns what the registry says of a record. The asker already has the first entries, as many as
-// from says.
+// history returns the history of a record, without the leaves before from.
 func (w *world) history(id registry.ID, from uint64) *History {
 	k := merkle.RecordKey(string(id))
 	h := &History{ID: id, Map: w.prover(k)}

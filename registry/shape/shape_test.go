@@ -41,6 +41,7 @@ func readShapeVectors(t testing.TB) (v shapeVectors) {
 	return v
 }
 
+// countLines reads NDJSON records of the named shape. It returns the number of valid lines, and the invalid ones.
 func countLines(name, month string, r io.Reader) (records int, bad []shape.Line, _ error) {
 	s, _ := shape.Find(name)
 	for line, err := range s.Lines(r, month) {
@@ -62,18 +63,18 @@ func TestShapeVectors(t *testing.T) {
 		s, _ := shape.Find(r.Shape)
 		month, err := s.Month(r.Record)
 		if month != r.Month || (err == nil) != (r.Reason == "") || err != nil && err.Error() != r.Reason {
-			t.Errorf("%s: got %q, %v: expected %q, %q", r.Record, month, err, r.Month, r.Reason)
+			t.Errorf("%s: got %q, %v, want %q, %q", r.Record, month, err, r.Month, r.Reason)
 		}
 	}
 	for _, f := range v.Files {
 		if records, bad, err := countLines(f.Shape, f.Month, strings.NewReader(f.Text)); records != f.Records || len(bad) != f.Bad {
-			t.Errorf("%s: %d records, bad %v, %v", f.About, records, bad, err)
+			t.Errorf("%s: got %d records, bad lines %v, %v, want %d records and %d bad lines", f.About, records, bad, err, f.Records, f.Bad)
 		}
 	}
 	for _, n := range v.Names {
 		parts, ok := shape.ParseName(n.Name)
 		if parts != n.Parts || ok && parts.String() != n.Name || v.Permission.Shows(n.Name) != n.Shown {
-			t.Errorf("%q: parts %#v, shown %v", n.Name, parts, v.Permission.Shows(n.Name))
+			t.Errorf("%q: got parts %#v and shown %t, want %#v and %t", n.Name, parts, v.Permission.Shows(n.Name), n.Parts, n.Shown)
 		}
 	}
 }
@@ -84,23 +85,30 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range shape.All() {
-		if _, known := dpv.PersonalData(s.Class); !known || s.Check(s.Example()) != nil || s.Members()[0].Name != "id" {
-			t.Errorf("%s: class %s, example %v, members %v", s.Name, s.Class, s.Check(s.Example()), s.Members())
+		switch _, known := dpv.PersonalData(s.Class); {
+		case !known:
+			t.Errorf("shape %s: known = false, want true", s.Name)
+		case s.Check(s.Example()) != nil:
+			t.Errorf("shape %s: Check(Example()) = %v, want nil", s.Name, s.Check(s.Example()))
+		case s.Members()[0].Name != "id":
+			t.Errorf("shape %s: Members()[0].Name = %v, want id", s.Name, s.Members()[0].Name)
 		}
 		_, row, _ := strings.Cut(string(manual), "\n| `"+s.Name+"` |")
 		row, _, _ = strings.Cut(row, "\n")
 		for _, m := range s.Members()[1:] {
-			if !strings.Contains(row, "`"+m.Name[strings.Index(m.Name, ".")+1:]+"`") {
+			name := m.Name[strings.Index(m.Name, ".")+1:] // without the parent of a nested member
+			if !strings.Contains(row, "`"+name+"`") {
 				t.Errorf("the manual's row of %s lacks %s", s.Name, m.Name)
 			}
 		}
 	}
 	if (shape.Shape{Name: "later"}).Check([]byte("{}")) == nil {
-		t.Error("an unknown shape takes a record")
+		t.Error("Check of an unknown shape = nil, want an error")
 	}
 }
 
 func TestLongLinesAndBrokenReads(t *testing.T) {
+	// padded returns a valid record of n bytes, and a line end.
 	padded := func(n int) string {
 		const begin = `{"id":"a","endTime":"2026-03-14","name":"x","pad":"`
 		return begin + strings.Repeat("p", n-len(begin)-2) + "\"}\r\n"
@@ -108,16 +116,16 @@ func TestLongLinesAndBrokenReads(t *testing.T) {
 	text := "\ufeff" + padded(shape.MaxLine) + padded(shape.MaxLine+1) + padded(3<<20) + "{\"name\":\"\xe9\"}\n" + padded(99)
 	records, bad, err := countLines("viewing", "", strings.NewReader(text))
 	if records != 2 || len(bad) != 3 || err != nil {
-		t.Fatalf("%d records, bad %v, %v", records, bad, err)
+		t.Fatalf("got %d records, bad lines %v, %v, want 2 records and 3 bad lines", records, bad, err)
 	}
 	for i, want := range []string{"longer than", "longer than", "not UTF-8"} {
 		if bad[i].Number != i+2 || !strings.Contains(bad[i].Bad.Error(), want) {
-			t.Errorf("line %d: %v: expected %q", bad[i].Number, bad[i].Bad, want)
+			t.Errorf("line %d: got %v, want %q", bad[i].Number, bad[i].Bad, want)
 		}
 	}
 	cut := io.MultiReader(strings.NewReader(padded(99)+`{"id"`), iotest.ErrReader(io.ErrUnexpectedEOF))
 	if records, bad, err := countLines("viewing", "", cut); records != 1 || bad != nil || err != io.ErrUnexpectedEOF {
-		t.Errorf("a broken read: %d records, bad %v, %v", records, bad, err)
+		t.Errorf("failing reader: got %d records, bad lines %v, %v, want 1 record, no bad line and ErrUnexpectedEOF", records, bad, err)
 	}
 }
 
@@ -129,7 +137,7 @@ func FuzzLines(f *testing.F) {
 		for _, s := range shape.All() {
 			for line, err := range s.Lines(bytes.NewReader(text), "") {
 				if err != nil || (line.Bad == nil) != (s.Check(line.Record) == nil) {
-					t.Fatalf("%s, line %d: %v, %v", s.Name, line.Number, line.Bad, err)
+					t.Fatalf("%s, line %d: Lines reports %v (read error %v), but Check reports %v", s.Name, line.Number, line.Bad, err, s.Check(line.Record))
 				}
 			}
 		}

@@ -39,7 +39,8 @@ func TestFormatHasTheSignedExample(t *testing.T) {
 	}
 }
 
-// The JavaScript client runs the same cases.
+// Each vector changes the signed example file or the facts about its signer. Members that it leaves out keep their
+// valid defaults. The JavaScript client runs the same vectors.
 func TestSignatureVectors(t *testing.T) {
 	var cases []struct {
 		Name, Want              string
@@ -57,16 +58,21 @@ func TestSignatureVectors(t *testing.T) {
 		t.Run(c.Name, func(t *testing.T) {
 			sh, _ := shape.Find(cmp.Or(c.Shape, "purchase"))
 			file := strings.NewReplacer(c.Replace...).Replace(string(example))
+
 			c.Key.ID, c.Key.Key = cmp.Or(c.Key.ID, shop.KeyID), cmp.Or(c.Key.Key, shop.Key.Public().Multikey())
 			signer := grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleRecipient}}, Epoch: cmp.Or(c.Epoch, 1),
 				Standing: cmp.Or(registry.OrgStatus(c.Status), registry.OrgActive), Keyring: registry.Keyring{c.Key}}
+
 			got := "none"
 			_, signature, err := sh.CutSignature([]byte(file), cmp.Or(registry.ID(c.Passport), alice))
 			if signature != nil {
 				got, err = "valid", signature.Verify(signer)
 			}
-			if got = cmp.Or(string(grant.ReasonOf(err)), got); got != c.Want {
-				t.Errorf("got %s (%v): expected %s", got, err, c.Want)
+			if reason := grant.ReasonOf(err); reason != "" {
+				got = string(reason)
+			}
+			if got != c.Want {
+				t.Errorf("got %s (%v), want %s", got, err, c.Want)
 			}
 		})
 	}
@@ -79,7 +85,7 @@ func FuzzCutSignature(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file []byte) {
 		lines, signature, err := sh.CutSignature(file, alice)
 		if !bytes.HasPrefix(file, lines) || signature != nil && err != nil {
-			t.Errorf("got %q, %v, %v", lines, signature, err)
+			t.Errorf("got %q, %v, %v, want a prefix of the file, and not both a signature and an error", lines, signature, err)
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"math"
 	"testing"
 	"time"
@@ -10,7 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Former bug: pages were staged, the identifier was then created here, and their purge destroyed its record.
+// These tests cover edge cases of an arrival, the last step of a passport's move between countries. See move_test.go
+// for the steps.
+
+// A copy of xa that has never seen the passport must refuse its return from xb. Former bug: such an arrival staged
+// pages, the identifier was then created here, and the purge of the pages destroyed the new record.
 func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
 	n := newNetwork(t)
 	honest := n.fork(n.xa)
@@ -18,7 +21,7 @@ func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
 	n.move(alice, n.xa, n.xb)
 	n.close(alice, n.xb, n.xa)
 	honest.now = n.xb.now
-	n.refuses(registry.Conflict, "never left")(honest.once(ArrivalCommand, n.xb.arrivalOf(alice, alice.id)))
+	n.refuses(registry.Conflict, "never left", second(honest.once(ArrivalCommand, n.xb.arrivalOf(alice, alice.id))))
 }
 
 func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
@@ -28,16 +31,23 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 	alice := n.xa.create(d)
 	n.xa.do(alice, n.xa.transferOf(alice, "xb"))
 	n.pass(registry.DefaultRecoveryWindow - time.Minute)
+
+	// Just before the move is final, the provider signs an acceptance, and then logs a withdrawal.
 	old := n.xa.acceptanceOf(vault, alice.id, d.Digest, true)
 	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
 	n.pass(2 * time.Minute)
+
+	// The holder leaves the withdrawal out of the bundle for the new country.
 	b, _ := n.xa.pages(alice.id, proof.Query{})
 	b.Strands[0].Last, b.Strands[0].Chain = nil, nil
 	n.xb.ok(n.xb.with(ArrivalCommand, proof.Attach(n.xa.signArrival(alice, b), b.JSON())))
-	n.refuses(registry.Conflict, "before the passport has moved")(n.xb.submit(n.xb.s.Check(old, n.xb.now)))
+
+	// The old acceptance is refused there. A new one is accepted.
+	n.refuses(registry.Conflict, "before the passport has moved", second(n.xb.submit(n.xb.s.Check(old, n.xb.now))))
 	n.xb.ok(n.xb.acceptance(vault, alice.id, d.Digest, true))
 }
 
+// The proof that closes a passport in its old country includes every version of that country's policy.
 func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 	n := newNetwork(t)
 	for range 220 {
@@ -45,7 +55,9 @@ func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 		p.Version++
 		n.xa.ok(n.xa.policy(p, n.xa.acc))
 	}
-	n.refuses(registry.Forbidden, "all versions of this registry's policy")(n.xa.operation(n.xa.transferOf(n.xa.create(), "xb")))
+	transfer := n.xa.transferOf(n.xa.create(), "xb")
+	_, err := n.xa.operation(transfer)
+	n.refuses(registry.Forbidden, "all versions of this registry's policy", err)
 }
 
 func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
@@ -54,14 +66,18 @@ func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	d := n.xa.strand("purchases", vault.id)
 	alice := n.xa.create(d)
 	n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
-	n.xa.do(alice, n.xa.op(alice, registry.Update, 0, "", alice.record()))
+
+	// The strand is removed in xa, and added again in xb without an acceptance.
+	n.xa.mustUpdate(alice, firstKey, alice.record())
 	n.move(alice, n.xa, n.xb)
-	n.xb.do(alice, n.xb.op(alice, registry.Update, 0, "", alice.record(d.Digest), d))
-	for _, way := range [][2]*world{{n.xb, n.xa}, {n.xa, n.xc}} {
-		n.move(alice, way[0], way[1])
-		if found, _ := n.resolves(n.resolver(), alice, ""); len(found.Strands) != 1 ||
-			found.Strands[0].Withheld != registry.NotAccepted {
-			t.Errorf("in %s: %+v", way[1].country, found.Strands)
+	n.xb.mustUpdate(alice, firstKey, alice.record(d.Digest), d)
+
+	// The log of xa still has the old acceptance. It must neither count nor break the proof.
+	for _, hop := range []struct{ from, to *world }{{n.xb, n.xa}, {n.xa, n.xc}} {
+		n.move(alice, hop.from, hop.to)
+		found, _ := n.resolves(n.resolver(), alice, noError)
+		if len(found.Strands) != 1 || found.Strands[0].Withheld != registry.NotAccepted {
+			t.Errorf("in %s: got strands %+v, want one that is not accepted", hop.to.country, found.Strands)
 		}
 	}
 }
@@ -71,9 +87,14 @@ func TestFutureDatedAcceptanceDoesNotBlockWithdrawalAfterMove(t *testing.T) {
 	vault := n.xc.provider("Dritter")
 	d := n.xa.strand("purchases", vault.id)
 	alice, ahead := n.xa.create(d), &world{t: t, now: start.Add(1000 * time.Hour)}
+
+	// A dishonest old country logs an acceptance that is dated 1,000 hours ahead.
 	n.xa.s.Policy().MaxClockSkew = math.MaxInt32
 	command, err := encodeRow(&foreignAcceptance{Statement: ahead.acceptanceOf(vault, alice.id, d.Digest, true).Bytes()})
-	must(t, cmp.Or(err, n.xa.propose(Command{Type: ForeignAcceptanceCommand, Bytes: command})[0].Err))
+	must(t, err)
+	must(t, n.xa.propose(Command{Type: ForeignAcceptanceCommand, Bytes: command})[0].Err)
+
+	// In the new country, the provider can still withdraw with today's date.
 	n.move(alice, n.xa, n.xb)
 	n.xb.ok(n.xb.acceptFrom(n.xc, vault, alice.id, d.Digest, false))
 }

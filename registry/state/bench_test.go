@@ -39,6 +39,7 @@ func (g *synthetic) bytes(n int) []byte {
 
 const base58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
+// key returns random text that looks like a Multikey.
 func (g *synthetic) key() string {
 	b := g.bytes(44)
 	for i := range b {
@@ -47,6 +48,7 @@ func (g *synthetic) key() string {
 	return "z6Mk" + string(b)
 }
 
+// create returns the text of a create operation with its disclosure.
 func (g *synthetic) create() []byte {
 	b64 := base64.RawURLEncoding.EncodeToString
 	signer := g.key()
@@ -80,8 +82,9 @@ func (w *world) fill(n, step int, seed byte) (ids []registry.ID) {
 		for range min(256, n-done) {
 			raw := g.create()
 			if done%step == 0 {
-				first, _, _ := strings.Cut(string(raw), "~")
-				ids = append(ids, registry.NewID(testCountry, registry.OpID(jws.NameOf([]byte(first[:strings.LastIndexByte(first, '.')])))))
+				signed, _, _ := strings.Cut(string(raw), "~")
+				signingInput := signed[:strings.LastIndexByte(signed, '.')]
+				ids = append(ids, registry.NewID(testCountry, registry.OpID(jws.NameOf([]byte(signingInput)))))
 			}
 			commands = append(commands, Command{Type: OperationCommand, Bytes: raw})
 			done++
@@ -202,8 +205,8 @@ func BenchmarkDisk(b *testing.B) {
 	}
 }
 
-// BenchmarkPublished measures a state with a published log: how long it takes to open, with the top of the
-// map and the way back over one seal to the published map, and what the bundle of a random passport costs.
+// BenchmarkPublished measures a state whose published checkpoint is one seal old: the time to open it, and the cost of
+// the bundle of a random passport.
 func BenchmarkPublished(b *testing.B) {
 	dir := filepath.Join(b.TempDir(), "state")
 	s, err := Open(dir, Options{})
@@ -212,7 +215,7 @@ func BenchmarkPublished(b *testing.B) {
 	defer func() { must(b, w.s.Close()) }()
 	n := benchRows(b, 100_000)
 	ids := w.fill(n, max(1, n/100_000), 8)
-	s.chunk = 1 << 18 // only to be done sooner
+	s.chunk = 1 << 18 // speeds up the set-up
 	w.publish()
 	w.creates(4)
 	w.seal()
@@ -268,7 +271,7 @@ func BenchmarkRecord(b *testing.B) {
 		must(b, err)
 		for b.Loop() {
 			if !s.Current(v.Stamp) {
-				b.Fatal("out of date")
+				b.Fatal("the view is out of date without a write")
 			}
 		}
 	})
@@ -277,7 +280,7 @@ func BenchmarkRecord(b *testing.B) {
 func BenchmarkCheckCreate(b *testing.B) {
 	w := bareWorld(b, openMem(b, vfs.NewMem()))
 	p := newPerson(b)
-	op := w.op(p, registry.Create, 0, "", p.record())
+	op := w.op(p, registry.Create, firstKey, noUndo, p.record())
 	b.ReportAllocs()
 	defer processor(b)()
 	for b.Loop() {

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// signed returns the command that publishes c. All tests sign with the same key.
+// signed returns the command that publishes c, signed with a key that depends only on the country.
 func (w *world) signed(c proof.Checkpoint) Command {
 	w.t.Helper()
 	private, public, err := note.GenerateKey(bytes.NewReader(append([]byte(w.country), make([]byte, 32)...)), c.Origin)
@@ -35,6 +35,7 @@ func (w *world) signed(c proof.Checkpoint) Command {
 	return p.Command()
 }
 
+// unpublished returns the checkpoint of the last seal, which must not be published yet.
 func (w *world) unpublished() proof.Checkpoint {
 	w.t.Helper()
 	c, ok := w.s.Log().Unpublished("registry.example")
@@ -49,7 +50,7 @@ func (w *world) publish() {
 	w.t.Helper()
 	w.seal()
 	must(w.t, w.propose(w.signed(w.unpublished()))[0].Err)
-	if _, measures := w.t.(*testing.B); !measures {
+	if _, isBenchmark := w.t.(*testing.B); !isBenchmark {
 		must(w.t, audited(w.s))
 	}
 }
@@ -148,7 +149,7 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 	d := w.strand("purchases", vault.id)
 	alice := w.create(d)
 	if _, err := w.bundle(alice.id, proof.Query{}); !errors.Is(err, ErrUnpublished) {
-		t.Fatalf("a bundle before the first checkpoint: %v", err)
+		t.Fatalf("before the first checkpoint: got %v, want ErrUnpublished", err)
 	}
 	w.publish()
 	want, err := w.bundle(alice.id, proof.Query{})
@@ -156,7 +157,7 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 	for i := range 4 {
 		w.now += 1000
 		w.ok(w.acceptance(vault, alice.id, d.Digest, i%2 == 1))
-		w.do(alice, w.op(alice, registry.Update, 0, "", alice.record(d.Digest)))
+		w.mustUpdate(alice, firstKey, alice.record(d.Digest))
 		w.creates(1)
 		w.seal()
 		if i%2 == 1 {
@@ -164,25 +165,27 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 			w.s = openMem(t, fs)
 		}
 		if got, err := w.bundle(alice.id, proof.Query{}); err != nil || !reflect.DeepEqual(got, want) {
-			t.Fatalf("another bundle after %d more seals: %v", i+1, err)
+			t.Fatalf("after %d more seals: the bundle has changed (error: %v)", i+1, err)
 		}
 	}
 	if _, err := w.s.Log().Tile(merkle.Tile{Width: 256}); !errors.Is(err, registry.NotFound) {
-		t.Errorf("a tile that is sealed and not published: %v", err)
+		t.Errorf("Tile, sealed but not published: got %v, want not-found", err)
 	}
 	if _, err := w.s.Log().PendingTile(merkle.Tile{Width: 256}); err != nil {
-		t.Errorf("the same tile for an auditor: %v", err)
+		t.Errorf("PendingTile: unexpected error: %v", err)
 	}
 	w.publish()
 	m := memory{}
 	w.proved(vault.id, m, "")
 	if s := w.proved(alice.id, m, "").Strands[0]; len(s.Endpoints) != 1 || s.Accepted.Count != 4 {
-		t.Errorf("%+v: expected the fourth statement, and an endpoint", s)
+		t.Errorf("got %+v, want the fourth statement, and an endpoint", s)
 	}
 	w.verify()
+
+	// Corrupt a stored link of a subject's hash chain.
 	w.flip("lC", 0)
 	if err := w.s.VerifyContent(t.Context()); err == nil || !strings.Contains(err.Error(), "link") {
-		t.Errorf("a full check with a damaged link: %v", err)
+		t.Errorf("VerifyContent with a corrupt link: got %v, want an error that names the link", err)
 	}
 }
 
@@ -198,7 +201,7 @@ func (w *world) flip(prefix string, at int) {
 	must(w.t, w.s.db.Set(it.Key(), value, pebble.NoSync))
 }
 
-// A node finds these by itself. No other node is needed, so this holds for the only voter, too.
+// A node detects corruption of its log and its map without comparing with other nodes.
 func TestCorruptHashIsDetectedBeforeSigning(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -207,17 +210,17 @@ func TestCorruptHashIsDetectedBeforeSigning(t *testing.T) {
 	c := w.unpublished()
 	must(t, w.s.Log().Holds(c.Size, c.Root))
 	if err := w.s.Log().Holds(c.Size, merkle.Hash{1}); !errors.Is(err, proof.ErrOtherRoot) {
-		t.Errorf("another root: %v", err)
+		t.Errorf("Holds with another root: got %v, want ErrOtherRoot", err)
 	}
-	w.flip("lL", 0)
+	w.flip("lL", 0) // a tile of the log
 	if err := w.s.Log().Holds(c.Size, c.Root); err == nil || errors.Is(err, proof.ErrOtherRoot) {
-		t.Errorf("a flipped bit in a tile: %v", err)
+		t.Errorf("Holds with a corrupt tile: got %v, want an error other than ErrOtherRoot", err)
 	}
 	w.create()
 	must(t, w.s.TrySeal())
-	w.flip("lM", 30)
+	w.flip("lM", 30) // a row of the map
 	if err := w.s.TrySeal(); !errors.Is(err, merkle.Damaged) {
-		t.Errorf("a seal over a flipped bit in the map: %v", err)
+		t.Errorf("TrySeal with a corrupt map: got %v, want merkle.Damaged", err)
 	}
 }
 
@@ -228,8 +231,12 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	overtaken := w.signed(w.unpublished())
 	w.seal()
 	c := w.unpublished()
-	w.refused(registry.Conflict, Result{}, w.propose(overtaken)[0].Err)
-	w.refused(registry.Invalid, Result{}, w.propose(w.signed(c), TickProposal().Command())[0].Err)
+
+	// A checkpoint is refused if there is a later seal, or if it shares its entry with another command.
+	w.refused(registry.Conflict, w.propose(overtaken)[0].Err)
+	w.refused(registry.Invalid, w.propose(w.signed(c), TickProposal().Command())[0].Err)
+
+	// One with a wrong signature or root stops the node.
 	forged := w.signed(c)
 	forged.Bytes = bytes.Replace(forged.Bytes, []byte("\n3\n"), []byte("\n2\n"), 1)
 	c.Root[0] ^= 1
@@ -237,11 +244,11 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 		data, err := (&Batch{Time: w.now, Commands: []Command{command}}).Encode()
 		must(t, err)
 		if _, err := w.s.ApplyBatch([]Entry{{Index: w.index + 1, Term: 1, Data: data}}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: expected the node to stop with %q", err, want)
+			t.Errorf("got %v, want the node to stop with %q", err, want)
 		}
 	}
 	if p := w.s.Log().Published(); p != nil {
-		t.Errorf("published: %s", p.Note)
+		t.Errorf("got the published checkpoint %s, want none", p.Note)
 	}
 }
 
@@ -253,17 +260,17 @@ func TestNewIncarnationStartsNewLog(t *testing.T) {
 	w.seal()
 	late := w.signed(w.unpublished())
 	epoch := w.ok(w.submit(IncarnationProposal(w.s.NextPosition(), w.index), nil, nil)).Seq
-	w.refused(registry.Conflict, Result{}, w.propose(late)[0].Err)
-	for range 2 {
+	w.refused(registry.Conflict, w.propose(late)[0].Err)
+	for range 2 { // the second time after reloading from disk
 		_, due := w.s.Log().Unpublished("registry.example")
 		if log := w.s.Log(); due || log.Published() != nil || !slices.Equal(log.Former(), []string{old.Note}) {
-			t.Fatalf("due %v, published %v, former %q: expected only the old checkpoint, as a former one", due, log.Published(), log.Former())
+			t.Fatalf("due %v, published %v, former %q, want only the old checkpoint, as a former one", due, log.Published(), log.Former())
 		}
 		must(t, w.s.load())
 	}
 	w.publish()
 	if got := w.s.Log().Published().Origin; old.Origin != "registry.example/qm" || got != proof.Origin("registry.example", testCountry, epoch) {
-		t.Errorf("the origins are %s and %s", old.Origin, got)
+		t.Errorf("got the origins %s and then %s, want registry.example/qm and then the one of epoch %d", old.Origin, got, epoch)
 	}
 }
 
@@ -272,22 +279,22 @@ func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	alice := w.create(w.strand("purchases", w.provider("Vault").id))
-	w.do(alice, w.op(alice, registry.Deactivate, 0, "", nil))
+	w.mustDeactivate(alice)
 	w.publish()
 	w.proved(alice.id, memory{}, "")
 	w.now += 2 * window
-	w.do(alice, w.op(alice, registry.Erase, 0, "", nil))
+	w.mustErase(alice)
 	w.seal()
 	if n := w.s.db.Metrics().Snapshots.Count; n > 0 {
 		t.Fatalf("%d snapshots keep erased rows", n)
 	}
 	must(t, w.s.CompactErased(t.Context()))
 	if _, err := w.bundle(alice.id, proof.Query{}); !errors.Is(err, registry.Unavailable) {
-		t.Errorf("the bundle of an erased record under an older seal: %v", err)
+		t.Errorf("bundle of an erased record under an older seal: got %v, want unavailable", err)
 	}
 	w.publish()
 	if got := w.proved(alice.id, memory{}, "").Record(alice.id).Status(); got != registry.Erased {
-		t.Errorf("proved to be %s", got)
+		t.Errorf("proved status %s, want erased", got)
 	}
 }
 
@@ -297,25 +304,27 @@ func TestLongHistoriesHavePages(t *testing.T) {
 	vault, alice := w.provider("Vault"), w.create()
 	for i := range proof.MaxEntries + 5 {
 		w.now += 3600_000
-		w.do(alice, w.op(alice, registry.Update, 0, "", alice.record()))
+		w.mustUpdate(alice, firstKey, alice.record())
 		if i%2 == 0 { // pending, and active again
 			vault.name = "Vault " + strconv.Itoa(i)
-			w.do(&vault.person, w.op(&vault.person, registry.Update, 0, "", vault.orgRecord()))
+			w.mustUpdate(&vault.person, firstKey, vault.orgRecord())
 			w.ok(w.status(vault.id, vault.head, registry.OrgActive, 1))
 		}
 	}
 	w.publish()
 	for _, p := range []*person{alice, &vault.person} {
 		if first, err := w.bundle(p.id, proof.Query{}); err != nil || !first.Record.More {
-			t.Errorf("expected a first page: %v", err)
+			t.Errorf("want a first page with More set, got error %v", err)
 		}
 		if head := w.proved(p.id, memory{}, "").Record(p.id).History().Lineage().Head; head != p.head {
-			t.Errorf("proved the head %s: expected %s", head, p.head)
+			t.Errorf("proved the head %s, want %s", head, p.head)
 		}
 	}
+
+	// Queries that begin within an operation, or beyond the end, are refused.
 	for _, q := range []proof.Query{{From: 1}, {From: 10_000}, {PolicyFrom: 2}} { // the create has two leaves
 		_, err := w.bundle(vault.id, q)
-		w.refused(registry.Conflict, Result{}, err)
+		w.refused(registry.Conflict, err)
 	}
 }
 
@@ -330,22 +339,26 @@ func TestStrandsInBundles(t *testing.T) {
 		granted, w.strand("own", alice.id), w.strand("person", w.create().id),
 		w.strand("foreign", registry.NewID("de", vault.head)), w.strand("nobody", registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))),
 	}
-	w.do(alice, w.op(alice, registry.Update, 0, "", alice.record(digests(all)...), all...))
+	w.mustUpdate(alice, firstKey, alice.record(digests(all)...), all...)
 	w.ok(w.acceptance(vault, alice.id, granted.Digest, true))
 	version := alice.head
-	w.do(alice, w.op(alice, registry.Update, 1, "", alice.record()))
+	w.mustUpdate(alice, secondKey, alice.record())
 	w.publish()
 	a := w.proved(alice.id, memory{}, version)
 	if len(a.Strands) != 0 || len(a.Version.Strands) != 4 || a.Record(vault.id) != nil {
-		t.Errorf("%+v: expected the four public strands of the version, and no word of the vault", a.Version.Strands)
+		t.Errorf("got %+v, want the four public strands of the version, and no word of the vault", a.Version.Strands)
 	}
+
+	// Somebody who has the disclosure can still look the granted strand up.
 	subject := merkle.StrandKey(string(alice.id), granted.Text)
 	b, err := w.s.Log().SubjectBundle(t.Context(), subject)
 	must(t, err)
 	if o, err := merkle.CheckSubject(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil || merkle.Type(o.Standing) != merkle.TypeAccepted {
-		t.Errorf("the granted strand: %+v, %v", o, err)
+		t.Errorf("granted strand: got %+v, %v, want it accepted", o, err)
 	}
-	w.do(alice, w.op(alice, registry.Update, 0, "", alice.record()))
+
+	// A version that is not published yet cannot be proved.
+	w.mustUpdate(alice, firstKey, alice.record())
 	_, err = w.bundle(alice.id, proof.Query{Version: alice.head})
-	w.refused(registry.NotFound, Result{}, err)
+	w.refused(registry.NotFound, err)
 }

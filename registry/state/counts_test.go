@@ -43,7 +43,7 @@ func checkCounts(t failer, s *Store) Counts {
 
 	got := s.Counts()
 	if !maps.Equal(got.Passports, passports) || !maps.Equal(got.Organisations, organisations) {
-		t.Fatalf("the counts are %+v: the rows have %v and %v", got, passports, organisations)
+		t.Fatalf("got counts %+v, but the rows have %v and %v", got, passports, organisations)
 	}
 	return got
 }
@@ -74,13 +74,13 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	for scan := range 3 {
 		restart()
 		if got := w.s.Counts().Passports; got != nil {
-			t.Fatalf("before scan %d, the counts are %v: expected none", scan, got)
+			t.Fatalf("before scan %d, the counts are %v, want none", scan, got)
 		}
 
 		it, err := w.s.beginPassportScan()
 		must(t, err)
 		for i := scan; i < len(people); i += 4 {
-			w.do(people[i], w.op(people[i], registry.Deactivate, 0, "", nil))
+			w.mustDeactivate(people[i])
 		}
 		must(t, w.s.finishPassportScan(it, 4))
 	}
@@ -88,7 +88,7 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	w.create()
 	restart()
 	if got := w.s.Counts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
-		t.Errorf("right after a restart, the counts are %v: expected 4 active and 9 deactivated", got)
+		t.Errorf("right after a restart, the counts are %v, want 4 active and 9 deactivated", got)
 	}
 
 	rows := dump(t, w.s)
@@ -105,16 +105,19 @@ func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
 	must(t, err)
 
 	if got := classOf(value); got != (recordClass{lineage.Kind, lineage.Status}) {
-		t.Errorf("got %+v: expected a moved passport", got)
+		t.Errorf("got %+v, want a moved passport", got)
 	}
 }
 
+// An application is an organisation that waits for a decision on its accreditation.
 func TestCountsOfApplications(t *testing.T) {
 	w := newWorld(t)
+
+	// expect checks the number of applications and the time of the oldest, and lets a minute pass.
 	expect := func(applications int64, oldest registry.Millis) {
 		t.Helper()
 		if got := checkCounts(t, w.s); got.Applications != applications || got.OldestApplication != oldest {
-			t.Fatalf("got %+v: expected %d applications, the oldest of %d", got, applications, oldest)
+			t.Fatalf("got %+v, want %d applications, the oldest of %d", got, applications, oldest)
 		}
 		w.now += 60_000
 	}
@@ -129,12 +132,12 @@ func TestCountsOfApplications(t *testing.T) {
 
 	w.ok(w.status(first.id, first.head, registry.OrgActive, 1))
 	expect(1, appliedLater)
-	w.do(&second.person, w.op(&second.person, registry.Deactivate, 0, "", nil))
+	w.mustDeactivate(&second.person)
 	expect(0, 0)
 
 	// A new role needs a decision, and so does a new use. A new endpoint does not.
 	record := first.orgRecord()
-	update := func() { w.do(&first.person, w.op(&first.person, registry.Update, 0, "", record)) }
+	update := func() { w.mustUpdate(&first.person, firstKey, record) }
 	record.Roles = append(record.Roles, registry.RoleRecipient)
 	update()
 	expect(1, w.now)
@@ -149,6 +152,7 @@ func TestCountsOfApplications(t *testing.T) {
 	oldest := w.now
 	expect(1, oldest)
 
+	// More organisations than one step of the count reads.
 	for range organisationsPerStep + 1 {
 		w.organisation("Another")
 	}

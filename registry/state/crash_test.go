@@ -30,6 +30,7 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 		a.rest()
 		want := dump(rt, a.s)
 
+		// A second store applies the same log in random batches, with random flushes and up to five crashes.
 		fs := vfs.NewCrashableMem()
 		s := a.another(fs)
 		for crashes, next := 0, 0; next < len(a.log); {
@@ -60,7 +61,7 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 			d, err := s.DurableIndex()
 			must(rt, err)
 			if d != index || index > uint64(next) || index < durable {
-				rt.Fatalf("opened at %d, durable %d, applied before %d, durable before %d", index, d, next, durable)
+				rt.Fatalf("reopened at index %d with durable index %d, want both equal, at most %d and at least %d", index, d, next, durable)
 			}
 			must(rt, s.VerifyContent(t.Context()))
 			checkCounts(rt, s)
@@ -81,7 +82,7 @@ func TestCrashWhileErasing(t *testing.T) {
 	w := bareWorld(t, s)
 	p, _, _ := w.history(w.provider("Vault"))
 	w.now += window + 10
-	w.do(p, w.op(p, registry.Erase, 0, "", nil))
+	w.mustErase(p)
 	must(t, s.Flush())
 	want := dump(t, s)
 	before, err := allQueuedKeys(s)
@@ -98,7 +99,7 @@ func TestCrashWhileErasing(t *testing.T) {
 	rows, err := allQueuedKeys(again)
 	must(t, err)
 	if len(rows) != 0 && len(rows) != len(before) {
-		t.Errorf("%d of %d rows to scrub", len(rows), len(before))
+		t.Errorf("%d rows are queued for the scrub, want none or all %d", len(rows), len(before))
 	}
 	must(t, again.CompactErased(t.Context()))
 	must(t, again.VerifyContent(t.Context()))
@@ -128,18 +129,18 @@ func (noRoomForCopies) MaybeError(op errorfs.Op) error {
 
 func (noRoomForCopies) String() string { return "no room for copies" }
 
-// Former bug: a checkpoint without room waited for some, like the store's own files. It kept the node from
-// ending.
+// Former bug: on a full disk, Checkpoint waited for space as the store's own writes do, and blocked the node's
+// shutdown.
 func TestCheckpointFailsOnFullDisk(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, errorfs.Wrap(vfs.NewMem(), noRoomForCopies{}))
 	defer s.Close()
 	bareWorld(t, s).create()
 	if err := s.Checkpoint("copy"); !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("got %v", err)
+		t.Errorf("Checkpoint: got %v, want ENOSPC", err)
 	}
 	if err := s.DiskError(); err != nil {
-		t.Errorf("the store takes its own disk to be full: %v", err)
+		t.Errorf("DiskError() = %v, want nil: only the checkpoint's disk is full", err)
 	}
 	must(t, s.Flush())
 }
@@ -161,20 +162,20 @@ func TestDiskFull(t *testing.T) {
 		disk.now.Store(true)
 		p := w.create()
 		if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
-			t.Errorf("flush: %v", err)
+			t.Errorf("Flush: got %v, want unavailable", err)
 		}
 		if err := <-told; !errors.Is(err, syscall.ENOSPC) {
-			t.Errorf("told %v", err)
+			t.Errorf("OnBackgroundError got %v, want ENOSPC", err)
 		}
 		if !errors.Is(s.DiskError(), syscall.ENOSPC) {
-			t.Errorf("disk error %v", s.DiskError())
+			t.Errorf("DiskError() = %v, want ENOSPC", s.DiskError())
 		}
 		for range 50 {
 			w.create()
 		}
 		w.record(p.id)
 		disk.now.Store(false)
-		testkit.Eventually(t, "the store heals", func() bool { return s.DiskError() == nil && s.Flush() == nil })
+		testkit.Eventually(t, "the store recovers", func() bool { return s.DiskError() == nil && s.Flush() == nil })
 		want := dump(t, s)
 		must(t, s.Close())
 		again := openMem(t, mem.CrashClone(vfs.CrashCloneCfg{}))
@@ -199,14 +200,14 @@ func TestApplyWaitsForSpace(t *testing.T) {
 			w.fill(1000, 100, 9)
 		}()
 		testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
-		time.Sleep(time.Second) // it passes only while Apply waits
+		time.Sleep(time.Second) // fake time advances only once Apply is blocked
 		select {
 		case <-done:
 			t.Fatal("everything was applied: the test needs more than fits in memory")
 		default:
 		}
 		if _, err := s.Record(registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))); !errors.Is(err, registry.NotFound) {
-			t.Errorf("reads: %v", err)
+			t.Errorf("read of an unknown record while Apply waits: got %v, want not-found", err)
 		}
 		disk.now.Store(false)
 		<-done
@@ -237,15 +238,15 @@ func TestDiskBroken(t *testing.T) {
 		now.Store(true)
 		w.create()
 		if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
-			t.Errorf("flush: %v", err)
+			t.Errorf("Flush: got %v, want unavailable", err)
 		}
 		if s.DiskError() == nil {
-			t.Error("no disk error")
+			t.Error("DiskError() = nil, want the write error")
 		}
 		before := failures.Load()
 		time.Sleep(time.Second)
 		if n := failures.Load() - before; n > 20 {
-			t.Errorf("%d writes in a second", n)
+			t.Errorf("%d write attempts in a second, want at most 20", n)
 		}
 		now.Store(false)
 		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
@@ -276,12 +277,12 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				if v == nil || !w.s.Current(v.Stamp) {
 					var err error
 					if v, err = w.s.Record(id); err != nil {
-						t.Error(err)
+						t.Errorf("Record: %v", err)
 						return
 					}
 				}
 				if len(v.Rotation) != 2 || len(v.Strands) != 1 || v.Updated < v.Created {
-					t.Error("torn")
+					t.Errorf("torn read: got %+v, want 2 rotation keys, 1 strand and ordered times", v)
 				}
 				_, _, _ = w.s.History(id, nil, 5)
 				_, _ = w.s.Journal(0, 10)
@@ -294,13 +295,13 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 		w.now += 3 * 3600_000
 		if i%10 == 9 {
 			o.url = "https://v" + string(rune('a'+i/10)) + ".example/"
-			w.do(&o.person, w.op(&o.person, registry.Update, 0, "", o.orgRecord()))
+			w.mustUpdate(&o.person, firstKey, o.orgRecord())
 		} else {
-			w.do(p, w.op(p, registry.Update, 0, "", p.record(d.Digest)))
+			w.mustUpdate(p, firstKey, p.record(d.Digest))
 		}
 		v := w.record(p.id)
 		if v.Seq != p.seq || len(v.Strands[0].Endpoints) != 1 || v.Strands[0].Endpoints[0].URL != o.url {
-			t.Fatalf("a read after the write sees seq %d and %v", v.Seq, v.Strands[0].Endpoints)
+			t.Fatalf("read after the write: got seq %d and endpoints %v, want %d and %s", v.Seq, v.Strands[0].Endpoints, p.seq, o.url)
 		}
 	}
 	close(stop)
@@ -317,14 +318,14 @@ func TestCheckpoint(t *testing.T) {
 	p := w.create()
 	want := dump(t, s)
 	must(t, s.Checkpoint("copy"))
-	w.do(p, w.op(p, registry.Update, 0, "", p.record()))
+	w.mustUpdate(p, firstKey, p.record())
 	c, err := Open("copy", Options{FS: fs, ReadOnly: true, CacheBytes: 1 << 20})
 	must(t, err)
 	defer c.Close()
 	sameDump(t, "checkpoint", dump(t, c), want)
 	must(t, c.VerifyContent(t.Context()))
 	if v, err := c.Record(p.id); err != nil || v.Seq != 0 {
-		t.Errorf("%v %v", v, err)
+		t.Errorf("record in the checkpoint: got %v, %v, want seq 0", v, err)
 	}
 	if _, err := c.ApplyBatch(w.log); err == nil {
 		t.Error("a state open for reading was written")
@@ -360,12 +361,12 @@ func TestVerifyContentFindsDamage(t *testing.T) {
 	ref, _ := refOf(p.id)
 	must(t, w.s.db.Set(ref.operation(7), []byte{1}, pebble.NoSync))
 	if err := w.s.VerifyContent(t.Context()); err == nil {
-		t.Error("a row too many is not found")
+		t.Error("VerifyContent with an extra row = nil, want an error")
 	}
 	must(t, w.s.db.Delete(ref.operation(7), pebble.NoSync))
 	w.verify()
 	must(t, w.s.db.Delete(ref.key(), pebble.NoSync))
 	if err := w.s.VerifyContent(t.Context()); err == nil {
-		t.Error("a row that is missing is not found")
+		t.Error("VerifyContent with a missing row = nil, want an error")
 	}
 }

@@ -30,6 +30,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 		})))
 		defer s.Close()
 
+		// Flush until Pebble starts a compaction, which fails.
 		w := bareWorld(t, s)
 		for flushes := 0; flushes < 50 && s.DiskError() == nil; flushes++ {
 			creatable.Store(1) // for the flush, and not for a compaction that it starts
@@ -40,7 +41,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 
 		time.Sleep(5 * diskQuiet)
 		if err := s.DiskError(); !errors.Is(err, syscall.EIO) {
-			t.Errorf("while the disk fails: %v", err)
+			t.Errorf("while the disk fails: DiskError() = %v, want EIO", err)
 		}
 
 		creatable.Store(1000)
@@ -49,6 +50,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 	})
 }
 
+// The small probe file can be written, but real writes keep failing. That is one outage, not many.
 func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -61,7 +63,7 @@ func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
 			_ = d.do(func() error { return syscall.EFBIG })
 		}
 		if outages != 1 {
-			t.Errorf("the error began %d times", outages)
+			t.Errorf("%d outages were reported, want 1", outages)
 		}
 	})
 }

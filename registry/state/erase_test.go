@@ -32,11 +32,11 @@ func (w *world) history(o *org) (*person, []registry.Disclosure, []*registry.Ope
 		ops = append(ops, op)
 	}
 	w.ok(w.acceptance(o, p.id, one.Digest, true))
-	update := w.op(p, registry.Update, 1, "", p.record(two.Digest), two)
+	update := w.op(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
 	do(update)
 	w.ok(w.acceptance(o, p.id, two.Digest, true))
-	do(w.op(p, registry.Recover, 0, update.Name, p.record(one.Digest)))
-	do(w.op(p, registry.Deactivate, 1, "", nil))
+	do(w.op(p, registry.Recover, firstKey, update.Name, p.record(one.Digest)))
+	do(w.op(p, registry.Deactivate, secondKey, noUndo, nil))
 	return p, []registry.Disclosure{one, two}, ops
 }
 
@@ -46,40 +46,65 @@ func TestErase(t *testing.T) {
 	o := w.provider("Vault")
 	p, ds, ops := w.history(o)
 	a := w.acceptanceOf(o, p.id, ds[0].Digest, true)
-	w.refused(registry.Forbidden, Result{}, second(w.operation(w.op(p, registry.Erase, 0, "", nil))))
+
+	// An erasure must wait until the deactivation is final.
+	w.refused(registry.Forbidden, second(w.operation(w.op(p, registry.Erase, firstKey, noUndo, nil))))
 	w.now += window + 10
-	erase := w.op(p, registry.Erase, 0, "", nil)
+	erase := w.op(p, registry.Erase, firstKey, noUndo, nil)
 	done := w.do(p, erase)
+
+	// Only a tombstone remains.
 	v := w.record(p.id)
-	if v.Status != registry.Erased || v.Head != erase.Name || v.Seq != 4 || v.Position != done.Position || v.RecordJSON != nil ||
-		v.Strands != nil || v.Rotation != nil || v.Version != "" {
-		t.Errorf("tombstone %+v", v)
+	switch {
+	case v.Status != registry.Erased:
+		t.Errorf("tombstone: Status = %v, want %v", v.Status, registry.Erased)
+	case v.Head != erase.Name:
+		t.Errorf("tombstone: Head = %v, want %v", v.Head, erase.Name)
+	case v.Seq != 4:
+		t.Errorf("tombstone: Seq = %v, want 4", v.Seq)
+	case v.Position != done.Position:
+		t.Errorf("tombstone: Position = %v, want %v", v.Position, done.Position)
+	case v.RecordJSON != nil:
+		t.Errorf("tombstone: RecordJSON = %v, want nil", v.RecordJSON)
+	case v.Strands != nil:
+		t.Errorf("tombstone: Strands = %v, want nil", v.Strands)
+	case v.Rotation != nil:
+		t.Errorf("tombstone: Rotation = %v, want nil", v.Rotation)
+	case v.Version != "":
+		t.Errorf("tombstone: Version = %q, want it empty", v.Version)
 	}
 	for _, space := range []byte{spaceAcceptance, spaceDisclosure, spaceStrand, spaceOperation, spaceVersion, spaceDue} {
 		if n := w.rows(space); n != 0 {
-			t.Errorf("space %c has %d rows", space, n)
+			t.Errorf("key space %c has %d rows, want 0", space, n)
 		}
 	}
 	if n := w.rows(spaceStatement); n != 1 { // the provider's status
-		t.Errorf("%d statements are known", n)
+		t.Errorf("%d statements are stored, want 1", n)
 	}
-	if again := w.ok(w.operation(erase)); !again.Known || again.Position != done.Position {
-		t.Errorf("the erasure again: %+v", again)
+
+	// The erasure itself can be repeated. Everything else about the passport is gone.
+	switch again := w.ok(w.operation(erase)); {
+	case !again.Known:
+		t.Error("second erasure: again.Known = false, want true")
+	case again.Position != done.Position:
+		t.Errorf("second erasure: again.Position = %v, want %v", again.Position, done.Position)
 	}
 	for _, op := range ops {
-		r, err := w.operation(op)
-		w.refused(registry.Gone, r, err)
+		_, err := w.operation(op)
+		w.refused(registry.Gone, err)
 		if r := w.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; r.Known {
-			t.Errorf("%s is known", op.Act)
+			t.Errorf("the erased %s is still known", op.Act)
 		}
 	}
 	_, _, err := w.s.Check(a, w.now)
-	w.refused(registry.Gone, Result{}, err)
+	w.refused(registry.Gone, err)
 	_, _, err = w.s.History(p.id, nil, 10)
-	w.refused(registry.Gone, Result{}, err)
+	w.refused(registry.Gone, err)
 	if v, err := w.s.RecordAtVersion(p.id, ops[0].Name); err != nil || v.Status != registry.Erased || v.RecordJSON != nil {
-		t.Errorf("an old version: %+v %v", v, err)
+		t.Errorf("old version: got %+v, %v, want the tombstone", v, err)
 	}
+
+	// The journal keeps all commitments, and loses the passport's salts.
 	entries, err := w.s.Journal(0, 100)
 	must(t, err)
 	salts := 0
@@ -92,7 +117,7 @@ func TestErase(t *testing.T) {
 		}
 	}
 	if salts != 4 || len(entries) != 11 { // the policy, and the provider's create, pending, active
-		t.Errorf("%d of %d entries have salts", salts, len(entries))
+		t.Errorf("%d of %d entries have salts, want 4 of 11", salts, len(entries))
 	}
 	w.verify()
 }
@@ -101,9 +126,9 @@ func TestOrganisationsAreNotErased(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
-	w.do(&o.person, w.op(&o.person, registry.Deactivate, 0, "", nil))
+	w.mustDeactivate(&o.person)
 	w.now += window + 10
-	w.refused(registry.Forbidden, Result{}, second(w.operation(w.op(&o.person, registry.Erase, 0, "", nil))))
+	w.refused(registry.Forbidden, second(w.operation(w.op(&o.person, registry.Erase, firstKey, noUndo, nil))))
 }
 
 // A long history is erased in bounded steps. Meanwhile no reader can see any of it.
@@ -113,30 +138,30 @@ func TestEraseALongHistory(t *testing.T) {
 	p := w.create()
 	for range 200 {
 		w.now += 3600_000
-		w.do(p, w.op(p, registry.Update, 0, "", p.record()))
+		w.mustUpdate(p, firstKey, p.record())
 	}
-	w.do(p, w.op(p, registry.Deactivate, 0, "", nil))
+	w.mustDeactivate(p)
 	w.now += window + 10
-	w.do(p, w.op(p, registry.Erase, 0, "", nil))
+	w.mustErase(p)
 	if w.rows(spaceOperation)+w.rows(spaceVersion) == 0 || !w.s.DueTick(w.now) {
-		t.Fatal("all at once: the test needs a longer history")
+		t.Fatal("the erasure finished in one step: the test needs a longer history")
 	}
 	_, _, err := w.s.History(p.id, nil, 10)
-	w.refused(registry.Gone, Result{}, err)
+	w.refused(registry.Gone, err)
 	for i := 0; w.s.DueTick(w.now); i++ {
 		if i > 5 {
-			t.Fatal("it never ends")
+			t.Fatalf("a tick is still due after %d ticks", i)
 		}
 		w.propose(TickProposal().Command())
 	}
 	if n := w.rows(spaceOperation) + w.rows(spaceVersion); n != 0 {
-		t.Errorf("%d rows are left", n)
+		t.Errorf("%d rows are left, want 0", n)
 	}
 	entries, err := w.s.Journal(0, 1000)
 	must(t, err)
 	for _, e := range entries {
 		if e.Salt != nil && e.Type != registry.EntryPolicy {
-			t.Errorf("entry %d has its salt", e.Position)
+			t.Errorf("entry %d still has its salt", e.Position)
 		}
 	}
 	w.verify()
@@ -157,6 +182,8 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	p, ds, ops := w.history(o)
 	dropped := w.strand("dropped", o.id)
 	q := w.create(dropped)
+
+	// Collect the bytes that must disappear, and check that the files have them now.
 	entries, err := s.Journal(0, 100)
 	must(t, err)
 	secrets := map[string][]byte{"dropped": []byte(dropped.Text), "sig": ops[1].Message().Signature(), "sig0": ops[0].Message().Signature()}
@@ -174,13 +201,15 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	for name, secret := range secrets {
 		// The recovery has dropped disclosure two.
 		if name != "disclosure two" && !strings.Contains(before, string(secret)) {
-			t.Fatalf("%s is not found even before: the test looks in the wrong place", name)
+			t.Fatalf("%s is not in the files before the erasure: the test looks in the wrong place", name)
 		}
 	}
+
+	// Drop one disclosure and erase the passport, while a snapshot is open.
 	hold := s.snapshot()
-	w.do(q, w.op(q, registry.Update, 0, "", q.record()))
+	w.mustUpdate(q, firstKey, q.record())
 	w.now += window + 10
-	w.do(p, w.op(p, registry.Erase, 0, "", nil))
+	w.mustErase(p)
 	must(t, s.Flush())
 	_ = s.db.Compact(context.Background(), []byte{0}, []byte{0xff}, false) // the snapshot keeps the old rows
 	hold.close()
@@ -193,10 +222,10 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 		}
 	}
 	if !strings.Contains(all, stay.Text) {
-		t.Error("what was not erased is gone")
+		t.Error("the disclosure of another passport is missing from the files")
 	}
 	if rows, err := allQueuedKeys(s); err != nil || len(rows) != 0 {
-		t.Errorf("%d rows still to be scrubbed, %v", len(rows), err)
+		t.Errorf("%d rows are still queued for the scrub (%v), want 0", len(rows), err)
 	}
 	w.verify()
 }
@@ -214,12 +243,12 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	must(t, s.Flush())
 	must(t, s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 	if !strings.Contains(tables(t, s, dir), d.Text) {
-		t.Fatal("it is not found even before")
+		t.Fatal("the disclosure is not in the files before its removal")
 	}
-	w.do(p, w.op(p, registry.Update, 1, "", p.record()))
+	w.mustUpdate(p, secondKey, p.record())
 	must(t, s.CompactErased(t.Context()))
 	if !strings.Contains(tables(t, s, dir), d.Text) {
-		t.Error("what is kept is gone")
+		t.Error("the disclosure has left the files within the recovery window")
 	}
 	w.now += window + 10
 	w.propose(TickProposal().Command())
@@ -228,12 +257,12 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	ref, _ := refOf(p.id)
 	for _, key := range [][]byte{ref.key(), ref.disclosure(d.Digest.Bytes())} {
 		if !slices.ContainsFunc(rows, func(row []byte) bool { return bytes.Equal(row, key) }) {
-			t.Errorf("key %q is not to be scrubbed", key)
+			t.Errorf("key %q is not queued for the scrub", key)
 		}
 	}
 	must(t, s.CompactErased(t.Context()))
 	if strings.Contains(tables(t, s, dir), d.Text) {
-		t.Error("it is still in the files")
+		t.Error("the dropped disclosure is still in the files")
 	}
 	w.verify()
 }
@@ -243,8 +272,9 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 func tables(t *testing.T, s *Store, dir string) string {
 	t.Helper()
 	files := filesAtRest(t, s, dir)
-	for ; files == nil; files = filesAtRest(t, s, dir) {
+	for files == nil {
 		time.Sleep(time.Millisecond)
+		files = filesAtRest(t, s, dir)
 	}
 	var all bytes.Buffer
 	for name, raw := range files {
@@ -283,6 +313,7 @@ func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 	return files
 }
 
+// tableRows writes every value of an sstable to out, and each disclosure in them as base64url.
 func tableRows(t *testing.T, out io.Writer, table []byte) {
 	t.Helper()
 	readable, err := sstable.NewSimpleReadable(vfs.NewMemFile(table))

@@ -12,8 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Former bug: after a file was damaged, a node's log was full of stack traces, and had a line that Pebble
-// adds for programs.
+// Former bug: after a file was damaged, a node's log was full of stack traces, and had the line about an error
+// "carrier" that Pebble adds for its own use.
 func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -35,11 +35,11 @@ func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	var log bytes.Buffer
 	slog.New(slog.NewTextHandler(&log, nil)).Error("read", "error", err)
 	if !pebble.IsCorruptionError(err) {
-		t.Fatalf("got %v: expected that a file is damaged", err)
+		t.Fatalf("got %v, want a corruption error", err)
 	}
 	for _, text := range []string{err.Error(), log.String()} {
 		if strings.Contains(text, "carrier") || strings.Contains(text, ".go:") || strings.Count(strings.TrimSpace(text), "\n") > 0 {
-			t.Errorf("it says %s", text)
+			t.Errorf("got %q, want one line without a stack trace or Pebble's carrier", text)
 		}
 	}
 }

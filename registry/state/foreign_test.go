@@ -18,36 +18,40 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// network is three countries under one zone.
+// network is the registries of three countries, xa, xb and xc, under one root zone.
 type network struct {
 	t          *testing.T
 	xa, xb, xc *world
 	trust      *proof.Trust
-	failing    map[registry.Country]resolver.Kind // towards a resolver
+	failing    map[registry.Country]resolver.Kind // how a country fails when a resolver asks it
 
 	serving sync.Mutex
-	asked   []string // by a resolver: country and path
+	asked   []string // country and path of each request of a resolver
 }
 
+// newNetwork founds the three countries, and marks the test as parallel.
 func newNetwork(t *testing.T) *network {
 	t.Parallel()
 	n := &network{t: t, failing: map[registry.Country]resolver.Kind{}}
-	for country, place := range map[registry.Country]**world{"xa": &n.xa, "xb": &n.xb, "xc": &n.xc} {
+	found := func(country registry.Country) *world {
 		w := &world{t: t, s: n.open(), now: start, acc: testkit.Key(), country: country}
 		p := registry.DefaultPolicy(country)
 		p.Accreditation, p.Iat, p.PerHour, p.PerDay = []jws.Multikey{w.acc.Public().Multikey()}, start.Unix(), 100, 100
 		w.ok(w.policy(p, w.acc))
 		w.raise()
 		w.publish()
-		*place = w
+		return w
 	}
+	n.xa = found("xa")
+	n.xb = found("xb")
+	n.xc = found("xc")
 	n.admit("")
 	return n
 }
 
 func (n *network) all() []*world { return []*world{n.xa, n.xb, n.xc} }
 
-// admit makes a zone of the present logs and some more lines.
+// admit sets the trust file of the zone to these lines and the current logs of all countries.
 func (n *network) admit(lines string) {
 	for _, w := range n.all() {
 		lines += "log " + w.s.Log().Published().Key + "\n"
@@ -57,6 +61,7 @@ func (n *network) admit(lines string) {
 	must(n.t, err)
 }
 
+// open opens an empty store whose root zone has the three countries.
 func (n *network) open() *Store {
 	s := openMem(n.t, vfs.NewMem())
 	n.t.Cleanup(func() { _ = s.Close() })
@@ -69,7 +74,7 @@ func (n *network) open() *Store {
 	return s
 }
 
-// fork returns a country as a node has it that has applied its Raft log anew.
+// fork replays a country's Raft log into a new store, checks that the state is the same, and returns the copy.
 func (n *network) fork(w *world) *world {
 	n.t.Helper()
 	twin := *w
@@ -81,12 +86,11 @@ func (n *network) fork(w *world) *world {
 	return &twin
 }
 
-// pass lets time pass in all countries, which do what is due.
+// pass advances the clock of each country, and runs the ticks that are due.
 func (n *network) pass(d time.Duration) {
 	for _, w := range n.all() {
-		for w.now = w.now.Add(d); w.s.DueTick(w.now); {
-			w.propose(TickProposal().Command())
-		}
+		w.now = w.now.Add(d)
+		w.sweepAll()
 	}
 }
 
@@ -104,6 +108,7 @@ func (w *world) pages(id registry.ID, q proof.Query) (b *proof.Bundle, text []by
 	return b, text
 }
 
+// prove publishes, and verifies the bundle of a record. known are disclosures of granted strands to include.
 func (n *network) prove(w *world, id registry.ID, known ...registry.Disclosure) *proof.Answer {
 	n.t.Helper()
 	b, _ := w.pages(id, proof.Query{Disclosures: known})
@@ -112,8 +117,7 @@ func (n *network) prove(w *world, id registry.ID, known ...registry.Disclosure) 
 	return a
 }
 
-// once proposes one command for a statement with its bundle. with goes on until that is done, as a leader
-// does.
+// once proposes one command for a statement with its attached bundle. A large bundle needs several.
 func (w *world) once(t CommandType, raw []byte) (Result, error) {
 	o, err := Parse(t, raw)
 	if err != nil {
@@ -122,13 +126,17 @@ func (w *world) once(t CommandType, raw []byte) (Result, error) {
 	return w.submit(w.s.Check(o, w.now))
 }
 
-func (w *world) with(t CommandType, raw []byte) (r Result, err error) {
-	for r.More = true; r.More; {
-		r, err = w.once(t, raw)
+// with proposes commands for a statement until its whole bundle is applied, as a leader does.
+func (w *world) with(t CommandType, raw []byte) (Result, error) {
+	for {
+		r, err := w.once(t, raw)
+		if !r.More {
+			return r, err
+		}
 	}
-	return r, err
 }
 
+// acceptFrom submits an acceptance by a provider that is registered in home. A foreign provider attaches its bundle.
 func (w *world) acceptFrom(home *world, o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
 	if home == w {
 		return w.acceptance(o, sub, d, accepted)
@@ -137,13 +145,11 @@ func (w *world) acceptFrom(home *world, o *org, sub registry.ID, d registry.Dige
 	return w.with(ForeignAcceptanceCommand, proof.Attach(string(w.acceptanceOf(o, sub, d, accepted).Bytes()), pages))
 }
 
-// refuses returns a function that expects a refusal of this kind, with this text in it.
-func (n *network) refuses(kind registry.Kind, text string) func(Result, error) {
-	return func(_ Result, err error) {
-		n.t.Helper()
-		if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {
-			n.t.Errorf("%s: %v: expected %s, with %q", registry.KindOf(err), err, kind, text)
-		}
+// refuses fails the test unless err has this kind and contains text.
+func (n *network) refuses(kind registry.Kind, text string, err error) {
+	n.t.Helper()
+	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {
+		n.t.Errorf("got kind %s (%v), want %s with %q", registry.KindOf(err), err, kind, text)
 	}
 }
 
@@ -154,17 +160,18 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	alice := n.xa.create(d)
 	shows := func(want registry.Withheld) {
 		t.Helper()
-		if node, proved := n.xa.record(alice.id).Strands[0], n.prove(n.xa, alice.id).Strands[0]; node.Withheld != want ||
-			proved.Withheld != want || len(node.Endpoints)+len(proved.Endpoints) > 0 {
-			t.Errorf("the node shows %+v, and proves %+v: expected %s", node, proved, want)
+		node := n.xa.record(alice.id).Strands[0]
+		proved := n.prove(n.xa, alice.id).Strands[0]
+		if node.Withheld != want || proved.Withheld != want || len(node.Endpoints)+len(proved.Endpoints) > 0 {
+			t.Errorf("the node shows %+v, and proves %+v, want %s", node, proved, want)
 		}
 	}
 	shows(registry.NotAccepted)
-	n.refuses(registry.NotFound, "must attach its bundle")(n.xa.acceptance(vault, alice.id, d.Digest, true))
+	n.refuses(registry.NotFound, "must attach its bundle", second(n.xa.acceptance(vault, alice.id, d.Digest, true)))
 	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
 	shows(registry.ProviderForeign)
 	if !n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Known {
-		t.Error("the same statement was taken twice")
+		t.Error("the same acceptance again: Known = false, want true")
 	}
 	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
 	shows(registry.Withdrawn)
@@ -181,23 +188,31 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 		return n.xa.with(ForeignAcceptanceCommand,
 			proof.Attach(string(n.xa.acceptanceOf(by, alice.id, d.Digest, true).Bytes()), pages))
 	}
+
+	// Wrong signers.
 	good, thief := pagesOf(n.xb, vault.id), *vault
 	thief.sign = other.sign
-	n.refuses(registry.BadSignature, "")(send(&thief, good))
-	n.refuses(registry.Forbidden, "placed with")(send(other, pagesOf(n.xb, other.id)))
-	n.refuses(registry.Invalid, "another record")(send(vault, pagesOf(n.xb, other.id)))
-	n.refuses(registry.Invalid, "the proof from country xb")(send(vault, pagesOf(n.xc, third.id)))
-	n.refuses(registry.Invalid, "page 1")(send(vault, nil))
-	n.refuses(registry.Invalid, "at most 1024 pages")(send(vault, bytes.Repeat([]byte("1\n"), 5000)))
-	n.refuses(registry.TooLarge, "")(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached)))
+	n.refuses(registry.BadSignature, "", second(send(&thief, good)))
+	n.refuses(registry.Forbidden, "placed with", second(send(other, pagesOf(n.xb, other.id))))
+
+	// Wrong or malformed bundles.
+	n.refuses(registry.Invalid, "another record", second(send(vault, pagesOf(n.xb, other.id))))
+	n.refuses(registry.Invalid, "the proof from country xb", second(send(vault, pagesOf(n.xc, third.id))))
+	n.refuses(registry.Invalid, "page 1", second(send(vault, nil)))
+	n.refuses(registry.Invalid, "at most 1024 pages", second(send(vault, bytes.Repeat([]byte("1\n"), 5000))))
+	n.refuses(registry.TooLarge, "", second(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached))))
+
+	// A country outside the zone, an expired proof, and a deactivated provider.
 	thief.id = registry.NewID("xd", vault.id.Create())
-	n.refuses(registry.Forbidden, "cannot verify proofs from country xd")(send(&thief, good))
+	n.refuses(registry.Forbidden, "cannot verify proofs from country xd", second(send(&thief, good)))
 	n.pass(proof.MaxAge + time.Second)
-	n.refuses(registry.Invalid, "old")(send(vault, good))
-	n.xb.do(&vault.person, n.xb.op(&vault.person, registry.Deactivate, 0, "", nil))
-	n.refuses(registry.Forbidden, "not an active record")(send(vault, pagesOf(n.xb, vault.id)))
+	n.refuses(registry.Invalid, "old", second(send(vault, good)))
+	n.xb.mustDeactivate(&vault.person)
+	n.refuses(registry.Forbidden, "not an active record", second(send(vault, pagesOf(n.xb, vault.id))))
 }
 
+// The board can give a registry to a new operator, by naming a successor key for one log in the root zone. That key
+// may sign one policy without the old operator.
 func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	n := newNetwork(t)
 	w, heir := n.xa, testkit.Key()
@@ -211,19 +226,21 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 		n.admit(proof.SuccessorLine(proof.Origin("heir.example", country, epoch), heir.Public().Multikey()))
 	}
 	without := n.trust
-	n.refuses(registry.Forbidden, "")(next(heir, heir))
-	decide("xa", epoch+1) // only the restored registry is given away
-	n.refuses(registry.Forbidden, "")(next(heir, heir))
-	decide("xb", epoch)
-	n.refuses(registry.Forbidden, "")(next(heir, heir))
+	n.refuses(registry.Forbidden, "", second(next(heir, heir)))
+	decide("xa", epoch+1) // for another incarnation
+	n.refuses(registry.Forbidden, "", second(next(heir, heir)))
+	decide("xb", epoch) // for another country
+	n.refuses(registry.Forbidden, "", second(next(heir, heir)))
+
 	decide("xa", epoch)
 	w.ok(next(heir, heir))
-	n.refuses(registry.Forbidden, "")(next(w.acc, w.acc))
+	n.refuses(registry.Forbidden, "", second(next(w.acc, w.acc)))
 	w.ok(next(heir, testkit.Key()))
-	n.refuses(registry.Forbidden, "")(next(heir, heir)) // once only
+	n.refuses(registry.Forbidden, "", second(next(heir, heir))) // once only
+
 	n.prove(n.fork(w), alice.id)
 	b, _ := w.pages(alice.id, proof.Query{})
 	if _, err := proof.Verify(b, without, nil, w.now.Time()); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("without the board's decision: %v", err)
+		t.Errorf("Verify without the board's decision: got %v, want unverifiable", err)
 	}
 }

@@ -26,6 +26,16 @@ const (
 	purchases   = "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"
 )
 
+// The rotation keys of a person, strongest first. A stronger key can undo the operations of a weaker one.
+const (
+	firstKey = iota
+	secondKey
+	thirdKey
+)
+
+// noUndo is the undo argument for every act but a recover.
+const noUndo registry.OpID = ""
+
 // failer is what the harness needs of a test. Both testing.T and rapid.T have it.
 type failer interface {
 	Helper()
@@ -66,6 +76,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
+// bareWorld is like newWorld, on a store that the caller opens and closes.
 func bareWorld(t failer, s *Store) *world {
 	t.Helper()
 	w := foundedAtLevel1(t, s, testkit.Key())
@@ -91,6 +102,7 @@ func foundedAtLevel1(t failer, s *Store, acc jws.PrivateKey) *world {
 	return w
 }
 
+// seedOf returns a fixed random seed for the entry at this index.
 func seedOf(index uint64) [32]byte { return sha256.Sum256(binary.BigEndian.AppendUint64(nil, index)) }
 
 // propose applies commands as one entry.
@@ -105,7 +117,7 @@ func (w *world) propose(commands ...Command) []Result {
 	must(w.t, err)
 	w.log = append(w.log, e)
 	if len(results) != 1 || len(results[0]) != len(commands) {
-		w.t.Fatalf("results of the wrong shape: %d entries", len(results))
+		w.t.Fatalf("got results for %d entries, want 1 entry with %d results", len(results), len(commands))
 	}
 	return results[0]
 }
@@ -123,6 +135,7 @@ func (w *world) submit(p Proposal, known *Result, err error) (Result, error) {
 	return r, r.Err
 }
 
+// operation checks an operation and proposes it. The next methods do the same for the other kinds of statement.
 func (w *world) operation(op *registry.Operation) (Result, error) {
 	w.t.Helper()
 	return w.submit(w.s.Check(op, w.now))
@@ -174,8 +187,8 @@ func (w *world) ok(r Result, err error) Result {
 	return r
 }
 
-// refused fails the test unless the result is a refusal of this kind.
-func (w *world) refused(kind registry.Kind, _ Result, err error) {
+// refused fails the test unless err has this kind.
+func (w *world) refused(kind registry.Kind, err error) {
 	w.t.Helper()
 	if !errors.Is(err, kind) {
 		w.t.Fatalf("got %v, want a refusal of kind %s", err, kind)
@@ -189,6 +202,7 @@ func (w *world) record(id registry.ID) *View {
 	return v
 }
 
+// verify checks the store's content hash and counts against its rows.
 func (w *world) verify() {
 	w.t.Helper()
 	must(w.t, w.s.VerifyContent(context.Background()))
@@ -238,10 +252,29 @@ func (w *world) do(p *person, op *registry.Operation) Result {
 	return r
 }
 
+// mustUpdate replaces the record of p, signed with rotation key number k.
+func (w *world) mustUpdate(p *person, k int, r *registry.Record, d ...registry.Disclosure) {
+	w.t.Helper()
+	w.do(p, w.op(p, registry.Update, k, noUndo, r, d...))
+}
+
+// mustDeactivate deactivates the record of p with its strongest key.
+func (w *world) mustDeactivate(p *person) {
+	w.t.Helper()
+	w.do(p, w.op(p, registry.Deactivate, firstKey, noUndo, nil))
+}
+
+// mustErase erases the record of p with its strongest key.
+func (w *world) mustErase(p *person) {
+	w.t.Helper()
+	w.do(p, w.op(p, registry.Erase, firstKey, noUndo, nil))
+}
+
+// create creates a passport with new keys and these strands.
 func (w *world) create(d ...registry.Disclosure) *person {
 	w.t.Helper()
 	p := newPerson(w.t)
-	w.do(p, w.op(p, registry.Create, 0, "", p.record(digests(d)...), d...))
+	w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(digests(d)...), d...))
 	return p
 }
 
@@ -267,13 +300,15 @@ func (o *org) orgRecord() *registry.Record {
 		Endpoints: []registry.Endpoint{{Protocol: "https://solidproject.org/TR/protocol", URL: o.url}}}
 }
 
+// organisation creates a provider that is not accredited yet.
 func (w *world) organisation(name string) *org {
 	w.t.Helper()
 	o := &org{person: *newPerson(w.t), sign: testkit.Key(), name: name, url: "https://vault.example/"}
-	w.do(&o.person, w.op(&o.person, registry.Create, 0, "", o.orgRecord()))
+	w.do(&o.person, w.op(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()))
 	return o
 }
 
+// provider creates a provider and accredits it.
 func (w *world) provider(name string) *org {
 	w.t.Helper()
 	o := w.organisation(name)
@@ -281,6 +316,7 @@ func (w *world) provider(name string) *org {
 	return o
 }
 
+// strand returns the disclosure of a new public strand.
 func (w *world) strand(id string, provider registry.ID) registry.Disclosure {
 	w.t.Helper()
 	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: provider, Path: "s/" + id, Visibility: registry.Public,
@@ -301,11 +337,12 @@ func dump(t failer, s *Store) []string {
 	return append(rows, fmt.Sprintf("%d %x", index, hash))
 }
 
+// sameDump fails the test at the first row in which two dumps differ.
 func sameDump(t failer, what string, got, want []string) {
 	t.Helper()
 	for i := range max(len(got), len(want)) {
 		if i >= len(got) || i >= len(want) || got[i] != want[i] {
-			t.Fatalf("%s: rows differ at %d of %d and %d:\n%s\n%s", what, i, len(got), len(want), at(got, i), at(want, i))
+			t.Fatalf("%s: row %d differs (got %d rows, want %d):\ngot  %s\nwant %s", what, i, len(got), len(want), at(got, i), at(want, i))
 		}
 	}
 }

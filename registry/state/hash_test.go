@@ -46,12 +46,13 @@ func TestHashAt(t *testing.T) {
 		must(t, err)
 		for index := range w.index + 5 {
 			hash, ok := s.HashAt(index)
-			switch expected, is := want[index]; {
-			case index < first: // not noted
-			case ok != is:
-				t.Errorf("HashAt(%d) knows it: %v, want %v", index, ok, is)
+			expected, wantOK := want[index]
+			switch {
+			case index < first: // not recorded
+			case ok != wantOK:
+				t.Errorf("HashAt(%d): found = %t, want %t", index, ok, wantOK)
 			case hash != expected:
-				t.Errorf("HashAt(%d) is another", index)
+				t.Errorf("HashAt(%d) = %x, want %x", index, hash, expected)
 			}
 		}
 		must(t, s.Close())
@@ -59,7 +60,7 @@ func TestHashAt(t *testing.T) {
 		for index := range w.index + 5 {
 			hash, ok := again.HashAt(index)
 			if ok != (index == w.index) || ok && hash != want[index] {
-				t.Errorf("opened again, HashAt(%d) is %v", index, ok)
+				t.Errorf("after reopening: HashAt(%d) = %x, %t, want only index %d, with %x", index, hash, ok, w.index, want[w.index])
 			}
 		}
 		must(t, again.Close())
@@ -81,7 +82,7 @@ func TestHashAtEvictsOldestEntries(t *testing.T) {
 	must(t, err)
 	for index := first; index <= w.index; index++ {
 		if _, ok := w.s.HashAt(index); ok != (index > w.index-hashedEntries) {
-			t.Fatalf("at %d, HashAt(%d) is %v", w.index, index, ok)
+			t.Fatalf("at index %d: HashAt(%d) found = %t, want %t", w.index, index, ok, !ok)
 		}
 	}
 }
@@ -99,7 +100,7 @@ func TestHashAtAfterFailure(t *testing.T) {
 	}
 	for i := index; i < index+3; i++ {
 		if got, ok := w.s.HashAt(i); ok != (i == index) || ok && got != hash {
-			t.Errorf("HashAt(%d) is %v", i, ok)
+			t.Errorf("HashAt(%d) = %x, %t, want only index %d, with %x", i, got, ok, index, hash)
 		}
 	}
 }
@@ -120,7 +121,7 @@ func TestHashAtDuringApply(t *testing.T) {
 				}
 				index, hash := w.s.StateHash()
 				if got, ok := w.s.HashAt(index); !ok || got != hash {
-					t.Errorf("HashAt(%d): %v", index, ok)
+					t.Errorf("HashAt(%d) = %x, %t, want %x", index, got, ok, hash)
 					return
 				}
 			}
@@ -139,22 +140,22 @@ func TestResultIndex(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := newPerson(t)
-	create := w.op(p, registry.Create, 0, "", p.record())
+	create := w.op(p, registry.Create, firstKey, noUndo, p.record())
 	if r := w.do(p, create); r.Index != w.index || r.Index == 0 {
-		t.Errorf("applied at %d, the result says %d", w.index, r.Index)
+		t.Errorf("create: Index = %d, want %d", r.Index, w.index)
 	}
-	update := w.op(p, registry.Update, 0, "", p.record())
-	late := w.op(p, registry.Update, 0, "", p.record())
+	update := w.op(p, registry.Update, firstKey, noUndo, p.record())
+	late := w.op(p, registry.Update, firstKey, noUndo, p.record())
 	w.do(p, update)
 	command := Command{Type: OperationCommand, Bytes: create.Bytes()}
 	for _, r := range w.propose(command, Command{Type: OperationCommand, Bytes: late.Bytes()}) {
 		if r.Index != w.index {
-			t.Errorf("%+v was applied at %d", r, w.index)
+			t.Errorf("repeated operation: got %+v, want index %d", r, w.index)
 		}
 	}
 	o := w.provider("Vault")
 	d := w.strand("purchases", o.id)
-	w.do(p, w.op(p, registry.Update, 0, "", p.record(d.Digest), d))
+	w.mustUpdate(p, firstKey, p.record(d.Digest), d)
 	a := w.acceptanceOf(o, p.id, d.Digest, true)
 	_, err := w.submit(w.s.Check(a, w.now))
 	must(t, err)
@@ -168,13 +169,13 @@ func TestResultIndex(t *testing.T) {
 		_, known, err := check()
 		must(t, err)
 		if known == nil || !known.Known || known.Index != w.index {
-			t.Errorf("%s: known as of %+v, the state is at %d", name, known, w.index)
+			t.Errorf("%s: got %+v, want it known at index %d", name, known, w.index)
 		}
 	}
 	again, err := w.s.ApplyBatch(w.log[:1])
 	must(t, err)
 	if r := again[0][0]; r.Index != w.log[0].Index || r.Err == nil {
-		t.Errorf("applied again: %+v", r)
+		t.Errorf("entry applied twice: got %+v, want an error and index %d", r, w.log[0].Index)
 	}
 }
 
@@ -200,7 +201,7 @@ func TestKnownStatusIndex(t *testing.T) {
 	_, known, err := w.s.Check(st, w.now)
 	must(t, err)
 	if known == nil || known.Index != w.index || r.Index >= known.Index {
-		t.Errorf("applied at %d, known as of %+v, the state is at %d", r.Index, known, w.index)
+		t.Errorf("status applied at %d: got %+v, want it known at the later index %d", r.Index, known, w.index)
 	}
 }
 
@@ -218,7 +219,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		defer c.Close()
 		index, want := s.StateHash()
 		if hash, ok := c.HashAt(index); !ok || hash != want {
-			t.Errorf("the checkpoint's hash at %d is another: %v", index, ok)
+			t.Errorf("checkpoint %s: HashAt(%d) = %x, %t, want %x", dir, index, hash, ok, want)
 		}
 		return c.VerifyContent(context.Background())
 	}
@@ -244,7 +245,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		must(t, db.Close())
 		for range 2 {
 			if err := verify(name); (err == nil) != (name == "nothing") {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("change %q: VerifyContent = %v, want an error exactly if a row was changed", name, err)
 			}
 		}
 	}
@@ -285,6 +286,6 @@ func TestVerifyCheckpointFiles(t *testing.T) {
 		_ = c.Close()
 	}
 	if err == nil {
-		t.Error("it is not found")
+		t.Error("Open and VerifyContent succeeded with a flipped bit in each table, want an error")
 	}
 }

@@ -73,6 +73,7 @@ func (p *player) submit(now registry.Millis, c Proposal, known *Result, err erro
 	return results[0][0], results[0][0].Err
 }
 
+// step parses, checks and submits the text of one step.
 func (p *player) step(st historyStep) (Result, error) {
 	switch {
 	case st.Operation != "":
@@ -98,18 +99,18 @@ func (p *player) step(st historyStep) (Result, error) {
 	return p.submit(st.Time, c, known, err)
 }
 
-// TestHistories plays the histories that prove the rules of package registry through the whole replicated
-// state, at each level. The state must accept, know and refuse the same.
+// TestHistories submits the test histories of package registry to a store, at each level (cluster version). Each step
+// must have the result that its file names.
 func TestHistories(t *testing.T) {
 	t.Parallel()
 	playHistories(t, 8)
 }
 
-// playHistories plays each history at the newest level, and one in so many at each earlier level.
+// playHistories plays each history at the newest level. At each earlier level, it plays one history out of oneIn.
 func playHistories(t *testing.T, oneIn int) {
 	files, err := filepath.Glob(filepath.Join("..", "testdata", "histories", "*.json"))
 	if err != nil || len(files) < 100 {
-		t.Fatalf("%d histories, %v", len(files), err)
+		t.Fatalf("found %d histories (%v), want at least 100", len(files), err)
 	}
 	for level := uint32(firstLevel); level <= MaxLevel; level++ {
 		written := readWritten(t, level)
@@ -131,14 +132,14 @@ func playHistories(t *testing.T, oneIn int) {
 
 var update = flag.Bool("update", false, "add the hashes that testdata/level-*.json lack")
 
-// written is what every release writes at a level. For each history it holds the state hash
-// after the last step.
+// written holds the state hash after each history at one level. All releases must reach the same hashes.
 type written struct {
 	mu     sync.Mutex
 	level  uint32
 	hashes map[string]string
 }
 
+// readWritten loads the hashes of a level. With -update, it writes them back when the test ends.
 func readWritten(t *testing.T, level uint32) *written {
 	w := &written{level: level, hashes: make(map[string]string)}
 	writtenFile := fmt.Sprintf("testdata/level-%d.json", level)
@@ -166,7 +167,9 @@ func (w *written) compare(t *testing.T, history, hash string) {
 	if *update && w.hashes[history] == "" {
 		w.hashes[history] = hash
 	} else if w.hashes[history] != hash {
-		t.Errorf("the state hash at level %d is %s: expected %q, as of the releases before. A changed rule belongs to a new level (DESIGN.md, Levels); -update adds the hash of a new history", w.level, hash, w.hashes[history])
+		t.Errorf("the state hash at level %d is %s, want %q as in earlier releases. "+
+			"A changed rule belongs to a new level (DESIGN.md, Levels); -update adds the hash of a new history",
+			w.level, hash, w.hashes[history])
 	}
 }
 
@@ -184,6 +187,8 @@ func playHistory(t *testing.T, h history, level uint32) string {
 		t.Fatal(err)
 	}
 	defer s.Close()
+
+	// Set the policy and the level just before the first step.
 	p := &player{s: s}
 	founded := h.Steps[0].Time - 1
 	if level >= LogLevel {
@@ -208,31 +213,33 @@ func playHistory(t *testing.T, h history, level uint32) string {
 		r, err := p.step(st)
 		if st.Error == "" {
 			if err != nil || r.Known != st.Known {
-				t.Fatalf("step %d: known %v, %v: expected known %v", i, r.Known, err, st.Known)
+				t.Fatalf("step %d: known %v, %v, want known %v", i, r.Known, err, st.Known)
 			}
 			continue
 		}
 		if registry.KindOf(err) != st.Error {
-			t.Fatalf("step %d: %v: expected %s", i, err, st.Error)
+			t.Fatalf("step %d: got %v, want %s", i, err, st.Error)
 		}
 		var e *registry.Error
 		if errors.As(err, &e) && (e.Head != st.Head || e.RetryAfter != time.Duration(st.RetryAfterMillis)*time.Millisecond) {
-			t.Fatalf("step %d: head %s, retry after %v: expected %s, %d ms", i, e.Head, e.RetryAfter, st.Head, st.RetryAfterMillis)
+			t.Fatalf("step %d: head %s, retry after %v, want %s, %d ms", i, e.Head, e.RetryAfter, st.Head, st.RetryAfterMillis)
 		}
 	}
+
+	// Compare the final state of each record.
 	for _, want := range h.End {
 		v, err := s.Record(want.ID)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if v.Status != want.Status || v.Head != want.Head || v.Seq != want.Seq || v.FinalAt != want.FinalAt {
-			t.Errorf("ends as %s, %s, %d, final at %d: expected %+v", v.Status, v.Head, v.Seq, v.FinalAt, want)
+			t.Errorf("ends as %s, %s, %d, final at %d, want %+v", v.Status, v.Head, v.Seq, v.FinalAt, want)
 		}
 		if want.Standing != "" && (v.Organisation.Standing != want.Standing || v.Organisation.Epoch != want.Epoch) {
-			t.Errorf("stands as %s, epoch %d: expected %+v", v.Organisation.Standing, v.Organisation.Epoch, want)
+			t.Errorf("got standing %s and epoch %d, want %+v", v.Organisation.Standing, v.Organisation.Epoch, want)
 		}
 		if !reflect.DeepEqual(v.AccreditedUses, want.Accredited) {
-			t.Errorf("accredited uses %+v: expected %+v", v.AccreditedUses, want.Accredited)
+			t.Errorf("accredited uses %+v, want %+v", v.AccreditedUses, want.Accredited)
 		}
 		for _, sv := range v.Strands {
 			if !slices.Contains(want.Held, sv.Digest) {
@@ -253,7 +260,7 @@ func TestBoundsAndLocalhostAreRefusedBelowLevel7(t *testing.T) {
 			op, err := registry.ParseOperation([]byte(st.Operation))
 			must(t, err)
 			if err := checkAdditions(additions, op, grantsLevel-1); !errors.Is(err, registry.Invalid) {
-				t.Errorf("%s, step %d: %v: expected it to be refused at level %d", name, i, err, grantsLevel-1)
+				t.Errorf("%s, step %d: got %v, want it to be refused at level %d", name, i, err, grantsLevel-1)
 			}
 		}
 	}

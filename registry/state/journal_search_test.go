@@ -9,13 +9,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// JournalAfter returns the first entries after a time, up to a limit, and how many there are in all.
 func TestJournalAfterATime(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	empty := openMem(t, vfs.NewMem())
 	defer empty.Close()
 	if entries, count, err := empty.JournalAfter(0, 10); len(entries) != 0 || count != 0 || err != nil {
-		t.Errorf("an empty journal has %d entries after a time, %v", count, err)
+		t.Errorf("empty journal: got count %d, %v, want no entries", count, err)
 	}
 	first := w.s.NextPosition()
 	var times []registry.Millis
@@ -26,11 +27,18 @@ func TestJournalAfterATime(t *testing.T) {
 	}
 	for i, at := range times {
 		entries, count, err := w.s.JournalAfter(at-1, 2)
-		if err != nil || count != uint64(len(times)-i) || entries[0].Position != first+uint64(i) || len(entries) != min(2, len(times)-i) {
-			t.Errorf("from entry %d on: %d entries, listed %+v, %v", i, count, entries, err)
+		switch {
+		case err != nil:
+			t.Errorf("from entry %d on: unexpected error: %v", i, err)
+		case count != uint64(len(times)-i):
+			t.Errorf("from entry %d on: count = %v, want %v", i, count, uint64(len(times)-i))
+		case entries[0].Position != first+uint64(i):
+			t.Errorf("from entry %d on: entries[0].Position = %v, want %v", i, entries[0].Position, first+uint64(i))
+		case len(entries) != min(2, len(times)-i):
+			t.Errorf("from entry %d on: len(entries) = %v, want %v", i, len(entries), min(2, len(times)-i))
 		}
 	}
 	if _, count, err := w.s.JournalAfter(times[4], 10); count != 0 || err != nil {
-		t.Errorf("after the last entry: %d entries, %v", count, err)
+		t.Errorf("after the last entry: got count %d, %v, want 0", count, err)
 	}
 }

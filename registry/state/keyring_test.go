@@ -12,12 +12,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// These tests cover what happens to a provider's acceptances of strands when its signing key changes. Retiring a key
+// as of now is a normal rotation. Retiring it as of an earlier time declares it stolen since then.
+
 // editKeys updates the listed keys of o with its second rotation key.
 func (w *world) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
 	w.t.Helper()
 	r := o.last.Record.Clone()
 	r.Keys = edit(r.Keys)
-	w.do(&o.person, w.op(&o.person, registry.Update, 1, "", r))
+	w.mustUpdate(&o.person, secondKey, r)
 }
 
 // retire retires the first key as of some time ago.
@@ -34,14 +37,16 @@ func (w *world) replaceKey(o *org) {
 	w.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
 }
 
-// accepts checks what a resolver says of the only strand of p, which lives in w. If its provider lives there too, the
-// node and its proof must say the same.
+// accepts checks whether a resolver shows the only strand of p as accepted. The passport is registered in w, and its
+// provider o in home. If these are the same country, the node's view and its proof must agree too.
 func (n *network) accepts(want bool, w *world, p *person, home *world, o *org) {
 	n.t.Helper()
 	r := n.resolver()
 	for range 2 { // the second is from the cache
-		if found, _ := n.resolves(r, p, ""); found.Strands[0].Accepted != want || (len(found.Strands[0].Endpoint) > 0) != want {
-			n.t.Errorf("in %s: expected accepted to be %v: the resolver shows %+v", w.country, want, found.Strands[0])
+		found, _ := n.resolves(r, p, noError)
+		strand := found.Strands[0]
+		if strand.Accepted != want || (len(strand.Endpoint) > 0) != want {
+			n.t.Errorf("in %s: the resolver shows %+v, want accepted: %t", w.country, strand, want)
 		}
 	}
 	if home != w {
@@ -54,7 +59,7 @@ func (n *network) accepts(want bool, w *world, p *person, home *world, o *org) {
 	node, proved := w.record(p.id).Strands[0], a.Strands[0]
 	if (len(node.Endpoints) > 0) != want || (len(proved.Endpoints) > 0) != want || node.Withheld != proved.Withheld ||
 		(node.Acceptance == nil) != (proved.Accepted == nil) {
-		n.t.Errorf("in %s: expected accepted to be %v\nthe node shows %+v\nand proves %+v", w.country, want, node, proved)
+		n.t.Errorf("in %s, want accepted to be %v\nthe node shows %+v\nand proves %+v", w.country, want, node, proved)
 	}
 }
 
@@ -63,9 +68,9 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
 	for name, c := range map[string]struct {
-		after  time.Duration
+		after  time.Duration // between the acceptance and the change
 		change func(*world, *org)
-		want   bool
+		want   bool // the acceptance still counts
 	}{
 		"retired in the same second": {0, func(w *world, o *org) { w.retire(o, 0) }, true},
 		"retired and dropped":        {0, func(w *world, o *org) { w.retire(o, 0); w.replaceKey(o) }, true},
@@ -76,12 +81,12 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 		"removed by a thief": {0, func(w *world, o *org) {
 			before := o.last.Record
 			w.replaceKey(o)
-			w.do(&o.person, w.op(&o.person, registry.Recover, 0, o.head, before))
+			w.do(&o.person, w.op(&o.person, registry.Recover, firstKey, o.head, before))
 		}, true},
 		"retired by a thief, then removed": {0, func(w *world, o *org) {
 			w.retire(o, 0)
 			o.sign = testkit.Key()
-			w.do(&o.person, w.op(&o.person, registry.Recover, 0, o.head, o.orgRecord()))
+			w.do(&o.person, w.op(&o.person, registry.Recover, firstKey, o.head, o.orgRecord()))
 		}, false},
 		"dropped, and declared stolen under another id": {0, func(w *world, o *org) {
 			old := o.last.Record.Keys[0]
@@ -100,12 +105,16 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 				n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
 				n.accepts(true, n.xa, alice, n.xa, vault)
 				logged := n.xa.now
+
+				// there moves the passport to xb, checks the acceptance there, and moves it back.
 				there := func(want bool) {
 					n.move(alice, n.xa, n.xb)
 					n.accepts(want, n.xb, alice, n.xa, vault)
 					n.move(alice, n.xb, n.xa)
 				}
-				if movesFirst && !c.want && c.after == time.Minute { // the theft is dated before the acceptance
+
+				// The moves take days, so the "stolen before" cases must date the theft back further.
+				if movesFirst && !c.want && c.after == time.Minute {
 					there(true)
 					n.xa.retire(vault, time.Duration(n.xa.now-logged)*time.Millisecond+time.Second)
 				} else {
@@ -130,8 +139,9 @@ func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 	for i := range 100 {
 		if i%33 == 0 {
 			d := n.xa.strand("purchases", vault.id)
-			customers = append(customers, n.xa.create(d))
-			n.xa.ok(n.xa.acceptance(vault, customers[i/33].id, d.Digest, true))
+			customer := n.xa.create(d)
+			n.xa.ok(n.xa.acceptance(vault, customer.id, d.Digest, true))
+			customers = append(customers, customer)
 		}
 		n.xa.retire(vault, 0)
 		n.xa.replaceKey(vault)
@@ -143,7 +153,8 @@ func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 	}
 }
 
-// Another country takes a statement with a proof that is some minutes old. After an ordinary retirement it counts.
+// Another country logs an acceptance whose attached proof predates the key's retirement by four minutes. The
+// acceptance counts after a normal rotation, but not if the key was declared stolen.
 func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{0: true, time.Second: false} {
 		t.Run(fmt.Sprint(ago), func(t *testing.T) {
@@ -163,7 +174,8 @@ func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 	}
 }
 
-// What a thief of a rotation key has accepted with a sign key of his own falls with his operation.
+// A thief of a rotation key lists a new signing key, and accepts a strand with it. Undoing that update voids the
+// acceptance.
 func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.provider("Vault")
@@ -172,7 +184,7 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n.xa.replaceKey(vault)
 	n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
 	n.accepts(true, n.xa, alice, n.xa, vault)
-	n.xa.do(&vault.person, n.xa.op(&vault.person, registry.Recover, 0, vault.head, before))
+	n.xa.do(&vault.person, n.xa.op(&vault.person, registry.Recover, firstKey, vault.head, before))
 	n.accepts(false, n.xa, alice, n.xa, vault)
 }
 
@@ -187,12 +199,16 @@ func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 		p := w.create()
 		var ops []registry.OpID
 		for range 9 {
-			ops = append(ops, w.do(p, w.op(p, registry.Update, 1, "", p.record())).Op)
+			ops = append(ops, w.do(p, w.op(p, registry.Update, secondKey, noUndo, p.record())).Op)
 		}
-		w.do(p, w.op(p, registry.Recover, 0, ops[0], p.record()))
-		_, err := w.operation(w.op(p, registry.Update, 0, "", p.record()))
-		if refused := registry.KindOf(err) == registry.Quota; refused != (level < grantsLevel) || !refused && err != nil {
-			t.Errorf("level %d: %v", level, err)
+		w.do(p, w.op(p, registry.Recover, firstKey, ops[0], p.record()))
+		_, err := w.operation(w.op(p, registry.Update, firstKey, noUndo, p.record()))
+
+		if level < grantsLevel && registry.KindOf(err) != registry.Quota {
+			t.Errorf("level %d: got %v, want a quota error", level, err)
+		}
+		if level >= grantsLevel && err != nil {
+			t.Errorf("level %d: unexpected error: %v", level, err)
 		}
 	}
 }

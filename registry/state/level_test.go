@@ -17,6 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// The level is the cluster version: it says which commands and members all nodes understand.
+
 // A committed command was readable on the node that proposed it, so other nodes have applied it. A node that
 // refused it would silently go on with another state.
 func TestUnreadableCommandStopsNode(t *testing.T) {
@@ -46,7 +48,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 		{"a policy of a newer release", Command{Type: PolicyCommand, Bytes: []byte(sign(registry.TypPolicy, `{"v":1,"fees":1}`))}, "unknown member"},
 		{"a level of another length", Command{Type: LevelCommand, Bytes: []byte{1}}, "expected 4"},
 		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},
-		{"a tick that says something", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
+		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
 	} {
 		b := Batch{Time: w.now, Commands: []Command{{Type: TickCommand}, tt.Command}}
 		data, err := b.Encode()
@@ -54,12 +56,12 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 		_, err = w.s.ApplyBatch([]Entry{{Index: w.index + 1, Term: 1, Data: data}})
 		var unreadable *UnreadableError
 		if !errors.As(err, &unreadable) || registry.KindOf(err) != registry.Internal {
-			t.Errorf("%s: %v: expected an error that stops the node", tt.name, err)
+			t.Errorf("%s: got %v, want an error that stops the node", tt.name, err)
 			continue
 		}
 		for _, part := range []string{fmt.Sprintf("apply entry %d: command 1: ", w.index+1), tt.says, "upgrade this node"} {
 			if !strings.Contains(err.Error(), part) {
-				t.Errorf("%s: %v: expected it to say %q", tt.name, err, part)
+				t.Errorf("%s: got %v, want it to say %q", tt.name, err, part)
 			}
 		}
 	}
@@ -67,6 +69,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 	w.propose(Command{Type: TickCommand}) // the next release can go on from here
 }
 
+// anyAcceptance creates a provider and a passport, and returns the text of a valid acceptance.
 func (w *world) anyAcceptance() string {
 	w.t.Helper()
 	o := w.provider("Vault")
@@ -76,6 +79,8 @@ func (w *world) anyAcceptance() string {
 
 func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 	t.Parallel()
+
+	// An invented feature that needs level 3.
 	motto := []addition{{3, "record.motto", func(object any) bool {
 		op, ok := object.(*registry.Operation)
 		return ok && op.Record != nil && op.Record.Name == "onward"
@@ -90,12 +95,19 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 		{&registry.Operation{}, 2, false}, {&registry.Policy{}, 2, false},
 	} {
 		err := checkAdditions(motto, tt.object, tt.level)
-		if (err != nil) != tt.refused || err != nil && (registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), "record.motto") || !strings.Contains(err.Error(), "dcann cluster upgrade")) {
-			t.Errorf("%T at level %d: %v: expected refused %v", tt.object, tt.level, err, tt.refused)
+		if (err != nil) != tt.refused {
+			t.Errorf("%T at level %d: got %v, want refused: %t", tt.object, tt.level, err, tt.refused)
+		}
+		if err == nil {
+			continue
+		}
+		explains := strings.Contains(err.Error(), "record.motto") && strings.Contains(err.Error(), "dcann cluster upgrade")
+		if registry.KindOf(err) != registry.Invalid || !explains {
+			t.Errorf("%T at level %d: got %v, want invalid, naming the feature and the upgrade command", tt.object, tt.level, err)
 		}
 	}
 	if i := slices.IndexFunc(additions, func(a addition) bool { return a.level <= firstLevel || a.level > MaxLevel }); i >= 0 {
-		t.Errorf("%s belongs to level %d: expected %d to MaxLevel, %d", additions[i].name, additions[i].level, firstLevel+1, MaxLevel)
+		t.Errorf("%s belongs to level %d, want %d to MaxLevel, %d", additions[i].name, additions[i].level, firstLevel+1, MaxLevel)
 	}
 }
 
@@ -109,14 +121,16 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	d := w.strand("purchases", o.id)
 	p := w.create(d)
 	signers := map[CommandType]jws.PrivateKey{OperationCommand: p.keys[0], StatusCommand: w.acc, AcceptanceCommand: o.sign, PolicyCommand: w.acc}
+
+	// The seeds are one valid payload of each kind.
 	add := func(typ CommandType, m jws.Message, disclosures string) { f.Add(uint8(typ), m.Payload(), disclosures) }
 	add(OperationCommand, p.last.Message(), d.Text+"~")
-	add(OperationCommand, w.op(p, registry.Update, 0, "", p.record(d.Digest), d).Message(), d.Text+"~")
-	add(OperationCommand, w.op(p, registry.Recover, 0, p.head, p.record()).Message(), "")
-	add(OperationCommand, w.op(p, registry.Deactivate, 0, "", nil).Message(), "")
-	add(OperationCommand, w.op(p, registry.Erase, 0, "", nil).Message(), "")
+	add(OperationCommand, w.op(p, registry.Update, firstKey, noUndo, p.record(d.Digest), d).Message(), d.Text+"~")
+	add(OperationCommand, w.op(p, registry.Recover, firstKey, p.head, p.record()).Message(), "")
+	add(OperationCommand, w.op(p, registry.Deactivate, firstKey, noUndo, nil).Message(), "")
+	add(OperationCommand, w.op(p, registry.Erase, firstKey, noUndo, nil).Message(), "")
 	o.keys[0] = p.keys[0] // the key with which the fuzz target signs operations
-	add(OperationCommand, w.op(&person{keys: o.keys}, registry.Create, 0, "", o.orgRecord()).Message(), "")
+	add(OperationCommand, w.op(&person{keys: o.keys}, registry.Create, firstKey, noUndo, o.orgRecord()).Message(), "")
 	status, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgSuspended, Epoch: 2, Iat: w.now.Unix(), Reason: "as asked"}.Sign(w.acc)
 	must(f, err)
 	add(StatusCommand, status, "")
@@ -126,18 +140,24 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	policy, err := next.Sign(w.acc)
 	must(f, err)
 	add(PolicyCommand, policy, "")
+
+	typs := map[CommandType]string{
+		OperationCommand:  registry.TypOperation,
+		StatusCommand:     registry.TypStatus,
+		AcceptanceCommand: registry.TypAcceptance,
+		PolicyCommand:     registry.TypPolicy,
+	}
 	f.Fuzz(func(t *testing.T, typ uint8, payload []byte, disclosures string) {
 		command := Command{Type: CommandType(typ)}
 		signer, ok := signers[command.Type]
 		if !ok || len(payload) == 0 || len(payload) > 40<<10 {
 			return
 		}
-		kid, name := string(signer.Public().Multikey()), map[CommandType]string{OperationCommand: registry.TypOperation,
-			StatusCommand: registry.TypStatus, AcceptanceCommand: registry.TypAcceptance, PolicyCommand: registry.TypPolicy}[command.Type]
+		kid := string(signer.Public().Multikey())
 		if command.Type == AcceptanceCommand {
 			kid = string(o.id) + "#sign-1"
 		}
-		msg, err := jws.Sign(signer, kid, name, payload)
+		msg, err := jws.Sign(signer, kid, typs[command.Type], payload)
 		must(t, err)
 		if command.Bytes = readAsProposer(command.Type, msg, disclosures); command.Bytes == nil {
 			return
@@ -180,7 +200,7 @@ func readAsProposer(typ CommandType, msg jws.Message, disclosures string) []byte
 	return nil
 }
 
-// TestRulesDoNotUseGoUnicodeTables: releases that are built with different versions of Go have different Unicode
+// Releases that are built with different versions of Go have different Unicode
 // tables. But they must accept and write the same. So the rules have tables of their own, which belong to a
 // level.
 func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
@@ -205,14 +225,18 @@ func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 					return true
 				}
 				from, _ := use.X.(*ast.Ident)
-				if from != nil && (from.Name == "unicode" || (from.Name == "strings" || from.Name == "bytes") && slices.Contains(tables, use.Sel.Name)) {
-					t.Errorf("%s uses %s.%s: expected a table that is written out, as in package names", set.Position(use.Pos()), from.Name, use.Sel.Name)
+				if from == nil {
+					return true
+				}
+				usesTable := (from.Name == "strings" || from.Name == "bytes") && slices.Contains(tables, use.Sel.Name)
+				if from.Name == "unicode" || usesTable {
+					t.Errorf("%s uses %s.%s, want a table that is written out, as in package names", set.Position(use.Pos()), from.Name, use.Sel.Name)
 				}
 				return true
 			})
 		}
 	}
 	if files < 30 {
-		t.Errorf("looked at %d files: expected all of the rules", files)
+		t.Errorf("looked at %d files, want all of the rules", files)
 	}
 }

@@ -20,6 +20,9 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
+// These tests cover the Merkle log and map that a store builds from its journal. A seal is a journal entry with the
+// root of the map.
+
 // seal seals the journal.
 func (w *world) seal() Result {
 	w.t.Helper()
@@ -48,8 +51,8 @@ func (w *world) creates(entries int) {
 	}
 }
 
-// Before the level is raised, a node follows the journal while it applies entries. The state, the log and the
-// map come out the same if it does not follow, follows only a part, or crashes meanwhile.
+// Below LogLevel, FollowLog builds the log and the map in the background. After the upgrade they must be the same
+// whether a node did that fully, partly or not at all, or crashed meanwhile.
 func TestFollowLog(t *testing.T) {
 	t.Parallel()
 	open := func(fs vfs.FS) *Store {
@@ -64,14 +67,14 @@ func TestFollowLog(t *testing.T) {
 	w.provider("Vault")
 	w.creates(5)
 	if left := w.s.Unlogged(); left != w.s.NextPosition() {
-		t.Errorf("%d of %d entries are still to be logged, before any was", left, w.s.NextPosition())
+		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, w.s.NextPosition())
 	}
 	stop := follow(t, w.s)
 	w.creates(5)
 	stop()
 	must(t, followAll(w.s))
 	if size := uint64(w.s.visible.Load().trees.Log.Size()); size != w.s.NextPosition() || w.s.Unlogged() != 0 {
-		t.Errorf("the log has %d of %d entries, and %d are still to be logged", size, w.s.NextPosition(), w.s.Unlogged())
+		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0", size, w.s.NextPosition(), w.s.Unlogged())
 	}
 	w.verify()
 	before := w.index
@@ -127,7 +130,7 @@ func follow(t *testing.T, s *Store) (stop func()) {
 		for {
 			grown := s.Grown(false)
 			if err := followAll(s); err != nil {
-				t.Error(err)
+				t.Errorf("FollowLog: %v", err)
 			}
 			select {
 			case <-grown:
@@ -146,10 +149,12 @@ func TestSealDue(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
+
+	// due checks SealDue. The zero time with wantOK means at once.
 	due := func(what string, want time.Time, wantOK bool) {
 		t.Helper()
 		if at, ok := s.SealDue(); !at.Equal(want) || ok != wantOK {
-			t.Errorf("%s: a seal is due at %v, %v: expected %v, %v", what, at, ok, want, wantOK)
+			t.Errorf("%s: a seal is due at %v, %v, want %v, %v", what, at, ok, want, wantOK)
 		}
 	}
 	due("empty", time.Time{}, false)
@@ -182,7 +187,7 @@ func TestSealIsDueWhenTheLevelRises(t *testing.T) {
 	must(t, followAll(s))
 	w.raise()
 	if due, ok := s.SealDue(); !ok || due.After(start.Time()) {
-		t.Errorf("due at %v, %v: expected at once", due, ok)
+		t.Errorf("due at %v, %v, want at once", due, ok)
 	}
 }
 
@@ -193,17 +198,35 @@ func TestSealCommand(t *testing.T) {
 	seal := SealProposal().Command()
 	next := w.s.NextPosition()
 	r := w.propose(seal, seal)
-	if r[0].Err != nil || r[0].Position != next || r[0].Seq != w.s.Incarnations().Present().Number {
-		t.Errorf("sealed: %+v", r[0])
+	switch {
+	case r[0].Err != nil:
+		t.Errorf("first seal: r[0].Err = %v, want nil", r[0].Err)
+	case r[0].Position != next:
+		t.Errorf("first seal: r[0].Position = %v, want %v", r[0].Position, next)
+	case r[0].Seq != w.s.Incarnations().Present().Number:
+		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, w.s.Incarnations().Present().Number)
 	}
-	if !errors.Is(r[1].Err, registry.Conflict) || w.s.NextPosition() != next+1 {
-		t.Errorf("sealed again in the same entry: %+v", r[1])
+	switch {
+	case !errors.Is(r[1].Err, registry.Conflict):
+		t.Errorf("second seal in the same entry: r[1].Err = %v, want %v", r[1].Err, registry.Conflict)
+	case w.s.NextPosition() != next+1:
+		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", w.s.NextPosition(), next+1)
 	}
 	entries, err := w.s.Journal(next, 2)
 	must(t, err)
-	if len(entries) != 1 || entries[0].Type != registry.EntrySeal || entries[0].Salt != nil || entries[0].Object != nil || entries[0].ID != "" ||
-		entries[0].Subject != registry.SubjectKey(w.s.visible.Load().trees.Map.Root()) {
-		t.Errorf("the entry of the seal: %+v", entries)
+	switch {
+	case len(entries) != 1:
+		t.Errorf("journal entry of the seal: len(entries) = %v, want 1", len(entries))
+	case entries[0].Type != registry.EntrySeal:
+		t.Errorf("journal entry of the seal: entries[0].Type = %v, want %v", entries[0].Type, registry.EntrySeal)
+	case entries[0].Salt != nil:
+		t.Errorf("journal entry of the seal: entries[0].Salt = %v, want nil", entries[0].Salt)
+	case entries[0].Object != nil:
+		t.Errorf("journal entry of the seal: entries[0].Object = %v, want nil", entries[0].Object)
+	case entries[0].ID != "":
+		t.Errorf("journal entry of the seal: entries[0].ID = %q, want it empty", entries[0].ID)
+	case entries[0].Subject != registry.SubjectKey(w.s.visible.Load().trees.Map.Root()):
+		t.Errorf("journal entry of the seal: entries[0].Subject = %v, want %v", entries[0].Subject, registry.SubjectKey(w.s.visible.Load().trees.Map.Root()))
 	}
 }
 
@@ -215,11 +238,11 @@ func TestSealWakesOnlySealWatchers(t *testing.T) {
 		select {
 		case <-grown:
 			if !want {
-				t.Errorf("%s woke who did not wait for it", what)
+				t.Errorf("%s woke a watcher that does not wait for it", what)
 			}
 		default:
 			if want {
-				t.Errorf("%s woke nobody", what)
+				t.Errorf("%s did not wake its watcher", what)
 			}
 		}
 	}
@@ -233,7 +256,7 @@ func TestSealWakesOnlySealWatchers(t *testing.T) {
 	told("a passport", all, true)
 }
 
-// Something makes entries of each type that has a name, except the types that are only planned.
+// Every named entry type is produced by some command, except the reserved types for credentials.
 func TestEveryEntryTypeHasProducer(t *testing.T) {
 	t.Parallel()
 	made := []registry.EntryType{registry.EntryPolicy, registry.EntrySeal, registry.EntryZone, registry.EntryMoved,
@@ -256,7 +279,7 @@ func TestEveryEntryTypeHasProducer(t *testing.T) {
 	want := []registry.EntryType{registry.EntryCredentialValid, registry.EntryCredentialSuspended,
 		registry.EntryCredentialRevoked}
 	if !slices.Equal(missing, want) {
-		t.Errorf("nothing makes entries of the types %v: expected %v", missing, want)
+		t.Errorf("nothing makes entries of the types %v, want %v", missing, want)
 	}
 }
 
@@ -279,6 +302,9 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		})
 		must(t, err)
 	}
+
+	// The key spaces are H for the head with both roots, L for the log's tiles, M for the map's rows and B for its
+	// buckets.
 	for _, c := range []struct {
 		space byte
 		bytes []int
@@ -300,7 +326,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 			for _, i := range c.bytes {
 				flip(key, i)
 				if err := w.s.VerifyContent(t.Context()); err == nil || !strings.Contains(err.Error(), c.says) {
-					t.Errorf("row %q, byte %d: %v: expected an error that says %q", key, i, err, c.says)
+					t.Errorf("row %q, byte %d: got %v, want an error that says %q", key, i, err, c.says)
 				}
 				flip(key, i)
 			}
@@ -311,7 +337,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 	flip([]byte("lH"), 7)
 	must(t, w.s.Close())
 	if _, err := Open("state", Options{FS: fs}); err == nil || !strings.Contains(err.Error(), "the log") {
-		t.Errorf("opened with a damaged head: %v", err)
+		t.Errorf("Open with a corrupt head: got %v, want an error that names the log", err)
 	}
 }
 
@@ -342,7 +368,7 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 		w.seal()
 	}
 	w.now += window + 10
-	erase := w.op(p, registry.Erase, 0, "", nil)
+	erase := w.op(p, registry.Erase, firstKey, noUndo, nil)
 	w.do(p, erase)
 	secrets["signature of erase"] = erase.Message().Signature()
 	w.sweepAll()
@@ -402,9 +428,17 @@ func TestPoliciesInTheJournal(t *testing.T) {
 		for i, e := range entries[:len(entries)-1] {
 			signed, err := registry.ParseSignedPolicy(e.Object)
 			must(t, err)
-			if e.Type != registry.EntryPolicy || e.Seq != uint64(i) || signed.Version != first+uint64(i) ||
-				e.Subject != registry.SubjectKey(merkle.PolicyKey(string(testCountry))) || commitmentOf(*e.Salt, string(e.Object)) != e.Commitment {
-				t.Errorf("after %d policies, entry %d: %s of seq %d, version %d", before, i, e.Type, e.Seq, signed.Version)
+			switch {
+			case e.Type != registry.EntryPolicy:
+				t.Errorf("after %d policies, entry %d: Type = %v, want %v", before, i, e.Type, registry.EntryPolicy)
+			case e.Seq != uint64(i):
+				t.Errorf("after %d policies, entry %d: Seq = %v, want %v", before, i, e.Seq, uint64(i))
+			case signed.Version != first+uint64(i):
+				t.Errorf("after %d policies, entry %d: signed.Version = %v, want %v", before, i, signed.Version, first+uint64(i))
+			case e.Subject != registry.SubjectKey(merkle.PolicyKey(string(testCountry))):
+				t.Errorf("after %d policies, entry %d: Subject = %v, want %v", before, i, e.Subject, registry.SubjectKey(merkle.PolicyKey(string(testCountry))))
+			case commitmentOf(*e.Salt, string(e.Object)) != e.Commitment:
+				t.Errorf("after %d policies, entry %d: commitmentOf(*Salt, string(Object)) = %v, want %v", before, i, commitmentOf(*e.Salt, string(e.Object)), e.Commitment)
 			}
 		}
 		w.verify()
@@ -412,14 +446,14 @@ func TestPoliciesInTheJournal(t *testing.T) {
 	}
 }
 
-// A seal that overtakes FollowLog changes the rows under it. That is no damage.
+// FollowLog starts from a state that a seal has since replaced. It must not report the changed rows as damage.
 func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
 	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer w.s.Close()
 	alice := w.create()
 	must(t, followAll(w.s))
-	w.do(alice, w.op(alice, registry.Update, 0, "", alice.record()))
+	w.mustUpdate(alice, firstKey, alice.record())
 	before := w.s.visible.Load()
 	w.raise()
 	w.seal()
@@ -439,6 +473,6 @@ func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 		epochs[i] = w.ok(w.submit(IncarnationProposal(0, 1), nil, nil)).Seq
 	}
 	if epochs[0] == epochs[1] {
-		t.Errorf("both have the epoch %d", epochs[0])
+		t.Errorf("both restores have the epoch %d, want different ones", epochs[0])
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The first tier plays only the first few of these histories.
+// These are the exhaustive versions of tests of which a plain go test runs only a sample.
+
 func TestModelAndCrashLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)

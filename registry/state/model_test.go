@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// model is the state as a reader of DESIGN 5 and 6 would write it down. It has Go maps for everything, the
-// rules from package registry, and the rule on disclosures exactly as it is defined.
+// model is a simple reference implementation of the state (DESIGN 5 and 6). It uses Go maps, the rules of package
+// registry, and the literal definition of which disclosures are retained.
 type model struct {
 	policy  *registry.Policy
 	records map[registry.ID]*modelRecord
@@ -46,8 +47,10 @@ func (r *modelRecord) inForce() *registry.Record {
 	return r.record(r.lineage.RecordSeq)
 }
 
+// tick returns the registry time of the next entry, which always rises.
 func (m *model) tick(now registry.Millis) registry.Millis { return max(now, m.last+1) }
 
+// enter appends a journal entry, and returns its time.
 func (m *model) enter(typ registry.EntryType, now registry.Millis) registry.Millis {
 	m.last = m.tick(now)
 	m.entries = append(m.entries, typ)
@@ -59,7 +62,9 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 	r := m.records[op.ID]
 	if r != nil {
 		erased := r.lineage.Status == registry.Erased
-		if erased && op.Name == r.lineage.Head || !erased && op.Seq <= r.lineage.Seq && r.ops[op.Seq].Name == op.Name {
+		repeatsErasure := erased && op.Name == r.lineage.Head
+		inHistory := !erased && op.Seq <= r.lineage.Seq && r.ops[op.Seq].Name == op.Name
+		if repeatsErasure || inHistory {
 			return true, nil
 		}
 	}
@@ -146,6 +151,7 @@ func (r *modelRecord) over(d registry.Digest, now registry.Millis) bool {
 	return kept && until < now
 }
 
+// stand recomputes an organisation's standing, and journals it if it has changed.
 func (m *model) stand(r *modelRecord) {
 	var named *registry.Record
 	if r.acc.Status == registry.OrgActive {
@@ -183,8 +189,11 @@ func (m *model) compare(t failer, s *Store) {
 			continue
 		}
 		final, _ := l.FinalAt(m.policy.Window())
-		if string(v.RecordJSON) != string(r.ops[l.RecordSeq].RecordJSON()) || v.FinalAt != final {
-			t.Fatalf("%s: another record or finalAt", id)
+		switch {
+		case string(v.RecordJSON) != string(r.ops[l.RecordSeq].RecordJSON()):
+			t.Fatalf("%s: RecordJSON = %v, want %v", id, string(v.RecordJSON), string(r.ops[l.RecordSeq].RecordJSON()))
+		case v.FinalAt != final:
+			t.Fatalf("%s: FinalAt = %v, want %v", id, v.FinalAt, final)
 		}
 		m.compareStrands(t, r, v)
 		if o := v.Organisation; o != nil && (o.Standing != r.standing || o.Epoch != r.acc.Epoch) {
@@ -269,9 +278,14 @@ func (m *model) compareStrands(t failer, r *modelRecord, v *View) {
 	for _, d := range r.inForce().Strands {
 		want, ok := r.disclosed[d]
 		got, shown := v.Disclosed(d)
-		if ok != shown || ok && (got.Text != want.Text || (got.Acceptance == nil) != (r.strands[d] == nil) ||
-			got.Acceptance != nil && *got.Acceptance != *r.strands[d]) {
+		if shown != ok {
 			t.Fatalf("%s: strand %s is shown %v, want %v", v.ID, d, shown, ok)
+		}
+		if ok && got.Text != want.Text {
+			t.Fatalf("%s: strand %s has the disclosure %s, want %s", v.ID, d, got.Text, want.Text)
+		}
+		if ok && !reflect.DeepEqual(got.Acceptance, r.strands[d]) {
+			t.Fatalf("%s: strand %s has the acceptance %+v, want %+v", v.ID, d, got.Acceptance, r.strands[d])
 		}
 		if ok {
 			n++
@@ -290,8 +304,11 @@ func (m *model) compareHistory(t failer, s *Store, id registry.ID, r *modelRecor
 		t.Fatalf("%s: history of %d, want %d", id, len(entries), len(r.ops))
 	}
 	for i, e := range entries {
-		if e.Operation.Name != r.ops[i].Name || e.Undone != r.undone[uint64(i)] {
-			t.Fatalf("%s: operation %d differs", id, i)
+		switch {
+		case e.Operation.Name != r.ops[i].Name:
+			t.Fatalf("%s, operation %d: Operation.Name = %v, want %v", id, i, e.Operation.Name, r.ops[i].Name)
+		case e.Undone != r.undone[uint64(i)]:
+			t.Fatalf("%s, operation %d: Undone = %v, want %v", id, i, e.Undone, r.undone[uint64(i)])
 		}
 		var held []registry.Digest
 		for _, d := range e.Operation.Disclosures {
@@ -318,23 +335,23 @@ type actor struct {
 	rt     *rapid.T
 	people []*person
 	orgs   []*org
-	spare  []registry.Disclosure // strands to be placed
-	old    []*registry.Operation
-	said   []*registry.Acceptance
+	spare  []registry.Disclosure  // strands to be placed
+	old    []*registry.Operation  // accepted, and candidates for a replay
+	said   []*registry.Acceptance // likewise
 
 	remembered memory // of an asker who verifies all records at each checkpoint
 }
 
 func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	w := bareWorld(rt, openMem(rt, fs))
-	// Sometimes few, so that many rows have to wait.
+	// With a small sweep limit, due rows pile up.
 	w.s.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
 	a := &actor{world: w, rt: rt, remembered: memory{}, m: &model{policy: w.s.Policy(), records: map[registry.ID]*modelRecord{},
 		said: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: w.s.LastTime()}}
 	for _, name := range []string{"Vault", "Fault"} {
 		o := &org{person: *newPerson(rt), sign: testkit.Key(), name: name, url: "https://vault.example/"}
 		a.orgs = append(a.orgs, o)
-		a.send(&o.person, w.op(&o.person, registry.Create, 0, "", o.orgRecord()))
+		a.send(&o.person, w.op(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()))
 	}
 	return a
 }
@@ -409,7 +426,7 @@ func (a *actor) proposeSealed(before, after bool, c Command) Result {
 		results = results[1:]
 	}
 	if after && (results[1].Err != nil) != before {
-		a.rt.Fatalf("the seal after the command: %v; there is one before it: %v", results[1].Err, before)
+		a.rt.Fatalf("seal after the command: got error %v, want refused: %t", results[1].Err, before)
 	}
 	return results[0]
 }
@@ -443,6 +460,7 @@ func oneOf[T any](t *rapid.T, from []T, label string) T {
 	return from[rapid.IntRange(0, len(from)-1).Draw(t, label)]
 }
 
+// pick draws an existing holder, or returns nil if a new one should be created.
 func (a *actor) pick() *person {
 	if len(a.people) == 0 || len(a.people) < 6 && rapid.IntRange(0, 4).Draw(a.rt, "new") == 0 {
 		return nil
@@ -473,14 +491,16 @@ func (a *actor) some(p *person) (ds []registry.Digest, sent []registry.Disclosur
 	return ds, sent
 }
 
+// newcomer creates a passport with three rotation keys.
 func (a *actor) newcomer() {
 	p := newPerson(a.rt)
 	p.keys = append(p.keys, testkit.Key())
 	ds, sent := a.some(p)
-	a.send(p, a.op(p, registry.Create, 0, "", p.record(ds...), sent...))
+	a.send(p, a.op(p, registry.Create, firstKey, noUndo, p.record(ds...), sent...))
 	a.people = append(a.people, p)
 }
 
+// act sends a random operation on a passport. It need not be valid.
 func (a *actor) act() {
 	p := a.pick()
 	if p == nil {
@@ -490,9 +510,9 @@ func (a *actor) act() {
 	k := rapid.IntRange(0, len(p.keys)-1).Draw(a.rt, "key")
 	switch rapid.IntRange(0, 9).Draw(a.rt, "act") {
 	case 0:
-		a.send(p, a.op(p, registry.Deactivate, k, "", nil))
+		a.send(p, a.op(p, registry.Deactivate, k, noUndo, nil))
 	case 1:
-		a.send(p, a.op(p, registry.Erase, k, "", nil))
+		a.send(p, a.op(p, registry.Erase, k, noUndo, nil))
 	case 2, 3, 4:
 		undo := p.head
 		if l := a.m.records[p.id].lineage; len(l.Stack) > 0 {
@@ -506,7 +526,7 @@ func (a *actor) act() {
 		if rapid.IntRange(0, 5).Draw(a.rt, "rotate") == 0 { // the weaker keys make themselves stronger
 			slices.Reverse(r.Rotation)
 		}
-		a.send(p, a.op(p, registry.Update, k, "", r, sent...))
+		a.send(p, a.op(p, registry.Update, k, noUndo, r, sent...))
 	}
 }
 
@@ -539,9 +559,10 @@ func (a *actor) sendAgain() {
 			sent = append(sent, d)
 		}
 	}
-	a.send(p, a.op(p, registry.Update, 0, "", p.record(sorted(sent)...), sent...))
+	a.send(p, a.op(p, registry.Update, firstKey, noUndo, p.record(sorted(sent)...), sent...))
 }
 
+// actOrg renames or recovers an organisation, or sends a status or an acceptance for it.
 func (a *actor) actOrg() {
 	o := oneOf(a.rt, a.orgs, "org")
 	switch rapid.IntRange(0, 3).Draw(a.rt, "orgact") {
@@ -553,7 +574,7 @@ func (a *actor) actOrg() {
 		a.send(&o.person, a.op(&o.person, registry.Update, rapid.IntRange(0, 1).Draw(a.rt, "key"), "", o.orgRecord()))
 	case 1:
 		if l := a.m.records[o.id].lineage; len(l.Stack) > 0 {
-			a.send(&o.person, a.op(&o.person, registry.Recover, 0, oneOf(a.rt, l.Stack, "undo").Op, o.orgRecord()))
+			a.send(&o.person, a.op(&o.person, registry.Recover, firstKey, oneOf(a.rt, l.Stack, "undo").Op, o.orgRecord()))
 		}
 	case 2:
 		a.sendStatus(o)
@@ -588,7 +609,7 @@ func (a *actor) sendStatus(o *org) {
 	}
 }
 
-// sendAcceptance signs for any strand. accept signs for a strand that the passport shows, as its provider.
+// sendAcceptance has o sign for a random strand, which is often not its own.
 func (a *actor) sendAcceptance(o *org) {
 	if len(a.people) == 0 || len(a.spare) == 0 {
 		return
@@ -597,6 +618,7 @@ func (a *actor) sendAcceptance(o *org) {
 	a.say(o, a.acceptanceOf(o, p.id, d.Digest, rapid.Bool().Draw(a.rt, "accept")))
 }
 
+// accept has the right provider accept or withdraw a strand that p shows.
 func (a *actor) accept(p *person) {
 	v := a.record(p.id)
 	if len(v.Strands) == 0 {
@@ -607,6 +629,7 @@ func (a *actor) accept(p *person) {
 	a.say(o, a.acceptanceOf(o, p.id, s.Digest, rapid.Bool().Draw(a.rt, "accept")))
 }
 
+// say submits an acceptance to the store and to the model, and compares the results.
 func (a *actor) say(o *org, acc *registry.Acceptance) {
 	r := a.m.records[acc.Sub]
 	env := registry.AcceptanceEnv{Now: a.m.tick(a.now), Policy: a.m.policy, Passport: r.lineage, Provider: a.m.records[o.id].lineage, ProviderRecord: a.m.records[o.id].inForce()}
@@ -639,10 +662,12 @@ func (a *actor) say(o *org, acc *registry.Acceptance) {
 	}
 }
 
+// pass advances the clock, often to around the end of a recovery window.
 func (a *actor) pass() {
 	a.now += rapid.SampledFrom([]registry.Millis{0, 1, 10, 1000, 3600_000, 10 * 3600_000, window, window + 1, window - 10}).Draw(a.rt, "pass")
 }
 
+// replay submits an earlier operation and an earlier acceptance again.
 func (a *actor) replay() {
 	if len(a.old) > 0 {
 		a.send(nil, oneOf(a.rt, a.old, "old"))
@@ -661,12 +686,13 @@ func (a *actor) idle() {
 
 // rest proposes ticks until no disclosure is due.
 func (a *actor) rest() {
-	for a.idle(); a.s.DueTick(a.m.tick(a.now)); {
+	a.idle()
+	for a.s.DueTick(a.m.tick(a.now)) {
 		a.idle()
 	}
 }
 
-// random makes a random history.
+// random runs a random history. Actions that are listed several times are drawn more often.
 func (a *actor) random() {
 	a.rt.Repeat(map[string]func(*rapid.T){
 		"act":   func(*rapid.T) { a.act() },

@@ -14,6 +14,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// A passport moves between countries in four steps. The holder submits a transfer to the old country. When that is
+// final, the old country closes the record. The holder submits an arrival, with the proof of the closing, to the new
+// country. Last, the holder reports the arrival to the old country, which later purges its rows.
+
 const untilFinal = registry.DefaultRecoveryWindow + time.Minute
 
 // transferOf signs a transfer with the second key, which the first can undo.
@@ -24,7 +28,8 @@ func (w *world) transferOf(p *person, to registry.Country) *registry.Operation {
 	return op
 }
 
-// arrivalOf returns the arrival of p from this country, with the bundle of a record that is usually p.
+// arrivalOf returns the request with which p arrives from this country. It attaches the bundle of the record bundleOf,
+// which is p's own in a valid request.
 func (w *world) arrivalOf(p *person, bundleOf registry.ID, known ...registry.Disclosure) []byte {
 	b, pages := w.pages(bundleOf, proof.Query{Disclosures: known})
 	return proof.Attach(w.signArrival(p, b), pages)
@@ -37,7 +42,7 @@ func (w *world) signArrival(p *person, b *proof.Bundle) string {
 	return m.Compact()
 }
 
-// private asks for all strands of p.
+// private reads the record as its holder, with all strands.
 func (w *world) private(p *person) (*View, error) {
 	m, err := registry.AskContent{Iss: p.id, Aud: w.country, Iat: w.now.Unix()}.Sign(p.keys[1])
 	must(w.t, err)
@@ -46,6 +51,7 @@ func (w *world) private(p *person) (*View, error) {
 	return w.s.Private(ask, w.now)
 }
 
+// close submits a transfer, and waits until the old country has closed the record.
 func (n *network) close(p *person, from, to *world) {
 	n.t.Helper()
 	from.do(p, from.transferOf(p, to.country))
@@ -53,13 +59,14 @@ func (n *network) close(p *person, from, to *world) {
 	n.pass(time.Second)
 }
 
+// move closes the record in the old country, and submits the arrival to the new one.
 func (n *network) move(p *person, from, to *world, known ...registry.Disclosure) {
 	n.t.Helper()
 	n.close(p, from, to)
 	to.ok(to.with(ArrivalCommand, from.arrivalOf(p, p.id, known...)))
 }
 
-// report shows the donor what another country has of the passport.
+// report sends the old country the new country's proof about the passport.
 func (n *network) report(p *person, from, to *world) (Result, error) {
 	to.publish()
 	b, err := to.s.Log().SubjectBundle(n.t.Context(), merkle.RecordKey(string(p.id)))
@@ -67,21 +74,28 @@ func (n *network) report(p *person, from, to *world) (Result, error) {
 	return from.with(DepartureCommand, proof.Attach(from.signArrival(p, b), b.JSON()))
 }
 
-// livesIn checks that the passport has no other home. home is nil for none at all.
+// livesIn checks that home serves the passport, and that all other countries answer Misdirected. home is nil while the
+// passport is between countries.
 func (n *network) livesIn(p *person, home *world) {
 	n.t.Helper()
 	for _, w := range n.all() {
-		if _, _, err := w.s.History(p.id, nil, 1000); w == home && err != nil ||
-			w != home && !errors.Is(err, registry.Misdirected) {
-			n.t.Fatalf("history in %s: %v", w.country, err)
+		_, _, err := w.s.History(p.id, nil, 1000)
+		if w == home {
+			if err != nil {
+				n.t.Fatalf("History in the home country %s: unexpected error: %v", w.country, err)
+			}
+			continue
 		}
-		if w != home {
-			n.refuses(registry.Misdirected, "")(w.operation(w.op(p, registry.Deactivate, 0, "", nil)))
+		if !errors.Is(err, registry.Misdirected) {
+			n.t.Fatalf("History in %s: got %v, want misdirected", w.country, err)
 		}
+		_, err = w.operation(w.op(p, registry.Deactivate, firstKey, noUndo, nil))
+		n.refuses(registry.Misdirected, "", err)
 	}
 }
 
-// traces counts the rows of a passport beside its tombstone and the counts of its strands, and its salts.
+// traces counts the rows and journal salts that still refer to a passport. Its tombstone and the counters of its
+// strands do not count.
 func (w *world) traces(p *person) (n int) {
 	of, _ := refOf(p.id)
 	it, err := w.s.db.NewIter(nil)
@@ -113,61 +127,97 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	alice := from.create(public, hidden)
 	from.ok(from.acceptFrom(to, far, alice.id, public.Digest, true))
 	from.ok(from.acceptance(near, alice.id, hidden.Digest, true))
+
+	// crash rebuilds both countries from their Raft logs, and checks where the passport lives.
 	crash := func(home *world) {
 		t.Helper()
 		*from, *to = *n.fork(from), *n.fork(to)
 		n.livesIn(alice, home)
 	}
+
+	// The transfer.
 	from.do(alice, from.transferOf(alice, "xb"))
 	crash(from)
-	if v := from.record(alice.id); v.Status != registry.Active || v.To != "xb" {
-		t.Errorf("while it can be undone: %+v", v)
+	switch v := from.record(alice.id); {
+	case v.Status != registry.Active:
+		t.Errorf("while the transfer can be undone: Status = %v, want %v", v.Status, registry.Active)
+	case v.To != "xb":
+		t.Errorf("while the transfer can be undone: To = %v, want xb", v.To)
 	}
+
+	// The closing.
 	n.pass(untilFinal)
 	crash(nil)
-	n.refuses(registry.Conflict, "has not arrived")(n.report(alice, from, to))
+	n.refuses(registry.Conflict, "has not arrived", second(n.report(alice, from, to)))
+
+	// The arrival.
 	to.ok(to.with(ArrivalCommand, from.arrivalOf(alice, alice.id, hidden)))
 	crash(to)
-	if v := to.record(alice.id); len(v.Strands) != 1 || len(v.Strands[0].Endpoints) != 1 || v.To != "" {
-		t.Errorf("after the arrival: %+v", v)
+	switch v := to.record(alice.id); {
+	case len(v.Strands) != 1:
+		t.Errorf("after the arrival: len(Strands) = %v, want 1", len(v.Strands))
+	case len(v.Strands[0].Endpoints) != 1:
+		t.Errorf("after the arrival: len(Strands[0].Endpoints) = %v, want 1", len(v.Strands[0].Endpoints))
+	case v.To != "":
+		t.Errorf("after the arrival: To = %q, want it empty", v.To)
 	}
 	if s := n.prove(to, alice.id, hidden).Strands; len(s) != 2 || s[0].Last == nil || s[1].Last == nil {
-		t.Errorf("expected both acceptances to travel: %+v", s)
+		t.Errorf("after the arrival: proved strands %+v, want 2, each with its acceptance", s)
 	}
+
+	// The report. Without a valid one, the old country purges nothing.
 	n.pass(2 * keptAfterArrival)
-	n.refuses(registry.Invalid, "country xb")(n.report(alice, from, n.xc))
-	n.refuses(registry.Forbidden, "")(n.report(&person{id: alice.id, keys: newPerson(t).keys}, from, to))
+	n.refuses(registry.Invalid, "country xb", second(n.report(alice, from, n.xc)))
+	n.refuses(registry.Forbidden, "", second(n.report(&person{id: alice.id, keys: newPerson(t).keys}, from, to)))
 	from.ok(n.report(alice, from, to))
 	crash(to)
+
+	// The purge.
 	n.pass(keptAfterArrival - time.Hour)
 	if n.prove(from, alice.id).Record(alice.id).History() == nil {
-		t.Error("the donor has purged too early")
+		t.Error("the old country has purged the history an hour early")
 	}
-	if v, err := from.private(alice); err != nil || v.Status != registry.Moved || len(v.Strands) != 2 || v.RecordJSON == nil {
-		t.Errorf("before the purge, the holder reads %+v, %v", v, err)
+	switch v, err := from.private(alice); {
+	case err != nil:
+		t.Errorf("holder's read before the purge: unexpected error: %v", err)
+	case v.Status != registry.Moved:
+		t.Errorf("holder's read before the purge: Status = %v, want %v", v.Status, registry.Moved)
+	case len(v.Strands) != 2:
+		t.Errorf("holder's read before the purge: len(Strands) = %v, want 2", len(v.Strands))
+	case v.RecordJSON == nil:
+		t.Error("holder's read before the purge: RecordJSON is not set")
 	}
 	n.pass(2 * time.Hour)
 	if _, err := from.private(alice); !errors.Is(err, registry.Misdirected) {
-		t.Errorf("after the purge, the holder reads: %v", err)
+		t.Errorf("holder's read after the purge: got %v, want misdirected", err)
 	}
 	crash(to)
-	if from.traces(alice) > 0 || n.prove(from, alice.id).Record(alice.id).Status() != registry.Moved ||
-		from.record(alice.id).To != "xb" {
-		t.Errorf("after the purge, the donor has %d rows and shows %+v", from.traces(alice), from.record(alice.id))
+	if rows := from.traces(alice); rows > 0 {
+		t.Errorf("after the purge: the old country has %d rows, want 0", rows)
 	}
-	to.do(alice, to.op(alice, registry.Deactivate, 0, "", nil))
+	if status := n.prove(from, alice.id).Record(alice.id).Status(); status != registry.Moved {
+		t.Errorf("after the purge: the old country proves %s, want moved", status)
+	}
+	if destination := from.record(alice.id).To; destination != "xb" {
+		t.Errorf("after the purge: the old country points to %q, want xb", destination)
+	}
+
+	// An erasure in the new country.
+	to.mustDeactivate(alice)
 	n.pass(untilFinal)
-	to.do(alice, to.op(alice, registry.Erase, 0, "", nil))
+	to.mustErase(alice)
 	if to.traces(alice) > 0 {
 		t.Errorf("the erasure has left %d rows", to.traces(alice))
 	}
 	if _, err := to.private(alice); !errors.Is(err, registry.Gone) {
-		t.Errorf("after the erasure, the holder reads: %v", err)
+		t.Errorf("holder's read after the erasure: got %v, want gone", err)
 	}
+
+	// The erasure has deleted the proof of the move, so only a verifier that knows the new home accepts it.
 	n.prove(to, alice.id)
 	b, _ := to.pages(alice.id, proof.Query{})
 	if _, err := proof.Verify(b, n.trust, nil, to.now.Time()); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("any country could say that: %v", err)
+		t.Errorf("Verify without knowing the home: got %v, want unverifiable", err)
 	}
 }
 
@@ -175,15 +225,18 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n := newNetwork(t)
 	w := n.xa
 	alice, vault := w.create(), w.provider("Coffre")
-	n.refuses(registry.Forbidden, "only passports")(w.operation(w.transferOf(&vault.person, "xb")))
-	n.refuses(registry.Invalid, "another country")(w.operation(w.transferOf(alice, "xa")))
-	n.refuses(registry.Forbidden, "cannot verify proofs from country xd")(w.operation(w.transferOf(alice, "xd")))
+	n.refuses(registry.Forbidden, "only passports", second(w.operation(w.transferOf(&vault.person, "xb"))))
+	n.refuses(registry.Invalid, "another country", second(w.operation(w.transferOf(alice, "xa"))))
+	n.refuses(registry.Forbidden, "cannot verify proofs from country xd", second(w.operation(w.transferOf(alice, "xd"))))
 	w.do(alice, w.transferOf(alice, "xb"))
-	n.refuses(registry.Forbidden, "is moving")(w.operation(w.op(alice, registry.Update, 0, "", alice.record())))
-	n.refuses(registry.Forbidden, "is moving")(w.operation(w.transferOf(alice, "xc")))
+	n.refuses(registry.Forbidden, "is moving", second(w.operation(w.op(alice, registry.Update, firstKey, noUndo, alice.record()))))
+	n.refuses(registry.Forbidden, "is moving", second(w.operation(w.transferOf(alice, "xc"))))
 
+	// A transfer can be undone until the recovery window ends.
 	w.now = w.s.LastTime().Add(registry.DefaultRecoveryWindow) // the last millisecond
-	w.do(alice, w.op(alice, registry.Recover, 0, alice.head, alice.record()))
+	w.do(alice, w.op(alice, registry.Recover, firstKey, alice.head, alice.record()))
+
+	// A policy with a longer window delays a pending move.
 	w.now = w.now.Add(untilFinal)
 	w.do(alice, w.transferOf(alice, "xc"))
 	longer := *w.s.Policy()
@@ -196,8 +249,9 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.livesIn(alice, nil)
 	n.prove(w, alice.id)
 
+	// Moves need level 6.
 	old := foundedAtLevel1(t, n.open(), w.acc)
-	n.refuses(registry.Invalid, "level 6")(old.operation(old.transferOf(old.create(), "xb")))
+	n.refuses(registry.Invalid, "level 6", second(old.operation(old.transferOf(old.create(), "xb"))))
 }
 
 func TestMoveRefusesInvalidArrivals(t *testing.T) {
@@ -206,34 +260,38 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	alice, bob := from.create(), from.create()
 	arrive := func(raw []byte) (Result, error) { return to.with(ArrivalCommand, raw) }
 	n.close(bob, from, to)
-	n.refuses(registry.Conflict, "has not closed")(arrive(from.arrivalOf(alice, alice.id)))
-	n.refuses(registry.Invalid, "another record")(arrive(from.arrivalOf(alice, bob.id)))
+	n.refuses(registry.Conflict, "has not closed", second(arrive(from.arrivalOf(alice, alice.id))))
+	n.refuses(registry.Invalid, "another record", second(arrive(from.arrivalOf(alice, bob.id))))
 	from.do(alice, from.transferOf(alice, "xb"))
-	n.refuses(registry.Conflict, "can still be undone")(arrive(from.arrivalOf(alice, alice.id)))
+	n.refuses(registry.Conflict, "can still be undone", second(arrive(from.arrivalOf(alice, alice.id))))
 	n.pass(untilFinal)
-	n.refuses(registry.Misdirected, "xb")(n.xc.with(ArrivalCommand, from.arrivalOf(alice, alice.id)))
-	n.refuses(registry.Forbidden, "rotation")(arrive(from.arrivalOf(&person{id: alice.id, keys: bob.keys}, alice.id)))
+	n.refuses(registry.Misdirected, "xb", second(n.xc.with(ArrivalCommand, from.arrivalOf(alice, alice.id))))
+	n.refuses(registry.Forbidden, "rotation", second(arrive(from.arrivalOf(&person{id: alice.id, keys: bob.keys}, alice.id))))
 	_, pages := from.pages(alice.id, proof.Query{})
-	n.refuses(registry.Invalid, "seal.root")(arrive(proof.Attach(from.signArrival(alice, new(proof.Bundle)), pages)))
+	n.refuses(registry.Invalid, "seal.root", second(arrive(proof.Attach(from.signArrival(alice, new(proof.Bundle)), pages))))
 	good := from.arrivalOf(alice, alice.id)
 	to.now -= 1000
-	n.refuses(registry.Unavailable, "clock is ahead")(arrive(good))
+	n.refuses(registry.Unavailable, "clock is ahead", second(arrive(good)))
 	n.livesIn(alice, nil)
 	to.now += 1000
 
+	// An arrival is idempotent, and an old closing cannot be used a second time.
 	first := to.ok(arrive(good))
 	n.pass(time.Hour)
-	if again := to.ok(arrive(good)); !again.Known || again.Position != first.Position {
-		t.Errorf("the same arrival again: %+v, and first %+v", again, first)
+	switch again := to.ok(arrive(good)); {
+	case !again.Known:
+		t.Error("the same arrival again: again.Known = false, want true")
+	case again.Position != first.Position:
+		t.Errorf("the same arrival again: again.Position = %v, want %v", again.Position, first.Position)
 	}
-	n.refuses(registry.Conflict, "arrived at this registry already")(arrive(from.arrivalOf(alice, alice.id)))
+	n.refuses(registry.Conflict, "arrived at this registry already", second(arrive(from.arrivalOf(alice, alice.id))))
 	n.move(alice, to, n.xc)
-	n.refuses(registry.Conflict, "arrived at this registry already")(arrive(from.arrivalOf(alice, alice.id))) // that would be a second home
+	n.refuses(registry.Conflict, "arrived at this registry already", second(arrive(from.arrivalOf(alice, alice.id)))) // that would be a second home
 	n.livesIn(alice, n.xc)
-	n.xc.do(alice, n.xc.op(alice, registry.Deactivate, 0, "", nil))
+	n.xc.mustDeactivate(alice)
 	n.pass(untilFinal)
-	n.xc.do(alice, n.xc.op(alice, registry.Erase, 0, "", nil))
-	n.refuses(registry.Gone, "")(n.xc.with(ArrivalCommand, to.arrivalOf(alice, alice.id)))
+	n.xc.mustErase(alice)
+	n.refuses(registry.Gone, "", second(n.xc.with(ArrivalCommand, to.arrivalOf(alice, alice.id))))
 }
 
 func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
@@ -245,24 +303,29 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	}
 	for range 150 {
 		n.pass(time.Hour)
-		from.do(alice, from.op(alice, registry.Update, 0, "", alice.record(decoys...)))
+		from.mustUpdate(alice, firstKey, alice.record(decoys...))
 	}
+
+	// A fork of the old country closes the passport with a different history.
 	twin, double := n.fork(from), *alice
 	twin.now++
 	twin.do(&double, twin.transferOf(&double, "xb"))
 	n.close(alice, from, to)
 	twin.now = from.now
 
-	n.refuses(registry.Unavailable, "a part")(to.once(ArrivalCommand, from.arrivalOf(alice, alice.id)))
-	n.refuses(registry.Conflict, "two different versions")(to.once(ArrivalCommand, twin.arrivalOf(&double, alice.id)))
+	// One page is staged. The fork's history cannot continue it, and it expires after a day.
+	n.refuses(registry.Unavailable, "a part", second(to.once(ArrivalCommand, from.arrivalOf(alice, alice.id))))
+	n.refuses(registry.Conflict, "two different versions", second(to.once(ArrivalCommand, twin.arrivalOf(&double, alice.id))))
 	n.pass(stagingTimeout - time.Hour)
 	if to.traces(alice) == 0 {
-		t.Error("nothing is staged")
+		t.Error("the staged page is gone before its timeout")
 	}
 	n.pass(2 * time.Hour)
 	if to.traces(alice) > 0 {
-		t.Errorf("%d staged rows have outlived their day", to.traces(alice))
+		t.Errorf("%d staged rows are left after the timeout, want 0", to.traces(alice))
 	}
+
+	// Send all pages, each twice, with a crash after each.
 	pages := 0
 	for more := true; more; pages++ {
 		n.livesIn(alice, nil)
@@ -271,25 +334,25 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 		p, _, err := to.s.Check(o, to.now)
 		must(t, err)
 		if len(p.command.Bytes) > maxPageBytes+256 {
-			t.Errorf("a page of %d bytes", len(p.command.Bytes))
+			t.Errorf("got a page of %d bytes, want at most %d", len(p.command.Bytes), maxPageBytes+256)
 		}
 		more = to.propose(p.Command())[0].More
 		to.propose(p.Command()) // as after a lost answer
 		*to = *n.fork(to)
 	}
 	if got := n.prove(to, alice.id).Record(alice.id).History().Lineage(); pages < 3 || got.Head != alice.head {
-		t.Errorf("after %d pages: %+v", pages, got)
+		t.Errorf("after %d pages: got %+v, want at least 3 pages and the head %s", pages, got, alice.head)
 	}
 }
 
-// A passport goes several ways through three countries, also back to where its old rows are, or were. A provider
-// changes its mind on the way, and strands are left behind and disclosed again.
+// A passport moves four times among three countries, also back to one that has or had its rows. On the way, its
+// provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
 func TestFourMovesOnSampledRoutes(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 5)
 }
 
-// moveFourTimes plays one in so many of the ways through three countries.
+// moveFourTimes plays one route out of oneIn. Each bit of a route's number chooses one of the two other countries.
 func moveFourTimes(t *testing.T, oneIn int) {
 	for way := 0; way < 1<<registry.MaxMoves; way += oneIn {
 		t.Run(fmt.Sprintf("%04b", way), func(t *testing.T) {
@@ -303,7 +366,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				to := n.all()[at]
 				from.ok(from.acceptFrom(n.xa, vault, alice.id, d.Digest, accepted))
 				if left {
-					from.do(alice, from.op(alice, registry.Update, 1, "", alice.record()))
+					from.mustUpdate(alice, secondKey, alice.record())
 				}
 				n.move(alice, from, to)
 				before := n.prove(to, alice.id)
@@ -311,8 +374,8 @@ func moveFourTimes(t *testing.T, oneIn int) {
 					from.ok(n.report(alice, from, to))
 					n.pass(time.Duration(dice.IntN(3)) * keptAfterArrival * 2 / 3)
 				}
-				to.do(alice, to.op(alice, registry.Update, 1, "", alice.record(d.Digest), d))
-				to.do(alice, to.op(alice, registry.Recover, 0, alice.head, alice.record(d.Digest), d))
+				to.mustUpdate(alice, secondKey, alice.record(d.Digest), d)
+				to.do(alice, to.op(alice, registry.Recover, firstKey, alice.head, alice.record(d.Digest), d))
 				b, _ := to.pages(alice.id, proof.Query{From: before.Record(alice.id).From()})
 				after, err := proof.Verify(b, n.trust, before.Subject, to.now.Time())
 				must(t, err)
@@ -320,7 +383,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				proved := slices.ContainsFunc(after.Strands,
 					func(s proof.Strand) bool { return s.Last != nil && s.Last.Accepted })
 				if (shown == nil) != left || !left && shown.Accepted != accepted || proved != (accepted && !left) {
-					t.Errorf("move %d: shown %+v, proved %t: expected accepted %t, left behind %t", hop, shown, proved,
+					t.Errorf("move %d: shown %+v, proved %t, want accepted %t, left behind %t", hop, shown, proved,
 						accepted, left)
 				}
 				n.prove(from, alice.id)
@@ -329,13 +392,13 @@ func moveFourTimes(t *testing.T, oneIn int) {
 			n.pass(2 * keptAfterArrival) // no purge of an earlier stay may touch it
 			for _, o := range n.prove(home, alice.id).Record(alice.id).History().Operations() {
 				if v, err := home.s.RecordAtVersion(alice.id, o.Operation.Name); err != nil || v.Undone != o.Undone {
-					t.Errorf("operation %d: %+v, %v", o.Operation.Seq, v, err)
+					t.Errorf("operation %d: got %+v, %v, want undone: %t", o.Operation.Seq, v, err, o.Undone)
 				}
 			}
-			n.refuses(registry.Forbidden, "moved 4 times")(home.operation(home.transferOf(alice, n.all()[(at+1)%3].country)))
-			home.do(alice, home.op(alice, registry.Deactivate, 0, "", nil))
+			n.refuses(registry.Forbidden, "moved 4 times", second(home.operation(home.transferOf(alice, n.all()[(at+1)%3].country))))
+			home.mustDeactivate(alice)
 			n.pass(untilFinal)
-			home.do(alice, home.op(alice, registry.Erase, 0, "", nil))
+			home.mustErase(alice)
 			if n.fork(home).traces(alice) > 0 {
 				t.Errorf("the erasure has left %d rows", home.traces(alice))
 			}
@@ -352,6 +415,8 @@ func TestVerifyRefusesForgedMove(t *testing.T) {
 	}
 	other, _ := n.xb.pages(bob.id, proof.Query{})
 	later, _ := n.xa.pages(alice.id, proof.Query{})
+
+	// Each case tampers with Alice's history. Its key is a part of the expected error.
 	for want, alter := range map[string]func(*proof.History){
 		`belongs to country "xa"`:      func(h *proof.History) { h.Closings = nil },
 		`belongs to country "xb" here`: func(h *proof.History) { h.Closings = append(h.Closings, h.Closings...) },
@@ -372,6 +437,6 @@ func TestVerifyRefusesForgedMove(t *testing.T) {
 		b, _ := n.xb.pages(alice.id, proof.Query{})
 		alter(b.Record)
 		_, err := proof.Verify(b, n.trust, nil, n.xb.now.Time())
-		n.refuses(registry.Unverifiable, want)(Result{}, err)
+		n.refuses(registry.Unverifiable, want, err)
 	}
 }

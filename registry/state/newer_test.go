@@ -14,10 +14,10 @@ func TestOpenReportsNewerStateAsUnknownVersion(t *testing.T) {
 	fs := vfs.NewMem()
 	s, err := Open("state", Options{FS: fs})
 	must(t, err)
-	must(t, s.db.Set(keyCounters, []byte{movedVersion + 1, 0xff}, pebble.NoSync))
+	must(t, s.db.Set(keyCounters, []byte{movedVersion + 1, 0xff}, pebble.NoSync)) // a row of an unknown version
 	must(t, s.Close())
 	_, err = Open("state", Options{FS: fs})
 	if _, ok := errors.AsType[*UnknownVersionError](err); !ok {
-		t.Errorf("%v: expected an *UnknownVersionError", err)
+		t.Errorf("got %v, want an *UnknownVersionError", err)
 	}
 }

@@ -10,13 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// found returns the names of all organisations that match q, from all pages.
 func (w *world) found(q OrganisationQuery) (names []string) {
 	w.t.Helper()
 	for {
 		views, next, err := w.s.Organisations(q)
 		must(w.t, err)
 		if len(views) > q.Limit && q.Limit > 0 {
-			w.t.Fatalf("%d on a page of %d", len(views), q.Limit)
+			w.t.Fatalf("got %d results on a page, want at most %d", len(views), q.Limit)
 		}
 		for _, v := range views {
 			names = append(names, v.Organisation.Record.Name)
@@ -37,7 +38,7 @@ func TestOrganisationSearch(t *testing.T) {
 	}
 	pending := w.organisation("Pending")
 	gone := w.provider("Gone")
-	w.do(&gone.person, w.op(&gone.person, registry.Deactivate, 0, "", nil))
+	w.mustDeactivate(&gone.person)
 	w.create()
 	sorted := func(names []string) []string { slices.Sort(names); return names }
 	for _, c := range []struct {
@@ -60,14 +61,16 @@ func TestOrganisationSearch(t *testing.T) {
 			t.Errorf("%s: %q, want %q", c.what, got, c.want)
 		}
 	}
+
+	// The index follows changes of name and status.
 	w.now += 1000
 	pending.name = "Renamed"
-	w.do(&pending.person, w.op(&pending.person, registry.Update, 0, "", pending.orgRecord()))
+	w.mustUpdate(&pending.person, firstKey, pending.orgRecord())
 	if got := w.found(OrganisationQuery{Name: "pending"}); len(got) != 0 {
-		t.Errorf("by the old name: %q", got)
+		t.Errorf("search by the old name: got %q, want nothing", got)
 	}
 	if got := w.found(OrganisationQuery{Name: "ren"}); len(got) != 1 {
-		t.Errorf("by the new name: %q", got)
+		t.Errorf("search by the new name: got %q, want one", got)
 	}
 	w.ok(w.status(pending.id, pending.head, registry.OrgActive, 1))
 	for status, want := range map[registry.OrgStatus]int{registry.OrgPending: 0, registry.OrgActive: 6} {
@@ -76,10 +79,10 @@ func TestOrganisationSearch(t *testing.T) {
 		}
 	}
 	if n := w.rows(spaceIndex); n != 7*3 {
-		t.Errorf("%d rows in the index, want all, name and domain of 7", n)
+		t.Errorf("the index has %d rows, want 3 (list, name and domain) for each of 7 organisations", n)
 	}
 	if _, _, err := w.s.Organisations(OrganisationQuery{After: "AAAA"}); !errors.Is(err, registry.Invalid) {
-		t.Errorf("a page after nonsense: %v", err)
+		t.Errorf("malformed cursor: got %v, want invalid", err)
 	}
 	w.verify()
 }
@@ -95,11 +98,11 @@ func TestOrganisationSearchIsBounded(t *testing.T) {
 	views, next, err := w.s.Organisations(q)
 	must(t, err)
 	if len(views) != 0 || next == "" {
-		t.Fatalf("%d organisations, next %q: expected none yet, and to go on", len(views), next)
+		t.Fatalf("first page: got %d organisations and cursor %q, want none and a cursor", len(views), next)
 	}
 	q.After = next
 	if _, next, err = w.s.Organisations(q); err != nil || next != "" {
-		t.Errorf("the last of them: next %q, %v", next, err)
+		t.Errorf("second page: got cursor %q, %v, want the end", next, err)
 	}
 }
 
@@ -116,7 +119,7 @@ func TestNewPolicyInvalidatesViews(t *testing.T) {
 		t.Error("a view from before the policy is current")
 	}
 	if w.s.Current(Stamp{}) {
-		t.Error("no stamp is current")
+		t.Error("Current(zero stamp) = true, want false")
 	}
 }
 
@@ -131,7 +134,7 @@ func TestStampOfManyProviders(t *testing.T) {
 		ds = append(ds, w.strand("s"+string(rune('a'+i)), orgs[i].id))
 	}
 	p := newPerson(t)
-	w.do(p, w.op(p, registry.Create, 0, "", p.record(registry.PadStrands(digests(ds))...), ds...))
+	w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands(digests(ds))...), ds...))
 	for _, o := range orgs {
 		v := w.record(p.id)
 		if !w.s.Current(v.Stamp) {
@@ -156,7 +159,8 @@ func BenchmarkOrganisations(b *testing.B) {
 	}
 	defer processor(b)()
 	for b.Loop() {
-		for q := (OrganisationQuery{Role: registry.RoleAttestor}); ; {
+		q := OrganisationQuery{Role: registry.RoleAttestor}
+		for {
 			_, next, err := s.Organisations(q)
 			must(b, err)
 			q.After = next

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// TestOwnBatchIsRecognisedOnce checks that a node recognises a batch of its own once, and takes neither a copy nor another
-// batch for it.
+// A store caches the batches that it has encoded, so that the leader need not decode them again. The cache matches
+// only the identical slice, returns a batch once, and is bounded.
 func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -23,19 +23,22 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 	b, data := encode(1)
 	_, other := encode(2)
 	if s.own.take(bytes.Clone(data)) != nil || s.own.take(data[:len(data)-1]) != nil {
-		t.Error("other bytes were taken for the batch")
+		t.Error("take returned a batch for a copy or a prefix of its bytes, want nil")
 	}
-	if s.own.take(data) != b || s.own.take(data) != nil {
-		t.Error("expected the batch once")
+	if got := s.own.take(data); got != b {
+		t.Errorf("first take = %p, want the encoded batch %p", got, b)
+	}
+	if got := s.own.take(data); got != nil {
+		t.Errorf("second take = %v, want nil", got)
 	}
 	for range maxOwnBatches {
 		encode(3)
 	}
 	if s.own.take(other) != nil {
-		t.Error("a batch was kept longer than promised")
+		t.Errorf("a batch is still cached after %d newer ones", maxOwnBatches)
 	}
 	if b, err := s.own.decode(other); err != nil || b.Time != 2 {
-		t.Errorf("a forgotten batch is %v, %v: expected it decoded", b, err)
+		t.Errorf("decode of an evicted batch = %v, %v, want the batch with time 2", b, err)
 	}
 }
 
@@ -55,6 +58,8 @@ func TestBloomReaderAgreesWithGet(t *testing.T) {
 	defer p.close()
 	for _, id := range ids {
 		r, _ := refOf(id)
+
+		// The record's key, a missing row, and a prefix and an extension of the record's key.
 		for _, key := range [][]byte{r.key(), r.operation(7), r.key()[:20], append(r.key(), 0)} {
 			var got, want []byte
 			found, err := p.view(key, func(v []byte) error { got = bytes.Clone(v); return nil })
@@ -62,7 +67,7 @@ func TestBloomReaderAgreesWithGet(t *testing.T) {
 			there, err := committed{w.s.db}.view(key, func(v []byte) error { want = bytes.Clone(v); return nil })
 			must(t, err)
 			if found != there || !bytes.Equal(got, want) {
-				t.Fatalf("row %x: found %t with %d bytes: expected %t with %d", key, found, len(got), there, len(want))
+				t.Fatalf("row %x: found %t with %d bytes, want %t with %d", key, found, len(got), there, len(want))
 			}
 		}
 	}

@@ -34,11 +34,12 @@ func sameTime(t *testing.T, what string, prepare func() [2]func()) {
 	}
 	t.Logf("%s: the first is faster in %d of %d pairs", what, faster, pairs)
 	if faster < pairs/4 || faster > pairs-pairs/4 {
-		t.Errorf("%s: the times tell them apart: one is faster in most pairs", what)
+		t.Errorf("%s: the first action is faster in %d of %d pairs, want about half", what, faster, pairs)
 	}
 }
 
-// A refusal takes as long for a granted strand as for a decoy of the same passport.
+// A passport's public digests hide its granted (private) strands among decoys. Refusing an acceptance must take
+// equally long for both.
 func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -63,7 +64,7 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 			a := acceptance(d)
 			return func() {
 				if _, known, err := w.s.Check(a, w.now); known != nil || registry.KindOf(err) != registry.NotFound {
-					t.Fatalf("%s: %v, %v: expected that there is no such strand", what, known, err)
+					t.Fatalf("%s: Check = %v, %v, want not-found", what, known, err)
 				}
 			}
 		}

@@ -11,6 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// A granted strand is private: in the public record, its digest must be indistinguishable from a decoy.
+
 // placed makes a passport with one strand at o and with decoys.
 func (w *world) placed(o *org, visibility registry.Visibility) (*person, registry.Disclosure) {
 	w.t.Helper()
@@ -19,7 +21,7 @@ func (w *world) placed(o *org, visibility registry.Visibility) (*person, registr
 	d, err := registry.NewDisclosure(s)
 	must(w.t, err)
 	p := newPerson(w.t)
-	w.do(p, w.op(p, registry.Create, 0, "", p.record(registry.PadStrands([]registry.Digest{d.Digest})...), d))
+	w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands([]registry.Digest{d.Digest})...), d))
 	return p, d
 }
 
@@ -41,20 +43,20 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 			{"its provider accepts it", true, func() { w.ok(w.acceptance(o, p.id, d.Digest, true)) }},
 			{"its provider moves", false, func() {
 				o.url = "https://moved.example/"
-				w.do(&o.person, w.op(&o.person, registry.Update, 0, "", o.orgRecord()))
+				w.mustUpdate(&o.person, firstKey, o.orgRecord())
 			}},
 			{"its provider is suspended", false, func() { w.ok(w.status(o.id, o.head, registry.OrgSuspended, 1)) }},
 		} {
 			before := w.record(p.id)
 			event.do()
 			if current := w.s.Current(before.Stamp); current == shows {
-				t.Errorf("%s strand: an answer from before is current %v after %s", visibility, current, event.name)
+				t.Errorf("%s strand: Current(earlier view) = %t after %s, want %t", visibility, current, event.name, !current)
 			}
 			if moved := w.record(p.id).Position != before.Position; moved != (shows && event.moves) {
-				t.Errorf("%s strand: the record's position has moved %v after %s", visibility, moved, event.name)
+				t.Errorf("%s strand: position changed = %t after %s, want %t", visibility, moved, event.name, !moved)
 			}
 		}
-		w.do(p, w.op(p, registry.Update, 1, "", p.record()))
+		w.mustUpdate(p, secondKey, p.record())
 		before := w.record(p.id)
 		w.now = before.Updated + window + 1
 		w.propose(TickProposal().Command())
@@ -62,7 +64,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 			t.Fatal("the disclosure was not dropped")
 		}
 		if current := w.s.Current(before.Stamp); current == shows {
-			t.Errorf("%s strand: an answer from before is current %v after its disclosure was dropped", visibility, current)
+			t.Errorf("%s strand: Current(earlier view) = %t after its disclosure was dropped, want %t", visibility, current, !current)
 		}
 		w.verify()
 	}
@@ -81,7 +83,7 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 		w.ok(w.acceptance(o, p.id, d.Digest, true))
 		w.record(p.id)
 		o.url = "https://moved.example/"
-		w.do(&o.person, w.op(&o.person, registry.Update, 0, "", o.orgRecord()))
+		w.mustUpdate(&o.person, firstKey, o.orgRecord())
 		ref, _ := refOf(o.id)
 		set := &w.s.orgs[slotOf(ref)%organisationSets]
 		cached := func() (all [organisationPlaces]*organisation) {
@@ -93,7 +95,7 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 		before := cached()
 		w.record(p.id)
 		if looked := cached() != before; looked != (visibility == registry.Public) {
-			t.Errorf("%s strand: the first read after its provider moved has looked it up: %v", visibility, looked)
+			t.Errorf("%s strand: the read looked up the provider = %t, want %t", visibility, looked, !looked)
 		}
 	}
 }
@@ -120,8 +122,8 @@ func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
 	if again := w.ok(w.submit(w.s.Check(signed, w.now))); !again.Known {
 		t.Error("the provider's own acceptance is not known")
 	}
-	r, err := w.submit(w.s.Check(forged(t, signed), w.now))
-	w.refused(registry.NotFound, r, err)
+	_, err := w.submit(w.s.Check(forged(t, signed), w.now))
+	w.refused(registry.NotFound, err)
 }
 
 // countingReader counts the reads from Pebble.
@@ -147,12 +149,12 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	w := newWorld(t)
 	with, granted := w.placed(w.provider("Vault"), registry.Granted)
 	without := newPerson(t)
-	w.do(without, w.op(without, registry.Create, 0, "", without.record(registry.PadStrands(nil)...)))
+	w.do(without, w.op(without, registry.Create, firstKey, noUndo, without.record(registry.PadStrands(nil)...)))
 	for _, p := range []*person{with, without} {
 		digests := p.last.Record.Strands
 		taken := max(0, slices.Index(digests, granted.Digest))
 		for range 5 {
-			w.do(p, w.op(p, registry.Update, 1, "", p.record(slices.Delete(slices.Clone(digests), taken, taken+1)...)))
+			w.mustUpdate(p, secondKey, p.record(slices.Delete(slices.Clone(digests), taken, taken+1)...))
 		}
 	}
 	if w.rows(spaceDisclosure) != 1 {
@@ -165,7 +167,7 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 		return r.n
 	}
 	if a, b := reads(with), reads(without); a != b || a == 0 {
-		t.Errorf("%d reads with a granted strand that was taken out, %d without: expected as many", a, b)
+		t.Errorf("%d reads after removing a granted strand and %d after removing a decoy, want the same, above 0", a, b)
 	}
 }
 
@@ -202,6 +204,6 @@ func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	w.ok(w.acceptance(o, p.id, d.Digest, true))
 	w.ok(w.status(o.id, o.head, registry.OrgSuspended, 1))
 	if v := w.record(p.id); v.Created <= ahead {
-		t.Errorf("created at %d, not after %d", v.Created, ahead)
+		t.Errorf("created at %d, want after %d", v.Created, ahead)
 	}
 }

@@ -7,7 +7,10 @@ import (
 	"testing"
 )
 
-// draw sets v to a value that a row may have. Lists and pointers can be nil or empty, and numbers have all lengths.
+// readRecordRow is a specialised decoder. It may decline a value, but what it accepts must decode exactly as with the
+// CBOR library.
+
+// draw sets v to a random value. Slices and pointers can be nil or empty, and numbers have all encoded lengths.
 func draw(r *rand.Rand, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -39,6 +42,7 @@ func draw(r *rand.Rand, v reflect.Value) {
 	}
 }
 
+// drawnRow returns the CBOR of a random record row, without the version byte.
 func drawnRow(t testing.TB, r *rand.Rand) []byte {
 	var row recordRow
 	draw(r, reflect.ValueOf(&row).Elem())
@@ -49,12 +53,12 @@ func drawnRow(t testing.TB, r *rand.Rand) []byte {
 	return value[1:]
 }
 
-// readsAsTheLibrary reports whether readRecordRow takes the value.
+// readsAsTheLibrary reports whether readRecordRow accepts the value. If so, the result must equal the library's.
 func readsAsTheLibrary(t *testing.T, value []byte) bool {
 	var got, want recordRow
 	took := readRecordRow(value, &got)
 	if err := modes.dec.Unmarshal(value, &want); took && (err != nil || !reflect.DeepEqual(got, want)) {
-		t.Fatalf("%x is read as %+v: expected %+v, error %v", value, got, want, err)
+		t.Fatalf("%x is read as %+v, want %+v, error %v", value, got, want, err)
 	}
 	return took
 }
@@ -65,7 +69,7 @@ func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 	for range 200 {
 		value := drawnRow(t, r)
 		if !readsAsTheLibrary(t, value) {
-			t.Fatalf("%x is left to the library: does record_decode.go know all fields?", value)
+			t.Fatalf("readRecordRow declines the valid row %x: does record_decode.go know all fields?", value)
 		}
 		for range 20 {
 			damaged := bytes.Clone(value)
@@ -73,7 +77,7 @@ func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 			readsAsTheLibrary(t, damaged)
 		}
 		if readsAsTheLibrary(t, value[:r.IntN(len(value))]) || readsAsTheLibrary(t, append(value, 0)) {
-			t.Fatalf("%x is read with another length", value)
+			t.Fatalf("readRecordRow accepts %x truncated or with a trailing byte", value)
 		}
 	}
 }

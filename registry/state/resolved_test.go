@@ -2,7 +2,6 @@ package state
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -25,13 +24,15 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// These tests have a resolver ask the states of several countries, whose clocks they control.
+// These tests run a real resolver against the stores of three countries. The network of foreign_test.go acts as its
+// root zone and its HTTP transport.
 
 // Registry implements resolver.Trust.
 func (n *network) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
-	if kind := n.failing[c]; kind == hasLeft {
+	switch kind := n.failing[c]; kind {
+	case hasLeft:
 		return resolver.Registry{}, &resolver.Error{Kind: resolver.Suspended}
-	} else if kind == resolver.Suspended || kind == resolver.Untrusted {
+	case resolver.Suspended, resolver.Untrusted:
 		return resolver.Registry{}, &resolver.Error{Kind: kind}
 	}
 	return resolver.Registry{Nodes: []string{"http://" + string(c)}, Signers: n.trust, Transport: n}, nil
@@ -52,7 +53,9 @@ func (n *network) Remaining(left registry.Country) (all []registry.Country) {
 
 // RoundTrip answers as a node of the country in the host name.
 func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
-	w, out := n.all()[r.URL.Host[1]-'a'], httptest.NewRecorder()
+	w := n.all()[r.URL.Host[1]-'a'] // the hosts are xa, xb and xc
+	out := httptest.NewRecorder()
+
 	n.serving.Lock()
 	defer n.serving.Unlock()
 	n.asked = append(n.asked, r.URL.Host+r.URL.Path)
@@ -79,6 +82,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
+// serve answers a request for a tile or a bundle.
 func (w *world) serve(r *http.Request) (typ string, body []byte, err error) {
 	if tile, err := merkle.ParseTile(r.URL.Path[1:]); err == nil {
 		body, err = w.s.Log().Tile(tile)
@@ -95,13 +99,17 @@ func (w *world) serve(r *http.Request) (typ string, body []byte, err error) {
 	return wire.TypeJSON, b.JSON(), err
 }
 
+// resolver returns a new resolver with an empty cache.
 func (n *network) resolver() *resolver.Resolver {
 	r := resolver.New(n, resolver.Options{MaxStale: time.Hour, Now: func() time.Time { return n.xa.now.Time() }})
 	n.t.Cleanup(r.Close)
 	return r
 }
 
-// resolves expects an error of this kind, or none.
+// noError is the kind to expect from a lookup that succeeds.
+const noError resolver.Kind = ""
+
+// resolves publishes in all countries, resolves p, and expects an error of the kind want.
 func (n *network) resolves(r *resolver.Resolver, p *person, want resolver.Kind) (*resolver.Result, *resolver.Error) {
 	n.t.Helper()
 	for _, w := range n.all() {
@@ -109,8 +117,12 @@ func (n *network) resolves(r *resolver.Resolver, p *person, want resolver.Kind) 
 	}
 	found, err := r.Resolve(n.t.Context(), string(p.id))
 	e, _ := errors.AsType[*resolver.Error](err)
-	if cmp.Or(e, new(resolver.Error)).Kind != want {
-		n.t.Fatalf("%+v, %#v: expected %q", found, e, want)
+	got := noError
+	if e != nil {
+		got = e.Kind
+	}
+	if got != want {
+		n.t.Fatalf("got %+v, %#v, want %q", found, e, want)
 	}
 	return found, e
 }
@@ -120,13 +132,15 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	vault := n.xb.provider("Tresor")
 	d := n.xa.strand("purchases", vault.id)
 	alice, old := n.xa.create(d), n.resolver()
+
+	// shows expects the strand's endpoint, or the reason why it is withheld.
 	shows := func(r *resolver.Resolver, want string, stale bool) {
 		t.Helper()
 		n.pass(resolver.DefaultRefresh)
 		for range 2 { // the second is from the cache
-			found, _ := n.resolves(r, alice, "")
+			found, _ := n.resolves(r, alice, noError)
 			if s := found.Strands[0]; string(s.Withheld)+strings.Join(s.Endpoint, "") != want || found.Proof.Stale != stale {
-				t.Errorf("%+v, %+v: expected %s", s, found.Proof, want)
+				t.Errorf("got strand %+v and proof %+v, want %s and stale %t", s, found.Proof, want, stale)
 			}
 		}
 	}
@@ -134,6 +148,9 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
 	endpoint := vault.url + d.Strand.Path + "/"
 	shows(old, endpoint, false)
+
+	// The provider's country fails in each way. Only if it is unreachable does a cached endpoint stay, marked as
+	// stale.
 	for kind, want := range map[resolver.Kind]string{
 		resolver.Unreachable: "country-unreachable", resolver.Suspended: "country-suspended",
 		resolver.Unverifiable: "country-unverifiable", resolver.Untrusted: "provider-foreign",
@@ -147,16 +164,19 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 		clear(n.failing)
 		shows(old, endpoint, false)
 	}
+
+	// The provider replaces its key, and is then suspended.
 	vault.sign = testkit.Key()
-	n.xb.do(&vault.person, n.xb.op(&vault.person, registry.Update, 0, "", vault.orgRecord()))
+	n.xb.mustUpdate(&vault.person, firstKey, vault.orgRecord())
 	shows(old, "not-accepted", false)
 	n.xb.ok(n.xb.status(vault.id, vault.head, registry.OrgSuspended, 1))
 	shows(old, "provider-suspended", false)
 	n.failing["xb"] = resolver.Unreachable
 	n.pass(proof.MaxAge)
-	n.resolves(old, &vault.person, resolver.Unreachable) // a suspended one is never stale
+	n.resolves(old, &vault.person, resolver.Unreachable) // a suspended provider is never served stale
 }
 
+// After each step of four moves, a resolver with a warm cache and a new one must find the passport.
 func TestResolverFollowsMoves(t *testing.T) {
 	n := newNetwork(t)
 	alice, old, from := n.xa.create(), n.resolver(), n.xa
@@ -164,7 +184,7 @@ func TestResolverFollowsMoves(t *testing.T) {
 		n.close(alice, from, to)
 		for _, r := range []*resolver.Resolver{old, n.resolver()} {
 			if _, e := n.resolves(r, alice, resolver.Moved); e.Result.To != to.country {
-				t.Errorf("%v: expected it on its way to %s", e, to.country)
+				t.Errorf("got %v, want it on its way to %s", e, to.country)
 			}
 		}
 		to.ok(to.with(ArrivalCommand, from.arrivalOf(alice, alice.id)))
@@ -172,9 +192,9 @@ func TestResolverFollowsMoves(t *testing.T) {
 		for _, later := range []time.Duration{time.Second, 2 * keptAfterArrival} {
 			n.pass(later)
 			for _, r := range []*resolver.Resolver{old, n.resolver()} {
-				if found, _ := n.resolves(r, alice, ""); found.Head != alice.head ||
+				if found, _ := n.resolves(r, alice, noError); found.Head != alice.head ||
 					found.Proof.Origin != to.s.Log().Published().Origin {
-					t.Errorf("%+v: expected it in %s", found, to.country)
+					t.Errorf("got %+v, want it in %s", found, to.country)
 				}
 			}
 		}
@@ -182,20 +202,23 @@ func TestResolverFollowsMoves(t *testing.T) {
 	}
 	if first, err := old.Find(t.Context(), string(alice.id), resolver.Query{Version: alice.id.Create()}); err != nil ||
 		first.Version.Seq != 0 {
-		t.Errorf("its first version: %+v, %v", first, err)
+		t.Errorf("first version: got %+v, %v, want seq 0", first, err)
 	}
+
+	// With the country of origin suspended, only a resolver that knows the new home finds the passport.
 	n.failing["xa"] = resolver.Suspended
 	n.pass(time.Hour)
-	n.resolves(old, alice, "")
+	n.resolves(old, alice, noError)
 	n.resolves(n.resolver(), alice, resolver.Suspended)
 	clear(n.failing)
-	n.xb.do(alice, n.xb.op(alice, registry.Deactivate, 0, "", nil))
+	n.xb.mustDeactivate(alice)
 	n.pass(untilFinal)
-	n.xb.do(alice, n.xb.op(alice, registry.Erase, 0, "", nil))
+	n.xb.mustErase(alice)
 	n.resolves(old, alice, resolver.Gone)
 	n.resolves(n.resolver(), alice, resolver.Gone)
 }
 
+// The old country shows that the passport has moved, and then serves a fork of its log in which it has not.
 func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, r := n.xa.create(), n.resolver()
@@ -210,14 +233,14 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n.pass(time.Minute)
 	_, e := n.resolves(r, alice, resolver.Unverifiable)
 	if e.Lie == nil {
-		t.Fatalf("no evidence: %v", e)
+		t.Fatalf("got %v, want an error with evidence of the fork", e)
 	}
 	if lie, err := audit.Check(bytes.NewReader(e.Lie.Evidence.Line()), n.trust); lie == nil {
 		t.Errorf("the evidence does not hold: %v", err)
 	}
 	n.close(&double, branch, n.xb)
 	if _, e := n.resolves(n.resolver(), alice, resolver.Unverifiable); !strings.Contains(e.Detail, "differs from the one") {
-		t.Errorf("closed a second time: %v", e)
+		t.Errorf("after the fork has closed the passport too: got %v, want an error about the differing closing", e)
 	}
 }
 
@@ -230,7 +253,7 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n.failing["xc"] = resolver.Untrusted
 	n.resolves(r, alice, resolver.Unverifiable)
 	clear(n.failing)
-	n.resolves(r, alice, "")
+	n.resolves(r, alice, noError)
 }
 
 func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
@@ -244,11 +267,11 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 				from = to
 			}
 			n.pass(later)
-			n.resolves(r, alice, "")
+			n.resolves(r, alice, noError)
 			n.close(alice, n.xa, n.xb)
-			n.failing["xc"] = resolver.Unverifiable // xb still says that she has left for xc
+			n.failing["xc"] = resolver.Unverifiable // xb still says that the passport has left for xc
 			if _, e := n.resolves(r, alice, resolver.Moved); e.Result.To != "xb" {
-				t.Errorf("%v: expected it on its way to xb", e)
+				t.Errorf("got %v, want it on its way to xb", e)
 			}
 			n.failing["xb"] = resolver.Unreachable
 			n.pass(2 * resolver.DefaultRefresh)
@@ -268,33 +291,40 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	n.failing["xa"] = hasLeft
 	r := n.resolver()
 	for _, p := range []*person{movedOut, far} {
-		if found, _ := n.resolves(r, p, ""); found.Head != p.head || found.Proof.Origin != n.xc.s.Log().Published().Origin {
-			t.Errorf("%+v: expected it in xc", found)
+		if found, _ := n.resolves(r, p, noError); found.Head != p.head || found.Proof.Origin != n.xc.s.Log().Published().Origin {
+			t.Errorf("got %+v, want it in xc", found)
 		}
 	}
 	n.resolves(r, moving, resolver.Moved)
 	n.resolves(r, stayed, resolver.Suspended)
 	r.Close() // no question is under way any more
+
+	// The search through the remaining countries must not reveal identifiers to them.
 	for _, asked := range n.asked {
 		if strings.Contains(asked, string(stayed.id)) || strings.HasPrefix(asked, "xb") && strings.Contains(asked, string(movedOut.id)) {
 			t.Errorf("%s: a country has learned an identifier that it never had", asked)
 		}
 	}
 
+	// A right hint spares the search. A wrong one does no harm.
 	for hint, others := range map[registry.Country]bool{"xc": false, "xb": true, "xa": true, "zz": true} {
 		r, n.asked = n.resolver(), nil
 		_, err := r.Find(t.Context(), string(movedOut.id), resolver.Query{Hint: hint})
 		r.Close()
-		if err != nil || !others && slices.ContainsFunc(n.asked, func(s string) bool { return !strings.HasPrefix(s, "xc") }) {
-			t.Errorf("with the hint %s: %v, after %v", hint, err, n.asked)
+		if err != nil {
+			t.Errorf("hint %s: unexpected error: %v", hint, err)
+		}
+		askedOthers := slices.ContainsFunc(n.asked, func(s string) bool { return !strings.HasPrefix(s, "xc") })
+		if askedOthers && !others {
+			t.Errorf("hint %s: got requests %v, want only requests to xc", hint, n.asked)
 		}
 	}
 
 	n.failing["xb"] = resolver.Unreachable
-	n.resolves(n.resolver(), movedOut, "")
+	n.resolves(n.resolver(), movedOut, noError)
 	n.resolves(n.resolver(), stayed, resolver.Unreachable) // it may be there
 	n.failing["xb"] = hasLeft
-	n.resolves(n.resolver(), far, "")
+	n.resolves(n.resolver(), far, noError)
 	n.failing["xa"] = resolver.Suspended
 	n.resolves(n.resolver(), movedOut, resolver.Suspended)
 }
@@ -304,13 +334,13 @@ func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
 	back, stayed, r := n.xa.create(), n.xa.create(), n.resolver()
 	for _, p := range []*person{back, stayed} {
 		n.move(p, n.xa, n.xb)
-		n.resolves(r, p, "")
+		n.resolves(r, p, noError)
 	}
 	n.move(back, n.xb, n.xa)
 	n.pass(time.Hour)
 	n.failing["xb"] = hasLeft
-	if found, _ := n.resolves(r, back, ""); found.Head != back.head {
-		t.Errorf("%+v: expected its newest operation", found)
+	if found, _ := n.resolves(r, back, noError); found.Head != back.head {
+		t.Errorf("got %+v, want its newest operation", found)
 	}
 	n.resolves(r, stayed, resolver.Suspended)
 	n.resolves(n.resolver(), stayed, resolver.Suspended)

@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// These tests cover how long the store retains the disclosure of a strand that was removed from its record (DESIGN 5).
+
 // rows counts the rows whose keys begin with space.
 func (w *world) rows(space byte) (n int) {
 	w.t.Helper()
@@ -22,6 +24,7 @@ func (w *world) rows(space byte) (n int) {
 	return n
 }
 
+// shows fails the test unless the record of p discloses exactly these strands.
 func (w *world) shows(p *person, want ...registry.Disclosure) {
 	w.t.Helper()
 	v := w.record(p.id)
@@ -49,7 +52,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 			w := newWorld(t)
 			d := w.strand("purchases", w.provider("Vault").id)
 			p := w.create(d)
-			w.do(p, w.op(p, registry.Update, 1, "", p.record()))
+			w.mustUpdate(p, secondKey, p.record())
 			w.shows(p)
 			taken := w.record(p.id).Updated
 			w.now = taken + c.wait
@@ -57,7 +60,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 			if got := w.rows(spaceDisclosure); got != c.want {
 				t.Errorf("%d disclosures are kept, want %d", got, c.want)
 			}
-			w.do(p, w.op(p, registry.Update, 0, "", p.record(d.Digest)))
+			w.mustUpdate(p, firstKey, p.record(d.Digest))
 			if c.want == 1 {
 				w.shows(p, d)
 			} else {
@@ -74,9 +77,9 @@ func TestStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 	w := newWorld(t)
 	d := w.strand("purchases", w.provider("Vault").id)
 	p := w.create(d)
-	w.do(p, w.op(p, registry.Update, 0, "", p.record()))
+	w.mustUpdate(p, firstKey, p.record())
 	if n := w.rows(spaceDisclosure); n != 0 {
-		t.Errorf("%d disclosures are kept", n)
+		t.Errorf("%d disclosures are kept, want 0", n)
 	}
 	if w.s.ErasureIndex() != w.index {
 		t.Errorf("erasure index %d, want %d", w.s.ErasureIndex(), w.index)
@@ -91,21 +94,21 @@ func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	w := newWorld(t)
 	d := w.strand("purchases", w.provider("Vault").id)
 	p := w.create(d)
-	weak := w.op(p, registry.Update, 1, "", p.record(d.Digest))
+	weak := w.op(p, registry.Update, secondKey, noUndo, p.record(d.Digest))
 	w.do(p, weak)
 	w.now += 1000
 	stolen := p.record(d.Digest)
 	stolen.Rotation[0], stolen.Rotation[1] = stolen.Rotation[1], stolen.Rotation[0]
-	w.do(p, w.op(p, registry.Update, 1, "", stolen)) // the weaker key makes itself the first
+	w.mustUpdate(p, secondKey, stolen) // the weaker key makes itself the first
 	w.now += 1000
 	strong := p.record()
 	strong.Rotation = stolen.Rotation
-	w.do(p, w.op(p, registry.Update, 1, "", strong))
+	w.mustUpdate(p, secondKey, strong)
 	if n := w.rows(spaceDisclosure); n != 1 {
-		t.Fatalf("%d disclosures are kept", n)
+		t.Fatalf("%d disclosures are kept, want 1", n)
 	}
 	w.now += 1000
-	w.do(p, w.op(p, registry.Recover, 0, weak.Name, p.record(d.Digest)))
+	w.do(p, w.op(p, registry.Recover, firstKey, weak.Name, p.record(d.Digest)))
 	w.shows(p, d)
 	w.verify()
 }
@@ -121,23 +124,23 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	for range 3 {
 		p.keys = append(p.keys, testkit.Key())
 	}
-	w.do(p, w.op(p, registry.Create, 0, "", p.record(a.Digest), a))
+	w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(a.Digest), a))
 	w.now += 1000
-	first := w.op(p, registry.Update, 2, "", p.record(b.Digest), b)
+	first := w.op(p, registry.Update, thirdKey, noUndo, p.record(b.Digest), b)
 	w.do(p, first)
 	w.now += 1000
-	w.do(p, w.op(p, registry.Update, 2, "", p.record(c.Digest), c))
+	w.mustUpdate(p, thirdKey, p.record(c.Digest), c)
 	if n := w.rows(spaceDisclosure); n != 2 {
 		t.Fatalf("%d disclosures are kept, want a and b", n)
 	}
 	w.now += window / 2
-	w.do(p, w.op(p, registry.Recover, 1, first.Name, p.record()))
+	w.do(p, w.op(p, registry.Recover, secondKey, first.Name, p.record()))
 	if n := w.rows(spaceDisclosure); n != 1 {
 		t.Fatalf("%d disclosures are kept, want a", n)
 	}
 	w.verify()
 	w.now += window - 1000 // more than a window after the removal of a, less than one after the recovery
-	w.do(p, w.op(p, registry.Recover, 0, p.head, p.record(a.Digest, b.Digest)))
+	w.do(p, w.op(p, registry.Recover, firstKey, p.head, p.record(a.Digest, b.Digest)))
 	w.shows(p, a)
 	w.verify()
 }
@@ -151,23 +154,25 @@ func TestResentDisclosureContinuesStrandLog(t *testing.T) {
 	p := w.create(d)
 	w.ok(w.acceptance(o, p.id, d.Digest, true))
 	w.now += 1000
-	w.do(p, w.op(p, registry.Update, 0, "", p.record()))
+	w.mustUpdate(p, firstKey, p.record())
 	if n := w.rows(spaceStrand); n != 1 {
-		t.Fatalf("%d strands are remembered", n)
+		t.Fatalf("%d dropped strands are remembered, want 1", n)
 	}
-	w.refused(registry.NotFound, Result{}, second(w.acceptance(o, p.id, d.Digest, false)))
-	w.do(p, w.op(p, registry.Update, 0, "", p.record(d.Digest)))
+	w.refused(registry.NotFound, second(w.acceptance(o, p.id, d.Digest, false)))
+
+	// The digest alone does not bring the strand back. Its disclosure does.
+	w.mustUpdate(p, firstKey, p.record(d.Digest))
 	w.shows(p)
-	w.do(p, w.op(p, registry.Update, 0, "", p.record(d.Digest), d))
+	w.mustUpdate(p, firstKey, p.record(d.Digest), d)
 	if s := w.record(p.id).Strands[0]; s.Acceptance == nil || !s.Acceptance.Accepted || s.Withheld != "" {
-		t.Errorf("%+v", s)
+		t.Errorf("got strand %+v, want it accepted and shown", s)
 	}
 	w.now += 1000
 	if r := w.ok(w.acceptance(o, p.id, d.Digest, false)); r.Seq != 1 {
 		t.Errorf("seq %d, want 1", r.Seq)
 	}
 	if n := w.rows(spaceStrand); n != 0 {
-		t.Errorf("%d strands are remembered twice", n)
+		t.Errorf("%d dropped strands are still remembered, want 0", n)
 	}
 	w.verify()
 }
@@ -181,32 +186,33 @@ func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	p := w.create(d)
 	w.ok(w.acceptance(o, p.id, d.Digest, true))
 	w.now += 1000
-	w.do(p, w.op(p, registry.Update, 1, "", p.record()))
-	w.do(p, w.op(p, registry.Update, 1, "", p.record(d.Digest)))
+	w.mustUpdate(p, secondKey, p.record())
+	w.mustUpdate(p, secondKey, p.record(d.Digest))
 	if s := w.record(p.id).Strands[0]; s.Withheld != "" {
-		t.Errorf("%+v", s)
+		t.Errorf("got strand %+v, want it shown", s)
 	}
 	if w.rows(spaceDisclosure) != 0 || w.rows(spaceDue) != 0 {
 		t.Error("rows of a kept disclosure are left over")
 	}
 	if w.s.DueTick(w.now + 2*window) {
-		t.Error("a tick is due for nothing")
+		t.Error("DueTick = true with nothing retained, want false")
 	}
 	w.verify()
 }
 
+// Submitting a known operation again with an additional disclosure does not store that disclosure.
 func TestReplayedOperationStoresNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	d := w.strand("purchases", w.provider("Vault").id)
 	p := newPerson(t)
-	hidden := w.op(p, registry.Create, 0, "", p.record(d.Digest))
+	hidden := w.op(p, registry.Create, firstKey, noUndo, p.record(d.Digest))
 	w.do(p, hidden)
 	open, err := registry.ParseOperation(registry.AppendOperation(nil, hidden.Message(), []registry.Disclosure{d}))
 	must(t, err)
 	before := dump(t, w.s)
 	if r := w.propose(Command{Type: OperationCommand, Bytes: open.Bytes()})[0]; !r.Known {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want a known result", r)
 	}
 	after := dump(t, w.s)
 	sameDump(t, "replay", after[:len(after)-1], before[:len(before)-1])
@@ -221,9 +227,9 @@ func TestNewStrandCannotReuseHeldID(t *testing.T) {
 	one, other := w.strand("same", o.id), w.strand("same", o.id)
 	p := w.create(one)
 	ds := registry.PadStrands([]registry.Digest{one.Digest, other.Digest})
-	_, err := w.operation(w.op(p, registry.Update, 0, "", p.record(ds...), other))
+	_, err := w.operation(w.op(p, registry.Update, firstKey, noUndo, p.record(ds...), other))
 	if !errors.Is(err, registry.Invalid) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want invalid", err)
 	}
 }
 
@@ -239,26 +245,26 @@ func TestSweepIsBounded(t *testing.T) {
 			ds = append(ds, w.strand("s"+string(rune('a'+i/26))+string(rune('a'+i%26)), o.id))
 		}
 		p := newPerson(t)
-		w.do(p, w.op(p, registry.Create, 0, "", p.record(registry.PadStrands(digests(ds))...), ds...))
+		w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands(digests(ds))...), ds...))
 		people = append(people, p)
 	}
 	for _, p := range people {
-		w.do(p, w.op(p, registry.Update, 1, "", p.record()))
+		w.mustUpdate(p, secondKey, p.record())
 	}
 	if w.s.DueTick(w.now) || w.rows(spaceDisclosure) != 360 {
-		t.Fatalf("%d kept", w.rows(spaceDisclosure))
+		t.Fatalf("%d disclosures are kept, want 360 and no tick due", w.rows(spaceDisclosure))
 	}
 	w.now += window + 100
 	if !w.s.DueTick(w.now) {
-		t.Fatal("nothing is due")
+		t.Fatal("DueTick = false after the recovery window, want true")
 	}
 	w.propose(TickProposal().Command())
 	if n := w.rows(spaceDisclosure); n != 360-maxSweep || !w.s.DueTick(w.now) {
-		t.Errorf("%d are left after one tick", n)
+		t.Errorf("%d disclosures are left after one tick, want %d and another tick due", n, 360-maxSweep)
 	}
 	w.propose(TickProposal().Command())
 	if n := w.rows(spaceDisclosure); n != 0 || w.s.DueTick(w.now+window) {
-		t.Errorf("%d are left after two", n)
+		t.Errorf("%d disclosures are left after two ticks, want 0 and no tick due", n)
 	}
 	w.verify()
 	w.replays()
@@ -271,13 +277,13 @@ func TestUpdateByStrongestKeyEndsRetention(t *testing.T) {
 	w := newWorld(t)
 	d := w.strand("purchases", w.provider("Vault").id)
 	p := w.create(d)
-	w.do(p, w.op(p, registry.Update, 1, "", p.record()))
+	w.mustUpdate(p, secondKey, p.record())
 	if n := w.rows(spaceDisclosure); n != 1 {
-		t.Fatalf("%d disclosures are kept", n)
+		t.Fatalf("%d disclosures are kept, want 1", n)
 	}
-	w.do(p, w.op(p, registry.Update, 0, "", p.record()))
+	w.mustUpdate(p, firstKey, p.record())
 	if n := w.rows(spaceDisclosure) + w.rows(spaceDue); n != 0 {
-		t.Errorf("%d rows are left", n)
+		t.Errorf("%d rows are left, want 0", n)
 	}
 	w.verify()
 }
@@ -304,15 +310,18 @@ func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
 	o := w.provider("Vault")
 	one, two := w.strand("one", o.id), w.strand("two", o.id)
 	p := w.create(one, two)
-	w.do(p, w.op(p, registry.Update, 1, "", p.record(two.Digest)))
+	w.mustUpdate(p, secondKey, p.record(two.Digest))
 	w.now += 5000
-	w.do(p, w.op(p, registry.Update, 1, "", p.record()))
+	w.mustUpdate(p, secondKey, p.record())
 	w.now = w.record(p.id).Updated + window
 	w.propose(TickProposal().Command())
 	if n := w.rows(spaceDisclosure); n != 1 {
 		t.Errorf("%d disclosures are kept, want one", n)
 	}
-	if w.s.DueTick(w.now) || !w.s.DueTick(w.now+1) {
-		t.Error("a tick is due at another time than a moment later")
+	switch {
+	case w.s.DueTick(w.now):
+		t.Error("at the end of the second window: DueTick(now) = true, want false")
+	case !w.s.DueTick(w.now + 1):
+		t.Error("at the end of the second window: DueTick(now+1) = false, want true")
 	}
 }

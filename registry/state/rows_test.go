@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// fill sets every field of v to something that is not zero.
+// fill sets every field of v to a non-zero value. The counter n makes the values differ.
 func fill(t *testing.T, v reflect.Value, n *int) {
 	t.Helper()
 	*n++
@@ -41,7 +41,7 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 		case registry.Country:
 			v.SetString("xb")
 		default:
-			t.Fatalf("a field of type %s", v.Type())
+			t.Fatalf("cannot fill a field of type %s: add a case for it", v.Type())
 		}
 	case reflect.Bool:
 		v.SetBool(true)
@@ -50,7 +50,7 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 	case reflect.Int64:
 		v.SetInt(int64(*n))
 	default:
-		t.Fatalf("a field of type %s", v.Type())
+		t.Fatalf("cannot fill a field of type %s: add a case for it", v.Type())
 	}
 }
 
@@ -119,11 +119,11 @@ func FuzzDecodeBatch(f *testing.F) {
 		}
 		c, err := DecodeBatch(again)
 		if err != nil || !reflect.DeepEqual(b, c) && len(b.Commands) != len(c.Commands) {
-			t.Fatalf("it does not come back: %v", err)
+			t.Fatalf("round trip: got %+v, %v, want %+v", c, err, b)
 		}
 		final, err := c.Encode()
 		if err != nil || !bytes.Equal(again, final) {
-			t.Fatalf("two encodings: %v", err)
+			t.Fatalf("second encoding: got %x, %v, want %x", final, err, again)
 		}
 	})
 }
@@ -153,7 +153,7 @@ func FuzzRows(f *testing.F) {
 			}
 		case spaceJournal:
 			if row, err := decodeJournal(1, data); err == nil && !bytes.Equal(row.encode(), data) {
-				t.Fatal("a journal row has two spellings")
+				t.Fatalf("the journal row %x encodes again as %x", data, row.encode())
 			}
 		case spaceDue:
 			_, _, _, _, _ = dueParts(data)

@@ -23,6 +23,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
+// The scrub compacts Pebble's tables until no file has the bytes of an erased row.
+
 func allQueuedKeys(s *Store) ([][]byte, error) {
 	keys, _, err := s.queuedKeys(0, s.ErasureIndex(), math.MaxInt)
 	return keys, err
@@ -46,6 +48,7 @@ func newScaledStore(t *testing.T, fs vfs.FS) *scaledStore {
 	return s
 }
 
+// open replaces the Pebble database of a new store by one on fs with scaled-down, uncompressed tables.
 func (s *scaledStore) open(fs vfs.FS) {
 	s.Store = openMem(s.t, vfs.NewMem())
 	must(s.t, s.db.Close())
@@ -95,7 +98,7 @@ func (s *scaledStore) erase(keys [][]byte) {
 	must(s.t, s.Flush())
 }
 
-// filesHold reports whether any file has the text. It must be called in a bubble.
+// filesHold reports whether any file has the text. It must be called in a synctest bubble.
 func (s *scaledStore) filesHold(text string) bool {
 	synctest.Wait()
 	names, err := s.fs.List("state")
@@ -132,6 +135,7 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 			}
 			stateBytes := s.db.Metrics().Total().TablesSize
 
+			// Scrub step by step, with writes in between and a crash after every tenth step.
 			var written, largest uint64
 			count := func() {
 				written += s.ScrubStatus().CompactedBytes
@@ -233,7 +237,7 @@ func TestRepeatedScrubStillWaitsForOldReader(t *testing.T) {
 	})
 }
 
-// While one compaction hardly moves, more memtables are flushed than Pebble lets wait.
+// One compaction is stuck on slow reads. A hundred flushes must still not run into Pebble's write stall.
 func TestSlowCompactionStopsNoWrites(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

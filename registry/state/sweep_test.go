@@ -16,8 +16,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// backlog is a world in which more disclosures are due than one entry sweeps. The last of them is strand.
-// holder had it in the record, and provider has accepted it. Nothing in this world is random.
+// The sweep deletes disclosures whose retention has ended, a bounded number with each Raft entry.
+
+// backlog is a deterministic world in which more disclosures are due than one entry sweeps. The last in the queue is
+// strand, which was in the record of holder. Its provider has accepted, withdrawn and accepted it again.
 type backlog struct {
 	*world
 	provider *org
@@ -34,7 +36,7 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 		b.raise()
 	}
 	b.provider = &org{person: *fixedPerson("provider"), sign: fixedKey("sign"), name: "Vault", url: "https://vault.example/"}
-	b.do(&b.provider.person, b.op(&b.provider.person, registry.Create, 0, "", b.provider.orgRecord()))
+	b.do(&b.provider.person, b.op(&b.provider.person, registry.Create, firstKey, noUndo, b.provider.orgRecord()))
 	b.ok(b.status(b.provider.id, b.provider.head, registry.OrgActive, 1))
 	var people []*person
 	for i := range maxSweep/64 + 1 {
@@ -47,24 +49,27 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 		b.accept(accepted)
 		b.now += 1000
 	}
+
+	// The weaker key removes all strands, and the recovery window passes.
 	for _, p := range append(people, b.holder) {
-		b.do(p, b.op(p, registry.Update, 1, "", p.record()))
+		b.mustUpdate(p, secondKey, p.record())
 	}
 	b.now += window + 1000
 	return b
 }
 
+// holds creates a passport with these strands, and with keys derived from name.
 func (b *backlog) holds(name string, ds ...registry.Disclosure) *person {
 	b.t.Helper()
 	p := fixedPerson(name)
-	b.do(p, b.op(p, registry.Create, 0, "", p.record(sorted(ds)...), ds...))
+	b.do(p, b.op(p, registry.Create, firstKey, noUndo, p.record(sorted(ds)...), ds...))
 	return p
 }
 
 // sendAgain puts the strand back into the record, with its disclosure.
 func (b *backlog) sendAgain() {
 	b.t.Helper()
-	b.do(b.holder, b.op(b.holder, registry.Update, 0, "", b.holder.record(b.strand.Digest), b.strand))
+	b.mustUpdate(b.holder, firstKey, b.holder.record(b.strand.Digest), b.strand)
 }
 
 func (b *backlog) accept(accepted bool) Result {
@@ -80,6 +85,7 @@ func (w *world) sweepAll() {
 	}
 }
 
+// fixedStrands returns n disclosures whose salts derive from name.
 func (b *backlog) fixedStrands(name string, n int) (ds []registry.Disclosure) {
 	b.t.Helper()
 	for i := range n {
@@ -112,21 +118,21 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 		t.Fatal("nothing waits for the sweep: the test needs more rows")
 	}
 	if a := b.record(b.holder.id).Strands[0].Acceptance; a == nil || !a.Accepted {
-		t.Errorf("the acceptance is lost: %+v", a)
+		t.Errorf("got acceptance %+v, want the strand still accepted", a)
 	}
 	b.now += 1000
 	if r := b.accept(false); r.Seq != 3 {
-		t.Errorf("the fourth statement has seq %d in the journal: expected 3", r.Seq)
+		t.Errorf("the fourth statement has seq %d in the journal, want 3", r.Seq)
 	}
 	if n := b.rows(spaceAcceptance); n != 4 {
-		t.Errorf("%d acceptances are stored: expected 4", n)
+		t.Errorf("%d acceptances are stored, want 4", n)
 	}
 	if err := b.s.VerifyContent(t.Context()); err != nil {
-		t.Error(err)
+		t.Errorf("VerifyContent: %v", err)
 	}
 	b.sweepAll()
 	if n := b.rows(spaceDisclosure) + b.rows(spaceStrand); n != 0 {
-		t.Errorf("%d rows are left after the sweep", n)
+		t.Errorf("%d rows are left after the sweep, want 0", n)
 	}
 	b.shows(b.holder, b.strand)
 }
@@ -140,15 +146,15 @@ func TestLevel1StateHashIsUnchanged(t *testing.T) {
 	b.sendAgain()
 	b.now += 1000
 	b.accept(true)
-	b.do(b.holder, b.op(b.holder, registry.Update, 1, "", b.holder.record()))
-	b.do(b.holder, b.op(b.holder, registry.Recover, 0, b.holder.head, b.holder.record(b.strand.Digest)))
-	b.do(b.holder, b.op(b.holder, registry.Deactivate, 0, "", nil))
+	b.mustUpdate(b.holder, secondKey, b.holder.record())
+	b.do(b.holder, b.op(b.holder, registry.Recover, firstKey, b.holder.head, b.holder.record(b.strand.Digest)))
+	b.mustDeactivate(b.holder)
 	b.now += window + 1000
-	b.do(b.holder, b.op(b.holder, registry.Erase, 0, "", nil))
+	b.mustErase(b.holder)
 	b.sweepAll()
 	const want = "4309cbba9ef33c91e1f0d2635f36e42f9bc85618aa615ab8002fc9c445f57194"
 	if _, hash := b.s.StateHash(); hex.EncodeToString(hash[:]) != want {
-		t.Errorf("state hash %x: expected %s", hash, want)
+		t.Errorf("state hash %x, want %s", hash, want)
 	}
 }
 
@@ -159,14 +165,14 @@ func TestCountLostAtLevel1IsFoundAgain(t *testing.T) {
 	b := newBacklog(t, 1)
 	b.sendAgain()
 	if a := b.record(b.holder.id).Strands[0].Acceptance; a != nil {
-		t.Fatalf("level 1 has changed: %+v", a)
+		t.Fatalf("got acceptance %+v, want it lost, as level 1 has always done", a)
 	}
 	b.sweepAll()
 	b.raise()
 	for want := uint64(3); want < 5; want++ {
 		b.now += 1000
 		if r := b.accept(true); r.Seq != want {
-			t.Errorf("seq %d in the journal: expected %d", r.Seq, want)
+			t.Errorf("seq %d in the journal, want %d", r.Seq, want)
 		}
 	}
 	b.verify()
@@ -183,13 +189,13 @@ func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 	w.ok(w.acceptance(o, p.id, d.Digest, true))
 	last := w.acceptanceOf(o, p.id, d.Digest, false)
 	w.ok(w.submit(w.s.Check(last, w.now)))
-	w.do(p, w.op(p, registry.Deactivate, 0, "", nil))
+	w.mustDeactivate(p)
 	w.now += window + 1000
-	w.do(p, w.op(p, registry.Erase, 0, "", nil))
+	w.mustErase(p)
 	if w.rows(spaceAcceptance) == 0 {
-		t.Fatal("nothing waits for the purge")
+		t.Fatal("all acceptances are purged already: the test needs more rows")
 	}
-	w.refused(registry.Gone, Result{}, second(w.submit(w.s.Check(last, w.now))))
+	w.refused(registry.Gone, second(w.submit(w.s.Check(last, w.now))))
 }
 
 // With a longer recovery window, a holder can undo an operation after the disclosures that it removed were
@@ -208,16 +214,16 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 			}
 			p := newPerson(t)
 			p.keys = append(p.keys, testkit.Key())
-			w.do(p, w.op(p, registry.Create, 0, "", p.record(sorted(ds)...), ds...))
-			w.do(p, w.op(p, registry.Update, 2, "", p.record()))
+			w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(sorted(ds)...), ds...))
+			w.mustUpdate(p, thirdKey, p.record())
 			longer := *w.s.Policy()
 			longer.Version, longer.RecoveryWindow = 2, 2*longer.RecoveryWindow
 			w.ok(w.policy(longer, w.acc))
 			w.now += window + 1000
-			w.do(p, w.op(p, registry.Recover, 1, p.head, p.record()))
+			w.do(p, w.op(p, registry.Recover, secondKey, p.head, p.record()))
 			w.sweepAll()
 			if n := w.rows(spaceDisclosure); n != 0 {
-				t.Errorf("%d disclosures are held", n)
+				t.Errorf("%d disclosures are held, want 0", n)
 			}
 			w.verify()
 		})
@@ -235,7 +241,7 @@ func TestJournalEndIsChecked(t *testing.T) {
 	must(t, w.s.Close())
 	_, err := Open("state", Options{FS: fs})
 	if err == nil || !strings.Contains(err.Error(), "has 3 entries, but the state counts 2") {
-		t.Errorf("opened: %v", err)
+		t.Errorf("Open: got %v, want an error about 3 entries instead of 2", err)
 	}
 }
 

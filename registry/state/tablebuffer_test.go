@@ -8,6 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
+// tableBufferFS buffers writes to sstables. Each way to sync or close must flush the buffer, and return the disk's
+// error.
 func TestBufferedTableIsWrittenOrFailsAtEachSync(t *testing.T) {
 	const name, content = "000001.sst", "a block"
 	endings := map[string]func(vfs.File) error{
@@ -37,7 +39,7 @@ func TestBufferedTableIsWrittenOrFailsAtEachSync(t *testing.T) {
 			}
 
 			if err := end(table); !errors.Is(err, diskErr) {
-				t.Errorf("%s returned %v: expected %v", ending, err, diskErr)
+				t.Errorf("%s returned %v, want %v", ending, err, diskErr)
 			}
 			info, err := disk.Stat(name)
 			if err != nil {

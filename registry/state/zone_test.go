@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// zoneVersion returns a zone version whose two hashes repeat digit.
 func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 	sum := strings.Repeat(digit, 64)
 	return registry.ZoneVersion{Root: registry.RoleVersion{Version: root, SHA256: sum},
@@ -27,22 +28,28 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 		zone   registry.ZoneVersion
 		logged bool
 	}{
-		{zoneVersion(2, 5, "a"), true}, {zoneVersion(2, 5, "a"), false}, {zoneVersion(2, 4, "a"), false}, {zoneVersion(1, 6, "a"),
-			false},
-		{zoneVersion(2, 6, "b"), false}, {zoneVersion(2, 7, "a"), true}, {zoneVersion(3, 8, "b"), true},
+		{zoneVersion(2, 5, "a"), true},
+		{zoneVersion(2, 5, "a"), false}, // the same again
+		{zoneVersion(2, 4, "a"), false}, // older targets
+		{zoneVersion(1, 6, "a"), false}, // an older root
+		{zoneVersion(2, 6, "b"), false}, // another root of the same version
+		{zoneVersion(2, 7, "a"), true},
+		{zoneVersion(3, 8, "b"), true},
 	} {
 		w.publish()
 		p, refusal := w.s.ZoneProposal(c.zone)
 		result := w.propose(p.Command())[0]
 		if (refusal == nil) != c.logged || (result.Err == nil) != c.logged {
-			t.Fatalf("%s: the leader says %v, and Apply %v", c.zone.Text(), refusal, result.Err)
+			t.Fatalf("%s: ZoneProposal returned %v and Apply %v, want logged: %t", c.zone.Text(), refusal, result.Err, c.logged)
 		}
+
+		// The checkpoint predates this proposal, so it proves the zone that was logged before.
 		b, err := w.s.Log().SubjectBundle(t.Context(), merkle.ZoneKey())
 		must(t, err)
 		trust, err := proof.ParseTrust([]byte("quorum none\nlog " + w.s.Log().Published().Key))
 		must(t, err)
 		if a, err := proof.Verify(b, trust, nil, b.Seal.Time.Time()); err != nil || a.Zone != last {
-			t.Fatalf("proved: %+v, %v: expected %+v", a, err, last)
+			t.Fatalf("proved: got %+v, %v, want %+v", a, err, last)
 		}
 		if c.logged {
 			last = c.zone
@@ -51,14 +58,20 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 	w.verify()
 }
 
+// Options.Home tells the store in which country a record lives, and Options.Foreign describes providers of other
+// countries.
 func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	t.Parallel()
 	var abroad registry.ID
 	known := registry.ProviderView{Reachable: true, Known: true, Status: registry.Active, Standing: registry.OrgSuspended}
-	s, err := Open("state", Options{FS: vfs.NewMem(),
-		Foreign: func(registry.ID) registry.ProviderView { return known }, Home: func(id registry.ID) registry.Country {
-			return map[bool]registry.Country{true: "de", false: id.Country()}[id == abroad]
-		}})
+	home := func(id registry.ID) registry.Country {
+		if id == abroad {
+			return "de"
+		}
+		return id.Country()
+	}
+	foreign := func(registry.ID) registry.ProviderView { return known }
+	s, err := Open("state", Options{FS: vfs.NewMem(), Foreign: foreign, Home: home})
 	must(t, err)
 	defer s.Close()
 	w := bareWorld(t, s)
@@ -69,21 +82,24 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 
 	abroad = vault.id
 	v := w.record(alice.id)
-	if v.Strands[0].Withheld != registry.ProviderSuspended || !s.Current(v.Stamp) {
-		t.Errorf("a strand at a foreign provider: %+v", v.Strands[0])
+	switch {
+	case v.Strands[0].Withheld != registry.ProviderSuspended:
+		t.Errorf("strand at a foreign provider: Strands[0].Withheld = %v, want %v", v.Strands[0].Withheld, registry.ProviderSuspended)
+	case !s.Current(v.Stamp):
+		t.Error("strand at a foreign provider: Current(Stamp) = false, want true")
 	}
 	s.ForeignChanged(vault.id)
 	if s.Current(v.Stamp) {
 		t.Error("the answer stays current when the provider changes")
 	}
 	abroad = alice.id
-	_, err = w.operation(w.op(alice, registry.Deactivate, 0, "", nil))
+	_, err = w.operation(w.op(alice, registry.Deactivate, firstKey, noUndo, nil))
 	if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Misdirected || e.Country != "de" {
-		t.Errorf("an operation on a passport that lives elsewhere: %v", err)
+		t.Errorf("operation on a passport abroad: got %v, want misdirected to de", err)
 	}
 	replay := registry.NewReplay(s.Policy())
 	replay.SetHome(s.home)
-	if _, err := replay.Apply(w.op(alice, registry.Deactivate, 0, "", nil), w.now); !errors.Is(err, registry.Misdirected) {
-		t.Errorf("the same in a Replay: %v", err)
+	if _, err := replay.Apply(w.op(alice, registry.Deactivate, firstKey, noUndo, nil), w.now); !errors.Is(err, registry.Misdirected) {
+		t.Errorf("the same in a Replay: got %v, want misdirected", err)
 	}
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The client meets honest gates in the tests of resolver/gate. Here it meets dishonest ones.
+// A gate is the server in front of a vault. In each case, a fake gate gives one hostile response, at the path that
+// ends in route. The tests of resolver/gate cover honest gates.
 func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
 	key := testkit.Key()
@@ -34,12 +35,12 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 		want        grant.Reason
 	}{
 		{"a location on another host", "token", 200, located("https://elsewhere.example/s/1/"), token, vault.WrongGate},
-		{"a location that climbs", "token", 200, located("ISSUER../x/"), token, vault.WrongGate},
-		{"a token that is a command", "token", 200, `{"access_token":"a $(b) c"}`, token, vault.WrongGate},
+		{"a location with ..", "token", 200, located("ISSUER../x/"), token, vault.WrongGate},
+		{"a token with shell syntax", "token", 200, `{"access_token":"a $(b) c"}`, token, vault.WrongGate},
 		{"a redirect", "token", 307, "", token, vault.Unreachable},
 		{"a proxy's page", "token", 502, "<h1>Bad Gateway</h1>", token, vault.Unreachable},
 		{"an escape in a refusal", "token", 400, `{"reason":"revoked","error_description":"\u001b[2J"}`, token, grant.Revoked},
-		{"a name that climbs", "s/1/", 200, `{"items":[{"name":"../.profile"}]}`, files, vault.WrongGate},
+		{"a name with ..", "s/1/", 200, `{"items":[{"name":"../.profile"}]}`, files, vault.WrongGate},
 		{"pages without end", "s/1/", 200, `{"items":[],"next":"a"}`, files, vault.WrongGate},
 		{"folders without end", "/", 200, `{"items":[{"name":"` + strings.Repeat("a", 200) + `/"}]}`, files, vault.Invalid},
 	} {
@@ -49,7 +50,7 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 			case r.URL.Path == vault.WellKnown:
 				fmt.Fprintf(w, `{"issuer":%q,"dcann_provider":%q,"token_endpoint":"%sother"}`, issuer, provider, issuer)
 			case r.URL.Path == "/other":
-				t.Errorf("%s: the client went where the gate sent it", c.name)
+				t.Errorf("%s: the client followed a redirect or an advertised endpoint", c.name)
 			case strings.HasSuffix(r.URL.Path, c.route):
 				w.Header().Set("Location", "/other")
 				w.WriteHeader(c.status)
@@ -59,12 +60,13 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 			}
 		}))
 		issuer = server.URL + "/"
-		g, err := vault.Discover(t.Context(), provider, &registry.Record{Endpoints: []registry.Endpoint{{URL: issuer}}}, server.Client().Transport)
+		record := &registry.Record{Endpoints: []registry.Endpoint{{URL: issuer}}}
+		g, err := vault.Discover(t.Context(), provider, record, server.Client().Transport)
 		if err == nil {
 			err = c.call(g.As(grant.Signer{ID: provider, KeyID: "k", Key: key}, vault.ScopeHolder))
 		}
 		if !errors.Is(err, c.want) || strings.Contains(err.Error(), "\x1b") {
-			t.Errorf("%s: %q: expected %s", c.name, err, c.want)
+			t.Errorf("%s: got %q, want %s without escape characters", c.name, err, c.want)
 		}
 		server.Close()
 	}
@@ -79,11 +81,15 @@ func FuzzCheckName(f *testing.F) {
 		if vault.CheckName(name) != nil {
 			return
 		}
-		if name = vault.StoredName(name); vault.StoredName(vault.ShownName(name)) != name {
+		name = vault.StoredName(name)
+		if vault.StoredName(vault.ShownName(name)) != name {
 			t.Errorf("%q is shown under the name of another file", name)
 		}
-		if again, err := url.PathUnescape(name); err == nil && again != name || path.Join("/s", name) != "/s/"+name {
-			t.Errorf("%q passes", name)
+		if decoded, err := url.PathUnescape(name); err == nil && decoded != name {
+			t.Errorf("the stored name %q decodes to %q", name, decoded)
+		}
+		if cleaned := path.Join("/s", name); cleaned != "/s/"+name {
+			t.Errorf("the stored name %q is cleaned to %q", name, cleaned)
 		}
 	})
 }

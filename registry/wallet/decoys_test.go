@@ -10,6 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// Decoys pad a passport's list of digests, to hide how many strands it has. A wallet derives them from its key, so
+// that it can tell them from real strands. In these tests, the random registry.NewDecoy stands for a real strand.
+
 func newDecoys(t *testing.T, alg jws.Algorithm) decoys {
 	t.Helper()
 	key := testkit.KeyOf(alg)
@@ -29,7 +32,7 @@ func TestOnlyOwnKeyRecognisesDecoys(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !mine.made(decoy) || other.made(decoy) {
-			t.Fatalf("decoy %s: made by its key %v, by another %v", decoy, mine.made(decoy), other.made(decoy))
+			t.Fatalf("decoy %s: recognised by its key %t and by another key %t, want true and false", decoy, mine.made(decoy), other.made(decoy))
 		}
 		if mine.made(registry.NewDecoy()) {
 			t.Fatal("a digest of somebody else is taken for a decoy")
@@ -55,7 +58,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 			want = 16
 		}
 		if len(list) != want {
-			t.Fatalf("%d strands in a list of %d: expected %d", n+1, len(list), want)
+			t.Fatalf("%d strands in a list of %d, want %d", n+1, len(list), want)
 		}
 	}
 	for _, s := range strands {
@@ -66,7 +69,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	// Another key does not recognise these decoys, so it replaces none.
 	grown, err := other.place(list, registry.NewDecoy())
 	if err != nil || len(grown) != 32 {
-		t.Fatalf("%d digests, %v: expected 32", len(grown), err)
+		t.Fatalf("%d digests, %v, want 32", len(grown), err)
 	}
 	for _, d := range list {
 		if !slices.Contains(grown, d) {
@@ -83,7 +86,7 @@ func TestPlaceFailsInFullList(t *testing.T) {
 		full[i] = other.make()
 	}
 	if _, err := mine.place(full, registry.NewDecoy()); !errors.Is(err, registry.Invalid) {
-		t.Errorf("got %v: expected invalid", err)
+		t.Errorf("got %v, want invalid", err)
 	}
 }
 
@@ -97,10 +100,10 @@ func TestRemoveReplacesStrandWithDecoy(t *testing.T) {
 	}
 	left, err := mine.remove(list, strand)
 	if err != nil || len(left) != len(list) || slices.Contains(left, strand) {
-		t.Errorf("got %d digests, %v: expected %d without the strand", len(left), err, len(list))
+		t.Errorf("got %d digests, %v, want %d without the strand", len(left), err, len(list))
 	}
 	if _, err := mine.remove(left, strand); err == nil {
-		t.Error("removed a second time: expected an error")
+		t.Error("removed a second time, want an error")
 	}
 }
 

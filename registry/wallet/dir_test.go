@@ -24,7 +24,7 @@ func TestDefaultDir(t *testing.T) {
 		"":                               {},
 	} {
 		if got := DefaultDir(func(name string) string { return env[name] }); got != want {
-			t.Errorf("with %v: %q: expected %q", env, got, want)
+			t.Errorf("with %v: got %q, want %q", env, got, want)
 		}
 	}
 }
@@ -33,7 +33,7 @@ func TestDirKeepsKeys(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "a", "wallet"))
 	if names, err := dir.Keys(); err != nil || len(names) > 0 {
-		t.Errorf("a new wallet has %v, %v", names, err)
+		t.Errorf("new wallet: Keys() = %v, %v, want none", names, err)
 	}
 	key := testkit.KeyOf(jws.ES256)
 	for _, name := range []string{"phone", "Safe-2"} {
@@ -42,21 +42,21 @@ func TestDirKeepsKeys(t *testing.T) {
 		}
 	}
 	if _, err := dir.CreateKey("phone", key); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("a second key of the same name: %v", err)
+		t.Errorf("second key of the same name: got %v, want ErrExist", err)
 	}
 	for _, name := range []string{"", "..", "a/b", ".hidden", "a b"} {
 		if _, err := dir.CreateKey(name, key); !errors.Is(err, registry.Invalid) {
-			t.Errorf("%q: %v: expected invalid", name, err)
+			t.Errorf("%q: got %v, want invalid", name, err)
 		}
 	}
 	if names, err := dir.Keys(); err != nil || !slices.Equal(names, []string{"Safe-2", "phone"}) {
-		t.Errorf("keys %v, %v", names, err)
+		t.Errorf("Keys() = %v, %v, want Safe-2 and phone", names, err)
 	}
 	if got, err := dir.Key("phone"); err != nil || got.Public().Multikey() != key.Public().Multikey() {
-		t.Errorf("got %v, %v", got.Public(), err)
+		t.Errorf("Key(phone) = %v, %v, want %v", got.Public(), err, key.Public())
 	}
 	if _, err := dir.Key("none"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("got %v", err)
+		t.Errorf("Key(none): got %v, want ErrNotExist", err)
 	}
 }
 
@@ -89,12 +89,12 @@ func TestDirIsPrivate(t *testing.T) {
 			want = 0o600
 		}
 		if info.Mode().Perm() != want {
-			t.Errorf("%s has mode %v: expected %v", path, info.Mode().Perm(), want)
+			t.Errorf("%s has mode %v, want %v", path, info.Mode().Perm(), want)
 		}
 		return nil
 	})
 	if err != nil || files != 2 {
-		t.Errorf("%d files, %v: expected a key and a strand", files, err)
+		t.Errorf("%d files, %v, want a key and a strand", files, err)
 	}
 }
 
@@ -110,14 +110,14 @@ func TestDirKeepsStrands(t *testing.T) {
 	// The first wallets named a strand's file by its id alone.
 	named, err := filepath.Glob(filepath.Join(string(dir), "strands", "*", "shop.*json"))
 	if err != nil || len(named) != 1 {
-		t.Fatalf("files %v, %v", named, err)
+		t.Fatalf("got files %v, %v, want one for the strand shop", named, err)
 	}
 	if err := os.Rename(named[0], filepath.Join(filepath.Dir(named[0]), "shop.json")); err != nil {
 		t.Fatal(err)
 	}
 	kept, err := dir.Strands(somebody)
 	if err != nil || len(kept) != 3 {
-		t.Errorf("kept %v, %v: expected three strands", kept, err)
+		t.Errorf("kept %v, %v, want three strands", kept, err)
 	}
 	for _, want := range []registry.Disclosure{old, health, shop} {
 		if !slices.ContainsFunc(kept, func(d registry.Disclosure) bool { return d.Text == want.Text }) {
@@ -125,10 +125,10 @@ func TestDirKeepsStrands(t *testing.T) {
 		}
 	}
 	if other, err := dir.Strands("did:dcann:xz:bciqaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"); err != nil || len(other) > 0 {
-		t.Errorf("another passport has %v, %v", other, err)
+		t.Errorf("another passport: got %v, %v, want no strands", other, err)
 	}
 	if kept, err := Dir("").Strands(somebody); err != nil || len(kept) > 0 {
-		t.Errorf("without a wallet directory: %v, %v", kept, err)
+		t.Errorf("without a wallet directory: got %v, %v, want no strands", kept, err)
 	}
 }
 

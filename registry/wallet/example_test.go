@@ -27,7 +27,7 @@ func Example() {
 	history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
 	id := send(history, draft, phone).ID
 
-	// Say where the purchases are, for nobody but those whom a grant will name. Keep the disclosure.
+	// Add a private strand, which only grantees get to see. The wallet must store its disclosure.
 	strand, err := registry.NewDisclosure(registry.Strand{
 		ID: "purchases", Provider: "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da", Path: "s/8f3c", Visibility: registry.Granted,
 	})

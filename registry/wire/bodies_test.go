@@ -53,7 +53,7 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 			}
 			again := reflect.New(reflect.TypeOf(c.value).Elem()).Interface()
 			if err := wire.Decode(text, again); err != nil || !reflect.DeepEqual(again, c.value) {
-				t.Errorf("decodes as %+v %v, expected %+v", again, err, c.value)
+				t.Errorf("decodes as %+v %v, want %+v", again, err, c.value)
 			}
 		})
 	}
@@ -73,19 +73,19 @@ func TestTimes(t *testing.T) {
 	t.Parallel()
 	for _, m := range []registry.Millis{0, 1, 999, 1000, 1795000000123, 4102444799999, 253402300799999, -1} {
 		if got, want := wire.Time(m).String(), m.Time().Format("2006-01-02T15:04:05.000Z"); got != want {
-			t.Errorf("%d is %s, expected %s", m, got, want)
+			t.Errorf("%d is %s, want %s", m, got, want)
 		}
 		if got, want := string(wire.AppendSeconds(nil, m)), m.Time().Format(wire.SecondsLayout); got != want {
-			t.Errorf("%d is %s, expected %s", m, got, want)
+			t.Errorf("%d is %s, want %s", m, got, want)
 		}
 		var back wire.Time
 		if err := back.UnmarshalText([]byte(wire.Time(m).String())); err != nil || back.Millis() != m {
-			t.Errorf("%d comes back as %d %v", m, back, err)
+			t.Errorf("round trip of %d: got %d, %v", m, back, err)
 		}
 	}
 	var bad wire.Time
 	if err := bad.UnmarshalText([]byte("yesterday")); err == nil {
-		t.Error("yesterday is a time")
+		t.Error("UnmarshalText(yesterday) = nil, want an error")
 	}
 }
 
@@ -101,7 +101,7 @@ func TestPaths(t *testing.T) {
 		wire.OrganisationQuery{Role: "provider", Name: "A & B", Limit: 2}.Path(): "/v1/organisations?limit=2&name=A+%26+B&role=provider",
 	} {
 		if got != want {
-			t.Errorf("got %s, expected %s", got, want)
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 )
 
+// A cursor is written as INCARNATION.NUMBER or NUMBER. It stores the number plus one, so that the zero value is
+// "start".
 func TestCursor(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]Cursor{
@@ -18,16 +20,16 @@ func TestCursor(t *testing.T) {
 	} {
 		got, err := ParseCursor(text)
 		if err != nil || got != want || got.String() != text {
-			t.Errorf("%s: %+v, %v: expected %+v", text, got, err, want)
+			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)
 		}
 		if text != "start" && CursorAt(want.Incarnation, want.Number()) != want {
-			t.Errorf("%s: number %d makes another cursor", text, want.Number())
+			t.Errorf("%s: CursorAt with its incarnation and its number %d gives a different cursor", text, want.Number())
 		}
 	}
 	for _, text := range []string{"", ".", "1.", ".1", "0.1", "01", "1.01", "+1", "-1", "1.2.3", " 1", "1_0", "0x1", "Start",
 		"9223372036854775808", "18446744073709551616", strings.Repeat("9", 100)} {
 		if c, err := ParseCursor(text); err == nil {
-			t.Errorf("%q is read as %s", text, c)
+			t.Errorf("ParseCursor(%q) = %s, want an error", text, c)
 		}
 	}
 }
@@ -38,7 +40,7 @@ func TestCursorBefore(t *testing.T) {
 	for i, c := range order {
 		for j, d := range order {
 			if c.Before(d) != (i < j) {
-				t.Errorf("%s before %s: %t", c, d, c.Before(d))
+				t.Errorf("%s.Before(%s) = %t, want %t", c, d, c.Before(d), i < j)
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 			in := &registry.Error{Kind: kind, Detail: "what, where, expected", Head: "bhead", Country: "de", RetryAfter: 1500 * time.Millisecond}
 			p := wire.ProblemOf(fmt.Errorf("outer: %w", in))
 			if p.Status != status || wire.StatusOf(kind) != status || p.Type != "https://dcann.org/problems/"+string(kind) || p.Title == "" {
-				t.Fatalf("%s: problem %+v, expected status %d", kind, p, status)
+				t.Fatalf("%s: problem %+v, want status %d", kind, p, status)
 			}
 			body, err := wire.Encode(p)
 			if err != nil {
@@ -42,16 +42,23 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 			}
 			out := wire.ReadProblem(status, problemHeader(), body, now)
 			if !errors.Is(out, kind) {
-				t.Errorf("kind is %s again, expected %s", out.Kind, kind)
+				t.Errorf("got kind %s, want %s", out.Kind, kind)
 			}
 			if kind == registry.Internal {
 				if p.Detail != "" || p.Head != "" || out.Head != "" {
-					t.Errorf("an internal error tells %+v", p)
+					t.Errorf("got problem %+v, want no details for an internal error", p)
 				}
 				return
 			}
-			if out.Detail != "outer: what, where, expected" || out.Head != in.Head || out.Country != in.Country || out.RetryAfter != 2*time.Second {
-				t.Errorf("came back as %+v", out)
+			switch {
+			case out.Detail != "outer: what, where, expected":
+				t.Errorf("after the round trip: out.Detail = %v, want outer: what, where, expected", out.Detail)
+			case out.Head != in.Head:
+				t.Errorf("after the round trip: out.Head = %v, want %v", out.Head, in.Head)
+			case out.Country != in.Country:
+				t.Errorf("after the round trip: out.Country = %v, want %v", out.Country, in.Country)
+			case out.RetryAfter != 2*time.Second:
+				t.Errorf("after the round trip: out.RetryAfter = %v, want %v", out.RetryAfter, 2*time.Second)
 			}
 		})
 	}
@@ -60,14 +67,14 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 func TestProblemOfOtherErrors(t *testing.T) {
 	t.Parallel()
 	if p := wire.ProblemOf(errors.New("pebble: /var/lib is on fire")); p.Status != 500 || p.Detail != "" {
-		t.Errorf("an unknown error tells %+v", p)
+		t.Errorf("unknown error: got %+v, want 500 without detail", p)
 	}
 	_, err := jws.ParseMultikey("x")
 	if p := wire.ProblemOf(err); p.Status != 400 || p.Detail == "" {
-		t.Errorf("an error of form tells %+v", p)
+		t.Errorf("parse error: got %+v, want 400 with detail", p)
 	}
 	if p := wire.ProblemOf(&registry.Error{Kind: "no-such-kind", Detail: "x"}); p.Status != 500 {
-		t.Errorf("an unknown kind is %+v", p)
+		t.Errorf("unknown kind: got %+v, want 500", p)
 	}
 }
 
@@ -103,7 +110,7 @@ func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 			t.Parallel()
 			err := wire.ReadProblem(c.status, c.header, []byte(c.body), now)
 			if err.Kind != c.kind || err.RetryAfter != c.retry || err.Detail == "" {
-				t.Errorf("got %+v, expected kind %s after %v", err, c.kind, c.retry)
+				t.Errorf("got %+v, want kind %s after %v", err, c.kind, c.retry)
 			}
 		})
 	}

@@ -13,7 +13,7 @@ import (
 
 var subjects = flag.Int("subjects", 1_000_000, "size of the map in BenchmarkLoad")
 
-// filled returns a database with the trees of so many subjects.
+// filled returns a database whose Merkle log and map have this many random subjects.
 func filled(b testing.TB, subjects int) *pebble.DB {
 	db, err := pebble.Open(b.TempDir(), &pebble.Options{DisableWAL: true, MemTableSize: 64 << 20})
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// The map is so large that the reader cannot send all of it before the hasher has taken some.
+// Load reads buckets in one goroutine and hashes them in another. The map is larger than the channel between them, so
+// an error at either end must stop the other side too.
 func TestLoadOfLargeMapReportsDamagedBuckets(t *testing.T) {
 	db := filled(t, 150*bucketBatchSize)
 	if _, err := Load(db); err != nil {
@@ -22,7 +23,7 @@ func TestLoadOfLargeMapReportsDamagedBuckets(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Load(batch); err == nil || !strings.Contains(err.Error(), damage.says) {
-			t.Errorf("with the bucket %x: %v: expected %q", damage.name, err, damage.says)
+			t.Errorf("with the bucket %x: got %v, want %q", damage.name, err, damage.says)
 		}
 		batch.Close()
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// Append prefetches the buckets of a large batch in parallel. The resulting root must equal that of a map built from
+// all rows.
 func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 	db := filled(t, 5000)
 	before, err := Load(db)
@@ -43,10 +45,10 @@ func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 	size := after.Map.Size()
 	scanned, err := merkle.BuildMap(size, rows, nil)
 	if err != nil || scanned.Root() != after.Map.Root() {
-		t.Errorf("the rows give the root %s, %v: expected %s", scanned.Root(), err, after.Map.Root())
+		t.Errorf("the rows give the root %s, %v, want %s", scanned.Root(), err, after.Map.Root())
 	}
 	_, row, err := rows.Seek(leaves[0].Subject())
 	if count := row.At(size).Count; err != nil || count != 2 {
-		t.Errorf("a changed subject has %d leaves, %v: expected 2", count, err)
+		t.Errorf("a changed subject has %d leaves, %v, want 2", count, err)
 	}
 }
