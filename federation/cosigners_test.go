@@ -23,13 +23,13 @@ func mldsaCosigner(name string) (federation.Cosigner, note.Signer) {
 
 func TestCosignersWithMLDSAKeys(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := public(w, "fr", "de", "ee")
+	fx := newFixture(t)
+	p := productionProposal(fx, "fr", "de", "ee")
 	de, ee := p.Countries.Find("de"), p.Countries.Find("ee")
 	var signer note.Signer
 	de.Cosigner, signer = mldsaCosigner("de.example/witness")
 	p.Countries.Auditors[0], _ = mldsaCosigner("auditor.example")
-	w.must(p.Check(nil, w.now))
+	fx.must(p.Check(nil, fx.now))
 
 	// A checkpoint of fr that de has cosigned counts for the witness de, and for no other.
 	text := proof.Checkpoint{Origin: "fr.example/fr", Size: 1}.Text()
@@ -43,32 +43,32 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 
 	// Duplicate and malformed keys are refused.
 	ee.Cosigner = de.Cosigner
-	w.refuses(p.Check(nil, w.now), registry.Invalid, "the cosigner of country de already")
+	fx.wantError(p.Check(nil, fx.now), registry.Invalid, "the cosigner of country de already")
 	ee.Cosigner, _ = mldsaCosigner("ee.example/witness")
 	ee.Cosigner.Key += "\n"
-	w.refuses(p.Check(nil, w.now), registry.Invalid, "expected NAME+HASH+KEY")
+	fx.wantError(p.Check(nil, fx.now), registry.Invalid, "expected NAME+HASH+KEY")
 }
 
 // ML-DSA keys are large. With 25 countries and 8 auditors the trust file just fits its size limit. With long cosigner
 // names it does not, and the proposal must be refused.
 func TestOversizedTrustFileIsRefused(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	var codes []registry.Country
 	for code := range strings.FieldsSeq("at be bg cy cz de dk ee es fi fr gr hr hu ie it lt lu lv mt nl pl pt ro se") {
 		codes = append(codes, registry.Country(code))
 	}
-	p := public(w, codes...)
+	p := productionProposal(fx, codes...)
 	p.Countries.Quorum.Witnesses, p.Countries.Auditors = 13, make([]federation.Cosigner, 8)
-	for path, refusal := range map[string]string{"": "", "/" + strings.Repeat("w", 150): "name fewer countries"} {
+	for path, wantText := range map[string]string{"": "", "/" + strings.Repeat("w", 150): "name fewer countries"} {
 		for _, code := range codes {
 			p.Countries.Find(code).Cosigner, _ = mldsaCosigner(string(code) + ".example" + path)
 		}
 		for i := range p.Countries.Auditors {
 			p.Countries.Auditors[i], _ = mldsaCosigner(fmt.Sprint("auditor", i, ".example", path))
 		}
-		if err := p.Check(nil, w.now); (err == nil) != (refusal == "") || !strings.Contains(fmt.Sprint(err), refusal) {
-			t.Errorf("names with paths of %d bytes: got error %v, want %q", len(path), err, refusal)
+		if err := p.Check(nil, fx.now); (err == nil) != (wantText == "") || !strings.Contains(fmt.Sprint(err), wantText) {
+			t.Errorf("names with paths of %d bytes: got error %v, want %q", len(path), err, wantText)
 		}
 	}
 }

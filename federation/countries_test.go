@@ -19,73 +19,75 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// public returns the founding proposal of a production zone with these countries and one auditor.
-func public(w *world, codes ...registry.Country) *board.Proposal {
-	p := w.founding()
-	p.Countries.Auditors = []federation.Cosigner{cosigner("auditor.example", testkit.Key())}
+// productionProposal returns the founding proposal of a production zone with these countries and one auditor.
+func productionProposal(fx *fixture, codes ...registry.Country) *board.Proposal {
+	p := fx.foundingProposal()
+	p.Countries.Auditors = []federation.Cosigner{newCosigner("auditor.example", testkit.Key())}
 	p.Countries.Quorum = federation.Quorum{Witnesses: 2, Auditors: 1}
 	for _, code := range codes {
-		p.SetCountry(country(code), w.period(""))
+		p.SetCountry(newCountry(code), fx.period(""))
 	}
 	return p
 }
 
 func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	type P = *board.Proposal
-	type C = *federation.Country
+	fx := newFixture(t)
+	type proposal = *board.Proposal
+	type country = *federation.Country
 	shared := testkit.Key()
 
 	// Each case breaks a valid proposal in one way. Its key is a part of the expected error.
-	for want, change := range map[string]func(p P, de, fr C){
-		"the accreditation of country de already": func(_ P, de, fr C) { fr.Accreditation = de.Accreditation },
-		"the cosigner of country de already":      func(_ P, de, fr C) { de.Cosigner, fr.Cosigner = cosigner("a", shared), cosigner("b", shared) },
-		"the cosigner of auditor 1 already": func(p P, de, _ C) {
-			p.Countries.Auditors[0], de.Cosigner = cosigner("a", shared), cosigner("b", shared)
+	for want, change := range map[string]func(p proposal, de, fr country){
+		"the accreditation of country de already": func(_ proposal, de, fr country) { fr.Accreditation = de.Accreditation },
+		"the cosigner of country de already": func(_ proposal, de, fr country) {
+			de.Cosigner, fr.Cosigner = newCosigner("a", shared), newCosigner("b", shared)
 		},
-		"the log of country de already": func(_ P, de, fr C) {
+		"the cosigner of auditor 1 already": func(p proposal, de, _ country) {
+			p.Countries.Auditors[0], de.Cosigner = newCosigner("a", shared), newCosigner("b", shared)
+		},
+		"the log of country de already": func(_ proposal, de, fr country) {
 			de.Logs[0].Key, fr.Accreditation[0] = rogue.Must(notary.VerifierKey("a/de", shared.Public())), shared.Public().Multikey()
 		},
-		"host de.example belongs to":       func(_ P, _, fr C) { fr.Cosigner = cosigner("de.example/other", shared) },
-		`log "fr.example/fr": decision ""`: func(_ P, _, fr C) { fr.Logs[0].Decision = "" },
-		"origin is HOST/fr":                func(_ P, de, fr C) { fr.Logs = de.Logs },
-		`address "http://fr.example"`:      func(_ P, _, fr C) { fr.Endpoints[0] = "http://fr.example" },
-		`address "https://a/ b"`:           func(_ P, _, fr C) { fr.Cosigner.URL = "https://a/ b" },
-		"expected NAME+HASH+KEY":           func(_ P, _, fr C) { fr.Cosigner.Key += "\n" },
-		"0 endpoints":                      func(_ P, _, fr C) { fr.Endpoints = nil },
-		"expected a line":                  func(_ P, _, fr C) { fr.Operator = "\x1b[2K" },
-		`status "gone"`:                    func(_ P, _, fr C) { fr.Status.Status = "gone" },
-		"each country once":                func(_ P, de, fr C) { fr.Code = de.Code },
-		`'witnessedBy' lists "fr"`:         func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"fr"} },
-		"at least the quorum":              func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"de", "de"} },
-		"must not be in the future":        func(_ P, _, fr C) { fr.Status.Since = w.now.AddDate(9, 0, 0) },
-		"user-assigned":                    func(p P, _, _ C) { p.SetCountry(country("aa"), w.period("")) },
-		"1 of the country's 3 witnesses":   func(p P, _, _ C) { p.Countries.Quorum.Witnesses = 1 },
-		"at least one of each":             func(p P, _, _ C) { p.Countries.Quorum.Auditors = 0 },
-		"1 of 3 members":                   func(p P, _, _ C) { p.Board.Threshold = 1 },
-		"3 of 3 members":                   func(p P, _, _ C) { p.Board.Threshold = 3 },
-		"the online key have the same key": func(p P, _, _ C) { p.Board.Online = p.Board.Members["ben"] },
+		"host de.example belongs to":       func(_ proposal, _, fr country) { fr.Cosigner = newCosigner("de.example/other", shared) },
+		`log "fr.example/fr": decision ""`: func(_ proposal, _, fr country) { fr.Logs[0].Decision = "" },
+		"origin is HOST/fr":                func(_ proposal, de, fr country) { fr.Logs = de.Logs },
+		`address "http://fr.example"`:      func(_ proposal, _, fr country) { fr.Endpoints[0] = "http://fr.example" },
+		`address "https://a/ b"`:           func(_ proposal, _, fr country) { fr.Cosigner.URL = "https://a/ b" },
+		"expected NAME+HASH+KEY":           func(_ proposal, _, fr country) { fr.Cosigner.Key += "\n" },
+		"0 endpoints":                      func(_ proposal, _, fr country) { fr.Endpoints = nil },
+		"expected a line":                  func(_ proposal, _, fr country) { fr.Operator = "\x1b[2K" },
+		`status "gone"`:                    func(_ proposal, _, fr country) { fr.Status.Status = "gone" },
+		"each country once":                func(_ proposal, de, fr country) { fr.Code = de.Code },
+		`'witnessedBy' lists "fr"`:         func(_ proposal, _, fr country) { fr.WitnessedBy = []registry.Country{"fr"} },
+		"at least the quorum":              func(_ proposal, _, fr country) { fr.WitnessedBy = []registry.Country{"de", "de"} },
+		"must not be in the future":        func(_ proposal, _, fr country) { fr.Status.Since = fx.now.AddDate(9, 0, 0) },
+		"user-assigned":                    func(p proposal, _, _ country) { p.SetCountry(newCountry("aa"), fx.period("")) },
+		"1 of the country's 3 witnesses":   func(p proposal, _, _ country) { p.Countries.Quorum.Witnesses = 1 },
+		"at least one of each":             func(p proposal, _, _ country) { p.Countries.Quorum.Auditors = 0 },
+		"1 of 3 members":                   func(p proposal, _, _ country) { p.Board.Threshold = 1 },
+		"3 of 3 members":                   func(p proposal, _, _ country) { p.Board.Threshold = 3 },
+		"the online key have the same key": func(p proposal, _, _ country) { p.Board.Online = p.Board.Members["ben"] },
 	} {
-		p := public(w, "fr", "de", "ee", "it")
-		w.must(p.Check(nil, w.now))
+		p := productionProposal(fx, "fr", "de", "ee", "it")
+		fx.must(p.Check(nil, fx.now))
 		change(p, p.Countries.Find("de"), p.Countries.Find("fr"))
-		w.refuses(p.Check(nil, w.now), registry.Invalid, want)
+		fx.wantError(p.Check(nil, fx.now), registry.Invalid, want)
 	}
 
 	// A country cannot be deleted from a published zone.
-	p := w.propose()
+	p := fx.propose()
 	p.Countries.Countries = nil
-	w.refuses(p.Check(w.published(), w.now), registry.Invalid, "xz is missing")
+	fx.wantError(p.Check(fx.published(), fx.now), registry.Invalid, "xz is missing")
 }
 
 // The quorum for fr is two witnesses and the auditor. Neither fr itself nor the suspended pl counts as a witness.
 func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := public(w, "fr", "de", "ee", "it", "pl")
-	w.must(p.SetStatus("pl", w.period(federation.Suspended)))
-	w.must(p.Check(nil, w.now))
+	fx := newFixture(t)
+	p := productionProposal(fx, "fr", "de", "ee", "it", "pl")
+	fx.must(p.SetStatus("pl", fx.period(federation.Suspended)))
+	fx.must(p.Check(nil, fx.now))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
 	for names, want := range map[string]bool{
 		"de it auditor:auditor.example": true,
@@ -107,10 +109,10 @@ func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
 // summary for the board's members must show the change, and the old signatures must not count.
 func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := public(w, "fr", "de")
-	w.must(p.Sign(nil, w.keys["anna"], w.now))
-	w.must(p.Sign(nil, w.keys["ben"], w.now))
+	fx := newFixture(t)
+	p := productionProposal(fx, "fr", "de")
+	fx.must(p.Sign(nil, fx.keys["anna"], fx.now))
+	fx.must(p.Sign(nil, fx.keys["ben"], fx.now))
 
 	text, valid := rogue.Must(p.JSON()), 0
 	body := text[:bytes.Index(text, []byte(`"signatures"`))]
@@ -118,7 +120,7 @@ func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 	for _, end := range valueEnds {
 		changed := bytes.Clone(text)
 		changed[end[0]]++
-		if q, err := board.ParseProposal(changed); err == nil && q.Check(nil, w.now) == nil {
+		if q, err := board.ParseProposal(changed); err == nil && q.Check(nil, fx.now) == nil {
 			stillSigned := q.Missing(nil) == nil
 			q.Signatures = nil
 			valid++
@@ -142,19 +144,19 @@ func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 // A production zone lists an endpoint whose host name resolves to loopback. The resolver must not connect to it.
 func TestNoRequestReachesAPrivateAddress(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := public(w, "fr")
-	p.Countries.Find("fr").Endpoints = []string{strings.Replace(w.node.URL, "http://127.0.0.1", "https://localhost", 1)}
-	w.dir = federation.Dir(t.TempDir())
-	w.must(w.publish(p, "anna", "ben"))
-	w.root = w.read("1.root.json")
+	fx := newFixture(t)
+	p := productionProposal(fx, "fr")
+	p.Countries.Find("fr").Endpoints = []string{strings.Replace(fx.node.URL, "http://127.0.0.1", "https://localhost", 1)}
+	fx.dir = federation.Dir(t.TempDir())
+	fx.must(fx.publish(p, "anna", "ben"))
+	fx.root = fx.read("1.root.json")
 
-	f := w.follow(t.TempDir())
-	w.must(f.Refresh(t.Context()))
+	f := fx.newFollower(t.TempDir())
+	fx.must(f.Refresh(t.Context()))
 	_, _, err := resolver.New(f, resolver.Options{Timeout: time.Minute}).Inspect(t.Context(), "fr")
-	w.refuses(err, resolver.Unreachable, "prohibited IP")
+	fx.wantError(err, resolver.Unreachable, "prohibited IP")
 
-	if _, err := (&http.Client{Transport: f.Transport()}).Get(w.node.URL); err == nil ||
+	if _, err := (&http.Client{Transport: f.Transport()}).Get(fx.node.URL); err == nil ||
 		!strings.Contains(err.Error(), "must begin with https") {
 		t.Errorf("GET over plain http: got %v, want an error that asks for https", err)
 	}
@@ -162,22 +164,22 @@ func TestNoRequestReachesAPrivateAddress(t *testing.T) {
 
 // BenchmarkVerify verifies a zone of up to 250 countries from its files, without any cached state.
 func BenchmarkVerify(b *testing.B) {
-	w := newWorld(b)
+	fx := newFixture(b)
 	var codes []registry.Country
 	for i := 0; i < 26*26 && len(codes) < 250; i++ {
 		if c, err := registry.ParseCountry(string([]byte{'a' + byte(i/26), 'a' + byte(i%26)})); err == nil && !c.UserAssigned() {
 			codes = append(codes, c)
 		}
 	}
-	p := public(w, codes...)
+	p := productionProposal(fx, codes...)
 	for i := range codes {
 		// Each country is witnessed by the next three.
 		p.Countries.Countries[i].WitnessedBy = slices.Concat(codes, codes)[i+1:][:3]
 	}
-	w.dir = federation.Dir(b.TempDir())
-	w.must(w.publish(p, "anna", "ben"))
+	fx.dir = federation.Dir(b.TempDir())
+	fx.must(fx.publish(p, "anna", "ben"))
 	for b.Loop() {
-		rogue.Must(federation.Verify(b.Context(), w.read("1.root.json"), w.dir, w.now))
+		rogue.Must(federation.Verify(b.Context(), fx.read("1.root.json"), fx.dir, fx.now))
 	}
 	b.ReportMetric(float64(len(codes)), "countries")
 }

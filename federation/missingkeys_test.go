@@ -17,102 +17,108 @@ import (
 
 // These tests cover a registry that already uses a key which the resolver's copy of the zone does not list yet.
 
-// decide publishes a change to the zone entry of the registry's country. It does not refresh the follower.
-func (w *world) decide(edit func(*federation.Country)) {
-	w.Helper()
-	p := w.propose()
+// publishCountryChange publishes a change to the zone entry of the registry's country. It does not refresh the follower.
+func (fx *fixture) publishCountryChange(edit func(*federation.Country)) {
+	fx.Helper()
+	p := fx.propose()
 	c := *p.Countries.Find(rogue.Country)
 	edit(&c)
-	p.SetCountry(c, w.period(""))
-	w.must(w.publish(p, "anna", "ben"))
+	p.SetCountry(c, fx.period(""))
+	fx.must(fx.publish(p, "anna", "ben"))
 }
 
 // rotateLog has the registry sign with a new key, which the board admits.
-func (w *world) rotateLog() {
-	w.registry.LogKey = testkit.Key()
-	w.decide(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: w.registry.Key()}) })
+func (fx *fixture) rotateLog() {
+	fx.registry.LogKey = testkit.Key()
+	fx.publishCountryChange(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: fx.registry.Key()}) })
 }
 
-// isStale fails the test unless a lookup succeeded and its stale flag equals want.
-func (w *world) isStale(want bool, r *resolver.Result, err error) {
-	w.Helper()
+// wantAnswer fails the test unless a lookup succeeded and its stale flag equals want.
+func (fx *fixture) wantAnswer(want bool, r *resolver.Result, err error) {
+	fx.Helper()
 	if err != nil || r.Proof.Stale != want {
-		w.Fatalf("got %+v, %v, want an answer with stale %t", r, err, want)
+		fx.Fatalf("got %+v, %v, want an answer with stale %t", r, err, want)
 	}
 }
 
 func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	resolve := w.resolving(w.follower)
-	after := func(later time.Duration, stale bool) { t.Helper(); r, err := resolve(later); w.isStale(stale, r, err) }
-	after(0, false)
+	fx := newFixture(t)
+	resolve := fx.newResolveFunc(fx.follower)
+	resolveAfter := func(later time.Duration, stale bool) {
+		t.Helper()
+		r, err := resolve(later)
+		fx.wantAnswer(stale, r, err)
+	}
+	resolveAfter(0, false)
 
 	// The resolver meets a new checkpoint key, refreshes the zone and finds the key there.
-	w.rotateLog()
-	after(time.Minute, false)
+	fx.rotateLog()
+	resolveAfter(time.Minute, false)
 
 	// While the zone's host is down, the resolver serves its last answer as stale.
-	w.rotateLog()
-	away := string(w.dir) + ".away"
-	w.must(os.Rename(string(w.dir), away))
-	after(time.Minute, true)
-	w.must(os.Rename(away, string(w.dir)))
-	after(time.Second, true) // refreshes are rate-limited
-	after(5*time.Second, false)
+	fx.rotateLog()
+	away := string(fx.dir) + ".away"
+	fx.must(os.Rename(string(fx.dir), away))
+	resolveAfter(time.Minute, true)
+	fx.must(os.Rename(away, string(fx.dir)))
+	resolveAfter(time.Second, true) // refreshes are rate-limited
+	resolveAfter(5*time.Second, false)
 
 	// A key that the board has never admitted is refused.
-	w.registry.LogKey = testkit.Key()
+	fx.registry.LogKey = testkit.Key()
 	for _, later := range []time.Duration{time.Minute, 0} { // the second time takes no refresh
-		w.refuses(failure(resolve(later)), resolver.Unverifiable, "a key of the trust file")
+		fx.wantError(errorOf(resolve(later)), resolver.Unverifiable, "a key of the trust file")
 	}
 }
 
 func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.must(os.RemoveAll(string(w.dir)))
-	v := w.registry.Seal()
+	fx := newFixture(t)
+	fx.must(os.RemoveAll(string(fx.dir)))
+	view := fx.registry.Seal()
 
 	// Overwrite the end of the checkpoint's signature.
-	v.Note = v.Text() + v.Note[len(v.Text()):len(v.Note)-8] + "AAAAAA=\n"
-	w.node.Show(v)
+	view.Note = view.Text() + view.Note[len(view.Text()):len(view.Note)-8] + "AAAAAA=\n"
+	fx.node.Show(view)
 
-	r := resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
+	r := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 	defer r.Close()
-	w.refuses(failure(r.Resolve(t.Context(), string(w.registry.Alice))), resolver.Unverifiable, "not for this text")
+	fx.wantError(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))), resolver.Unverifiable, "not for this text")
 }
 
 // The registry has logged its policy before the version of the zone that admits it.
 func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	admit := func(keys []jws.Multikey) { w.decide(func(c *federation.Country) { c.Accreditation = keys }) }
-	admit(country(rogue.Country).Accreditation)
-	w.must(w.follower.Refresh(t.Context()))
-	admit(w.registry.Accreditation())
-	w.must(failure(w.resolving(w.follower)(0)))
+	fx := newFixture(t)
+	publishKeys := func(keys []jws.Multikey) {
+		fx.publishCountryChange(func(c *federation.Country) { c.Accreditation = keys })
+	}
+	publishKeys(newCountry(rogue.Country).Accreditation)
+	fx.must(fx.follower.Refresh(t.Context()))
+	publishKeys(fx.registry.Accreditation())
+	fx.must(errorOf(fx.newResolveFunc(fx.follower)(0)))
 }
 
 func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 
 	// Only the node serves the zone with the new key. The root host still has the old version.
-	restore, later := w.backup(), t.TempDir()
-	w.rotateLog()
-	w.must(os.CopyFS(later, os.DirFS(string(w.dir))))
+	restore, later := fx.backup(), t.TempDir()
+	fx.rotateLog()
+	fx.must(os.CopyFS(later, os.DirFS(string(fx.dir))))
 	restore()
-	v, files := w.registry.Seal(), http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	view, files := fx.registry.Seal(), http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
+	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, wire.PathZone) {
 			files.ServeHTTP(out, r)
 			return
 		}
-		v.ServeHTTP(out, r)
+		view.ServeHTTP(out, r)
 	})
 
-	r := resolver.New(w.follower, resolver.Options{Now: w.clock, Timeout: 2 * time.Minute})
+	r := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 	defer r.Close()
-	w.must(failure(r.Resolve(t.Context(), string(w.registry.Alice))))
+	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 }

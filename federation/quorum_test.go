@@ -13,34 +13,34 @@ import (
 // The base zone has three countries and needs two witnesses and one auditor, so it has none to spare.
 func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.dir = federation.Dir(t.TempDir())
-	w.must(w.publish(public(w, "de", "ee", "fr"), "anna", "ben"))
-	base := w.published()
-	type P = *board.Proposal
+	fx := newFixture(t)
+	fx.dir = federation.Dir(t.TempDir())
+	fx.must(fx.publish(productionProposal(fx, "de", "ee", "fr"), "anna", "ben"))
+	base := fx.published()
+	type proposal = *board.Proposal
 	for name, c := range map[string]struct {
-		change func(P)
+		change func(proposal)
 		want   []string // a part of each expected warning
 	}{
-		"a renewal":        {func(P) {}, nil},
-		"a fourth country": {func(p P) { p.SetCountry(country("it"), w.period("")) }, nil},
+		"a renewal":        {func(proposal) {}, nil},
+		"a fourth country": {func(p proposal) { p.SetCountry(newCountry("it"), fx.period("")) }, nil},
 		"a fourth country that is needed at once": {
-			func(p P) { p.SetCountry(country("it"), w.period("")); p.Countries.Quorum.Witnesses = 3 },
+			func(p proposal) { p.SetCountry(newCountry("it"), fx.period("")); p.Countries.Quorum.Witnesses = 3 },
 			[]string{"de cannot meet the quorum until a new witness cosigns: it needs 3, and 2", "ee cannot", "fr cannot"}},
-		"a suspension": {func(p P) { w.must(p.SetStatus("ee", w.period(federation.Suspended))) },
+		"a suspension": {func(p proposal) { fx.must(p.SetStatus("ee", fx.period(federation.Suspended))) },
 			[]string{"de cannot meet the quorum of 2 countries, since it has only 1", "fr cannot"}},
-		"a country that is left alone": {func(p P) {
-			w.must(p.SetStatus("ee", w.period(federation.Left)))
-			w.must(p.SetStatus("de", w.period(federation.Left)))
+		"a country that is left alone": {func(p proposal) {
+			fx.must(p.SetStatus("ee", fx.period(federation.Left)))
+			fx.must(p.SetStatus("de", fx.period(federation.Left)))
 		}, []string{"fr cannot meet the quorum of 2 countries, since no country witnesses it"}},
-		"a witness's new key": {func(p P) { p.Countries.Find("fr").Cosigner = cosigner("fr.example/witness", testkit.Key()) },
+		"a witness's new key": {func(p proposal) { p.Countries.Find("fr").Cosigner = newCosigner("fr.example/witness", testkit.Key()) },
 			[]string{"de cannot meet the quorum until a new witness", "ee cannot"}},
-		"another auditor in place of the first": {func(p P) { p.Countries.Auditors[0] = cosigner("other.example", testkit.Key()) },
+		"another auditor in place of the first": {func(p proposal) { p.Countries.Auditors[0] = newCosigner("other.example", testkit.Key()) },
 			[]string{"no country can meet the quorum until a new auditor"}},
 	} {
-		p := board.Propose(base, w.now)
+		p := board.Propose(base, fx.now)
 		c.change(p)
-		w.must(p.Check(base, w.now))
+		fx.must(p.Check(base, fx.now))
 		got := slices.DeleteFunc(p.Changes(base), func(line string) bool { return !strings.HasPrefix(line, "WARNING: ") })
 		if !slices.EqualFunc(got, c.want, strings.Contains) {
 			t.Errorf("%s: got warnings %q, want %q", name, got, c.want)

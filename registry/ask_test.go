@@ -13,7 +13,7 @@ func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 	now := start.Unix()
 	for iat, good := range map[int64]bool{now - 61: false, now - 60: true, now + 60: true, now + 61: false,
 		math.MaxInt64: false} {
-		content := AskContent{Iss: provider(), Aud: "de", Iat: iat}
+		content := AskContent{Iss: unknownProvider(), Aud: "de", Iat: iat}
 		text := must(content.Sign(key(t, "b")))(t).Compact()
 		ask := must(ParseAsk([]byte(text)))(t)
 
@@ -27,9 +27,9 @@ func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 
 // FuzzAsk signs arbitrary payloads, and checks that ParseAsk accepts only those with all required members.
 func FuzzAsk(f *testing.F) {
-	f.Add([]byte(`{"v":1,"iss":"` + provider() + `","aud":"de","iat":1}`))
-	f.Add([]byte(`{"v":1,"iss":"` + provider() + `","aud":["de"],"iat":1}`))
-	f.Add([]byte(`{"v":2,"iss":"` + provider() + `","aud":"de","iat":1}`))
+	f.Add([]byte(`{"v":1,"iss":"` + unknownProvider() + `","aud":"de","iat":1}`))
+	f.Add([]byte(`{"v":1,"iss":"` + unknownProvider() + `","aud":["de"],"iat":1}`))
+	f.Add([]byte(`{"v":2,"iss":"` + unknownProvider() + `","aud":"de","iat":1}`))
 	f.Add([]byte(`{"v":1,"aud":"de","iat":1}`))
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		msg, err := jws.Sign(key(t, "a"), string(key(t, "a").multikey()), TypAsk, payload)
@@ -38,7 +38,7 @@ func FuzzAsk(f *testing.F) {
 		}
 		a, err := ParseAsk([]byte(msg.Compact()))
 		if err != nil {
-			wantForm(t, err)
+			wantParseError(t, err)
 		} else if a.V != 1 || a.Iss.Country() == "" || len(a.Aud) != 2 || a.Iat <= 0 {
 			t.Errorf("ParseAsk accepted %+v, which lacks a valid v, iss, aud or iat", a.AskContent)
 		}

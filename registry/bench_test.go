@@ -2,9 +2,9 @@ package registry
 
 import "testing"
 
-// usual returns a create operation like that of a wallet: 2 rotation keys, 1 grant key, 8 digests, 1
+// typicalCreate returns a create operation like that of a wallet: 2 rotation keys, 1 grant key, 8 digests, 1
 // disclosure.
-func usual(tb testing.TB, rotation string) []byte {
+func typicalCreate(tb testing.TB, rotation string) []byte {
 	tb.Helper()
 	st := strand("purchases", Public)
 	st.Tags = []string{"frequent-flyer"}
@@ -19,7 +19,7 @@ func usual(tb testing.TB, rotation string) []byte {
 func BenchmarkParseOperation(b *testing.B) {
 	for name, rotation := range sorted(map[string]string{"Ed25519": "a b", "P-256": "p256-a p256-b"}) {
 		b.Run(name, func(b *testing.B) {
-			raw := usual(b, rotation)
+			raw := typicalCreate(b, rotation)
 			b.SetBytes(int64(len(raw)))
 			b.ReportAllocs()
 			for b.Loop() {
@@ -32,7 +32,7 @@ func BenchmarkParseOperation(b *testing.B) {
 }
 
 func BenchmarkReplayOperation(b *testing.B) {
-	raw := usual(b, "a b")
+	raw := typicalCreate(b, "a b")
 	b.SetBytes(int64(len(raw)))
 	b.ReportAllocs()
 	for b.Loop() {
@@ -43,7 +43,7 @@ func BenchmarkReplayOperation(b *testing.B) {
 }
 
 func BenchmarkParseStored(b *testing.B) {
-	header, payload, sig := must(ReplayOperation(usual(b, "a b")))(b).Message().Parts()
+	header, payload, sig := must(ReplayOperation(typicalCreate(b, "a b")))(b).Message().Parts()
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := ParseStored(header, payload, sig); err != nil {
@@ -54,7 +54,7 @@ func BenchmarkParseStored(b *testing.B) {
 
 func BenchmarkCheck(b *testing.B) {
 	p := policy(b, "fr")
-	create := must(ParseOperation(usual(b, "a b")))(b)
+	create := must(ParseOperation(typicalCreate(b, "a b")))(b)
 	held := func(d Digest) (Disclosure, bool) {
 		for _, h := range create.Disclosures {
 			if h.Digest == d {

@@ -10,11 +10,11 @@ import (
 func TestSignedContentRoundTrips(t *testing.T) {
 	t.Parallel()
 	x := disclosure(t, strand("x", Public))
-	id, op := provider(), provider().Create()
+	id, op := unknownProvider(), unknownProvider().Create()
 	person := passport(t, "a p256-b", x)
 	person.Keys = append(person.Keys, Key{ID: "old", Key: key(t, "old").multikey(), Use: []Use{UseAuth, UseGrant}, Retired: new(int64(0))})
 	full := organisation(t, "a", `Vault "& Söhne" <AG>`)
-	uses(full, []string{service}, purchases, biometric)
+	declareUse(full, []string{service}, purchases, biometric)
 	bare := &Record{Kind: Organisation, Rotation: keys(t, "a"), Keys: []Key{}, Name: "Bare", Jurisdiction: "be", Roles: []Role{RoleAttestor}}
 	for name, c := range map[string]Content{
 		"create":              {Act: Create, Country: "fr", Iat: 1, Record: person},
@@ -55,7 +55,7 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]Content{
 		"no act":             {Iat: 1},
-		"transfer":           {Act: Transfer, ID: provider(), Prev: provider().Create(), Seq: 1, Iat: 1, Record: passport(t, "a")},
+		"transfer":           {Act: Transfer, ID: unknownProvider(), Prev: unknownProvider().Create(), Seq: 1, Iat: 1, Record: passport(t, "a")},
 		"update of nothing":  {Act: Update, Seq: 1, Iat: 1, Record: passport(t, "a")},
 		"no record":          {Act: Create, Country: "fr", Iat: 1},
 		"no time":            {Act: Create, Country: "fr", Record: passport(t, "a")},
@@ -66,7 +66,7 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 	}
 
 	// This acceptance lacks the member "accepted".
-	_, err := AcceptanceContent{Iss: provider(), Sub: provider(), Strand: decoys(1)[0], Iat: 1}.Sign(key(t, "a"), "sign-1")
+	_, err := AcceptanceContent{Iss: unknownProvider(), Sub: unknownProvider(), Strand: decoys(1)[0], Iat: 1}.Sign(key(t, "a"), "sign-1")
 	wantKind(t, err, Invalid)
 }
 
@@ -75,7 +75,7 @@ func TestNewDisclosure(t *testing.T) {
 	s := strand("x", Granted)
 	s.Tags = []string{"frequent-flyer"}
 	one, other := must(NewDisclosure(s))(t), must(NewDisclosure(s))(t)
-	if one.Text == other.Text || one.Digest == other.Digest || one.Subject(provider()) == other.Subject(provider()) {
+	if one.Text == other.Text || one.Digest == other.Digest || one.Subject(unknownProvider()) == other.Subject(unknownProvider()) {
 		t.Error("two disclosures of one strand share text, digest or subject, want a new salt for each")
 	}
 	if read := must(ParseDisclosure(one.Text))(t); !reflect.DeepEqual(read, one) {

@@ -148,11 +148,11 @@ func disclosureText(tb testing.TB, plain []byte) Disclosure {
 	return d
 }
 
-// provider is a well-formed identifier of an organisation that nobody registered.
-func provider() ID { return NewID("de", OpIDOf(sha256.Sum256([]byte("an unknown provider")))) }
+// unknownProvider is a well-formed identifier of an organisation that nobody registered.
+func unknownProvider() ID { return NewID("de", OpIDOf(sha256.Sum256([]byte("an unknown provider")))) }
 
 func strand(id string, v Visibility) Strand {
-	return Strand{ID: id, Provider: provider(), Path: "s/" + id, Visibility: v, Class: []string{purchases}}
+	return Strand{ID: id, Provider: unknownProvider(), Path: "s/" + id, Visibility: v, Class: []string{purchases}}
 }
 
 // decoys returns n digests without disclosures, the same in every run.

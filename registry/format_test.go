@@ -62,10 +62,10 @@ func TestFormatExamples(t *testing.T) {
 	seen := map[string]bool{}
 
 	// example returns the example with this label, and notes that it was checked.
-	get := func(label string) string { seen[label] = true; return examples[label] }
-	is := func(label, want string) {
+	example := func(label string) string { seen[label] = true; return examples[label] }
+	wantExample := func(label, want string) {
 		t.Helper()
-		if get(label) != want {
+		if example(label) != want {
 			t.Errorf("FORMAT.md, %s:\n    %s\nit is:\n    %s", label, examples[label], want)
 		}
 	}
@@ -74,59 +74,59 @@ func TestFormatExamples(t *testing.T) {
 		if kid == "" {
 			kid = string(k.multikey())
 		}
-		return must(jws.Sign(k, kid, typ, []byte(get(payload))))(t)
+		return must(jws.Sign(k, kid, typ, []byte(example(payload))))(t)
 	}
 
 	// The policy.
 	policy := signed("registry", "", TypPolicy, "policy payload").Compact()
-	is("policy", policy)
+	wantExample("policy", policy)
 	p := must(ParsePolicy([]byte(policy), nil))(t)
-	h, now := newBook(p), Millis(p.Iat*1000)
+	reg, now := newMemRegistry(p), Millis(p.Iat*1000)
 	submit := func(message jws.Message, disclosures string) Outcome {
 		t.Helper()
 		op := must(ParseOperation([]byte(message.Compact() + "~" + disclosures)))(t)
 		now = Millis(op.Iat * 1000)
-		return must(h.Submit(op, now))(t)
+		return must(reg.Submit(op, now))(t)
 	}
 
 	// A provider and its accreditation.
 	org := submit(signed("provider", "", TypOperation, "organisation payload"), "")
-	is("organisation name", string(org.Name))
+	wantExample("organisation name", string(org.Name))
 	status := signed("registry", "", TypStatus, "status payload").Compact()
-	is("status", status)
-	must(h.SubmitStatus(must(ParseStatus([]byte(status)))(t), now))(t)
-	if _, standing := h.Accreditation(org.ID); standing != OrgActive {
+	wantExample("status", status)
+	must(reg.SubmitStatus(must(ParseStatus([]byte(status)))(t), now))(t)
+	if _, standing := reg.Accreditation(org.ID); standing != OrgActive {
 		t.Errorf("after the status, the organisation is %s, want active", standing)
 	}
 
 	// A passport with one strand.
-	disclosure := jws.EncodeBase64([]byte(get("salt and strand")))
-	is("disclosure", disclosure)
+	disclosure := jws.EncodeBase64([]byte(example("salt and strand")))
+	wantExample("disclosure", disclosure)
 	d := must(ParseDisclosure(disclosure))(t)
-	is("digest", string(d.Digest))
+	wantExample("digest", string(d.Digest))
 	create := signed("phone", "", TypOperation, "create payload")
 	header, _, _ := create.Parts()
-	is("header", string(header))
-	is("operation", create.Compact()+"~"+disclosure+"~")
+	wantExample("header", string(header))
+	wantExample("operation", create.Compact()+"~"+disclosure+"~")
 	o := submit(create, disclosure+"~")
-	is("create name", string(o.Name))
-	is("identifier", string(o.ID))
-	is("passport subject", fmt.Sprintf("%x", o.ID.Subject()))
+	wantExample("create name", string(o.Name))
+	wantExample("identifier", string(o.ID))
+	wantExample("passport subject", fmt.Sprintf("%x", o.ID.Subject()))
 
 	// The provider accepts the strand.
 	acceptance := signed("sign-1", string(org.ID)+"#sign-1", TypAcceptance, "acceptance payload")
 	header, _, _ = acceptance.Parts()
-	is("acceptance header", string(header))
-	is("acceptance", acceptance.Compact())
-	must(h.SubmitAcceptance(must(ParseAcceptance([]byte(acceptance.Compact())))(t), now))(t)
-	if a := h.Acceptance(o.ID, d.Digest); a == nil || !a.Accepted {
+	wantExample("acceptance header", string(header))
+	wantExample("acceptance", acceptance.Compact())
+	must(reg.SubmitAcceptance(must(ParseAcceptance([]byte(acceptance.Compact())))(t), now))(t)
+	if a := reg.Acceptance(o.ID, d.Digest); a == nil || !a.Accepted {
 		t.Errorf("after the acceptance, the strand is %+v, want it accepted", a)
 	}
 
 	// A theft and its recovery.
-	is("theft name", string(submit(signed("phone", "", TypOperation, "theft payload"), "").Name))
-	is("recovery name", string(submit(signed("paper", "", TypOperation, "recovery payload"), "").Name))
-	if ops := h.Operations(o.ID); len(ops) != 3 || !ops[1].Undone || !h.InForce(o.ID).Entitled(keys["new phone"].multikey()) {
+	wantExample("theft name", string(submit(signed("phone", "", TypOperation, "theft payload"), "").Name))
+	wantExample("recovery name", string(submit(signed("paper", "", TypOperation, "recovery payload"), "").Name))
+	if ops := reg.Operations(o.ID); len(ops) != 3 || !ops[1].Undone || !reg.InForce(o.ID).Entitled(keys["new phone"].multikey()) {
 		t.Errorf("after the recovery: got %+v, want 3 operations with the theft undone and the new phone's key in force", ops)
 	}
 	for label := range examples {
@@ -158,11 +158,11 @@ func TestFormatMembers(t *testing.T) {
 		"Acceptance":            {AcceptanceContent{}},
 		"Policy":                {Policy{}},
 	} {
-		var told, want []string
+		var documented, want []string
 		for _, table := range strings.Split(strings.TrimSpace(section(text, heading)), "\n\n") {
 			if strings.HasPrefix(table, "| member |") {
 				for _, m := range row.FindAllStringSubmatch(table, -1) {
-					told = append(told, m[1])
+					documented = append(documented, m[1])
 				}
 			}
 		}
@@ -172,10 +172,10 @@ func TestFormatMembers(t *testing.T) {
 				want = append(want, name)
 			}
 		}
-		slices.Sort(told)
+		slices.Sort(documented)
 		slices.Sort(want)
-		if !slices.Equal(told, want) {
-			t.Errorf("FORMAT.md, %s: members %v, want %v", heading, told, want)
+		if !slices.Equal(documented, want) {
+			t.Errorf("FORMAT.md, %s: members %v, want %v", heading, documented, want)
 		}
 	}
 }

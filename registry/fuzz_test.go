@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// seeds calls fn for every step of the histories in testdata/histories.
-func seeds(f *testing.F, fn func(h history, st step)) {
+// forEachHistoryStep calls fn for every step of the histories in testdata/histories.
+func forEachHistoryStep(f *testing.F, fn func(h history, st step)) {
 	for _, path := range must(filepath.Glob(filepath.Join("testdata", "histories", "*.json")))(f) {
 		var h history
 		check(f, json.Unmarshal(must(os.ReadFile(path))(f), &h))
@@ -24,8 +24,8 @@ func seeds(f *testing.F, fn func(h history, st step)) {
 	}
 }
 
-// wantForm fails the test unless err has a kind that a parser may return.
-func wantForm(t *testing.T, err error) {
+// wantParseError fails the test unless err has a kind that a parser may return.
+func wantParseError(t *testing.T, err error) {
 	t.Helper()
 	if k := KindOf(err); k != Invalid && k != TooLarge {
 		t.Errorf("got kind %s (%v), want invalid or too-large", k, err)
@@ -36,7 +36,7 @@ func wantForm(t *testing.T, err error) {
 }
 
 func FuzzParseOperation(f *testing.F) {
-	seeds(f, func(_ history, st step) {
+	forEachHistoryStep(f, func(_ history, st step) {
 		if st.Operation != "" && len(st.Operation) < 4096 {
 			f.Add([]byte(st.Operation))
 		}
@@ -44,10 +44,10 @@ func FuzzParseOperation(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		op, err := ParseOperation(raw)
 		if err != nil {
-			wantForm(t, err)
+			wantParseError(t, err)
 			return
 		}
-		sameAgain(t, op, raw)
+		wantRoundTrip(t, op, raw)
 		if op.Act == Create && op.ID != NewID(op.Country, op.Name) || op.ID.Country() == "" {
 			t.Errorf("got ID %q, want one with a country that, for a create, derives from the operation's name", op.ID)
 		}
@@ -57,7 +57,7 @@ func FuzzParseOperation(f *testing.F) {
 // FuzzPayload signs any payload. So the fuzzer gets past the checks of the JWS and reaches those of the
 // payload.
 func FuzzPayload(f *testing.F) {
-	seeds(f, func(_ history, st step) {
+	forEachHistoryStep(f, func(_ history, st step) {
 		if op, err := ReplayOperation([]byte(st.Operation)); err == nil {
 			f.Add(op.Message().Payload())
 		}
@@ -71,10 +71,10 @@ func FuzzPayload(f *testing.F) {
 		raw := AppendOperation(nil, msg, nil)
 		op, err := ParseOperation(raw)
 		if err != nil {
-			wantForm(t, err)
+			wantParseError(t, err)
 			return
 		}
-		sameAgain(t, op, raw)
+		wantRoundTrip(t, op, raw)
 		again, err := op.Content.Sign(k) // what was read can be written, and means the same
 		if err != nil {
 			t.Fatalf("cannot sign the parsed payload %s again: %v", payload, err)
@@ -87,7 +87,7 @@ func FuzzPayload(f *testing.F) {
 
 func FuzzParseDisclosure(f *testing.F) {
 	seen := map[string]bool{}
-	seeds(f, func(_ history, st step) {
+	forEachHistoryStep(f, func(_ history, st step) {
 		for text := range strings.SplitSeq(st.Operation, "~") {
 			if !strings.Contains(text, ".") && !seen[text] {
 				seen[text] = true
@@ -98,7 +98,7 @@ func FuzzParseDisclosure(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		d, err := ParseDisclosure(text)
 		if err != nil {
-			wantForm(t, err)
+			wantParseError(t, err)
 			return
 		}
 		if d.Text != text || d.Digest != digestOfText(text) || DigestOf(d.Digest.Bytes()) != d.Digest {
@@ -114,14 +114,14 @@ func FuzzParseDisclosure(f *testing.F) {
 }
 
 func FuzzParseID(f *testing.F) {
-	id := string(provider())
+	id := string(unknownProvider())
 	for _, s := range []string{id, strings.ToUpper(id), id[:68], id + "a", "did:dcann:xk:" + id[13:], "did:web:example.org", ""} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		id, err := ParseID(s)
 		if err != nil {
-			wantForm(t, err)
+			wantParseError(t, err)
 			return
 		}
 		if string(id) != s || NewID(id.Country(), OpIDOf(id.Create().Digest())) != id || len(s) != 69 || s != strings.ToLower(s) {
@@ -131,7 +131,7 @@ func FuzzParseID(f *testing.F) {
 }
 
 func FuzzParseStatus(f *testing.F) {
-	seeds(f, func(_ history, st step) {
+	forEachHistoryStep(f, func(_ history, st step) {
 		if st.Status != "" && len(st.Status) < 4096 {
 			f.Add([]byte(st.Status))
 		}
@@ -139,7 +139,7 @@ func FuzzParseStatus(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		s, err := ParseStatus(raw)
 		if err != nil {
-			wantForm(t, err)
+			wantParseError(t, err)
 			return
 		}
 		if s.Message().Compact() != string(raw) || must(ReplayStatus(raw))(t).StatusContent != s.StatusContent {
@@ -149,7 +149,7 @@ func FuzzParseStatus(f *testing.F) {
 }
 
 func FuzzParseAcceptance(f *testing.F) {
-	seeds(f, func(_ history, st step) {
+	forEachHistoryStep(f, func(_ history, st step) {
 		if st.Acceptance != "" && len(st.Acceptance) < 4096 {
 			f.Add([]byte(st.Acceptance))
 		}
@@ -157,7 +157,7 @@ func FuzzParseAcceptance(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		a, err := ParseAcceptance(raw)
 		if err != nil {
-			wantForm(t, err)
+			wantParseError(t, err)
 			return
 		}
 		if a.Message().Compact() != string(raw) || string(a.Iss)+"#"+a.KeyID != a.Message().Header().Kid {
@@ -187,7 +187,7 @@ func FuzzParsePolicy(f *testing.F) {
 		p, err := ParsePolicy([]byte(msg.Compact()), nil)
 		if err != nil {
 			if KindOf(err) != Conflict && KindOf(err) != Forbidden {
-				wantForm(t, err)
+				wantParseError(t, err)
 			}
 			return
 		}

@@ -20,11 +20,11 @@ var update = flag.Bool("update", false, "write testdata/histories anew")
 // history is a file of testdata/histories. It tests one rule with complete signed texts. A file whose name
 // begins with valid has no text that is refused.
 type history struct {
-	Rule   string `json:"rule"`
-	Policy string `json:"policy"`         // the signed policy, in force from the beginning
-	Level  uint32 `json:"level,omitzero"` // the lowest cluster version at which the history holds
-	Steps  []step `json:"steps"`
-	End    []end  `json:"end,omitempty"` // how the records stand after the last step
+	Rule   string       `json:"rule"`
+	Policy string       `json:"policy"`         // the signed policy, in force from the beginning
+	Level  uint32       `json:"level,omitzero"` // the lowest cluster version at which the history holds
+	Steps  []step       `json:"steps"`
+	End    []finalState `json:"end,omitempty"` // how the records stand after the last step
 }
 
 // step is one text that is submitted, and the result that it must have. The text is an operation, a status or
@@ -43,8 +43,8 @@ type step struct {
 	Says       string  `json:"says,omitempty"` // a part of this implementation's message; others may differ
 }
 
-// end is what a record must be like after the last step.
-type end struct {
+// finalState is what a record must be like after the last step.
+type finalState struct {
 	ID         ID        `json:"id"`
 	Status     Status    `json:"status"`
 	Head       OpID      `json:"head"`
@@ -62,20 +62,20 @@ type end struct {
 	Operations int       `json:"operations"` // held, undone ones too
 }
 
-// endOf returns the current state of a record in the form of a history file.
-func endOf(h *book, id ID) end {
-	l := h.Lineage(id)
-	e := end{ID: id, Status: l.Status, Head: l.Head, Seq: l.Seq, Version: l.RecordSeq}
-	e.FinalAt, _ = l.FinalAt(h.policy.Window())
-	for i, a := range h.Operations(id) {
+// finalStateOf returns the current state of a record in the form of a history file.
+func finalStateOf(reg *memRegistry, id ID) finalState {
+	l := reg.Lineage(id)
+	e := finalState{ID: id, Status: l.Status, Head: l.Head, Seq: l.Seq, Version: l.RecordSeq}
+	e.FinalAt, _ = l.FinalAt(reg.policy.Window())
+	for i, a := range reg.Operations(id) {
 		if a.Undone {
 			e.Undone = append(e.Undone, uint64(i))
 		}
 		e.Operations++
 	}
-	for _, d := range h.Held(id) {
+	for _, d := range reg.Held(id) {
 		e.Held = append(e.Held, d.Digest)
-		switch a := h.Acceptance(id, d.Digest); {
+		switch a := reg.Acceptance(id, d.Digest); {
 		case a == nil:
 		case a.Accepted:
 			e.Accepted = append(e.Accepted, d.Digest)
@@ -84,10 +84,10 @@ func endOf(h *book, id ID) end {
 		}
 	}
 	if l.Kind == Organisation {
-		a, standing := h.Accreditation(id)
-		e.Standing, e.Epoch, e.Accredited = standing, a.Epoch, h.at(id).AccreditedUses()
+		a, standing := reg.Accreditation(id)
+		e.Standing, e.Epoch, e.Accredited = standing, a.Epoch, reg.replayOf(id).AccreditedUses()
 	}
-	if r := h.InForce(id); r != nil {
+	if r := reg.InForce(id); r != nil {
 		for _, k := range r.Keys {
 			if k.Retired != nil {
 				e.Retired = append(e.Retired, k.ID)
@@ -97,28 +97,28 @@ func endOf(h *book, id ID) end {
 	return e
 }
 
-func (st step) submitOperation(h *book) (*Operation, Outcome, error) {
+func (st step) submitOperation(reg *memRegistry) (*Operation, Outcome, error) {
 	op, err := ParseOperation([]byte(st.Operation))
 	if err != nil {
 		return nil, Outcome{}, err
 	}
-	o, err := h.Submit(op, st.Time)
+	o, err := reg.Submit(op, st.Time)
 	return op, o, err
 }
 
-func (st step) submitStatement(h *book) (Outcome, error) {
+func (st step) submitStatement(reg *memRegistry) (Outcome, error) {
 	if st.Status != "" {
 		s, err := ParseStatus([]byte(st.Status))
 		if err != nil {
 			return Outcome{}, err
 		}
-		return h.SubmitStatus(s, st.Time)
+		return reg.SubmitStatus(s, st.Time)
 	}
 	a, err := ParseAcceptance([]byte(st.Acceptance))
 	if err != nil {
 		return Outcome{}, err
 	}
-	return h.SubmitAcceptance(a, st.Time)
+	return reg.SubmitAcceptance(a, st.Time)
 }
 
 // compare fails the test unless the step had the result that it names.
@@ -166,7 +166,7 @@ func TestHistories(t *testing.T) {
 			s.file.Rule = play.rule
 			play.run(s)
 			for _, id := range s.ids {
-				s.file.End = append(s.file.End, endOf(s.h, id))
+				s.file.End = append(s.file.End, finalStateOf(s.reg, id))
 			}
 			text := must(json.Marshal(s.file, jsontext.WithIndent("  "), jsontext.EscapeForHTML(false)))(t)
 			text = append(text, '\n')
@@ -193,20 +193,20 @@ func TestHistories(t *testing.T) {
 func playFile(t *testing.T, name string, text []byte) {
 	var f history
 	check(t, json.Unmarshal(text, &f, json.RejectUnknownMembers(true)))
-	h := newBook(must(ParsePolicy([]byte(f.Policy), nil))(t))
+	reg := newMemRegistry(must(ParsePolicy([]byte(f.Policy), nil))(t))
 	refused := 0
 	for i, st := range f.Steps {
-		before := snapshot(h)
+		before := snapshot(reg)
 		var o Outcome
 		var err error
 		if st.Operation != "" {
 			var op *Operation
-			op, o, err = st.submitOperation(h)
+			op, o, err = st.submitOperation(reg)
 			if op != nil {
-				sameAgain(t, op, []byte(st.Operation))
+				wantRoundTrip(t, op, []byte(st.Operation))
 			}
 		} else {
-			o, err = st.submitStatement(h)
+			o, err = st.submitStatement(reg)
 		}
 		st.compare(t, o, err)
 		if t.Failed() {
@@ -216,7 +216,7 @@ func playFile(t *testing.T, name string, text []byte) {
 			refused++
 		}
 		wantChange := st.Error == "" && !st.Known
-		if changed := !reflect.DeepEqual(before, snapshot(h)); changed != wantChange {
+		if changed := !reflect.DeepEqual(before, snapshot(reg)); changed != wantChange {
 			t.Fatalf("step %d: state changed = %t, want %t", i, changed, wantChange)
 		}
 	}
@@ -224,29 +224,29 @@ func playFile(t *testing.T, name string, text []byte) {
 		t.Errorf("%d refusals in %s, want none in a valid_ file and some in an invalid_ file", refused, name)
 	}
 	for _, want := range f.End {
-		if got := endOf(h, want.ID); !reflect.DeepEqual(got, want) {
+		if got := finalStateOf(reg, want.ID); !reflect.DeepEqual(got, want) {
 			t.Errorf("ends as %+v, want %+v", got, want)
 		}
 	}
 }
 
 // snapshot returns a copy of everything that a registry knows, to find out whether a step changes it.
-func snapshot(h *book) map[ID]any {
+func snapshot(reg *memRegistry) map[ID]any {
 	m := make(map[ID]any)
-	for id, c := range h.records {
-		a, _ := h.Accreditation(id)
+	for id, c := range reg.records {
+		a, _ := reg.Accreditation(id)
 		acceptances := make(map[Digest]AcceptanceState)
 		for d, s := range c.acceptances {
 			acceptances[d] = *s
 		}
-		m[id] = []any{c.lineage, h.Operations(id), h.Held(id), a, acceptances, len(c.known)}
+		m[id] = []any{c.lineage, reg.Operations(id), reg.Held(id), a, acceptances, len(c.known)}
 	}
 	return m
 }
 
-// sameAgain checks that op, which was parsed from raw, is the same when ReplayOperation or ParseStored reads
+// wantRoundTrip checks that op, which was parsed from raw, is the same when ReplayOperation or ParseStored reads
 // it.
-func sameAgain(t testing.TB, op *Operation, raw []byte) {
+func wantRoundTrip(t testing.TB, op *Operation, raw []byte) {
 	t.Helper()
 	if !bytes.Equal(op.Bytes(), raw) {
 		t.Fatalf("read %q, writes %q", raw, op.Bytes())

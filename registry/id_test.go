@@ -26,7 +26,7 @@ func TestUnparsedID(t *testing.T) {
 		}
 		wantKind(t, Home(nil).Check(id, "fr"), Misdirected)
 	}
-	if provider().Subject() != sha256.Sum256([]byte(provider())) {
+	if unknownProvider().Subject() != sha256.Sum256([]byte(unknownProvider())) {
 		t.Error("the subject of an identifier is not its SHA-256")
 	}
 }

@@ -12,59 +12,59 @@ import (
 // the keys as they had been, because it was compared with the thief's record.
 func TestRecoverUndoesKeyRetirement(t *testing.T) {
 	t.Parallel()
-	c := newScene(t)
-	mine := passport(t, "a b")
-	c.do("a", c.draft(Create, mine))
+	s := newScene(t)
+	original := passport(t, "a b")
+	s.mustApply("a", s.draft(Create, original))
 	stolen := passport(t, "a b")
-	retired := c.now.Unix()
+	retired := s.now.Unix()
 	stolen.Keys[0].Retired = &retired
-	theft := c.do("b", c.draft(Update, stolen))
-	c.refuse(Invalid, "", "a", c.draft(Update, mine))
-	c.do("a", c.undo(theft, mine))
+	theft := s.mustApply("b", s.draft(Update, stolen))
+	s.wantRefused(Invalid, "", "a", s.draft(Update, original))
+	s.mustApply("a", s.draftRecover(theft, original))
 
 	// The reverse: a key was retired already, and the thief dropped it. In the recover, it must still be
 	// retired.
-	c.do("a", c.draft(Update, stolen))
+	s.mustApply("a", s.draft(Update, stolen))
 	unlisted := passport(t, "a b")
 	unlisted.Keys = nil
-	theft = c.do("b", c.draft(Update, unlisted))
-	c.refuse(Invalid, "", "a", c.undo(theft, mine))
-	c.do("a", c.undo(theft, stolen))
+	theft = s.mustApply("b", s.draft(Update, unlisted))
+	s.wantRefused(Invalid, "", "a", s.draftRecover(theft, original))
+	s.mustApply("a", s.draftRecover(theft, stolen))
 }
 
 // An operation by a weak key is final as soon as the strongest key has signed after it, because nobody can
 // undo that. Former bug: FinalAt still said that it could be undone for 72 hours.
 func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	t.Parallel()
-	c := newScene(t)
-	final := func(want Millis) {
+	s := newScene(t)
+	wantFinalAt := func(want Millis) {
 		t.Helper()
-		got, _ := c.h.Lineage(c.id).FinalAt(DefaultRecoveryWindow)
+		got, _ := s.reg.Lineage(s.id).FinalAt(DefaultRecoveryWindow)
 		if got != want {
 			t.Errorf("final at %d, want %d", got, want)
 		}
 	}
-	c.do("a", c.draft(Create, passport(t, "a b")))
-	final(0)
-	weak := c.now
-	x0 := c.do("b", c.draft(Update, passport(t, "a b")))
-	final(weak.Add(72 * time.Hour))
-	c.do("a", c.draft(Update, passport(t, "a b")))
-	final(0)
-	c.refuse(Forbidden, "", "a", c.undo(x0, passport(t, "a b")))
+	s.mustApply("a", s.draft(Create, passport(t, "a b")))
+	wantFinalAt(0)
+	weakTime := s.now
+	firstByB := s.mustApply("b", s.draft(Update, passport(t, "a b")))
+	wantFinalAt(weakTime.Add(72 * time.Hour))
+	s.mustApply("a", s.draft(Update, passport(t, "a b")))
+	wantFinalAt(0)
+	s.wantRefused(Forbidden, "", "a", s.draftRecover(firstByB, passport(t, "a b")))
 
 	// b puts a new key c first. Now an update by a can be undone too.
-	weak = c.now
-	x := c.do("b", c.draft(Update, passport(t, "c a b")))
-	final(weak.Add(72 * time.Hour))
-	y := c.now
-	op := c.do("a", c.draft(Update, passport(t, "a b"))) // second in "c a b": c could undo it
-	final(y.Add(72 * time.Hour))
-	c.refuse(Forbidden, "", "a", c.undo(x, passport(t, "a b")))
+	weakTime = s.now
+	secondByB := s.mustApply("b", s.draft(Update, passport(t, "c a b")))
+	wantFinalAt(weakTime.Add(72 * time.Hour))
+	strongTime := s.now
+	op := s.mustApply("a", s.draft(Update, passport(t, "a b"))) // second in "c a b": c could undo it
+	wantFinalAt(strongTime.Add(72 * time.Hour))
+	s.wantRefused(Forbidden, "", "a", s.draftRecover(secondByB, passport(t, "a b")))
 
 	// Each recover brings back the deadline from before the undone operation.
-	c.do("c", c.undo(op, passport(t, "c a b")))
-	final(weak.Add(72 * time.Hour)) // a can undo b again
-	c.do("a", c.undo(x, passport(t, "a b")))
-	final(0)
+	s.mustApply("c", s.draftRecover(op, passport(t, "c a b")))
+	wantFinalAt(weakTime.Add(72 * time.Hour)) // a can undo b again
+	s.mustApply("a", s.draftRecover(secondByB, passport(t, "a b")))
+	wantFinalAt(0)
 }

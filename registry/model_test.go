@@ -29,8 +29,8 @@ type modelOp struct {
 	time   Millis
 	base   *modelOp // the operation that carries the base (DESIGN 6); nil for a create
 
-	forgiven bool // it was undone, and no longer counts towards the quotas
-	forgave  bool // it is a recover that has refunded quota
+	refunded   bool // it was undone, and no longer counts towards the quotas
+	gaveRefund bool // it is a recover that has refunded quota
 }
 
 const (
@@ -49,7 +49,7 @@ func (m *model) submit(op *modelOp, now Millis) Kind {
 	if r != nil && slices.ContainsFunc(r.accepted, func(o *modelOp) bool { return o.name == op.name }) {
 		return modelKnown
 	}
-	kind := m.judge(r, op, now)
+	kind := m.validate(r, op, now)
 	if kind != "" {
 		return kind
 	}
@@ -62,9 +62,9 @@ func (m *model) submit(op *modelOp, now Millis) Kind {
 	return ""
 }
 
-// judge makes the checks in the order of DESIGN 6, for an operation that was not accepted before. It returns
+// validate makes the checks in the order of DESIGN 6, for an operation that was not accepted before. It returns
 // the kind of the refusal, or "".
-func (m *model) judge(r *modelRecord, op *modelOp, now Millis) Kind {
+func (m *model) validate(r *modelRecord, op *modelOp, now Millis) Kind {
 	switch {
 	case r == nil && op.Act != Create:
 		return NotFound
@@ -86,7 +86,7 @@ func (m *model) judge(r *modelRecord, op *modelOp, now Millis) Kind {
 	if op.forged {
 		return BadSignature
 	}
-	if r != nil && !r.fits(op, now) || foretold(op, now) {
+	if r != nil && !r.consistent(op, now) || retiresInFuture(op, now) {
 		return Invalid
 	}
 	if off := op.Iat - int64(now)/1000; off > 600 || off < -600 {
@@ -127,8 +127,8 @@ func (r *modelRecord) inForce() *modelOp {
 	return r.top()
 }
 
-// place returns the index of undo on the stack. It returns 0 if undo is not there, or is the create.
-func (r *modelRecord) place(undo OpID) int {
+// stackIndex returns the index of undo on the stack. It returns 0 if undo is not there, or is the create.
+func (r *modelRecord) stackIndex(undo OpID) int {
 	return max(0, slices.IndexFunc(r.stack, func(o *modelOp) bool { return o.name == undo }))
 }
 
@@ -136,7 +136,7 @@ func (r *modelRecord) place(undo OpID) int {
 func (r *modelRecord) entitled(op *modelOp, now Millis) bool {
 	switch op.Act {
 	case Recover:
-		at := r.place(op.Undo)
+		at := r.stackIndex(op.Undo)
 		return at > 0 && now-r.stack[at].time <= modelWindow && r.outranks(op.signer, at)
 	case Erase:
 		return r.accepted[0].Record.Kind == Passport && r.top().Act == Deactivate &&
@@ -157,14 +157,14 @@ func (r *modelRecord) outranks(signer string, at int) bool {
 	return mine < noRank
 }
 
-// fits makes the checks of a record that need the record before it, or the held disclosures.
-func (r *modelRecord) fits(op *modelOp, now Millis) bool {
+// consistent makes the checks of a record that need the record before it, or the held disclosures.
+func (r *modelRecord) consistent(op *modelOp, now Millis) bool {
 	if op.Record == nil {
 		return true
 	}
 	before := r.inForce()
 	if op.Act == Recover {
-		before = r.stack[r.place(op.Undo)].base
+		before = r.stack[r.stackIndex(op.Undo)].base
 	}
 	if op.Record.Kind != before.Record.Kind {
 		return false
@@ -199,8 +199,8 @@ func (r *modelRecord) fits(op *modelOp, now Millis) bool {
 	return true
 }
 
-// foretold reports whether op retires a key at a time in the future.
-func foretold(op *modelOp, now Millis) bool {
+// retiresInFuture reports whether op retires a key at a time in the future.
+func retiresInFuture(op *modelOp, now Millis) bool {
 	if op.Record == nil {
 		return false
 	}
@@ -217,7 +217,7 @@ func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 		if o.Act == Deactivate && now-o.time < 24*3600*1000 {
 			stops++
 		}
-		if o.Act == Recover || o.forgiven {
+		if o.Act == Recover || o.refunded {
 			continue
 		}
 		if now-o.time < 3600*1000 {
@@ -232,7 +232,7 @@ func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 
 // push applies an accepted operation.
 func (r *modelRecord) push(op *modelOp) {
-	r.drop(op.time)
+	r.dropUnreferenced(op.time)
 	r.accepted = append(r.accepted, op)
 	var undone *modelOp
 	switch op.Act {
@@ -241,7 +241,7 @@ func (r *modelRecord) push(op *modelOp) {
 		return
 	case Create:
 	case Recover:
-		at := r.place(op.Undo)
+		at := r.stackIndex(op.Undo)
 		undone, op.base = r.stack[at], r.stack[at].base
 		r.stack = slices.Clone(r.stack[:at])
 	default:
@@ -249,33 +249,33 @@ func (r *modelRecord) push(op *modelOp) {
 	}
 	r.stack = append(r.stack, op)
 	if undone != nil {
-		r.forgive(op, undone)
+		r.refundQuota(op, undone)
 	}
 	for d, name := range op.sent {
 		r.held[d] = name
 	}
-	r.drop(op.time)
+	r.dropUnreferenced(op.time)
 }
 
-// forgive takes undone and all later operations out of the quotas. Three recovers a day may do that, or six if they
+// refundQuota takes undone and all later operations out of the quotas. Three recovers a day may do that, or six if they
 // leave nothing that can be undone.
-func (r *modelRecord) forgive(by, undone *modelOp) {
+func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {
-		if o.forgave && by.time-o.time < 24*3600*1000 {
+		if o.gaveRefund && by.time-o.time < 24*3600*1000 {
 			today++
 		}
 	}
-	by.forgave = today < 3 || today < 6 && r.finalAt(by.time) == 0
+	by.gaveRefund = today < 3 || today < 6 && r.finalAt(by.time) == 0
 	for _, o := range r.accepted[1:] {
-		if by.forgave && o.time >= undone.time {
-			o.forgiven = true
+		if by.gaveRefund && o.time >= undone.time {
+			o.refunded = true
 		}
 	}
 }
 
-// drop deletes the disclosures that no record refers to any more.
-func (r *modelRecord) drop(now Millis) {
+// dropUnreferenced deletes the disclosures that no record refers to any more.
+func (r *modelRecord) dropUnreferenced(now Millis) {
 	for d := range r.held {
 		if !r.refers(d, now) {
 			delete(r.held, d)

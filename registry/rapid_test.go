@@ -17,7 +17,7 @@ import (
 func TestRulesMatchModel(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
-		p := newPlay(tt)
+		p := newRandomHistory(tt)
 
 		// Actions that are listed twice are drawn twice as often. rapid runs the one without a name after each action.
 		t.Repeat(map[string]func(*rapid.T){
@@ -36,11 +36,11 @@ func TestRulesMatchModel(tt *testing.T) {
 	})
 }
 
-// play is the state of one random history.
-type play struct {
+// randomHistory is the state of one random history.
+type randomHistory struct {
 	tb      testing.TB
 	m       *model
-	h       *book
+	reg     *memRegistry
 	now     Millis
 	ids     []ID
 	raws    [][]byte // of all operations accepted
@@ -51,14 +51,14 @@ type play struct {
 
 // There are only a few names, so that the same ones are often drawn again. For the same reason, two strands
 // have the id "x", and a key may have it too.
-var playNames = []string{"a", "b", "c", "d"}
+var keyNames = []string{"a", "b", "c", "d"}
 
-func newPlay(tb testing.TB) *play {
-	p := &play{
-		tb: tb, h: newBook(policy(tb, "fr")), now: start, signers: make(map[string]testKey), ops: make(map[string]*modelOp),
+func newRandomHistory(tb testing.TB) *randomHistory {
+	p := &randomHistory{
+		tb: tb, reg: newMemRegistry(policy(tb, "fr")), now: start, signers: make(map[string]testKey), ops: make(map[string]*modelOp),
 		m: &model{country: "fr", records: make(map[ID]*modelRecord)},
 	}
-	for _, name := range playNames {
+	for _, name := range keyNames {
 		p.signers[name] = key(tb, name)
 	}
 	for _, s := range []struct{ id, path string }{{"x", "1"}, {"x", "2"}, {"y", "3"}} {
@@ -88,13 +88,13 @@ func seldom(t *rapid.T, label string) bool {
 	return true
 }
 
-// record draws a record. Its form is valid.
-func (p *play) record(t *rapid.T) *Record {
+// drawRecord draws a record. Its form is valid.
+func (p *randomHistory) drawRecord(t *rapid.T) *Record {
 	if seldom(t, "organisation") {
 		return organisation(p.tb, "a b", "Vault")
 	}
 	r := &Record{Kind: Passport}
-	perm := rapid.Permutation(playNames).Draw(t, "rotation")
+	perm := rapid.Permutation(keyNames).Draw(t, "rotation")
 	for _, name := range perm[:mostly(t, "keys", 3, 1, 2, 4)] {
 		r.Rotation = append(r.Rotation, p.signers[name].multikey())
 	}
@@ -113,12 +113,12 @@ func (p *play) record(t *rapid.T) *Record {
 	return r
 }
 
-// content draws the content of an operation on a record. Usually each member is right. Now and then, one is
+// drawContent draws the content of an operation on a record. Usually each member is right. Now and then, one is
 // drawn wrong.
-func (p *play) content(t *rapid.T, act Act) Content {
+func (p *randomHistory) drawContent(t *rapid.T, act Act) Content {
 	c := Content{Act: act, Iat: p.now.Unix() + mostly(t, "iat", int64(0), 600, -600, 601, -601)}
 	if members[act].record {
-		c.Record = p.record(t)
+		c.Record = p.drawRecord(t)
 	}
 	if act == Create {
 		c.Country = mostly(t, "country", Country("fr"), "de")
@@ -150,27 +150,27 @@ func (p *play) content(t *rapid.T, act Act) Content {
 	return c
 }
 
-// signer draws the key that signs c. Usually it is one of the rotation keys that may sign c.
-func (p *play) signer(t *rapid.T, c Content) testKey {
+// drawSigner draws the key that signs c. Usually it is one of the rotation keys that may sign c.
+func (p *randomHistory) drawSigner(t *rapid.T, c Content) testKey {
 	record := c.Record
 	if r := p.m.records[c.ID]; r != nil && !r.erased {
 		record = r.inForce().Record
-		if at := r.place(c.Undo); at > 0 {
+		if at := r.stackIndex(c.Undo); at > 0 {
 			record = r.stack[at].base.Record
 			if rapid.Bool().Draw(t, "by the strongest") {
-				return p.signed(record.Rotation[0])
+				return p.keyFor(record.Rotation[0])
 			}
 		}
 	}
-	name := rapid.SampledFrom(playNames).Draw(t, "signer")
+	name := rapid.SampledFrom(keyNames).Draw(t, "signer")
 	if record == nil {
 		return p.signers[name]
 	}
-	return p.signed(mostly(t, "by", rapid.SampledFrom(record.Rotation).Draw(t, "entitled"), p.signers[name].multikey()))
+	return p.keyFor(mostly(t, "by", rapid.SampledFrom(record.Rotation).Draw(t, "entitled"), p.signers[name].multikey()))
 }
 
-// signed returns the test key with the Multikey k.
-func (p *play) signed(k jws.Multikey) testKey {
+// keyFor returns the test key with the Multikey k.
+func (p *randomHistory) keyFor(k jws.Multikey) testKey {
 	for _, signer := range p.signers {
 		if signer.multikey() == k {
 			return signer
@@ -180,14 +180,14 @@ func (p *play) signed(k jws.Multikey) testKey {
 }
 
 // operation draws an operation, signs it and submits it. It usually creates one or two records, and no more.
-func (p *play) operation(t *rapid.T, act Act) {
+func (p *randomHistory) operation(t *rapid.T, act Act) {
 	if len(p.ids) == 0 && !seldom(t, "too early") {
 		act = Create
 	}
 	if len(p.ids) > 1 && act == Create && !seldom(t, "one more") {
 		act = Update
 	}
-	c := p.content(t, act)
+	c := p.drawContent(t, act)
 	op := &modelOp{forged: seldom(t, "forged"), sent: make(map[Digest]string)}
 	var ds []Disclosure
 	taken := make(map[string]bool) // the parser refuses an operation in which two ids are the same
@@ -202,14 +202,14 @@ func (p *play) operation(t *rapid.T, act Act) {
 			}
 		}
 	}
-	signer := p.signer(t, c)
+	signer := p.drawSigner(t, c)
 	op.signer = string(signer.multikey())
 	raw := p.sign(signer, c, op.forged, ds)
 	p.submit(t, raw, op)
 }
 
 // burst submits up to 11 updates by the first key of a record, to exceed its quota.
-func (p *play) burst(t *rapid.T) {
+func (p *randomHistory) burst(t *rapid.T) {
 	if len(p.ids) == 0 || !seldom(t, "burst") {
 		return
 	}
@@ -221,13 +221,13 @@ func (p *play) burst(t *rapid.T) {
 	first := r.inForce().Record.Rotation[0]
 	for range rapid.IntRange(1, 11).Draw(t, "updates") {
 		c := Content{Act: Update, ID: id, Prev: r.last().name, Seq: r.last().Seq + 1, Iat: p.now.Unix(), Record: r.inForce().Record}
-		p.submit(t, p.sign(p.signed(first), c, false, nil), &modelOp{signer: string(first)})
+		p.submit(t, p.sign(p.keyFor(first), c, false, nil), &modelOp{signer: string(first)})
 		p.now++
 	}
 }
 
 // sign returns the text of an operation. If forged is set, one bit of the signature is flipped.
-func (p *play) sign(k testKey, c Content, forged bool, ds []Disclosure) []byte {
+func (p *randomHistory) sign(k testKey, c Content, forged bool, ds []Disclosure) []byte {
 	msg := must(jws.Sign(k, string(k.multikey()), TypOperation, must(c.encode())(p.tb)))(p.tb)
 	if forged {
 		header, payload, sig := msg.Parts()
@@ -239,14 +239,14 @@ func (p *play) sign(k testKey, c Content, forged bool, ds []Disclosure) []byte {
 }
 
 // submit submits an operation to the real rules and to the model, and compares the answers.
-func (p *play) submit(t *rapid.T, raw []byte, mo *modelOp) {
+func (p *randomHistory) submit(t *rapid.T, raw []byte, mo *modelOp) {
 	op, err := ParseOperation(raw)
 	if err != nil {
 		t.Fatalf("ParseOperation: %v", err)
 	}
 	mo.Content, mo.name = op.Content, op.Name
 	want := p.m.submit(mo, p.now)
-	o, err := p.h.Submit(op, p.now)
+	o, err := p.reg.Submit(op, p.now)
 	got := Kind("")
 	switch {
 	case err != nil:
@@ -270,7 +270,7 @@ func (p *play) submit(t *rapid.T, raw []byte, mo *modelOp) {
 }
 
 // replay submits an accepted operation a second time.
-func (p *play) replay(t *rapid.T) {
+func (p *randomHistory) replay(t *rapid.T) {
 	if len(p.raws) == 0 {
 		return
 	}
@@ -280,7 +280,7 @@ func (p *play) replay(t *rapid.T) {
 }
 
 // wait puts the clock forward, often to the end of some period, or to 1 ms before or after it.
-func (p *play) wait(t *rapid.T) {
+func (p *randomHistory) wait(t *rapid.T) {
 	edges := []Millis{p.now.Add(time.Duration(rapid.IntRange(1, 100*3600*1000).Draw(t, "ms")) * time.Millisecond)}
 	if rapid.Bool().Draw(t, "shortly") {
 		p.now = p.now.Add(time.Minute)
@@ -299,9 +299,9 @@ func (p *play) wait(t *rapid.T) {
 }
 
 // compare compares everything that can be seen of the records with the model.
-func (p *play) compare(t *rapid.T) {
+func (p *randomHistory) compare(t *rapid.T) {
 	for _, id := range p.ids {
-		r, l := p.m.records[id], p.h.Lineage(id)
+		r, l := p.m.records[id], p.reg.Lineage(id)
 		status := Active
 		switch {
 		case r.erased:
@@ -316,7 +316,7 @@ func (p *play) compare(t *rapid.T) {
 			t.Fatalf("final at %d: the model says %d, at %d", final, r.finalAt(p.now), p.now)
 		}
 		var held []Digest
-		for _, d := range p.h.Held(id) {
+		for _, d := range p.reg.Held(id) {
 			held = append(held, d.Digest)
 		}
 		if !slices.Equal(held, slices.Sorted(maps.Keys(r.held))) {
@@ -325,14 +325,14 @@ func (p *play) compare(t *rapid.T) {
 		if r.erased {
 			continue
 		}
-		if got, want := text(t, p.h.InForce(id)), text(t, r.inForce().Record); got != want || l.RecordSeq != r.inForce().Seq {
+		if got, want := recordText(t, p.reg.InForce(id)), recordText(t, r.inForce().Record); got != want || l.RecordSeq != r.inForce().Seq {
 			t.Fatalf("in force is %d %s: the model says %d %s", l.RecordSeq, got, r.inForce().Seq, want)
 		}
 		standing := make(map[OpID]bool)
 		for _, o := range r.stack {
 			standing[o.name] = true
 		}
-		for i, a := range p.h.Operations(id) {
+		for i, a := range p.reg.Operations(id) {
 			if a.Undone == standing[a.Operation.Name] || a.Operation.Name != r.accepted[i].name {
 				t.Fatalf("operation %d, undone %v: the model has %s standing %v", i, a.Undone, r.accepted[i].name, standing)
 			}
@@ -340,7 +340,7 @@ func (p *play) compare(t *rapid.T) {
 	}
 }
 
-func text(t *rapid.T, r *Record) string {
+func recordText(t *rapid.T, r *Record) string {
 	b, err := encodeJSON(r.form())
 	if err != nil {
 		t.Fatal(err)

@@ -8,21 +8,21 @@ import (
 
 func TestEmptyReplayHasNoState(t *testing.T) {
 	t.Parallel()
-	h := newBook(policy(t, "fr"))
-	id := NewID("fr", provider().Create())
+	reg := newMemRegistry(policy(t, "fr"))
+	id := NewID("fr", unknownProvider().Create())
 	switch {
-	case h.Lineage(id) != nil:
-		t.Errorf("unknown record: Lineage(id) = %v, want nil", h.Lineage(id))
-	case h.InForce(id) != nil:
-		t.Errorf("unknown record: InForce(id) = %v, want nil", h.InForce(id))
-	case h.Operations(id) != nil:
-		t.Errorf("unknown record: Operations(id) = %v, want nil", h.Operations(id))
-	case h.Held(id) != nil:
-		t.Errorf("unknown record: Held(id) = %v, want nil", h.Held(id))
-	case h.Acceptance(id, decoys(1)[0]) != nil:
-		t.Errorf("unknown record: Acceptance(id, decoys(1)[0]) = %v, want nil", h.Acceptance(id, decoys(1)[0]))
+	case reg.Lineage(id) != nil:
+		t.Errorf("unknown record: Lineage(id) = %v, want nil", reg.Lineage(id))
+	case reg.InForce(id) != nil:
+		t.Errorf("unknown record: InForce(id) = %v, want nil", reg.InForce(id))
+	case reg.Operations(id) != nil:
+		t.Errorf("unknown record: Operations(id) = %v, want nil", reg.Operations(id))
+	case reg.Held(id) != nil:
+		t.Errorf("unknown record: Held(id) = %v, want nil", reg.Held(id))
+	case reg.Acceptance(id, decoys(1)[0]) != nil:
+		t.Errorf("unknown record: Acceptance(id, decoys(1)[0]) = %v, want nil", reg.Acceptance(id, decoys(1)[0]))
 	}
-	if a, standing := h.Accreditation(id); a != (Accreditation{}) || standing != OrgPending {
+	if a, standing := reg.Accreditation(id); a != (Accreditation{}) || standing != OrgPending {
 		t.Errorf("unknown record: got accreditation %+v and standing %s, want none and pending", a, standing)
 	}
 }
@@ -31,34 +31,34 @@ func TestEmptyReplayHasNoState(t *testing.T) {
 func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	s.do("a", s.draft(Create, passport(t, "a b")))
-	weak := s.do("b", s.draft(Update, passport(t, "a b")))
+	s.mustApply("a", s.draft(Create, passport(t, "a b")))
+	weak := s.mustApply("b", s.draft(Update, passport(t, "a b")))
 
 	short := *policy(t, "fr")
 	short.RecoveryWindow, short.PerHour = 1, 3
-	s.h.SetPolicy(&short)
+	s.reg.SetPolicy(&short)
 
-	s.do("b", s.draft(Update, passport(t, "a b")))
-	s.refuse(Quota, "3 operations an hour", "b", s.draft(Update, passport(t, "a b")))
-	s.refuse(Forbidden, "at most 1s old", "a", s.undo(weak, passport(t, "a b")))
+	s.mustApply("b", s.draft(Update, passport(t, "a b")))
+	s.wantRefused(Quota, "3 operations an hour", "b", s.draft(Update, passport(t, "a b")))
+	s.wantRefused(Forbidden, "at most 1s old", "a", s.draftRecover(weak, passport(t, "a b")))
 }
 
 // Applying a recover to a clone does not change the original.
 func TestReplayClone(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	s.do("a", s.draft(Create, passport(t, "a b")))
-	theft := s.do("b", s.draft(Update, passport(t, "c")))
-	original := s.h.records[s.id]
-	before := snapshot(s.h)
+	s.mustApply("a", s.draft(Create, passport(t, "a b")))
+	theft := s.mustApply("b", s.draft(Update, passport(t, "c")))
+	original := s.reg.records[s.id]
+	before := snapshot(s.reg)
 
-	undo := must(ParseOperation(s.sign("a", s.undo(theft, passport(t, "a")))))(t)
+	undo := must(ParseOperation(s.sign("a", s.draftRecover(theft, passport(t, "a")))))(t)
 	clone := original.Clone()
 	must(clone.Apply(undo, s.now))(t)
 	if !clone.Operations()[1].Undone {
 		t.Errorf("the clone has %+v, want the theft undone", clone.Lineage())
 	}
-	if !reflect.DeepEqual(before, snapshot(s.h)) {
+	if !reflect.DeepEqual(before, snapshot(s.reg)) {
 		t.Errorf("the original has changed to %+v", original.Lineage())
 	}
 }
@@ -67,7 +67,7 @@ func TestReplayClone(t *testing.T) {
 func TestReplayParse(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	create := s.do("a", s.draft(Create, passport(t, "a b")))
+	create := s.mustApply("a", s.draft(Create, passport(t, "a b")))
 	raw := s.sign("a", s.draft(Update, passport(t, "a b")))
 	h := ReplayPast("fr", *policy(t, "fr"))
 	for _, text := range [][]byte{create.Bytes(), raw} {
@@ -93,12 +93,12 @@ func TestReplayPastIgnoresLimitsOfLaterPolicy(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	h := ReplayPast("fr", *policy(t, "fr"))
-	must(h.Apply(s.do("a", s.draft(Create, passport(t, "a b"))), s.now))(t)
+	must(h.Apply(s.mustApply("a", s.draft(Create, passport(t, "a b"))), s.now))(t)
 
 	strict := *policy(t, "fr")
 	strict.PerHour, strict.MaxClockSkew = 1, 1
 	h.SetPolicy(&strict)
-	must(h.Apply(s.do("a", s.draft(Update, passport(t, "a b"))), s.now.Add(time.Hour/2)))(t)
+	must(h.Apply(s.mustApply("a", s.draft(Update, passport(t, "a b"))), s.now.Add(time.Hour/2)))(t)
 	if strict.PerHour != 1 {
 		t.Errorf("SetPolicy changed its argument: PerHour = %d, want 1", strict.PerHour)
 	}

@@ -33,7 +33,7 @@ func scenarios() map[string]scenario {
 	all := make(map[string]scenario)
 	for _, m := range []map[string]scenario{
 		jsonScenarios, signatureScenarios, sizeScenarios, recordScenarios, strandScenarios,
-		placeScenarios, recoverScenarios, endScenarios, quotaScenarios, orderScenarios,
+		sequenceScenarios, recoverScenarios, deactivationScenarios, quotaScenarios, orderScenarios,
 		organisationScenarios, grantScenarios, acceptanceScenarios,
 	} {
 		maps.Copy(all, m)
@@ -41,79 +41,79 @@ func scenarios() map[string]scenario {
 	return all
 }
 
-// edits signs an operation that creates r once for each pair of strings. It replaces the first string of the
+// wantEditsInvalid signs an operation that creates r once for each pair of strings. It replaces the first string of the
 // pair in the payload by the second, and expects the result to be invalid.
-func (s *scene) edits(r *Record, says string, pairs ...string) {
+func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 	s.Helper()
 	for i := 0; i < len(pairs); i += 2 {
-		s.refuseText(Invalid, says, s.edit("a", s.draft(Create, r), pairs[i], pairs[i+1]))
+		s.wantTextRefused(Invalid, wantText, s.signEdited("a", s.draft(Create, r), pairs[i], pairs[i+1]))
 	}
 }
 
 var jsonScenarios = map[string]scenario{
 	"invalid_json_duplicate_member": {"JSON is strict: no duplicate members, at any depth (DESIGN 4)", func(s *scene) {
-		s.edits(passport(s, "a"), "duplicate member", `{"v":1,`, `{"v":1,"v":1,`, `"kind":"passport",`, `"kind":"passport","kind":"passport",`,
+		s.wantEditsInvalid(passport(s, "a"), "duplicate member", `{"v":1,`, `{"v":1,"v":1,`, `"kind":"passport",`, `"kind":"passport","kind":"passport",`,
 			`"id":"grant-1",`, `"id":"grant-1","id":"grant-1",`, `"v":1,`, `"v":1,"\u0076":1,`)
-		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","id":"x","provider":"`+string(provider())+`","path":"p","visibility":"granted"}]`))
-		s.refuse(Invalid, "duplicate member", "a", s.draft(Create, passport(s, "a", d)), d)
+		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","id":"x","provider":"`+string(unknownProvider())+`","path":"p","visibility":"granted"}]`))
+		s.wantRefused(Invalid, "duplicate member", "a", s.draft(Create, passport(s, "a", d)), d)
 	}},
 	"invalid_json_unknown_member": {"JSON is strict: no unknown members (DESIGN 4)", func(s *scene) {
 		r := passport(s, "a")
 		r.Strands = decoys(1)
-		s.edits(r, "unknown member", `{"v":1,`, `{"v":1,"note":"x",`, `"kind":"passport",`, `"kind":"passport","x":[],`,
+		s.wantEditsInvalid(r, "unknown member", `{"v":1,`, `{"v":1,"note":"x",`, `"kind":"passport",`, `"kind":"passport","x":[],`,
 			`"id":"grant-1",`, `"id":"grant-1","x":1,`, `{"...":`, `{"x":1,"...":`, string(r.Strands[0])+`"`, string(r.Strands[0])+`","x":1`)
-		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","provider":"`+string(provider())+`","path":"p","visibility":"granted","x":1}]`))
-		s.refuse(Invalid, "unknown member", "a", s.draft(Create, passport(s, "a", d)), d)
+		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","provider":"`+string(unknownProvider())+`","path":"p","visibility":"granted","x":1}]`))
+		s.wantRefused(Invalid, "unknown member", "a", s.draft(Create, passport(s, "a", d)), d)
 	}},
 	"invalid_json_case_folded_member": {"JSON is strict: a member is not another one in capitals (DESIGN 4)", func(s *scene) {
-		s.edits(passport(s, "a"), "unknown member", `"act":`, `"Act":`, `"kind":`, `"KIND":`, `"use":`, `"uSe":`)
-		s.edits(passport(s, "a"), "", `"act":"create"`, `"act":"create","ACT":"update"`)
+		s.wantEditsInvalid(passport(s, "a"), "unknown member", `"act":`, `"Act":`, `"kind":`, `"KIND":`, `"use":`, `"uSe":`)
+		s.wantEditsInvalid(passport(s, "a"), "", `"act":"create"`, `"act":"create","ACT":"update"`)
 	}},
 	"invalid_json_null": {"JSON is strict: what is absent is left out, never null (DESIGN 4)", func(s *scene) {
-		s.edits(passport(s, "a"), "null", `"v":1,`, `"v":1,"undo":null,`, `"kind":"passport",`, `"kind":"passport","name":null,`,
+		s.wantEditsInvalid(passport(s, "a"), "null", `"v":1,`, `"v":1,"undo":null,`, `"kind":"passport",`, `"kind":"passport","name":null,`,
 			`"seq":0`, `"seq":null`, `"use":["grant"]`, `"use":null`, `"use":["grant"]`, `"use":["grant"],"retired":null`, `"strands":[]`, `"strands":null`)
 	}},
 	"invalid_json_number": {"integers are written as integers (DESIGN 4)", func(s *scene) {
-		s.edits(passport(s, "a"), "", `"v":1`, `"v":1.0`, `"seq":0`, `"seq":0.0`, `"seq":0`, `"seq":-0`, `"iat":17949`, `"iat":1.7949e9,"x":17949`,
+		s.wantEditsInvalid(passport(s, "a"), "", `"v":1`, `"v":1.0`, `"seq":0`, `"seq":0.0`, `"seq":0`, `"seq":-0`, `"iat":17949`, `"iat":1.7949e9,"x":17949`,
 			`"iat":1794900000`, `"iat":1794900000.5`, `"seq":0`, `"seq":"0"`, `"seq":0`, `"seq":18446744073709551616`, `"seq":0`, `"seq":-1`, `"v":1`, `"v":2`,
 			`"iat":1794900000`, `"iat":-1794900000`, `"iat":1794900000`, `"iat":01794900000`)
 	}},
 	"invalid_json_trailing_data": {"nothing follows a JSON text, and an operation ends in ~ (DESIGN 4, 5)", func(s *scene) {
-		s.edits(passport(s, "a"), "", `"strands":[]}}`, `"strands":[]}}{}`, `"strands":[]}}`, `"strands":[]}}]`, `"strands":[]}}`, `"strands":[]}`)
+		s.wantEditsInvalid(passport(s, "a"), "", `"strands":[]}}`, `"strands":[]}}{}`, `"strands":[]}}`, `"strands":[]}}]`, `"strands":[]}}`, `"strands":[]}`)
 		good := string(s.sign("a", s.draft(Create, passport(s, "a"))))
 		for _, bad := range []string{good + "\n", good + "x", good + "~", good[:len(good)-1], " " + good, "", "~", "{}~", good + good} {
-			s.refuseText(Invalid, "", []byte(bad))
+			s.wantTextRefused(Invalid, "", []byte(bad))
 		}
-		s.refuseText(Invalid, "", []byte(strings.Replace(good, ".", "..", 1)))
-		s.refuseText(Invalid, "", s.signText("a", "", "[]"))
-		s.refuseText(Invalid, "", s.signText("a", "", "\xff"))
+		s.wantTextRefused(Invalid, "", []byte(strings.Replace(good, ".", "..", 1)))
+		s.wantTextRefused(Invalid, "", s.signText("a", "", "[]"))
+		s.wantTextRefused(Invalid, "", s.signText("a", "", "\xff"))
 	}},
 	"invalid_base64url": {"base64url has one spelling: no padding, no other alphabet, no stray bits (DESIGN 4)", func(s *scene) {
 		d := disclosure(s, strand("x", Granted))
 		good := string(s.sign("a", s.draft(Create, passport(s, "a", d)), d))
 		parts := strings.FieldsFunc(good, func(c rune) bool { return c == '.' || c == '~' })
 		for i := range parts {
-			for _, bad := range []string{parts[i] + "=", parts[i] + "==", parts[i] + "\n", parts[i] + "A", strings.Map(standard, parts[i]), strayBits(parts[i])} {
+			for _, bad := range []string{parts[i] + "=", parts[i] + "==", parts[i] + "\n", parts[i] + "A", strings.Map(toStandardAlphabet, parts[i]), strayBits(parts[i])} {
 				if bad == parts[i] {
 					continue
 				}
 				p := bytes.Replace([]byte(good), []byte(parts[i]), []byte(bad), 1)
-				s.refuseText(Invalid, "", p)
+				s.wantTextRefused(Invalid, "", p)
 			}
 		}
 	}},
 	"invalid_members_of_act": {"every act has its own members, and no others (DESIGN 5)", func(s *scene) {
-		create := s.do("a", s.draft(Create, passport(s, "a")))
+		create := s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id, op := `"id":"`+string(s.id)+`",`, `"`+string(create.Name)+`"`
-		s.edits(passport(s, "a"), "payload.id", `"seq":0`, id+`"prev":`+op+`,"seq":0`, `"seq":0`, `"prev":`+op+`,"seq":0`)
-		s.edits(passport(s, "a"), "payload.undo", `"seq":0`, `"undo":`+op+`,"seq":0`)
-		s.edits(passport(s, "a"), "payload.to", `"seq":0`, `"to":"de","seq":0`)
-		s.edits(passport(s, "a"), "payload.country", `"country":"fr",`, ``)
-		s.edits(passport(s, "a"), "payload.country", `"country":"fr"`, `"country":"FR"`, `"country":"fr"`, `"country":"fra"`)
-		s.edits(passport(s, "a"), "payload.seq", `"seq":0`, `"seq":1`, `"seq":0,`, ``)
-		s.edits(passport(s, "a"), "payload.iat", `"iat":1794900001,`, ``)
-		s.edits(passport(s, "a"), "payload.act", `"act":"create",`, ``, `"act":"create"`, `"act":"Create"`, `"act":"create"`, `"act":""`)
-		s.edits(passport(s, "a"), "payload.v", `"v":1,`, ``)
+		s.wantEditsInvalid(passport(s, "a"), "payload.id", `"seq":0`, id+`"prev":`+op+`,"seq":0`, `"seq":0`, `"prev":`+op+`,"seq":0`)
+		s.wantEditsInvalid(passport(s, "a"), "payload.undo", `"seq":0`, `"undo":`+op+`,"seq":0`)
+		s.wantEditsInvalid(passport(s, "a"), "payload.to", `"seq":0`, `"to":"de","seq":0`)
+		s.wantEditsInvalid(passport(s, "a"), "payload.country", `"country":"fr",`, ``)
+		s.wantEditsInvalid(passport(s, "a"), "payload.country", `"country":"fr"`, `"country":"FR"`, `"country":"fr"`, `"country":"fra"`)
+		s.wantEditsInvalid(passport(s, "a"), "payload.seq", `"seq":0`, `"seq":1`, `"seq":0,`, ``)
+		s.wantEditsInvalid(passport(s, "a"), "payload.iat", `"iat":1794900001,`, ``)
+		s.wantEditsInvalid(passport(s, "a"), "payload.act", `"act":"create",`, ``, `"act":"create"`, `"act":"Create"`, `"act":"create"`, `"act":""`)
+		s.wantEditsInvalid(passport(s, "a"), "payload.v", `"v":1,`, ``)
 		for _, c := range []struct{ act, part, by string }{
 			{"update", `"id"`, `"country":"fr","id"`}, // only a create has a country
 			{"update", `"prev":` + op + `,`, ``}, {"update", id, ``}, {"update", `"seq":1`, `"seq":0`}, {"update", `"seq"`, `"undo":` + op + `,"seq"`},
@@ -122,32 +122,32 @@ var jsonScenarios = map[string]scenario{
 		} {
 			content := s.draft(Act(c.act), passport(s, "a"))
 			content.Undo = create.Name
-			s.refuseText(Invalid, "payload.", s.edit("a", content, c.part, c.by))
+			s.wantTextRefused(Invalid, "payload.", s.signEdited("a", content, c.part, c.by))
 		}
 	}},
 	"invalid_transfer": {"a transfer names a country (DESIGN 5)", func(s *scene) {
-		s.do("a", s.draft(Create, passport(s, "a")))
-		s.refuseText(Invalid, "payload.to",
-			s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"Germany"`))
-		s.refuseText(Invalid, "payload.to", s.edit("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
+		s.mustApply("a", s.draft(Create, passport(s, "a")))
+		s.wantTextRefused(Invalid, "payload.to",
+			s.signEdited("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"Germany"`))
+		s.wantTextRefused(Invalid, "payload.to", s.signEdited("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
 	}},
 	"invalid_identifier": {"an identifier has one spelling (DESIGN 3)", func(s *scene) {
-		s.do("a", s.draft(Create, passport(s, "a")))
+		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := string(s.id)
 		for _, bad := range []string{
 			strings.ToUpper(id), id[:13] + strings.ToUpper(id[13:]), id[:10] + "FR" + id[12:], "DID" + id[3:], id[:len(id)-1], id + "a", id + "=", "", id[:13],
 			id[:13] + "z" + id[14:], id[:len(id)-1] + "b", id[:10] + "f1" + id[12:], strings.Replace(id, ":fr:", ":fra", 1), id[:68] + "1", " " + id[1:],
 		} {
-			s.refuseText(Invalid, "payload.id", s.edit("a", s.draft(Update, passport(s, "a")), id, bad))
+			s.wantTextRefused(Invalid, "payload.id", s.signEdited("a", s.draft(Update, passport(s, "a")), id, bad))
 		}
 		for _, bad := range []string{"", id, id[13:68], strings.ToUpper(id[13:]), id[13:] + "a"} {
-			s.refuseText(Invalid, "payload.prev", s.edit("a", s.draft(Update, passport(s, "a")), `"prev":"`+id[13:], `"prev":"`+bad))
+			s.wantTextRefused(Invalid, "payload.prev", s.signEdited("a", s.draft(Update, passport(s, "a")), `"prev":"`+id[13:], `"prev":"`+bad))
 		}
 	}},
 }
 
-// standard maps a character of base64url to the standard base64 alphabet.
-func standard(c rune) rune {
+// toStandardAlphabet maps a character of base64url to the standard base64 alphabet.
+func toStandardAlphabet(c rune) rune {
 	switch c {
 	case '-':
 		return '+'
@@ -180,8 +180,8 @@ func (s *scene) signText(signer, header, payload string) []byte {
 	return AppendOperation(nil, jws.FromParts([]byte(header), []byte(payload), sig), nil)
 }
 
-// point writes any bytes as the Multikey of an Ed25519 key.
-func point(b []byte) string { return "z" + base58.Encode(append([]byte{0xed, 0x01}, b...)) }
+// ed25519Multikey writes any bytes as the Multikey of an Ed25519 key.
+func ed25519Multikey(b []byte) string { return "z" + base58.Encode(append([]byte{0xed, 0x01}, b...)) }
 
 // badKeys returns texts that are not valid keys.
 func badKeys(s *scene) map[string]string {
@@ -195,8 +195,8 @@ func badKeys(s *scene) map[string]string {
 	uncompressed := must(p256.Bytes())(s)
 	good := string(key(s, "a").multikey())
 	return map[string]string{
-		"order 1": point(one), "order 8": point(order8), "mixed order": point(new(edwards25519.Point).Add(honest, torsion).Bytes()),
-		"not canonical": point(append(notCanonical, 0x7f)), "not a point": point(append([]byte{2}, make([]byte, 31)...)), "31 bytes": point(one[:31]),
+		"order 1": ed25519Multikey(one), "order 8": ed25519Multikey(order8), "mixed order": ed25519Multikey(new(edwards25519.Point).Add(honest, torsion).Bytes()),
+		"not canonical": ed25519Multikey(append(notCanonical, 0x7f)), "not a point": ed25519Multikey(append([]byte{2}, make([]byte, 31)...)), "31 bytes": ed25519Multikey(one[:31]),
 		"P-256 uncompressed":      "z" + base58.Encode(append([]byte{0x80, 0x24}, uncompressed...)),
 		"P-256 not on the curve":  "z" + base58.Encode(append([]byte{0x80, 0x24, 2}, bytes.Repeat([]byte{0xff}, 32)...)),
 		"secp256k1":               "z" + base58.Encode(append([]byte{0xe7, 0x01}, order8...)),
@@ -212,19 +212,19 @@ func badKeys(s *scene) map[string]string {
 
 var signatureScenarios = map[string]scenario{
 	"valid_both_algorithms": {"Ed25519 and P-256 sign alike (DESIGN 4)", func(s *scene) {
-		s.do("p256-a", s.draft(Create, passport(s, "p256-a b p256-c")))
-		s.do("b", s.draft(Update, passport(s, "p256-a b p256-c")))
-		op := s.do("p256-c", s.draft(Update, passport(s, "p256-a b")))
-		s.do("p256-a", s.undo(op, passport(s, "p256-a b")))
+		s.mustApply("p256-a", s.draft(Create, passport(s, "p256-a b p256-c")))
+		s.mustApply("b", s.draft(Update, passport(s, "p256-a b p256-c")))
+		op := s.mustApply("p256-c", s.draft(Update, passport(s, "p256-a b")))
+		s.mustApply("p256-a", s.draftRecover(op, passport(s, "p256-a b")))
 	}},
 	"invalid_key": {"keys are canonical points of the prime-order subgroup, or compressed points of P-256 (DESIGN 4)", func(s *scene) {
 		good := key(s, "a").multikey()
 		for name, bad := range sorted(badKeys(s)) {
-			s.refuseText(Invalid, "", s.edit("a", s.draft(Create, passport(s, "a b")), string(key(s, "b").multikey()), bad))
-			s.refuseText(Invalid, "", s.edit("a", s.draft(Create, passport(s, "a")), string(key(s, "grant-1").multikey()), bad))
+			s.wantTextRefused(Invalid, "", s.signEdited("a", s.draft(Create, passport(s, "a b")), string(key(s, "b").multikey()), bad))
+			s.wantTextRefused(Invalid, "", s.signEdited("a", s.draft(Create, passport(s, "a")), string(key(s, "grant-1").multikey()), bad))
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, bad, TypOperation)
 			payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)), string(good), bad, 1)
-			s.refuseText(Invalid, "", s.signText("a", header, payload))
+			s.wantTextRefused(Invalid, "", s.signText("a", header, payload))
 			if s.Failed() {
 				s.Fatalf("stopped at the bad key %q", name)
 			}
@@ -233,10 +233,10 @@ var signatureScenarios = map[string]scenario{
 	"invalid_small_order_signature": {"a key of small order signs anything: no such key is one (DESIGN 4)", func(s *scene) {
 		// With A of order 1, R = identity and S = 0 satisfy the equation for every message.
 		identity := append([]byte{1}, make([]byte, 31)...)
-		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, point(identity), TypOperation)
-		payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)), string(key(s, "a").multikey()), point(identity), 1)
+		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, ed25519Multikey(identity), TypOperation)
+		payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)), string(key(s, "a").multikey()), ed25519Multikey(identity), 1)
 		sig := append(identity, make([]byte, 32)...)
-		s.refuseText(Invalid, "order", AppendOperation(nil, jws.FromParts([]byte(header), []byte(payload), sig), nil))
+		s.wantTextRefused(Invalid, "order", AppendOperation(nil, jws.FromParts([]byte(header), []byte(payload), sig), nil))
 	}},
 	"invalid_signature": {"the signature fits the signing input and the key (DESIGN 4)", func(s *scene) {
 		good := s.sign("a", s.draft(Create, passport(s, "a")))
@@ -245,14 +245,14 @@ var signatureScenarios = map[string]scenario{
 		for _, at := range []int{0, 31, 32, 62} {
 			bad := bytes.Clone(sig)
 			bad[at] ^= 1
-			s.refuseText(BadSignature, "", AppendOperation(nil, jws.FromParts(header, payload, bad), nil))
+			s.wantTextRefused(BadSignature, "", AppendOperation(nil, jws.FromParts(header, payload, bad), nil))
 		}
 		// A verifier that does not check whether S is canonical accepts S + ℓ too.
-		s.refuseText(BadSignature, "", AppendOperation(nil, jws.FromParts(header, payload, plusOrder(sig)), nil))
+		s.wantTextRefused(BadSignature, "", AppendOperation(nil, jws.FromParts(header, payload, plusOrder(sig)), nil))
 		other := bytes.Replace(payload, []byte(`"iat":1794900000`), []byte(`"iat":1794900001`), 1)
-		s.refuseText(BadSignature, "", AppendOperation(nil, jws.FromParts(header, other, sig), nil))
-		s.refuseText(Invalid, "", AppendOperation(nil, jws.FromParts(header, payload, sig[:63]), nil))
-		s.refuseText(Invalid, "", AppendOperation(nil, jws.FromParts(header, payload, append(bytes.Clone(sig), 0)), nil))
+		s.wantTextRefused(BadSignature, "", AppendOperation(nil, jws.FromParts(header, other, sig), nil))
+		s.wantTextRefused(Invalid, "", AppendOperation(nil, jws.FromParts(header, payload, sig[:63]), nil))
+		s.wantTextRefused(Invalid, "", AppendOperation(nil, jws.FromParts(header, payload, append(bytes.Clone(sig), 0)), nil))
 	}},
 	"invalid_p256_signature": {"P-256 signatures are raw r‖s with the lower s (DESIGN 4)", func(s *scene) {
 		k := key(s, "p256-a")
@@ -269,39 +269,39 @@ var signatureScenarios = map[string]scenario{
 			low, high = high, low
 		}
 		der := must(asn1.Marshal(struct{ R, S *big.Int }{r, low}))(s)
-		s.refuseText(Invalid, "signature", with(der))
-		s.refuseText(BadSignature, "high s", with(rawSignature(r, high)))
-		s.refuseText(BadSignature, "", with(rawSignature(new(big.Int), low)))
-		s.refuseText(BadSignature, "", with(rawSignature(r, new(big.Int))))
-		s.refuseText(BadSignature, "", with(rawSignature(low, r)))
-		s.post(with(rawSignature(r, low)), false, "", "")
+		s.wantTextRefused(Invalid, "signature", with(der))
+		s.wantTextRefused(BadSignature, "high s", with(rawSignature(r, high)))
+		s.wantTextRefused(BadSignature, "", with(rawSignature(new(big.Int), low)))
+		s.wantTextRefused(BadSignature, "", with(rawSignature(r, new(big.Int))))
+		s.wantTextRefused(BadSignature, "", with(rawSignature(low, r)))
+		s.submitText(with(rawSignature(r, low)), false, "", "")
 	}},
 	"invalid_algorithm": {"the key fixes the algorithm; a header never chooses (DESIGN 4)", func(s *scene) {
 		payload := string(must(s.draft(Create, passport(s, "a")).encode())(s))
 		for _, alg := range []string{"EdDSA", "none", "HS256", "ES384", "ed25519", "ES256K", ""} {
 			header := fmt.Sprintf(`{"alg":"%s","kid":"%s","typ":"%s"}`, alg, key(s, "a").multikey(), TypOperation)
-			s.refuseText(Invalid, "alg", s.signText("a", header, payload))
+			s.wantTextRefused(Invalid, "alg", s.signText("a", header, payload))
 		}
 		header := fmt.Sprintf(`{"alg":"ES256","kid":"%s","typ":"%s"}`, key(s, "a").multikey(), TypOperation)
-		s.refuseText(BadSignature, "alg", s.signText("a", header, payload))
+		s.wantTextRefused(BadSignature, "alg", s.signText("a", header, payload))
 		header = fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, key(s, "p256-a").multikey(), TypOperation)
 		payload = string(must(s.draft(Create, passport(s, "p256-a")).encode())(s))
-		s.refuseText(BadSignature, "alg", s.signText("p256-a", header, payload))
+		s.wantTextRefused(BadSignature, "alg", s.signText("p256-a", header, payload))
 	}},
 	"invalid_header": {"a header has exactly alg, kid and typ (DESIGN 4)", func(s *scene) {
 		payload := string(must(s.draft(Create, passport(s, "a")).encode())(s))
 		good := fmt.Sprintf(`"alg":"Ed25519","kid":"%s","typ":"%s"`, key(s, "a").multikey(), TypOperation)
 		for _, extra := range []string{`"crit":["b64"]`, `"b64":false`, `"jwk":{}`, `"x5c":[]`, `"cty":"JWT"`, `"Alg":"Ed25519"`, `"alg":"Ed25519"`, `"nonce":"x"`} {
-			s.refuseText(Invalid, "header", s.signText("a", "{"+good+","+extra+"}", payload))
+			s.wantTextRefused(Invalid, "header", s.signText("a", "{"+good+","+extra+"}", payload))
 		}
 		for _, missing := range []string{
 			fmt.Sprintf(`{"alg":"Ed25519","typ":"%s"}`, TypOperation), fmt.Sprintf(`{"alg":"Ed25519","kid":"%s"}`, key(s, "a").multikey()),
 			fmt.Sprintf(`{"kid":"%s","typ":"%s"}`, key(s, "a").multikey(), TypOperation), `{}`, `[]`, `"x"`,
 		} {
-			s.refuseText(Invalid, "header", s.signText("a", missing, payload))
+			s.wantTextRefused(Invalid, "header", s.signText("a", missing, payload))
 		}
 		for _, typ := range []string{"dcann-op", "JWT", "dcann-op+jwt", TypStatus, "DCANN-OP+SD-JWT", TypOperation + " "} {
-			s.refuseText(Invalid, "typ", s.signText("a", strings.Replace("{"+good+"}", TypOperation, typ, 1), payload))
+			s.wantTextRefused(Invalid, "typ", s.signText("a", strings.Replace("{"+good+"}", TypOperation, typ, 1), payload))
 		}
 	}},
 }
@@ -323,29 +323,29 @@ func plusOrder(sig []byte) []byte {
 
 var sizeScenarios = map[string]scenario{
 	"invalid_too_large": {"an operation has at most 32 KiB, its payload 8 KiB: 413 before anything is parsed (DESIGN 5, 6)", func(s *scene) {
-		s.refuseText(TooLarge, "32768", bytes.Repeat([]byte("~"), MaxOperation+1))
+		s.wantTextRefused(TooLarge, "32768", bytes.Repeat([]byte("~"), MaxOperation+1))
 		good := s.sign("a", s.draft(Create, passport(s, "a")))
-		s.refuseText(TooLarge, "32768", append(good, bytes.Repeat([]byte("A"), MaxOperation)...))
-		s.refuseText(TooLarge, "8192", s.edit("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", MaxPayload)+`"kind"`))
+		s.wantTextRefused(TooLarge, "32768", append(good, bytes.Repeat([]byte("A"), MaxOperation)...))
+		s.wantTextRefused(TooLarge, "8192", s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", MaxPayload)+`"kind"`))
 		// Everything is wrong in these texts, but the error must be about their size.
-		s.refuseText(TooLarge, "8192", []byte("x."+strings.Repeat("!", 12_000)+".x"))
-		s.refuseText(TooLarge, "8192", []byte("."+strings.Repeat("=", 12_000)))
+		s.wantTextRefused(TooLarge, "8192", []byte("x."+strings.Repeat("!", 12_000)+".x"))
+		s.wantTextRefused(TooLarge, "8192", []byte("."+strings.Repeat("=", 12_000)))
 	}},
 	"valid_largest_payload": {"a payload of exactly 8 KiB passes (DESIGN 5)", func(s *scene) {
 		n := MaxPayload - len(must(s.draft(Create, passport(s, "a")).encode())(s))
-		s.post(s.edit("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`), false, "", "")
+		s.submitText(s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`), false, "", "")
 	}},
 	"invalid_payload_one_byte_over": {"a payload of 8 KiB and one byte does not pass (DESIGN 5)", func(s *scene) {
 		n := MaxPayload + 1 - len(must(s.draft(Create, passport(s, "a")).encode())(s))
-		s.refuseText(TooLarge, "8193", s.edit("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`))
+		s.wantTextRefused(TooLarge, "8193", s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`))
 	}},
 	"invalid_misdirected": {"another country's identifiers are refused with the country to ask (DESIGN 6)", func(s *scene) {
 		content := s.draft(Create, passport(s, "a"))
 		content.Country = "de"
-		s.refuse(Misdirected, "country de", "a", content)
-		s.do("a", s.draft(Create, passport(s, "a")))
+		s.wantRefused(Misdirected, "country de", "a", content)
+		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		content = s.draft(Update, passport(s, "a"))
 		content.ID = NewID("nl", OpIDOf(sha256.Sum256(nil)))
-		s.refuse(Misdirected, "country nl", "a", content)
+		s.wantRefused(Misdirected, "country nl", "a", content)
 	}},
 }

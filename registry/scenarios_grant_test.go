@@ -22,10 +22,10 @@ func use(max *Bounds, classes ...string) Purpose {
 	return Purpose{Purpose: []string{service}, Class: classes, Max: max}
 }
 
-// accredited fails the test unless exactly these uses of the current organisation are accredited.
-func (s *scene) accredited(want ...Purpose) {
+// wantAccreditedUses fails the test unless exactly these uses of the current organisation are accredited.
+func (s *scene) wantAccreditedUses(want ...Purpose) {
 	s.Helper()
-	if got := s.h.at(s.id).AccreditedUses(); !reflect.DeepEqual(got, want) {
+	if got := s.reg.replayOf(s.id).AccreditedUses(); !reflect.DeepEqual(got, want) {
 		s.Errorf("accredited uses %+v, want %+v", got, want)
 	}
 }
@@ -44,78 +44,78 @@ var grantScenarios = map[string]scenario{
 			{Life: 397, Frequency: Frequency{4, 30}, Retention: 90},
 			{Life: 1}, {Retention: 36500}, {Frequency: Frequency{1, 1}}, {Frequency: Frequency{1000, 36500}},
 		} {
-			s.do("a", s.draft(Create, shop(s, use(nil, biometric), use(&b, purchases))))
+			s.mustApply("a", s.draft(Create, shop(s, use(nil, biometric), use(&b, purchases))))
 		}
 	})},
 	"invalid_bounds": {"bounds have one spelling, and max is not empty (DESIGN 5)", atLevel7(func(s *scene) {
 		r := shop(s, use(&Bounds{Life: 90, Frequency: Frequency{4, 30}}, purchases))
 		for _, bad := range []string{"", "P0D", "P090D", "P+90D", "P-1D", "P36501D", "p90d", "90",
 			"P3M", "PT90D", "P1.5D", " P90D", "P90DT"} {
-			s.edits(r, "like P90D", `"P90D"`, `"`+bad+`"`)
+			s.wantEditsInvalid(r, "like P90D", `"P90D"`, `"`+bad+`"`)
 		}
 		for _, bad := range []string{"", "4", "4/", "/P30D", "0/P30D", "04/P30D", "1001/P30D",
 			"4/P0D", "4 / P30D", "4/P30D/P30D"} {
-			s.edits(r, "like 4/P30D", `"4/P30D"`, `"`+bad+`"`)
+			s.wantEditsInvalid(r, "like 4/P30D", `"4/P30D"`, `"`+bad+`"`)
 		}
-		s.edits(r, "string", `"P90D"`, `90`, `"4/P30D"`, `{"N":4,"Per":"P30D"}`)
-		s.edits(r, "unknown member", `"life"`, `"lifetime"`)
-		s.edits(r, "max is empty", `"life":"P90D","frequency":"4/P30D"`, ``)
+		s.wantEditsInvalid(r, "string", `"P90D"`, `90`, `"4/P30D"`, `{"N":4,"Per":"P30D"}`)
+		s.wantEditsInvalid(r, "unknown member", `"life"`, `"lifetime"`)
+		s.wantEditsInvalid(r, "max is empty", `"life":"P90D","frequency":"4/P30D"`, ``)
 	})},
 	"valid_accredited_uses": {
 		"a use is accredited while it stands in the record in force and in the one that the status names (DESIGN 6)",
 		atLevel7(func(s *scene) {
 			old, added := use(&Bounds{Life: 90}, purchases, biometric), use(nil, purchases)
-			s.do("a", s.draft(Create, shop(s, old)))
-			s.accredited()
-			s.mustSetStatus(s.about(OrgActive, 1))
-			s.accredited(old)
+			s.mustApply("a", s.draft(Create, shop(s, old)))
+			s.wantAccreditedUses()
+			s.mustSetStatus(s.draftStatus(OrgActive, 1))
+			s.wantAccreditedUses(old)
 
 			// The order of classes does not matter. A new use is not accredited.
-			turned := use(&Bounds{Life: 90}, biometric, purchases)
-			s.do("a", s.draft(Update, shop(s, added, turned)))
-			s.standing(OrgActive)
-			s.accredited(turned)
+			reordered := use(&Bounds{Life: 90}, biometric, purchases)
+			s.mustApply("a", s.draft(Update, shop(s, added, reordered)))
+			s.wantStanding(OrgActive)
+			s.wantAccreditedUses(reordered)
 
 			// A use with other bounds or classes is a new use.
 			for _, other := range []Purpose{use(nil, purchases, biometric), use(&Bounds{Life: 91}, purchases, biometric),
 				use(old.Max, purchases)} {
-				s.do("a", s.draft(Update, shop(s, other)))
-				s.accredited()
+				s.mustApply("a", s.draft(Update, shop(s, other)))
+				s.wantAccreditedUses()
 			}
 
 			// A new status accredits the uses that the record has then.
-			s.do("a", s.draft(Update, shop(s, added, old)))
-			s.mustSetStatus(s.about(OrgSuspended, 1))
-			s.accredited()
-			s.mustSetStatus(s.about(OrgActive, 1))
-			s.accredited(added, old)
+			s.mustApply("a", s.draft(Update, shop(s, added, old)))
+			s.mustSetStatus(s.draftStatus(OrgSuspended, 1))
+			s.wantAccreditedUses()
+			s.mustSetStatus(s.draftStatus(OrgActive, 1))
+			s.wantAccreditedUses(added, old)
 			s.wait(time.Hour)
-			s.do("a", s.draft(Update, shop(s, old, use(nil, biometric))))
-			s.accredited(old)
+			s.mustApply("a", s.draft(Update, shop(s, old, use(nil, biometric))))
+			s.wantAccreditedUses(old)
 
 			// Deactivation and suspension end all uses.
 			for _, end := range []func(){
-				func() { s.do("b", s.draft(Deactivate, nil)) },
-				func() { s.mustSetStatus(s.about(OrgSuspended, 1)) },
+				func() { s.mustApply("b", s.draft(Deactivate, nil)) },
+				func() { s.mustSetStatus(s.draftStatus(OrgSuspended, 1)) },
 			} {
-				s.do("a", s.draft(Create, shop(s, old)))
-				s.mustSetStatus(s.about(OrgActive, 1))
+				s.mustApply("a", s.draft(Create, shop(s, old)))
+				s.mustSetStatus(s.draftStatus(OrgActive, 1))
 				end()
-				s.accredited()
+				s.wantAccreditedUses()
 			}
 		})},
 	"valid_localhost": {"a test country has domains and endpoints on localhost (DESIGN 5)", atLevel7(func(s *scene) {
-		s.in("xz")
+		s.setCountry("xz")
 		r := organisation(s, "a", "Vault")
 		r.Domain = "localhost:1"
-		s.do("a", s.draft(Create, r))
+		s.mustApply("a", s.draft(Create, r))
 		r = organisation(s, "a", "Vault")
 		r.Endpoints = append(r.Endpoints, Endpoint{protocol, "http://localhost:8080/"},
 			Endpoint{protocol, "http://localhost:65535/a/b/"})
-		s.do("a", s.draft(Update, r))
+		s.mustApply("a", s.draft(Update, r))
 	})},
 	"invalid_localhost": {"http is only for localhost with a port (DESIGN 5)", atLevel7(func(s *scene) {
-		s.in("xz")
+		s.setCountry("xz")
 		for _, host := range []string{
 			"localhost", "localhost:", "localhost:0", "localhost:80", "localhost:443", "localhost:08080", "localhost:65536",
 			"Localhost:8080", "localhost.:8080", "a.localhost:8080", "127.0.0.1:8080", "[::1]:8080", "vault.example:8080",
@@ -123,21 +123,21 @@ var grantScenarios = map[string]scenario{
 		} {
 			r := organisation(s, "a", "Vault")
 			r.Endpoints[0].URL = "http://" + host + "/"
-			s.refuse(Invalid, "record.endpoints[0].url", "a", s.draft(Create, r))
+			s.wantRefused(Invalid, "record.endpoints[0].url", "a", s.draft(Create, r))
 			r = organisation(s, "a", "Vault")
 			r.Domain = host
-			s.refuse(Invalid, "record.domain", "a", s.draft(Create, r))
+			s.wantRefused(Invalid, "record.domain", "a", s.draft(Create, r))
 		}
 	})},
 	"invalid_localhost_country": {"other countries have no localhost (DESIGN 5)", atLevel7(func(s *scene) {
-		s.do("a", s.draft(Create, organisation(s, "a", "Vault")))
+		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
 		for _, act := range []Act{Create, Update} {
 			r := organisation(s, "a", "Vault")
 			r.Domain = "localhost:8080"
-			s.refuse(Invalid, "only test countries", "a", s.draft(act, r))
+			s.wantRefused(Invalid, "only test countries", "a", s.draft(act, r))
 			r = organisation(s, "a", "Vault")
 			r.Endpoints[0].URL = "http://localhost:8080/"
-			s.refuse(Invalid, "only test countries", "a", s.draft(act, r))
+			s.wantRefused(Invalid, "only test countries", "a", s.draft(act, r))
 		}
 	})},
 }

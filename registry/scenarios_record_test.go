@@ -24,11 +24,11 @@ func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 	}
 }
 
-// holds fails the test unless the registry holds exactly these disclosures for the scene's record.
-func (s *scene) holds(want ...Disclosure) {
+// wantHeld fails the test unless the registry holds exactly these disclosures for the scene's record.
+func (s *scene) wantHeld(want ...Disclosure) {
 	s.Helper()
 	var ids []string
-	for _, d := range s.h.Held(s.id) {
+	for _, d := range s.reg.Held(s.id) {
 		ids = append(ids, d.Strand.ID)
 	}
 	slices.Sort(ids)
@@ -37,15 +37,15 @@ func (s *scene) holds(want ...Disclosure) {
 	}
 }
 
-// records applies each change to a good record, and expects a create with the result to be invalid. A key of changes
+// wantRecordsInvalid applies each change to a good record, and expects a create with the result to be invalid. A key of changes
 // has the form "part of the error: name of the case".
-func (s *scene) records(good func() *Record, changes map[string]func(*Record)) {
+func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(*Record)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
 		r := good()
 		change(r)
-		says, _, _ := strings.Cut(what, ":")
-		s.refuse(Invalid, says, "a", s.draft(Create, r))
+		wantText, _, _ := strings.Cut(what, ":")
+		s.wantRefused(Invalid, wantText, "a", s.draft(Create, r))
 	}
 }
 
@@ -54,7 +54,7 @@ var recordScenarios = map[string]scenario{
 		k := func(id, name string, uses ...Use) Key {
 			return Key{ID: id, Key: key(s, name).multikey(), Use: uses}
 		}
-		s.records(func() *Record { return passport(s, "a") }, map[string]func(*Record){
+		s.wantRecordsInvalid(func() *Record { return passport(s, "a") }, map[string]func(*Record){
 			"record.rotation: none":               func(r *Record) { r.Rotation = keys(s, "")[:0:0] },
 			"record.rotation has 6: too many":     func(r *Record) { r.Rotation = keys(s, "a b c d e f") },
 			"record.rotation[2]: twice":           func(r *Record) { r.Rotation = keys(s, "a b a") },
@@ -88,11 +88,11 @@ var recordScenarios = map[string]scenario{
 		})
 	}},
 	"invalid_record_members": {"a record has the members of its kind, all that are needed and no others (DESIGN 5)", func(s *scene) {
-		s.edits(passport(s, "a"), "record", `"strands":[]`, `"strands":[],"name":"x"`, `"strands":[]`, `"strands":[],"lei":"x"`, `"strands":[]`, `"strands":[],"endpoints":[]`,
+		s.wantEditsInvalid(passport(s, "a"), "record", `"strands":[]`, `"strands":[],"name":"x"`, `"strands":[]`, `"strands":[],"lei":"x"`, `"strands":[]`, `"strands":[],"endpoints":[]`,
 			`"strands":[]`, `"strands":[],"roles":[]`, `"strands":[]`, `"strands":[],"uses":[]`, `"strands":[]`, `"strands":[],"domain":""`, `,"strands":[]`, ``,
 			`"kind":"passport",`, ``, `"rotation":`, `"strands2":`)
-		s.edits(passport(s, "a"), "", `"strands":[]`, `"strands":[{}]`, `"strands":[]`, `"strands":["AAAA"]`, `"strands":[]`, `"strands":{}`, `"use":["grant"]`, `"use":"grant"`)
-		s.edits(organisation(s, "a", "Vault"), "record", `"name":"Vault",`, ``, `"jurisdiction":"fr",`, ``, `"roles":["provider"],`, ``, `"jurisdiction"`, `"strands":[],"jurisdiction"`,
+		s.wantEditsInvalid(passport(s, "a"), "", `"strands":[]`, `"strands":[{}]`, `"strands":[]`, `"strands":["AAAA"]`, `"strands":[]`, `"strands":{}`, `"use":["grant"]`, `"use":"grant"`)
+		s.wantEditsInvalid(organisation(s, "a", "Vault"), "record", `"name":"Vault",`, ``, `"jurisdiction":"fr",`, ``, `"roles":["provider"],`, ``, `"jurisdiction"`, `"strands":[],"jurisdiction"`,
 			`"lei":"529900T8BM49AURSDO55"`, `"lei":""`, `"domain":"vault.example"`, `"domain":""`, `"protocol":"`+protocol+`",`, ``)
 	}},
 	"invalid_digest_order": {"digests rise strictly, by the bytes of their text (DESIGN 5)", func(s *scene) {
@@ -100,10 +100,10 @@ var recordScenarios = map[string]scenario{
 		r.Strands = decoys(2)
 		slices.Sort(r.Strands)
 		low, high := string(r.Strands[0]), string(r.Strands[1])
-		s.edits(r, "rise strictly", `{"...":"`+low+`"},{"...":"`+high+`"}`, `{"...":"`+high+`"},{"...":"`+low+`"}`)
+		s.wantEditsInvalid(r, "rise strictly", `{"...":"`+low+`"},{"...":"`+high+`"}`, `{"...":"`+high+`"},{"...":"`+low+`"}`)
 	}},
 	"invalid_organisation": {"what an organisation says of itself has its form (DESIGN 5)", func(s *scene) {
-		s.records(func() *Record { return organisation(s, "a", "Vault") }, map[string]func(*Record){
+		s.wantRecordsInvalid(func() *Record { return organisation(s, "a", "Vault") }, map[string]func(*Record){
 			"record.lei: wrong check digits":     func(r *Record) { r.LEI = "529900T8BM49AURSDO56" },
 			"record.lei: transposed":             func(r *Record) { r.LEI = "529900T8MB49AURSDO55" },
 			"record.lei: lower case":             func(r *Record) { r.LEI = strings.ToLower(r.LEI) },
@@ -135,13 +135,13 @@ var recordScenarios = map[string]scenario{
 			},
 			"record.keys[0].use: of others":     func(r *Record) { r.Keys[0].Use = []Use{UseGrant} },
 			"record.uses: of no recipient":      func(r *Record) { r.Uses = []Purpose{{Purpose: []string{service}, Class: []string{purchases}}} },
-			"record.uses[0].purpose has 0: bad": func(r *Record) { uses(r, nil, purchases) },
-			"record.uses[0].purpose[0]: bad":    func(r *Record) { uses(r, []string{"https://w3id.org/dpv#Fun"}, purchases) },
-			"record.uses[0].purpose[1]: twice":  func(r *Record) { uses(r, []string{service, service}, purchases) },
-			"record.uses[0].class: empty":       func(r *Record) { uses(r, []string{service}) },
-			"record.uses[0].class[0]: bad":      func(r *Record) { uses(r, []string{service}, service) },
+			"record.uses[0].purpose has 0: bad": func(r *Record) { declareUse(r, nil, purchases) },
+			"record.uses[0].purpose[0]: bad":    func(r *Record) { declareUse(r, []string{"https://w3id.org/dpv#Fun"}, purchases) },
+			"record.uses[0].purpose[1]: twice":  func(r *Record) { declareUse(r, []string{service, service}, purchases) },
+			"record.uses[0].class: empty":       func(r *Record) { declareUse(r, []string{service}) },
+			"record.uses[0].class[0]: bad":      func(r *Record) { declareUse(r, []string{service}, service) },
 			"record.uses has 33: too many": func(r *Record) {
-				uses(r, []string{service}, purchases)
+				declareUse(r, []string{service}, purchases)
 				r.Uses = slices.Repeat(r.Uses, 33)
 			},
 		})
@@ -150,7 +150,7 @@ var recordScenarios = map[string]scenario{
 		for _, bad := range badEndpoints {
 			r := organisation(s, "a", "Vault")
 			r.Endpoints[0].URL = bad
-			s.refuse(Invalid, "record.endpoints[0].url", "a", s.draft(Create, r))
+			s.wantRefused(Invalid, "record.endpoints[0].url", "a", s.draft(Create, r))
 		}
 	}},
 	"valid_endpoints": {"endpoints with a port, a path, an address (DESIGN 5)", func(s *scene) {
@@ -160,58 +160,58 @@ var recordScenarios = map[string]scenario{
 			for _, good := range goodEndpoints[i:min(i+4, len(goodEndpoints))] {
 				r.Endpoints = append(r.Endpoints, Endpoint{protocol, good})
 			}
-			s.do("a", s.draft(Create, r))
+			s.mustApply("a", s.draft(Create, r))
 		}
 	}},
 	"valid_organisations": {"what a role does not need is optional (DESIGN 5)", func(s *scene) {
 		r := organisation(s, "a", "Cadastre de Paris — 登記 ")
 		r.Name = strings.TrimSpace(r.Name)
 		r.Roles, r.Endpoints, r.LEI, r.Domain, r.Keys = []Role{RoleAttestor}, nil, "", "", nil
-		s.do("a", s.draft(Create, r))
+		s.mustApply("a", s.draft(Create, r))
 		r = organisation(s, "a", "Vault")
-		uses(r, []string{service}, purchases, biometric)
-		s.do("a", s.draft(Create, r))
+		declareUse(r, []string{service}, purchases, biometric)
+		s.mustApply("a", s.draft(Create, r))
 		r.Uses = nil
-		s.do("a", s.draft(Update, r))
+		s.mustApply("a", s.draft(Update, r))
 	}},
 	"invalid_kind_change": {"kind never changes (DESIGN 5)", func(s *scene) {
-		s.do("a", s.draft(Create, passport(s, "a b")))
-		s.refuse(Invalid, "record.kind", "a", s.draft(Update, organisation(s, "a b", "Vault")))
-		theft := s.do("b", s.draft(Update, passport(s, "b")))
-		s.refuse(Invalid, "record.kind", "a", s.undo(theft, organisation(s, "a b", "Vault")))
+		s.mustApply("a", s.draft(Create, passport(s, "a b")))
+		s.wantRefused(Invalid, "record.kind", "a", s.draft(Update, organisation(s, "a b", "Vault")))
+		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
+		s.wantRefused(Invalid, "record.kind", "a", s.draftRecover(theft, organisation(s, "a b", "Vault")))
 	}},
 	"invalid_retired_changed": {"retired is never foretold, changed or taken away while the key is listed (DESIGN 7)", func(s *scene) {
-		s.do("a", s.draft(Create, passport(s, "a b")))
+		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		r := passport(s, "a b")
 		r.Keys[0].Retired = new(s.now.Unix())
-		s.do("a", s.draft(Update, r))
+		s.mustApply("a", s.draft(Update, r))
 		for _, retired := range []*int64{nil, new(s.now.Unix()), new(int64(0)), new(s.now.Unix() + 3600)} {
 			r := passport(s, "a b")
 			r.Keys[0].Retired = retired
-			s.refuse(Invalid, "record.keys[0].retired", "a", s.draft(Update, r))
+			s.wantRefused(Invalid, "record.keys[0].retired", "a", s.draft(Update, r))
 			r.Keys[0].ID = "another-name" // the key is what is retired, not its id
-			s.refuse(Invalid, "record.keys[0].retired", "a", s.draft(Update, r))
+			s.wantRefused(Invalid, "record.keys[0].retired", "a", s.draft(Update, r))
 		}
 	}},
 	"valid_retired": {"a key is retired, stays so, and may leave the list (DESIGN 7)", func(s *scene) {
-		s.do("a", s.draft(Create, passport(s, "a")))
+		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		r := passport(s, "a")
 		r.Keys[0].Retired = new(s.now.Unix())
-		s.do("a", s.draft(Update, r))
-		s.do("a", s.draft(Update, r))
-		s.do("a", s.draft(Update, &Record{Kind: Passport, Rotation: r.Rotation}))
+		s.mustApply("a", s.draft(Update, r))
+		s.mustApply("a", s.draft(Update, r))
+		s.mustApply("a", s.draft(Update, &Record{Kind: Passport, Rotation: r.Rotation}))
 	}},
 	"valid_retirement_undone": {"what a thief retired, a recover lists again: the undone record never stood (DESIGN 6)", func(s *scene) {
-		s.do("a", s.draft(Create, passport(s, "a b")))
+		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		r := passport(s, "a b")
 		r.Keys[0].Retired = new(s.now.Unix())
-		theft := s.do("b", s.draft(Update, r))
-		s.do("a", s.undo(theft, passport(s, "a b")))
+		theft := s.mustApply("b", s.draft(Update, r))
+		s.mustApply("a", s.draftRecover(theft, passport(s, "a b")))
 	}},
 }
 
-// uses makes r a recipient with one declared use.
-func uses(r *Record, purposes []string, classes ...string) {
+// declareUse makes r a recipient with one declared use.
+func declareUse(r *Record, purposes []string, classes ...string) {
 	r.Roles = append(r.Roles, RoleRecipient)
 	r.Uses = []Purpose{{Purpose: purposes, Class: classes}}
 }
@@ -234,16 +234,16 @@ var goodEndpoints = []string{
 	"https://xn--bcher-kva.example/", "https://vault.example/caf%C3%A9/", "https://1.vault.example/~x/", "https://vault.example:444/", "https://0x7f.example/", "https://a/",
 }
 
-// strands applies each change to a good strand, and expects a create with the result to be invalid. A key of changes
+// wantStrandsInvalid applies each change to a good strand, and expects a create with the result to be invalid. A key of changes
 // has the form "part of the error: name of the case".
-func (s *scene) strands(changes map[string]func(*Strand)) {
+func (s *scene) wantStrandsInvalid(changes map[string]func(*Strand)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
 		st := strand("x", Public)
 		change(&st)
 		d := disclosure(s, st)
-		says, _, _ := strings.Cut(what, ":")
-		s.refuse(Invalid, says, "a", s.draft(Create, passport(s, "a", d)), d)
+		wantText, _, _ := strings.Cut(what, ":")
+		s.wantRefused(Invalid, wantText, "a", s.draft(Create, passport(s, "a", d)), d)
 	}
 }
 
@@ -255,7 +255,7 @@ var strandScenarios = map[string]scenario{
 		} {
 			changes["strand.path: "+bad] = func(st *Strand) { st.Path = bad }
 		}
-		s.strands(changes)
+		s.wantStrandsInvalid(changes)
 	}},
 	"valid_strand_paths": {"paths at their limits (DESIGN 5)", func(s *scene) {
 		var ds []Disclosure
@@ -264,10 +264,10 @@ var strandScenarios = map[string]scenario{
 			st.Path = path
 			ds = append(ds, disclosure(s, st))
 		}
-		s.do("a", s.draft(Create, passport(s, "a", ds...)), ds...)
+		s.mustApply("a", s.draft(Create, passport(s, "a", ds...)), ds...)
 	}},
 	"invalid_strand": {"a strand's parts have their form; classes are terms of the bundled vocabulary (DESIGN 5)", func(s *scene) {
-		s.strands(map[string]func(*Strand){
+		s.wantStrandsInvalid(map[string]func(*Strand){
 			"strand.id: empty":               func(st *Strand) { st.ID = "" },
 			"strand.id: capital":             func(st *Strand) { st.ID = "X" },
 			"strand.id: long":                func(st *Strand) { st.ID = strings.Repeat("x", 33) },
@@ -304,7 +304,7 @@ var strandScenarios = map[string]scenario{
 		special, bare := strand("special", Granted), strand("bare", Granted)
 		special.Class, bare.Class = []string{biometric}, nil
 		ds := []Disclosure{disclosure(s, special), disclosure(s, bare)}
-		s.do("a", s.draft(Create, passport(s, "a", ds...)), ds...)
+		s.mustApply("a", s.draft(Create, passport(s, "a", ds...)), ds...)
 	}},
 	"invalid_disclosure": {"a disclosure is [salt, strand], its salt 16 bytes (DESIGN 5)", func(s *scene) {
 		value := string(must(encodeJSON(strand("x", Public)))(s))
@@ -314,92 +314,92 @@ var strandScenarios = map[string]scenario{
 			value, `"x"`, `[]`, `{}`, ``, `["AAAAAAAAAAAAAAAAAAAAAA",` + value, `["AAAAAAAAAAAAAAAAAAAAAA",` + value + `] []`,
 		} {
 			d := disclosureText(s, []byte(bad))
-			s.refuse(Invalid, "", "a", s.draft(Create, passport(s, "a", d)), d)
+			s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", d)), d)
 		}
 	}},
 	"invalid_disclosure_of_another": {"a disclosure matches a digest of its own operation (DESIGN 5)", func(s *scene) {
 		mine, other := disclosure(s, strand("mine", Public)), disclosure(s, strand("other", Public))
-		s.refuse(Invalid, "not in record.strands", "a", s.draft(Create, passport(s, "a", mine)), other)
-		s.refuse(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, mine)
-		s.refuse(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, other)
-		s.refuse(Invalid, "disclosures", "a", s.draft(Create, organisation(s, "a", "Vault")), mine)
-		s.do("a", s.draft(Create, passport(s, "a", mine)), mine)
-		s.refuse(Invalid, "not in record.strands", "a", s.draft(Update, passport(s, "a", other)), mine)
-		s.refuse(Invalid, "disclosures", "a", s.draft(Deactivate, nil), mine)
+		s.wantRefused(Invalid, "not in record.strands", "a", s.draft(Create, passport(s, "a", mine)), other)
+		s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, mine)
+		s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, other)
+		s.wantRefused(Invalid, "disclosures", "a", s.draft(Create, organisation(s, "a", "Vault")), mine)
+		s.mustApply("a", s.draft(Create, passport(s, "a", mine)), mine)
+		s.wantRefused(Invalid, "not in record.strands", "a", s.draft(Update, passport(s, "a", other)), mine)
+		s.wantRefused(Invalid, "disclosures", "a", s.draft(Deactivate, nil), mine)
 	}},
 	"invalid_strand_id_held": {"strand ids are unique also among held disclosures that are not sent again (DESIGN 5)", func(s *scene) {
 		first, second := disclosure(s, strand("x", Public)), strand("x", Granted)
 		second.Path = "elsewhere"
 		other := disclosure(s, second)
-		s.do("a", s.draft(Create, passport(s, "a", first)), first)
-		s.refuse(Invalid, "also that of a key or another strand", "a", s.draft(Update, passport(s, "a", first, other)), other)
+		s.mustApply("a", s.draft(Create, passport(s, "a", first)), first)
+		s.wantRefused(Invalid, "also that of a key or another strand", "a", s.draft(Update, passport(s, "a", first, other)), other)
 		named := passport(s, "a", first)
 		named.Keys[0].ID = "x"
-		s.refuse(Invalid, "also that of a key or another strand", "a", s.draft(Update, named))
-		s.refuse(Invalid, "also that of a key or another strand", "a", s.draft(Create, passport(s, "a", first, other)), first, other)
-		s.do("a", s.draft(Update, passport(s, "a", other)), other) // replacing the first strand is allowed
+		s.wantRefused(Invalid, "also that of a key or another strand", "a", s.draft(Update, named))
+		s.wantRefused(Invalid, "also that of a key or another strand", "a", s.draft(Create, passport(s, "a", first, other)), first, other)
+		s.mustApply("a", s.draft(Update, passport(s, "a", other)), other) // replacing the first strand is allowed
 	}},
 	"valid_disclosures": {"a held disclosure need not be sent again; it goes when no record in force or within reach of a recover refers to it (DESIGN 5)", func(s *scene) {
 		x, y := disclosure(s, strand("x", Public)), disclosure(s, strand("y", Granted))
 		r := passport(s, "a b", x, y)
 		r.Strands = append(r.Strands, decoys(6)...)
-		s.do("a", s.draft(Create, r), x) // y is not disclosed
-		s.holds(x)
-		s.do("a", s.draft(Update, r), y) // now it is
-		s.holds(x, y)
-		out := s.now
-		s.do("b", s.draft(Update, passport(s, "a b", y)))
-		s.holds(x, y) // x left the record, but a could bring it back
-		s.do("b", s.draft(Update, passport(s, "a b")))
-		s.holds(x, y)
-		s.now = out.Add(window)
-		s.do("b", s.draft(Update, passport(s, "a b")))
-		s.holds(x, y) // exactly 72 h is still inside
-		s.now = out.Add(window) + 1
-		s.do("b", s.draft(Update, passport(s, "a b", y))) // held, so not sent again
-		s.holds(y)
+		s.mustApply("a", s.draft(Create, r), x) // y is not disclosed
+		s.wantHeld(x)
+		s.mustApply("a", s.draft(Update, r), y) // now it is
+		s.wantHeld(x, y)
+		removedAt := s.now
+		s.mustApply("b", s.draft(Update, passport(s, "a b", y)))
+		s.wantHeld(x, y) // x left the record, but a could bring it back
+		s.mustApply("b", s.draft(Update, passport(s, "a b")))
+		s.wantHeld(x, y)
+		s.now = removedAt.Add(window)
+		s.mustApply("b", s.draft(Update, passport(s, "a b")))
+		s.wantHeld(x, y) // exactly 72 h is still inside
+		s.now = removedAt.Add(window) + 1
+		s.mustApply("b", s.draft(Update, passport(s, "a b", y))) // held, so not sent again
+		s.wantHeld(y)
 		s.wait(window)
-		s.do("b", s.draft(Update, passport(s, "a b", y, x))) // the disclosure of x is gone, so its digest is like a decoy
-		s.holds(y)
-		s.do("b", s.draft(Update, passport(s, "a b", x)), x)
-		s.holds(x, y)
-		s.do("b", s.draft(Deactivate, nil))
-		s.holds(x, y)
+		s.mustApply("b", s.draft(Update, passport(s, "a b", y, x))) // the disclosure of x is gone, so its digest is like a decoy
+		s.wantHeld(y)
+		s.mustApply("b", s.draft(Update, passport(s, "a b", x)), x)
+		s.wantHeld(x, y)
+		s.mustApply("b", s.draft(Deactivate, nil))
+		s.wantHeld(x, y)
 	}},
 	"valid_disclosures_dropped_at_once": {"what the strongest key takes out nobody can bring back: its disclosure goes at once (DESIGN 5)", func(s *scene) {
 		x, y := disclosure(s, strand("x", Public)), disclosure(s, strand("y", Granted))
-		s.do("a", s.draft(Create, passport(s, "a b", x, y)), x, y)
-		s.do("a", s.draft(Update, passport(s, "a b", y)))
-		s.holds(y)
-		s.do("b", s.draft(Update, passport(s, "a b")))
-		s.holds(y)
-		s.do("a", s.draft(Update, passport(s, "a b"))) // a has signed after b, so now even a cannot undo b
-		s.holds()
+		s.mustApply("a", s.draft(Create, passport(s, "a b", x, y)), x, y)
+		s.mustApply("a", s.draft(Update, passport(s, "a b", y)))
+		s.wantHeld(y)
+		s.mustApply("b", s.draft(Update, passport(s, "a b")))
+		s.wantHeld(y)
+		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // a has signed after b, so now even a cannot undo b
+		s.wantHeld()
 	}},
 	"valid_disclosures_expire": {"an operation long after finds nothing held of what left the record before (DESIGN 5)", func(s *scene) {
 		x, other := disclosure(s, strand("x", Public)), strand("x", Granted)
 		other.Path = "elsewhere"
 		d := disclosure(s, other)
-		s.do("a", s.draft(Create, passport(s, "a b", x)), x)
-		s.do("b", s.draft(Update, passport(s, "a b")))
+		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
+		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wait(window)
-		s.do("b", s.draft(Update, passport(s, "a b", x, d)), d) // x's id is free again, and its digest is like a decoy
-		s.holds(d)
+		s.mustApply("b", s.draft(Update, passport(s, "a b", x, d)), d) // x's id is free again, and its digest is like a decoy
+		s.wantHeld(d)
 	}},
 	"valid_disclosures_undone": {"what only an undone record refers to is dropped (DESIGN 5)", func(s *scene) {
 		x, y := disclosure(s, strand("x", Public)), disclosure(s, strand("y", Granted))
-		s.do("a", s.draft(Create, passport(s, "a b", x)), x)
-		theft := s.do("b", s.draft(Update, passport(s, "b", y)), y)
-		s.holds(x, y)
-		s.do("a", s.undo(theft, passport(s, "a b", x))) // x need not be sent again
-		s.holds(x)
-		s.do("a", s.draft(Deactivate, nil))
+		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
+		theft := s.mustApply("b", s.draft(Update, passport(s, "b", y)), y)
+		s.wantHeld(x, y)
+		s.mustApply("a", s.draftRecover(theft, passport(s, "a b", x))) // x need not be sent again
+		s.wantHeld(x)
+		s.mustApply("a", s.draft(Deactivate, nil))
 		s.wait(window)
-		s.do("a", s.draft(Erase, nil))
-		s.holds()
+		s.mustApply("a", s.draft(Erase, nil))
+		s.wantHeld()
 	}},
 	"valid_unknown_provider": {"an operation is valid whatever its provider's state (DESIGN 6)", func(s *scene) {
 		d := disclosure(s, strand("x", Public))
-		s.do("a", s.draft(Create, passport(s, "a", d)), d)
+		s.mustApply("a", s.draft(Create, passport(s, "a", d)), d)
 	}},
 }

@@ -13,38 +13,38 @@ import (
 // testdata. The next operation is for record id, at registry time now.
 type scene struct {
 	*testing.T
-	h    *book
-	id   ID
-	now  Millis
-	ids  []ID // of all records, in the order of their creation
-	file history
-	last *Error // the last refusal by the rules
+	reg         *memRegistry
+	id          ID
+	now         Millis
+	ids         []ID // of all records, in the order of their creation
+	file        history
+	lastRefusal *Error // the last refusal by the rules
 }
 
 // newScene returns an empty registry of the country fr.
 func newScene(t *testing.T) *scene {
 	p := policy(t, "fr")
 	msg := must(p.Sign(key(t, "registry")))(t)
-	return &scene{T: t, h: newBook(p), now: start, file: history{Policy: msg.Compact()}}
+	return &scene{T: t, reg: newMemRegistry(p), now: start, file: history{Policy: msg.Compact()}}
 }
 
-// in moves a scene that has no steps yet to the registry of another country.
-func (s *scene) in(c Country) {
+// setCountry moves a scene that has no steps yet to the registry of another country.
+func (s *scene) setCountry(c Country) {
 	p := policy(s, c)
-	s.h, s.file.Policy = newBook(p), must(p.Sign(key(s, "registry")))(s).Compact()
+	s.reg, s.file.Policy = newMemRegistry(p), must(p.Sign(key(s, "registry")))(s).Compact()
 }
 
 // draft returns the content of the next operation of the scene's record, at the scene's time.
 func (s *scene) draft(act Act, r *Record) Content {
-	content := Content{Act: act, Country: s.h.policy.Country, Iat: s.now.Unix(), Record: r}
-	if l := s.h.Lineage(s.id); l != nil && act != Create {
+	content := Content{Act: act, Country: s.reg.policy.Country, Iat: s.now.Unix(), Record: r}
+	if l := s.reg.Lineage(s.id); l != nil && act != Create {
 		content.ID, content.Prev, content.Seq = s.id, l.Head, l.Seq+1
 	}
 	return content
 }
 
-// undo returns the content of a recover that undoes op. The new record is r.
-func (s *scene) undo(op *Operation, r *Record) Content {
+// draftRecover returns the content of a recover that undoes op. The new record is r.
+func (s *scene) draftRecover(op *Operation, r *Record) Content {
 	content := s.draft(Recover, r)
 	content.Undo = op.Name
 	return content
@@ -53,11 +53,11 @@ func (s *scene) undo(op *Operation, r *Record) Content {
 // sign makes the text of an operation. It does not check whether the text is valid.
 func (s *scene) sign(signer string, content Content, ds ...Disclosure) []byte {
 	s.Helper()
-	return s.edit(signer, content, "", "", ds...)
+	return s.signEdited(signer, content, "", "", ds...)
 }
 
-// edit is like sign, but first replaces a part of the payload.
-func (s *scene) edit(signer string, content Content, part, by string, ds ...Disclosure) []byte {
+// signEdited is like sign, but first replaces a part of the payload.
+func (s *scene) signEdited(signer string, content Content, part, by string, ds ...Disclosure) []byte {
 	s.Helper()
 	payload := string(must(content.encode())(s))
 	if !strings.Contains(payload, part) {
@@ -68,13 +68,13 @@ func (s *scene) edit(signer string, content Content, part, by string, ds ...Disc
 	return AppendOperation(nil, msg, ds)
 }
 
-// post submits the text of an operation and records the step. It expects a refusal of this kind that contains says or,
+// submitText submits the text of an operation and records the step. It expects a refusal of this kind that contains wantText or,
 // if kind is empty, success. known says that the operation was accepted before.
-func (s *scene) post(raw []byte, known bool, kind Kind, says string) *Operation {
+func (s *scene) submitText(raw []byte, known bool, kind Kind, wantText string) *Operation {
 	s.Helper()
-	st := step{Time: s.now, Operation: string(raw), Known: known, Error: kind, Says: says}
-	op, o, err := st.submitOperation(s.h)
-	s.took(st, o, err)
+	st := step{Time: s.now, Operation: string(raw), Known: known, Error: kind, Says: wantText}
+	op, o, err := st.submitOperation(s.reg)
+	s.recordStep(st, o, err)
 	if err == nil && !known {
 		s.id = op.ID
 		if op.Act == Create {
@@ -84,14 +84,14 @@ func (s *scene) post(raw []byte, known bool, kind Kind, says string) *Operation 
 	return op
 }
 
-// took compares the result of a step with the expected one, and records the step. Unless the text was
+// recordStep compares the result of a step with the expected one, and records the step. Unless the text was
 // refused, it puts the clock forward by a second.
-func (s *scene) took(st step, o Outcome, err error) {
+func (s *scene) recordStep(st step, o Outcome, err error) {
 	s.Helper()
-	s.last = nil
-	errors.As(err, &s.last)
-	if s.last != nil {
-		st.Head, st.Country, st.RetryAfter = s.last.Head, s.last.Country, s.last.RetryAfter.Milliseconds()
+	s.lastRefusal = nil
+	errors.As(err, &s.lastRefusal)
+	if s.lastRefusal != nil {
+		st.Head, st.Country, st.RetryAfter = s.lastRefusal.Head, s.lastRefusal.Country, s.lastRefusal.RetryAfter.Milliseconds()
 	}
 	st.compare(s, o, err)
 	s.file.Steps = append(s.file.Steps, st)
@@ -100,64 +100,64 @@ func (s *scene) took(st step, o Outcome, err error) {
 	}
 }
 
-// do submits an operation that must be accepted.
-func (s *scene) do(signer string, content Content, ds ...Disclosure) *Operation {
+// mustApply submits an operation that must be accepted.
+func (s *scene) mustApply(signer string, content Content, ds ...Disclosure) *Operation {
 	s.Helper()
-	op := s.post(s.sign(signer, content, ds...), false, "", "")
+	op := s.submitText(s.sign(signer, content, ds...), false, "", "")
 	if op == nil {
 		s.FailNow()
 	}
 	return op
 }
 
-// again submits an operation that was accepted before, with any disclosures.
-func (s *scene) again(op *Operation, ds ...Disclosure) {
+// wantKnown submits an operation that was accepted before, with any disclosures.
+func (s *scene) wantKnown(op *Operation, ds ...Disclosure) {
 	s.Helper()
-	s.post(AppendOperation(nil, op.Message(), ds), true, "", "")
+	s.submitText(AppendOperation(nil, op.Message(), ds), true, "", "")
 }
 
-// refuse submits an operation that must be refused with this kind. The message must contain says.
-func (s *scene) refuse(kind Kind, says, signer string, content Content, ds ...Disclosure) {
+// wantRefused submits an operation that must be refused with this kind. The message must contain wantText.
+func (s *scene) wantRefused(kind Kind, wantText, signer string, content Content, ds ...Disclosure) {
 	s.Helper()
-	s.post(s.sign(signer, content, ds...), false, kind, says)
+	s.submitText(s.sign(signer, content, ds...), false, kind, wantText)
 }
 
-// refuseText submits the text of an operation that must be refused.
-func (s *scene) refuseText(kind Kind, says string, raw []byte) {
+// wantTextRefused submits the text of an operation that must be refused.
+func (s *scene) wantTextRefused(kind Kind, wantText string, raw []byte) {
 	s.Helper()
-	s.post(raw, false, kind, says)
+	s.submitText(raw, false, kind, wantText)
 }
 
 func (s *scene) wait(d time.Duration) { s.now = s.now.Add(d) }
 
 // head returns the head of the scene's record.
-func (s *scene) head() OpID { return s.h.Lineage(s.id).Head }
+func (s *scene) head() OpID { return s.reg.Lineage(s.id).Head }
 
 // mustSetStatus submits a status statement, signed by the registry, that must be accepted.
 func (s *scene) mustSetStatus(c StatusContent) {
 	s.Helper()
-	s.status("", "", "registry", c)
+	s.submitStatus("", "", "registry", c)
 }
 
-// status submits a status statement; kind is empty if it must be accepted.
-func (s *scene) status(kind Kind, says, signer string, c StatusContent) {
+// submitStatus submits a status statement; kind is empty if it must be accepted.
+func (s *scene) submitStatus(kind Kind, wantText, signer string, c StatusContent) {
 	s.Helper()
 	if c.Iat == 0 {
 		c.Iat = s.now.Unix()
 	}
-	s.statusText(kind, says, must(c.Sign(key(s, signer)))(s).Compact(), false)
+	s.submitStatusText(kind, wantText, must(c.Sign(key(s, signer)))(s).Compact(), false)
 }
 
-// statusText is like post, for the text of a status statement.
-func (s *scene) statusText(kind Kind, says, text string, known bool) {
+// submitStatusText is like submitText, for the text of a status statement.
+func (s *scene) submitStatusText(kind Kind, wantText, text string, known bool) {
 	s.Helper()
-	st := step{Time: s.now, Status: text, Known: known, Error: kind, Says: says}
-	o, err := st.submitStatement(s.h)
-	s.took(st, o, err)
+	st := step{Time: s.now, Status: text, Known: known, Error: kind, Says: wantText}
+	o, err := st.submitStatement(s.reg)
+	s.recordStep(st, o, err)
 }
 
-// accept submits an acceptance by the key called keyID of its issuer; kind is empty if it must be accepted.
-func (s *scene) accept(kind Kind, says, signer, keyID string, c AcceptanceContent) string {
+// submitAcceptance submits an acceptance by the key called keyID of its issuer; kind is empty if it must be accepted.
+func (s *scene) submitAcceptance(kind Kind, wantText, signer, keyID string, c AcceptanceContent) string {
 	s.Helper()
 	if c.Iat == 0 {
 		c.Iat = s.now.Unix()
@@ -166,14 +166,14 @@ func (s *scene) accept(kind Kind, says, signer, keyID string, c AcceptanceConten
 		c.Accepted = new(true)
 	}
 	text := must(c.Sign(key(s, signer), keyID))(s).Compact()
-	s.acceptText(kind, says, text, false)
+	s.submitAcceptanceText(kind, wantText, text, false)
 	return text
 }
 
-// acceptText is like post, for the text of an acceptance.
-func (s *scene) acceptText(kind Kind, says, text string, known bool) {
+// submitAcceptanceText is like submitText, for the text of an acceptance.
+func (s *scene) submitAcceptanceText(kind Kind, wantText, text string, known bool) {
 	s.Helper()
-	st := step{Time: s.now, Acceptance: text, Known: known, Error: kind, Says: says}
-	o, err := st.submitStatement(s.h)
-	s.took(st, o, err)
+	st := step{Time: s.now, Acceptance: text, Known: known, Error: kind, Says: wantText}
+	o, err := st.submitStatement(s.reg)
+	s.recordStep(st, o, err)
 }

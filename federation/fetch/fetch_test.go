@@ -15,8 +15,8 @@ import (
 	"code.dny.dev/ssrf"
 )
 
-// answerWith acts as a DNS server over TCP: it answers one query on c with an A record for a.
-func answerWith(c net.Conn, a netip.Addr) {
+// serveDNSAnswer acts as a DNS server over TCP: it answers one query on c with an A record for a.
+func serveDNSAnswer(c net.Conn, a netip.Addr) {
 	defer c.Close()
 	m := make([]byte, 512)
 	if _, err := c.Read(m); err != nil {
@@ -46,7 +46,7 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	for i, address := range []string{"93.184.215.14", "127.0.0.1", "10.0.0.1", "169.254.169.254"} {
 		d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 			ours, theirs := net.Pipe()
-			go answerWith(theirs, netip.MustParseAddr(address))
+			go serveDNSAnswer(theirs, netip.MustParseAddr(address))
 			return ours, nil
 		}}
 		want := ssrf.ErrProhibitedIP

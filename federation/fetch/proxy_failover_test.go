@@ -20,12 +20,12 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 		t.Cleanup(server.Close)
 		return server.Listener.Addr().String()
 	}
-	off := serve(http.StatusOK)
+	unresponsive := serve(http.StatusOK)
 	unready := serve(http.StatusServiceUnavailable)
-	well := serve(http.StatusOK)
+	healthy := serve(http.StatusOK)
 
 	proxy := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Host == off {
+		if r.Host == unresponsive {
 			<-r.Context().Done()
 			return
 		}
@@ -56,8 +56,8 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 		addresses []string
 		want      int
 	}{
-		{"the first address is switched off", []string{off, unready}, http.StatusServiceUnavailable},
-		{"the first address has answered 503", []string{unready, well}, http.StatusOK},
+		{"the first address is switched off", []string{unresponsive, unready}, http.StatusServiceUnavailable},
+		{"the first address has answered 503", []string{unready, healthy}, http.StatusOK},
 	} {
 		addresses = step.addresses
 		answer, err := client.Get("https://example.com/") // the name in the certificate of httptest

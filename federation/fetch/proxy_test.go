@@ -43,8 +43,8 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 	const public = "93.184.215.14" // only named to the test's proxy
 	for name, c := range map[string]struct {
-		proxied                        bool
-		address, password, asked, want string
+		proxied                                 bool
+		address, password, wantConnect, wantErr string
 	}{
 		"a public address":  {true, public, "s3cr3t", public + ":443", ""},
 		"a private address": {true, "10.0.0.1", "s3cr3t", "", ssrf.ErrProhibitedIP.Error()},
@@ -67,7 +67,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 			}
 			d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 				ours, theirs := net.Pipe()
-				go answerWith(theirs, netip.MustParseAddr(c.address))
+				go serveDNSAnswer(theirs, netip.MustParseAddr(c.address))
 				return ours, nil
 			}}
 			client := http.Client{Transport: newTransport(route{direct: d, config: config, proxyFor: http.ProxyURL(proxy), proxied: c.proxied})}
@@ -76,8 +76,8 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 			if err == nil {
 				res.Body.Close()
 			}
-			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-				t.Errorf("got error %v, want %q", err, c.want)
+			if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("got error %v, want %q", err, c.wantErr)
 			}
 			if err != nil && strings.Contains(err.Error(), "s3cr3t") {
 				t.Errorf("the error shows the password: %v", err)
@@ -86,8 +86,8 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 			if len(asked) > 0 {
 				got = <-asked
 			}
-			if got != c.asked {
-				t.Errorf("the proxy was asked for %q, want %q", got, c.asked)
+			if got != c.wantConnect {
+				t.Errorf("the proxy was asked for %q, want %q", got, c.wantConnect)
 			}
 		})
 	}
@@ -99,8 +99,8 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 	t.Cleanup(server.Close)
 	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 	for name, c := range map[string]struct {
-		byName, direct   bool
-		url, asked, want string
+		byName, direct            bool
+		url, wantConnect, wantErr string
 	}{
 		"by name":            {true, false, "https://example.com/", "example.com:443", ""},
 		"by address":         {false, false, "https://example.com/", "", "--proxy-by-name"},
@@ -125,12 +125,12 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 			if err == nil {
 				res.Body.Close()
 			}
-			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-				t.Errorf("got %v, want %q", err, c.want)
+			if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("got %v, want %q", err, c.wantErr)
 			}
 			close(asked)
-			if got := <-asked; got != c.asked {
-				t.Errorf("the proxy was asked for %q, want %q", got, c.asked)
+			if got := <-asked; got != c.wantConnect {
+				t.Errorf("the proxy was asked for %q, want %q", got, c.wantConnect)
 			}
 		})
 	}

@@ -14,13 +14,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// trustIn returns a trust file that names only the log of r.
-func trustIn(r *rogue.Registry) *proof.Trust {
+// trustFileOf returns a trust file that names only the log of r.
+func trustFileOf(r *rogue.Registry) *proof.Trust {
 	return rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
 }
 
-// accusation returns an evidence file which claims that the log in v breaks a rule.
-func accusation(v rogue.View, policies ...proof.Entry) []byte {
+// ruleEvidence returns an evidence file which claims that the log in v breaks a rule.
+func ruleEvidence(v rogue.View, policies ...proof.Entry) []byte {
 	file := Evidence{Claim: Rule, Checkpoints: []string{v.Note}, Prefix: proof.Prefix{Size: v.Size, Root: v.Root},
 		Policies: policies}.Line()
 	for _, l := range v.Leaves {
@@ -29,11 +29,11 @@ func accusation(v rogue.View, policies ...proof.Entry) []byte {
 	return file
 }
 
-// expect runs Check on an evidence file. want is a part of the violation that it must prove, or empty if Check must
+// wantViolation runs Check on an evidence file. want is a part of the violation that it must prove, or empty if Check must
 // refuse the evidence.
-func expect(t *testing.T, r *rogue.Registry, file []byte, want string) {
+func wantViolation(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	t.Helper()
-	lie, err := Check(bytes.NewReader(file), trustIn(r))
+	lie, err := Check(bytes.NewReader(file), trustFileOf(r))
 	if want == "" {
 		if !errors.Is(err, registry.Unverifiable) {
 			t.Errorf("Check = %v, %v, want the evidence refused as unverifiable", lie, err)
@@ -49,28 +49,28 @@ func expect(t *testing.T, r *rogue.Registry, file []byte, want string) {
 func TestCheckProvesEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
-	of := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
+	keyOf := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
 	erase := func(r R, after time.Duration) { r.Deactivate(); r.Skew += after; r.Erase() }
 	for name, c := range map[string]struct {
 		write func(R)
 		want  string
 	}{
 		"a valid history":              {func(r R) { r.Update(); r.Accept(false); r.MoveVault("https://a.example/"); erase(r, 73*time.Hour) }, ""},
-		"a recovery":                   {func(r R) { r.Deactivate(); r.Append(merkle.TypeRecover, of(r.Alice), 2, "") }, ""},
+		"a recovery":                   {func(r R) { r.Deactivate(); r.Append(merkle.TypeRecover, keyOf(r.Alice), 2, "") }, ""},
 		"a restore":                    {func(r R) { r.Origin += "/5"; r.Epoch = 5 }, ""},
 		"a reserved leaf type":         {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
 		"a wrong map":                  {func(r R) { f := r.Fork(); r.Update(); r.TakeMap(f) }, "seals a wrong map"},
 		"an erase of an active record": {R.Erase, "was not deactivated"},
 		"an early erase":               {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
 		"an update after an erase":     {func(r R) { erase(r, 73*time.Hour); r.Update() }, "was already erased"},
-		"an erased organisation":       {func(r R) { r.Append(merkle.TypeErase, of(r.Vault), 1, "") }, "erases an organisation"},
+		"an erased organisation":       {func(r R) { r.Append(merkle.TypeErase, keyOf(r.Vault), 1, "") }, "erases an organisation"},
 		"an update after deactivation": {func(r R) { r.Deactivate(); r.Update() }, "follows a deactivation"},
-		"a second create":              {func(r R) { r.Append(merkle.TypeCreate, of(r.Alice), 1, "") }, "follows 1 earlier entries"},
+		"a second create":              {func(r R) { r.Append(merkle.TypeCreate, keyOf(r.Alice), 1, "") }, "follows 1 earlier entries"},
 		"no create":                    {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
-		"a gap in operations":          {func(r R) { r.Append(merkle.TypeUpdate, of(r.Vault), 3, "") }, "sequence number 3: expected 1"},
-		"a standing twice":             {func(r R) { r.Append(merkle.TypeSuspended, of(r.Vault), 1, "") }, "sequence number 1: expected 2"},
+		"a gap in operations":          {func(r R) { r.Append(merkle.TypeUpdate, keyOf(r.Vault), 3, "") }, "sequence number 3: expected 1"},
+		"a standing twice":             {func(r R) { r.Append(merkle.TypeSuspended, keyOf(r.Vault), 1, "") }, "sequence number 1: expected 2"},
 		"a strand begun again":         {func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") }, "expected 1"},
-		"a record as a strand":         {func(r R) { r.Append(merkle.TypeWithdrawn, of(r.Alice), 1, "") }, "a different kind"},
+		"a record as a strand":         {func(r R) { r.Append(merkle.TypeWithdrawn, keyOf(r.Alice), 1, "") }, "a different kind"},
 		"a foreign policy":             {func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") }, "not filed under the policy"},
 		"the old origin":               {func(r R) { r.Epoch++ }, "under its old origin"},
 		"another epoch's origin":       {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},
@@ -84,21 +84,21 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 			r.Seal()
 			c.write(r)
 			v := r.Seal()
-			expect(t, r, accusation(v, v.Bundle("", proof.Query{}).Policy.Entries...), c.want)
+			wantViolation(t, r, ruleEvidence(v, v.Bundle("", proof.Query{}).Policy.Entries...), c.want)
 		})
 	}
 
 	// Two malformed logs: one without its final seal, and one whose time goes back.
 	r := rogue.New()
 	v := r.Seal()
-	expect(t, r, accusation(v.With(v.Leaves[:v.Size-1])), "does not end in a seal")
+	wantViolation(t, r, ruleEvidence(v.With(v.Leaves[:v.Size-1])), "does not end in a seal")
 	backdated := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))
-	expect(t, r, accusation(v.With(append(v.Leaves, backdated))), "ms before")
+	wantViolation(t, r, ruleEvidence(v.With(append(v.Leaves, backdated))), "ms before")
 }
 
-// accusations returns an honest registry and false evidence against it. The evidence mixes checkpoints that the
+// falseEvidence returns an honest registry and false evidence against it. The evidence mixes checkpoints that the
 // registry has signed with data that anybody can forge.
-func accusations() (r *rogue.Registry, files [][]byte) {
+func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	r = rogue.New()
 	small := r.Seal()
 	forged := r.Fork()
@@ -129,19 +129,19 @@ func accusations() (r *rogue.Registry, files [][]byte) {
 	} {
 		files = append(files, e.Line())
 	}
-	whole := accusation(large)
-	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], accusation(unsigned), accusation(otherLeaves))
+	whole := ruleEvidence(large)
+	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], ruleEvidence(unsigned), ruleEvidence(otherLeaves))
 }
 
-func FuzzAnHonestLogCannotBeFramed(f *testing.F) {
-	r, files := accusations()
+func FuzzCheckRefusesFalseEvidence(f *testing.F) {
+	r, files := falseEvidence()
 	for i := range files {
 		f.Add(uint8(i), uint16(0), uint8(0), []byte{})
 	}
-	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, put []byte) { // each process has its own keys
+	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) { // each process has its own keys
 		file := files[int(which)%len(files)]
 		i := int(at) % len(file)
-		expect(t, r, slices.Concat(file[:i], put, file[min(i+int(cut), len(file)):]), "")
+		wantViolation(t, r, slices.Concat(file[:i], fragment, file[min(i+int(cut), len(file)):]), "")
 	})
 }
 
@@ -155,7 +155,7 @@ func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 
 	view := r.Seal()
 	foreignPolicy := rogue.New().Seal().Bundle("", proof.Query{}).Policy.Entries
-	expect(t, r, accusation(view, foreignPolicy...), "")
+	wantViolation(t, r, ruleEvidence(view, foreignPolicy...), "")
 }
 
 // A fork is proved at all sizes, from tiles and from the proof that a witness is sent.
@@ -180,7 +180,7 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 			}
 			forked := v.With(leaves[:m])
 			lie := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*Lie)
-			expect(t, r, lie.Evidence.Line(), "has forked")
+			wantViolation(t, r, lie.Evidence.Line(), "has forked")
 		}
 	}
 }

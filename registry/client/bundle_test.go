@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// answering returns a client of a server that answers each path with what body returns.
-func answering(t *testing.T, body func(path string) []byte) *Client {
+// clientServing returns a client of a server that answers each path with what body returns.
+func clientServing(t *testing.T, body func(path string) []byte) *Client {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", r.Header.Get("Accept"))
 		_, _ = w.Write(body(r.URL.Path))
@@ -61,7 +61,7 @@ func TestCheckGrowth(t *testing.T) {
 		{300, 1, "/tile/1/000.p/2", "tiles of the log"},
 	} {
 		older, _ := logOf(tc.size, tc.epoch)
-		c := answering(t, func(path string) []byte {
+		c := clientServing(t, func(path string) []byte {
 			tile := slices.Clone(tiles[path])
 			if path == tc.altered {
 				tile[0] ^= 1
@@ -94,7 +94,7 @@ func TestBundleRefusesBadPages(t *testing.T) {
 		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
 	} {
 		tc.page.V = 1
-		c := answering(t, func(string) []byte { return tc.page.JSON() })
+		c := clientServing(t, func(string) []byte { return tc.page.JSON() })
 		_, _, err := c.Bundle(t.Context(), id, proof.Query{}, false)
 		if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("got %v, want %q", err, tc.want)

@@ -21,8 +21,8 @@ import (
 
 const someID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
 
-// fake serves f and returns a client of it.
-func fake(t *testing.T, o Options, f http.HandlerFunc) *Client {
+// clientOf serves f and returns a client of it.
+func clientOf(t *testing.T, o Options, f http.HandlerFunc) *Client {
 	t.Helper()
 	o.Transport = memnet.Transport()
 	c, err := New(memnet.Serve(t, f).URL+"/", o)
@@ -33,8 +33,8 @@ func fake(t *testing.T, o Options, f http.HandlerFunc) *Client {
 	return c
 }
 
-// problem answers with the problem document for err.
-func problem(w http.ResponseWriter, err error) {
+// writeProblem answers with the problem document for err.
+func writeProblem(w http.ResponseWriter, err error) {
 	p := wire.ProblemOf(err)
 	body, _ := wire.Encode(p)
 	w.Header().Set("Content-Type", wire.TypeProblem)
@@ -45,8 +45,8 @@ func problem(w http.ResponseWriter, err error) {
 func TestProblemDocumentBecomesTypedError(t *testing.T) {
 	t.Parallel()
 	head := registry.OpIDOf([32]byte{1})
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
-		problem(w, &registry.Error{Kind: registry.Conflict, Head: head, Detail: "prev is not the head"})
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		writeProblem(w, &registry.Error{Kind: registry.Conflict, Head: head, Detail: "prev is not the head"})
 	})
 	_, err := c.Submit(t.Context(), []byte("x~"))
 	var typed *registry.Error
@@ -58,7 +58,7 @@ func TestProblemDocumentBecomesTypedError(t *testing.T) {
 func TestRedirectsAreNotFollowed(t *testing.T) {
 	t.Parallel()
 	var elsewhere atomic.Bool
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/elsewhere" {
 			elsewhere.Store(true)
 		}
@@ -74,7 +74,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 
 func TestAnswersAreCapped(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeJSON)
 		for range maxAnswer/1024 + 2 {
 			io.WriteString(w, strings.Repeat(" ", 1024))
@@ -87,7 +87,7 @@ func TestAnswersAreCapped(t *testing.T) {
 
 func TestLinesAreCapped(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, strings.Repeat("x", maxLine+1))
 	})
 	err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return nil })
@@ -98,7 +98,7 @@ func TestLinesAreCapped(t *testing.T) {
 
 func TestRecordWithWrongIDIsRefused(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other"}`)
 	})
 	if _, err := c.Record(t.Context(), someID); !errors.Is(err, registry.Unverifiable) {
@@ -109,11 +109,11 @@ func TestRecordWithWrongIDIsRefused(t *testing.T) {
 func TestRetry(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name  string
-		retry time.Duration
-		first error
-		calls int32
-		kind  registry.Kind // "" if it succeeds in the end
+		name     string
+		retry    time.Duration
+		first    error
+		calls    int32
+		wantKind registry.Kind // "" if it succeeds in the end
 	}{
 		{"unavailable, with retries", time.Minute, &registry.Error{Kind: registry.Unavailable}, 2, ""},
 		{"quota, with retries", time.Minute, &registry.Error{Kind: registry.Quota}, 2, ""},
@@ -125,12 +125,12 @@ func TestRetry(t *testing.T) {
 			t.Parallel()
 			testkit.Virtual(t, func(t *testing.T) {
 				var calls atomic.Int32
-				c := fake(t, Options{Retry: tt.retry}, func(w http.ResponseWriter, r *http.Request) {
+				c := clientOf(t, Options{Retry: tt.retry}, func(w http.ResponseWriter, r *http.Request) {
 					if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
 						t.Errorf("attempt %d sent %q, want op~", calls.Load()+1, body)
 					}
 					if calls.Add(1) == 1 {
-						problem(w, tt.first)
+						writeProblem(w, tt.first)
 						return
 					}
 					io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
@@ -139,11 +139,11 @@ func TestRetry(t *testing.T) {
 				if calls.Load() != tt.calls {
 					t.Errorf("%d calls, want %d", calls.Load(), tt.calls)
 				}
-				if tt.kind == "" && (err != nil || done.Position != 7) {
+				if tt.wantKind == "" && (err != nil || done.Position != 7) {
 					t.Errorf("got %v, %v, want position 7", done, err)
 				}
-				if tt.kind != "" && !errors.Is(err, tt.kind) {
-					t.Errorf("got %v, want %s", err, tt.kind)
+				if tt.wantKind != "" && !errors.Is(err, tt.wantKind) {
+					t.Errorf("got %v, want %s", err, tt.wantKind)
 				}
 			})
 		})
@@ -186,7 +186,7 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			var asked atomic.Value
-			c := fake(t, Options{Consistency: wire.Linearizable}, func(w http.ResponseWriter, r *http.Request) {
+			c := clientOf(t, Options{Consistency: wire.Linearizable}, func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set(wire.HeaderIndex, "42")
 				switch {
 				case strings.HasPrefix(r.URL.Path, wire.PathEvents):
@@ -220,7 +220,7 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
-		c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			first := calls.Add(1) == 1
 			lines := bufio.NewScanner(r.Body)
 			for n := 0; lines.Scan(); n++ {
@@ -254,7 +254,7 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 func TestBatchIsSentInParts(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int32
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		calls.Add(1)
 		body, err := io.ReadAll(r.Body)
 		if err != nil || len(body) > batchBytes {
@@ -276,7 +276,7 @@ func TestBatchIsSentInParts(t *testing.T) {
 		got++
 		return nil
 	}
-	parts := func(n, size int) func(func([]byte) bool) {
+	operations := func(n, size int) func(func([]byte) bool) {
 		return func(yield func([]byte) bool) {
 			for i := range n {
 				if !yield([]byte(fmt.Sprintf("op-%05d%s", i, strings.Repeat("x", size)))) {
@@ -285,19 +285,19 @@ func TestBatchIsSentInParts(t *testing.T) {
 			}
 		}
 	}
-	if err := c.SubmitBatch(t.Context(), parts(2*batchLines+1, 0), each); err != nil || got != 2*batchLines+1 || calls.Load() != 3 {
+	if err := c.SubmitBatch(t.Context(), operations(2*batchLines+1, 0), each); err != nil || got != 2*batchLines+1 || calls.Load() != 3 {
 		t.Errorf("split by lines: got %d answers in %d requests, %v, want %d in 3", got, calls.Load(), err, 2*batchLines+1)
 	}
 	got = 0
 	calls.Store(0)
-	if err := c.SubmitBatch(t.Context(), parts(300, 30<<10), each); err != nil || got != 300 || calls.Load() != 3 {
+	if err := c.SubmitBatch(t.Context(), operations(300, 30<<10), each); err != nil || got != 300 || calls.Load() != 3 {
 		t.Errorf("split by bytes: got %d answers in %d requests, %v, want 300 in 3", got, calls.Load(), err)
 	}
 }
 
 func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"status":201,"op":"a"}`+"\n")
 	})
 	ops := slices.Values([][]byte{[]byte("a"), []byte("b")})
@@ -308,7 +308,7 @@ func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
 
 func TestResolveRefusesLineWithWrongID(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other","status":404}`+"\n")
 	})
 	if err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return nil }); !errors.Is(err, registry.Unverifiable) {
@@ -322,7 +322,7 @@ func TestCallbackErrorIsNotRetried(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
-		c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			calls.Add(1)
 			io.WriteString(w, `{"id":"`+string(someID)+`","status":200}`+"\n")
 		})
@@ -339,7 +339,7 @@ func TestEventsResume(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
-		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			from := 0
 			if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
 				fmt.Sscan(after, &from)
@@ -382,10 +382,10 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		for _, live := range []bool{false, true} {
 			var calls atomic.Int32
-			c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+			c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 				n := calls.Add(1)
 				if n == 1 || n == 3 {
-					problem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
+					writeProblem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
 					return
 				}
 				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
@@ -395,15 +395,15 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 				}
 			})
 			var got []uint64
-			enough := errors.New("enough")
+			errStop := errors.New("enough")
 			err := c.Events(t.Context(), Follow{Live: live}, func(e wire.Event) error {
 				got = append(got, e.Position)
 				if live && e.Position == 4 {
-					return enough
+					return errStop
 				}
 				return nil
 			})
-			if live && err != enough || !live && err != nil || !slices.Equal(got, []uint64{2, 4}) {
+			if live && err != errStop || !live && err != nil || !slices.Equal(got, []uint64{2, 4}) {
 				t.Errorf("live %v: got %v, %v, want the events of the second and the fourth answer", live, got, err)
 			}
 		}
@@ -416,17 +416,17 @@ func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		for _, seals := range []bool{false, true} {
 			var asked []string
-			c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+			c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 				asked = append(asked, r.URL.RawQuery)
 				fmt.Fprintf(w, `{"position":%d,"cursor":"9.%[1]d","type":"seal","time":"2026-01-01T00:00:00.000Z","root":"%064[1]x","epoch":9}`+"\n", len(asked))
 			})
-			enough := errors.New("enough")
+			errStop := errors.New("enough")
 			err := c.Events(t.Context(), Follow{Live: true, Seals: seals}, func(e wire.Event) error {
 				if e.Epoch != 9 || e.Root == "" || e.Seq != nil {
 					t.Errorf("got seal %+v, want epoch 9, a root and no seq", e)
 				}
 				if e.Position == 2 {
-					return enough
+					return errStop
 				}
 				return nil
 			})
@@ -434,7 +434,7 @@ func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 			if seals {
 				want = []string{"seals=true", "after=9.1&seals=true"}
 			}
-			if err != enough || !slices.Equal(asked, want) {
+			if err != errStop || !slices.Equal(asked, want) {
 				t.Errorf("asked %q, %v, want %q", asked, err, want)
 			}
 		}
@@ -446,15 +446,15 @@ func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
-		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			if calls.Add(1) == 1 {
 				w.(http.Flusher).Flush()
 				panic(http.ErrAbortHandler)
 			}
 			fmt.Fprintf(w, `{"position":0,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", 1)
 		})
-		enough := errors.New("enough")
-		if err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return enough }); err != enough {
+		errStop := errors.New("enough")
+		if err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return errStop }); err != errStop {
 			t.Errorf("got %v after %d calls, want the event of the second", err, calls.Load())
 		}
 	})
@@ -462,7 +462,7 @@ func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 
 func TestEventsRefuseRepeatedPosition(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		for range 2 {
 			fmt.Fprintf(w, `{"position":3,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", 1)
 		}
@@ -475,7 +475,7 @@ func TestEventsRefuseRepeatedPosition(t *testing.T) {
 func TestIdleStreamTimesOut(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		c := fake(t, Options{Timeout: 50 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{Timeout: 50 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
 			w.(http.Flusher).Flush()
 			<-r.Context().Done()
 		})
@@ -491,25 +491,25 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const timeout = 500 * time.Millisecond
-		c := fake(t, Options{Timeout: timeout, Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{Timeout: timeout, Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			for n := range 2 {
 				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
 				w.(http.Flusher).Flush()
 				time.Sleep(3 * timeout / 2)
 			}
 		})
-		enough := errors.New("enough")
+		errStop := errors.New("enough")
 		for _, live := range []bool{false, true} {
 			lost := func(err error) { t.Errorf("live %v: unexpected disconnection: %v", live, err) }
 			err := c.Events(t.Context(), Follow{Live: live, Disconnected: lost}, func(e wire.Event) error {
 				if !live {
 					time.Sleep(2 * timeout)
 				} else if e.Position == 1 {
-					return enough
+					return errStop
 				}
 				return nil
 			})
-			if live && err != enough || !live && err != nil {
+			if live && err != errStop || !live && err != nil {
 				t.Errorf("live %v: got %v, want the stream to deliver both events", live, err)
 			}
 		}
@@ -518,7 +518,7 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 
 func TestResolutionErrors(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeResolution+"; charset=utf-8")
 		w.WriteHeader(http.StatusNotFound)
 		body, _ := wire.Encode(wire.Resolution{Document: []byte("null"), Metadata: wire.ResolutionMetadata{Error: wire.DIDNotFound.Error("no such passport")}})

@@ -100,19 +100,19 @@ func TestReplayAcceptsValidHistory(t *testing.T) {
 // each change, so it would otherwise sign whatever a registry adds.
 func TestReplayRefusesForgedHistory(t *testing.T) {
 	t.Parallel()
-	safe, registrys := testkit.Key(), testkit.Key()
+	safe, attacker := testkit.Key(), testkit.Key()
 	for _, tt := range []struct {
-		name string
-		lie  func(h *history)
-		want string
+		name   string
+		tamper func(h *history)
+		want   string
 	}{
 		{"an update of the registry's own", func(h *history) {
-			h.add(registrys, registry.Content{Act: registry.Update, Record: passportOf(safe, registrys)})
+			h.add(attacker, registry.Content{Act: registry.Update, Record: passportOf(safe, attacker)})
 		}, "expected a key of the record's rotation"},
 		{"another passport's create", func(h *history) {
 			id := h.id
 			h.page.Operations = nil
-			h.add(registrys, registry.Content{Act: registry.Create, Record: passportOf(registrys)})
+			h.add(attacker, registry.Content{Act: registry.Create, Record: passportOf(attacker)})
 			h.id = id
 		}, "but labels it as"},
 		{"a broken signature", func(h *history) {
@@ -132,7 +132,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			h.page.Operations = h.page.Operations[1:]
 		}, "not known"},
 		{"a history with a gap", func(h *history) {
-			h.add(safe, registry.Content{Act: registry.Update, Record: passportOf(safe, registrys)})
+			h.add(safe, registry.Content{Act: registry.Update, Record: passportOf(safe, attacker)})
 			h.add(safe, registry.Content{Act: registry.Update, Record: passportOf(safe)})
 			h.page.Operations = append(h.page.Operations[:1], h.page.Operations[2])
 		}, "prev"},
@@ -141,7 +141,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			t.Parallel()
 			h := &history{t: t}
 			h.add(safe, registry.Content{Act: registry.Create, Record: passportOf(safe)})
-			tt.lie(h)
+			tt.tamper(h)
 			_, err := h.fetch()
 			if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("got %v, want unverifiable, with %q", err, tt.want)

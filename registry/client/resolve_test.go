@@ -68,7 +68,7 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 		t.Run(tt.retry.String(), func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"b": 40 * time.Second, "d": time.Second}}
-				c := fake(t, Options{Retry: tt.retry}, server.serve)
+				c := clientOf(t, Options{Retry: tt.retry}, server.serve)
 
 				got, err := statuses(t.Context(), c, "a", "b", "c", "d", "e")
 				if answers := strings.Join(got, ", "); err != nil || answers != tt.answers {
@@ -86,7 +86,7 @@ func TestResolveStopsWaitingWithItsContext(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"b": time.Hour}}
-		c := fake(t, Options{Retry: time.Hour}, server.serve)
+		c := clientOf(t, Options{Retry: time.Hour}, server.serve)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 
@@ -102,7 +102,7 @@ func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		const padding = maxLine - 100
 		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"first": time.Second}, padding: padding}
-		c := fake(t, Options{Retry: time.Minute}, server.serve)
+		c := clientOf(t, Options{Retry: time.Minute}, server.serve)
 		ids := slices.Concat([]registry.ID{"first"}, slices.Repeat([]registry.ID{"x"}, maxHeldBytes/padding+1), []registry.ID{"last"})
 
 		got, err := statuses(t.Context(), c, ids...)

@@ -95,8 +95,8 @@ func TestFormatTerms(t *testing.T) {
 			}
 			want = append(want, name)
 		}
-		if told := strings.Fields(lists[i]); !slices.Equal(told, want) {
-			t.Errorf("FORMAT.md, Terms:\n%v\nexpected:\n%v", told, want)
+		if documented := strings.Fields(lists[i]); !slices.Equal(documented, want) {
+			t.Errorf("FORMAT.md, Terms:\n%v\nexpected:\n%v", documented, want)
 		}
 	}
 }

@@ -23,8 +23,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// seeded returns the Ed25519 key whose seed is one byte, 32 times.
-func seeded(b byte) jws.PrivateKey { return testkit.SeededKey(bytes.Repeat([]byte{b}, 32)) }
+// seededKey returns the Ed25519 key whose seed is one byte, 32 times.
+func seededKey(b byte) jws.PrivateKey { return testkit.SeededKey(bytes.Repeat([]byte{b}, 32)) }
 
 func idOf(name string) registry.ID {
 	return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name))))
@@ -38,9 +38,9 @@ const (
 
 // The parties of the examples in FORMAT.md.
 var (
-	alice = grant.Signer{ID: idOf("alice"), KeyID: "grant-1", Key: seeded(6)}
-	shop  = grant.Signer{ID: idOf("shop"), KeyID: "sign-1", Key: seeded(9)}
-	vault = grant.Signer{ID: idOf("vault"), KeyID: "sign-1", Key: seeded(10)}
+	alice = grant.Signer{ID: idOf("alice"), KeyID: "grant-1", Key: seededKey(6)}
+	shop  = grant.Signer{ID: idOf("shop"), KeyID: "sign-1", Key: seededKey(9)}
+	vault = grant.Signer{ID: idOf("vault"), KeyID: "sign-1", Key: seededKey(10)}
 	now   = time.Unix(1795000000, 0)
 )
 
@@ -49,34 +49,34 @@ func recordOf(s grant.Signer, use registry.Use) *registry.Record {
 	return &registry.Record{Keys: []registry.Key{{ID: s.KeyID, Key: s.Key.Public().Multikey(), Use: []registry.Use{use}}}}
 }
 
-// company returns the shop as the registry knows it: accredited to use purchases for up to 90 days.
-func company() grant.Party {
+// shopParty returns the shop as the registry knows it: accredited to use purchases for up to 90 days.
+func shopParty() grant.Party {
 	r := recordOf(shop, registry.UseSign)
 	r.Roles, r.Domain = []registry.Role{registry.RoleRecipient}, "shop.example"
 	return grant.Party{Record: r, Standing: registry.OrgActive, Epoch: 4,
 		Uses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}}}
 }
 
-// ask returns the terms that the shop asks for.
-func ask() grant.Ask {
+// exampleAsk returns the terms that the shop asks for.
+func exampleAsk() grant.Ask {
 	return grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "state-1", Nonce: "nonce-1",
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose,
 			Frequency: registry.Frequency{N: 4, Per: 30}, Retention: 90, Onward: grant.OnwardNone,
 			Consideration: &grant.Consideration{Kind: "money", Amount: "2.50", Currency: "EUR", Per: "P30D"}}}
 }
 
-func request() *grant.Request { return must(ask().Sign(shop, now, 10*time.Minute)) }
+func exampleRequest() *grant.Request { return must(exampleAsk().Sign(shop, now, 10*time.Minute)) }
 
-// given returns the grant with which Alice approves the shop's request.
-func given() *grant.Grant {
-	c := request().Approve(vault.ID, []string{"s/8f3c"}, 4, 0, now)
+// exampleGrant returns the grant with which Alice approves the shop's request.
+func exampleGrant() *grant.Grant {
+	c := exampleRequest().Approve(vault.ID, []string{"s/8f3c"}, 4, 0, now)
 	c.Jti = "AAECAwQFBgcICQoLDA0ODw"
 	return must(c.Sign(alice))
 }
 
-// chain returns a chain of receipts for the example grant, one for each event, a minute apart.
-func chain(events ...grant.Event) (all []*grant.Receipt) {
-	c := grant.ReceiptContent{Grant: given().Name, Iat: now.Unix()}
+// receiptChain returns a chain of receipts for the example grant, one for each event, a minute apart.
+func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
+	c := grant.ReceiptContent{Grant: exampleGrant().Name, Iat: now.Unix()}
 	for _, e := range events {
 		c.Event, c.Path = e, ""
 		if e == grant.EventRead {
@@ -90,24 +90,24 @@ func chain(events ...grant.Event) (all []*grant.Receipt) {
 
 // TestFormatVectors makes the vectors of FORMAT.md again. Ed25519 signs the same text in the same way.
 func TestFormatVectors(t *testing.T) {
-	told := map[string]string{}
+	documented := map[string]string{}
 	format := string(must(os.ReadFile("../FORMAT.md")))
 	labelled := regexp.MustCompile(`(?m)^(The [a-z' ]+):\n\n    (.+)$`)
 	for _, m := range labelled.FindAllStringSubmatch(format, -1) {
-		told[m[1]] = m[2]
+		documented[m[1]] = m[2]
 	}
-	receipts := chain(grant.EventGranted, grant.EventRead)
+	receipts := receiptChain(grant.EventGranted, grant.EventRead)
 	part := func(text string, i int) string { return string(must(jws.DecodeBase64(strings.Split(text, ".")[i]))) }
 	signature := func(text string) string { return strings.Split(text, ".")[2] }
-	want := map[string]string{"The grant's name": string(given().Name), "The answer": request().Approved(given())}
-	for name, text := range map[string]string{"request": request().Text(), "grant": given().Text(),
+	want := map[string]string{"The grant's name": string(exampleGrant().Name), "The answer": exampleRequest().Approved(exampleGrant())}
+	for name, text := range map[string]string{"request": exampleRequest().Text(), "grant": exampleGrant().Text(),
 		"first receipt": receipts[0].Text(), "second receipt": receipts[1].Text()} {
 		want["The "+name+"'s header"], want["The "+name+"'s payload"] = part(text, 0), part(text, 1)
 		want["The "+name+"'s signature"] = signature(text)
 	}
 	delete(want, "The second receipt's header")
 	for label, text := range want {
-		if told[label] != text {
+		if documented[label] != text {
 			t.Errorf("FORMAT.md should have\n%s:\n\n    %s\n", label, text)
 		}
 	}

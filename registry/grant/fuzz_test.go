@@ -18,38 +18,38 @@ func fuzzParts(f *testing.F, seed string, parse func(t *testing.T, text string))
 	})
 }
 
-// plainWords fails the test if the description of a grant contains control characters or markup.
-func plainWords(t *testing.T, w grant.Words) {
+// wantPlainText fails the test if the description of a grant contains control characters or markup.
+func wantPlainText(t *testing.T, w grant.Words) {
 	if all := strings.Join(append(w.Enforced, w.Promised...), ""); strings.ContainsAny(all, "\x1b\r\n<>") {
 		t.Errorf("the description %q contains a control character or markup", all)
 	}
 }
 
 func FuzzGrant(f *testing.F) {
-	fuzzParts(f, given().Text(), func(t *testing.T, text string) {
+	fuzzParts(f, exampleGrant().Text(), func(t *testing.T, text string) {
 		g, err := grant.Parse(text)
 		if err != nil {
 			return
 		}
-		plainWords(t, g.Words())
-		_ = grant.Check(&g.Content, facts())
+		wantPlainText(t, g.Words())
+		_ = grant.Check(&g.Content, validFacts())
 		if again, err := g.Content.Sign(alice); err != nil || !again.Permission.Equal(g.Permission) {
 			t.Errorf("signing the parsed grant again fails or changes its permission: %v", err)
 		}
-		if _, err := g.Verify(recordOf(alice, registry.UseGrant)); (err == nil) != (text == given().Text()) {
+		if _, err := g.Verify(recordOf(alice, registry.UseGrant)); (err == nil) != (text == exampleGrant().Text()) {
 			t.Errorf("Verify = %v, want success for the seed and for nothing else", err)
 		}
 	})
 }
 
 func FuzzRequest(f *testing.F) {
-	fuzzParts(f, request().Text(), func(t *testing.T, text string) {
+	fuzzParts(f, exampleRequest().Text(), func(t *testing.T, text string) {
 		r, err := grant.ParseLink("https://wallet.example/#request=" + text)
 		if err != nil {
 			return
 		}
-		plainWords(t, r.Words())
-		if err := r.Check(company(), now); (err == nil) != (text == request().Text()) {
+		wantPlainText(t, r.Words())
+		if err := r.Check(shopParty(), now); (err == nil) != (text == exampleRequest().Text()) {
 			t.Errorf("Check = %v, want success for the seed and for nothing else", err)
 		}
 		if g, err := r.Approve(vault.ID, []string{"s/1"}, 1, 0, now).Sign(alice); err != nil || r.AnsweredBy(&g.Content, r.Company) != nil {
@@ -68,12 +68,12 @@ func FuzzAssertion(f *testing.F) {
 		if left := a.Until.Sub(now); left <= 0 || left > grant.MaxAssertionLife+2*grant.ClockSkew {
 			t.Errorf("the assertion is valid for %s, want more than 0 and at most the maximum life plus skew", left)
 		}
-		_, _ = a.Verify(company().Record, registry.UseSign)
+		_, _ = a.Verify(shopParty().Record, registry.UseSign)
 	})
 }
 
 func FuzzReceipt(f *testing.F) {
-	fuzzParts(f, chain(grant.EventGranted, grant.EventRead)[1].Text(), func(t *testing.T, text string) {
+	fuzzParts(f, receiptChain(grant.EventGranted, grant.EventRead)[1].Text(), func(t *testing.T, text string) {
 		if r, err := grant.ParseReceipt(text); err == nil {
 			signer := grant.Signer{ID: r.Iss, KeyID: "k", Key: vault.Key}
 			signed := must(r.ReceiptContent.Sign(signer))

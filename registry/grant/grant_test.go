@@ -17,21 +17,21 @@ import (
 
 // The form of grants and assertions has its table in resolver/gate/testdata.
 
-// facts returns facts under which Check allows a read with the example grant.
-func facts() *grant.Facts {
+// validFacts returns facts under which Check allows a read with the example grant.
+func validFacts() *grant.Facts {
 	holder := recordOf(alice, registry.UseGrant)
 	holder.Strands = []registry.Digest{"digest"}
 	return &grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: alice.Key.Public().Multikey()},
 		Path: "s/8f3c", Action: grant.Read, TokenKey: shop.Key.Public().Multikey(),
 		Strands: []grant.Strand{{Digest: "digest", Class: []string{purchases}}, {Digest: "earlier", Class: []string{health}}},
-		Holder:  grant.Party{Record: holder}, Grantee: company(),
+		Holder:  grant.Party{Record: holder}, Grantee: shopParty(),
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}}, Standing: registry.OrgActive}}
 }
 
 // TestCheckReportsReasonsInPriorityOrder adds one fault after the other, from the last reason to the first. Each must win over
 // all that are there already.
 func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
-	g, f := given(), facts()
+	g, f := exampleGrant(), validFacts()
 	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }
 	for _, step := range []struct {
 		want  grant.Reason
@@ -66,13 +66,13 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 
 // Accesses stores only the last few times. Its decisions must equal those made from a list of all accesses.
 func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
-	base := given().Content
+	base := exampleGrant().Content
 	rapid.Check(t, func(t *rapid.T) {
-		g, f := base, facts()
+		g, f := base, validFacts()
 		g.Actions = []grant.Action{grant.Read, grant.Append}
 		g.Frequency = registry.Frequency{N: rapid.IntRange(1, 4).Draw(t, "n"), Per: registry.Days(rapid.IntRange(1, 3).Draw(t, "days"))}
 		var all []time.Time
-		var read time.Time
+		var lastRead time.Time
 		for _, pause := range rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 3599, 3600, 82800, 86400}), 1, 40).Draw(t, "pauses") {
 			f.Now, f.Action = f.Now.Add(time.Duration(pause)*time.Second), rapid.SampledFrom(g.Actions).Draw(t, "action")
 			inWindow := 0
@@ -83,15 +83,15 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 			}
 
 			// Reads within an hour of a counted read belong to the same access.
-			goesOn := f.Action == grant.Read && f.Now.Sub(read) < time.Hour
+			sameAccess := f.Action == grant.Read && f.Now.Sub(lastRead) < time.Hour
 			err := grant.Check(&g, f)
-			if wantAllowed := goesOn || inWindow < g.Frequency.N; (err == nil) != wantAllowed {
+			if wantAllowed := sameAccess || inWindow < g.Frequency.N; (err == nil) != wantAllowed {
 				t.Fatalf("%d accesses in the window: got %v, want allowed: %t", inWindow, err, wantAllowed)
 			}
-			if err == nil && !goesOn {
+			if err == nil && !sameAccess {
 				all, f.Accesses = append(all, f.Now), f.Accesses.Add(f.Action, g.Frequency, f.Now)
 				if f.Action == grant.Read {
-					read = f.Now
+					lastRead = f.Now
 				}
 			}
 		}
@@ -107,7 +107,7 @@ func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 		{"good", func(*grant.Ask, *grant.Party, *time.Time) {}, nil},
 		{"suspended", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Standing = registry.OrgSuspended }, grant.GranteeInactive},
 		{"forged", func(_ *grant.Ask, p *grant.Party, _ *time.Time) {
-			p.Record.Keys[0].Key = seeded(1).Public().Multikey()
+			p.Record.Keys[0].Key = seededKey(1).Public().Multikey()
 		}, registry.BadSignature},
 		{"key retired", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Record.Keys[0].Retired = new(int64(1)) }, grant.KeyGone},
 		{"expired", func(_ *grant.Ask, _ *grant.Party, at *time.Time) { *at = at.Add(time.Hour) }, registry.Invalid},
@@ -115,7 +115,7 @@ func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 		{"too long", func(a *grant.Ask, _ *grant.Party, _ *time.Time) { a.Life = 91 }, grant.UseNotAccredited},
 		{"no domain", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Record.Domain = "" }, registry.Forbidden},
 	} {
-		a, p, at := ask(), company(), now
+		a, p, at := exampleAsk(), shopParty(), now
 		c.edit(&a, &p, &at)
 		if err := must(a.Sign(shop, now, 10*time.Minute)).Check(p, at); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
@@ -132,7 +132,7 @@ func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 		"localhost:8080": {"http://localhost:8080/back": true, "http://localhost:8081/": false, "https://localhost:8080/": false},
 	} {
 		for address, good := range cases {
-			a, p := ask(), company()
+			a, p := exampleAsk(), shopParty()
 			a.RedirectURI, p.Record.Domain = address, domain
 			r, err := a.Sign(shop, now, time.Minute)
 			if err == nil {
@@ -146,10 +146,10 @@ func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 }
 
 func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
-	payload := string(must(jws.DecodeBase64(strings.Split(request().Text(), ".")[1])))
+	payload := string(must(jws.DecodeBase64(strings.Split(exampleRequest().Text(), ".")[1])))
 
 	// Each case sets the header, or replaces old by new in the payload.
-	for _, c := range []struct{ header, old, new, says string }{
+	for _, c := range []struct{ header, old, new, wantText string }{
 		{`"alg":"EdDSA","kid":"sign-1"`, `"state"`, `"scope":"openid","nbf":1.5,"state"`, ""},
 		{`"alg":"Ed25519","kid":"sign-1","typ":"dcann-grant+jwt"`, "", "", "header.typ"},
 		{`"alg":"none","kid":"sign-1"`, "", "", "header.alg"},
@@ -167,16 +167,16 @@ func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 		input := jws.EncodeBase64([]byte("{"+c.header+"}")) + "." + jws.EncodeBase64([]byte(strings.Replace(payload, c.old, c.new, 1)))
 		r, err := grant.ParseRequest(input + "." + jws.EncodeBase64(must(shop.Key.Sign([]byte(input)))))
 		if err == nil {
-			err = r.Check(company(), now)
+			err = r.Check(shopParty(), now)
 		}
-		if (err == nil) != (c.says == "") || !strings.Contains(fmt.Sprint(err), c.says) {
-			t.Errorf("%s %s: got %v, want %q", c.header, c.new, err, c.says)
+		if (err == nil) != (c.wantText == "") || !strings.Contains(fmt.Sprint(err), c.wantText) {
+			t.Errorf("%s %s: got %v, want %q", c.header, c.new, err, c.wantText)
 		}
 	}
 }
 
 func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
-	r := request()
+	r := exampleRequest()
 	link := r.Link("https://wallet.example/")
 	for _, text := range []string{link, r.Text(), " <" + link + ">.\r\n", "\ufeff“" + link + "”", link[:70] + "\r\n  " + link[70:], link + "&utm=1"} {
 		if got, err := grant.ParseLink(text); err != nil || got.Text() != r.Text() {
@@ -194,7 +194,7 @@ func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 }
 
 func TestDeniedRedirectEscapesState(t *testing.T) {
-	a := ask()
+	a := exampleAsk()
 	a.RedirectURI, a.State = "https://shop.example/back?from=mail", "a&grant=x #y"
 	q := must(url.Parse(must(a.Sign(shop, now, time.Minute)).Denied())).Query()
 	switch {
@@ -210,25 +210,25 @@ func TestDeniedRedirectEscapesState(t *testing.T) {
 }
 
 func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
-	for says, edit := range map[string]func(*grant.Content){
+	for wantText, edit := range map[string]func(*grant.Content){
 		"":       func(c *grant.Content) { c.Exp -= 86400 },
 		"nonce":  func(c *grant.Content) { c.Nonce = "other" },
 		"terms":  func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} },
 		"longer": func(c *grant.Content) { c.Exp++ },
 		"is for": func(c *grant.Content) { c.Grantee.ID = vault.ID },
 	} {
-		c := given().Content
+		c := exampleGrant().Content
 		edit(&c)
-		if err := ask().AnsweredBy(&c, shop.ID); (err == nil) != (says == "") || !strings.Contains(fmt.Sprint(err), says) {
-			t.Errorf("got %v, want %q", err, says)
+		if err := exampleAsk().AnsweredBy(&c, shop.ID); (err == nil) != (wantText == "") || !strings.Contains(fmt.Sprint(err), wantText) {
+			t.Errorf("got %v, want %q", err, wantText)
 		}
 	}
 }
 
 func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
-	good := chain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
-	other := chain(grant.EventGranted, grant.EventRevoked)
-	for says, receipts := range map[string][]*grant.Receipt{
+	good := receiptChain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
+	other := receiptChain(grant.EventGranted, grant.EventRevoked)
+	for wantText, receipts := range map[string][]*grant.Receipt{
 		"":                {good[0], good[1], good[1], good[2], good[3]},
 		"before number 1": {good[1], good[2]},
 		"between 0 and 2": {good[0], good[2], good[3]},
@@ -242,17 +242,17 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 			}
 		}
 		wantFaults := 1
-		if says == "" {
+		if wantText == "" {
 			wantFaults = 0
 		}
-		if len(faults) != wantFaults || !strings.Contains(strings.Join(faults, ""), says) {
-			t.Errorf("got %q, want %q", faults, says)
+		if len(faults) != wantFaults || !strings.Contains(strings.Join(faults, ""), wantText) {
+			t.Errorf("got %q, want %q", faults, wantText)
 		}
 	}
 }
 
 func TestReceiptNeedsKeyValidAtSigningTime(t *testing.T) {
-	receipts, record := chain(grant.EventGranted, grant.EventRead), recordOf(vault, registry.UseSign)
+	receipts, record := receiptChain(grant.EventGranted, grant.EventRead), recordOf(vault, registry.UseSign)
 	record.Keys[0].Retired = new(now.Unix())
 	if err := receipts[0].Verify(record); err != nil {
 		t.Errorf("receipt from before the key's retirement: unexpected error: %v", err)
@@ -266,7 +266,7 @@ func TestReceiptNeedsKeyValidAtSigningTime(t *testing.T) {
 }
 
 func ExampleContent_Words() {
-	words := given().Words()
+	words := exampleGrant().Words()
 	fmt.Println(strings.Join(words.Enforced, "\n"))
 	fmt.Println(strings.Join(words.Promised, "\n"))
 	// Output:

@@ -15,26 +15,26 @@ import (
 
 // These tests cover identity links: attestations (SD-JWTs) in which, for example, a bank confirms a holder's IBAN.
 
-var bank = grant.Signer{ID: idOf("bank"), KeyID: "sign-1", Key: seeded(11)}
+var bank = grant.Signer{ID: idOf("bank"), KeyID: "sign-1", Key: seededKey(11)}
 
 const iban = "DE89370400440532013000"
 
-// attested returns the bank's claims about Alice, valid for 90 days.
-func attested() grant.Attested {
+// bankClaims returns the bank's claims about Alice, valid for 90 days.
+func bankClaims() grant.Attested {
 	return grant.Attested{Iss: bank.ID, Sub: alice.ID, Kind: grant.LinkBank, Assurance: grant.AssuranceSubstantial, Iat: now.Unix(),
 		Exp: now.Unix() + 90*86400, Claims: map[string]any{"name": "Zoë <b>", "iban": iban}}
 }
 
-// attestor returns the bank as the registry knows it.
-func attestor() grant.Party {
+// bankParty returns the bank as the registry knows it.
+func bankParty() grant.Party {
 	return grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleAttestor}}, Standing: registry.OrgActive,
 		Keyring: registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}}}
 }
 
 func TestParseAttestationRefusesMalformedText(t *testing.T) {
-	a, other := must(attested().Sign(bank)), must(attested().Sign(bank))
-	if again := must(grant.ParseAttestation(a.Text())); !reflect.DeepEqual(again.Attested, attested()) {
-		t.Fatalf("after a round trip: got %+v, want %+v", again.Attested, attested())
+	a, other := must(bankClaims().Sign(bank)), must(bankClaims().Sign(bank))
+	if again := must(grant.ParseAttestation(a.Text())); !reflect.DeepEqual(again.Attested, bankClaims()) {
+		t.Fatalf("after a round trip: got %+v, want %+v", again.Attested, bankClaims())
 	}
 
 	// bare has no disclosures. own and foreign disclose the IBAN of this attestation and of another.
@@ -43,8 +43,8 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 	plain := string(must(jws.DecodeBase64(strings.TrimSuffix(own, "~"))))
 	altered := jws.EncodeBase64([]byte(strings.Replace(plain, iban, "GB82WEST12345698765432", 1)))
 
-	// with signs the attestation again with this typ and one replacement in its payload.
-	with := func(typ, old, by string) string {
+	// resign signs the attestation again with this typ and one replacement in its payload.
+	resign := func(typ, old, by string) string {
 		payload := strings.Replace(string(must(jws.DecodeBase64(strings.Split(bare, ".")[1]))), old, by, 1)
 		return must(jws.Sign(bank.Key, string(bank.ID)+"#sign-1", typ, []byte(payload))).Compact() + "~"
 	}
@@ -57,14 +57,14 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		strings.TrimSuffix(bare, "~"):    "does not end",
 		bare + strings.Repeat("~", 4096): "at most 4096",
 
-		with(grant.TypGrant, "", ""):                                      "header.typ",
-		with(grant.TypAttestation, "1802776000", "1802776001"):            "at most 90 days", // exp, a second later
-		with(grant.TypAttestation, "urn:dcann:link:bank", "bank"):         "vct",
-		with(grant.TypAttestation, "link:bank", "link:mobile") + own:      "has no claim",
-		with(grant.TypAttestation, "substantial", "total"):                "assurance",
-		with(grant.TypAttestation, "sha-256", "md5"):                      "_sd_alg",
-		with(grant.TypAttestation, `"_sd":[`, `"iban":"x","_sd":[`):       "iban",
-		with(grant.TypAttestation, `"iss":"did:dcann:xz`, `"iss":"did:x`): "iss",
+		resign(grant.TypGrant, "", ""):                                      "header.typ",
+		resign(grant.TypAttestation, "1802776000", "1802776001"):            "at most 90 days", // exp, a second later
+		resign(grant.TypAttestation, "urn:dcann:link:bank", "bank"):         "vct",
+		resign(grant.TypAttestation, "link:bank", "link:mobile") + own:      "has no claim",
+		resign(grant.TypAttestation, "substantial", "total"):                "assurance",
+		resign(grant.TypAttestation, "sha-256", "md5"):                      "_sd_alg",
+		resign(grant.TypAttestation, `"_sd":[`, `"iban":"x","_sd":[`):       "iban",
+		resign(grant.TypAttestation, `"iss":"did:dcann:xz`, `"iss":"did:x`): "iss",
 	} {
 		if _, err := grant.ParseAttestation(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -87,7 +87,7 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 		{grant.LinkBroadband, "address", map[string]any{"locality": "Lyon"},
 			[]any{"Lyon", map[string]any{}, map[string]any{"town": "Lyon"}, map[string]any{"postal_code": 69001.0}}},
 	} {
-		a := attested()
+		a := bankClaims()
 		a.Kind = c.kind
 		for i, value := range append([]any{c.good}, c.bad...) {
 			a.Claims = map[string]any{c.claim: value}
@@ -99,7 +99,7 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 }
 
 func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
-	a, hour := must(attested().Sign(bank)), registry.MillisOf(now.Add(time.Hour))
+	a, hour := must(bankClaims().Sign(bank)), registry.MillisOf(now.Add(time.Hour))
 	for name, c := range map[string]struct {
 		edit  func(*grant.Party)
 		after time.Duration
@@ -109,14 +109,14 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 		"after its end":    {after: 90 * 24 * time.Hour, want: grant.LinkExpired},
 		"before it begins": {after: -61 * time.Second, want: grant.LinkExpired},
 		"suspended":        {edit: func(p *grant.Party) { p.Standing = registry.OrgSuspended }, want: grant.AttestorInactive},
-		"no such role":     {edit: func(p *grant.Party) { p.Record = company().Record }, want: grant.AttestorInactive},
+		"no such role":     {edit: func(p *grant.Party) { p.Record = shopParty().Record }, want: grant.AttestorInactive},
 		"no proof":         {edit: func(p *grant.Party) { p.Unproved = grant.Errorf(grant.Unverifiable, "") }, want: grant.Unverifiable},
 		"another key":      {edit: func(p *grant.Party) { p.Keyring[0].Key = shop.Key.Public().Multikey() }, want: grant.FalseLink},
 		"retired later":    {edit: func(p *grant.Party) { p.Keyring[0].Until = hour }},
 		"retired earlier":  {edit: func(p *grant.Party) { p.Keyring[0].Until = hour.Add(-2 * time.Hour) }, want: grant.KeyGone},
 		"stolen later":     {edit: func(p *grant.Party) { p.Keyring[0].Until, p.Keyring[0].Stolen = hour, true }, want: grant.KeyGone},
 	} {
-		p := attestor()
+		p := bankParty()
 		if c.edit != nil {
 			c.edit(&p)
 		}
@@ -124,24 +124,24 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
-	if err := a.Verify(attestor(), idOf("bob"), now); !errors.Is(err, grant.NotYours) {
+	if err := a.Verify(bankParty(), idOf("bob"), now); !errors.Is(err, grant.NotYours) {
 		t.Errorf("for another passport: got %v, want %v", err, grant.NotYours)
 	}
 }
 
-// askAlone returns terms that ask only for a bank link, and for no data in a vault.
-func askAlone() grant.Ask {
-	a := ask()
+// linkOnlyAsk returns terms that ask only for a bank link, and for no data in a vault.
+func linkOnlyAsk() grant.Ask {
+	a := exampleAsk()
 	a.Permission = grant.Permission{Purpose: purpose}
 	a.Links = []grant.LinkAsk{{Kind: grant.LinkBank, Claims: []string{"iban"}, Optional: []string{"name"}, Assurance: "substantial"}}
 	return a
 }
 
 func TestRequestForIdentityLinksIsValidated(t *testing.T) {
-	r, accredited := must(askAlone().Sign(shop, now, time.Minute)), company()
+	r, accredited := must(linkOnlyAsk().Sign(shop, now, time.Minute)), shopParty()
 	switch {
-	case !reflect.DeepEqual(r.Ask, askAlone()):
-		t.Errorf("signed request: Ask = %v, want %v", r.Ask, askAlone())
+	case !reflect.DeepEqual(r.Ask, linkOnlyAsk()):
+		t.Errorf("signed request: Ask = %v, want %v", r.Ask, linkOnlyAsk())
 	case !strings.Contains(r.Words().Enforced[0], "only: IBAN; if you agree, also: name"):
 		t.Errorf("signed request: Words().Enforced[0] = %q, want it to contain %q", r.Words().Enforced[0], "only: IBAN; if you agree, also: name")
 	}
@@ -167,7 +167,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 		"'actions', 'class'":           func(a *grant.Ask) { a.Class = []string{purchases} },
 		"'actions' is empty":           func(a *grant.Ask) { a.Links = nil },
 	} {
-		a := askAlone()
+		a := linkOnlyAsk()
 		edit(&a)
 		if _, err := a.Sign(shop, now, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -176,8 +176,8 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 }
 
 func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
-	signed := func(edit func(*grant.Attested)) string { a := attested(); edit(&a); return must(a.Sign(bank)).Text() }
-	a, r := must(attested().Sign(bank)), must(askAlone().Sign(shop, now, time.Minute))
+	signed := func(edit func(*grant.Attested)) string { a := bankClaims(); edit(&a); return must(a.Sign(bank)).Text() }
+	a, r := must(bankClaims().Sign(bank)), must(linkOnlyAsk().Sign(shop, now, time.Minute))
 	mobile := signed(func(a *grant.Attested) {
 		a.Kind, a.Claims = grant.LinkMobile, map[string]any{"phone_number": "+33612345678"}
 	})
@@ -211,14 +211,14 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 }
 
 func FuzzAttestation(f *testing.F) {
-	seed := must(attested().Sign(bank))
+	seed := must(bankClaims().Sign(bank))
 	tail := strings.TrimPrefix(seed.Text(), seed.Show())
 	fuzzParts(f, seed.Show(), func(t *testing.T, text string) {
 		a, err := grant.ParseAttestation(text + tail)
 		if err != nil {
 			return
 		}
-		if err := a.Verify(attestor(), alice.ID, now); (err == nil) != (text == seed.Show()) || a.Text() != text+tail {
+		if err := a.Verify(bankParty(), alice.ID, now); (err == nil) != (text == seed.Show()) || a.Text() != text+tail {
 			t.Errorf("%s: Verify = %v, want an unchanged text and success only for the seed", a.Text(), err)
 		}
 	})

@@ -13,28 +13,28 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// listing returns the content of the example offer in FORMAT.md.
-func listing() grant.Listing {
-	l := grant.Listing{Ask: ask(), ID: "city-bike", Title: "Money for your purchases", Tags: []string{"bicycle", "sport"}}
+// exampleListing returns the content of the example offer in FORMAT.md.
+func exampleListing() grant.Listing {
+	l := grant.Listing{Ask: exampleAsk(), ID: "city-bike", Title: "Money for your purchases", Tags: []string{"bicycle", "sport"}}
 	l.State, l.Nonce = "", ""
 	return l
 }
 
-func offer() *grant.Offer { return must(listing().Sign(shop, now, grant.MaxOfferLife)) }
+func exampleOffer() *grant.Offer { return must(exampleListing().Sign(shop, now, grant.MaxOfferLife)) }
 
 func payloadOf(text string) string {
 	return string(must(jws.DecodeBase64(strings.Split(text, ".")[1])))
 }
 
-// offerWith signs offer() again, with a change in its payload.
+// offerWith signs the example offer again, with a change in its payload.
 func offerWith(by grant.Signer, typ, old, new string) string {
-	payload := strings.Replace(payloadOf(offer().Text()), old, new, 1)
+	payload := strings.Replace(payloadOf(exampleOffer().Text()), old, new, 1)
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, []byte(payload))).Compact()
 }
 
 func TestOfferVector(t *testing.T) {
 	want := fmt.Sprintf("The offer's payload:\n\n    %s\n\nThe offer's signature:\n\n    %s\n",
-		payloadOf(offer().Text()), strings.Split(offer().Text(), ".")[2])
+		payloadOf(exampleOffer().Text()), strings.Split(exampleOffer().Text(), ".")[2])
 	if !strings.Contains(string(must(os.ReadFile("../FORMAT.md"))), want) {
 		t.Errorf("FORMAT.md should have\n%s", want)
 	}
@@ -43,7 +43,7 @@ func TestOfferVector(t *testing.T) {
 func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 	const issuer = "https://vault.example/"
 	assertion := must(grant.Assert(shop, issuer, now))
-	for _, text := range []string{request().Text(), assertion} {
+	for _, text := range []string{exampleRequest().Text(), assertion} {
 		asOffer := must(jws.Sign(shop.Key, string(shop.ID)+"#sign-1", grant.TypOffer, []byte(payloadOf(text)))).Compact()
 		if _, err := grant.ParseRequest(asOffer); err == nil {
 			t.Errorf("ParseRequest accepted %s with the typ of an offer", payloadOf(text))
@@ -71,9 +71,9 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 	}{
 		"markup stays text":  {with("Money", "<b>Money</b>"), nil},
 		"forged":             {offerWith(forger, grant.TypOffer, "", ""), registry.BadSignature},
-		"of another company": {must(listing().Sign(vault, now, time.Hour)).Text(), registry.Forbidden},
-		"expired":            {must(listing().Sign(shop, now.Add(-time.Hour), time.Hour)).Text(), grant.Expired},
-		"in the future":      {must(listing().Sign(shop, now.Add(time.Hour), time.Hour)).Text(), registry.Invalid},
+		"of another company": {must(exampleListing().Sign(vault, now, time.Hour)).Text(), registry.Forbidden},
+		"expired":            {must(exampleListing().Sign(shop, now.Add(-time.Hour), time.Hour)).Text(), grant.Expired},
+		"in the future":      {must(exampleListing().Sign(shop, now.Add(time.Hour), time.Hour)).Text(), registry.Invalid},
 		"valid too long":     {with(`"exp":1797592000`, `"exp":1797592001`), registry.Invalid},
 		"another class":      {with(purchases, health), grant.UseNotAccredited},
 		"beyond a bound":     {with(`"life":"P90D"`, `"life":"P91D"`), grant.UseNotAccredited},
@@ -89,7 +89,7 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 		"a later version":    {with(`"v":1`, `"v":2`), registry.Invalid},
 	} {
 		// The offer is on line 3, after a byte order mark, a comment and an empty line.
-		lines := grant.CheckOffers([]byte("\ufeff# a note\r\n\r\n "+c.line+" \r\n"), shop.ID, company(), now)
+		lines := grant.CheckOffers([]byte("\ufeff# a note\r\n\r\n "+c.line+" \r\n"), shop.ID, shopParty(), now)
 		if len(lines) != 1 || lines[0].Number != 3 {
 			t.Fatalf("%s: got %v, want one result, for line 3", name, lines)
 		}
@@ -97,14 +97,14 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
-	suspended := company()
+	suspended := shopParty()
 	suspended.Standing = registry.OrgSuspended
-	if err := offer().Check(suspended, now); !errors.Is(err, grant.GranteeInactive) {
+	if err := exampleOffer().Check(suspended, now); !errors.Is(err, grant.GranteeInactive) {
 		t.Errorf("offer of a suspended company: got %v, want %v", err, grant.GranteeInactive)
 	}
 
 	// A repeated id is refused, and reading stops with an error after 20 offers.
-	lines := grant.CheckOffers([]byte(strings.Repeat(offer().Text()+"\n", 30)), shop.ID, company(), now)
+	lines := grant.CheckOffers([]byte(strings.Repeat(exampleOffer().Text()+"\n", 30)), shop.ID, shopParty(), now)
 	switch {
 	case len(lines) != 21:
 		t.Errorf("30 copies of one offer: len(lines) = %v, want 21", len(lines))
@@ -118,7 +118,7 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 }
 
 func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
-	o := offer()
+	o := exampleOffer()
 	r := o.Request()
 	g := must(r.Approve(vault.ID, []string{"s/1"}, 4, 0, now).Sign(alice))
 	if err := o.AcceptedBy(&g.Content); err != nil {
@@ -132,7 +132,7 @@ func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 	}
 	richer := g.Content
 	richer.Consideration = &grant.Consideration{Kind: "discount", Percent: 100}
-	if o.AcceptedBy(&given().Content) == nil {
+	if o.AcceptedBy(&exampleGrant().Content) == nil {
 		t.Error("AcceptedBy(grant for another request) = nil, want an error")
 	}
 	if o.AcceptedBy(&richer) == nil {
@@ -141,12 +141,12 @@ func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 }
 
 func FuzzOffer(f *testing.F) {
-	fuzzParts(f, offer().Text(), func(t *testing.T, text string) {
+	fuzzParts(f, exampleOffer().Text(), func(t *testing.T, text string) {
 		o, err := grant.ParseOffer(text)
 		if err != nil {
 			return
 		}
-		if err := o.Check(company(), now); (err == nil) != (text == offer().Text()) || strings.ContainsAny(o.Title, "\x1b\r\n") {
+		if err := o.Check(shopParty(), now); (err == nil) != (text == exampleOffer().Text()) || strings.ContainsAny(o.Title, "\x1b\r\n") {
 			t.Errorf("offer %q: Check = %v, want a printable title and success only for the seed", o.Title, err)
 		}
 	})

@@ -26,7 +26,7 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 	for _, v := range vectors.Permissions {
 		// Merge the vector's members into the example grant, and sign it again.
 		var content map[string]any
-		payload := must(jws.Parse([]byte(given().Text()), grant.MaxText)).Payload()
+		payload := must(jws.Parse([]byte(exampleGrant().Text()), grant.MaxText)).Payload()
 		if err := json.Unmarshal(payload, &content); err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 }
 
 func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
-	ask := request().Ask
+	ask := exampleRequest().Ask
 	ask.Shapes = []string{"purchase", "name"}
 	for _, c := range []struct {
 		askedSince, grantedSince string
@@ -50,7 +50,7 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 		{"", "2026-06", ask.Shapes, true}, {"2026-01", "2025-12", ask.Shapes, false}, {"2026-01", "", ask.Shapes, false},
 		{"", "", nil, false}, {"", "", ask.Shapes[:1], false},
 	} {
-		g := given().Content
+		g := exampleGrant().Content
 		ask.Since, g.Since, g.Shapes = c.askedSince, c.grantedSince, c.shapes
 		if err := ask.AnsweredBy(&g, shop.ID); (err == nil) != c.valid {
 			t.Errorf("%+v: AnsweredBy = %v, want valid: %t", c, err, c.valid)
@@ -60,7 +60,7 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 
 func TestWordsDescribeShapes(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
-	g := given().Content
+	g := exampleGrant().Content
 	g.Shapes, g.Since = []string{"purchase", "name", "email"}, "2026-01"
 	open := g
 	open.Grantee, open.Terms = grant.Grantee{ID: grant.Anyone}, &grant.Terms{URI: "https://licence.example/"}

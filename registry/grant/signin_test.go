@@ -60,7 +60,7 @@ func signedBy(by grant.Signer, typ string, payload []byte) string {
 
 func TestParseRequestRecognisesSignIn(t *testing.T) {
 	var claims members
-	if err := json.Unmarshal(must(jws.Parse([]byte(request().Text()), grant.MaxText)).Payload(), &claims); err != nil {
+	if err := json.Unmarshal(must(jws.Parse([]byte(exampleRequest().Text()), grant.MaxText)).Payload(), &claims); err != nil {
 		t.Fatal(err)
 	}
 	for _, v := range signInVectors().Details {
@@ -111,7 +111,7 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 			ask.Links = []grant.LinkAsk{*v.Link}
 		}
 		if v.Shown != nil {
-			g.Links = []string{must(attested().Sign(bank)).Show(v.Shown...)}
+			g.Links = []string{must(bankClaims().Sign(bank)).Show(v.Shown...)}
 		}
 		if err := ask.CoveredBy(&g); (err == nil) != v.Covers {
 			t.Errorf("%s: CoveredBy = %v, want covered: %t", v.About, err, v.Covers)

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// message returns a new key, and a message signed with it that has the size of a typical create operation.
-func message(tb testing.TB, alg Algorithm) (PrivateKey, Message) {
+// signedMessage returns a new key, and a message signed with it that has the size of a typical create operation.
+func signedMessage(tb testing.TB, alg Algorithm) (PrivateKey, Message) {
 	tb.Helper()
 	key, err := GenerateKey(alg)
 	if err != nil {
@@ -33,7 +33,7 @@ func message(tb testing.TB, alg Algorithm) (PrivateKey, Message) {
 }
 
 func BenchmarkParse(b *testing.B) {
-	_, m := message(b, Ed25519)
+	_, m := signedMessage(b, Ed25519)
 	text := []byte(m.Compact())
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
@@ -45,7 +45,7 @@ func BenchmarkParse(b *testing.B) {
 }
 
 func BenchmarkFromParts(b *testing.B) {
-	_, m := message(b, Ed25519)
+	_, m := signedMessage(b, Ed25519)
 	header, payload, sig := m.Parts()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -58,7 +58,7 @@ func BenchmarkFromParts(b *testing.B) {
 func BenchmarkVerify(b *testing.B) {
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		b.Run(string(alg), func(b *testing.B) {
-			key, m := message(b, alg)
+			key, m := signedMessage(b, alg)
 			b.ReportAllocs()
 			for b.Loop() {
 				if err := m.Verify(key.Public()); err != nil {
@@ -72,7 +72,7 @@ func BenchmarkVerify(b *testing.B) {
 func BenchmarkSign(b *testing.B) {
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		b.Run(string(alg), func(b *testing.B) {
-			key, m := message(b, alg)
+			key, m := signedMessage(b, alg)
 			b.ReportAllocs()
 			for b.Loop() {
 				if _, err := Sign(key, m.header.Kid, m.header.Typ, m.payload); err != nil {
@@ -102,7 +102,7 @@ func BenchmarkParseMultikey(b *testing.B) {
 }
 
 func BenchmarkDecodeJSON(b *testing.B) {
-	_, m := message(b, Ed25519)
+	_, m := signedMessage(b, Ed25519)
 	b.SetBytes(int64(len(m.payload)))
 	b.ReportAllocs()
 	for b.Loop() {
@@ -132,7 +132,7 @@ func BenchmarkDecodeJSON(b *testing.B) {
 }
 
 func BenchmarkName(b *testing.B) {
-	_, m := message(b, Ed25519)
+	_, m := signedMessage(b, Ed25519)
 	name := m.Name()
 	b.Run("of", func(b *testing.B) {
 		b.ReportAllocs()

@@ -199,15 +199,15 @@ func TestDecodeJSONRefuses(t *testing.T) {
 	}
 }
 
-// refusing is a type whose own decoder refuses everything. DecodeJSON must keep the kind of its error.
-type refusing struct{}
+// failingDecoder is a type whose own decoder refuses everything. DecodeJSON must keep the kind of its error.
+type failingDecoder struct{}
 
-func (refusing) UnmarshalJSON([]byte) error { return &Error{TooLarge, "more than it takes"} }
+func (failingDecoder) UnmarshalJSON([]byte) error { return &Error{TooLarge, "more than it takes"} }
 
 func TestDecodeJSONKeepsKind(t *testing.T) {
 	t.Parallel()
 	var v struct {
-		A refusing `json:"a"`
+		A failingDecoder `json:"a"`
 	}
 	wantError(t, DecodeJSON([]byte(`{"a":{}}`), &v), TooLarge, "/a: more than it takes")
 }
@@ -264,8 +264,8 @@ func TestFastPathHeaderMatchesDecodeJSON(t *testing.T) {
 		t.Error("the usual form is not recognised")
 	}
 	for i := range len(usual) + 1 {
-		for _, put := range []string{"", "a", `"`, `\`, `\n`, "\n", " ", "\xff", `","typ":"`, `","x":"y`, `"}`} {
-			for _, text := range []string{usual[:i] + put + usual[i:], usual[:i] + put + usual[min(i+1, len(usual)):]} {
+		for _, fragment := range []string{"", "a", `"`, `\`, `\n`, "\n", " ", "\xff", `","typ":"`, `","x":"y`, `"}`} {
+			for _, text := range []string{usual[:i] + fragment + usual[i:], usual[:i] + fragment + usual[min(i+1, len(usual)):]} {
 				var want Header
 				if got, ok := usualHeader([]byte(text)); ok && (DecodeJSON([]byte(text), &want) != nil || got != want) {
 					t.Errorf("%s: read as %+v, want %+v", text, got, want)

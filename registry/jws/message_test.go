@@ -18,7 +18,7 @@ func TestRoundTrip(t *testing.T) {
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		t.Run(string(alg), func(t *testing.T) {
 			t.Parallel()
-			key, m := message(t, alg)
+			key, m := signedMessage(t, alg)
 			text := []byte(m.Compact())
 			p, err := Parse(text, len(text))
 			if err != nil {
@@ -65,14 +65,14 @@ func TestRoundTrip(t *testing.T) {
 
 func TestParseRefusesMalformedMessages(t *testing.T) {
 	t.Parallel()
-	_, m := message(t, Ed25519)
+	_, m := signedMessage(t, Ed25519)
 	good := m.Compact()
 	header, payload, sig := m.Parts()
 	h, p, s := EncodeBase64(header), EncodeBase64(payload), EncodeBase64(sig)
 	// Each part has a length that leaves unused bits in its last character.
-	h4 := EncodeBase64(append(bytes.Clone(header), ' '))
-	for len(h4)%4 == 0 {
-		h4 = EncodeBase64(append(bytes.Clone(header), "  "...))
+	unalignedHeader := EncodeBase64(append(bytes.Clone(header), ' '))
+	for len(unalignedHeader)%4 == 0 {
+		unalignedHeader = EncodeBase64(append(bytes.Clone(header), "  "...))
 	}
 	stray := func(s string) string { // the last character's lowest bit, which is unused
 		const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
@@ -89,9 +89,9 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		"no header":            {"." + p + "." + s, "header is empty"},
 		"no payload":           {h + ".." + s, "payload is empty"},
 		"no signature":         {h + "." + p + ".", "signature is empty"},
-		"padded header":        {h4 + strings.Repeat("=", 4-len(h4)%4) + "." + p + "." + s, "padding"},
+		"padded header":        {unalignedHeader + strings.Repeat("=", 4-len(unalignedHeader)%4) + "." + p + "." + s, "padding"},
 		"padded signature":     {good + "==", "padding"},
-		"stray bits, header":   {stray(h4) + "." + p + "." + s, "trailing bits"},
+		"stray bits, header":   {stray(unalignedHeader) + "." + p + "." + s, "trailing bits"},
 		"stray bits, payload":  {h + "." + stray("e30") + "." + s, "trailing bits"},
 		"stray bits":           {stray(good), "trailing bits"},
 		"one character over":   {h + ".e30AA." + s, "impossible length"},
@@ -117,7 +117,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 			wantError(t, err, Invalid, c.message)
 		})
 	}
-	if _, err := Parse([]byte(h4+"."+p+"."+s), 1<<20); err != nil {
+	if _, err := Parse([]byte(unalignedHeader+"."+p+"."+s), 1<<20); err != nil {
 		t.Errorf("the valid text behind these cases is refused: %v", err)
 	}
 	t.Run("too long", func(t *testing.T) {
@@ -214,7 +214,7 @@ func TestEveryCharacterIsSigned(t *testing.T) {
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		t.Run(string(alg), func(t *testing.T) {
 			t.Parallel()
-			key, m := message(t, alg)
+			key, m := signedMessage(t, alg)
 			good := []byte(m.Compact())
 			for i := range good {
 				for _, c := range []byte{good[i] ^ 1, 'A', '-', '.', '\n'} {
@@ -241,7 +241,7 @@ func TestEveryCharacterIsSigned(t *testing.T) {
 
 func TestFromPartsWithInvalidHeaderFailsVerify(t *testing.T) {
 	t.Parallel()
-	key, m := message(t, Ed25519)
+	key, m := signedMessage(t, Ed25519)
 	_, payload, sig := m.Parts()
 	bad := FromParts([]byte(`{"alg":"Ed25519"}`), payload, sig)
 	if bad.Header() != (Header{}) {

@@ -106,7 +106,7 @@ func TestInteroperatesWithJWX(t *testing.T) {
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		t.Run(string(alg), func(t *testing.T) {
 			t.Parallel()
-			key, m := message(t, alg)
+			key, m := signedMessage(t, alg)
 			payload, err := jwxjws.Verify([]byte(m.Compact()), jwxjws.WithKey(jwxAlgorithm(key.Public()), jwxKey(key.Public())))
 			if err != nil {
 				t.Fatalf("jwx refuses what was signed here: %v", err)

@@ -17,8 +17,8 @@ import (
 
 func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 	t.Parallel()
-	ed, m := message(t, Ed25519)
-	es, n := message(t, ES256)
+	ed, m := signedMessage(t, Ed25519)
+	es, n := signedMessage(t, ES256)
 	wantError(t, m.Verify(es.Public()), BadSignature, `alg is "Ed25519", but the key zDn`)
 	wantError(t, n.Verify(ed.Public()), BadSignature, `alg is "ES256", but the key z6Mk`)
 	wantError(t, m.Verify(PublicKey{}), BadSignature, "no key")
@@ -40,14 +40,14 @@ func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 	wantError(t, forged.Verify(ed.Public()), BadSignature, "alg")
 
 	// A signature by another key, and one of another message.
-	other, k := message(t, Ed25519)
+	other, k := signedMessage(t, Ed25519)
 	wantError(t, m.Verify(other.Public()), BadSignature, "does not match the key")
 	wantError(t, FromParts(m.rawHeader, k.payload, m.sig).Verify(ed.Public()), BadSignature, "does not match the key")
 }
 
 func TestVerifyP256Signatures(t *testing.T) {
 	t.Parallel()
-	key, m := message(t, ES256)
+	key, m := signedMessage(t, ES256)
 	order := elliptic.P256().Params().N
 	number := func(n *big.Int) []byte { return n.FillBytes(make([]byte, 32)) }
 	zero, one := make([]byte, 32), number(big.NewInt(1))
@@ -100,7 +100,7 @@ func digestOf(m Message) []byte {
 
 func TestVerifyEd25519Signatures(t *testing.T) {
 	t.Parallel()
-	key, m := message(t, Ed25519)
+	key, m := signedMessage(t, Ed25519)
 	public := key.Public()
 
 	// Add the group order to S, which is little-endian. The result is equivalent, but not canonical.

@@ -12,20 +12,20 @@ import (
 
 var ten = flag.Bool("ten", false, "benchmarks also use a map of ten million subjects, which needs 3 GB of memory")
 
-// filled is a map with its storage. Benchmarks share it, because it takes a while to make.
-type filled struct {
-	*memory
+// benchMap is a map with its storage. Benchmarks share it, because it takes a while to make.
+type benchMap struct {
+	*memStore
 	m    Map
 	keys []Key
 }
 
-// makers builds the map of each size on first use.
-var makers = map[int]func() *filled{1e6: sync.OnceValue(func() *filled { return fill(1e6) }), 1e7: sync.OnceValue(func() *filled { return fill(1e7) })}
+// benchMaps builds the map of each size on first use.
+var benchMaps = map[int]func() *benchMap{1e6: sync.OnceValue(func() *benchMap { return newBenchMap(1e6) }), 1e7: sync.OnceValue(func() *benchMap { return newBenchMap(1e7) })}
 
-// fill builds a map of n random subjects.
-func fill(n int) *filled {
+// newBenchMap builds a map of n random subjects.
+func newBenchMap(n int) *benchMap {
 	r := rand.New(rand.NewPCG(1, uint64(n)))
-	f := &filled{memory: newMemory(12), keys: make([]Key, n)}
+	f := &benchMap{memStore: newMemStore(12), keys: make([]Key, n)}
 	row := Row(nil).With(1, Opening{Count: 1, Standing: Active})
 	for i := range f.keys {
 		f.keys[i] = randomKey(r)
@@ -38,21 +38,21 @@ func fill(n int) *filled {
 	return f
 }
 
-// sizes runs a benchmark on a map of one million subjects and, with -ten, of ten million.
-func sizes(b *testing.B, run func(b *testing.B, f *filled)) {
+// forEachSize runs a benchmark on a map of one million subjects and, with -ten, of ten million.
+func forEachSize(b *testing.B, run func(b *testing.B, f *benchMap)) {
 	for _, n := range []int{1e6, 1e7} {
 		b.Run(fmt.Sprintf("%dM", n/1e6), func(b *testing.B) {
 			if n > 1e6 && !*ten {
 				b.Skip("SKIPPED: ten million subjects need the flag -ten")
 			}
-			run(b, makers[n]())
+			run(b, benchMaps[n]())
 		})
 	}
 }
 
 // One update has a batch of 1,000 subjects: half are new, and half have one more leaf.
 func BenchmarkUpdate(b *testing.B) {
-	sizes(b, func(b *testing.B, f *filled) {
+	forEachSize(b, func(b *testing.B, f *benchMap) {
 		const batch = 1000
 		r := rand.New(rand.NewPCG(2, 2))
 		b.ReportAllocs()
@@ -82,7 +82,7 @@ func BenchmarkUpdate(b *testing.B) {
 }
 
 func BenchmarkBuildMap(b *testing.B) {
-	sizes(b, func(b *testing.B, f *filled) {
+	forEachSize(b, func(b *testing.B, f *benchMap) {
 		for b.Loop() {
 			if _, err := BuildMap(f.m.Size(), f.cursor(), nil); err != nil {
 				b.Fatal(err)
@@ -93,7 +93,7 @@ func BenchmarkBuildMap(b *testing.B) {
 
 // BenchmarkLoadMap is what a node does at its start. It also reports the memory that a Map takes.
 func BenchmarkLoadMap(b *testing.B) {
-	sizes(b, func(b *testing.B, f *filled) {
+	forEachSize(b, func(b *testing.B, f *benchMap) {
 		var before, after runtime.MemStats
 		var m Map
 		for b.Loop() {
@@ -118,7 +118,7 @@ func BenchmarkLoadMap(b *testing.B) {
 }
 
 func BenchmarkProve(b *testing.B) {
-	sizes(b, func(b *testing.B, f *filled) {
+	forEachSize(b, func(b *testing.B, f *benchMap) {
 		i, rows, size := 0, f.cursor(), 0
 		b.ReportAllocs()
 		for b.Loop() {
@@ -134,7 +134,7 @@ func BenchmarkProve(b *testing.B) {
 }
 
 func BenchmarkCheckSubject(b *testing.B) {
-	sizes(b, func(b *testing.B, f *filled) {
+	forEachSize(b, func(b *testing.B, f *benchMap) {
 		proof, err := f.m.Prove(f.keys[0], f.cursor())
 		if err != nil {
 			b.Fatal(err)

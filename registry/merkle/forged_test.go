@@ -43,8 +43,8 @@ type forgery struct {
 	proof []byte
 }
 
-// forged returns proofs that look like a valid one for k, and must be refused.
-func forged(proof []byte, k Key) []forgery {
+// forgeProofs returns proofs that look like a valid one for k, and must be refused.
+func forgeProofs(proof []byte, k Key) []forgery {
 	all := []forgery{
 		{"nothing", k, nil},
 		{"a byte more", k, append(slices.Clone(proof), 0)},
@@ -78,9 +78,9 @@ func forged(proof []byte, k Key) []forgery {
 		with("a step twice", append(slices.Clone(path), path[len(path)-1])...)
 	}
 	if len(path) > 1 {
-		turned := slices.Clone(path)
-		turned[0], turned[1] = turned[1], turned[0]
-		with("bits that do not rise", turned...)
+		swapped := slices.Clone(path)
+		swapped[0], swapped[1] = swapped[1], swapped[0]
+		with("bits that do not rise", swapped...)
 		a, b := slices.Clone(path[0]), slices.Clone(path[1])
 		copy(a[1:], path[1][1:])
 		copy(b[1:], path[0][1:])
@@ -98,7 +98,7 @@ type malformed struct {
 // malformedTrees returns what a dishonest registry could publish, to give one subject several proofs.
 func malformedTrees() (all []malformed) {
 	k, o := Key{0: 0x55}, Opening{Count: 1, Standing: Active}
-	value, aside := o.Value(), Hash{1}
+	value, sibling := o.Value(), Hash{1}
 	for _, c := range []struct {
 		why  string
 		bits []int
@@ -108,11 +108,11 @@ func malformedTrees() (all []malformed) {
 	} {
 		h, path := leafOf(&k, &value), []byte(nil)
 		for _, bit := range slices.Backward(c.bits) {
-			path = slices.Concat([]byte{byte(bit)}, aside[:], path)
+			path = slices.Concat([]byte{byte(bit)}, sibling[:], path)
 			if k.bit(bit) == 0 {
-				h = inner(bit, &h, &aside)
+				h = inner(bit, &h, &sibling)
 			} else {
-				h = inner(bit, &aside, &h)
+				h = inner(bit, &sibling, &h)
 			}
 		}
 		proof := append(o.append([]byte{proofPresent}), path...)

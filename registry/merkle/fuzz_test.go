@@ -72,7 +72,7 @@ func FuzzParseTile(f *testing.F) {
 
 // FuzzCheckSubject checks that the only accepted proof for a key is the one that Prove returns.
 func FuzzCheckSubject(f *testing.F) {
-	m, contents, store := small(f, 12)
+	m, contents, store := randomMap(f, 12)
 	for _, c := range changesOf(contents)[:3] {
 		for _, k := range []Key{c.Key, Key(flipped(c.Key[:], 100))} {
 			proof, err := m.Prove(k, store.cursor())
@@ -80,7 +80,7 @@ func FuzzCheckSubject(f *testing.F) {
 				f.Fatal(err)
 			}
 			f.Add(proof, k[:])
-			for _, bad := range forged(proof, k) {
+			for _, bad := range forgeProofs(proof, k) {
 				f.Add(bad.proof, bad.key[:])
 			}
 		}
@@ -106,7 +106,7 @@ func FuzzCheckSubject(f *testing.F) {
 
 // FuzzCheckLog looks for numbers and proofs that make the checks of the log panic, or never return.
 func FuzzCheckLog(f *testing.F) {
-	leaf := numbered(1)[0]
+	leaf := distinctLeaves(1)[0]
 	root := leaf.Hash()
 	f.Add([]byte(nil), int64(1), int64(0))
 	f.Add(bytes.Repeat(root[:], 62), int64(1<<63-1), int64(1<<62))

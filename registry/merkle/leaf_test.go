@@ -120,7 +120,7 @@ func TestDocExample(t *testing.T) {
 		s := subjectOf(c.Key, c.Opening)
 		line("%s  %-5d  %-8d  %s  %s  %s", short(c.Key), c.Opening.Count, c.Opening.Standing, short(c.Opening.Chain), short(c.Opening.Value()), short(s.leaf))
 	}
-	line("root of the map, an inner node at bit %d        %s", differ(&changesOf(contents)[0].Key, &changesOf(contents)[1].Key), short(naive(contents)))
+	line("root of the map, an inner node at bit %d        %s", differ(&changesOf(contents)[0].Key, &changesOf(contents)[1].Key), short(referenceRoot(contents)))
 	if !strings.Contains(string(doc), "//\n"+b.String()+"//\n") {
 		t.Errorf("doc.go does not have this example:\n%s", b.String())
 	}

@@ -35,8 +35,8 @@ func (s tileStore) Tile(t Tile) ([]byte, error) {
 	return s[t.Path()], nil
 }
 
-// numbered returns n different leaves.
-func numbered(n int) []Leaf {
+// distinctLeaves returns n different leaves.
+func distinctLeaves(n int) []Leaf {
 	leaves := make([]Leaf, n)
 	for i := range leaves {
 		leaves[i] = Leaf{[LeafSize]byte{leafVersion, byte(TypeCreate), byte(i), byte(i >> 8), byte(i >> 16)}}
@@ -48,9 +48,9 @@ func numbered(n int) []Leaf {
 // golang.org/x/mod, and has transparency-dev/merkle check the proofs.
 func TestLogMatchesReferenceImplementations(t *testing.T) {
 	t.Parallel()
-	leaves := numbered(70_000)
+	leaves := distinctLeaves(70_000)
 	var all []Hash
-	theirs := tlog.HashReaderFunc(func(indexes []int64) ([]Hash, error) {
+	reference := tlog.HashReaderFunc(func(indexes []int64) ([]Hash, error) {
 		hashes := make([]Hash, len(indexes))
 		for i, at := range indexes {
 			hashes[i] = all[at]
@@ -58,7 +58,7 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 		return hashes, nil
 	})
 	for i, l := range leaves {
-		hashes, err := tlog.StoredHashes(int64(i), l.Bytes(), theirs)
+		hashes, err := tlog.StoredHashes(int64(i), l.Bytes(), reference)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -77,12 +77,12 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 			rest = rest[n:]
 			tiles.add(pieces)
 		}
-		root, err := tlog.TreeHash(log.Size(), theirs)
+		root, err := tlog.TreeHash(log.Size(), reference)
 		if err != nil || log.Root() != root || log.Size() != int64(len(leaves)-len(rest)) {
 			t.Fatalf("size %d has the root %v, want %v, %v", log.Size(), log.Root(), root, err)
 		}
 		for _, tile := range tlog.NewTiles(tileHeight, 0, log.Size()) {
-			want, err := tlog.ReadTileData(tile, theirs)
+			want, err := tlog.ReadTileData(tile, reference)
 			ours := Tile{tile.L, tile.N, tile.W}
 			if got, _ := tiles.Tile(ours); err != nil || !slices.Equal(got, want) || !ours.In(log.Size()) {
 				t.Fatalf("size %d: tile %s has %d bytes, want %d, %v", log.Size(), ours.Path(), len(got), len(want), err)
@@ -141,7 +141,7 @@ func bytesOf(proof []Hash) [][]byte {
 
 func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	t.Parallel()
-	tiles, leaves := tileStore{}, numbered(1000)
+	tiles, leaves := tileStore{}, distinctLeaves(1000)
 	log, pieces := Log{}.Append(leaves...)
 	tiles.add(pieces)
 

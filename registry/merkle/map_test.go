@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// keys draws keys that often share many bits, so that buckets are divided deep below, and single bits matter.
-var keys = rapid.Custom(func(t *rapid.T) Key {
+// clusteredKeys draws keys that often share many bits, so that buckets are divided deep below, and single bits matter.
+var clusteredKeys = rapid.Custom(func(t *rapid.T) Key {
 	k := rapid.SampledFrom([]Key{{}, {0: 0x80}, {31: 1}, Key(slices.Repeat([]byte{0xff}, 32))}).Draw(t, "near")
 	k[rapid.IntRange(0, 31).Draw(t, "byte")] ^= rapid.Byte().Draw(t, "xor")
 	return k
@@ -21,14 +21,14 @@ var keys = rapid.Custom(func(t *rapid.T) Key {
 func TestMapModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		store, now := newMemory(3), map[Key]Opening{}
+		store, current := newMemStore(3), map[Key]Opening{}
 		var m, published Map
-		then := map[Key]Opening{} // the contents of the published map
+		publishedContents := map[Key]Opening{} // the contents of the published map
 		for range rapid.IntRange(1, 8).Draw(t, "batches") {
 			batch := map[Key]Opening{}
 			for range rapid.IntRange(0, 40).Draw(t, "changes") {
-				k := keys.Draw(t, "key")
-				batch[k] = Opening{now[k].Count + 1, Standing(rapid.Byte().Draw(t, "standing")), Hash(k)}
+				k := clusteredKeys.Draw(t, "key")
+				batch[k] = Opening{current[k].Count + 1, Standing(rapid.Byte().Draw(t, "standing")), Hash(k)}
 			}
 			size := m.Size() + 1 + int64(len(batch))
 			changes := changesOf(batch)
@@ -39,11 +39,11 @@ func TestMapModel(t *testing.T) {
 			checkBucketRanges(t, m, next, changes, store)
 			m = next
 			store.write(size, changes, published.Size())
-			maps.Copy(now, batch)
-			checkMap(t, m, now, store)
-			checkMap(t, published, then, store)
+			maps.Copy(current, batch)
+			checkMap(t, m, current, store)
+			checkMap(t, published, publishedContents, store)
 			if rapid.Bool().Draw(t, "publish") {
-				published, then = m, maps.Clone(now)
+				published, publishedContents = m, maps.Clone(current)
 			}
 		}
 		checkStored(t, m, published, store)
@@ -51,9 +51,9 @@ func TestMapModel(t *testing.T) {
 }
 
 // checkBucketRanges checks that the rows within BucketRange suffice to get from m to next, and that no range is more than a bucket.
-func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memory) {
+func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStore) {
 	t.Helper()
-	fetched := newMemory(3)
+	fetched := newMemStore(3)
 	for _, c := range changes {
 		first, last := m.BucketRange(c.Key)
 		rows := store.cursor()
@@ -83,9 +83,9 @@ func changesOf(contents map[Key]Opening) []Change {
 }
 
 // checkMap checks the root, and that some subjects can be proved, and the absence of some others.
-func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memory) {
+func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 	t.Helper()
-	if got, want := m.Root(), naive(contents); got != want {
+	if got, want := m.Root(), referenceRoot(contents); got != want {
 		t.Fatalf("%d subjects at size %d have the root %x, want %x", len(contents), m.Size(), got[:], want[:])
 	}
 	asked := []Key{{}}
@@ -106,14 +106,14 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memory) {
 }
 
 // checkStored checks that a node that starts finds both maps again, and that one scan makes the same buckets.
-func checkStored(t rapid.TB, m, published Map, store *memory) {
+func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	t.Helper()
 	loaded, err := LoadMap(m.Size(), store.load())
 	if err != nil || loaded.Root() != m.Root() {
 		t.Fatalf("loaded %x, %v, want %x", loaded.Root(), err, m.Root())
 	}
 	var changes []Change
-	for k, row, _ := store.cursor().Seek(Key{}); row != nil; k, row, _ = after(store, k) {
+	for k, row, _ := store.cursor().Seek(Key{}); row != nil; k, row, _ = rowAfter(store, k) {
 		if o := row.At(published.Size()); o != row.At(m.Size()) {
 			changes = append(changes, Change{k, o})
 		}
@@ -122,15 +122,15 @@ func checkStored(t rapid.TB, m, published Map, store *memory) {
 	if err != nil || back.Root() != published.Root() {
 		t.Fatalf("went back to %x, %v, want %x", back.Root(), err, published.Root())
 	}
-	again := newMemory(3)
+	again := newMemStore(3)
 	built, err := BuildMap(m.Size(), store.cursor(), again.save)
 	if err != nil || built.Root() != m.Root() || !maps.Equal(again.buckets, store.buckets) {
 		t.Fatalf("built %x with %d buckets, %v, want %x with %d", built.Root(), len(again.buckets), err, m.Root(), len(store.buckets))
 	}
 }
 
-// after returns the row that follows the key k.
-func after(store *memory, k Key) (Key, Row, error) {
+// rowAfter returns the row that follows the key k.
+func rowAfter(store *memStore, k Key) (Key, Row, error) {
 	c := store.cursor()
 	_, _, _ = c.Seek(k)
 	return c.Next()
@@ -145,10 +145,10 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 	for range 1000 {
 		contents[randomKey(r)] = Opening{Count: r.Uint64N(9) + 1, Standing: Active}
 	}
-	want := naive(contents)
+	want := referenceRoot(contents)
 	var buckets map[string]Hash
 	for _, batch := range []int{1, 7, 100, 1000} {
-		store, m := newMemory(3), Map{}
+		store, m := newMemStore(3), Map{}
 		all := changesOf(contents)
 		r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		for changes := range slices.Chunk(all, batch) {

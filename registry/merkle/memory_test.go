@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// memory stores rows and buckets as a database would. Rows are divided by the first bits of their keys, so
+// memStore stores rows and buckets as a database would. Rows are divided by the first bits of their keys, so
 // that one more row is cheap among ten million.
-type memory struct {
+type memStore struct {
 	bits    int
 	rows    [][]storedRow
 	buckets map[string]Hash
@@ -24,37 +24,37 @@ type storedRow struct {
 	row Row
 }
 
-func newMemory(bits int) *memory {
-	return &memory{bits, make([][]storedRow, 1<<bits), map[string]Hash{}}
+func newMemStore(bits int) *memStore {
+	return &memStore{bits, make([][]storedRow, 1<<bits), map[string]Hash{}}
 }
 
-// part returns the index of the shard that holds k.
-func (m *memory) part(k *Key) int { return int(binary.BigEndian.Uint16(k[:])) >> (16 - m.bits) }
+// shardOf returns the index of the shard that holds k.
+func (m *memStore) shardOf(k *Key) int { return int(binary.BigEndian.Uint16(k[:])) >> (16 - m.bits) }
 
 // find returns the shard of k, and the position that k has or would have in it.
-func (m *memory) find(k *Key) (rows []storedRow, at int) {
-	rows = m.rows[m.part(k)]
+func (m *memStore) find(k *Key) (rows []storedRow, at int) {
+	rows = m.rows[m.shardOf(k)]
 	return rows, sort.Search(len(rows), func(i int) bool { return compare(&rows[i].key, k) >= 0 })
 }
 
-func (m *memory) row(k Key) Row {
+func (m *memStore) row(k Key) Row {
 	if rows, at := m.find(&k); at < len(rows) && rows[at].key == k {
 		return rows[at].row
 	}
 	return nil
 }
 
-func (m *memory) set(k Key, r Row) {
+func (m *memStore) set(k Key, r Row) {
 	rows, at := m.find(&k)
 	if at == len(rows) || rows[at].key != k {
 		rows = slices.Insert(rows, at, storedRow{key: k})
 	}
 	rows[at].row = r
-	m.rows[m.part(&k)] = rows
+	m.rows[m.shardOf(&k)] = rows
 }
 
 // save stores the hash of a bucket. The zero hash deletes the bucket.
-func (m *memory) save(name []byte, h Hash) error {
+func (m *memStore) save(name []byte, h Hash) error {
 	if h == (Hash{}) {
 		delete(m.buckets, string(name))
 	} else {
@@ -64,7 +64,7 @@ func (m *memory) save(name []byte, h Hash) error {
 }
 
 // load returns the buckets as LoadMap reads them.
-func (m *memory) load() func() ([]byte, Hash, error) {
+func (m *memStore) load() func() ([]byte, Hash, error) {
 	names := make([]string, 0, len(m.buckets))
 	for name := range m.buckets {
 		names = append(names, name)
@@ -82,33 +82,33 @@ func (m *memory) load() func() ([]byte, Hash, error) {
 
 // cursor implements Rows.
 type cursor struct {
-	*memory
-	in, at int
+	*memStore
+	shard, at int
 }
 
-func (m *memory) cursor() *cursor { return &cursor{memory: m} }
+func (m *memStore) cursor() *cursor { return &cursor{memStore: m} }
 
 func (c *cursor) Seek(k Key) (Key, Row, error) {
-	c.in = c.part(&k)
+	c.shard = c.shardOf(&k)
 	_, c.at = c.find(&k)
 	c.at--
 	return c.Next()
 }
 
 func (c *cursor) Next() (Key, Row, error) {
-	for c.at++; c.at >= len(c.rows[c.in]); c.at = 0 {
-		c.in++
-		if c.in == len(c.rows) {
-			c.in--
+	for c.at++; c.at >= len(c.rows[c.shard]); c.at = 0 {
+		c.shard++
+		if c.shard == len(c.rows) {
+			c.shard--
 			return Key{}, nil, nil
 		}
 	}
-	r := c.rows[c.in][c.at]
+	r := c.rows[c.shard][c.at]
 	return r.key, r.row, nil
 }
 
 // write stores changes at a size of the log, as a registry does for the leaves of a batch.
-func (m *memory) write(size int64, changes []Change, kept ...int64) {
+func (m *memStore) write(size int64, changes []Change, kept ...int64) {
 	for _, c := range changes {
 		m.set(c.Key, m.row(c.Key).With(size, c.Opening, kept...))
 	}
@@ -119,12 +119,12 @@ func sorted(changes []Change) []Change {
 	return changes
 }
 
-// naive computes the root of a map as the package comment defines it, from nothing but its contents.
-func naive(contents map[Key]Opening) Hash {
-	return naiveTree(contents, slices.Collect(maps.Keys(contents)), 0)
+// referenceRoot computes the root of a map as the package comment defines it, from nothing but its contents.
+func referenceRoot(contents map[Key]Opening) Hash {
+	return referenceTree(contents, slices.Collect(maps.Keys(contents)), 0)
 }
 
-func naiveTree(contents map[Key]Opening, keys []Key, bit int) Hash {
+func referenceTree(contents map[Key]Opening, keys []Key, bit int) Hash {
 	switch len(keys) {
 	case 0:
 		return Hash{}
@@ -138,7 +138,7 @@ func naiveTree(contents map[Key]Opening, keys []Key, bit int) Hash {
 		side := k[bit/8] >> (7 - bit%8) & 1
 		parts[side] = append(parts[side], k)
 	}
-	left, right := naiveTree(contents, parts[0], bit+1), naiveTree(contents, parts[1], bit+1)
+	left, right := referenceTree(contents, parts[0], bit+1), referenceTree(contents, parts[1], bit+1)
 	switch {
 	case len(parts[0]) == 0:
 		return right

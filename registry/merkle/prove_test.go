@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-// small returns a map of n subjects, with its storage.
-func small(tb testing.TB, n int) (Map, map[Key]Opening, *memory) {
+// randomMap returns a map of n subjects, with its storage.
+func randomMap(tb testing.TB, n int) (Map, map[Key]Opening, *memStore) {
 	tb.Helper()
 	r := rand.New(rand.NewPCG(uint64(n), 5))
 	contents := map[Key]Opening{}
 	for range n {
 		contents[randomKey(r)] = Opening{r.Uint64N(9) + 1, Active, Hash(randomKey(r))}
 	}
-	store, changes := newMemory(3), changesOf(contents)
+	store, changes := newMemStore(3), changesOf(contents)
 	m, err := Map{}.Update(int64(n), changes, store.cursor(), store.save)
 	if err != nil {
 		tb.Fatal(err)
@@ -27,7 +27,7 @@ func small(tb testing.TB, n int) (Map, map[Key]Opening, *memory) {
 func TestAlteredProofs(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 50, 1000} {
-		m, contents, store := small(t, n)
+		m, contents, store := randomMap(t, n)
 		changes := changesOf(contents)
 		absent := Key{1}
 		var present Key // stays zero, and absent, in the empty map
@@ -45,7 +45,7 @@ func TestAlteredProofs(t *testing.T) {
 			for bit := range 8 * len(proof) {
 				wantRefused(t, flipped(proof, bit), m.Root(), k)
 			}
-			for _, f := range forged(proof, k) {
+			for _, f := range forgeProofs(proof, k) {
 				wantRefused(t, f.proof, m.Root(), f.key)
 			}
 			root := m.Root()
@@ -75,7 +75,7 @@ func wantRefused(t *testing.T, proof []byte, root Hash, k Key) {
 // be valid for a key that is not in the map: the one with the subject at which the path of this key ends.
 func TestAbsenceProofIsUnique(t *testing.T) {
 	t.Parallel()
-	m, contents, store := small(t, 100)
+	m, contents, store := randomMap(t, 100)
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 50 {
 		absent, proofs := randomKey(r), 0
@@ -102,7 +102,7 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 // TestDamagedRow alters the row of a subject beside the one that is asked for. Nothing may be proved then.
 func TestDamagedRow(t *testing.T) {
 	t.Parallel()
-	m, contents, store := small(t, 10)
+	m, contents, store := randomMap(t, 10)
 	changes := changesOf(contents)
 
 	// A flipped bit.
@@ -150,8 +150,8 @@ func TestLoadMapRefuses(t *testing.T) {
 			wantKind(t, err, Damaged)
 		})
 	}
-	read := errors.New("disk")
-	if _, err := LoadMap(1, func() ([]byte, Hash, error) { return nil, Hash{}, read }); !errors.Is(err, read) {
-		t.Errorf("with a failing reader: got %v, want %v", err, read)
+	errRead := errors.New("disk")
+	if _, err := LoadMap(1, func() ([]byte, Hash, error) { return nil, Hash{}, errRead }); !errors.Is(err, errRead) {
+		t.Errorf("with a failing reader: got %v, want %v", err, errRead)
 	}
 }

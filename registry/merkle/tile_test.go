@@ -64,16 +64,16 @@ func TestEntries(t *testing.T) {
 	}
 
 	// Each entry is a 2-byte length and a leaf. A tile holds at most 256 entries.
-	long := slices.Repeat(bundle[:2+LeafSize], 257)
-	wrong := slices.Clone(bundle)
-	wrong[1]++
-	old := slices.Clone(bundle)
-	old[2+LeafSize+2] = 0
-	for _, bad := range [][]byte{nil, bundle[1:], bundle[:len(bundle)-1], long, wrong, old} {
+	tooMany := slices.Repeat(bundle[:2+LeafSize], 257)
+	badLength := slices.Clone(bundle)
+	badLength[1]++
+	badVersion := slices.Clone(bundle)
+	badVersion[2+LeafSize+2] = 0
+	for _, bad := range [][]byte{nil, bundle[1:], bundle[:len(bundle)-1], tooMany, badLength, badVersion} {
 		_, err := ParseEntries(bad)
 		wantKind(t, err, Invalid)
 	}
-	if _, err := ParseEntries(long[2+LeafSize:]); err != nil {
+	if _, err := ParseEntries(tooMany[2+LeafSize:]); err != nil {
 		t.Errorf("256 entries: unexpected error: %v", err)
 	}
 }

@@ -107,7 +107,7 @@ func exampleLeaves(tb testing.TB) []Leaf {
 		leaves = append(leaves, l)
 	}
 	seal := func() {
-		l, err := NewSeal(naive(openings(leaves)), 7, start+int64(len(leaves)))
+		l, err := NewSeal(referenceRoot(openings(leaves)), 7, start+int64(len(leaves)))
 		if err != nil {
 			tb.Fatal(err)
 		}
@@ -250,7 +250,7 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 		{"keys that share many bits", near},
 	} {
 		changes := changesOf(m.contents)
-		store := newMemory(3)
+		store := newMemStore(3)
 		made, err := Map{}.Update(1, changes, store.cursor(), store.save)
 		if err != nil {
 			t.Fatal(err)
@@ -264,7 +264,7 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 				t.Fatal(err)
 			}
 			v.Proofs = append(v.Proofs, proofVector{note, k[:], proof})
-			for _, bad := range forged(proof, k) {
+			for _, bad := range forgeProofs(proof, k) {
 				if bad.why == "too long" && m.note != "one subject" {
 					continue // two such proofs are enough
 				}

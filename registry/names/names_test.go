@@ -27,7 +27,7 @@ func TestRealNamesPass(t *testing.T) {
 
 func TestDeceptiveNamesAreRefused(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct{ what, name, says string }{
+	for _, tt := range []struct{ what, name, wantText string }{
 		{"a zero-width space", "Pay\u200bPal", "character 4, U+200B, is a character that cannot be seen here: leave it out"},
 		{"a word joiner at the end", "PayPal\u2060", "character 7, U+2060"},
 		{"invisible characters alone", "\u200b\u2060", "U+200B"},
@@ -82,8 +82,8 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 		{"a Bengali four, which looks like 8, among digits", "2৪7", "a digit of another script"},
 		{"a letter and its accent apart", "Socie\u0301te\u0301", `character 5, U+0065, is not in Unicode's composed form, NFC: write "\u00e9t\u00e9"`},
 	} {
-		if err := Check(tt.name); err == nil || !strings.Contains(err.Error(), tt.says) {
-			t.Errorf("%s: Check(%+q) = %v, want an error with %q", tt.what, tt.name, err, tt.says)
+		if err := Check(tt.name); err == nil || !strings.Contains(err.Error(), tt.wantText) {
+			t.Errorf("%s: Check(%+q) = %v, want an error with %q", tt.what, tt.name, err, tt.wantText)
 		}
 	}
 }
@@ -123,12 +123,12 @@ func TestNormal(t *testing.T) {
 // Fold makes search ignore case and accents: each folded query must be a prefix of its folded name.
 func TestFold(t *testing.T) {
 	t.Parallel()
-	for asked, name := range map[string]string{
+	for query, name := range map[string]string{
 		"societe generale": "Société Générale", "LODZ": "Łódź Bank", "o'neill": "O’Neill", "strasse": "Straße", "is bank": "İş Bankası",
 		"εθνικη": "Εθνική Τράπεζα", "иогурт": "Йогурт", "株式会社": "株式会社日立", "malmo": "Malmö", "汇丰银行(": "汇丰银行（中国）有限公司", "aerø": "Ærø", "société": "Socie\u0301te\u0301",
 	} {
-		if !strings.HasPrefix(Fold(name), Fold(asked)) {
-			t.Errorf("%q does not find %q: their forms are %q and %q", asked, name, Fold(asked), Fold(name))
+		if !strings.HasPrefix(Fold(name), Fold(query)) {
+			t.Errorf("%q does not find %q: their forms are %q and %q", query, name, Fold(query), Fold(name))
 		}
 	}
 

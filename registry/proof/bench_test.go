@@ -12,23 +12,23 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// crowd pads the map and the log, so that the proofs of these subjects and of the next seal are as long as in a
+// padTrees pads the map and the log, so that the proofs of these subjects and of the next seal are as long as in a
 // registry of ten million passports: 24 siblings on a path in the map, and 12 in the log.
-func (w *world) crowd(keys ...merkle.Key) {
+func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, k := range keys {
 		for bit := range 24 {
 			other := k
 			other[bit/8] ^= 0x80 >> (bit % 8)
-			if w.stored[other] == nil {
-				w.at(other).opening = merkle.Opening{Count: 1, Standing: merkle.Active, Chain: merkle.Hash(merkle.Key{byte(r.Uint32())})}
+			if reg.subjects[other] == nil {
+				reg.subject(other).opening = merkle.Opening{Count: 1, Standing: merkle.Active, Chain: merkle.Hash(merkle.Key{byte(r.Uint32())})}
 			}
 		}
 	}
-	for w.log.Size() < 1<<12-1 {
+	for reg.log.Size() < 1<<12-1 {
 		leaf, err := merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, int64(start), [32]byte{})
-		check(w, err)
-		w.append(leaf)
+		check(reg, err)
+		reg.append(leaf)
 	}
 }
 
@@ -39,19 +39,19 @@ func BenchmarkVerify(b *testing.B) {
 	s.cosigners = nil
 
 	// Bob's passport has 3 operations and an accepted strand.
-	bob := s.do("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}, s.strand)), s.strand).ID
+	bob := s.mustApply("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}, s.strand)), s.strand).ID
 	for range 2 {
-		s.do("phone", s.draft(registry.Update, bob, passport([]string{"safe", "phone"}, s.strand)))
+		s.mustApply("phone", s.draft(registry.Update, bob, passport([]string{"safe", "phone"}, s.strand)))
 	}
 	check(b, s.submitAcceptance(bob, s.strand, true, "sign-1"))
 
 	// This passport has 1,000 operations.
-	long := s.do("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}))).ID
+	long := s.mustApply("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}))).ID
 	for range 999 {
 		s.now = s.now.Add(time.Hour)
-		s.do("phone", s.draft(registry.Update, long, passport([]string{"safe", "phone"})))
+		s.mustApply("phone", s.draft(registry.Update, long, passport([]string{"safe", "phone"})))
 	}
-	s.crowd(merkle.RecordKey(string(bob)), merkle.RecordKey(string(s.vault)), merkle.StrandKey(string(bob), s.strand.Text), merkle.PolicyKey("fr"))
+	s.padTrees(merkle.RecordKey(string(bob)), merkle.RecordKey(string(s.vault)), merkle.StrandKey(string(bob), s.strand.Text), merkle.PolicyKey("fr"))
 	s.publish()
 
 	vault, err := Verify(s.bundle(s.vault, 0), trust, nil, s.clock())
@@ -86,12 +86,12 @@ func BenchmarkVerify(b *testing.B) {
 				}
 			}
 			b.ReportMetric(float64(len(text)), "bytes")
-			b.ReportMetric(float64(zipped(text)), "gzipped-bytes")
+			b.ReportMetric(float64(gzippedSize(text)), "gzipped-bytes")
 		})
 	}
 }
 
-func zipped(text []byte) int {
+func gzippedSize(text []byte) int {
 	var buf bytes.Buffer
 	z := gzip.NewWriter(&buf)
 	z.Write(text)

@@ -21,8 +21,8 @@ func flipBits(t *testing.T, parts int) {
 	s := newScene(t)
 
 	// Bytes before the seal include the cosignatures, so they are checked with a quorum that needs all of them.
-	all := trustOf(t, strings.Replace(trustText, "witnesses any", "witnesses all", 1))
-	nobody := trustOf(t, strings.Replace(trustText, "quorum both", "quorum none", 1)) // faster to verify
+	fullQuorum := trustOf(t, strings.Replace(trustText, "witnesses any", "witnesses all", 1))
+	noQuorum := trustOf(t, strings.Replace(trustText, "quorum both", "quorum none", 1)) // faster to verify
 
 	// The verifier has seen both records before. Then the passport changes.
 	vault, alice := s.verify(s.bundle(s.vault, 0), nil), s.verify(s.bundle(s.alice, 0), nil)
@@ -32,7 +32,7 @@ func flipBits(t *testing.T, parts int) {
 		}
 		return alice.Subject(k)
 	}
-	s.do("safe", s.draft(registry.Update, s.alice, passport([]string{"safe"}, s.strand)))
+	s.mustApply("safe", s.draft(registry.Update, s.alice, passport([]string{"safe"}, s.strand)))
 	s.publish()
 	for name, b := range map[string]*Bundle{"passport": s.bundle(s.alice, 4, s.strand), "organisation": s.bundle(s.vault, 0)} {
 		text := b.JSON()
@@ -45,9 +45,9 @@ func flipBits(t *testing.T, parts int) {
 				for i := part; i < len(text); i += 16 {
 					bit := byte(1) << (i / 16 % 5) // one of the low five bits, so that most letters stay letters
 					text[i] ^= bit
-					trust := nobody
+					trust := noQuorum
 					if i < seal {
-						trust = all
+						trust = fullQuorum
 					}
 					if parsed, err := ParseBundle(text); err == nil {
 						if _, err = Verify(parsed, trust, known, s.clock()); err == nil {

@@ -33,26 +33,26 @@ func TestHistories(t *testing.T) {
 				}
 			}
 			check(t, json.Unmarshal(text, &h, json.MatchCaseInsensitiveNames(true)))
-			w := emptyWorld(t)
+			reg := emptyMemRegistry(t)
 			policy, err := registry.ParsePolicy([]byte(h.Policy), nil)
 			check(t, err)
 			if policy.Country != "fr" {
-				return // the world has the log of one country
+				return // the registry has the log of one country
 			}
-			w.enterPolicy(policy, h.Policy)
+			reg.logPolicy(policy, h.Policy)
 
 			// Histories contain invalid steps, whose refusals are ignored here.
 			for _, step := range h.Steps {
-				w.now = step.Time
+				reg.now = step.Time
 				if op, err := registry.ParseOperation([]byte(step.Operation)); err == nil {
-					w.submit(op)
+					reg.submit(op)
 				} else if step.Status != "" {
-					w.submitStatusText(step.Status)
+					reg.submitStatusText(step.Status)
 				}
 			}
-			w.publish()
-			for id := range w.records {
-				w.compare(t, id, w.bundle(id, 0), nil, false)
+			reg.publish()
+			for id := range reg.records {
+				reg.compare(t, id, reg.bundle(id, 0), nil, false)
 			}
 		})
 	}
@@ -65,14 +65,14 @@ type fataler interface {
 	Fatalf(string, ...any)
 }
 
-// compare verifies a bundle about a record, and compares the result with what the world has. If unsure is
+// compare verifies a bundle about a record, and compares the result with what the registry has. If skipUndoStack is
 // set, it does not compare which operations can be undone.
-func (w *world) compare(t fataler, id registry.ID, b *Bundle, known Known, unsure bool) *Answer {
+func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Known, skipUndoStack bool) *Answer {
 	b, err := ParseBundle(b.JSON())
 	check(t, err)
-	a, err := Verify(b, w.trust(), known, w.clock())
+	a, err := Verify(b, reg.trust(), known, reg.clock())
 	check(t, err)
-	r, want := a.Record(id), w.records[id]
+	r, want := a.Record(id), reg.records[id]
 	if r.Status() != want.Lineage().Status {
 		t.Fatalf("%s is %s, want %s", id, r.Status(), want.Lineage().Status)
 	}
@@ -81,7 +81,7 @@ func (w *world) compare(t fataler, id registry.ID, b *Bundle, known Known, unsur
 	}
 	got, expected := *r.History().Lineage(), *want.Lineage()
 	got.Recent, expected.Recent = nil, nil // a verifier judges no quotas
-	if unsure {
+	if skipUndoStack {
 		got.Stack, expected.Stack = nil, nil
 	}
 	if !reflect.DeepEqual(got, expected) || !reflect.DeepEqual(r.History().InForce(), want.InForce()) {

@@ -34,14 +34,14 @@ const (
 	cosignerKeyType = 4
 )
 
-// vkey returns the text of a note verifier key.
-func vkey(name string, typ byte, k testKey) string {
+// verifierKey returns the text of a note verifier key.
+func verifierKey(name string, typ byte, k testKey) string {
 	public := append([]byte{typ}, k.PrivateKey.Public().(ed25519.PublicKey)...)
 	return fmt.Sprintf("%s+%08x+%s", name, keyHash(name, public), base64.StdEncoding.EncodeToString(public))
 }
 
-// skey returns the text of a log's note signer key.
-func skey(name string, k testKey) string {
+// signerKey returns the text of a log's note signer key.
+func signerKey(name string, k testKey) string {
 	public := append([]byte{logKeyType}, k.PrivateKey.Public().(ed25519.PublicKey)...)
 	secret := append([]byte{logKeyType}, k.Seed()...)
 	return fmt.Sprintf("PRIVATE+KEY+%s+%08x+%s", name, keyHash(name, public), base64.StdEncoding.EncodeToString(secret))

@@ -18,7 +18,7 @@ import (
 func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
-		p := &play{scene: newScene(tt), seen: map[merkle.Key]*Subject{}}
+		p := &randomHistory{scene: newScene(tt), seen: map[merkle.Key]*Subject{}}
 		p.passports, p.organisations = []registry.ID{p.alice}, []registry.ID{p.vault}
 		t.Repeat(map[string]func(*rapid.T){
 			"passport":     func(t *rapid.T) { p.operation(t, &p.passports, p.passport) },
@@ -37,28 +37,28 @@ func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	})
 }
 
-// play is the state of one random history. Its methods are the actions that rapid chooses from.
-type play struct {
+// randomHistory is the state of one random history. Its methods are the actions that rapid chooses from.
+type randomHistory struct {
 	*scene
 	passports, organisations []registry.ID
 	seen                     map[merkle.Key]*Subject
 	policySigner             int  // number of the present accreditation key: see desk
-	unsure                   bool // a policy shares its time with operations, so their window is not known
+	skipUndoStack            bool // a policy shares its time with operations, so their window is not known
 }
 
-var names = []string{"safe", "phone", "thief"}
+var keyNames = []string{"safe", "phone", "thief"}
 
-func (p *play) passport(t *rapid.T) *registry.Record {
-	rotation := rapid.Permutation(names).Draw(t, "rotation")[:rapid.IntRange(1, 3).Draw(t, "keys")]
+func (p *randomHistory) passport(t *rapid.T) *registry.Record {
+	rotation := rapid.Permutation(keyNames).Draw(t, "rotation")[:rapid.IntRange(1, 3).Draw(t, "keys")]
 	if rapid.Bool().Draw(t, "strand") {
 		return passport(rotation, p.strand)
 	}
 	return passport(rotation)
 }
 
-func (p *play) organisation(t *rapid.T) *registry.Record {
+func (p *randomHistory) organisation(t *rapid.T) *registry.Record {
 	r := organisation(rapid.SampledFrom([]string{"Vault One", "Vault Two"}).Draw(t, "name"), "https://one.example/")
-	r.Rotation = multikeys(rapid.Permutation(names).Draw(t, "rotation"))
+	r.Rotation = multikeys(rapid.Permutation(keyNames).Draw(t, "rotation"))
 	if rapid.Bool().Draw(t, "retired") {
 		r.Keys[0].Retired = new(p.now.Unix())
 	}
@@ -66,7 +66,7 @@ func (p *play) organisation(t *rapid.T) *registry.Record {
 }
 
 // operation tries an operation on one of these records. The rules may refuse it.
-func (p *play) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *registry.Record) {
+func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *registry.Record) {
 	act := rapid.SampledFrom([]registry.Act{registry.Update, registry.Create, registry.Update, registry.Recover, registry.Recover, registry.Deactivate, registry.Erase}).Draw(t, "act")
 	id := rapid.SampledFrom(*ids).Draw(t, "id")
 
@@ -84,16 +84,16 @@ func (p *play) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *
 	c.Iat += int64(rapid.SampledFrom([]int{0, -600, 600}).Draw(t, "iat"))
 
 	// A recover needs an operation that can still be undone.
-	signers := names
+	signers := keyNames
 	if history := p.records[id]; history != nil {
 		if act == registry.Recover {
-			able := history.Lineage().Undoable(p.now, history.Window())
-			if len(able) == 0 {
+			undoable := history.Lineage().Undoable(p.now, history.Window())
+			if len(undoable) == 0 {
 				return
 			}
-			c.Undo = rapid.SampledFrom(able).Draw(t, "undo").Op
+			c.Undo = rapid.SampledFrom(undoable).Draw(t, "undo").Op
 		}
-		signers = append([]string{"vault"}, names...)
+		signers = append([]string{"vault"}, keyNames...)
 	}
 	var ds []registry.Disclosure
 	if c.Record != nil && slices.Contains(c.Record.Strands, p.strand.Digest) && act != registry.Deactivate && act != registry.Erase {
@@ -111,22 +111,22 @@ func (p *play) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *
 	}
 }
 
-func (p *play) status(t *rapid.T) {
+func (p *randomHistory) status(t *rapid.T) {
 	id := rapid.SampledFrom(p.organisations).Draw(t, "id")
 	err := p.submitStatus(registry.StatusContent{
 		Sub: id, Head: p.records[id].Lineage().Head, Epoch: 1,
 		Status: rapid.SampledFrom([]registry.OrgStatus{registry.OrgActive, registry.OrgActive, registry.OrgSuspended}).Draw(t, "status"),
-	}, p.desk(p.policySigner))
+	}, p.accreditationKey(p.policySigner))
 	t.Logf("status: %v", err)
 }
 
-func (p *play) acceptance(t *rapid.T) {
+func (p *randomHistory) acceptance(t *rapid.T) {
 	id := rapid.SampledFrom(p.passports).Draw(t, "id")
 	t.Logf("acceptance: %v", p.submitAcceptance(id, p.strand, rapid.Bool().Draw(t, "accepted"), "sign-1"))
 }
 
-// desk returns the name of an accreditation key.
-func (p *play) desk(n int) string {
+// accreditationKey returns the name of an accreditation key.
+func (p *randomHistory) accreditationKey(n int) string {
 	if n == 0 {
 		return "desk"
 	}
@@ -134,13 +134,13 @@ func (p *play) desk(n int) string {
 }
 
 // newPolicy replaces the accreditation key, or allows more.
-func (p *play) newPolicy(t *rapid.T) {
-	p.unsure = p.unsure || p.batch
-	next, signer := *p.policy, p.desk(p.policySigner)
+func (p *randomHistory) newPolicy(t *rapid.T) {
+	p.skipUndoStack = p.skipUndoStack || p.batch
+	next, signer := *p.policy, p.accreditationKey(p.policySigner)
 	next.Version++
 	if rapid.Bool().Draw(t, "another key") {
 		p.policySigner++
-		next.Accreditation = []jws.Multikey{key(p.desk(p.policySigner)).Multikey()}
+		next.Accreditation = []jws.Multikey{key(p.accreditationKey(p.policySigner)).Multikey()}
 	} else {
 		next.RecoveryWindow = min(next.RecoveryWindow+86400, 30*86400)
 		next.MaxClockSkew = rapid.SampledFrom([]int64{600, 3600}).Draw(t, "skew")
@@ -149,10 +149,10 @@ func (p *play) newPolicy(t *rapid.T) {
 }
 
 // verifyAll verifies all records, and compares them with what the registry has.
-func (p *play) verifyAll(t *rapid.T) {
+func (p *randomHistory) verifyAll(t *rapid.T) {
 	p.publish()
 	for _, id := range slices.Concat(p.organisations, p.passports) {
-		p.compare(t, id, p.bundle(id, 0), nil, p.unsure)
+		p.compare(t, id, p.bundle(id, 0), nil, p.skipUndoStack)
 
 		// Verify again, with only the entries that are new since the last time.
 		known := func(k merkle.Key) *Subject { return p.seen[k] }
@@ -164,7 +164,7 @@ func (p *play) verifyAll(t *rapid.T) {
 		if r := p.records[id]; r.Lineage().Status == registry.Active && slices.Contains(r.InForce().Strands, p.strand.Digest) {
 			shown = append(shown, p.strand)
 		}
-		a := p.compare(t, id, p.bundle(id, from, shown...), known, p.unsure)
+		a := p.compare(t, id, p.bundle(id, from, shown...), known, p.skipUndoStack)
 		p.seen[merkle.RecordKey(string(id))] = a.Record(id)
 	}
 	p.tick()

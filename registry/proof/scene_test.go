@@ -11,21 +11,21 @@ import (
 )
 
 // draft returns the next operation on a record, or a create if id is empty.
-func (w *world) draft(act registry.Act, id registry.ID, r *registry.Record) registry.Content {
-	c := registry.Content{Act: act, Country: "fr", ID: id, Iat: w.now.Unix(), Record: r}
+func (reg *memRegistry) draft(act registry.Act, id registry.ID, r *registry.Record) registry.Content {
+	c := registry.Content{Act: act, Country: "fr", ID: id, Iat: reg.now.Unix(), Record: r}
 	if id != "" {
-		l := w.records[id].Lineage()
+		l := reg.records[id].Lineage()
 		c.Prev, c.Seq = l.Head, l.Seq+1
 	}
 	return c
 }
 
-// do submits an operation that must be accepted.
-func (w *world) do(signer string, c registry.Content, ds ...registry.Disclosure) *registry.Operation {
-	w.Helper()
+// mustApply submits an operation that must be accepted.
+func (reg *memRegistry) mustApply(signer string, c registry.Content, ds ...registry.Disclosure) *registry.Operation {
+	reg.Helper()
 	op, err := c.Sign(key(signer), ds...)
-	check(w, err)
-	check(w, w.submit(op))
+	check(reg, err)
+	check(reg, reg.submit(op))
 	return op
 }
 
@@ -72,7 +72,7 @@ func disclosure(tb testing.TB, provider registry.ID, id string) registry.Disclos
 
 // scene is a small country: a vault, and a passport with a strand there.
 type scene struct {
-	*world
+	*memRegistry
 	vault, alice registry.ID
 	strand       registry.Disclosure
 }
@@ -81,60 +81,60 @@ type scene struct {
 // thief used Alice's phone. She undid that with the key in her safe.
 func newScene(tb testing.TB) *scene {
 	tb.Helper()
-	s := &scene{world: newWorld(tb)}
-	create := s.do("vault", s.draft(registry.Create, "", organisation("Vault One", "https://one.example/")))
+	s := &scene{memRegistry: newMemRegistry(tb)}
+	create := s.mustApply("vault", s.draft(registry.Create, "", organisation("Vault One", "https://one.example/")))
 	s.vault = create.ID
 	check(tb, s.submitStatus(registry.StatusContent{Sub: s.vault, Head: create.Name, Status: registry.OrgActive, Epoch: 1}, "desk"))
 
 	s.strand = disclosure(tb, s.vault, "purchases")
-	s.alice = s.do("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}))).ID
-	s.do("phone", s.draft(registry.Update, s.alice, passport([]string{"safe", "phone"}, s.strand)), s.strand)
+	s.alice = s.mustApply("safe", s.draft(registry.Create, "", passport([]string{"safe", "phone"}))).ID
+	s.mustApply("phone", s.draft(registry.Update, s.alice, passport([]string{"safe", "phone"}, s.strand)), s.strand)
 
-	theft := s.do("phone", s.draft(registry.Update, s.alice, passport([]string{"thief"})))
+	theft := s.mustApply("phone", s.draft(registry.Update, s.alice, passport([]string{"thief"})))
 	undo := s.draft(registry.Recover, s.alice, passport([]string{"safe", "new phone"}, s.strand))
 	undo.Undo = theft.Name
-	s.do("safe", undo, s.strand)
+	s.mustApply("safe", undo, s.strand)
 
 	check(tb, s.submitAcceptance(s.alice, s.strand, true, "sign-1"))
 	s.publish()
 	return s
 }
 
-func (w *world) clock() time.Time { return w.now.Time() }
+func (reg *memRegistry) clock() time.Time { return reg.now.Time() }
 
 // verify verifies a bundle that must be good, after a trip through JSON.
-func (w *world) verify(b *Bundle, known Known) *Answer {
-	w.Helper()
+func (reg *memRegistry) verify(b *Bundle, known Known) *Answer {
+	reg.Helper()
 	parsed, err := ParseBundle(b.JSON())
-	check(w, err)
-	a, err := Verify(parsed, w.trust(), known, w.clock())
-	check(w, err)
+	check(reg, err)
+	a, err := Verify(parsed, reg.trust(), known, reg.clock())
+	check(reg, err)
 	return a
 }
 
-// forge puts an operation into the log that the rules do not allow.
-func (w *world) forge(signer testKey, c registry.Content) {
-	w.Helper()
+// logUnchecked puts an operation into the log that the rules do not allow.
+func (reg *memRegistry) logUnchecked(signer testKey, c registry.Content) {
+	reg.Helper()
 	op, err := c.Sign(signer)
-	check(w, err)
+	check(reg, err)
 	k, text := merkle.RecordKey(string(op.ID)), op.Message().Compact()
-	s := w.at(k)
-	s.entries = append(s.entries, Entry{Time: w.now, JWS: text, Salt: w.enter(actTypes[op.Act], k, op.Seq, text)})
-	w.tick()
+	s := reg.subject(k)
+	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(actTypes[op.Act], k, op.Seq, text)})
+	reg.tick()
 }
 
-// forget gives an entry of a record another salt, as if the registry had written it anew.
-func (w *world) forget(id registry.ID, entry int) {
-	w.Helper()
+// rewriteSalt gives an entry of a record another salt, as if the registry had written it anew.
+func (reg *memRegistry) rewriteSalt(id registry.ID, entry int) {
+	reg.Helper()
 	k := merkle.RecordKey(string(id))
-	s := w.at(k)
+	s := reg.subject(k)
 	s.entries[entry].Salt[0] ^= 1
 	again := Subject{Key: k}
 	for i, e := range s.entries {
 		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
-		check(w, err)
-		check(w, again.add(actTypes[op.Act], uint64(i), &e, e.Salt))
+		check(reg, err)
+		check(reg, again.add(actTypes[op.Act], uint64(i), &e, e.Salt))
 	}
 	s.opening = again.Opening
-	w.publish()
+	reg.publish()
 }

@@ -13,13 +13,13 @@ import (
 
 func TestParseTrust(t *testing.T) {
 	t.Parallel()
-	log, one := "log "+vkey(originFR, logKeyType, key(originFR)), "witness one "+vkey("w.example/1", cosignerKeyType, key("1"))
-	two := "witness two " + vkey("w.example/2", cosignerKeyType, key("2"))
-	for name, c := range map[string]struct{ text, says string }{
+	log, one := "log "+verifierKey(originFR, logKeyType, key(originFR)), "witness one "+verifierKey("w.example/1", cosignerKeyType, key("1"))
+	two := "witness two " + verifierKey("w.example/2", cosignerKeyType, key("2"))
+	for name, c := range map[string]struct{ text, wantText string }{
 		"tabs, comments and a url":    {"\t # a comment\n\n" + log + "\thttps://registry.example/ \n quorum\tnone", ""},
 		"groups of groups":            {log + "\n" + one + "\n" + two + "\ngroup a 1 one\ngroup b all a two\nquorum b", ""},
-		"two keys of one log":         {log + "\nlog " + vkey(originFR, logKeyType, key("new")) + "\nquorum none", ""},
-		"a log after a restore":       {"log " + vkey(originFR+"/17", logKeyType, key("x")) + "\nquorum none", ""},
+		"two keys of one log":         {log + "\nlog " + verifierKey(originFR, logKeyType, key("new")) + "\nquorum none", ""},
+		"a log after a restore":       {"log " + verifierKey(originFR+"/17", logKeyType, key("x")) + "\nquorum none", ""},
 		"no quorum":                   {log, "expected a line such as: quorum none"},
 		"two quorums":                 {log + "\nquorum none\nquorum none", "line 3: malformed or repeated quorum line"},
 		"no log":                      {"quorum none", "expected at least one line: log <key>"},
@@ -33,12 +33,12 @@ func TestParseTrust(t *testing.T) {
 		"a number written otherwise":  {log + "\n" + one + "\ngroup g +1 one", "a number from 1 to 1"},
 		"a name that is taken":        {log + "\n" + one + "\n" + strings.Replace(two, "two", "one", 1), "line 3: the name \"one\" is taken"},
 		"a witness called none":       {log + "\n" + strings.Replace(one, "one", "none", 1), "the name \"none\" is taken"},
-		"one key under two names":     {log + "\n" + one + "\nwitness two " + vkey("w.example/2", cosignerKeyType, key("1")), "line 3: the public key"},
-		"an auditor's key as witness": {log + "\n" + one + "\nwitness auditor " + vkey("auditor.example/1", logKeyType, key("1")), "maybe under another name"},
-		"a log as its own witness":    {log + "\nwitness w " + vkey("w.example/1", cosignerKeyType, key(originFR)), "line 2: the public key"},
+		"one key under two names":     {log + "\n" + one + "\nwitness two " + verifierKey("w.example/2", cosignerKeyType, key("1")), "line 3: the public key"},
+		"an auditor's key as witness": {log + "\n" + one + "\nwitness auditor " + verifierKey("auditor.example/1", logKeyType, key("1")), "maybe under another name"},
+		"a log as its own witness":    {log + "\nwitness w " + verifierKey("w.example/1", cosignerKeyType, key(originFR)), "line 2: the public key"},
 		"a log twice":                 {log + "\n" + log, "line 2: the public key"},
-		"a log of no country":         {"log " + vkey("registry.example", logKeyType, key("x")), "whose second part is the country"},
-		"a log with a cosigner's key": {"log " + vkey(originFR, cosignerKeyType, key("x")), "line 1: log"},
+		"a log of no country":         {"log " + verifierKey("registry.example", logKeyType, key("x")), "whose second part is the country"},
+		"a log with a cosigner's key": {"log " + verifierKey(originFR, cosignerKeyType, key("x")), "line 1: log"},
 		"a typing error in a log":     {strings.Replace(log, "example", "exemple", 1), "line 1: log"},
 		"a typing error in a witness": {log + "\n" + strings.Replace(one, "w.example", "v.example", 1), "the key is not complete, or has a typing error"},
 		"another word":                {log + "\nwitnes w", "line 2: the line begins with the unknown keyword \"witnes\""},
@@ -50,12 +50,12 @@ func TestParseTrust(t *testing.T) {
 			t.Parallel()
 			_, err := ParseTrust([]byte(c.text))
 			switch {
-			case c.says == "" && err != nil:
+			case c.wantText == "" && err != nil:
 				t.Errorf("unexpected error: %v", err)
-			case c.says != "" && err == nil:
-				t.Errorf("got no error, want %q", c.says)
-			case c.says != "" && (!errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), c.says)):
-				t.Errorf("got %v, want invalid with %q", err, c.says)
+			case c.wantText != "" && err == nil:
+				t.Errorf("got no error, want %q", c.wantText)
+			case c.wantText != "" && (!errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), c.wantText)):
+				t.Errorf("got %v, want invalid with %q", err, c.wantText)
 			}
 		})
 	}
@@ -66,17 +66,17 @@ func TestCosignatureOfAnotherImplementation(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	_, checkpoint, _ := strings.Cut(s.proof, "\n\n")
-	witness, err := formats.NewSignerForCosignatureV1(skey("w.example/1", key("1")))
+	witness, err := formats.NewSignerForCosignatureV1(signerKey("w.example/1", key("1")))
 	check(t, err)
 
-	log, err := note.NewVerifier(vkey(originFR, logKeyType, key(originFR)))
+	log, err := note.NewVerifier(verifierKey(originFR, logKeyType, key(originFR)))
 	check(t, err)
 	n, err := note.Open([]byte(checkpoint), note.VerifierList(log))
 	check(t, err)
 	signed, err := note.Sign(n, witness)
 	check(t, err)
 
-	trust := trustOf(t, "log "+vkey(originFR, logKeyType, key(originFR))+"\nwitness w "+vkey("w.example/1", cosignerKeyType, key("1"))+"\nquorum w")
+	trust := trustOf(t, "log "+verifierKey(originFR, logKeyType, key(originFR))+"\nwitness w "+verifierKey("w.example/1", cosignerKeyType, key("1"))+"\nquorum w")
 	c, err := openCheckpoint(string(signed), trust)
 	check(t, err)
 	if c.log.country != "fr" || len(c.sigs) != 2 {

@@ -35,7 +35,7 @@ func TestVerify(t *testing.T) {
 
 	// With the vault's history from the earlier answer, it is shown.
 	b := s.bundle(s.alice, 0, s.strand)
-	b.Policy.Entries = nil // the asker has them from the bundle of the vault
+	b.Policy.Entries = nil // the verifier has them from the bundle of the vault
 	a := s.verify(b, vault.Subject)
 	st := a.Strands[0]
 	switch {
@@ -63,7 +63,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// A bundle can have the histories of providers too. Then it needs nothing that the asker remembers.
+// A bundle can have the histories of providers too. Then it needs nothing that the verifier remembers.
 func TestVerifySelfContainedBundle(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -88,9 +88,9 @@ func TestVerifyErased(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	alice := s.verify(s.bundle(s.alice, 0), nil)
-	s.do("safe", s.draft(registry.Deactivate, s.alice, nil))
+	s.mustApply("safe", s.draft(registry.Deactivate, s.alice, nil))
 	s.now = s.now.Add(73 * time.Hour)
-	s.do("safe", s.draft(registry.Erase, s.alice, nil))
+	s.mustApply("safe", s.draft(registry.Erase, s.alice, nil))
 	s.publish()
 	erased := s.verify(s.bundle(s.alice, 4), alice.Subject)
 	if r := erased.Record(s.alice); r.Status() != registry.Erased || r.History() != nil {
@@ -100,17 +100,17 @@ func TestVerifyErased(t *testing.T) {
 	// Nothing comes after an erasure, not even the same create.
 	s.records[s.alice] = nil
 	k := merkle.RecordKey(string(s.alice))
-	again := s.at(k).entries[0]
+	again := s.subject(k).entries[0]
 	again.Time = s.now
-	again.Salt = s.enter(merkle.TypeCreate, k, 0, again.JWS)
+	again.Salt = s.appendLeaf(merkle.TypeCreate, k, 0, again.JWS)
 	s.publish()
 	b := s.bundle(s.vault, 0)
-	b.Record = &History{ID: s.alice, Map: s.prover(k), From: 6, Entries: []Entry{again}}
+	b.Record = &History{ID: s.alice, Map: s.mapProof(k), From: 6, Entries: []Entry{again}}
 	_, err := Verify(b, s.trust(), erased.Subject, s.clock())
-	wantWrong(t, err, "the entries begin after 6 others, and the asker knows 0")
-	b.Record, b.Providers = nil, []History{{ID: s.alice, Map: s.prover(k)}}
+	wantUnverifiable(t, err, "the entries begin after 6 others, and the asker knows 0")
+	b.Record, b.Providers = nil, []History{{ID: s.alice, Map: s.mapProof(k)}}
 	_, err = Verify(b, s.trust(), erased.Subject, s.clock())
-	wantWrong(t, err, "was proved to be erased, which is final")
+	wantUnverifiable(t, err, "was proved to be erased, which is final")
 }
 
 // Whoever knows the disclosure of a strand can ask for it by its key alone.
@@ -119,7 +119,7 @@ func TestVerifySubject(t *testing.T) {
 	s := newScene(t)
 	for text, want := range map[string]merkle.Standing{s.strand.Text: merkle.Standing(merkle.TypeAccepted), "another": 0} {
 		k := merkle.StrandKey(string(s.alice), text)
-		a := s.verify(&Bundle{V: 1, Log: s.proof, Seal: s.seal, Subject: &Lookup{Key: Bytes32(k), Map: s.prover(k)}}, nil)
+		a := s.verify(&Bundle{V: 1, Log: s.proof, Seal: s.seal, Subject: &Lookup{Key: Bytes32(k), Map: s.mapProof(k)}}, nil)
 		if got := a.Subject(k); got == nil || got.Opening.Standing != want {
 			t.Errorf("got %+v, want standing %d", got, want)
 		}
@@ -143,7 +143,7 @@ func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 			s := newScene(t)
 			r := organisation("Vault One", "https://one.example/")
 			c.change(s, &r.Keys[0])
-			s.do("vault", s.draft(registry.Update, s.vault, r))
+			s.mustApply("vault", s.draft(registry.Update, s.vault, r))
 			s.publish()
 			b := s.bundle(s.alice, 0, s.strand)
 			b.Providers[0] = *s.history(s.vault, 0)
@@ -164,7 +164,7 @@ func TestJoinCombinesPages(t *testing.T) {
 	if from != 2 || !more {
 		t.Fatalf("the next page begins at %d, %v, want 2, after the create and its standing", from, more)
 	}
-	s.do("vault", s.draft(registry.Update, s.vault, organisation("Vault One", "https://two.example/")))
+	s.mustApply("vault", s.draft(registry.Update, s.vault, organisation("Vault One", "https://two.example/")))
 	s.publish()
 	last := s.bundle(s.vault, from)
 	if _, more := last.Next(); more {
@@ -176,16 +176,16 @@ func TestJoinCombinesPages(t *testing.T) {
 		t.Errorf("the joined history ends with the endpoint %s, want https://two.example/", got)
 	}
 	_, err = Join(first, s.bundle(s.vault, 3))
-	wantWrong(t, err, "the page begins after 3 entries: expected 2")
+	wantUnverifiable(t, err, "the page begins after 3 entries: expected 2")
 	_, err = Join(first, s.bundle(s.alice, 2))
-	wantWrong(t, err, "not about the same record")
+	wantUnverifiable(t, err, "not about the same record")
 	whole := s.bundle(s.vault, 0)
 	if got, err := Join(first, whole); err != nil || got != whole {
 		t.Errorf("Join with a page that has the whole history: want that page, got error %v", err)
 	}
 }
 
-// An opening alone shows that a provider has changed. The asker can still go on from the history that it
+// An opening alone shows that a provider has changed. The verifier can still go on from the history that it
 // knows, and no longer accepts an older answer.
 func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	t.Parallel()
@@ -206,5 +206,5 @@ func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 		t.Errorf("got vault %+v, want it suspended, with 4 entries known", got)
 	}
 	_, err := Verify(old, s.trust(), a.Subject, s.clock())
-	wantWrong(t, err, "has 3 entries in the map, and 4 were proved before")
+	wantUnverifiable(t, err, "has 3 entries in the map, and 4 were proved before")
 }

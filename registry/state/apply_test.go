@@ -20,14 +20,14 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
-	w := &world{t: t, s: s, now: start}
+	fx := &fixture{t: t, store: s, now: start}
 	p := newPerson(t)
-	op := w.op(p, registry.Create, firstKey, noUndo, p.record())
-	_, _, err := s.Check(op, w.now)
+	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
+	_, _, err := s.Check(op, fx.now)
 	if !errors.Is(err, registry.Unavailable) || err.Error() != "registry has no policy yet" {
 		t.Errorf("Check: got %v, want unavailable for lack of a policy", err)
 	}
-	if r := w.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; !errors.Is(r.Err, registry.Unavailable) {
+	if r := fx.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; !errors.Is(r.Err, registry.Unavailable) {
 		t.Errorf("Apply: got %v, want unavailable", r.Err)
 	}
 	switch {
@@ -42,13 +42,13 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 
 func TestCreateAndReadBack(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
 	p := newPerson(t)
 	rec := p.record(registry.PadStrands([]registry.Digest{d.Digest})...)
-	op := w.op(p, registry.Create, firstKey, noUndo, rec, d)
-	first := w.do(p, op)
+	op := fx.signOp(p, registry.Create, firstKey, noUndo, rec, d)
+	first := fx.mustApply(p, op)
 
 	// Positions 0 to 3 are the policy and the provider's three entries.
 	switch {
@@ -63,7 +63,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	case first.Position != 4:
 		t.Errorf("result of the create: first.Position = %v, want 4", first.Position)
 	}
-	v := w.record(op.ID)
+	v := fx.record(op.ID)
 	switch {
 	case v.Kind != registry.Passport:
 		t.Errorf("view: Kind = %v, want %v", v.Kind, registry.Passport)
@@ -106,7 +106,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	}
 
 	// Submitting the operation again returns the first result, even a year later.
-	again := w.ok(w.operation(op))
+	again := fx.mustSucceed(fx.submitOp(op))
 	switch want := first; {
 	case !again.Known:
 		t.Error("second submission: again.Known = false, want true")
@@ -115,31 +115,31 @@ func TestCreateAndReadBack(t *testing.T) {
 	case again.Op != want.Op:
 		t.Errorf("second submission: again.Op = %v, want %v", again.Op, want.Op)
 	}
-	w.now += 365 * 24 * 3600 * 1000
-	if again := w.ok(w.operation(op)); !again.Known {
+	fx.now += 365 * 24 * 3600 * 1000
+	if again := fx.mustSucceed(fx.submitOp(op)); !again.Known {
 		t.Error("a year later: Known = false, want true")
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 func TestAcceptance(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	p := w.create(d)
-	before := w.record(p.id)
-	r := w.ok(w.acceptance(o, p.id, d.Digest, true))
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
+	before := fx.record(p.id)
+	r := fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
 	switch {
 	case r.Seq != 0:
 		t.Errorf("result of the acceptance: Seq = %v, want 0", r.Seq)
 	case r.ID != p.id:
 		t.Errorf("result of the acceptance: ID = %v, want %v", r.ID, p.id)
 	}
-	if w.s.Current(before.Stamp) {
+	if fx.store.Current(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}
-	v := w.record(p.id)
+	v := fx.record(p.id)
 	switch s := v.Strands[0]; {
 	case s.Withheld != "":
 		t.Errorf("accepted strand: Withheld = %q, want it empty", s.Withheld)
@@ -151,14 +151,14 @@ func TestAcceptance(t *testing.T) {
 	switch {
 	case v.Position != r.Position:
 		t.Errorf("view after the acceptance: Position = %v, want %v", v.Position, r.Position)
-	case !w.s.Current(v.Stamp):
+	case !fx.store.Current(v.Stamp):
 		t.Error("view after the acceptance: Current(Stamp) = false, want true")
 	}
 
 	// The provider withdraws.
-	w.now += 1000
-	w.ok(w.acceptance(o, p.id, d.Digest, false))
-	switch s := w.record(p.id).Strands[0]; {
+	fx.now += 1000
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, false))
+	switch s := fx.record(p.id).Strands[0]; {
 	case s.Withheld != registry.Withdrawn:
 		t.Errorf("withdrawn strand: Withheld = %v, want %v", s.Withheld, registry.Withdrawn)
 	case s.Acceptance.Count != 2:
@@ -166,85 +166,85 @@ func TestAcceptance(t *testing.T) {
 	}
 
 	// Another provider cannot accept the strand, and nobody can accept a decoy.
-	stranger := w.provider("Other")
-	a := w.acceptanceOf(stranger, p.id, d.Digest, true)
-	_, _, err := w.s.Check(a, w.now)
-	w.refused(registry.Forbidden, err)
-	w.refused(registry.NotFound, second(w.acceptance(o, p.id, registry.NewDecoy(), true)))
-	w.verify()
+	stranger := fx.createProvider("Other")
+	a := fx.signAcceptance(stranger, p.id, d.Digest, true)
+	_, _, err := fx.store.Check(a, fx.now)
+	fx.wantRefused(registry.Forbidden, err)
+	fx.wantRefused(registry.NotFound, errorOf(fx.submitAcceptance(o, p.id, registry.NewDecoy(), true)))
+	fx.checkIntegrity()
 }
 
-// second returns only the error of a call.
-func second(_ Result, err error) error { return err }
+// errorOf returns only the error of a call.
+func errorOf(_ Result, err error) error { return err }
 
 // If a provider moves or is suspended, every strand placed with it shows that, and cached views of them are
 // not current any more.
 func TestProviderMovesAndIsSuspended(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	p := w.create(d)
-	w.ok(w.acceptance(o, p.id, d.Digest, true))
-	v := w.record(p.id)
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	v := fx.record(p.id)
 	o.url = "https://elsewhere.example/"
-	w.mustUpdate(&o.person, firstKey, o.orgRecord())
-	if w.s.Current(v.Stamp) {
+	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
+	if fx.store.Current(v.Stamp) {
 		t.Error("a view with the old endpoint is current")
 	}
-	v = w.record(p.id)
+	v = fx.record(p.id)
 	if got := v.Strands[0].Endpoints; len(got) != 1 || got[0].URL != o.url {
 		t.Errorf("after the move: got endpoints %v, want only %s", got, o.url)
 	}
-	w.now += 1000
-	w.ok(w.status(o.id, o.head, registry.OrgSuspended, 1))
-	if w.s.Current(v.Stamp) {
+	fx.now += 1000
+	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
+	if fx.store.Current(v.Stamp) {
 		t.Error("a view with a suspended provider's endpoint is current")
 	}
-	switch got := w.record(p.id).Strands[0]; {
+	switch got := fx.record(p.id).Strands[0]; {
 	case got.Withheld != registry.ProviderSuspended:
 		t.Errorf("strand at a suspended provider: got.Withheld = %v, want %v", got.Withheld, registry.ProviderSuspended)
 	case got.Endpoints != nil:
 		t.Errorf("strand at a suspended provider: got.Endpoints = %v, want nil", got.Endpoints)
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 func TestStandingOfOrganisations(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	first := w.s.NextPosition()
-	o := w.organisation("Vault")
-	standing := func(want registry.OrgStatus) {
+	fx := newFixture(t)
+	first := fx.store.NextPosition()
+	o := fx.createOrganisation("Vault")
+	wantStanding := func(want registry.OrgStatus) {
 		t.Helper()
-		if got := w.record(o.id).Organisation.Standing; got != want {
+		if got := fx.record(o.id).Organisation.Standing; got != want {
 			t.Fatalf("standing %s, want %s", got, want)
 		}
 	}
-	standing(registry.OrgPending)
-	accredited := w.ok(w.status(o.id, o.head, registry.OrgActive, 1))
-	standing(registry.OrgActive)
+	wantStanding(registry.OrgPending)
+	accredited := fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgActive, 1))
+	wantStanding(registry.OrgActive)
 
 	// A new name makes the organisation pending. Undoing the change makes it active again.
-	w.now += 1000
+	fx.now += 1000
 	o.name = "Fault"
-	renamed := w.op(&o.person, registry.Update, secondKey, noUndo, o.orgRecord())
-	w.do(&o.person, renamed)
-	standing(registry.OrgPending)
+	renamed := fx.signOp(&o.person, registry.Update, secondKey, noUndo, o.orgRecord())
+	fx.mustApply(&o.person, renamed)
+	wantStanding(registry.OrgPending)
 	o.name = "Vault"
-	w.now += 1000
-	w.do(&o.person, w.op(&o.person, registry.Recover, firstKey, renamed.Name, o.orgRecord()))
-	standing(registry.OrgActive)
+	fx.now += 1000
+	fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, renamed.Name, o.orgRecord()))
+	wantStanding(registry.OrgActive)
 
 	// A status cannot name the undone operation, and a revocation is final.
-	w.now += 1000
-	w.refused(registry.Conflict, second(w.status(o.id, renamed.Name, registry.OrgActive, 1)))
-	w.ok(w.status(o.id, o.head, registry.OrgRevoked, 2))
-	standing(registry.OrgRevoked)
-	w.refused(registry.Conflict, second(w.status(o.id, o.head, registry.OrgActive, 2)))
+	fx.now += 1000
+	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, renamed.Name, registry.OrgActive, 1)))
+	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgRevoked, 2))
+	wantStanding(registry.OrgRevoked)
+	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, o.head, registry.OrgActive, 2)))
 
 	// In the journal, operations and changes of standing are numbered separately.
-	entries, err := w.s.Journal(first, 100)
+	entries, err := fx.store.Journal(first, 100)
 	must(t, err)
 	var got []registry.EntryType
 	seqs := map[bool]uint64{}
@@ -267,40 +267,40 @@ func TestStandingOfOrganisations(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("types %v, want %v", got, want)
 	}
-	if again := w.ok(w.submit(Proposal{}, &Result{Known: true}, nil)); !again.Known {
+	if again := fx.mustSucceed(fx.submit(Proposal{}, &Result{Known: true}, nil)); !again.Known {
 		t.Error("submit dropped the Known flag of a result")
 	}
 	if accredited.Position != first+2 {
 		t.Errorf("accredited at position %d, want %d", accredited.Position, first+2)
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 // Each entry's commitment matches its salt and text. Times rise, except between the entries of one command. An entry's
 // Merkle leaf has the same values as the entry.
 func TestJournal(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	grown := w.s.Grown(false)
-	o := w.provider("Vault")
+	fx := newFixture(t)
+	grown := fx.store.Grown(false)
+	o := fx.createProvider("Vault")
 	select {
 	case <-grown:
 	default:
 		t.Error("the channel from Grown is still open after a write")
 	}
-	d := w.strand("purchases", o.id)
-	p := w.create(d)
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
 	op := p.last
-	w.now += 1000
-	w.mustUpdate(p, firstKey, p.record(d.Digest))
-	w.ok(w.acceptance(o, p.id, d.Digest, true))
-	entries, err := w.s.Journal(0, 100)
+	fx.now += 1000
+	fx.mustUpdate(p, firstKey, p.record(d.Digest))
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	entries, err := fx.store.Journal(0, 100)
 	must(t, err)
 	switch {
 	case len(entries) != 7:
 		t.Fatalf("journal: len(entries) = %v, want 7", len(entries))
-	case w.s.NextPosition() != 7:
-		t.Fatalf("journal: NextPosition() = %v, want 7", w.s.NextPosition())
+	case fx.store.NextPosition() != 7:
+		t.Fatalf("journal: NextPosition() = %v, want 7", fx.store.NextPosition())
 	}
 	for i, e := range entries {
 		if e.Position != uint64(i) {
@@ -348,7 +348,7 @@ func TestJournal(t *testing.T) {
 	case leaf.Commitment() != create.Commitment:
 		t.Errorf("leaf of the create: leaf.Commitment() = %v, want %v", leaf.Commitment(), create.Commitment)
 	}
-	some, err := w.s.Journal(4, 1)
+	some, err := fx.store.Journal(4, 1)
 	must(t, err)
 	if len(some) != 1 || some[0].Position != 4 {
 		t.Errorf("Journal(4, 1) = %+v, want the entry at position 4", some)
@@ -362,11 +362,11 @@ func TestJournal(t *testing.T) {
 // shift every recovery window.
 func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	g := &synthetic{rng: rand.NewChaCha8([32]byte{9}), iat: w.now.Unix(), providers: []registry.ID{w.provider("Vault").id}}
-	began := w.s.LastTime()
+	fx := newFixture(t)
+	g := &createGenerator{rng: rand.NewChaCha8([32]byte{9}), iat: fx.now.Unix(), providers: []registry.ID{fx.createProvider("Vault").id}}
+	began := fx.store.LastTime()
 	var entries []Entry
-	index, term := w.s.Applied()
+	index, term := fx.store.Applied()
 	for i := range 3 {
 		b := Batch{Time: began + 1 + registry.Millis(i)}
 		for range 50 {
@@ -377,12 +377,12 @@ func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 		index++
 		entries = append(entries, Entry{Index: index, Term: term, Data: data})
 	}
-	results, err := w.s.ApplyBatch(entries)
+	results, err := fx.store.ApplyBatch(entries)
 	must(t, err)
 	for _, r := range slices.Concat(results...) {
 		must(t, r.Err)
 	}
-	if got := w.s.LastTime(); got != began+3 {
+	if got := fx.store.LastTime(); got != began+3 {
 		t.Errorf("150 commands in 3 entries moved registry time by %d ms, want 3", got-began)
 	}
 }
@@ -393,35 +393,35 @@ func commitmentOf(salt [32]byte, jws string) [32]byte {
 
 func TestHistoryAndVersions(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	one, two := w.strand("one", o.id), w.strand("two", o.id)
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	one, two := fx.newStrand("one", o.id), fx.newStrand("two", o.id)
 
 	// Four operations, a minute apart: a create, an update, a deactivation, and a recover that undoes the last two.
-	p := w.create(one)
+	p := fx.createPassport(one)
 	created := p.last
-	w.now += 60_000
-	update := w.op(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
-	w.do(p, update)
-	w.now += 60_000
-	gone := w.op(p, registry.Deactivate, secondKey, noUndo, nil)
-	w.do(p, gone)
-	switch v := w.record(p.id); {
+	fx.now += 60_000
+	update := fx.signOp(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
+	fx.mustApply(p, update)
+	fx.now += 60_000
+	deactivation := fx.signOp(p, registry.Deactivate, secondKey, noUndo, nil)
+	fx.mustApply(p, deactivation)
+	switch v := fx.record(p.id); {
 	case v.Status != registry.Deactivated:
 		t.Errorf("after the deactivation: Status = %v, want %v", v.Status, registry.Deactivated)
-	case v.Version != gone.Name:
-		t.Errorf("after the deactivation: Version = %v, want %v", v.Version, gone.Name)
+	case v.Version != deactivation.Name:
+		t.Errorf("after the deactivation: Version = %v, want %v", v.Version, deactivation.Name)
 	case v.FinalAt == 0:
 		t.Error("after the deactivation: FinalAt is not set")
 	case len(v.Strands) != 1:
 		t.Errorf("after the deactivation: len(Strands) = %v, want 1", len(v.Strands))
 	}
-	w.refused(registry.Gone, second(w.operation(w.op(p, registry.Update, firstKey, noUndo, p.record()))))
-	w.now += 60_000
-	rescue := w.op(p, registry.Recover, firstKey, update.Name, p.record(one.Digest))
-	w.do(p, rescue)
+	fx.wantRefused(registry.Gone, errorOf(fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))))
+	fx.now += 60_000
+	recovery := fx.signOp(p, registry.Recover, firstKey, update.Name, p.record(one.Digest))
+	fx.mustApply(p, recovery)
 
-	entries, more, err := w.s.History(p.id, nil, 10)
+	entries, more, err := fx.store.History(p.id, nil, 10)
 	must(t, err)
 	switch {
 	case len(entries) != 4:
@@ -432,7 +432,7 @@ func TestHistoryAndVersions(t *testing.T) {
 	for i, want := range []struct {
 		op     *registry.Operation
 		undone bool
-	}{{created, false}, {update, true}, {gone, true}, {rescue, false}} {
+	}{{created, false}, {update, true}, {deactivation, true}, {recovery, false}} {
 		e := entries[i]
 		switch {
 		case e.Seq != uint64(i):
@@ -452,7 +452,7 @@ func TestHistoryAndVersions(t *testing.T) {
 		t.Errorf("the undone update has %d disclosures, want 0", n)
 	}
 	seq := uint64(1)
-	if entries, more, err = w.s.History(p.id, &seq, 1); err != nil || !more || len(entries) != 1 || entries[0].Seq != 2 {
+	if entries, more, err = fx.store.History(p.id, &seq, 1); err != nil || !more || len(entries) != 1 || entries[0].Seq != 2 {
 		t.Errorf("page after seq 1: got %v, more %t, %v, want only seq 2 and more", entries, more, err)
 	}
 
@@ -462,9 +462,9 @@ func TestHistoryAndVersions(t *testing.T) {
 		status registry.Status
 		next   registry.OpID
 		undone bool
-	}{{created, registry.Active, update.Name, false}, {update, registry.Active, gone.Name, true},
-		{gone, registry.Deactivated, rescue.Name, true}, {rescue, registry.Active, "", false}} {
-		v, err := w.s.RecordAtVersion(p.id, c.op.Name)
+	}{{created, registry.Active, update.Name, false}, {update, registry.Active, deactivation.Name, true},
+		{deactivation, registry.Deactivated, recovery.Name, true}, {recovery, registry.Active, "", false}} {
+		v, err := fx.store.RecordAtVersion(p.id, c.op.Name)
 		must(t, err)
 		switch {
 		case v.Version != c.op.Name:
@@ -475,37 +475,37 @@ func TestHistoryAndVersions(t *testing.T) {
 			t.Errorf("version after the %s: NextVersion = %v, want %v", c.op.Act, v.NextVersion, c.next)
 		case v.Undone != c.undone:
 			t.Errorf("version after the %s: Undone = %v, want %v", c.op.Act, v.Undone, c.undone)
-		case v.Head != rescue.Name:
-			t.Errorf("version after the %s: Head = %v, want %v", c.op.Act, v.Head, rescue.Name)
+		case v.Head != recovery.Name:
+			t.Errorf("version after the %s: Head = %v, want %v", c.op.Act, v.Head, recovery.Name)
 		}
-		at, err := w.s.RecordAtTime(p.id, v.VersionTime)
+		at, err := fx.store.RecordAtTime(p.id, v.VersionTime)
 		must(t, err)
 		if at.Version != c.op.Name {
 			t.Errorf("at the time of the %s: got version %s, want %s", c.op.Act, at.Version, c.op.Name)
 		}
 	}
-	v, err := w.s.RecordAtTime(p.id, entries[0].Time-1)
+	v, err := fx.store.RecordAtTime(p.id, entries[0].Time-1)
 	must(t, err)
 	if v.Version != update.Name {
 		t.Errorf("1 ms before the deactivation: got version %s, want %s", v.Version, update.Name)
 	}
-	_, err = w.s.RecordAtTime(p.id, start-1)
-	w.refused(registry.NotFound, err)
-	_, err = w.s.RecordAtVersion(p.id, o.head)
-	w.refused(registry.NotFound, err)
-	w.verify()
+	_, err = fx.store.RecordAtTime(p.id, start-1)
+	fx.wantRefused(registry.NotFound, err)
+	_, err = fx.store.RecordAtVersion(p.id, o.head)
+	fx.wantRefused(registry.NotFound, err)
+	fx.checkIntegrity()
 }
 
 func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := w.create()
+	fx := newFixture(t)
+	p := fx.createPassport()
 
 	// An operation on an old head.
-	stale := w.op(p, registry.Update, firstKey, noUndo, p.record())
-	w.now += 1000
-	w.mustUpdate(p, firstKey, p.record())
-	_, err := w.operation(stale)
+	stale := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	fx.now += 1000
+	fx.mustUpdate(p, firstKey, p.record())
+	_, err := fx.submitOp(stale)
 	var e *registry.Error
 	if !errors.As(err, &e) || e.Kind != registry.Conflict || e.Head != p.head {
 		t.Errorf("stale operation: got %v, want a conflict that names the head %s", err, p.head)
@@ -514,58 +514,58 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	// An unknown key.
 	stranger := newPerson(t)
 	stranger.id, stranger.head, stranger.seq = p.id, p.head, p.seq
-	w.refused(registry.Forbidden, second(w.operation(w.op(stranger, registry.Update, firstKey, noUndo, stranger.record()))))
+	fx.wantRefused(registry.Forbidden, errorOf(fx.submitOp(fx.signOp(stranger, registry.Update, firstKey, noUndo, stranger.record()))))
 
 	// An iat that is 11 minutes old.
-	old := w.op(p, registry.Update, firstKey, noUndo, p.record())
-	w.now += 11 * 60_000
-	w.refused(registry.Invalid, second(w.operation(old)))
+	old := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	fx.now += 11 * 60_000
+	fx.wantRefused(registry.Invalid, errorOf(fx.submitOp(old)))
 
 	// An unknown record.
-	ghost := newPerson(t)
-	ghost.id, ghost.head = registry.NewID(testCountry, p.head), p.head
-	w.refused(registry.NotFound, second(w.operation(w.op(ghost, registry.Update, firstKey, noUndo, ghost.record()))))
-	_, err = w.s.Record(ghost.id)
-	w.refused(registry.NotFound, err)
-	_, err = w.s.Record("did:dcann:")
-	w.refused(registry.NotFound, err)
+	unknown := newPerson(t)
+	unknown.id, unknown.head = registry.NewID(testCountry, p.head), p.head
+	fx.wantRefused(registry.NotFound, errorOf(fx.submitOp(fx.signOp(unknown, registry.Update, firstKey, noUndo, unknown.record()))))
+	_, err = fx.store.Record(unknown.id)
+	fx.wantRefused(registry.NotFound, err)
+	_, err = fx.store.Record("did:dcann:")
+	fx.wantRefused(registry.NotFound, err)
 
 	// Another country.
 	foreign := newPerson(t)
-	c := registry.Content{Act: registry.Create, Country: "qz", Iat: w.now.Unix(), Record: foreign.record()}
+	c := registry.Content{Act: registry.Create, Country: "qz", Iat: fx.now.Unix(), Record: foreign.record()}
 	op, err := c.Sign(foreign.keys[0])
 	must(t, err)
-	w.refused(registry.Misdirected, second(w.operation(op)))
+	fx.wantRefused(registry.Misdirected, errorOf(fx.submitOp(op)))
 
 	// The eleventh operation within an hour.
 	for range 8 {
-		w.mustUpdate(p, firstKey, p.record())
+		fx.mustUpdate(p, firstKey, p.record())
 	}
-	_, err = w.operation(w.op(p, registry.Update, firstKey, noUndo, p.record()))
+	_, err = fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
 	if !errors.As(err, &e) || e.Kind != registry.Quota || e.RetryAfter <= 0 || e.RetryAfter > time.Hour {
 		t.Errorf("over the quota: got %v, want a quota error with a wait of at most an hour", err)
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 // Apply judges everything again, by its own state. So a proposer whose state is behind cannot get a wrong
 // operation accepted.
 func TestApplyRevalidatesCommands(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := w.create()
-	a := w.op(p, registry.Update, firstKey, noUndo, p.record())
-	b := w.op(p, registry.Update, secondKey, noUndo, p.record())
+	fx := newFixture(t)
+	p := fx.createPassport()
+	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
-		c, known, err := w.s.Check(op, w.now)
+		c, known, err := fx.store.Check(op, fx.now)
 		must(t, err)
 		if known != nil {
 			t.Fatalf("Check = %+v, want the operation to be new", known)
 		}
 		commands = append(commands, c.Command())
 	}
-	got := w.propose(commands...)
+	got := fx.propose(commands...)
 	switch {
 	case got[0].Err != nil:
 		t.Errorf("results of a, b and a again: got[0].Err = %v, want nil", got[0].Err)
@@ -578,29 +578,29 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	case got[2].Position != got[0].Position:
 		t.Errorf("results of a, b and a again: got[2].Position = %v, want %v", got[2].Position, got[0].Position)
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 // Check pins the head of the provider's record in the command. If that record changes before the command is applied,
 // the command is refused and can be checked again.
 func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	p := w.create(d)
-	prop, _, err := w.s.Check(w.acceptanceOf(o, p.id, d.Digest, true), w.now)
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
+	prop, _, err := fx.store.Check(fx.signAcceptance(o, p.id, d.Digest, true), fx.now)
 	must(t, err)
-	w.mustUpdate(&o.person, firstKey, o.orgRecord())
-	if r := w.propose(prop.Command())[0]; !r.Moved || r.Err == nil || r.Known {
+	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
+	if r := fx.propose(prop.Command())[0]; !r.Moved || r.Err == nil || r.Known {
 		t.Errorf("got %+v, want a refusal with Moved set", r)
 	}
-	if w.record(p.id).Strands[0].Acceptance != nil {
+	if fx.record(p.id).Strands[0].Acceptance != nil {
 		t.Error("the refused acceptance was stored")
 	}
-	a := w.acceptanceOf(o, p.id, d.Digest, true)
-	first := w.ok(w.submit(w.s.Check(a, w.now)))
-	again := w.ok(w.submit(w.s.Check(a, w.now)))
+	a := fx.signAcceptance(o, p.id, d.Digest, true)
+	first := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
+	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
 	switch {
 	case !again.Known:
 		t.Error("second submission: again.Known = false, want true")
@@ -613,70 +613,70 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 
 func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	good, err := (&Batch{Time: w.now, Commands: []Command{{Type: TickCommand}}}).Encode()
+	fx := newFixture(t)
+	good, err := (&Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}}}).Encode()
 	must(t, err)
 
 	// Entries of a newer release: an unknown encoding, command type and level.
 	newer := append([]byte{2}, good[1:]...)
-	command, err := (&Batch{Time: w.now, Commands: []Command{{Type: 77}}}).Encode()
+	command, err := (&Batch{Time: fx.now, Commands: []Command{{Type: 77}}}).Encode()
 	must(t, err)
-	level, err := (&Batch{Time: w.now, Commands: []Command{{Type: LevelCommand, Bytes: levelBytes(MaxLevel + 1)}}}).Encode()
+	level, err := (&Batch{Time: fx.now, Commands: []Command{{Type: LevelCommand, Bytes: levelBytes(MaxLevel + 1)}}}).Encode()
 	must(t, err)
-	before := dump(t, w.s)
+	before := dump(t, fx.store)
 	for name, data := range map[string][]byte{"version": newer, "command": command, "level": level} {
-		_, err := w.s.ApplyBatch([]Entry{{Index: w.index + 1, Term: 1, Data: good}, {Index: w.index + 2, Term: 1, Data: data}})
+		_, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: good}, {Index: fx.index + 2, Term: 1, Data: data}})
 		var unknown *UnknownVersionError
 		if !errors.As(err, &unknown) || !strings.Contains(err.Error(), "upgrade this node") {
 			t.Errorf("unknown %s: got %v, want an *UnknownVersionError that asks for an upgrade", name, err)
 		}
 	}
-	if _, err := w.s.ApplyBatch([]Entry{{Index: w.index + 1, Data: []byte{1, 0xff}}}); err == nil {
+	if _, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Data: []byte{1, 0xff}}}); err == nil {
 		t.Error("a damaged entry was applied")
 	}
-	sameDump(t, "after entries that stop a node", dump(t, w.s), before)
-	w.propose(Command{Type: TickCommand}) // good entries can still be applied
+	wantSameDump(t, "after entries that stop a node", dump(t, fx.store), before)
+	fx.propose(Command{Type: TickCommand}) // good entries can still be applied
 }
 
 func TestAlreadyAppliedEntriesAreSkipped(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create()
-	before := dump(t, w.s)
-	results, err := w.s.ApplyBatch(append(slices.Clone(w.log), Entry{Index: 1, Configuration: true}))
+	fx := newFixture(t)
+	fx.createPassport()
+	before := dump(t, fx.store)
+	results, err := fx.store.ApplyBatch(append(slices.Clone(fx.log), Entry{Index: 1, Configuration: true}))
 	must(t, err)
 	switch {
-	case len(results) != len(w.log)+1:
-		t.Errorf("applying the log again: len(results) = %v, want %v", len(results), len(w.log)+1)
+	case len(results) != len(fx.log)+1:
+		t.Errorf("applying the log again: len(results) = %v, want %v", len(results), len(fx.log)+1)
 	case len(results[0]) != 1:
 		t.Errorf("applying the log again: len(results[0]) = %v, want 1", len(results[0]))
 	case !errors.Is(results[1][0].Err, registry.Unavailable):
 		t.Errorf("applying the log again: results[1][0].Err = %v, want %v", results[1][0].Err, registry.Unavailable)
-	case results[len(w.log)] != nil:
-		t.Errorf("applying the log again: results[len(log)] = %v, want nil", results[len(w.log)])
+	case results[len(fx.log)] != nil:
+		t.Errorf("applying the log again: results[len(log)] = %v, want nil", results[len(fx.log)])
 	}
-	sameDump(t, "entries applied twice", dump(t, w.s), before)
+	wantSameDump(t, "entries applied twice", dump(t, fx.store), before)
 }
 
 func TestPolicyChain(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	next := *w.s.Policy()
+	fx := newFixture(t)
+	next := *fx.store.Policy()
 	key := testkit.KeyOf(jws.ES256)
 	next.Version, next.Accreditation, next.PerHour = 2, []jws.Multikey{key.Public().Multikey()}, 1
 
 	// Only the current accreditation key can sign the next policy.
-	w.refused(registry.Forbidden, second(w.policy(next, key)))
-	msg, err := next.Sign(w.acc)
+	fx.wantRefused(registry.Forbidden, errorOf(fx.submitPolicy(next, key)))
+	msg, err := next.Sign(fx.accreditationKey)
 	must(t, err)
-	r := w.ok(w.submit(checkPolicy(w.s, []byte(msg.Compact()))))
+	r := fx.mustSucceed(fx.submit(checkPolicy(fx.store, []byte(msg.Compact()))))
 	switch {
 	case r.Seq != 2:
 		t.Errorf("policy 2: Seq = %v, want 2", r.Seq)
-	case w.s.Policy().PerHour != 1:
-		t.Errorf("policy 2: Policy().PerHour = %v, want 1", w.s.Policy().PerHour)
+	case fx.store.Policy().PerHour != 1:
+		t.Errorf("policy 2: Policy().PerHour = %v, want 1", fx.store.Policy().PerHour)
 	}
-	switch again := w.ok(w.submit(checkPolicy(w.s, []byte(msg.Compact())))); {
+	switch again := fx.mustSucceed(fx.submit(checkPolicy(fx.store, []byte(msg.Compact())))); {
 	case !again.Known:
 		t.Error("policy 2 again: again.Known = false, want true")
 	case again.Seq != 2:
@@ -686,33 +686,33 @@ func TestPolicyChain(t *testing.T) {
 	// There is only one version 2, its quota applies, and no policy can change the country.
 	fork := next
 	fork.PerHour = 5
-	w.refused(registry.Conflict, second(w.policy(fork, w.acc)))
-	p := w.create()
-	w.refused(registry.Quota, second(w.operation(w.op(p, registry.Update, firstKey, noUndo, p.record()))))
+	fx.wantRefused(registry.Conflict, errorOf(fx.submitPolicy(fork, fx.accreditationKey)))
+	p := fx.createPassport()
+	fx.wantRefused(registry.Quota, errorOf(fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))))
 	other := next
 	other.Version, other.Country = 3, "qn"
-	w.refused(registry.Forbidden, second(w.policy(other, key)))
-	w.verify()
+	fx.wantRefused(registry.Forbidden, errorOf(fx.submitPolicy(other, key)))
+	fx.checkIntegrity()
 }
 
 // TestKnownPolicy submits policies whose names are known. Only the policy in force counts as known, and only
 // with its right signature.
 func TestKnownPolicy(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	signed := func(p registry.Policy) (text, forged []byte) {
-		msg, err := p.Sign(w.acc)
+		msg, err := p.Sign(fx.accreditationKey)
 		must(t, err)
 		header, payload, sig := msg.Parts()
 		bad := slices.Clone(sig)
 		bad[0] ^= 1
 		return []byte(msg.Compact()), []byte(jws.FromParts(header, payload, bad).Compact())
 	}
-	second, third := *w.s.Policy(), *w.s.Policy()
+	second, third := *fx.store.Policy(), *fx.store.Policy()
 	second.Version, third.Version = 2, 3
 	text, forged := signed(second)
-	w.ok(w.submit(checkPolicy(w.s, text)))
-	_, known, err := checkPolicy(w.s, text)
+	fx.mustSucceed(fx.submit(checkPolicy(fx.store, text)))
+	_, known, err := checkPolicy(fx.store, text)
 	must(t, err)
 	switch {
 	case known == nil:
@@ -721,32 +721,32 @@ func TestKnownPolicy(t *testing.T) {
 		t.Error("the policy in force again: known.Known = false, want true")
 	case known.Seq != 2:
 		t.Errorf("the policy in force again: known.Seq = %v, want 2", known.Seq)
-	case known.Index != w.index:
-		t.Errorf("the policy in force again: known.Index = %v, want %v", known.Index, w.index)
+	case known.Index != fx.index:
+		t.Errorf("the policy in force again: known.Index = %v, want %v", known.Index, fx.index)
 	}
-	check := func(kind registry.Kind, raw []byte, says string) {
+	check := func(kind registry.Kind, raw []byte, wantText string) {
 		t.Helper()
-		_, known, err := checkPolicy(w.s, raw)
-		if !errors.Is(err, kind) || known != nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("got %+v, %v, want a refusal of kind %s that says %q", known, err, kind, says)
+		_, known, err := checkPolicy(fx.store, raw)
+		if !errors.Is(err, kind) || known != nil || !strings.Contains(err.Error(), wantText) {
+			t.Errorf("got %+v, %v, want a refusal of kind %s that says %q", known, err, kind, wantText)
 		}
 	}
 	check(registry.BadSignature, forged, "")
 	next, _ := signed(third)
-	w.ok(w.submit(checkPolicy(w.s, next)))
+	fx.mustSucceed(fx.submit(checkPolicy(fx.store, next)))
 	check(registry.Conflict, text, "policy.version is 2: that version is outdated, and version 3 is now")
 	check(registry.BadSignature, forged, "")
 }
 
 func TestConfigurationAndLevel(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	_, before := w.s.StateHash()
-	if _, err := w.s.ApplyBatch([]Entry{{Index: 40, Term: 3, Configuration: true, Data: []byte("servers")}}); err != nil {
+	fx := newFixture(t)
+	_, before := fx.store.StateHash()
+	if _, err := fx.store.ApplyBatch([]Entry{{Index: 40, Term: 3, Configuration: true, Data: []byte("servers")}}); err != nil {
 		t.Fatal(err)
 	}
-	data, index := w.s.Configuration()
-	applied, term := w.s.Applied()
+	data, index := fx.store.Configuration()
+	applied, term := fx.store.Applied()
 	switch {
 	case string(data) != "servers":
 		t.Errorf("after a configuration entry: data = %v, want servers", string(data))
@@ -757,20 +757,20 @@ func TestConfigurationAndLevel(t *testing.T) {
 	case term != 3:
 		t.Errorf("after a configuration entry: term = %v, want 3", term)
 	}
-	if _, after := w.s.StateHash(); after != before {
+	if _, after := fx.store.StateHash(); after != before {
 		t.Error("the Raft configuration has changed the state hash")
 	}
-	must(t, w.s.SetConfiguration([]byte("fewer"), 41))
-	switch data, index := w.s.Configuration(); {
+	must(t, fx.store.SetConfiguration([]byte("fewer"), 41))
+	switch data, index := fx.store.Configuration(); {
 	case string(data) != "fewer":
 		t.Errorf("after SetConfiguration: data = %v, want fewer", string(data))
 	case index != 41:
 		t.Errorf("after SetConfiguration: index = %v, want 41", index)
 	}
-	if _, err := w.s.LevelProposal(MaxLevel + 1); !errors.Is(err, registry.Invalid) {
+	if _, err := fx.store.LevelProposal(MaxLevel + 1); !errors.Is(err, registry.Invalid) {
 		t.Errorf("proposing an unknown level: got %v, want invalid", err)
 	}
-	if _, err := w.s.LevelProposal(1); !errors.Is(err, registry.Conflict) {
+	if _, err := fx.store.LevelProposal(1); !errors.Is(err, registry.Conflict) {
 		t.Errorf("proposing a lower level: got %v, want a conflict", err)
 	}
 }

@@ -16,56 +16,56 @@ import (
 // pages, the identifier was then created here, and the purge of the pages destroyed the new record.
 func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
 	n := newNetwork(t)
-	honest := n.fork(n.xa)
-	alice := n.xa.create()
+	unaware := n.fork(n.xa)
+	alice := n.xa.createPassport()
 	n.move(alice, n.xa, n.xb)
-	n.close(alice, n.xb, n.xa)
-	honest.now = n.xb.now
-	n.refuses(registry.Conflict, "never left", second(honest.once(ArrivalCommand, n.xb.arrivalOf(alice, alice.id))))
+	n.transferAndClose(alice, n.xb, n.xa)
+	unaware.now = n.xb.now
+	n.wantRefused(registry.Conflict, "never left", errorOf(unaware.submitOnePage(ArrivalCommand, n.xb.arrivalOf(alice, alice.id))))
 }
 
 func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 	n := newNetwork(t)
-	vault := n.xb.provider("Tresor")
-	d := n.xa.strand("purchases", vault.id)
-	alice := n.xa.create(d)
-	n.xa.do(alice, n.xa.transferOf(alice, "xb"))
-	n.pass(registry.DefaultRecoveryWindow - time.Minute)
+	vault := n.xb.createProvider("Tresor")
+	d := n.xa.newStrand("purchases", vault.id)
+	alice := n.xa.createPassport(d)
+	n.xa.mustApply(alice, n.xa.signTransfer(alice, "xb"))
+	n.advance(registry.DefaultRecoveryWindow - time.Minute)
 
 	// Just before the move is final, the provider signs an acceptance, and then logs a withdrawal.
-	old := n.xa.acceptanceOf(vault, alice.id, d.Digest, true)
-	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
-	n.pass(2 * time.Minute)
+	old := n.xa.signAcceptance(vault, alice.id, d.Digest, true)
+	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
+	n.advance(2 * time.Minute)
 
 	// The holder leaves the withdrawal out of the bundle for the new country.
-	b, _ := n.xa.pages(alice.id, proof.Query{})
+	b, _ := n.xa.publishBundle(alice.id, proof.Query{})
 	b.Strands[0].Last, b.Strands[0].Chain = nil, nil
-	n.xb.ok(n.xb.with(ArrivalCommand, proof.Attach(n.xa.signArrival(alice, b), b.JSON())))
+	n.xb.mustSucceed(n.xb.submitAllPages(ArrivalCommand, proof.Attach(n.xa.signArrival(alice, b), b.JSON())))
 
 	// The old acceptance is refused there. A new one is accepted.
-	n.refuses(registry.Conflict, "before the passport has moved", second(n.xb.submit(n.xb.s.Check(old, n.xb.now))))
-	n.xb.ok(n.xb.acceptance(vault, alice.id, d.Digest, true))
+	n.wantRefused(registry.Conflict, "before the passport has moved", errorOf(n.xb.submit(n.xb.store.Check(old, n.xb.now))))
+	n.xb.mustSucceed(n.xb.submitAcceptance(vault, alice.id, d.Digest, true))
 }
 
 // The proof that closes a passport in its old country includes every version of that country's policy.
 func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 	n := newNetwork(t)
 	for range 220 {
-		p := *n.xa.s.Policy()
+		p := *n.xa.store.Policy()
 		p.Version++
-		n.xa.ok(n.xa.policy(p, n.xa.acc))
+		n.xa.mustSucceed(n.xa.submitPolicy(p, n.xa.accreditationKey))
 	}
-	transfer := n.xa.transferOf(n.xa.create(), "xb")
-	_, err := n.xa.operation(transfer)
-	n.refuses(registry.Forbidden, "all versions of this registry's policy", err)
+	transfer := n.xa.signTransfer(n.xa.createPassport(), "xb")
+	_, err := n.xa.submitOp(transfer)
+	n.wantRefused(registry.Forbidden, "all versions of this registry's policy", err)
 }
 
 func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	n := newNetwork(t)
-	vault := n.xa.provider("Coffre")
-	d := n.xa.strand("purchases", vault.id)
-	alice := n.xa.create(d)
-	n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
+	vault := n.xa.createProvider("Coffre")
+	d := n.xa.newStrand("purchases", vault.id)
+	alice := n.xa.createPassport(d)
+	n.xa.mustSucceed(n.xa.submitAcceptance(vault, alice.id, d.Digest, true))
 
 	// The strand is removed in xa, and added again in xb without an acceptance.
 	n.xa.mustUpdate(alice, firstKey, alice.record())
@@ -73,9 +73,9 @@ func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	n.xb.mustUpdate(alice, firstKey, alice.record(d.Digest), d)
 
 	// The log of xa still has the old acceptance. It must neither count nor break the proof.
-	for _, hop := range []struct{ from, to *world }{{n.xb, n.xa}, {n.xa, n.xc}} {
+	for _, hop := range []struct{ from, to *fixture }{{n.xb, n.xa}, {n.xa, n.xc}} {
 		n.move(alice, hop.from, hop.to)
-		found, _ := n.resolves(n.resolver(), alice, noError)
+		found, _ := n.resolve(n.newResolver(), alice, noError)
 		if len(found.Strands) != 1 || found.Strands[0].Withheld != registry.NotAccepted {
 			t.Errorf("in %s: got strands %+v, want one that is not accepted", hop.to.country, found.Strands)
 		}
@@ -84,17 +84,17 @@ func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 
 func TestFutureDatedAcceptanceDoesNotBlockWithdrawalAfterMove(t *testing.T) {
 	n := newNetwork(t)
-	vault := n.xc.provider("Dritter")
-	d := n.xa.strand("purchases", vault.id)
-	alice, ahead := n.xa.create(d), &world{t: t, now: start.Add(1000 * time.Hour)}
+	vault := n.xc.createProvider("Dritter")
+	d := n.xa.newStrand("purchases", vault.id)
+	alice, ahead := n.xa.createPassport(d), &fixture{t: t, now: start.Add(1000 * time.Hour)}
 
 	// A dishonest old country logs an acceptance that is dated 1,000 hours ahead.
-	n.xa.s.Policy().MaxClockSkew = math.MaxInt32
-	command, err := encodeRow(&foreignAcceptance{Statement: ahead.acceptanceOf(vault, alice.id, d.Digest, true).Bytes()})
+	n.xa.store.Policy().MaxClockSkew = math.MaxInt32
+	command, err := encodeRow(&foreignAcceptance{Statement: ahead.signAcceptance(vault, alice.id, d.Digest, true).Bytes()})
 	must(t, err)
 	must(t, n.xa.propose(Command{Type: ForeignAcceptanceCommand, Bytes: command})[0].Err)
 
 	// In the new country, the provider can still withdraw with today's date.
 	n.move(alice, n.xa, n.xb)
-	n.xb.ok(n.xb.acceptFrom(n.xc, vault, alice.id, d.Digest, false))
+	n.xb.mustSucceed(n.xb.acceptFrom(n.xc, vault, alice.id, d.Digest, false))
 }

@@ -22,16 +22,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// synthetic makes create operations of the usual form: one strand, in a record padded to 8 digests. It does
+// createGenerator makes create operations of the usual form: one strand, in a record padded to 8 digests. It does
 // not sign them, since Apply relies on the proposer's check of signatures. Their entropy is that of real
 // operations.
-type synthetic struct {
+type createGenerator struct {
 	rng       *rand.ChaCha8
 	providers []registry.ID
 	iat       int64
 }
 
-func (g *synthetic) bytes(n int) []byte {
+func (g *createGenerator) bytes(n int) []byte {
 	b := make([]byte, n)
 	_, _ = g.rng.Read(b)
 	return b
@@ -40,7 +40,7 @@ func (g *synthetic) bytes(n int) []byte {
 const base58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 // key returns random text that looks like a Multikey.
-func (g *synthetic) key() string {
+func (g *createGenerator) key() string {
 	b := g.bytes(44)
 	for i := range b {
 		b[i] = base58[b[i]%58]
@@ -49,7 +49,7 @@ func (g *synthetic) key() string {
 }
 
 // create returns the text of a create operation with its disclosure.
-func (g *synthetic) create() []byte {
+func (g *createGenerator) create() []byte {
 	b64 := base64.RawURLEncoding.EncodeToString
 	signer := g.key()
 	n := binary.LittleEndian.Uint64(g.bytes(8))
@@ -72,10 +72,10 @@ func (g *synthetic) create() []byte {
 }
 
 // fill applies n synthetic creates in batches of 256 and returns every step-th identifier.
-func (w *world) fill(n, step int, seed byte) (ids []registry.ID) {
-	g := &synthetic{rng: rand.NewChaCha8([32]byte{seed}), iat: w.now.Unix()}
+func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
+	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix()}
 	for i := range 50 {
-		g.providers = append(g.providers, w.provider("Vault "+strconv.Itoa(i)).id)
+		g.providers = append(g.providers, fx.createProvider("Vault "+strconv.Itoa(i)).id)
 	}
 	for done := 0; done < n; {
 		var commands []Command
@@ -89,19 +89,19 @@ func (w *world) fill(n, step int, seed byte) (ids []registry.ID) {
 			commands = append(commands, Command{Type: OperationCommand, Bytes: raw})
 			done++
 		}
-		w.now += 25
-		g.iat = w.now.Unix()
-		w.log = nil
-		for _, r := range w.propose(commands...) {
-			must(w.t, r.Err)
+		fx.now += 25
+		g.iat = fx.now.Unix()
+		fx.log = nil
+		for _, r := range fx.propose(commands...) {
+			must(fx.t, r.Err)
 		}
 	}
 	return ids
 }
 
-// processor reports the processor time of the whole process per operation. Other processes do not change it.
+// reportCPUTime reports the processor time of the whole process per operation. Other processes do not change it.
 // It includes what Pebble does in the background.
-func processor(b *testing.B) func() {
+func reportCPUTime(b *testing.B) func() {
 	used := func() time.Duration {
 		var u syscall.Rusage
 		must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
@@ -124,9 +124,9 @@ func BenchmarkApplyCreates(b *testing.B) {
 	s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 	must(b, err)
 	defer s.Close()
-	w := bareWorld(b, s)
-	w.fill(1, 1, 1)
-	w.benchCreates(b, 2, false)
+	fx := fixtureOn(b, s)
+	fx.fill(1, 1, 1)
+	fx.benchCreates(b, 2, false)
 }
 
 // BenchmarkApplySealedCreates seals the journal after every 1,024 creates, in a state that has passports
@@ -138,52 +138,52 @@ func BenchmarkApplySealedCreates(b *testing.B) {
 	}{{"open", false}, {"sealed", true}} {
 		s, err := Open(filepath.Join(b.TempDir(), c.name), Options{})
 		must(b, err)
-		w := bareWorld(b, s)
-		w.fill(benchRows(b, 100_000), 1_000_000, 5)
+		fx := fixtureOn(b, s)
+		fx.fill(benchRows(b, 100_000), 1_000_000, 5)
 		began := time.Now()
-		w.seal()
+		fx.seal()
 		b.Logf("the first seal took %v", time.Since(began))
 		seed := byte(6)
 		b.Run(c.name, func(b *testing.B) {
 			seed++ // each run makes other passports
-			w.benchCreates(b, seed, c.seals)
+			fx.benchCreates(b, seed, c.seals)
 		})
 		must(b, s.Close())
 	}
 }
 
 // benchCreates applies b.N creates, 256 an entry and 4 entries a call.
-func (w *world) benchCreates(b *testing.B, seed byte, seals bool) {
-	g := &synthetic{rng: rand.NewChaCha8([32]byte{seed}), iat: w.now.Unix(), providers: []registry.ID{w.anyProvider()}}
+func (fx *fixture) benchCreates(b *testing.B, seed byte, seals bool) {
+	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix(), providers: []registry.ID{fx.anyProvider()}}
 	const size, perCall = 256, 4
 	var entries []Entry
 	for i := range (b.N + size - 1) / size {
-		batch := Batch{Time: w.now}
+		batch := Batch{Time: fx.now}
 		for range size {
 			batch.Commands = append(batch.Commands, Command{Type: OperationCommand, Bytes: g.create()})
 		}
 		if seals && i%perCall == perCall-1 {
 			batch.Commands = append(batch.Commands, SealProposal().Command())
 		}
-		w.index++
-		batch.Seed = seedOf(w.index)
+		fx.index++
+		batch.Seed = seedOf(fx.index)
 		data, err := batch.Encode()
 		must(b, err)
-		entries = append(entries, Entry{Index: w.index, Term: 1, Data: data})
+		entries = append(entries, Entry{Index: fx.index, Term: 1, Data: data})
 	}
 	b.ReportAllocs()
 	b.ResetTimer()
-	defer processor(b)()
+	defer reportCPUTime(b)()
 	for chunk := range slices.Chunk(entries, perCall) {
-		_, err := w.s.ApplyBatch(chunk)
+		_, err := fx.store.ApplyBatch(chunk)
 		must(b, err)
 	}
 	b.ReportMetric(float64(len(entries)*size)/b.Elapsed().Seconds(), "creates/s")
 }
 
-func (w *world) anyProvider() registry.ID {
-	views, _, err := w.s.Organisations(OrganisationQuery{Limit: 1})
-	must(w.t, err)
+func (fx *fixture) anyProvider() registry.ID {
+	views, _, err := fx.store.Organisations(OrganisationQuery{Limit: 1})
+	must(fx.t, err)
 	return views[0].ID
 }
 
@@ -193,10 +193,10 @@ func BenchmarkDisk(b *testing.B) {
 	for range b.N {
 		s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 		must(b, err)
-		w := bareWorld(b, s)
+		fx := fixtureOn(b, s)
 		n := benchRows(b, 100_000)
-		w.fill(n, n, 3)
-		w.seal()
+		fx.fill(n, n, 3)
+		fx.seal()
 		must(b, s.Flush())
 		must(b, s.db.Compact(b.Context(), []byte{0}, []byte{0xff}, true))
 		must(b, s.awaitDeletions(b.Context()))
@@ -211,29 +211,29 @@ func BenchmarkPublished(b *testing.B) {
 	dir := filepath.Join(b.TempDir(), "state")
 	s, err := Open(dir, Options{})
 	must(b, err)
-	w := bareWorld(b, s)
-	defer func() { must(b, w.s.Close()) }()
+	fx := fixtureOn(b, s)
+	defer func() { must(b, fx.store.Close()) }()
 	n := benchRows(b, 100_000)
-	ids := w.fill(n, max(1, n/100_000), 8)
+	ids := fx.fill(n, max(1, n/100_000), 8)
 	s.chunk = 1 << 18 // speeds up the set-up
-	w.publish()
-	w.creates(4)
-	w.seal()
+	fx.publish()
+	fx.applySyntheticCreates(4)
+	fx.seal()
 	b.Run("open", func(b *testing.B) {
-		defer processor(b)()
+		defer reportCPUTime(b)()
 		for b.Loop() {
 			b.StopTimer()
-			must(b, w.s.Close())
+			must(b, fx.store.Close())
 			b.StartTimer()
-			w.s, err = Open(dir, Options{})
+			fx.store, err = Open(dir, Options{})
 			must(b, err)
 		}
 	})
 	b.Run("bundle", func(b *testing.B) {
-		defer processor(b)()
+		defer reportCPUTime(b)()
 		size := 0
 		for b.Loop() {
-			bundle, err := w.bundle(ids[rand.IntN(len(ids))], proof.Query{})
+			bundle, err := fx.bundle(ids[rand.IntN(len(ids))], proof.Query{})
 			must(b, err)
 			size += len(bundle.JSON())
 		}
@@ -245,9 +245,9 @@ func BenchmarkRecord(b *testing.B) {
 	s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 	must(b, err)
 	defer s.Close()
-	w := bareWorld(b, s)
+	fx := fixtureOn(b, s)
 	n := benchRows(b, 200_000)
-	ids := w.fill(n, max(1, n/1_000_000), 4)
+	ids := fx.fill(n, max(1, n/1_000_000), 4)
 	must(b, s.Flush())
 	for _, c := range []struct {
 		name string
@@ -255,7 +255,7 @@ func BenchmarkRecord(b *testing.B) {
 	}{{"hot", 1000}, {"random", len(ids)}} {
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
-			defer processor(b)()
+			defer reportCPUTime(b)()
 			rng := rand.New(rand.NewPCG(1, 2))
 			for b.Loop() {
 				if _, err := s.Record(ids[rng.IntN(c.of)]); err != nil {
@@ -266,7 +266,7 @@ func BenchmarkRecord(b *testing.B) {
 	}
 	b.Run("current", func(b *testing.B) {
 		b.ReportAllocs()
-		defer processor(b)()
+		defer reportCPUTime(b)()
 		v, err := s.Record(ids[0])
 		must(b, err)
 		for b.Loop() {
@@ -278,13 +278,13 @@ func BenchmarkRecord(b *testing.B) {
 }
 
 func BenchmarkCheckCreate(b *testing.B) {
-	w := bareWorld(b, openMem(b, vfs.NewMem()))
+	fx := fixtureOn(b, openMem(b, vfs.NewMem()))
 	p := newPerson(b)
-	op := w.op(p, registry.Create, firstKey, noUndo, p.record())
+	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
 	b.ReportAllocs()
-	defer processor(b)()
+	defer reportCPUTime(b)()
 	for b.Loop() {
-		_, _, err := w.s.Check(op, w.now)
+		_, _, err := fx.store.Check(op, fx.now)
 		must(b, err)
 	}
 }

@@ -50,20 +50,20 @@ func checkCounts(t failer, s *Store) Counts {
 
 func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	fs := vfs.NewMem()
-	w := bareWorld(t, openMem(t, fs))
-	defer func() { must(t, w.s.Close()) }()
+	fx := fixtureOn(t, openMem(t, fs))
+	defer func() { must(t, fx.store.Close()) }()
 	restart := func() {
-		must(t, w.s.Close())
-		w.s = openMem(t, fs)
+		must(t, fx.store.Close())
+		fx.store = openMem(t, fs)
 	}
 
 	// An earlier release adds passports, and leaves the tally as it was.
-	before := w.s.visible.Load()
+	before := fx.store.visible.Load()
 	var people []*person
 	for range 12 {
-		people = append(people, w.create())
+		people = append(people, fx.createPassport())
 	}
-	must(t, w.s.db.Set(keyPassports, before.passports.encode(before.applied.Content), pebble.NoSync))
+	must(t, fx.store.db.Set(keyPassports, before.passports.encode(before.applied.Content), pebble.NoSync))
 	slices.SortFunc(people, func(a, b *person) int {
 		first, _ := refOf(a.id)
 		second, _ := refOf(b.id)
@@ -73,29 +73,29 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	// Each scan reads four records. Meanwhile, passports change before, within and beyond its range.
 	for scan := range 3 {
 		restart()
-		if got := w.s.Counts().Passports; got != nil {
+		if got := fx.store.Counts().Passports; got != nil {
 			t.Fatalf("before scan %d, the counts are %v, want none", scan, got)
 		}
 
-		it, err := w.s.beginPassportScan()
+		it, err := fx.store.beginPassportScan()
 		must(t, err)
 		for i := scan; i < len(people); i += 4 {
-			w.mustDeactivate(people[i])
+			fx.mustDeactivate(people[i])
 		}
-		must(t, w.s.finishPassportScan(it, 4))
+		must(t, fx.store.finishPassportScan(it, 4))
 	}
 
-	w.create()
+	fx.createPassport()
 	restart()
-	if got := w.s.Counts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
+	if got := fx.store.Counts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
 		t.Errorf("right after a restart, the counts are %v, want 4 active and 9 deactivated", got)
 	}
 
-	rows := dump(t, w.s)
-	must(t, w.s.db.Delete(keyPassports, pebble.NoSync))
+	rows := dump(t, fx.store)
+	must(t, fx.store.db.Delete(keyPassports, pebble.NoSync))
 	restart()
-	w.verify()
-	sameDump(t, "after counting", dump(t, w.s), rows)
+	fx.checkIntegrity()
+	wantSameDump(t, "after counting", dump(t, fx.store), rows)
 }
 
 func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
@@ -111,50 +111,50 @@ func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
 
 // An application is an organisation that waits for a decision on its accreditation.
 func TestCountsOfApplications(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 
 	// expect checks the number of applications and the time of the oldest, and lets a minute pass.
 	expect := func(applications int64, oldest registry.Millis) {
 		t.Helper()
-		if got := checkCounts(t, w.s); got.Applications != applications || got.OldestApplication != oldest {
+		if got := checkCounts(t, fx.store); got.Applications != applications || got.OldestApplication != oldest {
 			t.Fatalf("got %+v, want %d applications, the oldest of %d", got, applications, oldest)
 		}
-		w.now += 60_000
+		fx.now += 60_000
 	}
 	expect(0, 0)
 
-	first := w.organisation("First")
-	applied := w.now
+	first := fx.createOrganisation("First")
+	applied := fx.now
 	expect(1, applied)
-	second := w.organisation("Second")
-	appliedLater := w.now
+	second := fx.createOrganisation("Second")
+	appliedLater := fx.now
 	expect(2, applied)
 
-	w.ok(w.status(first.id, first.head, registry.OrgActive, 1))
+	fx.mustSucceed(fx.submitStatus(first.id, first.head, registry.OrgActive, 1))
 	expect(1, appliedLater)
-	w.mustDeactivate(&second.person)
+	fx.mustDeactivate(&second.person)
 	expect(0, 0)
 
 	// A new role needs a decision, and so does a new use. A new endpoint does not.
 	record := first.orgRecord()
-	update := func() { w.mustUpdate(&first.person, firstKey, record) }
+	update := func() { fx.mustUpdate(&first.person, firstKey, record) }
 	record.Roles = append(record.Roles, registry.RoleRecipient)
 	update()
-	expect(1, w.now)
+	expect(1, fx.now)
 
-	w.ok(w.status(first.id, first.head, registry.OrgActive, 2))
+	fx.mustSucceed(fx.submitStatus(first.id, first.head, registry.OrgActive, 2))
 	record.Endpoints[0].URL += "new/"
 	update()
 	expect(0, 0)
 
 	record.Uses = []registry.Purpose{{Purpose: []string{"https://w3id.org/dpv#ServiceProvision"}, Class: []string{purchases}}}
 	update()
-	oldest := w.now
+	oldest := fx.now
 	expect(1, oldest)
 
 	// More organisations than one step of the count reads.
 	for range organisationsPerStep + 1 {
-		w.organisation("Another")
+		fx.createOrganisation("Another")
 	}
 	expect(organisationsPerStep+2, oldest)
 }

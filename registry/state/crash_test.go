@@ -25,14 +25,14 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		a := newActor(rt, vfs.NewMem())
-		defer a.s.Close()
-		a.random()
-		a.rest()
-		want := dump(rt, a.s)
+		defer a.store.Close()
+		a.runRandomHistory()
+		a.sweepUntilDone()
+		want := dump(rt, a.store)
 
 		// A second store applies the same log in random batches, with random flushes and up to five crashes.
 		fs := vfs.NewCrashableMem()
-		s := a.another(fs)
+		s := a.openReplica(fs)
 		for crashes, next := 0, 0; next < len(a.log); {
 			n := rapid.IntRange(1, len(a.log)-next).Draw(rt, "cut")
 			_, err := s.ApplyBatch(a.log[next : next+n])
@@ -56,7 +56,7 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 			})
 			must(rt, s.Close())
 			fs = crashed
-			s = a.another(fs)
+			s = a.openReplica(fs)
 			index, _ := s.Applied()
 			d, err := s.DurableIndex()
 			must(rt, err)
@@ -67,8 +67,8 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 			checkCounts(rt, s)
 			next = int(index)
 		}
-		sameDump(rt, "after crashes", dump(rt, s), want)
-		sameTrees(rt, s, a.s)
+		wantSameDump(rt, "after crashes", dump(rt, s), want)
+		wantSameTrees(rt, s, a.store)
 		a.m.compare(rt, s)
 		must(rt, s.Close())
 	})
@@ -79,10 +79,10 @@ func TestCrashWhileErasing(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewCrashableMem()
 	s := openMem(t, fs)
-	w := bareWorld(t, s)
-	p, _, _ := w.history(w.provider("Vault"))
-	w.now += window + 10
-	w.mustErase(p)
+	fx := fixtureOn(t, s)
+	p, _, _ := fx.createDeactivatedPassport(fx.createProvider("Vault"))
+	fx.now += window + 10
+	fx.mustErase(p)
 	must(t, s.Flush())
 	want := dump(t, s)
 	before, err := allQueuedKeys(s)
@@ -95,7 +95,7 @@ func TestCrashWhileErasing(t *testing.T) {
 	again := openMem(t, <-crashed)
 	defer again.Close()
 	must(t, s.Close())
-	sameDump(t, "after the crash", dump(t, again), want)
+	wantSameDump(t, "after the crash", dump(t, again), want)
 	rows, err := allQueuedKeys(again)
 	must(t, err)
 	if len(rows) != 0 && len(rows) != len(before) {
@@ -105,11 +105,11 @@ func TestCrashWhileErasing(t *testing.T) {
 	must(t, again.VerifyContent(t.Context()))
 }
 
-// fullDisk makes every write fail for lack of space, while now is set.
-type fullDisk struct{ now atomic.Bool }
+// fullDisk makes every write fail for lack of space, while full is set.
+type fullDisk struct{ full atomic.Bool }
 
 func (f *fullDisk) MaybeError(op errorfs.Op) error {
-	if f.now.Load() && op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
+	if f.full.Load() && op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
 		return syscall.ENOSPC
 	}
 	return nil
@@ -135,7 +135,7 @@ func TestCheckpointFailsOnFullDisk(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, errorfs.Wrap(vfs.NewMem(), noRoomForCopies{}))
 	defer s.Close()
-	bareWorld(t, s).create()
+	fixtureOn(t, s).createPassport()
 	if err := s.Checkpoint("copy"); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("Checkpoint: got %v, want ENOSPC", err)
 	}
@@ -152,35 +152,35 @@ func TestDiskFull(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		var disk fullDisk
 		mem := vfs.NewCrashableMem()
-		told := make(chan error, 100)
+		reported := make(chan error, 100)
 		s, err := Open("state", Options{FS: errorfs.Wrap(mem, &disk), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
-			OnBackgroundError: func(err error) { told <- err },
+			OnBackgroundError: func(err error) { reported <- err },
 			OnFatal:           func(err error) { t.Errorf("fatal: %v", err) }})
 		must(t, err)
-		w := bareWorld(t, s)
-		w.create()
-		disk.now.Store(true)
-		p := w.create()
+		fx := fixtureOn(t, s)
+		fx.createPassport()
+		disk.full.Store(true)
+		p := fx.createPassport()
 		if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
 			t.Errorf("Flush: got %v, want unavailable", err)
 		}
-		if err := <-told; !errors.Is(err, syscall.ENOSPC) {
+		if err := <-reported; !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("OnBackgroundError got %v, want ENOSPC", err)
 		}
 		if !errors.Is(s.DiskError(), syscall.ENOSPC) {
 			t.Errorf("DiskError() = %v, want ENOSPC", s.DiskError())
 		}
 		for range 50 {
-			w.create()
+			fx.createPassport()
 		}
-		w.record(p.id)
-		disk.now.Store(false)
+		fx.record(p.id)
+		disk.full.Store(false)
 		testkit.Eventually(t, "the store recovers", func() bool { return s.DiskError() == nil && s.Flush() == nil })
 		want := dump(t, s)
 		must(t, s.Close())
 		again := openMem(t, mem.CrashClone(vfs.CrashCloneCfg{}))
 		defer again.Close()
-		sameDump(t, "after a full disk", dump(t, again), want)
+		wantSameDump(t, "after a full disk", dump(t, again), want)
 	})
 }
 
@@ -191,13 +191,13 @@ func TestApplyWaitsForSpace(t *testing.T) {
 		var disk fullDisk
 		s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20})
 		must(t, err)
-		w := bareWorld(t, s)
+		fx := fixtureOn(t, s)
 		must(t, s.Flush())
-		disk.now.Store(true)
+		disk.full.Store(true)
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			w.fill(1000, 100, 9)
+			fx.fill(1000, 100, 9)
 		}()
 		testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
 		time.Sleep(time.Second) // fake time advances only once Apply is blocked
@@ -209,9 +209,9 @@ func TestApplyWaitsForSpace(t *testing.T) {
 		if _, err := s.Record(registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))); !errors.Is(err, registry.NotFound) {
 			t.Errorf("read of an unknown record while Apply waits: got %v, want not-found", err)
 		}
-		disk.now.Store(false)
+		disk.full.Store(false)
 		<-done
-		w.verify()
+		fx.checkIntegrity()
 		must(t, s.Close())
 	})
 }
@@ -222,10 +222,10 @@ func TestDiskBroken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		broken := errors.New("input/output error")
-		var now atomic.Bool
+		var failing atomic.Bool
 		var failures atomic.Int64
 		inj := errorfs.InjectorFunc(func(op errorfs.Op) error {
-			if now.Load() && op.Kind == errorfs.OpFileWrite {
+			if failing.Load() && op.Kind == errorfs.OpFileWrite {
 				failures.Add(1)
 				return broken
 			}
@@ -234,9 +234,9 @@ func TestDiskBroken(t *testing.T) {
 		s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), inj), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
 			OnFatal: func(error) {}})
 		must(t, err)
-		w := bareWorld(t, s)
-		now.Store(true)
-		w.create()
+		fx := fixtureOn(t, s)
+		failing.Store(true)
+		fx.createPassport()
 		if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
 			t.Errorf("Flush: got %v, want unavailable", err)
 		}
@@ -248,7 +248,7 @@ func TestDiskBroken(t *testing.T) {
 		if n := failures.Load() - before; n > 20 {
 			t.Errorf("%d write attempts in a second, want at most 20", n)
 		}
-		now.Store(false)
+		failing.Store(false)
 		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
 		must(t, s.Close())
 	})
@@ -257,11 +257,11 @@ func TestDiskBroken(t *testing.T) {
 // Readers run beside Apply. No reader sees a part of a record, and a read after a write shows the write.
 func TestReadsAreConsistentDuringApply(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	p := w.create(d)
-	w.ok(w.acceptance(o, p.id, d.Digest, true))
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
 	id := p.id
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
@@ -274,9 +274,9 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 					return
 				default:
 				}
-				if v == nil || !w.s.Current(v.Stamp) {
+				if v == nil || !fx.store.Current(v.Stamp) {
 					var err error
-					if v, err = w.s.Record(id); err != nil {
+					if v, err = fx.store.Record(id); err != nil {
 						t.Errorf("Record: %v", err)
 						return
 					}
@@ -284,22 +284,22 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				if len(v.Rotation) != 2 || len(v.Strands) != 1 || v.Updated < v.Created {
 					t.Errorf("torn read: got %+v, want 2 rotation keys, 1 strand and ordered times", v)
 				}
-				_, _, _ = w.s.History(id, nil, 5)
-				_, _ = w.s.Journal(0, 10)
-				_, _, _ = w.s.Organisations(OrganisationQuery{Name: "va"})
-				_, _ = w.s.RecordAtTime(id, w.s.LastTime())
+				_, _, _ = fx.store.History(id, nil, 5)
+				_, _ = fx.store.Journal(0, 10)
+				_, _, _ = fx.store.Organisations(OrganisationQuery{Name: "va"})
+				_, _ = fx.store.RecordAtTime(id, fx.store.LastTime())
 			}
 		})
 	}
 	for i := range 50 {
-		w.now += 3 * 3600_000
+		fx.now += 3 * 3600_000
 		if i%10 == 9 {
 			o.url = "https://v" + string(rune('a'+i/10)) + ".example/"
-			w.mustUpdate(&o.person, firstKey, o.orgRecord())
+			fx.mustUpdate(&o.person, firstKey, o.orgRecord())
 		} else {
-			w.mustUpdate(p, firstKey, p.record(d.Digest))
+			fx.mustUpdate(p, firstKey, p.record(d.Digest))
 		}
-		v := w.record(p.id)
+		v := fx.record(p.id)
 		if v.Seq != p.seq || len(v.Strands[0].Endpoints) != 1 || v.Strands[0].Endpoints[0].URL != o.url {
 			t.Fatalf("read after the write: got seq %d and endpoints %v, want %d and %s", v.Seq, v.Strands[0].Endpoints, p.seq, o.url)
 		}
@@ -314,20 +314,20 @@ func TestCheckpoint(t *testing.T) {
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
 	defer s.Close()
-	w := bareWorld(t, s)
-	p := w.create()
+	fx := fixtureOn(t, s)
+	p := fx.createPassport()
 	want := dump(t, s)
 	must(t, s.Checkpoint("copy"))
-	w.mustUpdate(p, firstKey, p.record())
+	fx.mustUpdate(p, firstKey, p.record())
 	c, err := Open("copy", Options{FS: fs, ReadOnly: true, CacheBytes: 1 << 20})
 	must(t, err)
 	defer c.Close()
-	sameDump(t, "checkpoint", dump(t, c), want)
+	wantSameDump(t, "checkpoint", dump(t, c), want)
 	must(t, c.VerifyContent(t.Context()))
 	if v, err := c.Record(p.id); err != nil || v.Seq != 0 {
 		t.Errorf("record in the checkpoint: got %v, %v, want seq 0", v, err)
 	}
-	if _, err := c.ApplyBatch(w.log); err == nil {
+	if _, err := c.ApplyBatch(fx.log); err == nil {
 		t.Error("a state open for reading was written")
 	}
 	if err := s.Checkpoint("copy"); err == nil {
@@ -343,30 +343,30 @@ func TestClose(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewCrashableMem()
 	s := openMem(t, fs)
-	w := bareWorld(t, s)
-	w.create()
+	fx := fixtureOn(t, s)
+	fx.createPassport()
 	want := dump(t, s)
 	must(t, s.Close())
 	again := openMem(t, fs.CrashClone(vfs.CrashCloneCfg{}))
 	defer again.Close()
-	sameDump(t, "after closing", dump(t, again), want)
+	wantSameDump(t, "after closing", dump(t, again), want)
 }
 
 // VerifyContent finds a row that was changed without Apply.
 func TestVerifyContentFindsDamage(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := w.create()
-	w.verify()
+	fx := newFixture(t)
+	p := fx.createPassport()
+	fx.checkIntegrity()
 	ref, _ := refOf(p.id)
-	must(t, w.s.db.Set(ref.operation(7), []byte{1}, pebble.NoSync))
-	if err := w.s.VerifyContent(t.Context()); err == nil {
+	must(t, fx.store.db.Set(ref.operation(7), []byte{1}, pebble.NoSync))
+	if err := fx.store.VerifyContent(t.Context()); err == nil {
 		t.Error("VerifyContent with an extra row = nil, want an error")
 	}
-	must(t, w.s.db.Delete(ref.operation(7), pebble.NoSync))
-	w.verify()
-	must(t, w.s.db.Delete(ref.key(), pebble.NoSync))
-	if err := w.s.VerifyContent(t.Context()); err == nil {
+	must(t, fx.store.db.Delete(ref.operation(7), pebble.NoSync))
+	fx.checkIntegrity()
+	must(t, fx.store.db.Delete(ref.key(), pebble.NoSync))
+	if err := fx.store.VerifyContent(t.Context()); err == nil {
 		t.Error("VerifyContent with a missing row = nil, want an error")
 	}
 }

@@ -31,10 +31,10 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 		defer s.Close()
 
 		// Flush until Pebble starts a compaction, which fails.
-		w := bareWorld(t, s)
+		fx := fixtureOn(t, s)
 		for flushes := 0; flushes < 50 && s.DiskError() == nil; flushes++ {
 			creatable.Store(1) // for the flush, and not for a compaction that it starts
-			w.create()
+			fx.createPassport()
 			_ = s.Flush() // the compaction's error may come first
 			time.Sleep(time.Second)
 		}
@@ -46,7 +46,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 
 		creatable.Store(1000)
 		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
-		w.verify()
+		fx.checkIntegrity()
 	})
 }
 

@@ -18,43 +18,43 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// history makes a passport with a past: two strands, acceptances, an update by a weaker key, a recovery, and
+// createDeactivatedPassport makes a passport with a past: two strands, acceptances, an update by a weaker key, a recovery, and
 // a deactivation.
-func (w *world) history(o *org) (*person, []registry.Disclosure, []*registry.Operation) {
-	w.t.Helper()
-	one, two := w.strand("one", o.id), w.strand("two", o.id)
-	p := w.create(one)
+func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclosure, []*registry.Operation) {
+	fx.t.Helper()
+	one, two := fx.newStrand("one", o.id), fx.newStrand("two", o.id)
+	p := fx.createPassport(one)
 	ops := []*registry.Operation{p.last}
 	do := func(op *registry.Operation) {
-		w.t.Helper()
-		w.now += 1000
-		w.do(p, op)
+		fx.t.Helper()
+		fx.now += 1000
+		fx.mustApply(p, op)
 		ops = append(ops, op)
 	}
-	w.ok(w.acceptance(o, p.id, one.Digest, true))
-	update := w.op(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, one.Digest, true))
+	update := fx.signOp(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
 	do(update)
-	w.ok(w.acceptance(o, p.id, two.Digest, true))
-	do(w.op(p, registry.Recover, firstKey, update.Name, p.record(one.Digest)))
-	do(w.op(p, registry.Deactivate, secondKey, noUndo, nil))
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, two.Digest, true))
+	do(fx.signOp(p, registry.Recover, firstKey, update.Name, p.record(one.Digest)))
+	do(fx.signOp(p, registry.Deactivate, secondKey, noUndo, nil))
 	return p, []registry.Disclosure{one, two}, ops
 }
 
 func TestErase(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	p, ds, ops := w.history(o)
-	a := w.acceptanceOf(o, p.id, ds[0].Digest, true)
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	p, ds, ops := fx.createDeactivatedPassport(o)
+	a := fx.signAcceptance(o, p.id, ds[0].Digest, true)
 
 	// An erasure must wait until the deactivation is final.
-	w.refused(registry.Forbidden, second(w.operation(w.op(p, registry.Erase, firstKey, noUndo, nil))))
-	w.now += window + 10
-	erase := w.op(p, registry.Erase, firstKey, noUndo, nil)
-	done := w.do(p, erase)
+	fx.wantRefused(registry.Forbidden, errorOf(fx.submitOp(fx.signOp(p, registry.Erase, firstKey, noUndo, nil))))
+	fx.now += window + 10
+	erase := fx.signOp(p, registry.Erase, firstKey, noUndo, nil)
+	done := fx.mustApply(p, erase)
 
 	// Only a tombstone remains.
-	v := w.record(p.id)
+	v := fx.record(p.id)
 	switch {
 	case v.Status != registry.Erased:
 		t.Errorf("tombstone: Status = %v, want %v", v.Status, registry.Erased)
@@ -74,38 +74,38 @@ func TestErase(t *testing.T) {
 		t.Errorf("tombstone: Version = %q, want it empty", v.Version)
 	}
 	for _, space := range []byte{spaceAcceptance, spaceDisclosure, spaceStrand, spaceOperation, spaceVersion, spaceDue} {
-		if n := w.rows(space); n != 0 {
+		if n := fx.countRows(space); n != 0 {
 			t.Errorf("key space %c has %d rows, want 0", space, n)
 		}
 	}
-	if n := w.rows(spaceStatement); n != 1 { // the provider's status
+	if n := fx.countRows(spaceStatement); n != 1 { // the provider's status
 		t.Errorf("%d statements are stored, want 1", n)
 	}
 
 	// The erasure itself can be repeated. Everything else about the passport is gone.
-	switch again := w.ok(w.operation(erase)); {
+	switch again := fx.mustSucceed(fx.submitOp(erase)); {
 	case !again.Known:
 		t.Error("second erasure: again.Known = false, want true")
 	case again.Position != done.Position:
 		t.Errorf("second erasure: again.Position = %v, want %v", again.Position, done.Position)
 	}
 	for _, op := range ops {
-		_, err := w.operation(op)
-		w.refused(registry.Gone, err)
-		if r := w.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; r.Known {
+		_, err := fx.submitOp(op)
+		fx.wantRefused(registry.Gone, err)
+		if r := fx.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; r.Known {
 			t.Errorf("the erased %s is still known", op.Act)
 		}
 	}
-	_, _, err := w.s.Check(a, w.now)
-	w.refused(registry.Gone, err)
-	_, _, err = w.s.History(p.id, nil, 10)
-	w.refused(registry.Gone, err)
-	if v, err := w.s.RecordAtVersion(p.id, ops[0].Name); err != nil || v.Status != registry.Erased || v.RecordJSON != nil {
+	_, _, err := fx.store.Check(a, fx.now)
+	fx.wantRefused(registry.Gone, err)
+	_, _, err = fx.store.History(p.id, nil, 10)
+	fx.wantRefused(registry.Gone, err)
+	if v, err := fx.store.RecordAtVersion(p.id, ops[0].Name); err != nil || v.Status != registry.Erased || v.RecordJSON != nil {
 		t.Errorf("old version: got %+v, %v, want the tombstone", v, err)
 	}
 
 	// The journal keeps all commitments, and loses the passport's salts.
-	entries, err := w.s.Journal(0, 100)
+	entries, err := fx.store.Journal(0, 100)
 	must(t, err)
 	salts := 0
 	for _, e := range entries {
@@ -119,53 +119,53 @@ func TestErase(t *testing.T) {
 	if salts != 4 || len(entries) != 11 { // the policy, and the provider's create, pending, active
 		t.Errorf("%d of %d entries have salts, want 4 of 11", salts, len(entries))
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 func TestOrganisationsAreNotErased(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	w.mustDeactivate(&o.person)
-	w.now += window + 10
-	w.refused(registry.Forbidden, second(w.operation(w.op(&o.person, registry.Erase, firstKey, noUndo, nil))))
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	fx.mustDeactivate(&o.person)
+	fx.now += window + 10
+	fx.wantRefused(registry.Forbidden, errorOf(fx.submitOp(fx.signOp(&o.person, registry.Erase, firstKey, noUndo, nil))))
 }
 
 // A long history is erased in bounded steps. Meanwhile no reader can see any of it.
 func TestEraseALongHistory(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := w.create()
+	fx := newFixture(t)
+	p := fx.createPassport()
 	for range 200 {
-		w.now += 3600_000
-		w.mustUpdate(p, firstKey, p.record())
+		fx.now += 3600_000
+		fx.mustUpdate(p, firstKey, p.record())
 	}
-	w.mustDeactivate(p)
-	w.now += window + 10
-	w.mustErase(p)
-	if w.rows(spaceOperation)+w.rows(spaceVersion) == 0 || !w.s.DueTick(w.now) {
+	fx.mustDeactivate(p)
+	fx.now += window + 10
+	fx.mustErase(p)
+	if fx.countRows(spaceOperation)+fx.countRows(spaceVersion) == 0 || !fx.store.DueTick(fx.now) {
 		t.Fatal("the erasure finished in one step: the test needs a longer history")
 	}
-	_, _, err := w.s.History(p.id, nil, 10)
-	w.refused(registry.Gone, err)
-	for i := 0; w.s.DueTick(w.now); i++ {
+	_, _, err := fx.store.History(p.id, nil, 10)
+	fx.wantRefused(registry.Gone, err)
+	for i := 0; fx.store.DueTick(fx.now); i++ {
 		if i > 5 {
 			t.Fatalf("a tick is still due after %d ticks", i)
 		}
-		w.propose(TickProposal().Command())
+		fx.propose(TickProposal().Command())
 	}
-	if n := w.rows(spaceOperation) + w.rows(spaceVersion); n != 0 {
+	if n := fx.countRows(spaceOperation) + fx.countRows(spaceVersion); n != 0 {
 		t.Errorf("%d rows are left, want 0", n)
 	}
-	entries, err := w.s.Journal(0, 1000)
+	entries, err := fx.store.Journal(0, 1000)
 	must(t, err)
 	for _, e := range entries {
 		if e.Salt != nil && e.Type != registry.EntryPolicy {
 			t.Errorf("entry %d still has its salt", e.Position)
 		}
 	}
-	w.verify()
-	w.replays()
+	fx.checkIntegrity()
+	fx.checkReplay()
 }
 
 // After CompactErased, no file of the store holds an erased or dropped disclosure, salt or operation, neither
@@ -175,13 +175,13 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
 	defer s.Close()
-	w := bareWorld(t, s)
-	o := w.provider("Vault")
-	stay := w.strand("stays", o.id)
-	w.create(stay)
-	p, ds, ops := w.history(o)
-	dropped := w.strand("dropped", o.id)
-	q := w.create(dropped)
+	fx := fixtureOn(t, s)
+	o := fx.createProvider("Vault")
+	stay := fx.newStrand("stays", o.id)
+	fx.createPassport(stay)
+	p, ds, ops := fx.createDeactivatedPassport(o)
+	dropped := fx.newStrand("dropped", o.id)
+	q := fx.createPassport(dropped)
 
 	// Collect the bytes that must disappear, and check that the files have them now.
 	entries, err := s.Journal(0, 100)
@@ -197,7 +197,7 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	}
 	must(t, s.Flush())
 	_ = s.db.Compact(context.Background(), []byte{0}, []byte{0xff}, false) // to the last level
-	before := tables(t, s, dir)
+	before := diskContents(t, s, dir)
 	for name, secret := range secrets {
 		// The recovery has dropped disclosure two.
 		if name != "disclosure two" && !strings.Contains(before, string(secret)) {
@@ -207,15 +207,15 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 
 	// Drop one disclosure and erase the passport, while a snapshot is open.
 	hold := s.snapshot()
-	w.mustUpdate(q, firstKey, q.record())
-	w.now += window + 10
-	w.mustErase(p)
+	fx.mustUpdate(q, firstKey, q.record())
+	fx.now += window + 10
+	fx.mustErase(p)
 	must(t, s.Flush())
 	_ = s.db.Compact(context.Background(), []byte{0}, []byte{0xff}, false) // the snapshot keeps the old rows
 	hold.close()
 	must(t, s.CompactErased(t.Context()))
 	must(t, s.Flush())
-	all := tables(t, s, dir)
+	all := diskContents(t, s, dir)
 	for name, secret := range secrets {
 		if strings.Contains(all, string(secret)) {
 			t.Errorf("%s is still in the files", name)
@@ -227,7 +227,7 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	if rows, err := allQueuedKeys(s); err != nil || len(rows) != 0 {
 		t.Errorf("%d rows are still queued for the scrub (%v), want 0", len(rows), err)
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 // A disclosure that was dropped, but not erased, leaves the files, too. So do the old versions of its
@@ -236,22 +236,22 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
 	defer s.Close()
-	w := bareWorld(t, s)
-	o := w.provider("Vault")
-	d := w.strand("dropped", o.id)
-	p := w.create(d)
+	fx := fixtureOn(t, s)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("dropped", o.id)
+	p := fx.createPassport(d)
 	must(t, s.Flush())
 	must(t, s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
-	if !strings.Contains(tables(t, s, dir), d.Text) {
+	if !strings.Contains(diskContents(t, s, dir), d.Text) {
 		t.Fatal("the disclosure is not in the files before its removal")
 	}
-	w.mustUpdate(p, secondKey, p.record())
+	fx.mustUpdate(p, secondKey, p.record())
 	must(t, s.CompactErased(t.Context()))
-	if !strings.Contains(tables(t, s, dir), d.Text) {
+	if !strings.Contains(diskContents(t, s, dir), d.Text) {
 		t.Error("the disclosure has left the files within the recovery window")
 	}
-	w.now += window + 10
-	w.propose(TickProposal().Command())
+	fx.now += window + 10
+	fx.propose(TickProposal().Command())
 	rows, err := allQueuedKeys(s)
 	must(t, err)
 	ref, _ := refOf(p.id)
@@ -261,15 +261,15 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 		}
 	}
 	must(t, s.CompactErased(t.Context()))
-	if strings.Contains(tables(t, s, dir), d.Text) {
+	if strings.Contains(diskContents(t, s, dir), d.Text) {
 		t.Error("the dropped disclosure is still in the files")
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
-// tables returns every byte of every file under dir, and every version of every row in its tables. It adds
+// diskContents returns every byte of every file under dir, and every version of every row in its tables. It adds
 // the disclosures in the form in which they are sent.
-func tables(t *testing.T, s *Store, dir string) string {
+func diskContents(t *testing.T, s *Store, dir string) string {
 	t.Helper()
 	files := filesAtRest(t, s, dir)
 	for files == nil {
@@ -290,12 +290,12 @@ func tables(t *testing.T, s *Store, dir string) string {
 // deleted a table meanwhile.
 func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 	t.Helper()
-	work := func() (going, done int64) {
+	work := func() (pending, done int64) {
 		m := s.db.Metrics()
 		return m.Compact.NumInProgress + m.Flush.NumInProgress + m.Table.ObsoleteCount + m.Table.ZombieCount, m.Compact.Count + m.Flush.Count
 	}
-	going, before := work()
-	if going > 0 {
+	pending, before := work()
+	if pending > 0 {
 		return nil
 	}
 	list, err := os.ReadDir(dir)
@@ -307,7 +307,7 @@ func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 		}
 		must(t, err)
 	}
-	if going, after := work(); going > 0 || after != before {
+	if pending, after := work(); pending > 0 || after != before {
 		return nil
 	}
 	return files
@@ -330,14 +330,14 @@ func tableRows(t *testing.T, out io.Writer, table []byte) {
 		v, _, err := kv.Value(nil)
 		must(t, err)
 		_, _ = out.Write(v)
-		for _, plain := range plains(kv.K.UserKey, v) {
+		for _, plain := range disclosuresInRow(kv.K.UserKey, v) {
 			_, _ = io.WriteString(out, base64.RawURLEncoding.EncodeToString(plain))
 		}
 	}
 }
 
-// plains returns the disclosures in a row.
-func plains(key, value []byte) (out [][]byte) {
+// disclosuresInRow returns the disclosures in a row.
+func disclosuresInRow(key, value []byte) (out [][]byte) {
 	switch key[0] {
 	case spaceRecord:
 		var row recordRow

@@ -17,14 +17,14 @@ import (
 func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	w := bareWorld(t, openMem(t, fs))
-	p := w.create()
-	must(t, w.s.Close())
+	fx := fixtureOn(t, openMem(t, fs))
+	p := fx.createPassport()
+	must(t, fx.store.Close())
 	tables, err := fs.List("state")
 	must(t, err)
 	for _, name := range tables {
 		if path.Ext(name) == ".sst" {
-			spoil(t, fs, path.Join("state", name))
+			corruptFile(t, fs, path.Join("state", name))
 		}
 	}
 	s, err := Open("state", Options{FS: fs})
@@ -44,8 +44,8 @@ func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	}
 }
 
-// spoil overwrites the first half of a file.
-func spoil(t *testing.T, fs vfs.FS, name string) {
+// corruptFile overwrites the first half of a file.
+func corruptFile(t *testing.T, fs vfs.FS, name string) {
 	t.Helper()
 	f, err := fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
 	must(t, err)

@@ -21,40 +21,40 @@ import (
 // network is the registries of three countries, xa, xb and xc, under one root zone.
 type network struct {
 	t          *testing.T
-	xa, xb, xc *world
+	xa, xb, xc *fixture
 	trust      *proof.Trust
 	failing    map[registry.Country]resolver.Kind // how a country fails when a resolver asks it
 
-	serving sync.Mutex
-	asked   []string // country and path of each request of a resolver
+	serving  sync.Mutex
+	requests []string // country and path of each request of a resolver
 }
 
 // newNetwork founds the three countries, and marks the test as parallel.
 func newNetwork(t *testing.T) *network {
 	t.Parallel()
 	n := &network{t: t, failing: map[registry.Country]resolver.Kind{}}
-	found := func(country registry.Country) *world {
-		w := &world{t: t, s: n.open(), now: start, acc: testkit.Key(), country: country}
+	newCountry := func(country registry.Country) *fixture {
+		fx := &fixture{t: t, store: n.open(), now: start, accreditationKey: testkit.Key(), country: country}
 		p := registry.DefaultPolicy(country)
-		p.Accreditation, p.Iat, p.PerHour, p.PerDay = []jws.Multikey{w.acc.Public().Multikey()}, start.Unix(), 100, 100
-		w.ok(w.policy(p, w.acc))
-		w.raise()
-		w.publish()
-		return w
+		p.Accreditation, p.Iat, p.PerHour, p.PerDay = []jws.Multikey{fx.accreditationKey.Public().Multikey()}, start.Unix(), 100, 100
+		fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
+		fx.raiseToMaxLevel()
+		fx.publish()
+		return fx
 	}
-	n.xa = found("xa")
-	n.xb = found("xb")
-	n.xc = found("xc")
-	n.admit("")
+	n.xa = newCountry("xa")
+	n.xb = newCountry("xb")
+	n.xc = newCountry("xc")
+	n.setZone("")
 	return n
 }
 
-func (n *network) all() []*world { return []*world{n.xa, n.xb, n.xc} }
+func (n *network) all() []*fixture { return []*fixture{n.xa, n.xb, n.xc} }
 
-// admit sets the trust file of the zone to these lines and the current logs of all countries.
-func (n *network) admit(lines string) {
-	for _, w := range n.all() {
-		lines += "log " + w.s.Log().Published().Key + "\n"
+// setZone sets the trust file of the zone to these lines and the current logs of all countries.
+func (n *network) setZone(lines string) {
+	for _, fx := range n.all() {
+		lines += "log " + fx.store.Log().Published().Key + "\n"
 	}
 	var err error
 	n.trust, err = proof.ParseTrust([]byte(lines + "quorum none"))
@@ -75,61 +75,61 @@ func (n *network) open() *Store {
 }
 
 // fork replays a country's Raft log into a new store, checks that the state is the same, and returns the copy.
-func (n *network) fork(w *world) *world {
+func (n *network) fork(fx *fixture) *fixture {
 	n.t.Helper()
-	twin := *w
-	twin.s, twin.log = n.open(), slices.Clone(w.log)
-	_, err := twin.s.ApplyBatch(w.log)
+	forked := *fx
+	forked.store, forked.log = n.open(), slices.Clone(fx.log)
+	_, err := forked.store.ApplyBatch(fx.log)
 	must(n.t, err)
-	sameDump(n.t, "the state after a crash", dump(n.t, twin.s), dump(n.t, w.s))
-	twin.verify()
-	return &twin
+	wantSameDump(n.t, "the state after a crash", dump(n.t, forked.store), dump(n.t, fx.store))
+	forked.checkIntegrity()
+	return &forked
 }
 
-// pass advances the clock of each country, and runs the ticks that are due.
-func (n *network) pass(d time.Duration) {
-	for _, w := range n.all() {
-		w.now = w.now.Add(d)
-		w.sweepAll()
+// advance advances the clock of each country, and runs the ticks that are due.
+func (n *network) advance(d time.Duration) {
+	for _, fx := range n.all() {
+		fx.now = fx.now.Add(d)
+		fx.sweepAll()
 	}
 }
 
-// pages publishes, and returns the whole bundle of a record.
-func (w *world) pages(id registry.ID, q proof.Query) (b *proof.Bundle, text []byte) {
-	w.t.Helper()
-	w.publish()
+// publishBundle publishes, and returns the whole bundle of a record.
+func (fx *fixture) publishBundle(id registry.ID, q proof.Query) (b *proof.Bundle, text []byte) {
+	fx.t.Helper()
+	fx.publish()
 	for more := true; more; q.From, more = b.Next() {
-		page, err := w.bundle(id, q)
-		must(w.t, err)
+		page, err := fx.bundle(id, q)
+		must(fx.t, err)
 		text = append(append(text, page.JSON()...), '\n')
 		b, err = proof.ParsePages(text)
-		must(w.t, err)
+		must(fx.t, err)
 	}
 	return b, text
 }
 
 // prove publishes, and verifies the bundle of a record. known are disclosures of granted strands to include.
-func (n *network) prove(w *world, id registry.ID, known ...registry.Disclosure) *proof.Answer {
+func (n *network) prove(fx *fixture, id registry.ID, known ...registry.Disclosure) *proof.Answer {
 	n.t.Helper()
-	b, _ := w.pages(id, proof.Query{Disclosures: known})
-	a, err := proof.VerifyAt(func(registry.ID) registry.Country { return w.country }, b, n.trust, nil, w.now.Time())
+	b, _ := fx.publishBundle(id, proof.Query{Disclosures: known})
+	a, err := proof.VerifyAt(func(registry.ID) registry.Country { return fx.country }, b, n.trust, nil, fx.now.Time())
 	must(n.t, err)
 	return a
 }
 
-// once proposes one command for a statement with its attached bundle. A large bundle needs several.
-func (w *world) once(t CommandType, raw []byte) (Result, error) {
+// submitOnePage proposes one command for a statement with its attached bundle. A large bundle needs several.
+func (fx *fixture) submitOnePage(t CommandType, raw []byte) (Result, error) {
 	o, err := Parse(t, raw)
 	if err != nil {
 		return Result{}, err
 	}
-	return w.submit(w.s.Check(o, w.now))
+	return fx.submit(fx.store.Check(o, fx.now))
 }
 
-// with proposes commands for a statement until its whole bundle is applied, as a leader does.
-func (w *world) with(t CommandType, raw []byte) (Result, error) {
+// submitAllPages proposes commands for a statement until its whole bundle is applied, as a leader does.
+func (fx *fixture) submitAllPages(t CommandType, raw []byte) (Result, error) {
 	for {
-		r, err := w.once(t, raw)
+		r, err := fx.submitOnePage(t, raw)
 		if !r.More {
 			return r, err
 		}
@@ -137,16 +137,16 @@ func (w *world) with(t CommandType, raw []byte) (Result, error) {
 }
 
 // acceptFrom submits an acceptance by a provider that is registered in home. A foreign provider attaches its bundle.
-func (w *world) acceptFrom(home *world, o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
-	if home == w {
-		return w.acceptance(o, sub, d, accepted)
+func (fx *fixture) acceptFrom(home *fixture, o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
+	if home == fx {
+		return fx.submitAcceptance(o, sub, d, accepted)
 	}
-	_, pages := home.pages(o.id, proof.Query{})
-	return w.with(ForeignAcceptanceCommand, proof.Attach(string(w.acceptanceOf(o, sub, d, accepted).Bytes()), pages))
+	_, pages := home.publishBundle(o.id, proof.Query{})
+	return fx.submitAllPages(ForeignAcceptanceCommand, proof.Attach(string(fx.signAcceptance(o, sub, d, accepted).Bytes()), pages))
 }
 
-// refuses fails the test unless err has this kind and contains text.
-func (n *network) refuses(kind registry.Kind, text string, err error) {
+// wantRefused fails the test unless err has this kind and contains text.
+func (n *network) wantRefused(kind registry.Kind, text string, err error) {
 	n.t.Helper()
 	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {
 		n.t.Errorf("got kind %s (%v), want %s with %q", registry.KindOf(err), err, kind, text)
@@ -155,10 +155,10 @@ func (n *network) refuses(kind registry.Kind, text string, err error) {
 
 func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	n := newNetwork(t)
-	vault := n.xb.provider("Tresor")
-	d := n.xa.strand("purchases", vault.id)
-	alice := n.xa.create(d)
-	shows := func(want registry.Withheld) {
+	vault := n.xb.createProvider("Tresor")
+	d := n.xa.newStrand("purchases", vault.id)
+	alice := n.xa.createPassport(d)
+	wantWithheld := func(want registry.Withheld) {
 		t.Helper()
 		node := n.xa.record(alice.id).Strands[0]
 		proved := n.prove(n.xa, alice.id).Strands[0]
@@ -166,81 +166,81 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 			t.Errorf("the node shows %+v, and proves %+v, want %s", node, proved, want)
 		}
 	}
-	shows(registry.NotAccepted)
-	n.refuses(registry.NotFound, "must attach its bundle", second(n.xa.acceptance(vault, alice.id, d.Digest, true)))
-	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
-	shows(registry.ProviderForeign)
-	if !n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Known {
+	wantWithheld(registry.NotAccepted)
+	n.wantRefused(registry.NotFound, "must attach its bundle", errorOf(n.xa.submitAcceptance(vault, alice.id, d.Digest, true)))
+	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
+	wantWithheld(registry.ProviderForeign)
+	if !n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Known {
 		t.Error("the same acceptance again: Known = false, want true")
 	}
-	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
-	shows(registry.Withdrawn)
+	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
+	wantWithheld(registry.Withdrawn)
 	n.fork(n.xa)
 }
 
 func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	n := newNetwork(t)
-	vault, other, third := n.xb.provider("Tresor"), n.xb.provider("Anderer"), n.xc.provider("Dritter")
-	d := n.xa.strand("purchases", vault.id)
-	alice := n.xa.create(d)
-	pagesOf := func(w *world, id registry.ID) []byte { _, text := w.pages(id, proof.Query{}); return text }
+	vault, other, third := n.xb.createProvider("Tresor"), n.xb.createProvider("Anderer"), n.xc.createProvider("Dritter")
+	d := n.xa.newStrand("purchases", vault.id)
+	alice := n.xa.createPassport(d)
+	pagesOf := func(fx *fixture, id registry.ID) []byte { _, text := fx.publishBundle(id, proof.Query{}); return text }
 	send := func(by *org, pages []byte) (Result, error) {
-		return n.xa.with(ForeignAcceptanceCommand,
-			proof.Attach(string(n.xa.acceptanceOf(by, alice.id, d.Digest, true).Bytes()), pages))
+		return n.xa.submitAllPages(ForeignAcceptanceCommand,
+			proof.Attach(string(n.xa.signAcceptance(by, alice.id, d.Digest, true).Bytes()), pages))
 	}
 
 	// Wrong signers.
 	good, thief := pagesOf(n.xb, vault.id), *vault
-	thief.sign = other.sign
-	n.refuses(registry.BadSignature, "", second(send(&thief, good)))
-	n.refuses(registry.Forbidden, "placed with", second(send(other, pagesOf(n.xb, other.id))))
+	thief.signKey = other.signKey
+	n.wantRefused(registry.BadSignature, "", errorOf(send(&thief, good)))
+	n.wantRefused(registry.Forbidden, "placed with", errorOf(send(other, pagesOf(n.xb, other.id))))
 
 	// Wrong or malformed bundles.
-	n.refuses(registry.Invalid, "another record", second(send(vault, pagesOf(n.xb, other.id))))
-	n.refuses(registry.Invalid, "the proof from country xb", second(send(vault, pagesOf(n.xc, third.id))))
-	n.refuses(registry.Invalid, "page 1", second(send(vault, nil)))
-	n.refuses(registry.Invalid, "at most 1024 pages", second(send(vault, bytes.Repeat([]byte("1\n"), 5000))))
-	n.refuses(registry.TooLarge, "", second(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached))))
+	n.wantRefused(registry.Invalid, "another record", errorOf(send(vault, pagesOf(n.xb, other.id))))
+	n.wantRefused(registry.Invalid, "the proof from country xb", errorOf(send(vault, pagesOf(n.xc, third.id))))
+	n.wantRefused(registry.Invalid, "page 1", errorOf(send(vault, nil)))
+	n.wantRefused(registry.Invalid, "at most 1024 pages", errorOf(send(vault, bytes.Repeat([]byte("1\n"), 5000))))
+	n.wantRefused(registry.TooLarge, "", errorOf(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached))))
 
 	// A country outside the zone, an expired proof, and a deactivated provider.
 	thief.id = registry.NewID("xd", vault.id.Create())
-	n.refuses(registry.Forbidden, "cannot verify proofs from country xd", second(send(&thief, good)))
-	n.pass(proof.MaxAge + time.Second)
-	n.refuses(registry.Invalid, "old", second(send(vault, good)))
+	n.wantRefused(registry.Forbidden, "cannot verify proofs from country xd", errorOf(send(&thief, good)))
+	n.advance(proof.MaxAge + time.Second)
+	n.wantRefused(registry.Invalid, "old", errorOf(send(vault, good)))
 	n.xb.mustDeactivate(&vault.person)
-	n.refuses(registry.Forbidden, "not an active record", second(send(vault, pagesOf(n.xb, vault.id))))
+	n.wantRefused(registry.Forbidden, "not an active record", errorOf(send(vault, pagesOf(n.xb, vault.id))))
 }
 
 // The board can give a registry to a new operator, by naming a successor key for one log in the root zone. That key
 // may sign one policy without the old operator.
 func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	n := newNetwork(t)
-	w, heir := n.xa, testkit.Key()
-	alice, epoch := w.create(), w.s.Incarnations().Present().Number
-	next := func(by, to jws.PrivateKey) (Result, error) {
-		p := *w.s.Policy()
+	fx, successor := n.xa, testkit.Key()
+	alice, epoch := fx.createPassport(), fx.store.Incarnations().Present().Number
+	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {
+		p := *fx.store.Policy()
 		p.Version, p.Accreditation = p.Version+1, []jws.Multikey{to.Public().Multikey()}
-		return w.policy(p, by)
+		return fx.submitPolicy(p, by)
 	}
-	decide := func(country registry.Country, epoch uint64) {
-		n.admit(proof.SuccessorLine(proof.Origin("heir.example", country, epoch), heir.Public().Multikey()))
+	nameSuccessor := func(country registry.Country, epoch uint64) {
+		n.setZone(proof.SuccessorLine(proof.Origin("heir.example", country, epoch), successor.Public().Multikey()))
 	}
-	without := n.trust
-	n.refuses(registry.Forbidden, "", second(next(heir, heir)))
-	decide("xa", epoch+1) // for another incarnation
-	n.refuses(registry.Forbidden, "", second(next(heir, heir)))
-	decide("xb", epoch) // for another country
-	n.refuses(registry.Forbidden, "", second(next(heir, heir)))
+	trustBefore := n.trust
+	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
+	nameSuccessor("xa", epoch+1) // for another incarnation
+	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
+	nameSuccessor("xb", epoch) // for another country
+	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 
-	decide("xa", epoch)
-	w.ok(next(heir, heir))
-	n.refuses(registry.Forbidden, "", second(next(w.acc, w.acc)))
-	w.ok(next(heir, testkit.Key()))
-	n.refuses(registry.Forbidden, "", second(next(heir, heir))) // once only
+	nameSuccessor("xa", epoch)
+	fx.mustSucceed(submitNextPolicy(successor, successor))
+	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(fx.accreditationKey, fx.accreditationKey)))
+	fx.mustSucceed(submitNextPolicy(successor, testkit.Key()))
+	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor))) // once only
 
-	n.prove(n.fork(w), alice.id)
-	b, _ := w.pages(alice.id, proof.Query{})
-	if _, err := proof.Verify(b, without, nil, w.now.Time()); !errors.Is(err, registry.Unverifiable) {
+	n.prove(n.fork(fx), alice.id)
+	b, _ := fx.publishBundle(alice.id, proof.Query{})
+	if _, err := proof.Verify(b, trustBefore, nil, fx.now.Time()); !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("Verify without the board's decision: got %v, want unverifiable", err)
 	}
 }

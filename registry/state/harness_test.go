@@ -42,14 +42,14 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// world is a store, a clock, and a log of all entries that the store has applied.
-type world struct {
-	t     failer
-	s     *Store
-	now   registry.Millis
-	index uint64
-	log   []Entry
-	acc   jws.PrivateKey // accreditation key
+// fixture is a store, a clock, and a log of all entries that the store has applied.
+type fixture struct {
+	t                failer
+	store            *Store
+	now              registry.Millis
+	index            uint64
+	log              []Entry
+	accreditationKey jws.PrivateKey // accreditation key
 
 	country registry.Country // empty: testCountry
 }
@@ -68,77 +68,77 @@ func openMem(t failer, fs vfs.FS) *Store {
 	return s
 }
 
-// newWorld returns a world with a policy, at the newest level.
-func newWorld(t *testing.T) *world {
+// newFixture returns a fixture with a policy, at the newest level.
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	w := bareWorld(t, openMem(t, vfs.NewMem()))
-	t.Cleanup(func() { _ = w.s.Close() })
-	return w
+	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
+	t.Cleanup(func() { _ = fx.store.Close() })
+	return fx
 }
 
-// bareWorld is like newWorld, on a store that the caller opens and closes.
-func bareWorld(t failer, s *Store) *world {
+// fixtureOn is like newFixture, on a store that the caller opens and closes.
+func fixtureOn(t failer, s *Store) *fixture {
 	t.Helper()
-	w := foundedAtLevel1(t, s, testkit.Key())
-	w.raise()
-	return w
+	fx := fixtureAtLevel1(t, s, testkit.Key())
+	fx.raiseToMaxLevel()
+	return fx
 }
 
-// raise raises the state to the newest level.
-func (w *world) raise() {
-	w.t.Helper()
-	p, err := w.s.LevelProposal(MaxLevel)
-	w.ok(w.submit(p, nil, err))
+// raiseToMaxLevel raises the state to the newest level.
+func (fx *fixture) raiseToMaxLevel() {
+	fx.t.Helper()
+	p, err := fx.store.LevelProposal(MaxLevel)
+	fx.mustSucceed(fx.submit(p, nil, err))
 }
 
-// foundedAtLevel1 returns a world with a policy, at the level of the first release.
-func foundedAtLevel1(t failer, s *Store, acc jws.PrivateKey) *world {
+// fixtureAtLevel1 returns a fixture with a policy, at the level of the first release.
+func fixtureAtLevel1(t failer, s *Store, acc jws.PrivateKey) *fixture {
 	t.Helper()
-	w := &world{t: t, s: s, now: start, acc: acc}
+	fx := &fixture{t: t, store: s, now: start, accreditationKey: acc}
 	p := registry.DefaultPolicy(testCountry)
-	p.Accreditation = []jws.Multikey{w.acc.Public().Multikey()}
+	p.Accreditation = []jws.Multikey{fx.accreditationKey.Public().Multikey()}
 	p.Iat = start.Unix()
-	w.ok(w.policy(p, w.acc))
-	return w
+	fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
+	return fx
 }
 
 // seedOf returns a fixed random seed for the entry at this index.
 func seedOf(index uint64) [32]byte { return sha256.Sum256(binary.BigEndian.AppendUint64(nil, index)) }
 
 // propose applies commands as one entry.
-func (w *world) propose(commands ...Command) []Result {
-	w.t.Helper()
-	w.index++
-	b := Batch{Time: w.now, Seed: seedOf(w.index), Commands: commands}
-	data, err := w.s.Encode(&b)
-	must(w.t, err)
-	e := Entry{Index: w.index, Term: 1, Data: data}
-	results, err := w.s.ApplyBatch([]Entry{e})
-	must(w.t, err)
-	w.log = append(w.log, e)
+func (fx *fixture) propose(commands ...Command) []Result {
+	fx.t.Helper()
+	fx.index++
+	b := Batch{Time: fx.now, Seed: seedOf(fx.index), Commands: commands}
+	data, err := fx.store.Encode(&b)
+	must(fx.t, err)
+	e := Entry{Index: fx.index, Term: 1, Data: data}
+	results, err := fx.store.ApplyBatch([]Entry{e})
+	must(fx.t, err)
+	fx.log = append(fx.log, e)
 	if len(results) != 1 || len(results[0]) != len(commands) {
-		w.t.Fatalf("got results for %d entries, want 1 entry with %d results", len(results), len(commands))
+		fx.t.Fatalf("got results for %d entries, want 1 entry with %d results", len(results), len(commands))
 	}
 	return results[0]
 }
 
 // submit proposes what one of the store's checks returned, as a leader does.
-func (w *world) submit(p Proposal, known *Result, err error) (Result, error) {
-	w.t.Helper()
+func (fx *fixture) submit(p Proposal, known *Result, err error) (Result, error) {
+	fx.t.Helper()
 	if err != nil {
 		return Result{}, err
 	}
 	if known != nil {
 		return *known, known.Err
 	}
-	r := w.propose(p.Command())[0]
+	r := fx.propose(p.Command())[0]
 	return r, r.Err
 }
 
-// operation checks an operation and proposes it. The next methods do the same for the other kinds of statement.
-func (w *world) operation(op *registry.Operation) (Result, error) {
-	w.t.Helper()
-	return w.submit(w.s.Check(op, w.now))
+// submitOp checks an operation and proposes it. The next methods do the same for the other kinds of statement.
+func (fx *fixture) submitOp(op *registry.Operation) (Result, error) {
+	fx.t.Helper()
+	return fx.submit(fx.store.Check(op, fx.now))
 }
 
 // checkPolicy is Store.Check for the text of a signed policy.
@@ -150,131 +150,131 @@ func checkPolicy(s *Store, raw []byte) (Proposal, *Result, error) {
 	return s.Check(p, 0)
 }
 
-func (w *world) policy(p registry.Policy, signer jws.Signer) (Result, error) {
-	w.t.Helper()
+func (fx *fixture) submitPolicy(p registry.Policy, signer jws.Signer) (Result, error) {
+	fx.t.Helper()
 	msg, err := p.Sign(signer)
-	must(w.t, err)
-	return w.submit(checkPolicy(w.s, []byte(msg.Compact())))
+	must(fx.t, err)
+	return fx.submit(checkPolicy(fx.store, []byte(msg.Compact())))
 }
 
-func (w *world) status(id registry.ID, head registry.OpID, st registry.OrgStatus, epoch uint64) (Result, error) {
-	w.t.Helper()
-	msg, err := registry.StatusContent{Sub: id, Head: head, Status: st, Epoch: epoch, Iat: w.now.Unix(), Reason: "as asked"}.Sign(w.acc)
-	must(w.t, err)
+func (fx *fixture) submitStatus(id registry.ID, head registry.OpID, st registry.OrgStatus, epoch uint64) (Result, error) {
+	fx.t.Helper()
+	msg, err := registry.StatusContent{Sub: id, Head: head, Status: st, Epoch: epoch, Iat: fx.now.Unix(), Reason: "as asked"}.Sign(fx.accreditationKey)
+	must(fx.t, err)
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
-	must(w.t, err)
-	return w.submit(w.s.Check(s, w.now))
+	must(fx.t, err)
+	return fx.submit(fx.store.Check(s, fx.now))
 }
 
-func (w *world) acceptance(o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
-	w.t.Helper()
-	return w.submit(w.s.Check(w.acceptanceOf(o, sub, d, accepted), w.now))
+func (fx *fixture) submitAcceptance(o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
+	fx.t.Helper()
+	return fx.submit(fx.store.Check(fx.signAcceptance(o, sub, d, accepted), fx.now))
 }
 
-func (w *world) acceptanceOf(o *org, sub registry.ID, d registry.Digest, accepted bool) *registry.Acceptance {
-	w.t.Helper()
-	msg, err := registry.AcceptanceContent{Iss: o.id, Sub: sub, Strand: d, Accepted: &accepted, Iat: w.now.Unix()}.Sign(o.sign, "sign-1")
-	must(w.t, err)
+func (fx *fixture) signAcceptance(o *org, sub registry.ID, d registry.Digest, accepted bool) *registry.Acceptance {
+	fx.t.Helper()
+	msg, err := registry.AcceptanceContent{Iss: o.id, Sub: sub, Strand: d, Accepted: &accepted, Iat: fx.now.Unix()}.Sign(o.signKey, "sign-1")
+	must(fx.t, err)
 	a, err := registry.ParseAcceptance([]byte(msg.Compact()))
-	must(w.t, err)
+	must(fx.t, err)
 	return a
 }
 
-// ok fails the test if the result is a refusal.
-func (w *world) ok(r Result, err error) Result {
-	w.t.Helper()
-	must(w.t, err)
+// mustSucceed fails the test if the result is a refusal.
+func (fx *fixture) mustSucceed(r Result, err error) Result {
+	fx.t.Helper()
+	must(fx.t, err)
 	return r
 }
 
-// refused fails the test unless err has this kind.
-func (w *world) refused(kind registry.Kind, err error) {
-	w.t.Helper()
+// wantRefused fails the test unless err has this kind.
+func (fx *fixture) wantRefused(kind registry.Kind, err error) {
+	fx.t.Helper()
 	if !errors.Is(err, kind) {
-		w.t.Fatalf("got %v, want a refusal of kind %s", err, kind)
+		fx.t.Fatalf("got %v, want a refusal of kind %s", err, kind)
 	}
 }
 
-func (w *world) record(id registry.ID) *View {
-	w.t.Helper()
-	v, err := w.s.Record(id)
-	must(w.t, err)
+func (fx *fixture) record(id registry.ID) *View {
+	fx.t.Helper()
+	v, err := fx.store.Record(id)
+	must(fx.t, err)
 	return v
 }
 
-// verify checks the store's content hash and counts against its rows.
-func (w *world) verify() {
-	w.t.Helper()
-	must(w.t, w.s.VerifyContent(context.Background()))
-	checkCounts(w.t, w.s)
+// checkIntegrity checks the store's content hash and counts against its rows.
+func (fx *fixture) checkIntegrity() {
+	fx.t.Helper()
+	must(fx.t, fx.store.VerifyContent(context.Background()))
+	checkCounts(fx.t, fx.store)
 }
 
 // person is a holder with the rotation keys, strongest first, and the head of the record.
 type person struct {
-	id   registry.ID
-	keys []jws.PrivateKey
-	use  jws.PrivateKey
-	head registry.OpID
-	seq  uint64
-	last *registry.Operation
+	id       registry.ID
+	keys     []jws.PrivateKey
+	grantKey jws.PrivateKey
+	head     registry.OpID
+	seq      uint64
+	last     *registry.Operation
 }
 
 func newPerson(t failer) *person {
-	return &person{keys: []jws.PrivateKey{testkit.Key(), testkit.Key()}, use: testkit.Key()}
+	return &person{keys: []jws.PrivateKey{testkit.Key(), testkit.Key()}, grantKey: testkit.Key()}
 }
 
 func (p *person) record(strands ...registry.Digest) *registry.Record {
 	r := &registry.Record{Kind: registry.Passport, Strands: slices.Clone(strands),
-		Keys: []registry.Key{{ID: "grant-1", Key: p.use.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}}
+		Keys: []registry.Key{{ID: "grant-1", Key: p.grantKey.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}}
 	for _, k := range p.keys {
 		r.Rotation = append(r.Rotation, k.Public().Multikey())
 	}
 	return r
 }
 
-// op signs an operation with key number k. The operation builds on the head that p remembers.
-func (w *world) op(p *person, act registry.Act, k int, undo registry.OpID, r *registry.Record, d ...registry.Disclosure) *registry.Operation {
-	w.t.Helper()
-	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1, Iat: w.now.Unix(), Undo: undo, Record: r}
+// signOp signs an operation with key number k. The operation builds on the head that p remembers.
+func (fx *fixture) signOp(p *person, act registry.Act, k int, undo registry.OpID, r *registry.Record, d ...registry.Disclosure) *registry.Operation {
+	fx.t.Helper()
+	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1, Iat: fx.now.Unix(), Undo: undo, Record: r}
 	if act == registry.Create {
-		c.Country, c.Seq = cmp.Or(w.country, testCountry), 0
+		c.Country, c.Seq = cmp.Or(fx.country, testCountry), 0
 	}
 	op, err := c.Sign(p.keys[k], d...)
-	must(w.t, err)
+	must(fx.t, err)
 	return op
 }
 
-// do applies an operation, which must be accepted, and moves the person's head.
-func (w *world) do(p *person, op *registry.Operation) Result {
-	w.t.Helper()
-	r := w.ok(w.operation(op))
+// mustApply applies an operation, which must be accepted, and moves the person's head.
+func (fx *fixture) mustApply(p *person, op *registry.Operation) Result {
+	fx.t.Helper()
+	r := fx.mustSucceed(fx.submitOp(op))
 	p.id, p.head, p.seq, p.last = op.ID, op.Name, op.Seq, op
 	return r
 }
 
 // mustUpdate replaces the record of p, signed with rotation key number k.
-func (w *world) mustUpdate(p *person, k int, r *registry.Record, d ...registry.Disclosure) {
-	w.t.Helper()
-	w.do(p, w.op(p, registry.Update, k, noUndo, r, d...))
+func (fx *fixture) mustUpdate(p *person, k int, r *registry.Record, d ...registry.Disclosure) {
+	fx.t.Helper()
+	fx.mustApply(p, fx.signOp(p, registry.Update, k, noUndo, r, d...))
 }
 
 // mustDeactivate deactivates the record of p with its strongest key.
-func (w *world) mustDeactivate(p *person) {
-	w.t.Helper()
-	w.do(p, w.op(p, registry.Deactivate, firstKey, noUndo, nil))
+func (fx *fixture) mustDeactivate(p *person) {
+	fx.t.Helper()
+	fx.mustApply(p, fx.signOp(p, registry.Deactivate, firstKey, noUndo, nil))
 }
 
 // mustErase erases the record of p with its strongest key.
-func (w *world) mustErase(p *person) {
-	w.t.Helper()
-	w.do(p, w.op(p, registry.Erase, firstKey, noUndo, nil))
+func (fx *fixture) mustErase(p *person) {
+	fx.t.Helper()
+	fx.mustApply(p, fx.signOp(p, registry.Erase, firstKey, noUndo, nil))
 }
 
-// create creates a passport with new keys and these strands.
-func (w *world) create(d ...registry.Disclosure) *person {
-	w.t.Helper()
-	p := newPerson(w.t)
-	w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(digests(d)...), d...))
+// createPassport creates a passport with new keys and these strands.
+func (fx *fixture) createPassport(d ...registry.Disclosure) *person {
+	fx.t.Helper()
+	p := newPerson(fx.t)
+	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(digests(d)...), d...))
 	return p
 }
 
@@ -288,40 +288,40 @@ func digests(ds []registry.Disclosure) (out []registry.Digest) {
 // org is an organisation.
 type org struct {
 	person
-	sign jws.PrivateKey
-	name string
-	url  string
+	signKey jws.PrivateKey
+	name    string
+	url     string
 }
 
 func (o *org) orgRecord() *registry.Record {
 	return &registry.Record{Kind: registry.Organisation, Rotation: []jws.Multikey{o.keys[0].Public().Multikey(), o.keys[1].Public().Multikey()},
-		Keys: []registry.Key{{ID: "sign-1", Key: o.sign.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
+		Keys: []registry.Key{{ID: "sign-1", Key: o.signKey.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
 		Name: o.name, Jurisdiction: "fi", Roles: []registry.Role{registry.RoleProvider}, Domain: "vault.example",
 		Endpoints: []registry.Endpoint{{Protocol: "https://solidproject.org/TR/protocol", URL: o.url}}}
 }
 
-// organisation creates a provider that is not accredited yet.
-func (w *world) organisation(name string) *org {
-	w.t.Helper()
-	o := &org{person: *newPerson(w.t), sign: testkit.Key(), name: name, url: "https://vault.example/"}
-	w.do(&o.person, w.op(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()))
+// createOrganisation creates a provider that is not accredited yet.
+func (fx *fixture) createOrganisation(name string) *org {
+	fx.t.Helper()
+	o := &org{person: *newPerson(fx.t), signKey: testkit.Key(), name: name, url: "https://vault.example/"}
+	fx.mustApply(&o.person, fx.signOp(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()))
 	return o
 }
 
-// provider creates a provider and accredits it.
-func (w *world) provider(name string) *org {
-	w.t.Helper()
-	o := w.organisation(name)
-	w.ok(w.status(o.id, o.head, registry.OrgActive, 1))
+// createProvider creates a provider and accredits it.
+func (fx *fixture) createProvider(name string) *org {
+	fx.t.Helper()
+	o := fx.createOrganisation(name)
+	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgActive, 1))
 	return o
 }
 
-// strand returns the disclosure of a new public strand.
-func (w *world) strand(id string, provider registry.ID) registry.Disclosure {
-	w.t.Helper()
+// newStrand returns the disclosure of a new public strand.
+func (fx *fixture) newStrand(id string, provider registry.ID) registry.Disclosure {
+	fx.t.Helper()
 	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: provider, Path: "s/" + id, Visibility: registry.Public,
 		Class: []string{purchases}, Tags: []string{"frequent-flyer"}})
-	must(w.t, err)
+	must(fx.t, err)
 	return d
 }
 
@@ -337,18 +337,18 @@ func dump(t failer, s *Store) []string {
 	return append(rows, fmt.Sprintf("%d %x", index, hash))
 }
 
-// sameDump fails the test at the first row in which two dumps differ.
-func sameDump(t failer, what string, got, want []string) {
+// wantSameDump fails the test at the first row in which two dumps differ.
+func wantSameDump(t failer, what string, got, want []string) {
 	t.Helper()
 	for i := range max(len(got), len(want)) {
 		if i >= len(got) || i >= len(want) || got[i] != want[i] {
-			t.Fatalf("%s: row %d differs (got %d rows, want %d):\ngot  %s\nwant %s", what, i, len(got), len(want), at(got, i), at(want, i))
+			t.Fatalf("%s: row %d differs (got %d rows, want %d):\ngot  %s\nwant %s", what, i, len(got), len(want), rowAt(got, i), rowAt(want, i))
 		}
 	}
 }
 
-// sameTrees checks that two stores have the same log and the same map.
-func sameTrees(t failer, got, want *Store) {
+// wantSameTrees checks that two stores have the same log and the same map.
+func wantSameTrees(t failer, got, want *Store) {
 	t.Helper()
 	g, w := got.visible.Load().trees, want.visible.Load().trees
 	if g.Log.Size() != w.Log.Size() || g.Log.Root() != w.Log.Root() || g.Map.Root() != w.Map.Root() {
@@ -357,7 +357,7 @@ func sameTrees(t failer, got, want *Store) {
 	}
 }
 
-func at(rows []string, i int) string {
+func rowAt(rows []string, i int) string {
 	if i >= len(rows) {
 		return "(none)"
 	}

@@ -15,25 +15,25 @@ import (
 // HashAt returns what StateHash was at each entry, however the entries are batched. It knows no other index.
 func TestHashAt(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	want := make(map[uint64][32]byte)
-	note := func() {
-		index, hash := w.s.StateHash()
+	recordHash := func() {
+		index, hash := fx.store.StateHash()
 		want[index] = hash
 	}
-	first := w.index
-	note()
+	first := fx.index
+	recordHash()
 	for range 20 {
-		w.index += 3 // Raft's own entries lie between
-		w.create()
-		note()
+		fx.index += 3 // Raft's own entries lie between
+		fx.createPassport()
+		recordHash()
 	}
-	w.index++
-	configuration := Entry{Index: w.index, Term: 1, Configuration: true, Data: []byte("members")}
-	_, err := w.s.ApplyBatch([]Entry{configuration})
+	fx.index++
+	configuration := Entry{Index: fx.index, Term: 1, Configuration: true, Data: []byte("members")}
+	_, err := fx.store.ApplyBatch([]Entry{configuration})
 	must(t, err)
-	w.log = append(w.log, configuration)
-	note()
+	fx.log = append(fx.log, configuration)
+	recordHash()
 
 	for _, limit := range []int{maxOverlay, 0} { // one commit for all entries, then one for each
 		fs := vfs.NewMem()
@@ -42,9 +42,9 @@ func TestHashAt(t *testing.T) {
 			t.Error("the empty state has no hash")
 		}
 		s.writer.limit = limit
-		_, err = s.ApplyBatch(w.log)
+		_, err = s.ApplyBatch(fx.log)
 		must(t, err)
-		for index := range w.index + 5 {
+		for index := range fx.index + 5 {
 			hash, ok := s.HashAt(index)
 			expected, wantOK := want[index]
 			switch {
@@ -57,10 +57,10 @@ func TestHashAt(t *testing.T) {
 		}
 		must(t, s.Close())
 		again := openMem(t, fs)
-		for index := range w.index + 5 {
+		for index := range fx.index + 5 {
 			hash, ok := again.HashAt(index)
-			if ok != (index == w.index) || ok && hash != want[index] {
-				t.Errorf("after reopening: HashAt(%d) = %x, %t, want only index %d, with %x", index, hash, ok, w.index, want[w.index])
+			if ok != (index == fx.index) || ok && hash != want[index] {
+				t.Errorf("after reopening: HashAt(%d) = %x, %t, want only index %d, with %x", index, hash, ok, fx.index, want[fx.index])
 			}
 		}
 		must(t, again.Close())
@@ -71,18 +71,18 @@ func TestHashAt(t *testing.T) {
 // an old one.
 func TestHashAtEvictsOldestEntries(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	first := w.index
+	fx := newFixture(t)
+	first := fx.index
 	var entries []Entry
 	for range hashedEntries + 10 {
-		w.index++
-		entries = append(entries, Entry{Index: w.index, Term: 1, Configuration: true, Data: []byte("members")})
+		fx.index++
+		entries = append(entries, Entry{Index: fx.index, Term: 1, Configuration: true, Data: []byte("members")})
 	}
-	_, err := w.s.ApplyBatch(entries)
+	_, err := fx.store.ApplyBatch(entries)
 	must(t, err)
-	for index := first; index <= w.index; index++ {
-		if _, ok := w.s.HashAt(index); ok != (index > w.index-hashedEntries) {
-			t.Fatalf("at index %d: HashAt(%d) found = %t, want %t", w.index, index, ok, !ok)
+	for index := first; index <= fx.index; index++ {
+		if _, ok := fx.store.HashAt(index); ok != (index > fx.index-hashedEntries) {
+			t.Fatalf("at index %d: HashAt(%d) found = %t, want %t", fx.index, index, ok, !ok)
 		}
 	}
 }
@@ -91,15 +91,15 @@ func TestHashAtEvictsOldestEntries(t *testing.T) {
 // applied.
 func TestHashAtAfterFailure(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	index, hash := w.s.StateHash()
-	good := w.log[len(w.log)-1]
+	fx := newFixture(t)
+	index, hash := fx.store.StateHash()
+	good := fx.log[len(fx.log)-1]
 	good.Index = index + 1
-	if _, err := w.s.ApplyBatch([]Entry{good, {Index: index + 2, Term: 1, Data: []byte("damaged")}}); err == nil {
+	if _, err := fx.store.ApplyBatch([]Entry{good, {Index: index + 2, Term: 1, Data: []byte("damaged")}}); err == nil {
 		t.Fatal("a damaged entry is applied")
 	}
 	for i := index; i < index+3; i++ {
-		if got, ok := w.s.HashAt(i); ok != (i == index) || ok && got != hash {
+		if got, ok := fx.store.HashAt(i); ok != (i == index) || ok && got != hash {
 			t.Errorf("HashAt(%d) = %x, %t, want only index %d, with %x", i, got, ok, index, hash)
 		}
 	}
@@ -108,7 +108,7 @@ func TestHashAtAfterFailure(t *testing.T) {
 // A reader that sees an index as applied can get its hash at once, even while ApplyBatch runs.
 func TestHashAtDuringApply(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
 	for range 2 {
@@ -119,8 +119,8 @@ func TestHashAtDuringApply(t *testing.T) {
 					return
 				default:
 				}
-				index, hash := w.s.StateHash()
-				if got, ok := w.s.HashAt(index); !ok || got != hash {
+				index, hash := fx.store.StateHash()
+				if got, ok := fx.store.HashAt(index); !ok || got != hash {
 					t.Errorf("HashAt(%d) = %x, %t, want %x", index, got, ok, hash)
 					return
 				}
@@ -128,7 +128,7 @@ func TestHashAtDuringApply(t *testing.T) {
 		})
 	}
 	for range 200 {
-		w.propose(TickProposal().Command())
+		fx.propose(TickProposal().Command())
 	}
 	close(stop)
 	readers.Wait()
@@ -138,70 +138,70 @@ func TestHashAtDuringApply(t *testing.T) {
 // index at which the object was found.
 func TestResultIndex(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	p := newPerson(t)
-	create := w.op(p, registry.Create, firstKey, noUndo, p.record())
-	if r := w.do(p, create); r.Index != w.index || r.Index == 0 {
-		t.Errorf("create: Index = %d, want %d", r.Index, w.index)
+	create := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
+	if r := fx.mustApply(p, create); r.Index != fx.index || r.Index == 0 {
+		t.Errorf("create: Index = %d, want %d", r.Index, fx.index)
 	}
-	update := w.op(p, registry.Update, firstKey, noUndo, p.record())
-	late := w.op(p, registry.Update, firstKey, noUndo, p.record())
-	w.do(p, update)
+	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	fx.mustApply(p, update)
 	command := Command{Type: OperationCommand, Bytes: create.Bytes()}
-	for _, r := range w.propose(command, Command{Type: OperationCommand, Bytes: late.Bytes()}) {
-		if r.Index != w.index {
-			t.Errorf("repeated operation: got %+v, want index %d", r, w.index)
+	for _, r := range fx.propose(command, Command{Type: OperationCommand, Bytes: late.Bytes()}) {
+		if r.Index != fx.index {
+			t.Errorf("repeated operation: got %+v, want index %d", r, fx.index)
 		}
 	}
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	w.mustUpdate(p, firstKey, p.record(d.Digest), d)
-	a := w.acceptanceOf(o, p.id, d.Digest, true)
-	_, err := w.submit(w.s.Check(a, w.now))
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	fx.mustUpdate(p, firstKey, p.record(d.Digest), d)
+	a := fx.signAcceptance(o, p.id, d.Digest, true)
+	_, err := fx.submit(fx.store.Check(a, fx.now))
 	must(t, err)
-	w.propose(TickProposal().Command())
+	fx.propose(TickProposal().Command())
 	for name, check := range map[string]func() (Proposal, *Result, error){
-		"create":     func() (Proposal, *Result, error) { return w.s.Check(create, w.now) },
-		"update":     func() (Proposal, *Result, error) { return w.s.Check(update, w.now) },
-		"acceptance": func() (Proposal, *Result, error) { return w.s.Check(a, w.now) },
-		"policy":     func() (Proposal, *Result, error) { return checkPolicy(w.s, w.policyText()) },
+		"create":     func() (Proposal, *Result, error) { return fx.store.Check(create, fx.now) },
+		"update":     func() (Proposal, *Result, error) { return fx.store.Check(update, fx.now) },
+		"acceptance": func() (Proposal, *Result, error) { return fx.store.Check(a, fx.now) },
+		"policy":     func() (Proposal, *Result, error) { return checkPolicy(fx.store, fx.policyText()) },
 	} {
 		_, known, err := check()
 		must(t, err)
-		if known == nil || !known.Known || known.Index != w.index {
-			t.Errorf("%s: got %+v, want it known at index %d", name, known, w.index)
+		if known == nil || !known.Known || known.Index != fx.index {
+			t.Errorf("%s: got %+v, want it known at index %d", name, known, fx.index)
 		}
 	}
-	again, err := w.s.ApplyBatch(w.log[:1])
+	again, err := fx.store.ApplyBatch(fx.log[:1])
 	must(t, err)
-	if r := again[0][0]; r.Index != w.log[0].Index || r.Err == nil {
-		t.Errorf("entry applied twice: got %+v, want an error and index %d", r, w.log[0].Index)
+	if r := again[0][0]; r.Index != fx.log[0].Index || r.Err == nil {
+		t.Errorf("entry applied twice: got %+v, want an error and index %d", r, fx.log[0].Index)
 	}
 }
 
-// policyText returns the policy with which the world began.
-func (w *world) policyText() []byte {
-	w.t.Helper()
-	b, err := DecodeBatch(w.log[0].Data)
-	must(w.t, err)
+// policyText returns the policy with which the fixture began.
+func (fx *fixture) policyText() []byte {
+	fx.t.Helper()
+	b, err := DecodeBatch(fx.log[0].Data)
+	must(fx.t, err)
 	return b.Commands[0].Bytes
 }
 
 // The result for a status that the leader already knows has an index, too.
 func TestKnownStatusIndex(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.organisation("Vault")
-	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgActive, Epoch: 1, Iat: w.now.Unix(), Reason: "as asked"}.Sign(w.acc)
+	fx := newFixture(t)
+	o := fx.createOrganisation("Vault")
+	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgActive, Epoch: 1, Iat: fx.now.Unix(), Reason: "as asked"}.Sign(fx.accreditationKey)
 	must(t, err)
 	st, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(t, err)
-	r := w.ok(w.submit(w.s.Check(st, w.now)))
-	w.create()
-	_, known, err := w.s.Check(st, w.now)
+	r := fx.mustSucceed(fx.submit(fx.store.Check(st, fx.now)))
+	fx.createPassport()
+	_, known, err := fx.store.Check(st, fx.now)
 	must(t, err)
-	if known == nil || known.Index != w.index || r.Index >= known.Index {
-		t.Errorf("status applied at %d: got %+v, want it known at the later index %d", r.Index, known, w.index)
+	if known == nil || known.Index != fx.index || r.Index >= known.Index {
+		t.Errorf("status applied at %d: got %+v, want it known at the later index %d", r.Index, known, fx.index)
 	}
 }
 
@@ -211,8 +211,8 @@ func TestVerifyCheckpoint(t *testing.T) {
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
 	defer s.Close()
-	w := bareWorld(t, s)
-	p := w.create()
+	fx := fixtureOn(t, s)
+	p := fx.createPassport()
 	verify := func(dir string) error {
 		c, err := Open(dir, Options{FS: fs, ReadOnly: true, CacheBytes: 1 << 20})
 		must(t, err)
@@ -257,7 +257,7 @@ func TestVerifyCheckpointFiles(t *testing.T) {
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
 	defer s.Close()
-	bareWorld(t, s).create()
+	fixtureOn(t, s).createPassport()
 	must(t, s.Checkpoint("copy"))
 	names, err := fs.List("copy")
 	must(t, err)

@@ -113,7 +113,7 @@ func playHistories(t *testing.T, oneIn int) {
 		t.Fatalf("found %d histories (%v), want at least 100", len(files), err)
 	}
 	for level := uint32(firstLevel); level <= MaxLevel; level++ {
-		written := readWritten(t, level)
+		golden := loadGoldenHashes(t, level)
 		for i, path := range files {
 			if level < MaxLevel && (i+int(level))%oneIn != 0 && !*update {
 				continue
@@ -124,7 +124,7 @@ func playHistories(t *testing.T, oneIn int) {
 			}
 			t.Run(fmt.Sprintf("level %d, %s", level, filepath.Base(path)), func(t *testing.T) {
 				t.Parallel()
-				written.compare(t, filepath.Base(path), playHistory(t, h, level))
+				golden.compare(t, filepath.Base(path), playHistory(t, h, level))
 			})
 		}
 	}
@@ -132,25 +132,25 @@ func playHistories(t *testing.T, oneIn int) {
 
 var update = flag.Bool("update", false, "add the hashes that testdata/level-*.json lack")
 
-// written holds the state hash after each history at one level. All releases must reach the same hashes.
-type written struct {
+// goldenHashes holds the state hash after each history at one level. All releases must reach the same hashes.
+type goldenHashes struct {
 	mu     sync.Mutex
 	level  uint32
 	hashes map[string]string
 }
 
-// readWritten loads the hashes of a level. With -update, it writes them back when the test ends.
-func readWritten(t *testing.T, level uint32) *written {
-	w := &written{level: level, hashes: make(map[string]string)}
-	writtenFile := fmt.Sprintf("testdata/level-%d.json", level)
+// loadGoldenHashes loads the hashes of a level. With -update, it writes them back when the test ends.
+func loadGoldenHashes(t *testing.T, level uint32) *goldenHashes {
+	w := &goldenHashes{level: level, hashes: make(map[string]string)}
+	goldenFile := fmt.Sprintf("testdata/level-%d.json", level)
 	if *update {
 		t.Cleanup(func() {
 			text, err := json.MarshalIndent(w.hashes, "", "\t")
 			must(t, err)
-			must(t, os.WriteFile(writtenFile, append(text, '\n'), 0o600))
+			must(t, os.WriteFile(goldenFile, append(text, '\n'), 0o600))
 		})
 	}
-	text, err := os.ReadFile(writtenFile)
+	text, err := os.ReadFile(goldenFile)
 	if *update && errors.Is(err, os.ErrNotExist) {
 		return w
 	}
@@ -161,7 +161,7 @@ func readWritten(t *testing.T, level uint32) *written {
 
 // compare fails if this release writes other rows at the level than earlier releases do. In a registry with
 // nodes of both, their states would differ.
-func (w *written) compare(t *testing.T, history, hash string) {
+func (w *goldenHashes) compare(t *testing.T, history, hash string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if *update && w.hashes[history] == "" {

@@ -17,32 +17,32 @@ import (
 func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	w := foundedAtLevel1(t, openMem(t, fs), testkit.Key())
-	w.create()
-	if _, ok := w.s.Registry(); ok || len(w.s.Incarnations()) != 0 {
-		t.Fatalf("at level 1 there is an incarnation: %+v", w.s.Incarnations())
+	fx := fixtureAtLevel1(t, openMem(t, fs), testkit.Key())
+	fx.createPassport()
+	if _, ok := fx.store.Registry(); ok || len(fx.store.Incarnations()) != 0 {
+		t.Fatalf("at level 1 there is an incarnation: %+v", fx.store.Incarnations())
 	}
 	p := newPerson(t)
-	if r := w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record())); r.Incarnation != 0 {
+	if r := fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record())); r.Incarnation != 0 {
 		t.Errorf("a write at level 1 has incarnation %d, want 0", r.Incarnation)
 	}
-	w.raise()
-	name, ok := w.s.Registry()
-	first := w.s.Incarnations().Present()
+	fx.raiseToMaxLevel()
+	name, ok := fx.store.Registry()
+	first := fx.store.Incarnations().Present()
 	if !ok || name == [16]byte{} {
 		t.Errorf("Registry() = %x, %t, want a name", name, ok)
 	}
-	if first.Number < uint64(w.now) {
-		t.Errorf("first incarnation: Number = %d, want at least the time, %d", first.Number, w.now)
+	if first.Number < uint64(fx.now) {
+		t.Errorf("first incarnation: Number = %d, want at least the time, %d", first.Number, fx.now)
 	}
-	wantFirst := Incarnation{Number: first.Number, Name: name, Position: 2, Index: w.index, Began: w.index}
+	wantFirst := Incarnation{Number: first.Number, Name: name, Position: 2, Index: fx.index, Began: fx.index}
 	if first != wantFirst {
 		t.Errorf("first incarnation: got %+v, want %+v", first, wantFirst)
 	}
 
 	// The clock stands still, and the number rises all the same.
-	r := w.ok(w.submit(IncarnationProposal(1, 2), nil, nil))
-	second := w.s.Incarnations().Present()
+	r := fx.mustSucceed(fx.submit(IncarnationProposal(1, 2), nil, nil))
+	second := fx.store.Incarnations().Present()
 	switch {
 	case r.Seq != second.Number:
 		t.Errorf("second incarnation: Seq = %v, want %v", r.Seq, second.Number)
@@ -54,53 +54,53 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 		t.Errorf("second incarnation: second.Position = %v, want 1", second.Position)
 	case second.Index != 2:
 		t.Errorf("second incarnation: second.Index = %v, want 2", second.Index)
-	case second.Began != w.index:
-		t.Errorf("second incarnation: second.Began = %v, want %v", second.Began, w.index)
+	case second.Began != fx.index:
+		t.Errorf("second incarnation: second.Began = %v, want %v", second.Began, fx.index)
 	}
-	if again, _ := w.s.Registry(); again != name {
+	if again, _ := fx.store.Registry(); again != name {
 		t.Errorf("the registry's name has changed from %x to %x", name, again)
 	}
 	p = newPerson(t)
-	op := w.op(p, registry.Create, firstKey, noUndo, p.record())
-	if r := w.do(p, op); r.Incarnation != second.Number {
+	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
+	if r := fx.mustApply(p, op); r.Incarnation != second.Number {
 		t.Errorf("a write is of incarnation %d, want %d", r.Incarnation, second.Number)
 	}
-	if _, known, err := w.s.Check(op, w.now); err != nil || known == nil || known.Incarnation != second.Number {
+	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.Incarnation != second.Number {
 		t.Errorf("a known write is of %+v, %v, want incarnation %d", known, err, second.Number)
 	}
 
 	// Incarnations survive a restart, and another node derives the same ones from the log.
-	w.verify()
-	want, all := dump(t, w.s), w.s.Incarnations()
-	must(t, w.s.Close())
-	w.s = openMem(t, fs)
-	defer w.s.Close()
-	sameDump(t, "opened again", dump(t, w.s), want)
-	if got := w.s.Incarnations(); len(got) != 2 || got[0] != all[0] || got[1] != all[1] {
+	fx.checkIntegrity()
+	want, all := dump(t, fx.store), fx.store.Incarnations()
+	must(t, fx.store.Close())
+	fx.store = openMem(t, fs)
+	defer fx.store.Close()
+	wantSameDump(t, "opened again", dump(t, fx.store), want)
+	if got := fx.store.Incarnations(); len(got) != 2 || got[0] != all[0] || got[1] != all[1] {
 		t.Errorf("opened again: got %+v, want %+v", got, all)
 	}
 
 	other := openMem(t, vfs.NewMem())
 	defer other.Close()
-	_, err := other.ApplyBatch(w.log)
+	_, err := other.ApplyBatch(fx.log)
 	must(t, err)
-	sameDump(t, "another node", dump(t, other), want)
+	wantSameDump(t, "another node", dump(t, other), want)
 }
 
 func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	next := w.s.NextPosition()
-	before := len(w.s.Incarnations())
+	fx := newFixture(t)
+	next := fx.store.NextPosition()
+	before := len(fx.store.Incarnations())
 	for what, c := range map[string]Command{
 		"a future position": IncarnationProposal(next+1, 0).Command(),
-		"a future index":    IncarnationProposal(next, w.index+10).Command(),
+		"a future index":    IncarnationProposal(next, fx.index+10).Command(),
 	} {
-		if r := w.propose(c)[0]; !errors.Is(r.Err, registry.Invalid) {
+		if r := fx.propose(c)[0]; !errors.Is(r.Err, registry.Invalid) {
 			t.Errorf("%s: got %v, want it to be invalid", what, r.Err)
 		}
 	}
-	if got := len(w.s.Incarnations()); got != before {
+	if got := len(fx.store.Incarnations()); got != before {
 		t.Errorf("%d incarnations, want %d", got, before)
 	}
 }
@@ -108,12 +108,12 @@ func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
 // A node at level 1 does not know the command, like a node of a release without it.
 func TestIncarnationNeedsLevel2(t *testing.T) {
 	t.Parallel()
-	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
-	defer w.s.Close()
-	b := Batch{Time: w.now, Commands: []Command{IncarnationProposal(0, 0).Command()}}
+	fx := fixtureAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
+	defer fx.store.Close()
+	b := Batch{Time: fx.now, Commands: []Command{IncarnationProposal(0, 0).Command()}}
 	data, err := b.Encode()
 	must(t, err)
-	_, err = w.s.ApplyBatch([]Entry{{Index: w.index + 1, Term: 1, Data: data}})
+	_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
 	if _, ok := errors.AsType[*UnknownVersionError](err); !ok {
 		t.Errorf("got %v, want an *UnknownVersionError", err)
 	}

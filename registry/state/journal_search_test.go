@@ -12,21 +12,21 @@ import (
 // JournalAfter returns the first entries after a time, up to a limit, and how many there are in all.
 func TestJournalAfterATime(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	empty := openMem(t, vfs.NewMem())
 	defer empty.Close()
 	if entries, count, err := empty.JournalAfter(0, 10); len(entries) != 0 || count != 0 || err != nil {
 		t.Errorf("empty journal: got count %d, %v, want no entries", count, err)
 	}
-	first := w.s.NextPosition()
+	first := fx.store.NextPosition()
 	var times []registry.Millis
 	for range 5 {
-		w.now = w.now.Add(time.Minute)
-		w.create()
-		times = append(times, w.s.LastTime())
+		fx.now = fx.now.Add(time.Minute)
+		fx.createPassport()
+		times = append(times, fx.store.LastTime())
 	}
 	for i, at := range times {
-		entries, count, err := w.s.JournalAfter(at-1, 2)
+		entries, count, err := fx.store.JournalAfter(at-1, 2)
 		switch {
 		case err != nil:
 			t.Errorf("from entry %d on: unexpected error: %v", i, err)
@@ -38,7 +38,7 @@ func TestJournalAfterATime(t *testing.T) {
 			t.Errorf("from entry %d on: len(entries) = %v, want %v", i, len(entries), min(2, len(times)-i))
 		}
 	}
-	if _, count, err := w.s.JournalAfter(times[4], 10); count != 0 || err != nil {
+	if _, count, err := fx.store.JournalAfter(times[4], 10); count != 0 || err != nil {
 		t.Errorf("after the last entry: got count %d, %v, want 0", count, err)
 	}
 }

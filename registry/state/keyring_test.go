@@ -16,50 +16,50 @@ import (
 // as of now is a normal rotation. Retiring it as of an earlier time declares it stolen since then.
 
 // editKeys updates the listed keys of o with its second rotation key.
-func (w *world) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
-	w.t.Helper()
+func (fx *fixture) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
+	fx.t.Helper()
 	r := o.last.Record.Clone()
 	r.Keys = edit(r.Keys)
-	w.mustUpdate(&o.person, secondKey, r)
+	fx.mustUpdate(&o.person, secondKey, r)
 }
 
 // retire retires the first key as of some time ago.
-func (w *world) retire(o *org, ago time.Duration) {
-	w.editKeys(o, func(keys []registry.Key) []registry.Key {
-		keys[0].Retired = new(w.now.Add(-ago).Unix())
+func (fx *fixture) retire(o *org, ago time.Duration) {
+	fx.editKeys(o, func(keys []registry.Key) []registry.Key {
+		keys[0].Retired = new(fx.now.Add(-ago).Unix())
 		return keys
 	})
 }
 
 // replaceKey drops all keys of o, and lists a new one under the same id.
-func (w *world) replaceKey(o *org) {
-	o.sign = testkit.Key()
-	w.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
+func (fx *fixture) replaceKey(o *org) {
+	o.signKey = testkit.Key()
+	fx.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
 }
 
-// accepts checks whether a resolver shows the only strand of p as accepted. The passport is registered in w, and its
+// wantAccepted checks whether a resolver shows the only strand of p as accepted. The passport is registered in fx, and its
 // provider o in home. If these are the same country, the node's view and its proof must agree too.
-func (n *network) accepts(want bool, w *world, p *person, home *world, o *org) {
+func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture, o *org) {
 	n.t.Helper()
-	r := n.resolver()
+	r := n.newResolver()
 	for range 2 { // the second is from the cache
-		found, _ := n.resolves(r, p, noError)
+		found, _ := n.resolve(r, p, noError)
 		strand := found.Strands[0]
 		if strand.Accepted != want || (len(strand.Endpoint) > 0) != want {
-			n.t.Errorf("in %s: the resolver shows %+v, want accepted: %t", w.country, strand, want)
+			n.t.Errorf("in %s: the resolver shows %+v, want accepted: %t", fx.country, strand, want)
 		}
 	}
-	if home != w {
+	if home != fx {
 		return
 	}
-	b, _ := w.pages(p.id, proof.Query{})
-	provider := n.prove(w, o.id)
-	a, err := proof.VerifyAt(func(registry.ID) registry.Country { return w.country }, b, n.trust, provider.Subject, w.now.Time())
+	b, _ := fx.publishBundle(p.id, proof.Query{})
+	provider := n.prove(fx, o.id)
+	a, err := proof.VerifyAt(func(registry.ID) registry.Country { return fx.country }, b, n.trust, provider.Subject, fx.now.Time())
 	must(n.t, err)
-	node, proved := w.record(p.id).Strands[0], a.Strands[0]
+	node, proved := fx.record(p.id).Strands[0], a.Strands[0]
 	if (len(node.Endpoints) > 0) != want || (len(proved.Endpoints) > 0) != want || node.Withheld != proved.Withheld ||
 		(node.Acceptance == nil) != (proved.Accepted == nil) {
-		n.t.Errorf("in %s, want accepted to be %v\nthe node shows %+v\nand proves %+v", w.country, want, node, proved)
+		n.t.Errorf("in %s, want accepted to be %v\nthe node shows %+v\nand proves %+v", fx.country, want, node, proved)
 	}
 }
 
@@ -69,64 +69,64 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	const long = 2 * time.Hour
 	for name, c := range map[string]struct {
 		after  time.Duration // between the acceptance and the change
-		change func(*world, *org)
+		change func(*fixture, *org)
 		want   bool // the acceptance still counts
 	}{
-		"retired in the same second": {0, func(w *world, o *org) { w.retire(o, 0) }, true},
-		"retired and dropped":        {0, func(w *world, o *org) { w.retire(o, 0); w.replaceKey(o) }, true},
-		"stolen later and dropped":   {long, func(w *world, o *org) { w.retire(o, time.Minute); w.replaceKey(o) }, true},
-		"stolen before":              {time.Minute, func(w *world, o *org) { w.retire(o, long) }, false},
-		"stolen before and dropped":  {time.Minute, func(w *world, o *org) { w.retire(o, long); w.replaceKey(o) }, false},
-		"removed":                    {long, (*world).replaceKey, false},
-		"removed by a thief": {0, func(w *world, o *org) {
+		"retired in the same second": {0, func(fx *fixture, o *org) { fx.retire(o, 0) }, true},
+		"retired and dropped":        {0, func(fx *fixture, o *org) { fx.retire(o, 0); fx.replaceKey(o) }, true},
+		"stolen later and dropped":   {long, func(fx *fixture, o *org) { fx.retire(o, time.Minute); fx.replaceKey(o) }, true},
+		"stolen before":              {time.Minute, func(fx *fixture, o *org) { fx.retire(o, long) }, false},
+		"stolen before and dropped":  {time.Minute, func(fx *fixture, o *org) { fx.retire(o, long); fx.replaceKey(o) }, false},
+		"removed":                    {long, (*fixture).replaceKey, false},
+		"removed by a thief": {0, func(fx *fixture, o *org) {
 			before := o.last.Record
-			w.replaceKey(o)
-			w.do(&o.person, w.op(&o.person, registry.Recover, firstKey, o.head, before))
+			fx.replaceKey(o)
+			fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, before))
 		}, true},
-		"retired by a thief, then removed": {0, func(w *world, o *org) {
-			w.retire(o, 0)
-			o.sign = testkit.Key()
-			w.do(&o.person, w.op(&o.person, registry.Recover, firstKey, o.head, o.orgRecord()))
+		"retired by a thief, then removed": {0, func(fx *fixture, o *org) {
+			fx.retire(o, 0)
+			o.signKey = testkit.Key()
+			fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, o.orgRecord()))
 		}, false},
-		"dropped, and declared stolen under another id": {0, func(w *world, o *org) {
+		"dropped, and declared stolen under another id": {0, func(fx *fixture, o *org) {
 			old := o.last.Record.Keys[0]
-			w.retire(o, 0)
-			w.replaceKey(o)
+			fx.retire(o, 0)
+			fx.replaceKey(o)
 			old.ID, old.Retired = "old", new(int64(0))
-			w.editKeys(o, func(keys []registry.Key) []registry.Key { return append(keys, old) })
+			fx.editKeys(o, func(keys []registry.Key) []registry.Key { return append(keys, old) })
 		}, false},
 	} {
 		for _, movesFirst := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, moves first %v", name, movesFirst), func(t *testing.T) {
 				n := newNetwork(t)
-				vault := n.xa.provider("Vault")
-				d := n.xa.strand("purchases", vault.id)
-				alice := n.xa.create(d)
-				n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
-				n.accepts(true, n.xa, alice, n.xa, vault)
+				vault := n.xa.createProvider("Vault")
+				d := n.xa.newStrand("purchases", vault.id)
+				alice := n.xa.createPassport(d)
+				n.xa.mustSucceed(n.xa.submitAcceptance(vault, alice.id, d.Digest, true))
+				n.wantAccepted(true, n.xa, alice, n.xa, vault)
 				logged := n.xa.now
 
-				// there moves the passport to xb, checks the acceptance there, and moves it back.
-				there := func(want bool) {
+				// moveAndReturn moves the passport to xb, checks the acceptance there, and moves it back.
+				moveAndReturn := func(want bool) {
 					n.move(alice, n.xa, n.xb)
-					n.accepts(want, n.xb, alice, n.xa, vault)
+					n.wantAccepted(want, n.xb, alice, n.xa, vault)
 					n.move(alice, n.xb, n.xa)
 				}
 
 				// The moves take days, so the "stolen before" cases must date the theft back further.
 				if movesFirst && !c.want && c.after == time.Minute {
-					there(true)
+					moveAndReturn(true)
 					n.xa.retire(vault, time.Duration(n.xa.now-logged)*time.Millisecond+time.Second)
 				} else {
 					if movesFirst {
-						there(true)
+						moveAndReturn(true)
 					}
-					n.pass(c.after)
+					n.advance(c.after)
 					c.change(n.xa, vault)
 				}
-				n.accepts(c.want, n.xa, alice, n.xa, vault)
-				there(c.want)
-				n.accepts(c.want, n.xa, alice, n.xa, vault)
+				n.wantAccepted(c.want, n.xa, alice, n.xa, vault)
+				moveAndReturn(c.want)
+				n.wantAccepted(c.want, n.xa, alice, n.xa, vault)
 			})
 		}
 	}
@@ -134,22 +134,22 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 
 func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 	n := newNetwork(t)
-	vault := n.xa.provider("Vault")
+	vault := n.xa.createProvider("Vault")
 	var customers []*person
 	for i := range 100 {
 		if i%33 == 0 {
-			d := n.xa.strand("purchases", vault.id)
-			customer := n.xa.create(d)
-			n.xa.ok(n.xa.acceptance(vault, customer.id, d.Digest, true))
+			d := n.xa.newStrand("purchases", vault.id)
+			customer := n.xa.createPassport(d)
+			n.xa.mustSucceed(n.xa.submitAcceptance(vault, customer.id, d.Digest, true))
 			customers = append(customers, customer)
 		}
 		n.xa.retire(vault, 0)
 		n.xa.replaceKey(vault)
-		n.pass(time.Hour)
+		n.advance(time.Hour)
 	}
 	n.xa.replaceKey(vault) // a theft of the newest key makes the node look at each statement
 	for _, p := range customers {
-		n.accepts(true, n.xa, p, n.xa, vault)
+		n.wantAccepted(true, n.xa, p, n.xa, vault)
 	}
 }
 
@@ -159,17 +159,17 @@ func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{0: true, time.Second: false} {
 		t.Run(fmt.Sprint(ago), func(t *testing.T) {
 			n := newNetwork(t)
-			vault := n.xb.provider("Tresor")
-			d := n.xa.strand("purchases", vault.id)
-			alice := n.xa.create(d)
-			_, pages := n.xb.pages(vault.id, proof.Query{})
+			vault := n.xb.createProvider("Tresor")
+			d := n.xa.newStrand("purchases", vault.id)
+			alice := n.xa.createPassport(d)
+			_, pages := n.xb.publishBundle(vault.id, proof.Query{})
 			n.xb.retire(vault, ago)
-			n.pass(4 * time.Minute)
-			n.xa.ok(n.xa.with(ForeignAcceptanceCommand,
-				proof.Attach(string(n.xa.acceptanceOf(vault, alice.id, d.Digest, true).Bytes()), pages)))
-			n.accepts(want, n.xa, alice, n.xb, vault)
+			n.advance(4 * time.Minute)
+			n.xa.mustSucceed(n.xa.submitAllPages(ForeignAcceptanceCommand,
+				proof.Attach(string(n.xa.signAcceptance(vault, alice.id, d.Digest, true).Bytes()), pages)))
+			n.wantAccepted(want, n.xa, alice, n.xb, vault)
 			n.move(alice, n.xa, n.xb)
-			n.accepts(want, n.xb, alice, n.xb, vault)
+			n.wantAccepted(want, n.xb, alice, n.xb, vault)
 		})
 	}
 }
@@ -178,14 +178,14 @@ func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 // acceptance.
 func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n := newNetwork(t)
-	vault := n.xa.provider("Vault")
-	d := n.xa.strand("purchases", vault.id)
-	alice, before := n.xa.create(d), vault.last.Record
+	vault := n.xa.createProvider("Vault")
+	d := n.xa.newStrand("purchases", vault.id)
+	alice, before := n.xa.createPassport(d), vault.last.Record
 	n.xa.replaceKey(vault)
-	n.xa.ok(n.xa.acceptance(vault, alice.id, d.Digest, true))
-	n.accepts(true, n.xa, alice, n.xa, vault)
-	n.xa.do(&vault.person, n.xa.op(&vault.person, registry.Recover, firstKey, vault.head, before))
-	n.accepts(false, n.xa, alice, n.xa, vault)
+	n.xa.mustSucceed(n.xa.submitAcceptance(vault, alice.id, d.Digest, true))
+	n.wantAccepted(true, n.xa, alice, n.xa, vault)
+	n.xa.mustApply(&vault.person, n.xa.signOp(&vault.person, registry.Recover, firstKey, vault.head, before))
+	n.wantAccepted(false, n.xa, alice, n.xa, vault)
 }
 
 // Nodes of earlier releases count undone operations, and all nodes must judge alike.
@@ -194,15 +194,15 @@ func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 	for _, level := range []uint32{grantsLevel - 1, grantsLevel} {
 		s := openMem(t, vfs.NewMem())
 		defer s.Close()
-		w := foundedAtLevel1(t, s, testkit.Key())
-		w.raiseTo(level)
-		p := w.create()
+		fx := fixtureAtLevel1(t, s, testkit.Key())
+		fx.raiseTo(level)
+		p := fx.createPassport()
 		var ops []registry.OpID
 		for range 9 {
-			ops = append(ops, w.do(p, w.op(p, registry.Update, secondKey, noUndo, p.record())).Op)
+			ops = append(ops, fx.mustApply(p, fx.signOp(p, registry.Update, secondKey, noUndo, p.record())).Op)
 		}
-		w.do(p, w.op(p, registry.Recover, firstKey, ops[0], p.record()))
-		_, err := w.operation(w.op(p, registry.Update, firstKey, noUndo, p.record()))
+		fx.mustApply(p, fx.signOp(p, registry.Recover, firstKey, ops[0], p.record()))
+		_, err := fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
 
 		if level < grantsLevel && registry.KindOf(err) != registry.Quota {
 			t.Errorf("level %d: got %v, want a quota error", level, err)

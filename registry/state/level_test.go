@@ -23,8 +23,8 @@ import (
 // refused it would silently go on with another state.
 func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	person := w.create()
+	fx := newFixture(t)
+	person := fx.createPassport()
 	sign := func(typ, payload string) string {
 		msg, err := jws.Sign(person.keys[0], string(person.keys[0].Public().Multikey()), typ, []byte(payload))
 		must(t, err)
@@ -32,12 +32,12 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 	}
 	payload := string(person.last.Message().Payload())
 	newer := strings.Replace(payload, `"record":{`, `"record":{"motto":"onward",`, 1)
-	acceptance := w.anyAcceptance()
-	before := dump(t, w.s)
+	acceptance := fx.anyAcceptance()
+	before := dump(t, fx.store)
 	for _, tt := range []struct {
 		name string
 		Command
-		says string
+		wantText string
 	}{
 		{"a member of a newer release", Command{Type: OperationCommand, Bytes: []byte(sign(registry.TypOperation, newer) + "~")}, "/record/motto: unknown member"},
 		{"no operation", Command{Type: OperationCommand, Bytes: []byte("a.b.c~")}, "(operation)"},
@@ -50,31 +50,31 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},
 		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
 	} {
-		b := Batch{Time: w.now, Commands: []Command{{Type: TickCommand}, tt.Command}}
+		b := Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}, tt.Command}}
 		data, err := b.Encode()
 		must(t, err)
-		_, err = w.s.ApplyBatch([]Entry{{Index: w.index + 1, Term: 1, Data: data}})
+		_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
 		var unreadable *UnreadableError
 		if !errors.As(err, &unreadable) || registry.KindOf(err) != registry.Internal {
 			t.Errorf("%s: got %v, want an error that stops the node", tt.name, err)
 			continue
 		}
-		for _, part := range []string{fmt.Sprintf("apply entry %d: command 1: ", w.index+1), tt.says, "upgrade this node"} {
+		for _, part := range []string{fmt.Sprintf("apply entry %d: command 1: ", fx.index+1), tt.wantText, "upgrade this node"} {
 			if !strings.Contains(err.Error(), part) {
 				t.Errorf("%s: got %v, want it to say %q", tt.name, err, part)
 			}
 		}
 	}
-	sameDump(t, "after commands that cannot be read", dump(t, w.s), before)
-	w.propose(Command{Type: TickCommand}) // the next release can go on from here
+	wantSameDump(t, "after commands that cannot be read", dump(t, fx.store), before)
+	fx.propose(Command{Type: TickCommand}) // the next release can go on from here
 }
 
 // anyAcceptance creates a provider and a passport, and returns the text of a valid acceptance.
-func (w *world) anyAcceptance() string {
-	w.t.Helper()
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	return w.acceptanceOf(o, w.create(d).id, d.Digest, true).Message().Compact()
+func (fx *fixture) anyAcceptance() string {
+	fx.t.Helper()
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	return fx.signAcceptance(o, fx.createPassport(d).id, d.Digest, true).Message().Compact()
 }
 
 func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
@@ -116,28 +116,28 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	s := openMem(f, vfs.NewMem())
 	f.Cleanup(func() { _ = s.Close() })
-	w := bareWorld(f, s)
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	p := w.create(d)
-	signers := map[CommandType]jws.PrivateKey{OperationCommand: p.keys[0], StatusCommand: w.acc, AcceptanceCommand: o.sign, PolicyCommand: w.acc}
+	fx := fixtureOn(f, s)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
+	signers := map[CommandType]jws.PrivateKey{OperationCommand: p.keys[0], StatusCommand: fx.accreditationKey, AcceptanceCommand: o.signKey, PolicyCommand: fx.accreditationKey}
 
 	// The seeds are one valid payload of each kind.
 	add := func(typ CommandType, m jws.Message, disclosures string) { f.Add(uint8(typ), m.Payload(), disclosures) }
 	add(OperationCommand, p.last.Message(), d.Text+"~")
-	add(OperationCommand, w.op(p, registry.Update, firstKey, noUndo, p.record(d.Digest), d).Message(), d.Text+"~")
-	add(OperationCommand, w.op(p, registry.Recover, firstKey, p.head, p.record()).Message(), "")
-	add(OperationCommand, w.op(p, registry.Deactivate, firstKey, noUndo, nil).Message(), "")
-	add(OperationCommand, w.op(p, registry.Erase, firstKey, noUndo, nil).Message(), "")
+	add(OperationCommand, fx.signOp(p, registry.Update, firstKey, noUndo, p.record(d.Digest), d).Message(), d.Text+"~")
+	add(OperationCommand, fx.signOp(p, registry.Recover, firstKey, p.head, p.record()).Message(), "")
+	add(OperationCommand, fx.signOp(p, registry.Deactivate, firstKey, noUndo, nil).Message(), "")
+	add(OperationCommand, fx.signOp(p, registry.Erase, firstKey, noUndo, nil).Message(), "")
 	o.keys[0] = p.keys[0] // the key with which the fuzz target signs operations
-	add(OperationCommand, w.op(&person{keys: o.keys}, registry.Create, firstKey, noUndo, o.orgRecord()).Message(), "")
-	status, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgSuspended, Epoch: 2, Iat: w.now.Unix(), Reason: "as asked"}.Sign(w.acc)
+	add(OperationCommand, fx.signOp(&person{keys: o.keys}, registry.Create, firstKey, noUndo, o.orgRecord()).Message(), "")
+	status, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgSuspended, Epoch: 2, Iat: fx.now.Unix(), Reason: "as asked"}.Sign(fx.accreditationKey)
 	must(f, err)
 	add(StatusCommand, status, "")
-	add(AcceptanceCommand, w.acceptanceOf(o, p.id, d.Digest, true).Message(), "")
-	next := *w.s.Policy()
+	add(AcceptanceCommand, fx.signAcceptance(o, p.id, d.Digest, true).Message(), "")
+	next := *fx.store.Policy()
 	next.Version++
-	policy, err := next.Sign(w.acc)
+	policy, err := next.Sign(fx.accreditationKey)
 	must(f, err)
 	add(PolicyCommand, policy, "")
 
@@ -165,11 +165,11 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 		if command.Type == AcceptanceCommand {
 			command.Pins = []Pin{{ID: o.id, Head: o.head}}
 		}
-		w.index++
-		b := Batch{Time: w.now, Seed: seedOf(w.index), Commands: []Command{command}}
+		fx.index++
+		b := Batch{Time: fx.now, Seed: seedOf(fx.index), Commands: []Command{command}}
 		data, err := b.Encode()
 		must(t, err)
-		if _, err := w.s.ApplyBatch([]Entry{{Index: w.index, Term: 1, Data: data}}); err != nil {
+		if _, err := fx.store.ApplyBatch([]Entry{{Index: fx.index, Term: 1, Data: data}}); err != nil {
 			t.Fatalf("a client stops the nodes with %s: %v", payload, err)
 		}
 	})

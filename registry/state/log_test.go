@@ -24,29 +24,29 @@ import (
 // root of the map.
 
 // seal seals the journal.
-func (w *world) seal() Result {
-	w.t.Helper()
-	return w.ok(w.submit(SealProposal(), nil, nil))
+func (fx *fixture) seal() Result {
+	fx.t.Helper()
+	return fx.mustSucceed(fx.submit(SealProposal(), nil, nil))
 }
 
 // raiseTo raises the state to a level.
-func (w *world) raiseTo(level uint32) {
-	w.t.Helper()
-	p, err := w.s.LevelProposal(level)
-	w.ok(w.submit(p, nil, err))
+func (fx *fixture) raiseTo(level uint32) {
+	fx.t.Helper()
+	p, err := fx.store.LevelProposal(level)
+	fx.mustSucceed(fx.submit(p, nil, err))
 }
 
-// creates applies synthetic creates, 256 an entry.
-func (w *world) creates(entries int) {
-	w.t.Helper()
-	g := &synthetic{rng: rand.NewChaCha8([32]byte{byte(w.index)}), iat: w.now.Unix(), providers: []registry.ID{w.anyProvider()}}
+// applySyntheticCreates applies synthetic creates, 256 an entry.
+func (fx *fixture) applySyntheticCreates(entries int) {
+	fx.t.Helper()
+	g := &createGenerator{rng: rand.NewChaCha8([32]byte{byte(fx.index)}), iat: fx.now.Unix(), providers: []registry.ID{fx.anyProvider()}}
 	for range entries {
 		var commands []Command
 		for range 256 {
 			commands = append(commands, Command{Type: OperationCommand, Bytes: g.create()})
 		}
-		for _, r := range w.propose(commands...) {
-			must(w.t, r.Err)
+		for _, r := range fx.propose(commands...) {
+			must(fx.t, r.Err)
 		}
 	}
 }
@@ -61,44 +61,44 @@ func TestFollowLog(t *testing.T) {
 		return s
 	}
 	fs := vfs.NewCrashableMem()
-	w := foundedAtLevel1(t, open(fs), testkit.Key())
-	defer func() { _ = w.s.Close() }()
-	w.raiseTo(LogLevel - 1)
-	w.provider("Vault")
-	w.creates(5)
-	if left := w.s.Unlogged(); left != w.s.NextPosition() {
-		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, w.s.NextPosition())
+	fx := fixtureAtLevel1(t, open(fs), testkit.Key())
+	defer func() { _ = fx.store.Close() }()
+	fx.raiseTo(LogLevel - 1)
+	fx.createProvider("Vault")
+	fx.applySyntheticCreates(5)
+	if left := fx.store.Unlogged(); left != fx.store.NextPosition() {
+		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, fx.store.NextPosition())
 	}
-	stop := follow(t, w.s)
-	w.creates(5)
+	stop := follow(t, fx.store)
+	fx.applySyntheticCreates(5)
 	stop()
-	must(t, followAll(w.s))
-	if size := uint64(w.s.visible.Load().trees.Log.Size()); size != w.s.NextPosition() || w.s.Unlogged() != 0 {
-		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0", size, w.s.NextPosition(), w.s.Unlogged())
+	must(t, followAll(fx.store))
+	if size := uint64(fx.store.visible.Load().trees.Log.Size()); size != fx.store.NextPosition() || fx.store.Unlogged() != 0 {
+		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0", size, fx.store.NextPosition(), fx.store.Unlogged())
 	}
-	w.verify()
-	before := w.index
-	w.raise()
+	fx.checkIntegrity()
+	before := fx.index
+	fx.raiseToMaxLevel()
 	for range 3 {
-		w.create()
-		w.seal()
+		fx.createPassport()
+		fx.seal()
 	}
-	w.verify()
-	want := dump(t, w.s)
+	fx.checkIntegrity()
+	want := dump(t, fx.store)
 
 	for _, following := range []bool{false, true} { // while the level rises
 		other := open(vfs.NewMem())
-		_, err := other.ApplyBatch(w.log[:before])
+		_, err := other.ApplyBatch(fx.log[:before])
 		must(t, err)
 		stop := func() {}
 		if following {
 			stop = follow(t, other)
 		}
-		_, err = other.ApplyBatch(w.log[before:])
+		_, err = other.ApplyBatch(fx.log[before:])
 		must(t, err)
 		stop()
-		sameDump(t, "another node", dump(t, other), want)
-		sameTrees(t, other, w.s)
+		wantSameDump(t, "another node", dump(t, other), want)
+		wantSameTrees(t, other, fx.store)
 		must(t, other.VerifyContent(t.Context()))
 		must(t, other.Close())
 	}
@@ -107,10 +107,10 @@ func TestFollowLog(t *testing.T) {
 	defer crashed.Close()
 	must(t, crashed.VerifyContent(t.Context()))
 	index, _ := crashed.Applied()
-	_, err := crashed.ApplyBatch(w.log[index:])
+	_, err := crashed.ApplyBatch(fx.log[index:])
 	must(t, err)
-	sameDump(t, "after a crash", dump(t, crashed), want)
-	sameTrees(t, crashed, w.s)
+	wantSameDump(t, "after a crash", dump(t, crashed), want)
+	wantSameTrees(t, crashed, fx.store)
 }
 
 // followAll calls FollowLog until there is nothing more to follow.
@@ -150,30 +150,30 @@ func TestSealDue(t *testing.T) {
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
 
-	// due checks SealDue. The zero time with wantOK means at once.
-	due := func(what string, want time.Time, wantOK bool) {
+	// wantDue checks SealDue. The zero time with wantOK means at once.
+	wantDue := func(what string, want time.Time, wantOK bool) {
 		t.Helper()
 		if at, ok := s.SealDue(); !at.Equal(want) || ok != wantOK {
 			t.Errorf("%s: a seal is due at %v, %v, want %v, %v", what, at, ok, want, wantOK)
 		}
 	}
-	due("empty", time.Time{}, false)
-	w := foundedAtLevel1(t, s, testkit.Key())
-	w.raiseTo(LogLevel - 1)
-	w.create()
-	due("before the log", time.Time{}, false)
-	w.raise()
-	due("never sealed", time.Time{}, true)
-	w.now += 5000
-	w.seal()
+	wantDue("empty", time.Time{}, false)
+	fx := fixtureAtLevel1(t, s, testkit.Key())
+	fx.raiseTo(LogLevel - 1)
+	fx.createPassport()
+	wantDue("before the log", time.Time{}, false)
+	fx.raiseToMaxLevel()
+	wantDue("never sealed", time.Time{}, true)
+	fx.now += 5000
+	fx.seal()
 	sealed := s.LastTime().Time()
-	due("nothing since the seal", sealed.Add(time.Minute), true)
-	w.provider("Vault")
-	due("something since the seal", sealed.Add(time.Second), true)
-	w.creates(sealEntries / 256)
-	due("much since the seal", time.Time{}, true)
-	w.seal()
-	due("sealed again", s.LastTime().Time().Add(time.Minute), true)
+	wantDue("nothing since the seal", sealed.Add(time.Minute), true)
+	fx.createProvider("Vault")
+	wantDue("something since the seal", sealed.Add(time.Second), true)
+	fx.applySyntheticCreates(sealEntries / 256)
+	wantDue("much since the seal", time.Time{}, true)
+	fx.seal()
+	wantDue("sealed again", s.LastTime().Time().Add(time.Minute), true)
 }
 
 // A node that followed the journal has no seal yet when the level rises. So one is due at once.
@@ -181,38 +181,38 @@ func TestSealIsDueWhenTheLevelRises(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
-	w := foundedAtLevel1(t, s, testkit.Key())
-	w.raiseTo(LogLevel - 1)
-	w.create()
+	fx := fixtureAtLevel1(t, s, testkit.Key())
+	fx.raiseTo(LogLevel - 1)
+	fx.createPassport()
 	must(t, followAll(s))
-	w.raise()
-	if due, ok := s.SealDue(); !ok || due.After(start.Time()) {
-		t.Errorf("due at %v, %v, want at once", due, ok)
+	fx.raiseToMaxLevel()
+	if wantDue, ok := s.SealDue(); !ok || wantDue.After(start.Time()) {
+		t.Errorf("due at %v, %v, want at once", wantDue, ok)
 	}
 }
 
 func TestSealCommand(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create()
+	fx := newFixture(t)
+	fx.createPassport()
 	seal := SealProposal().Command()
-	next := w.s.NextPosition()
-	r := w.propose(seal, seal)
+	next := fx.store.NextPosition()
+	r := fx.propose(seal, seal)
 	switch {
 	case r[0].Err != nil:
 		t.Errorf("first seal: r[0].Err = %v, want nil", r[0].Err)
 	case r[0].Position != next:
 		t.Errorf("first seal: r[0].Position = %v, want %v", r[0].Position, next)
-	case r[0].Seq != w.s.Incarnations().Present().Number:
-		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, w.s.Incarnations().Present().Number)
+	case r[0].Seq != fx.store.Incarnations().Present().Number:
+		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, fx.store.Incarnations().Present().Number)
 	}
 	switch {
 	case !errors.Is(r[1].Err, registry.Conflict):
 		t.Errorf("second seal in the same entry: r[1].Err = %v, want %v", r[1].Err, registry.Conflict)
-	case w.s.NextPosition() != next+1:
-		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", w.s.NextPosition(), next+1)
+	case fx.store.NextPosition() != next+1:
+		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", fx.store.NextPosition(), next+1)
 	}
-	entries, err := w.s.Journal(next, 2)
+	entries, err := fx.store.Journal(next, 2)
 	must(t, err)
 	switch {
 	case len(entries) != 1:
@@ -225,15 +225,15 @@ func TestSealCommand(t *testing.T) {
 		t.Errorf("journal entry of the seal: entries[0].Object = %v, want nil", entries[0].Object)
 	case entries[0].ID != "":
 		t.Errorf("journal entry of the seal: entries[0].ID = %q, want it empty", entries[0].ID)
-	case entries[0].Subject != registry.SubjectKey(w.s.visible.Load().trees.Map.Root()):
-		t.Errorf("journal entry of the seal: entries[0].Subject = %v, want %v", entries[0].Subject, registry.SubjectKey(w.s.visible.Load().trees.Map.Root()))
+	case entries[0].Subject != registry.SubjectKey(fx.store.visible.Load().trees.Map.Root()):
+		t.Errorf("journal entry of the seal: entries[0].Subject = %v, want %v", entries[0].Subject, registry.SubjectKey(fx.store.visible.Load().trees.Map.Root()))
 	}
 }
 
 func TestSealWakesOnlySealWatchers(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	told := func(what string, grown <-chan struct{}, want bool) {
+	fx := newFixture(t)
+	wantWoken := func(what string, grown <-chan struct{}, want bool) {
 		t.Helper()
 		select {
 		case <-grown:
@@ -246,14 +246,14 @@ func TestSealWakesOnlySealWatchers(t *testing.T) {
 			}
 		}
 	}
-	entries, all := w.s.Grown(false), w.s.Grown(true)
-	w.seal()
-	told("a seal", entries, false)
-	told("a seal", all, true)
-	all = w.s.Grown(true)
-	w.create()
-	told("a passport", entries, true)
-	told("a passport", all, true)
+	entries, all := fx.store.Grown(false), fx.store.Grown(true)
+	fx.seal()
+	wantWoken("a seal", entries, false)
+	wantWoken("a seal", all, true)
+	all = fx.store.Grown(true)
+	fx.createPassport()
+	wantWoken("a passport", entries, true)
+	wantWoken("a passport", all, true)
 }
 
 // Every named entry type is produced by some command, except the reserved types for credentials.
@@ -287,18 +287,18 @@ func TestEveryEntryTypeHasProducer(t *testing.T) {
 func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	w := bareWorld(t, openMem(t, fs))
+	fx := fixtureOn(t, openMem(t, fs))
 	for range 3 {
 		for range 8 {
-			w.create()
+			fx.createPassport()
 		}
-		w.seal()
+		fx.seal()
 	}
 	flip := func(key []byte, i int) {
-		_, err := committed{w.s.db}.view(key, func(v []byte) error {
+		_, err := committed{fx.store.db}.view(key, func(v []byte) error {
 			bad := slices.Clone(v)
 			bad[i] ^= 1
-			return w.s.db.Set(key, bad, pebble.NoSync)
+			return fx.store.db.Set(key, bad, pebble.NoSync)
 		})
 		must(t, err)
 	}
@@ -306,9 +306,9 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 	// The key spaces are H for the head with both roots, L for the log's tiles, M for the map's rows and B for its
 	// buckets.
 	for _, c := range []struct {
-		space byte
-		bytes []int
-		says  string
+		space    byte
+		bytes    []int
+		wantText string
 	}{
 		{'H', []int{0, 7, 8, 39}, "the log"},
 		{'H', []int{40, 71}, "Merkle map"},
@@ -317,7 +317,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
 	} {
-		keys, err := w.s.writer.keysWithPrefix([]byte{'l', c.space}, 1000)
+		keys, err := fx.store.writer.keysWithPrefix([]byte{'l', c.space}, 1000)
 		must(t, err)
 		if len(keys) == 0 {
 			t.Errorf("there are no rows in space %c", c.space)
@@ -325,17 +325,17 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		for _, key := range keys {
 			for _, i := range c.bytes {
 				flip(key, i)
-				if err := w.s.VerifyContent(t.Context()); err == nil || !strings.Contains(err.Error(), c.says) {
-					t.Errorf("row %q, byte %d: got %v, want an error that says %q", key, i, err, c.says)
+				if err := fx.store.VerifyContent(t.Context()); err == nil || !strings.Contains(err.Error(), c.wantText) {
+					t.Errorf("row %q, byte %d: got %v, want an error that says %q", key, i, err, c.wantText)
 				}
 				flip(key, i)
 			}
 		}
 	}
-	w.verify()
+	fx.checkIntegrity()
 
 	flip([]byte("lH"), 7)
-	must(t, w.s.Close())
+	must(t, fx.store.Close())
 	if _, err := Open("state", Options{FS: fs}); err == nil || !strings.Contains(err.Error(), "the log") {
 		t.Errorf("Open with a corrupt head: got %v, want an error that names the log", err)
 	}
@@ -346,10 +346,10 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
 	defer s.Close()
-	w := bareWorld(t, s)
-	o := w.provider("Vault")
+	fx := fixtureOn(t, s)
+	o := fx.createProvider("Vault")
 	secrets := make(map[string][]byte)
-	p, ds, ops := w.history(o)
+	p, ds, ops := fx.createDeactivatedPassport(o)
 	for _, op := range ops {
 		secrets["signature of "+string(op.Act)] = op.Message().Signature()
 	}
@@ -364,37 +364,37 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 		}
 	}
 	for range 20 {
-		w.create()
-		w.seal()
+		fx.createPassport()
+		fx.seal()
 	}
-	w.now += window + 10
-	erase := w.op(p, registry.Erase, firstKey, noUndo, nil)
-	w.do(p, erase)
+	fx.now += window + 10
+	erase := fx.signOp(p, registry.Erase, firstKey, noUndo, nil)
+	fx.mustApply(p, erase)
 	secrets["signature of erase"] = erase.Message().Signature()
-	w.sweepAll()
+	fx.sweepAll()
 	for range 20 {
-		w.seal()
+		fx.seal()
 	}
 	must(t, s.CompactErased(t.Context()))
-	all := tables(t, s, dir)
+	all := diskContents(t, s, dir)
 	for name, secret := range secrets {
 		if strings.Contains(all, string(secret)) {
 			t.Errorf("%s is still in the files", name)
 		}
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 // Verifying a large map takes minutes, and ends when the caller gives up.
 func TestMapCheckStopsOnCancel(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create()
-	w.seal()
+	fx := newFixture(t)
+	fx.createPassport()
+	fx.seal()
 	ctx, cancel := context.WithCancel(t.Context())
-	err := trees.Check(ctx, w.s.db, func(from int64) ([]merkle.Leaf, error) {
+	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
 		cancel() // all leaves come at once, so what follows is the map
-		return readLeaves(w.s.db, uint64(from), w.s.NextPosition())
+		return readLeaves(fx.store.db, uint64(from), fx.store.NextPosition())
 	})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want it to be canceled", err)
@@ -407,18 +407,18 @@ func TestPoliciesInTheJournal(t *testing.T) {
 	t.Parallel()
 	for _, before := range []uint64{0, 1, 3} { // versions before the level rises
 		s := openMem(t, vfs.NewMem())
-		w := &world{t: t, s: s, now: start, acc: testkit.Key()}
+		fx := &fixture{t: t, store: s, now: start, accreditationKey: testkit.Key()}
 		p := registry.DefaultPolicy(testCountry)
-		p.Accreditation, p.Iat = []jws.Multikey{w.acc.Public().Multikey()}, start.Unix()
+		p.Accreditation, p.Iat = []jws.Multikey{fx.accreditationKey.Public().Multikey()}, start.Unix()
 		for ; p.Version <= before; p.Version++ {
-			w.ok(w.policy(p, w.acc))
+			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 		}
-		w.raise()
+		fx.raiseToMaxLevel()
 		for range 2 {
-			w.ok(w.policy(p, w.acc))
+			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 			p.Version++
 		}
-		w.seal()
+		fx.seal()
 		entries, err := s.Journal(0, 10)
 		must(t, err)
 		first := max(before, 1)
@@ -441,7 +441,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 				t.Errorf("after %d policies, entry %d: commitmentOf(*Salt, string(Object)) = %v, want %v", before, i, commitmentOf(*e.Salt, string(e.Object)), e.Commitment)
 			}
 		}
-		w.verify()
+		fx.checkIntegrity()
 		must(t, s.Close())
 	}
 }
@@ -449,17 +449,17 @@ func TestPoliciesInTheJournal(t *testing.T) {
 // FollowLog starts from a state that a seal has since replaced. It must not report the changed rows as damage.
 func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
-	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
-	defer w.s.Close()
-	alice := w.create()
-	must(t, followAll(w.s))
-	w.mustUpdate(alice, firstKey, alice.record())
-	before := w.s.visible.Load()
-	w.raise()
-	w.seal()
-	_, err := w.s.followFrom(before)
+	fx := fixtureAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
+	defer fx.store.Close()
+	alice := fx.createPassport()
+	must(t, followAll(fx.store))
+	fx.mustUpdate(alice, firstKey, alice.record())
+	before := fx.store.visible.Load()
+	fx.raiseToMaxLevel()
+	fx.seal()
+	_, err := fx.store.followFrom(before)
 	must(t, err)
-	w.verify()
+	fx.checkIntegrity()
 }
 
 // Registry time stands still while it is ahead of the clock. Two restores of one backup must differ all the
@@ -468,9 +468,9 @@ func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 	t.Parallel()
 	var epochs [2]uint64
 	for i := range epochs {
-		w := newWorld(t)
-		w.now, w.index = w.now-window+registry.Millis(i), w.index+uint64(i) // the index decides the seed
-		epochs[i] = w.ok(w.submit(IncarnationProposal(0, 1), nil, nil)).Seq
+		fx := newFixture(t)
+		fx.now, fx.index = fx.now-window+registry.Millis(i), fx.index+uint64(i) // the index decides the seed
+		epochs[i] = fx.mustSucceed(fx.submit(IncarnationProposal(0, 1), nil, nil)).Seq
 	}
 	if epochs[0] == epochs[1] {
 		t.Errorf("both restores have the epoch %d, want different ones", epochs[0])

@@ -20,11 +20,11 @@ import (
 // model is a simple reference implementation of the state (DESIGN 5 and 6). It uses Go maps, the rules of package
 // registry, and the literal definition of which disclosures are retained.
 type model struct {
-	policy  *registry.Policy
-	records map[registry.ID]*modelRecord
-	said    map[registry.OpID]bool // accepted statements, withdrawals included
-	entries []registry.EntryType
-	last    registry.Millis
+	policy      *registry.Policy
+	records     map[registry.ID]*modelRecord
+	acceptances map[registry.OpID]bool // accepted statements, withdrawals included
+	entries     []registry.EntryType
+	last        registry.Millis
 }
 
 type modelRecord struct {
@@ -47,12 +47,12 @@ func (r *modelRecord) inForce() *registry.Record {
 	return r.record(r.lineage.RecordSeq)
 }
 
-// tick returns the registry time of the next entry, which always rises.
-func (m *model) tick(now registry.Millis) registry.Millis { return max(now, m.last+1) }
+// nextTime returns the registry time of the next entry, which always rises.
+func (m *model) nextTime(now registry.Millis) registry.Millis { return max(now, m.last+1) }
 
-// enter appends a journal entry, and returns its time.
-func (m *model) enter(typ registry.EntryType, now registry.Millis) registry.Millis {
-	m.last = m.tick(now)
+// appendEntry appends a journal entry, and returns its time.
+func (m *model) appendEntry(typ registry.EntryType, now registry.Millis) registry.Millis {
+	m.last = m.nextTime(now)
 	m.entries = append(m.entries, typ)
 	return m.last
 }
@@ -68,21 +68,21 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 			return true, nil
 		}
 	}
-	env := registry.Env{Now: m.tick(now), Policy: m.policy, Held: func(registry.Digest) (d registry.Disclosure, ok bool) { return }}
+	env := registry.Env{Now: m.nextTime(now), Policy: m.policy, Held: func(registry.Digest) (d registry.Disclosure, ok bool) { return }}
 	var l *registry.Lineage
 	if r != nil {
 		l, env.InForce = r.lineage, r.inForce()
 		env.RecordAt = func(seq uint64) (*registry.Record, error) { return r.record(seq), nil }
 		env.Held = func(d registry.Digest) (registry.Disclosure, bool) {
 			x, ok := r.disclosed[d]
-			return x, ok && !r.over(d, env.Now)
+			return x, ok && !r.expired(d, env.Now)
 		}
 	}
 	v, err := l.Check(op, env)
 	if err != nil {
 		return false, err
 	}
-	m.enter(actEntries[op.Act], now)
+	m.appendEntry(actEntries[op.Act], now)
 	next := v.Next()
 	if r == nil {
 		r = &modelRecord{undone: map[uint64]bool{}, disclosed: map[registry.Digest]registry.Disclosure{},
@@ -99,19 +99,19 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 		clear(r.until)
 	}
 	if op.Record != nil {
-		m.hold(r, op)
+		m.retainDisclosures(r, op)
 		if op.Record.Kind == registry.Organisation {
-			m.stand(r)
+			m.updateStanding(r)
 		}
 	}
 	return false, nil
 }
 
-// hold applies the rule on disclosures. The registry holds those of the record in force, and those of the
+// retainDisclosures applies the rule on disclosures. The registry holds those of the record in force, and those of the
 // base of every operation that can still be undone.
-func (m *model) hold(r *modelRecord, op *registry.Operation) {
+func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	for d := range r.disclosed {
-		if r.over(d, m.last) {
+		if r.expired(d, m.last) {
 			delete(r.disclosed, d)
 			delete(r.until, d)
 		}
@@ -145,14 +145,14 @@ func (m *model) canUndo(r *modelRecord, stack []registry.Standing) bool {
 	return !slices.ContainsFunc(stack, func(s registry.Standing) bool { return base.Rank(s.Signer) == 0 })
 }
 
-// over reports whether nothing can bring d back any more.
-func (r *modelRecord) over(d registry.Digest, now registry.Millis) bool {
+// expired reports whether nothing can bring d back any more.
+func (r *modelRecord) expired(d registry.Digest, now registry.Millis) bool {
 	until, kept := r.until[d]
 	return kept && until < now
 }
 
-// stand recomputes an organisation's standing, and journals it if it has changed.
-func (m *model) stand(r *modelRecord) {
+// updateStanding recomputes an organisation's standing, and journals it if it has changed.
+func (m *model) updateStanding(r *modelRecord) {
 	var named *registry.Record
 	if r.acc.Status == registry.OrgActive {
 		named = r.record(r.acc.Seq)
@@ -328,39 +328,39 @@ func (m *model) compareHistory(t failer, s *Store, id registry.ID, r *modelRecor
 	}
 }
 
-// actor does the same random acts to a world and to a model.
+// actor does the same random acts to a fixture and to a model.
 type actor struct {
-	*world
-	m      *model
-	rt     *rapid.T
-	people []*person
-	orgs   []*org
-	spare  []registry.Disclosure  // strands to be placed
-	old    []*registry.Operation  // accepted, and candidates for a replay
-	said   []*registry.Acceptance // likewise
+	*fixture
+	m           *model
+	rt          *rapid.T
+	people      []*person
+	orgs        []*org
+	spare       []registry.Disclosure  // strands to be placed
+	operations  []*registry.Operation  // accepted, and candidates for a replay
+	acceptances []*registry.Acceptance // likewise
 
-	remembered memory // of an asker who verifies all records at each checkpoint
+	remembered provedSubjects // of a client that verifies all records at each checkpoint
 }
 
 func newActor(rt *rapid.T, fs vfs.FS) *actor {
-	w := bareWorld(rt, openMem(rt, fs))
+	fx := fixtureOn(rt, openMem(rt, fs))
 	// With a small sweep limit, due rows pile up.
-	w.s.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
-	a := &actor{world: w, rt: rt, remembered: memory{}, m: &model{policy: w.s.Policy(), records: map[registry.ID]*modelRecord{},
-		said: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: w.s.LastTime()}}
+	fx.store.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
+	a := &actor{fixture: fx, rt: rt, remembered: provedSubjects{}, m: &model{policy: fx.store.Policy(), records: map[registry.ID]*modelRecord{},
+		acceptances: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: fx.store.LastTime()}}
 	for _, name := range []string{"Vault", "Fault"} {
-		o := &org{person: *newPerson(rt), sign: testkit.Key(), name: name, url: "https://vault.example/"}
+		o := &org{person: *newPerson(rt), signKey: testkit.Key(), name: name, url: "https://vault.example/"}
 		a.orgs = append(a.orgs, o)
-		a.send(&o.person, w.op(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()))
+		a.send(&o.person, fx.signOp(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()))
 	}
 	return a
 }
 
-// another opens a store that sweeps as many rows per entry as the actor's. It brings the log and the map up
+// openReplica opens a store that sweeps as many rows per entry as the actor's. It brings the log and the map up
 // to date in small steps.
-func (a *actor) another(fs vfs.FS) *Store {
+func (a *actor) openReplica(fs vfs.FS) *Store {
 	s := openMem(a.rt, fs)
-	s.writer.sweeps, s.chunk = a.s.writer.sweeps, 3
+	s.writer.sweeps, s.chunk = a.store.writer.sweeps, 3
 	return s
 }
 
@@ -369,7 +369,7 @@ func (a *actor) another(fs vfs.FS) *Store {
 // seal before it in the same entry, or after it.
 func (a *actor) send(p *person, op *registry.Operation) {
 	a.rt.Helper()
-	at := a.m.tick(a.now)
+	at := a.m.nextTime(a.now)
 	checked := rapid.Bool().Draw(a.rt, "checked")
 	before := !checked && rapid.IntRange(0, 3).Draw(a.rt, "seal before") == 0
 	after := !checked && rapid.IntRange(0, 3).Draw(a.rt, "seal after") == 0
@@ -380,7 +380,7 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	var r Result
 	var err error
 	if checked {
-		r, err = a.operation(op)
+		r, err = a.submitOp(op)
 		if known || want != nil {
 			r.Err = err // no entry was made, so nothing was swept
 		} else {
@@ -404,7 +404,7 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	}
 	if err == nil && !known && p != nil {
 		p.id, p.head, p.seq, p.last = op.ID, op.Name, op.Seq, op
-		a.old = append(a.old, op)
+		a.operations = append(a.operations, op)
 	}
 }
 
@@ -433,25 +433,25 @@ func (a *actor) proposeSealed(before, after bool, c Command) Result {
 
 // seal seals the journal.
 func (a *actor) seal() {
-	at := a.m.tick(a.now)
+	at := a.m.nextTime(a.now)
 	r := a.propose(SealProposal().Command())[0]
 	must(a.rt, r.Err)
 	if r.Position != uint64(len(a.m.entries)) {
 		a.rt.Fatalf("a seal at position %d, want %d", r.Position, len(a.m.entries))
 	}
-	a.m.enter(registry.EntrySeal, a.now)
+	a.m.appendEntry(registry.EntrySeal, a.now)
 	a.m.sweep(at)
 }
 
 // nextPolicy puts another version of the policy in force.
 func (a *actor) nextPolicy() {
-	at := a.m.tick(a.now)
+	at := a.m.nextTime(a.now)
 	next := *a.m.policy
 	next.Version++
-	_, err := a.policy(next, a.acc)
+	_, err := a.submitPolicy(next, a.accreditationKey)
 	must(a.rt, err)
 	a.m.policy = &next
-	a.m.enter(registry.EntryPolicy, a.now)
+	a.m.appendEntry(registry.EntryPolicy, a.now)
 	a.m.sweep(at)
 }
 
@@ -468,15 +468,15 @@ func (a *actor) pick() *person {
 	return oneOf(a.rt, a.people, "person")
 }
 
-// some draws old and new strands, and which of their disclosures to send.
-func (a *actor) some(p *person) (ds []registry.Digest, sent []registry.Disclosure) {
+// drawStrands draws old and new strands, and which of their disclosures to send.
+func (a *actor) drawStrands(p *person) (ds []registry.Digest, sent []registry.Disclosure) {
 	pool := a.spare
 	for i := range rapid.IntRange(0, 3).Draw(a.rt, "strands") {
 		var d registry.Disclosure
 		if len(pool) > 0 && rapid.IntRange(0, 2).Draw(a.rt, "again") > 0 {
 			d = oneOf(a.rt, pool, "strand")
 		} else {
-			d = a.strand(fmt.Sprintf("s%d", len(a.spare)%7), a.orgs[i%2].id)
+			d = a.newStrand(fmt.Sprintf("s%d", len(a.spare)%7), a.orgs[i%2].id)
 			a.spare = append(a.spare, d)
 		}
 		if slices.Contains(ds, d.Digest) {
@@ -491,12 +491,12 @@ func (a *actor) some(p *person) (ds []registry.Digest, sent []registry.Disclosur
 	return ds, sent
 }
 
-// newcomer creates a passport with three rotation keys.
-func (a *actor) newcomer() {
+// createRandomPassport creates a passport with three rotation keys.
+func (a *actor) createRandomPassport() {
 	p := newPerson(a.rt)
 	p.keys = append(p.keys, testkit.Key())
-	ds, sent := a.some(p)
-	a.send(p, a.op(p, registry.Create, firstKey, noUndo, p.record(ds...), sent...))
+	ds, sent := a.drawStrands(p)
+	a.send(p, a.signOp(p, registry.Create, firstKey, noUndo, p.record(ds...), sent...))
 	a.people = append(a.people, p)
 }
 
@@ -504,40 +504,40 @@ func (a *actor) newcomer() {
 func (a *actor) act() {
 	p := a.pick()
 	if p == nil {
-		a.newcomer()
+		a.createRandomPassport()
 		return
 	}
 	k := rapid.IntRange(0, len(p.keys)-1).Draw(a.rt, "key")
 	switch rapid.IntRange(0, 9).Draw(a.rt, "act") {
 	case 0:
-		a.send(p, a.op(p, registry.Deactivate, k, noUndo, nil))
+		a.send(p, a.signOp(p, registry.Deactivate, k, noUndo, nil))
 	case 1:
-		a.send(p, a.op(p, registry.Erase, k, noUndo, nil))
+		a.send(p, a.signOp(p, registry.Erase, k, noUndo, nil))
 	case 2, 3, 4:
 		undo := p.head
 		if l := a.m.records[p.id].lineage; len(l.Stack) > 0 {
 			undo = oneOf(a.rt, l.Stack, "undo").Op
 		}
-		ds, sent := a.some(p)
-		a.send(p, a.op(p, registry.Recover, k, undo, p.record(ds...), sent...))
+		ds, sent := a.drawStrands(p)
+		a.send(p, a.signOp(p, registry.Recover, k, undo, p.record(ds...), sent...))
 	default:
-		ds, sent := a.some(p)
+		ds, sent := a.drawStrands(p)
 		r := p.record(ds...)
 		if rapid.IntRange(0, 5).Draw(a.rt, "rotate") == 0 { // the weaker keys make themselves stronger
 			slices.Reverse(r.Rotation)
 		}
-		a.send(p, a.op(p, registry.Update, k, noUndo, r, sent...))
+		a.send(p, a.signOp(p, registry.Update, k, noUndo, r, sent...))
 	}
 }
 
-// fallDue removes all strands from some passports, with their weakest keys. It lets time pass until the
+// expireDisclosures removes all strands from some passports, with their weakest keys. It lets time pass until the
 // disclosures are due. Then it sends a few of them again at once, while others still wait for the sweep.
-func (a *actor) fallDue() {
-	a.newcomer()
-	a.newcomer()
+func (a *actor) expireDisclosures() {
+	a.createRandomPassport()
+	a.createRandomPassport()
 	for _, p := range a.people[max(0, len(a.people)-3):] {
 		a.accept(p)
-		a.send(p, a.op(p, registry.Update, len(p.keys)-1, "", p.record()))
+		a.send(p, a.signOp(p, registry.Update, len(p.keys)-1, "", p.record()))
 	}
 	a.now += window + 1000
 	for range rapid.IntRange(0, 3).Draw(a.rt, "again") {
@@ -559,7 +559,7 @@ func (a *actor) sendAgain() {
 			sent = append(sent, d)
 		}
 	}
-	a.send(p, a.op(p, registry.Update, firstKey, noUndo, p.record(sorted(sent)...), sent...))
+	a.send(p, a.signOp(p, registry.Update, firstKey, noUndo, p.record(sortedDigests(sent)...), sent...))
 }
 
 // actOrg renames or recovers an organisation, or sends a status or an acceptance for it.
@@ -571,10 +571,10 @@ func (a *actor) actOrg() {
 		if rapid.Bool().Draw(a.rt, "rename") {
 			o.name = "Vault"
 		}
-		a.send(&o.person, a.op(&o.person, registry.Update, rapid.IntRange(0, 1).Draw(a.rt, "key"), "", o.orgRecord()))
+		a.send(&o.person, a.signOp(&o.person, registry.Update, rapid.IntRange(0, 1).Draw(a.rt, "key"), "", o.orgRecord()))
 	case 1:
 		if l := a.m.records[o.id].lineage; len(l.Stack) > 0 {
-			a.send(&o.person, a.op(&o.person, registry.Recover, firstKey, oneOf(a.rt, l.Stack, "undo").Op, o.orgRecord()))
+			a.send(&o.person, a.signOp(&o.person, registry.Recover, firstKey, oneOf(a.rt, l.Stack, "undo").Op, o.orgRecord()))
 		}
 	case 2:
 		a.sendStatus(o)
@@ -585,17 +585,17 @@ func (a *actor) actOrg() {
 
 func (a *actor) sendStatus(o *org) {
 	st := rapid.SampledFrom([]registry.OrgStatus{registry.OrgActive, registry.OrgActive, registry.OrgSuspended}).Draw(a.rt, "status")
-	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: st, Epoch: 1, Iat: a.now.Unix()}.Sign(a.acc)
+	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: st, Epoch: 1, Iat: a.now.Unix()}.Sign(a.accreditationKey)
 	must(a.rt, err)
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(a.rt, err)
 	r := a.m.records[o.id]
-	at := a.m.tick(a.now)
-	next, want := r.acc.Check(s, registry.StatusEnv{Now: a.m.tick(a.now), Policy: a.m.policy, Lineage: r.lineage, InForce: r.inForce(),
+	at := a.m.nextTime(a.now)
+	next, want := r.acc.Check(s, registry.StatusEnv{Now: a.m.nextTime(a.now), Policy: a.m.policy, Lineage: r.lineage, InForce: r.inForce(),
 		Named: func(op registry.OpID) (uint64, *registry.Record, error) {
 			return r.lineage.Seq, r.ops[r.lineage.Seq].Record, nil
 		}})
-	res, err := a.submit(a.s.Check(s, a.now))
+	res, err := a.submit(a.store.Check(s, a.now))
 	if res.Known {
 		return
 	}
@@ -604,7 +604,7 @@ func (a *actor) sendStatus(o *org) {
 	}
 	if err == nil {
 		r.acc, r.standing = next, next.Status
-		a.m.enter(standingEntries[st], a.now)
+		a.m.appendEntry(standingEntries[st], a.now)
 		a.m.sweep(at)
 	}
 }
@@ -615,7 +615,7 @@ func (a *actor) sendAcceptance(o *org) {
 		return
 	}
 	p, d := oneOf(a.rt, a.people, "of"), oneOf(a.rt, a.spare, "strand")
-	a.say(o, a.acceptanceOf(o, p.id, d.Digest, rapid.Bool().Draw(a.rt, "accept")))
+	a.applyAcceptance(o, a.signAcceptance(o, p.id, d.Digest, rapid.Bool().Draw(a.rt, "accept")))
 }
 
 // accept has the right provider accept or withdraw a strand that p shows.
@@ -626,20 +626,20 @@ func (a *actor) accept(p *person) {
 	}
 	s := oneOf(a.rt, v.Strands, "shown")
 	o := a.orgs[slices.IndexFunc(a.orgs, func(o *org) bool { return o.id == s.Strand.Provider })]
-	a.say(o, a.acceptanceOf(o, p.id, s.Digest, rapid.Bool().Draw(a.rt, "accept")))
+	a.applyAcceptance(o, a.signAcceptance(o, p.id, s.Digest, rapid.Bool().Draw(a.rt, "accept")))
 }
 
-// say submits an acceptance to the store and to the model, and compares the results.
-func (a *actor) say(o *org, acc *registry.Acceptance) {
+// applyAcceptance submits an acceptance to the store and to the model, and compares the results.
+func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 	r := a.m.records[acc.Sub]
-	env := registry.AcceptanceEnv{Now: a.m.tick(a.now), Policy: a.m.policy, Passport: r.lineage, Provider: a.m.records[o.id].lineage, ProviderRecord: a.m.records[o.id].inForce()}
+	env := registry.AcceptanceEnv{Now: a.m.nextTime(a.now), Policy: a.m.policy, Passport: r.lineage, Provider: a.m.records[o.id].lineage, ProviderRecord: a.m.records[o.id].inForce()}
 	if x, ok := r.disclosed[acc.Strand]; ok && slices.Contains(r.inForce().Strands, acc.Strand) {
 		env.Strand = &x.Strand
 	}
-	at := a.m.tick(a.now)
+	at := a.m.nextTime(a.now)
 	next, want := r.strands[acc.Strand].Check(acc, env)
-	res, err := a.submit(a.s.Check(acc, a.now))
-	if known := a.m.said[acc.Name] && r.lineage.Status != registry.Erased; res.Known != known {
+	res, err := a.submit(a.store.Check(acc, a.now))
+	if known := a.m.acceptances[acc.Name] && r.lineage.Status != registry.Erased; res.Known != known {
 		a.rt.Fatalf("acceptance: known %v, want %v", res.Known, known)
 	}
 	if res.Known {
@@ -652,59 +652,59 @@ func (a *actor) say(o *org, acc *registry.Acceptance) {
 		if res.Seq != next.Count-1 {
 			a.rt.Fatalf("acceptance has seq %d in the journal, want %d", res.Seq, next.Count-1)
 		}
-		r.strands[acc.Strand], a.m.said[acc.Name], a.said = &next, true, append(a.said, acc)
+		r.strands[acc.Strand], a.m.acceptances[acc.Name], a.acceptances = &next, true, append(a.acceptances, acc)
 		typ := registry.EntryWithdrawn
 		if next.Accepted {
 			typ = registry.EntryAccepted
 		}
-		a.m.enter(typ, a.now)
+		a.m.appendEntry(typ, a.now)
 		a.m.sweep(at)
 	}
 }
 
-// pass advances the clock, often to around the end of a recovery window.
-func (a *actor) pass() {
+// advanceClock advances the clock, often to around the end of a recovery window.
+func (a *actor) advanceClock() {
 	a.now += rapid.SampledFrom([]registry.Millis{0, 1, 10, 1000, 3600_000, 10 * 3600_000, window, window + 1, window - 10}).Draw(a.rt, "pass")
 }
 
 // replay submits an earlier operation and an earlier acceptance again.
 func (a *actor) replay() {
-	if len(a.old) > 0 {
-		a.send(nil, oneOf(a.rt, a.old, "old"))
+	if len(a.operations) > 0 {
+		a.send(nil, oneOf(a.rt, a.operations, "old"))
 	}
-	if len(a.said) > 0 {
-		acc := oneOf(a.rt, a.said, "said")
-		a.say(a.orgs[slices.IndexFunc(a.orgs, func(o *org) bool { return o.id == acc.Iss })], acc)
+	if len(a.acceptances) > 0 {
+		acc := oneOf(a.rt, a.acceptances, "said")
+		a.applyAcceptance(a.orgs[slices.IndexFunc(a.orgs, func(o *org) bool { return o.id == acc.Iss })], acc)
 	}
 }
 
-func (a *actor) idle() {
-	at := a.m.tick(a.now)
+func (a *actor) tick() {
+	at := a.m.nextTime(a.now)
 	a.propose(TickProposal().Command())
 	a.m.sweep(at)
 }
 
-// rest proposes ticks until no disclosure is due.
-func (a *actor) rest() {
-	a.idle()
-	for a.s.DueTick(a.m.tick(a.now)) {
-		a.idle()
+// sweepUntilDone proposes ticks until no disclosure is due.
+func (a *actor) sweepUntilDone() {
+	a.tick()
+	for a.store.DueTick(a.m.nextTime(a.now)) {
+		a.tick()
 	}
 }
 
-// random runs a random history. Actions that are listed several times are drawn more often.
-func (a *actor) random() {
+// runRandomHistory runs a random history. Actions that are listed several times are drawn more often.
+func (a *actor) runRandomHistory() {
 	a.rt.Repeat(map[string]func(*rapid.T){
 		"act":   func(*rapid.T) { a.act() },
 		"act2":  func(*rapid.T) { a.act() },
 		"act3":  func(*rapid.T) { a.act() },
-		"due":   func(*rapid.T) { a.fallDue() },
+		"due":   func(*rapid.T) { a.expireDisclosures() },
 		"again": func(*rapid.T) { a.sendAgain() },
 		"org":   func(*rapid.T) { a.actOrg() },
 		"org2":  func(*rapid.T) { a.actOrg() },
-		"pass":  func(*rapid.T) { a.pass() },
+		"pass":  func(*rapid.T) { a.advanceClock() },
 		"old":   func(*rapid.T) { a.replay() },
-		"idle":  func(*rapid.T) { a.idle() },
+		"idle":  func(*rapid.T) { a.tick() },
 		"seal":  func(*rapid.T) { a.seal() },
 		"prove": func(*rapid.T) { a.publishAndProve() },
 		"rules": func(*rapid.T) { a.nextPolicy() },
@@ -717,14 +717,14 @@ func TestStateMatchesModelOnRandomHistories(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		a := newActor(rt, vfs.NewMem())
-		defer a.s.Close()
-		a.random()
-		a.rest()
-		a.m.compare(rt, a.s)
-		a.verify()
-		want := dump(rt, a.s)
+		defer a.store.Close()
+		a.runRandomHistory()
+		a.sweepUntilDone()
+		a.m.compare(rt, a.store)
+		a.checkIntegrity()
+		want := dump(rt, a.store)
 
-		other := a.another(vfs.NewMem())
+		other := a.openReplica(vfs.NewMem())
 		defer other.Close()
 		other.writer.limit = rapid.SampledFrom([]int{0, 5000, maxOverlay}).Draw(rt, "limit")
 		for rest := a.log; len(rest) > 0; {
@@ -733,8 +733,8 @@ func TestStateMatchesModelOnRandomHistories(t *testing.T) {
 			must(rt, err)
 			rest = rest[n:]
 		}
-		sameDump(rt, "other batches", dump(rt, other), want)
-		sameTrees(rt, other, a.s)
+		wantSameDump(rt, "other batches", dump(rt, other), want)
+		wantSameTrees(rt, other, a.store)
 		must(rt, other.VerifyContent(t.Context()))
 		checkCounts(rt, other)
 		a.m.compare(rt, other)

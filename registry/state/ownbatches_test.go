@@ -45,16 +45,16 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 // TestBloomReaderAgreesWithGet reads rows that exist and rows that do not, in memory and in the files.
 func TestBloomReaderAgreesWithGet(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	var ids []registry.ID
 	for i := range 60 {
-		ids = append(ids, w.create().id)
+		ids = append(ids, fx.createPassport().id)
 		if i == 30 {
-			must(t, w.s.Flush())
-			must(t, w.s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
+			must(t, fx.store.Flush())
+			must(t, fx.store.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 		}
 	}
-	p := &bloomReader{db: w.s.db}
+	p := &bloomReader{db: fx.store.db}
 	defer p.close()
 	for _, id := range ids {
 		r, _ := refOf(id)
@@ -64,7 +64,7 @@ func TestBloomReaderAgreesWithGet(t *testing.T) {
 			var got, want []byte
 			found, err := p.view(key, func(v []byte) error { got = bytes.Clone(v); return nil })
 			must(t, err)
-			there, err := committed{w.s.db}.view(key, func(v []byte) error { want = bytes.Clone(v); return nil })
+			there, err := committed{fx.store.db}.view(key, func(v []byte) error { want = bytes.Clone(v); return nil })
 			must(t, err)
 			if found != there || !bytes.Equal(got, want) {
 				t.Fatalf("row %x: found %t with %d bytes, want %t with %d", key, found, len(got), there, len(want))

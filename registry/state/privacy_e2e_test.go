@@ -10,12 +10,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// sameTime fails if one of two actions is faster than the other in more than three quarters of the pairs.
+// wantSameTiming fails if one of two actions is faster than the other in more than three quarters of the pairs.
 // prepare makes the two actions of a pair. They run in random order. So if both take equally long, each is
 // faster in half of the pairs, however busy the machine is. The chance that one is then faster in more than
 // 225 of 300 pairs is below 10^-17. A real difference shows in nearly all pairs on an idle machine, and in
 // nine of ten on a busy one.
-func sameTime(t *testing.T, what string, prepare func() [2]func()) {
+func wantSameTiming(t *testing.T, what string, prepare func() [2]func()) {
 	t.Helper()
 	const pairs = 300
 	faster := 0
@@ -42,34 +42,34 @@ func sameTime(t *testing.T, what string, prepare func() [2]func()) {
 // equally long for both.
 func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o, stranger := w.provider("Vault"), w.provider("Stranger")
-	p, granted := w.placed(o, registry.Granted)
+	fx := newFixture(t)
+	o, stranger := fx.createProvider("Vault"), fx.createProvider("Stranger")
+	p, granted := fx.createPaddedPassport(o, registry.Granted)
 	digests := p.last.Record.Strands
 	decoy := digests[0]
 	if decoy == granted.Digest {
 		decoy = digests[1]
 	}
 	for what, acceptance := range map[string]func(registry.Digest) *registry.Acceptance{
-		"signed by another provider": func(d registry.Digest) *registry.Acceptance { return w.acceptanceOf(stranger, p.id, d, true) },
+		"signed by another provider": func(d registry.Digest) *registry.Acceptance { return fx.signAcceptance(stranger, p.id, d, true) },
 		"a guess at what the provider has signed": func(d registry.Digest) *registry.Acceptance {
-			signed := w.acceptanceOf(o, p.id, d, true)
+			signed := fx.signAcceptance(o, p.id, d, true)
 			if d == granted.Digest {
-				w.ok(w.submit(w.s.Check(signed, w.now)))
+				fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now)))
 			}
-			return forged(t, signed)
+			return withBadSignature(t, signed)
 		},
 	} {
 		refusal := func(d registry.Digest) func() {
 			a := acceptance(d)
 			return func() {
-				if _, known, err := w.s.Check(a, w.now); known != nil || registry.KindOf(err) != registry.NotFound {
+				if _, known, err := fx.store.Check(a, fx.now); known != nil || registry.KindOf(err) != registry.NotFound {
 					t.Fatalf("%s: Check = %v, %v, want not-found", what, known, err)
 				}
 			}
 		}
-		sameTime(t, what, func() [2]func() {
-			w.now += 1000 // so that each pair has signatures of its own
+		wantSameTiming(t, what, func() [2]func() {
+			fx.now += 1000 // so that each pair has signatures of its own
 			return [2]func(){refusal(granted.Digest), refusal(decoy)}
 		})
 	}

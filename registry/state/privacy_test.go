@@ -13,15 +13,15 @@ import (
 
 // A granted strand is private: in the public record, its digest must be indistinguishable from a decoy.
 
-// placed makes a passport with one strand at o and with decoys.
-func (w *world) placed(o *org, visibility registry.Visibility) (*person, registry.Disclosure) {
-	w.t.Helper()
-	s := w.strand("purchases", o.id).Strand
+// createPaddedPassport makes a passport with one strand at o and with decoys.
+func (fx *fixture) createPaddedPassport(o *org, visibility registry.Visibility) (*person, registry.Disclosure) {
+	fx.t.Helper()
+	s := fx.newStrand("purchases", o.id).Strand
 	s.Visibility = visibility
 	d, err := registry.NewDisclosure(s)
-	must(w.t, err)
-	p := newPerson(w.t)
-	w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands([]registry.Digest{d.Digest})...), d))
+	must(fx.t, err)
+	p := newPerson(fx.t)
+	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands([]registry.Digest{d.Digest})...), d))
 	return p, d
 }
 
@@ -31,42 +31,42 @@ func (w *world) placed(o *org, visibility registry.Visibility) (*person, registr
 func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
-		w := newWorld(t)
-		o := w.provider("Vault")
-		p, d := w.placed(o, visibility)
-		shows := visibility == registry.Public
+		fx := newFixture(t)
+		o := fx.createProvider("Vault")
+		p, d := fx.createPaddedPassport(o, visibility)
+		isPublic := visibility == registry.Public
 		for _, event := range []struct {
 			name  string
 			moves bool // whether the record's position changes, if the strand is public
 			do    func()
 		}{
-			{"its provider accepts it", true, func() { w.ok(w.acceptance(o, p.id, d.Digest, true)) }},
+			{"its provider accepts it", true, func() { fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true)) }},
 			{"its provider moves", false, func() {
 				o.url = "https://moved.example/"
-				w.mustUpdate(&o.person, firstKey, o.orgRecord())
+				fx.mustUpdate(&o.person, firstKey, o.orgRecord())
 			}},
-			{"its provider is suspended", false, func() { w.ok(w.status(o.id, o.head, registry.OrgSuspended, 1)) }},
+			{"its provider is suspended", false, func() { fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1)) }},
 		} {
-			before := w.record(p.id)
+			before := fx.record(p.id)
 			event.do()
-			if current := w.s.Current(before.Stamp); current == shows {
+			if current := fx.store.Current(before.Stamp); current == isPublic {
 				t.Errorf("%s strand: Current(earlier view) = %t after %s, want %t", visibility, current, event.name, !current)
 			}
-			if moved := w.record(p.id).Position != before.Position; moved != (shows && event.moves) {
+			if moved := fx.record(p.id).Position != before.Position; moved != (isPublic && event.moves) {
 				t.Errorf("%s strand: position changed = %t after %s, want %t", visibility, moved, event.name, !moved)
 			}
 		}
-		w.mustUpdate(p, secondKey, p.record())
-		before := w.record(p.id)
-		w.now = before.Updated + window + 1
-		w.propose(TickProposal().Command())
-		if w.rows(spaceDisclosure) != 0 {
+		fx.mustUpdate(p, secondKey, p.record())
+		before := fx.record(p.id)
+		fx.now = before.Updated + window + 1
+		fx.propose(TickProposal().Command())
+		if fx.countRows(spaceDisclosure) != 0 {
 			t.Fatal("the disclosure was not dropped")
 		}
-		if current := w.s.Current(before.Stamp); current == shows {
+		if current := fx.store.Current(before.Stamp); current == isPublic {
 			t.Errorf("%s strand: Current(earlier view) = %t after its disclosure was dropped, want %t", visibility, current, !current)
 		}
-		w.verify()
+		fx.checkIntegrity()
 	}
 }
 
@@ -77,15 +77,15 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
-		w := newWorld(t)
-		o := w.provider("Vault")
-		p, d := w.placed(o, visibility)
-		w.ok(w.acceptance(o, p.id, d.Digest, true))
-		w.record(p.id)
+		fx := newFixture(t)
+		o := fx.createProvider("Vault")
+		p, d := fx.createPaddedPassport(o, visibility)
+		fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+		fx.record(p.id)
 		o.url = "https://moved.example/"
-		w.mustUpdate(&o.person, firstKey, o.orgRecord())
+		fx.mustUpdate(&o.person, firstKey, o.orgRecord())
 		ref, _ := refOf(o.id)
-		set := &w.s.orgs[slotOf(ref)%organisationSets]
+		set := &fx.store.orgs[slotOf(ref)%organisationSets]
 		cached := func() (all [organisationPlaces]*organisation) {
 			for i := range set {
 				all[i] = set[i].Load()
@@ -93,15 +93,15 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 			return all
 		}
 		before := cached()
-		w.record(p.id)
+		fx.record(p.id)
 		if looked := cached() != before; looked != (visibility == registry.Public) {
 			t.Errorf("%s strand: the read looked up the provider = %t, want %t", visibility, looked, !looked)
 		}
 	}
 }
 
-// forged returns a with another signature.
-func forged(t failer, a *registry.Acceptance) *registry.Acceptance {
+// withBadSignature returns a with another signature.
+func withBadSignature(t failer, a *registry.Acceptance) *registry.Acceptance {
 	t.Helper()
 	header, payload, signature := a.Message().Parts()
 	signature = append([]byte{signature[0] ^ 1}, signature[1:]...)
@@ -114,16 +114,16 @@ func forged(t failer, a *registry.Acceptance) *registry.Acceptance {
 // confirm a right guess.
 func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	p, d := w.placed(o, registry.Granted)
-	signed := w.acceptanceOf(o, p.id, d.Digest, true)
-	w.ok(w.submit(w.s.Check(signed, w.now)))
-	if again := w.ok(w.submit(w.s.Check(signed, w.now))); !again.Known {
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	p, d := fx.createPaddedPassport(o, registry.Granted)
+	signed := fx.signAcceptance(o, p.id, d.Digest, true)
+	fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now)))
+	if again := fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now))); !again.Known {
 		t.Error("the provider's own acceptance is not known")
 	}
-	_, err := w.submit(w.s.Check(forged(t, signed), w.now))
-	w.refused(registry.NotFound, err)
+	_, err := fx.submit(fx.store.Check(withBadSignature(t, signed), fx.now))
+	fx.wantRefused(registry.NotFound, err)
 }
 
 // countingReader counts the reads from Pebble.
@@ -146,23 +146,23 @@ func (r *countingReader) NewIter(o *pebble.IterOptions) (*pebble.Iterator, error
 // many reads after a granted strand was removed as after a decoy was.
 func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	with, granted := w.placed(w.provider("Vault"), registry.Granted)
+	fx := newFixture(t)
+	with, granted := fx.createPaddedPassport(fx.createProvider("Vault"), registry.Granted)
 	without := newPerson(t)
-	w.do(without, w.op(without, registry.Create, firstKey, noUndo, without.record(registry.PadStrands(nil)...)))
+	fx.mustApply(without, fx.signOp(without, registry.Create, firstKey, noUndo, without.record(registry.PadStrands(nil)...)))
 	for _, p := range []*person{with, without} {
 		digests := p.last.Record.Strands
 		taken := max(0, slices.Index(digests, granted.Digest))
 		for range 5 {
-			w.mustUpdate(p, secondKey, p.record(slices.Delete(slices.Clone(digests), taken, taken+1)...))
+			fx.mustUpdate(p, secondKey, p.record(slices.Delete(slices.Clone(digests), taken, taken+1)...))
 		}
 	}
-	if w.rows(spaceDisclosure) != 1 {
+	if fx.countRows(spaceDisclosure) != 1 {
 		t.Fatal("the disclosure is not held")
 	}
 	reads := func(p *person) int {
-		r := &countingReader{Reader: w.s.db}
-		_, _, err := w.s.readHistory(committed{r}, p.id, nil, 100)
+		r := &countingReader{Reader: fx.store.db}
+		_, _, err := fx.store.readHistory(committed{r}, p.id, nil, 100)
 		must(t, err)
 		return r.n
 	}
@@ -175,13 +175,13 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 // original strand.
 func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	original, copied := w.create(d), w.create(d)
-	first := w.ok(w.acceptance(o, original.id, d.Digest, true))
-	second := w.ok(w.acceptance(o, copied.id, d.Digest, false))
-	entries, err := w.s.Journal(first.Position, 2)
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	original, copied := fx.createPassport(d), fx.createPassport(d)
+	first := fx.mustSucceed(fx.submitAcceptance(o, original.id, d.Digest, true))
+	second := fx.mustSucceed(fx.submitAcceptance(o, copied.id, d.Digest, false))
+	entries, err := fx.store.Journal(first.Position, 2)
 	must(t, err)
 	if len(entries) != 2 || entries[0].Subject == entries[1].Subject || first.Seq != 0 || second.Seq != 0 {
 		t.Errorf("two passports share a strand's log: %+v, %+v", first, second)
@@ -192,18 +192,18 @@ func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 // is accepted all the same, since iat is compared with the leader's clock (DESIGN 6, rule 5).
 func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.provider("Vault")
-	right := w.now
-	w.now += 3600_000
-	d := w.strand("purchases", o.id)
-	w.create()
-	ahead := w.s.LastTime()
-	w.now = right
-	p := w.create(d)
-	w.ok(w.acceptance(o, p.id, d.Digest, true))
-	w.ok(w.status(o.id, o.head, registry.OrgSuspended, 1))
-	if v := w.record(p.id); v.Created <= ahead {
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	right := fx.now
+	fx.now += 3600_000
+	d := fx.newStrand("purchases", o.id)
+	fx.createPassport()
+	ahead := fx.store.LastTime()
+	fx.now = right
+	p := fx.createPassport(d)
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
+	if v := fx.record(p.id); v.Created <= ahead {
 		t.Errorf("created at %d, want after %d", v.Created, ahead)
 	}
 }

@@ -10,26 +10,26 @@ import (
 // readRecordRow is a specialised decoder. It may decline a value, but what it accepts must decode exactly as with the
 // CBOR library.
 
-// draw sets v to a random value. Slices and pointers can be nil or empty, and numbers have all encoded lengths.
-func draw(r *rand.Rand, v reflect.Value) {
+// randomise sets v to a random value. Slices and pointers can be nil or empty, and numbers have all encoded lengths.
+func randomise(r *rand.Rand, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); f.IsExported() && f.Tag.Get("cbor") != "-" {
-				draw(r, v.Field(i))
+				randomise(r, v.Field(i))
 			}
 		}
 	case reflect.Pointer:
 		if r.IntN(4) > 0 {
 			v.Set(reflect.New(v.Type().Elem()))
-			draw(r, v.Elem())
+			randomise(r, v.Elem())
 		}
 	case reflect.Slice, reflect.Array:
 		if n := r.IntN(4) - 1; n >= 0 && v.Kind() == reflect.Slice {
 			v.Set(reflect.MakeSlice(v.Type(), n, n))
 		}
 		for i := range v.Len() {
-			draw(r, v.Index(i))
+			randomise(r, v.Index(i))
 		}
 	case reflect.String:
 		v.SetString(string(bytes.Repeat([]byte("é"), r.IntN(15))))
@@ -42,10 +42,10 @@ func draw(r *rand.Rand, v reflect.Value) {
 	}
 }
 
-// drawnRow returns the CBOR of a random record row, without the version byte.
-func drawnRow(t testing.TB, r *rand.Rand) []byte {
+// randomRow returns the CBOR of a random record row, without the version byte.
+func randomRow(t testing.TB, r *rand.Rand) []byte {
 	var row recordRow
-	draw(r, reflect.ValueOf(&row).Elem())
+	randomise(r, reflect.ValueOf(&row).Elem())
 	value, err := encodeRow(&row)
 	if err != nil {
 		t.Fatal(err)
@@ -53,36 +53,36 @@ func drawnRow(t testing.TB, r *rand.Rand) []byte {
 	return value[1:]
 }
 
-// readsAsTheLibrary reports whether readRecordRow accepts the value. If so, the result must equal the library's.
-func readsAsTheLibrary(t *testing.T, value []byte) bool {
+// checkFastDecoder reports whether readRecordRow accepts the value. If so, the result must equal the library's.
+func checkFastDecoder(t *testing.T, value []byte) bool {
 	var got, want recordRow
-	took := readRecordRow(value, &got)
-	if err := modes.dec.Unmarshal(value, &want); took && (err != nil || !reflect.DeepEqual(got, want)) {
+	accepted := readRecordRow(value, &got)
+	if err := modes.dec.Unmarshal(value, &want); accepted && (err != nil || !reflect.DeepEqual(got, want)) {
 		t.Fatalf("%x is read as %+v, want %+v, error %v", value, got, want, err)
 	}
-	return took
+	return accepted
 }
 
 func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 200 {
-		value := drawnRow(t, r)
-		if !readsAsTheLibrary(t, value) {
+		value := randomRow(t, r)
+		if !checkFastDecoder(t, value) {
 			t.Fatalf("readRecordRow declines the valid row %x: does record_decode.go know all fields?", value)
 		}
 		for range 20 {
 			damaged := bytes.Clone(value)
 			damaged[r.IntN(len(value))] = byte(r.Uint32())
-			readsAsTheLibrary(t, damaged)
+			checkFastDecoder(t, damaged)
 		}
-		if readsAsTheLibrary(t, value[:r.IntN(len(value))]) || readsAsTheLibrary(t, append(value, 0)) {
+		if checkFastDecoder(t, value[:r.IntN(len(value))]) || checkFastDecoder(t, append(value, 0)) {
 			t.Fatalf("readRecordRow accepts %x truncated or with a trailing byte", value)
 		}
 	}
 }
 
 func FuzzRecordRow(f *testing.F) {
-	f.Add(drawnRow(f, rand.New(rand.NewPCG(1, 2))))
-	f.Fuzz(func(t *testing.T, value []byte) { readsAsTheLibrary(t, value) })
+	f.Add(randomRow(f, rand.New(rand.NewPCG(1, 2))))
+	f.Fuzz(func(t *testing.T, value []byte) { checkFastDecoder(t, value) })
 }

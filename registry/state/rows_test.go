@@ -132,8 +132,8 @@ func FuzzDecodeBatch(f *testing.F) {
 func FuzzRows(f *testing.F) {
 	s := openMem(f, vfs.NewMem())
 	defer s.Close()
-	w := bareWorld(f, s)
-	w.create(w.strand("purchases", w.provider("Vault").id))
+	fx := fixtureOn(f, s)
+	fx.createPassport(fx.newStrand("purchases", fx.createProvider("Vault").id))
 	if err := s.Scan(f.Context(), func(k, v []byte) error { f.Add(k[0], bytes.Clone(v)); return nil }); err != nil {
 		f.Fatal(err)
 	}

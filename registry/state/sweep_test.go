@@ -18,10 +18,10 @@ import (
 
 // The sweep deletes disclosures whose retention has ended, a bounded number with each Raft entry.
 
-// backlog is a deterministic world in which more disclosures are due than one entry sweeps. The last in the queue is
+// backlog is a deterministic fixture in which more disclosures are due than one entry sweeps. The last in the queue is
 // strand, which was in the record of holder. Its provider has accepted, withdrawn and accepted it again.
 type backlog struct {
-	*world
+	*fixture
 	provider *org
 	holder   *person
 	strand   registry.Disclosure
@@ -31,20 +31,20 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 	t.Helper()
 	s := openMem(t, vfs.NewMem())
 	t.Cleanup(func() { _ = s.Close() })
-	b := &backlog{world: foundedAtLevel1(t, s, fixedKey("accreditation"))}
+	b := &backlog{fixture: fixtureAtLevel1(t, s, fixedKey("accreditation"))}
 	if level > 1 {
-		b.raise()
+		b.raiseToMaxLevel()
 	}
-	b.provider = &org{person: *fixedPerson("provider"), sign: fixedKey("sign"), name: "Vault", url: "https://vault.example/"}
-	b.do(&b.provider.person, b.op(&b.provider.person, registry.Create, firstKey, noUndo, b.provider.orgRecord()))
-	b.ok(b.status(b.provider.id, b.provider.head, registry.OrgActive, 1))
+	b.provider = &org{person: *fixedPerson("provider"), signKey: fixedKey("sign"), name: "Vault", url: "https://vault.example/"}
+	b.mustApply(&b.provider.person, b.signOp(&b.provider.person, registry.Create, firstKey, noUndo, b.provider.orgRecord()))
+	b.mustSucceed(b.submitStatus(b.provider.id, b.provider.head, registry.OrgActive, 1))
 	var people []*person
 	for i := range maxSweep/64 + 1 {
 		name := fmt.Sprintf("crowd %d", i)
-		people = append(people, b.holds(name, b.fixedStrands(name, 64)...))
+		people = append(people, b.createFixedPassport(name, b.fixedStrands(name, 64)...))
 	}
 	b.strand = b.fixedStrands("holder", 1)[0]
-	b.holder = b.holds("holder", b.strand)
+	b.holder = b.createFixedPassport("holder", b.strand)
 	for _, accepted := range []bool{true, false, true} {
 		b.accept(accepted)
 		b.now += 1000
@@ -58,11 +58,11 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 	return b
 }
 
-// holds creates a passport with these strands, and with keys derived from name.
-func (b *backlog) holds(name string, ds ...registry.Disclosure) *person {
+// createFixedPassport creates a passport with these strands, and with keys derived from name.
+func (b *backlog) createFixedPassport(name string, ds ...registry.Disclosure) *person {
 	b.t.Helper()
 	p := fixedPerson(name)
-	b.do(p, b.op(p, registry.Create, firstKey, noUndo, p.record(sorted(ds)...), ds...))
+	b.mustApply(p, b.signOp(p, registry.Create, firstKey, noUndo, p.record(sortedDigests(ds)...), ds...))
 	return p
 }
 
@@ -74,14 +74,14 @@ func (b *backlog) sendAgain() {
 
 func (b *backlog) accept(accepted bool) Result {
 	b.t.Helper()
-	return b.ok(b.acceptance(b.provider, b.holder.id, b.strand.Digest, accepted))
+	return b.mustSucceed(b.submitAcceptance(b.provider, b.holder.id, b.strand.Digest, accepted))
 }
 
 // sweepAll proposes ticks, as a leader does, until nothing is due.
-func (w *world) sweepAll() {
-	w.t.Helper()
-	for w.s.DueTick(w.now) {
-		w.propose(TickProposal().Command())
+func (fx *fixture) sweepAll() {
+	fx.t.Helper()
+	for fx.store.DueTick(fx.now) {
+		fx.propose(TickProposal().Command())
 	}
 }
 
@@ -100,7 +100,7 @@ func (b *backlog) fixedStrands(name string, n int) (ds []registry.Disclosure) {
 }
 
 func fixedPerson(name string) *person {
-	return &person{keys: []jws.PrivateKey{fixedKey(name + " first"), fixedKey(name + " second")}, use: fixedKey(name + " use")}
+	return &person{keys: []jws.PrivateKey{fixedKey(name + " first"), fixedKey(name + " second")}, grantKey: fixedKey(name + " use")}
 }
 
 func fixedKey(name string) jws.PrivateKey {
@@ -114,7 +114,7 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, MaxLevel)
 	b.sendAgain()
-	if !b.s.DueTick(b.now) {
+	if !b.store.DueTick(b.now) {
 		t.Fatal("nothing waits for the sweep: the test needs more rows")
 	}
 	if a := b.record(b.holder.id).Strands[0].Acceptance; a == nil || !a.Accepted {
@@ -124,17 +124,17 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	if r := b.accept(false); r.Seq != 3 {
 		t.Errorf("the fourth statement has seq %d in the journal, want 3", r.Seq)
 	}
-	if n := b.rows(spaceAcceptance); n != 4 {
+	if n := b.countRows(spaceAcceptance); n != 4 {
 		t.Errorf("%d acceptances are stored, want 4", n)
 	}
-	if err := b.s.VerifyContent(t.Context()); err != nil {
+	if err := b.store.VerifyContent(t.Context()); err != nil {
 		t.Errorf("VerifyContent: %v", err)
 	}
 	b.sweepAll()
-	if n := b.rows(spaceDisclosure) + b.rows(spaceStrand); n != 0 {
+	if n := b.countRows(spaceDisclosure) + b.countRows(spaceStrand); n != 0 {
 		t.Errorf("%d rows are left after the sweep, want 0", n)
 	}
-	b.shows(b.holder, b.strand)
+	b.wantStrands(b.holder, b.strand)
 }
 
 // A registry at level 1 may have nodes of the first release, and logs of that release are replayed. So what
@@ -147,13 +147,13 @@ func TestLevel1StateHashIsUnchanged(t *testing.T) {
 	b.now += 1000
 	b.accept(true)
 	b.mustUpdate(b.holder, secondKey, b.holder.record())
-	b.do(b.holder, b.op(b.holder, registry.Recover, firstKey, b.holder.head, b.holder.record(b.strand.Digest)))
+	b.mustApply(b.holder, b.signOp(b.holder, registry.Recover, firstKey, b.holder.head, b.holder.record(b.strand.Digest)))
 	b.mustDeactivate(b.holder)
 	b.now += window + 1000
 	b.mustErase(b.holder)
 	b.sweepAll()
 	const want = "4309cbba9ef33c91e1f0d2635f36e42f9bc85618aa615ab8002fc9c445f57194"
-	if _, hash := b.s.StateHash(); hex.EncodeToString(hash[:]) != want {
+	if _, hash := b.store.StateHash(); hex.EncodeToString(hash[:]) != want {
 		t.Errorf("state hash %x, want %s", hash, want)
 	}
 }
@@ -168,34 +168,34 @@ func TestCountLostAtLevel1IsFoundAgain(t *testing.T) {
 		t.Fatalf("got acceptance %+v, want it lost, as level 1 has always done", a)
 	}
 	b.sweepAll()
-	b.raise()
+	b.raiseToMaxLevel()
 	for want := uint64(3); want < 5; want++ {
 		b.now += 1000
 		if r := b.accept(true); r.Seq != want {
 			t.Errorf("seq %d in the journal, want %d", r.Seq, want)
 		}
 	}
-	b.verify()
+	b.checkIntegrity()
 }
 
 // What a provider has said about an erased passport is gone at once, although its rows are purged in steps.
 func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.s.writer.sweeps = 1
-	o := w.provider("Vault")
-	d := w.strand("purchases", o.id)
-	p := w.create(d)
-	w.ok(w.acceptance(o, p.id, d.Digest, true))
-	last := w.acceptanceOf(o, p.id, d.Digest, false)
-	w.ok(w.submit(w.s.Check(last, w.now)))
-	w.mustDeactivate(p)
-	w.now += window + 1000
-	w.mustErase(p)
-	if w.rows(spaceAcceptance) == 0 {
+	fx := newFixture(t)
+	fx.store.writer.sweeps = 1
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
+	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	last := fx.signAcceptance(o, p.id, d.Digest, false)
+	fx.mustSucceed(fx.submit(fx.store.Check(last, fx.now)))
+	fx.mustDeactivate(p)
+	fx.now += window + 1000
+	fx.mustErase(p)
+	if fx.countRows(spaceAcceptance) == 0 {
 		t.Fatal("all acceptances are purged already: the test needs more rows")
 	}
-	w.refused(registry.Gone, second(w.submit(w.s.Check(last, w.now))))
+	fx.wantRefused(registry.Gone, errorOf(fx.submit(fx.store.Check(last, fx.now))))
 }
 
 // With a longer recovery window, a holder can undo an operation after the disclosures that it removed were
@@ -205,27 +205,27 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 	for _, sweeps := range []int{1, maxSweep} {
 		t.Run(fmt.Sprintf("%d rows an entry", sweeps), func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
-			w.s.writer.sweeps = sweeps
-			o := w.provider("Vault")
+			fx := newFixture(t)
+			fx.store.writer.sweeps = sweeps
+			o := fx.createProvider("Vault")
 			var ds []registry.Disclosure
 			for i := range 8 {
-				ds = append(ds, w.strand(fmt.Sprintf("s%d", i), o.id))
+				ds = append(ds, fx.newStrand(fmt.Sprintf("s%d", i), o.id))
 			}
 			p := newPerson(t)
 			p.keys = append(p.keys, testkit.Key())
-			w.do(p, w.op(p, registry.Create, firstKey, noUndo, p.record(sorted(ds)...), ds...))
-			w.mustUpdate(p, thirdKey, p.record())
-			longer := *w.s.Policy()
+			fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(sortedDigests(ds)...), ds...))
+			fx.mustUpdate(p, thirdKey, p.record())
+			longer := *fx.store.Policy()
 			longer.Version, longer.RecoveryWindow = 2, 2*longer.RecoveryWindow
-			w.ok(w.policy(longer, w.acc))
-			w.now += window + 1000
-			w.do(p, w.op(p, registry.Recover, secondKey, p.head, p.record()))
-			w.sweepAll()
-			if n := w.rows(spaceDisclosure); n != 0 {
+			fx.mustSucceed(fx.submitPolicy(longer, fx.accreditationKey))
+			fx.now += window + 1000
+			fx.mustApply(p, fx.signOp(p, registry.Recover, secondKey, p.head, p.record()))
+			fx.sweepAll()
+			if n := fx.countRows(spaceDisclosure); n != 0 {
 				t.Errorf("%d disclosures are held, want 0", n)
 			}
-			w.verify()
+			fx.checkIntegrity()
 		})
 	}
 }
@@ -235,17 +235,17 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 func TestJournalEndIsChecked(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	w := bareWorld(t, openMem(t, fs))
-	w.create()
-	must(t, w.s.db.Set(journalKey(w.s.NextPosition()), []byte{}, pebble.NoSync))
-	must(t, w.s.Close())
+	fx := fixtureOn(t, openMem(t, fs))
+	fx.createPassport()
+	must(t, fx.store.db.Set(journalKey(fx.store.NextPosition()), []byte{}, pebble.NoSync))
+	must(t, fx.store.Close())
 	_, err := Open("state", Options{FS: fs})
 	if err == nil || !strings.Contains(err.Error(), "has 3 entries, but the state counts 2") {
 		t.Errorf("Open: got %v, want an error about 3 entries instead of 2", err)
 	}
 }
 
-func sorted(ds []registry.Disclosure) []registry.Digest {
+func sortedDigests(ds []registry.Disclosure) []registry.Digest {
 	out := digests(ds)
 	slices.Sort(out)
 	return out

@@ -21,8 +21,8 @@ func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 
 func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 	t.Parallel()
-	w := bareWorld(t, openMem(t, vfs.NewMem()))
-	defer w.s.Close()
+	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
+	defer fx.store.Close()
 	var last registry.ZoneVersion
 	for _, c := range []struct {
 		zone   registry.ZoneVersion
@@ -36,17 +36,17 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 		{zoneVersion(2, 7, "a"), true},
 		{zoneVersion(3, 8, "b"), true},
 	} {
-		w.publish()
-		p, refusal := w.s.ZoneProposal(c.zone)
-		result := w.propose(p.Command())[0]
+		fx.publish()
+		p, refusal := fx.store.ZoneProposal(c.zone)
+		result := fx.propose(p.Command())[0]
 		if (refusal == nil) != c.logged || (result.Err == nil) != c.logged {
 			t.Fatalf("%s: ZoneProposal returned %v and Apply %v, want logged: %t", c.zone.Text(), refusal, result.Err, c.logged)
 		}
 
 		// The checkpoint predates this proposal, so it proves the zone that was logged before.
-		b, err := w.s.Log().SubjectBundle(t.Context(), merkle.ZoneKey())
+		b, err := fx.store.Log().SubjectBundle(t.Context(), merkle.ZoneKey())
 		must(t, err)
-		trust, err := proof.ParseTrust([]byte("quorum none\nlog " + w.s.Log().Published().Key))
+		trust, err := proof.ParseTrust([]byte("quorum none\nlog " + fx.store.Log().Published().Key))
 		must(t, err)
 		if a, err := proof.Verify(b, trust, nil, b.Seal.Time.Time()); err != nil || a.Zone != last {
 			t.Fatalf("proved: got %+v, %v, want %+v", a, err, last)
@@ -55,7 +55,7 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 			last = c.zone
 		}
 	}
-	w.verify()
+	fx.checkIntegrity()
 }
 
 // Options.Home tells the store in which country a record lives, and Options.Foreign describes providers of other
@@ -74,14 +74,14 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	s, err := Open("state", Options{FS: vfs.NewMem(), Foreign: foreign, Home: home})
 	must(t, err)
 	defer s.Close()
-	w := bareWorld(t, s)
-	vault := w.provider("Vault")
-	d := w.strand("purchases", vault.id)
-	alice := w.create(d)
-	w.ok(w.acceptance(vault, alice.id, d.Digest, true))
+	fx := fixtureOn(t, s)
+	vault := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", vault.id)
+	alice := fx.createPassport(d)
+	fx.mustSucceed(fx.submitAcceptance(vault, alice.id, d.Digest, true))
 
 	abroad = vault.id
-	v := w.record(alice.id)
+	v := fx.record(alice.id)
 	switch {
 	case v.Strands[0].Withheld != registry.ProviderSuspended:
 		t.Errorf("strand at a foreign provider: Strands[0].Withheld = %v, want %v", v.Strands[0].Withheld, registry.ProviderSuspended)
@@ -93,13 +93,13 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 		t.Error("the answer stays current when the provider changes")
 	}
 	abroad = alice.id
-	_, err = w.operation(w.op(alice, registry.Deactivate, firstKey, noUndo, nil))
+	_, err = fx.submitOp(fx.signOp(alice, registry.Deactivate, firstKey, noUndo, nil))
 	if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Misdirected || e.Country != "de" {
 		t.Errorf("operation on a passport abroad: got %v, want misdirected to de", err)
 	}
 	replay := registry.NewReplay(s.Policy())
 	replay.SetHome(s.home)
-	if _, err := replay.Apply(w.op(alice, registry.Deactivate, firstKey, noUndo, nil), w.now); !errors.Is(err, registry.Misdirected) {
+	if _, err := replay.Apply(fx.signOp(alice, registry.Deactivate, firstKey, noUndo, nil), fx.now); !errors.Is(err, registry.Misdirected) {
 		t.Errorf("the same in a Replay: got %v, want misdirected", err)
 	}
 }

@@ -24,7 +24,7 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	key := testkit.Key()
 	token := func(s *vault.Session) error { _, err := s.Token(t.Context()); return err }
 	files := func(s *vault.Session) error { _, err := s.Files(t.Context(), "s/1"); return err }
-	located := func(location string) string {
+	tokenWithLocation := func(location string) string {
 		return `{"access_token":"a","authorization_details":[{"locations":["` + location + `"]}]}`
 	}
 	for _, c := range []struct {
@@ -34,8 +34,8 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 		call        func(*vault.Session) error
 		want        grant.Reason
 	}{
-		{"a location on another host", "token", 200, located("https://elsewhere.example/s/1/"), token, vault.WrongGate},
-		{"a location with ..", "token", 200, located("ISSUER../x/"), token, vault.WrongGate},
+		{"a location on another host", "token", 200, tokenWithLocation("https://elsewhere.example/s/1/"), token, vault.WrongGate},
+		{"a location with ..", "token", 200, tokenWithLocation("ISSUER../x/"), token, vault.WrongGate},
 		{"a token with shell syntax", "token", 200, `{"access_token":"a $(b) c"}`, token, vault.WrongGate},
 		{"a redirect", "token", 307, "", token, vault.Unreachable},
 		{"a proxy's page", "token", 502, "<h1>Bad Gateway</h1>", token, vault.Unreachable},

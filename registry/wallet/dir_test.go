@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-const somebody = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
+const testID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
 
 func TestDefaultDir(t *testing.T) {
 	t.Parallel()
@@ -68,7 +68,7 @@ func TestDirIsPrivate(t *testing.T) {
 	if _, err := dir.CreateKey("phone", key); err != nil {
 		t.Fatal(err)
 	}
-	if err := dir.KeepStrand(somebody, granted(t, "health", "s/1")); err != nil {
+	if err := dir.KeepStrand(testID, grantedStrand(t, "health", "s/1")); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := dir.Outbox(); err != nil {
@@ -101,9 +101,9 @@ func TestDirIsPrivate(t *testing.T) {
 func TestDirKeepsStrands(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
-	old, health, shop := granted(t, "health", "s/1"), granted(t, "health", "s/2"), granted(t, "shop", "s/3")
+	old, health, shop := grantedStrand(t, "health", "s/1"), grantedStrand(t, "health", "s/2"), grantedStrand(t, "shop", "s/3")
 	for _, d := range []registry.Disclosure{shop, old, health, health} {
-		if err := dir.KeepStrand(somebody, d); err != nil {
+		if err := dir.KeepStrand(testID, d); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -115,26 +115,26 @@ func TestDirKeepsStrands(t *testing.T) {
 	if err := os.Rename(named[0], filepath.Join(filepath.Dir(named[0]), "shop.json")); err != nil {
 		t.Fatal(err)
 	}
-	kept, err := dir.Strands(somebody)
-	if err != nil || len(kept) != 3 {
-		t.Errorf("kept %v, %v, want three strands", kept, err)
+	stored, err := dir.Strands(testID)
+	if err != nil || len(stored) != 3 {
+		t.Errorf("kept %v, %v, want three strands", stored, err)
 	}
 	for _, want := range []registry.Disclosure{old, health, shop} {
-		if !slices.ContainsFunc(kept, func(d registry.Disclosure) bool { return d.Text == want.Text }) {
+		if !slices.ContainsFunc(stored, func(d registry.Disclosure) bool { return d.Text == want.Text }) {
 			t.Errorf("%s at %s is not kept", want.Strand.ID, want.Strand.Path)
 		}
 	}
 	if other, err := dir.Strands("did:dcann:xz:bciqaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"); err != nil || len(other) > 0 {
 		t.Errorf("another passport: got %v, %v, want no strands", other, err)
 	}
-	if kept, err := Dir("").Strands(somebody); err != nil || len(kept) > 0 {
-		t.Errorf("without a wallet directory: got %v, %v, want no strands", kept, err)
+	if stored, err := Dir("").Strands(testID); err != nil || len(stored) > 0 {
+		t.Errorf("without a wallet directory: got %v, %v, want no strands", stored, err)
 	}
 }
 
-func granted(t *testing.T, id, path string) registry.Disclosure {
+func grantedStrand(t *testing.T, id, path string) registry.Disclosure {
 	t.Helper()
-	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: somebody, Path: path, Visibility: registry.Granted})
+	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: testID, Path: path, Visibility: registry.Granted})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 
 var subjects = flag.Int("subjects", 1_000_000, "size of the map in BenchmarkLoad")
 
-// filled returns a database whose Merkle log and map have this many random subjects.
-func filled(b testing.TB, subjects int) *pebble.DB {
+// newFilledDB returns a database whose Merkle log and map have this many random subjects.
+func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 	db, err := pebble.Open(b.TempDir(), &pebble.Options{DisableWAL: true, MemTableSize: 64 << 20})
 	if err != nil {
 		b.Fatal(err)
@@ -40,7 +40,7 @@ func filled(b testing.TB, subjects int) *pebble.DB {
 
 // BenchmarkLoad measures what log and map add to the start of a node. The block cache holds little of them.
 func BenchmarkLoad(b *testing.B) {
-	db := filled(b, *subjects)
+	db := newFilledDB(b, *subjects)
 	for b.Loop() {
 		if _, err := Load(db); err != nil {
 			b.Fatal(err)

@@ -10,11 +10,11 @@ import (
 // Load reads buckets in one goroutine and hashes them in another. The map is larger than the channel between them, so
 // an error at either end must stop the other side too.
 func TestLoadOfLargeMapReportsDamagedBuckets(t *testing.T) {
-	db := filled(t, 150*bucketBatchSize)
+	db := newFilledDB(t, 150*bucketBatchSize)
 	if _, err := Load(db); err != nil {
 		t.Fatal(err)
 	}
-	for _, damage := range []struct{ name, hash, says string }{
+	for _, damage := range []struct{ name, hash, wantText string }{
 		{"\x00", strings.Repeat("h", 32), "impossible hash"},
 		{"\xff\xff\x80", "short", "has a hash of 5 bytes"},
 	} {
@@ -22,8 +22,8 @@ func TestLoadOfLargeMapReportsDamagedBuckets(t *testing.T) {
 		if err := batch.Set(append([]byte{local, spaceBucket}, damage.name...), []byte(damage.hash), pebble.NoSync); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Load(batch); err == nil || !strings.Contains(err.Error(), damage.says) {
-			t.Errorf("with the bucket %x: got %v, want %q", damage.name, err, damage.says)
+		if _, err := Load(batch); err == nil || !strings.Contains(err.Error(), damage.wantText) {
+			t.Errorf("with the bucket %x: got %v, want %q", damage.name, err, damage.wantText)
 		}
 		batch.Close()
 	}

@@ -13,13 +13,13 @@ import (
 // Append prefetches the buckets of a large batch in parallel. The resulting root must equal that of a map built from
 // all rows.
 func TestParallelPrefetchMatchesFullScan(t *testing.T) {
-	db := filled(t, 5000)
+	db := newFilledDB(t, 5000)
 	before, err := Load(db)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	// Change stored subjects, which come from the seed that filled uses, and add as many new ones.
+	// Change stored subjects, which come from the seed that newFilledDB uses, and add as many new ones.
 	var leaves []merkle.Leaf
 	for _, seed := range [][32]byte{{}, {1}} {
 		random := rand.NewChaCha8(seed)

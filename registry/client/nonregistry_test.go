@@ -71,8 +71,8 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 	return calls
 }
 
-// page returns a handler with a fixed response.
-func page(status int, typ, body string) http.HandlerFunc {
+// fixedResponse returns a handler with a fixed response.
+func fixedResponse(status int, typ, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", typ)
 		w.WriteHeader(status)
@@ -89,23 +89,23 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 			answer http.HandlerFunc
 			want   string
 		}{
-			{page(404, "text/html", "<h1>Not Found</h1>"), `answered 404 Not Found with "text/html": expected application/problem+json`},
-			{page(404, wire.TypeJSON, `{"message":"no route"}`), "answered 404"},
-			{page(404, wire.TypeProblem, `{"type":"about:blank","title":"No route"}`), "No route"},
-			{page(401, "text/html", "<h1>Log in</h1>"), "answered 401"},
-			{page(410, "", ""), "answered 410"},
-			{page(400, "text/plain", "This port is for printers.\n"), `it says "This port is for printers."`},
+			{fixedResponse(404, "text/html", "<h1>Not Found</h1>"), `answered 404 Not Found with "text/html": expected application/problem+json`},
+			{fixedResponse(404, wire.TypeJSON, `{"message":"no route"}`), "answered 404"},
+			{fixedResponse(404, wire.TypeProblem, `{"type":"about:blank","title":"No route"}`), "No route"},
+			{fixedResponse(401, "text/html", "<h1>Log in</h1>"), "answered 401"},
+			{fixedResponse(410, "", ""), "answered 410"},
+			{fixedResponse(400, "text/plain", "This port is for printers.\n"), `it says "This port is for printers."`},
 			{http.RedirectHandler("https://registry.example/", http.StatusMovedPermanently).ServeHTTP, `it leads to "https://registry.example/"`},
-			{page(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
-			{page(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
-			{page(200, "application/octet-stream", "Back soon"), "a proxy"},
-			{page(200, wire.TypeJSON, `{"status":200}`+"\n"), "a proxy"},
-			{page(200, wire.TypeJSON, "null"), "a proxy"},
-			{page(200, wire.TypeJSON, ""), "a proxy"},
-			{page(200, "text/plain", ""), "a proxy"},
-			{page(204, "", ""), "a proxy"},
+			{fixedResponse(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
+			{fixedResponse(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
+			{fixedResponse(200, "application/octet-stream", "Back soon"), "a proxy"},
+			{fixedResponse(200, wire.TypeJSON, `{"status":200}`+"\n"), "a proxy"},
+			{fixedResponse(200, wire.TypeJSON, "null"), "a proxy"},
+			{fixedResponse(200, wire.TypeJSON, ""), "a proxy"},
+			{fixedResponse(200, "text/plain", ""), "a proxy"},
+			{fixedResponse(204, "", ""), "a proxy"},
 		} {
-			c, began := fake(t, Options{Retry: time.Minute}, tt.answer), time.Now()
+			c, began := clientOf(t, Options{Retry: time.Minute}, tt.answer), time.Now()
 			for name, call := range everyCall(t) {
 				err := call(c)
 				switch {
@@ -126,7 +126,7 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 // A URL with the wrong scheme is an error at once, since no retry can help.
 func TestWrongScheme(t *testing.T) {
 	t.Parallel()
-	plain, secure := httptest.NewServer(http.HandlerFunc(accept)), httptest.NewUnstartedServer(http.HandlerFunc(accept))
+	plain, secure := httptest.NewServer(http.HandlerFunc(acceptOperation)), httptest.NewUnstartedServer(http.HandlerFunc(acceptOperation))
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()
 	t.Cleanup(plain.Close)
@@ -152,16 +152,16 @@ func TestWrongScheme(t *testing.T) {
 func TestFailoverErrorKeepsAnswerOfEarlierNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		all, c := nodes(t, 3, Options{})
-		all[0].does(hangsUp)
-		all[1].does(func(w http.ResponseWriter, _ *http.Request) {
-			problem(w, &registry.Error{Kind: registry.Unavailable, Detail: "nobody leads", RetryAfter: time.Second})
+		nodes, c := startNodes(t, 3, Options{})
+		nodes[0].setHandler(abortConnection)
+		nodes[1].setHandler(func(w http.ResponseWriter, _ *http.Request) {
+			writeProblem(w, &registry.Error{Kind: registry.Unavailable, Detail: "nobody leads", RetryAfter: time.Second})
 		})
-		all[2].Server.Close()
+		nodes[2].Server.Close()
 		_, submitted := c.Submit(t.Context(), []byte("op~"))
 		followed := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return nil })
 		for _, err := range []error{submitted, followed} {
-			both := strings.HasPrefix(fmt.Sprint(err), "nobody leads (and registry "+all[2].URL)
+			both := strings.HasPrefix(fmt.Sprint(err), "nobody leads (and registry "+nodes[2].URL)
 			if !errors.Is(err, registry.Unavailable) || !both || retryAfter(err) != time.Second {
 				t.Errorf("got %v, want unavailable with a wait of 1s, naming the second node's answer and then the third node", err)
 			}

@@ -16,22 +16,22 @@ import (
 // servers use, waits for the whole timeout. The clock is synthetic.
 func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	synctest.Test(t, func(t *testing.T) {
 		hang := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 		silent := memnet.Serve(t, http.HandlerFunc(hang)).URL
-		for _, sources := range [][]string{{silent, string(w.dir)}, {string(w.dir), silent}} {
-			f := rogue.Must(federation.NewFollower(federation.Config{Root: w.root, Dir: federation.Dir(t.TempDir()),
-				Sources: sources, Now: w.clock}))
+		for _, sources := range [][]string{{silent, string(fx.dir)}, {string(fx.dir), silent}} {
+			f := rogue.Must(federation.NewFollower(federation.Config{Root: fx.root, Dir: federation.Dir(t.TempDir()),
+				Sources: sources, Now: fx.clock}))
 			f.SetTransport(memnet.Transport())
-			takes := func(refresh func(context.Context) error, want time.Duration) {
+			wantDuration := func(refresh func(context.Context) error, want time.Duration) {
 				began := time.Now()
 				if err := refresh(t.Context()); err != nil || time.Since(began) != want {
 					t.Errorf("sources %v: got error %v after %s, want success after %s", sources, err, time.Since(began), want)
 				}
 			}
-			takes(f.RefreshQuickly, 2*time.Second)
-			takes(f.Refresh, federation.DefaultTimeout)
+			wantDuration(f.RefreshQuickly, 2*time.Second)
+			wantDuration(f.Refresh, federation.DefaultTimeout)
 		}
 	})
 }

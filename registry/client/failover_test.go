@@ -23,28 +23,28 @@ import (
 
 // These tests cover a client with several base URLs, and its failover between them.
 
-// node is a fake registry node that counts its requests. Its handler can be replaced.
-type node struct {
+// fakeNode is a fake registry node that counts its requests. Its handler can be replaced.
+type fakeNode struct {
 	*httptest.Server
 	calls  atomic.Int32
 	handle atomic.Pointer[http.HandlerFunc]
 }
 
-func (n *node) does(f http.HandlerFunc) { n.handle.Store(&f) }
+func (n *fakeNode) setHandler(f http.HandlerFunc) { n.handle.Store(&f) }
 
-// nodes starts nodes that accept every operation, and returns a client of all of them.
-func nodes(t *testing.T, count int, o Options) ([]*node, *Client) {
+// startNodes starts nodes that accept every operation, and returns a client of all of them.
+func startNodes(t *testing.T, count int, o Options) ([]*fakeNode, *Client) {
 	t.Helper()
-	var all []*node
+	var nodes []*fakeNode
 	var urls []string
 	for range count {
-		n := &node{}
-		n.does(accept)
+		n := &fakeNode{}
+		n.setHandler(acceptOperation)
 		n.Server = memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			n.calls.Add(1)
 			(*n.handle.Load())(w, r)
 		}))
-		all, urls = append(all, n), append(urls, n.URL+"/")
+		nodes, urls = append(nodes, n), append(urls, n.URL+"/")
 	}
 	o.Transport = memnet.Transport()
 	c, err := New(strings.Join(urls, ", "), o)
@@ -52,27 +52,27 @@ func nodes(t *testing.T, count int, o Options) ([]*node, *Client) {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	return all, c
+	return nodes, c
 }
 
-// accept accepts the operation "op~" at position 7, and refuses any other body.
-func accept(w http.ResponseWriter, r *http.Request) {
+// acceptOperation accepts the operation "op~" at position 7, and refuses any other body.
+func acceptOperation(w http.ResponseWriter, r *http.Request) {
 	if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
-		problem(w, registry.Errorf(registry.Invalid, "sent %q", body))
+		writeProblem(w, registry.Errorf(registry.Invalid, "sent %q", body))
 		return
 	}
 	io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
 }
 
-func refuses(kind registry.Kind) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) { problem(w, registry.Errorf(kind, "no")) }
+func refuseWith(kind registry.Kind) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) { writeProblem(w, registry.Errorf(kind, "no")) }
 }
 
-func hangsUp(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
+func abortConnection(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
-// called returns the number of requests that each node has received.
-func called(all []*node) (n []int32) {
-	for _, node := range all {
+// callCounts returns the number of requests that each node has received.
+func callCounts(nodes []*fakeNode) (n []int32) {
+	for _, node := range nodes {
 		n = append(n, node.calls.Load())
 	}
 	return n
@@ -83,42 +83,42 @@ func called(all []*node) (n []int32) {
 func TestFailoverToNextNode(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name  string
-		first http.HandlerFunc // nil: the node is gone
-		calls []int32          // of each node, after two submissions
-		kind  registry.Kind    // of the first submission's error
+		name     string
+		first    http.HandlerFunc // nil: the node is gone
+		calls    []int32          // of each node, after two submissions
+		wantKind registry.Kind    // of the first submission's error
 	}{
 		{"gone", nil, []int32{0, 2, 0}, ""},
-		{"hangs up", hangsUp, []int32{1, 2, 0}, ""},
-		{"unavailable", refuses(registry.Unavailable), []int32{1, 2, 0}, ""},
+		{"hangs up", abortConnection, []int32{1, 2, 0}, ""},
+		{"unavailable", refuseWith(registry.Unavailable), []int32{1, 2, 0}, ""},
 		{"503 from a proxy", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }, []int32{1, 2, 0}, ""},
-		{"quota", refuses(registry.Quota), []int32{2, 0, 0}, registry.Quota},
-		{"conflict", refuses(registry.Conflict), []int32{2, 0, 0}, registry.Conflict},
-		{"internal", refuses(registry.Internal), []int32{2, 0, 0}, registry.Internal},
+		{"quota", refuseWith(registry.Quota), []int32{2, 0, 0}, registry.Quota},
+		{"conflict", refuseWith(registry.Conflict), []int32{2, 0, 0}, registry.Conflict},
+		{"internal", refuseWith(registry.Internal), []int32{2, 0, 0}, registry.Internal},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			testkit.Virtual(t, func(t *testing.T) {
-				all, c := nodes(t, 3, Options{})
-				if c.Base() != all[0].URL {
-					t.Errorf("Base() = %s, want the first node, %s", c.Base(), all[0].URL)
+				nodes, c := startNodes(t, 3, Options{})
+				if c.Base() != nodes[0].URL {
+					t.Errorf("Base() = %s, want the first node, %s", c.Base(), nodes[0].URL)
 				}
 				if tt.first == nil {
-					all[0].Server.Close()
+					nodes[0].Server.Close()
 				} else {
-					all[0].does(tt.first)
+					nodes[0].setHandler(tt.first)
 				}
 				for range 2 {
 					done, err := c.Submit(t.Context(), []byte("op~"))
-					if tt.kind == "" && (err != nil || done.Position != 7) || tt.kind != "" && !errors.Is(err, tt.kind) {
-						t.Errorf("got %+v, %v, want kind %q", done, err, tt.kind)
+					if tt.wantKind == "" && (err != nil || done.Position != 7) || tt.wantKind != "" && !errors.Is(err, tt.wantKind) {
+						t.Errorf("got %+v, %v, want kind %q", done, err, tt.wantKind)
 					}
 				}
-				if got := called(all); !slices.Equal(got, tt.calls) {
+				if got := callCounts(nodes); !slices.Equal(got, tt.calls) {
 					t.Errorf("calls %v, want %v", got, tt.calls)
 				}
-				if tt.kind == "" && c.Base() != all[1].URL {
-					t.Errorf("after the failover, Base() = %s, want %s", c.Base(), all[1].URL)
+				if tt.wantKind == "" && c.Base() != nodes[1].URL {
+					t.Errorf("after the failover, Base() = %s, want %s", c.Base(), nodes[1].URL)
 				}
 			})
 		})
@@ -130,32 +130,32 @@ func TestFailoverToNextNode(t *testing.T) {
 func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		all, c := nodes(t, 3, Options{})
-		for _, n := range all {
-			n.does(refuses(registry.Unavailable))
+		nodes, c := startNodes(t, 3, Options{})
+		for _, n := range nodes {
+			n.setHandler(refuseWith(registry.Unavailable))
 		}
 		if _, err := c.Submit(t.Context(), []byte("op~")); !errors.Is(err, registry.Unavailable) {
 			t.Errorf("got %v, want unavailable", err)
 		}
-		if got := called(all); !slices.Equal(got, []int32{1, 1, 1}) {
+		if got := callCounts(nodes); !slices.Equal(got, []int32{1, 1, 1}) {
 			t.Errorf("calls %v, want each once", got)
 		}
 
-		all, c = nodes(t, 3, Options{Retry: time.Minute})
-		for _, n := range all {
-			n.does(refuses(registry.Unavailable))
+		nodes, c = startNodes(t, 3, Options{Retry: time.Minute})
+		for _, n := range nodes {
+			n.setHandler(refuseWith(registry.Unavailable))
 		}
-		all[2].does(func(w http.ResponseWriter, r *http.Request) {
-			if all[2].calls.Load() < 3 {
-				problem(w, &registry.Error{Kind: registry.Unavailable})
+		nodes[2].setHandler(func(w http.ResponseWriter, r *http.Request) {
+			if nodes[2].calls.Load() < 3 {
+				writeProblem(w, &registry.Error{Kind: registry.Unavailable})
 				return
 			}
-			accept(w, r)
+			acceptOperation(w, r)
 		})
 		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Position != 7 {
 			t.Errorf("with retries: got %+v, %v, want position 7", done, err)
 		}
-		if got := called(all); !slices.Equal(got, []int32{3, 3, 3}) {
+		if got := callCounts(nodes); !slices.Equal(got, []int32{3, 3, 3}) {
 			t.Errorf("calls %v, want each three times", got)
 		}
 	})
@@ -193,13 +193,13 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const many = 16
-		all, c := nodes(t, 3, Options{})
+		nodes, c := startNodes(t, 3, Options{})
 		var arrived sync.WaitGroup
 		arrived.Add(many)
-		all[0].does(func(w http.ResponseWriter, r *http.Request) {
+		nodes[0].setHandler(func(w http.ResponseWriter, r *http.Request) {
 			arrived.Done()
 			arrived.Wait()
-			problem(w, &registry.Error{Kind: registry.Unavailable})
+			writeProblem(w, &registry.Error{Kind: registry.Unavailable})
 		})
 		var calls sync.WaitGroup
 		for range many {
@@ -210,7 +210,7 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 			})
 		}
 		calls.Wait()
-		if got := called(all); !slices.Equal(got, []int32{many, many, 0}) {
+		if got := callCounts(nodes); !slices.Equal(got, []int32{many, many, 0}) {
 			t.Errorf("calls %v, want %v", got, []int32{many, many, 0})
 		}
 	})
@@ -221,7 +221,7 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 func TestBatchResumesOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		all, c := nodes(t, 2, Options{})
+		nodes, c := startNodes(t, 2, Options{})
 
 		// answer returns a handler that breaks the connection after most lines.
 		answer := func(most int) http.HandlerFunc {
@@ -237,8 +237,8 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 				}
 			}
 		}
-		all[0].does(answer(3))
-		all[1].does(answer(99))
+		nodes[0].setHandler(answer(3))
+		nodes[1].setHandler(answer(99))
 		sent := []string{"a", "b", "c", "d", "e"}
 		var got []string
 		operations := func(yield func([]byte) bool) {
@@ -257,7 +257,7 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 		}
 
 		// A later read waits for the highest index of the batch.
-		all[1].does(func(w http.ResponseWriter, r *http.Request) {
+		nodes[1].setHandler(func(w http.ResponseWriter, r *http.Request) {
 			if index := r.URL.Query().Get(wire.ParamMinIndex); index != "7.42" {
 				t.Errorf("the read waits for %q, want 7.42", index)
 			}
@@ -274,10 +274,10 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 func TestEventsResumeOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		all, c := nodes(t, 3, Options{})
+		nodes, c := startNodes(t, 3, Options{})
 
 		// twoEventsThenAbort sends the two events after the cursor, and breaks the connection.
-		two := func(w http.ResponseWriter, r *http.Request) {
+		twoEventsThenAbort := func(w http.ResponseWriter, r *http.Request) {
 			from := 0
 			if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
 				fmt.Sscan(after, &from)
@@ -289,14 +289,14 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 			w.(http.Flusher).Flush()
 			panic(http.ErrAbortHandler)
 		}
-		all[0].does(refuses(registry.Unavailable))
-		all[1].does(two)
-		all[2].does(two)
+		nodes[0].setHandler(refuseWith(registry.Unavailable))
+		nodes[1].setHandler(twoEventsThenAbort)
+		nodes[2].setHandler(twoEventsThenAbort)
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		var got []uint64
-		lost := 0
-		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
+		disconnects := 0
+		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { disconnects++ }}, func(e wire.Event) error {
 			got = append(got, e.Position)
 			if len(got) == 8 {
 				stop()
@@ -308,20 +308,20 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 			t.Errorf("stream over several nodes: err = %v, want %v", err, context.Canceled)
 		case !slices.Equal(got, []uint64{0, 1, 2, 3, 4, 5, 6, 7}):
 			t.Errorf("stream over several nodes: got = %v, want %v", got, []uint64{0, 1, 2, 3, 4, 5, 6, 7})
-		case all[2].calls.Load() == 0:
+		case nodes[2].calls.Load() == 0:
 			t.Error("stream over several nodes: all[2].calls.Load() is not set")
-		case lost < 3:
-			t.Errorf("stream over several nodes: lost = %v, want at least 3", lost)
+		case disconnects < 3:
+			t.Errorf("stream over several nodes: lost = %v, want at least 3", disconnects)
 		}
 
 		// If no node answers, the stream never begins.
-		all, c = nodes(t, 3, Options{})
-		for _, n := range all {
-			n.does(refuses(registry.Unavailable))
+		nodes, c = startNodes(t, 3, Options{})
+		for _, n := range nodes {
+			n.setHandler(refuseWith(registry.Unavailable))
 		}
 		err = c.Events(t.Context(), Follow{Live: true, Disconnected: func(error) { t.Error("Disconnected was called before any connection") }}, func(wire.Event) error { return nil })
-		if !errors.Is(err, registry.Unavailable) || !slices.Equal(called(all), []int32{1, 1, 1}) {
-			t.Errorf("no node available: got %v and calls %v, want unavailable and one call each", err, called(all))
+		if !errors.Is(err, registry.Unavailable) || !slices.Equal(callCounts(nodes), []int32{1, 1, 1}) {
+			t.Errorf("no node available: got %v and calls %v, want unavailable and one call each", err, callCounts(nodes))
 		}
 	})
 }
@@ -330,7 +330,7 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 func TestFreshness(t *testing.T) {
 	t.Parallel()
 	var header atomic.Value
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(wire.HeaderIndex, "7.42")
 		if value := header.Load().(string); value != "" {
 			w.Header().Set(wire.HeaderStaleness, value)
@@ -378,7 +378,7 @@ func TestFreshness(t *testing.T) {
 
 func TestSubmitReturnsIndex(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(wire.HeaderIndex, "42")
 		io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
 	})

@@ -10,8 +10,8 @@ import (
 // usualPayload and usualDisclosure are fast paths for JSON as this package writes it. They may decline any text, but
 // what they accept must decode exactly as with jws.DecodeJSON.
 
-// usualTexts returns payloads and disclosures as this package writes them.
-func usualTexts(t testing.TB) (texts [][]byte) {
+// canonicalTexts returns payloads and disclosures as this package writes them.
+func canonicalTexts(t testing.TB) (texts [][]byte) {
 	record := &Record{Kind: Passport, Rotation: []jws.Multikey{"r", "s"}, Strands: []Digest{"d", "e"},
 		Keys: []Key{{ID: "g", Key: "k", Use: []Use{UseGrant, UseAuth}}, {ID: "h", Key: "l", Use: []Use{UseAuth}}}}
 	bare := &Record{Kind: Passport, Rotation: []jws.Multikey{"r"}}
@@ -31,14 +31,14 @@ func usualTexts(t testing.TB) (texts [][]byte) {
 	return texts
 }
 
-// readsAsUsual reports whether a fast path accepts text. It fails the test if the result differs from
+// checkFastPaths reports whether a fast path accepts text. It fails the test if the result differs from
 // jws.DecodeJSON's.
-func readsAsUsual(t *testing.T, text []byte) bool {
-	return sameAsDecoded(t, text, usualPayload) || sameAsDecoded(t, text, usualDisclosure)
+func checkFastPaths(t *testing.T, text []byte) bool {
+	return checkFastPath(t, text, usualPayload) || checkFastPath(t, text, usualDisclosure)
 }
 
-// sameAsDecoded does that for one fast path, which must return the zero value if it declines.
-func sameAsDecoded[T any](t *testing.T, text []byte, read func([]byte) (T, bool)) bool {
+// checkFastPath does that for one fast path, which must return the zero value if it declines.
+func checkFastPath[T any](t *testing.T, text []byte, read func([]byte) (T, bool)) bool {
 	var want T
 	got, ok := read(text)
 	if ok {
@@ -53,26 +53,26 @@ func sameAsDecoded[T any](t *testing.T, text []byte, read func([]byte) (T, bool)
 }
 
 func TestFastPathDecodersMatchDecodeJSON(t *testing.T) {
-	puts := []string{"", "0", "9", "-", ".5", "a", `"`, `\`, `\n`, "\n", " ", "\xff", "é", ",", "]", "}", "null", `"x",`, `,"tags":[]`}
-	for _, text := range usualTexts(t) {
-		if !readsAsUsual(t, text) {
+	fragments := []string{"", "0", "9", "-", ".5", "a", `"`, `\`, `\n`, "\n", " ", "\xff", "é", ",", "]", "}", "null", `"x",`, `,"tags":[]`}
+	for _, text := range canonicalTexts(t) {
+		if !checkFastPaths(t, text) {
 			t.Errorf("the fast path declines %s, want it accepted", text)
 		}
 
 		// At each position: truncate the text, insert a fragment, and replace a byte by a fragment.
 		for i := range len(text) + 1 {
-			readsAsUsual(t, text[:i])
-			for _, put := range puts {
-				readsAsUsual(t, []byte(string(text[:i])+put+string(text[i:])))
-				readsAsUsual(t, []byte(string(text[:i])+put+string(text[min(i+1, len(text)):])))
+			checkFastPaths(t, text[:i])
+			for _, fragment := range fragments {
+				checkFastPaths(t, []byte(string(text[:i])+fragment+string(text[i:])))
+				checkFastPaths(t, []byte(string(text[:i])+fragment+string(text[min(i+1, len(text)):])))
 			}
 		}
 	}
 }
 
 func FuzzUsualForm(f *testing.F) {
-	for _, text := range usualTexts(f) {
+	for _, text := range canonicalTexts(f) {
 		f.Add(text)
 	}
-	f.Fuzz(func(t *testing.T, text []byte) { readsAsUsual(t, text) })
+	f.Fuzz(func(t *testing.T, text []byte) { checkFastPaths(t, text) })
 }

@@ -31,41 +31,41 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	// A healthy node answers Forbidden, because that is a final answer for every method.
-	word := refuses(registry.Forbidden)
-	down := refuses(registry.Unavailable)
-	silent, slow := delayed(time.Hour, word), delayed(21*s, word)
+	healthy := refuseWith(registry.Forbidden)
+	down := refuseWith(registry.Unavailable)
+	silent, slow := delayed(time.Hour, healthy), delayed(21*s, healthy)
 	var began atomic.Pointer[time.Time]
 	electing := func(w http.ResponseWriter, r *http.Request) {
 		if time.Since(*began.Load()) < 5*s {
 			down(w, r)
 			return
 		}
-		word(w, r)
+		healthy(w, r)
 	}
-	for scene, tt := range map[string]struct {
+	for scenario, tt := range map[string]struct {
 		nodes       [3]http.HandlerFunc
-		kind        registry.Kind
+		wantKind    registry.Kind
 		first, next time.Duration // of the first and the second call
 	}{
-		"one is silent":               {[3]http.HandlerFunc{silent, word, word}, registry.Forbidden, 2 * s, 0},
-		"two are silent":              {[3]http.HandlerFunc{silent, silent, word}, registry.Forbidden, 4 * s, 0},
+		"one is silent":               {[3]http.HandlerFunc{silent, healthy, healthy}, registry.Forbidden, 2 * s, 0},
+		"two are silent":              {[3]http.HandlerFunc{silent, silent, healthy}, registry.Forbidden, 4 * s, 0},
 		"all are silent":              {[3]http.HandlerFunc{silent, silent, silent}, registry.Unavailable, 34 * s, 34 * s},
 		"all are slow":                {[3]http.HandlerFunc{slow, slow, slow}, registry.Forbidden, 21 * s, 21 * s},
-		"only a slow one":             {[3]http.HandlerFunc{down, slow, hangsUp}, registry.Forbidden, 21 * s, 21 * s},
+		"only a slow one":             {[3]http.HandlerFunc{down, slow, abortConnection}, registry.Forbidden, 21 * s, 21 * s},
 		"the leader is silent":        {[3]http.HandlerFunc{electing, electing, silent}, registry.Forbidden, 6 * s, 0},
-		"a proxy answers 404 for one": {[3]http.HandlerFunc{http.NotFound, word, word}, registry.Forbidden, 0, 0},
+		"a proxy answers 404 for one": {[3]http.HandlerFunc{http.NotFound, healthy, healthy}, registry.Forbidden, 0, 0},
 	} {
 		testkit.Virtual(t, func(t *testing.T) {
 			for name, call := range everyCall(t) {
-				all, c := nodes(t, 3, Options{})
-				for i, n := range all {
-					n.does(tt.nodes[i])
+				nodes, c := startNodes(t, 3, Options{})
+				for i, n := range nodes {
+					n.setHandler(tt.nodes[i])
 				}
 				began.Store(new(time.Now()))
 				for _, want := range []time.Duration{tt.first, tt.next} {
 					asked := time.Now()
-					if err := call(c); !errors.Is(err, tt.kind) || time.Since(asked) != want {
-						t.Errorf("%s, %s: %v after %s, want %s after %s", scene, name, err, time.Since(asked), tt.kind, want)
+					if err := call(c); !errors.Is(err, tt.wantKind) || time.Since(asked) != want {
+						t.Errorf("%s, %s: %v after %s, want %s after %s", scenario, name, err, time.Since(asked), tt.wantKind, want)
 					}
 				}
 			}
@@ -76,16 +76,16 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		all, c := nodes(t, 2, Options{})
+		nodes, c := startNodes(t, 2, Options{})
 		var stalls atomic.Bool
 
 		// The first node answers liveness probes at once, writes after 10 seconds, and reads with one byte a second.
-		all[0].does(func(w http.ResponseWriter, r *http.Request) {
+		nodes[0].setHandler(func(w http.ResponseWriter, r *http.Request) {
 			switch {
 			case r.URL.Path == wire.PathLive:
 			case r.Method == http.MethodPost:
 				time.Sleep(10 * time.Second)
-				accept(w, r)
+				acceptOperation(w, r)
 			default:
 				for _, b := range []byte(`{"country":"xa"}`) {
 					_, _ = w.Write([]byte{b})
@@ -98,17 +98,17 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 				}
 			}
 		})
-		all[1].does(page(200, wire.TypeJSON, `{"country":"xb"}`))
+		nodes[1].setHandler(fixedResponse(200, wire.TypeJSON, `{"country":"xb"}`))
 		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Tries != 1 {
 			t.Errorf("slow write: got %+v, %v, want success in one try", done, err)
 		}
-		if who, err := c.Registry(t.Context()); err != nil || who.Country != "xa" || all[1].calls.Load() > 0 {
-			t.Errorf("slow read: got country %s, %v and calls %v, want xa and no call to the second node", who.Country, err, called(all))
+		if info, err := c.Registry(t.Context()); err != nil || info.Country != "xa" || nodes[1].calls.Load() > 0 {
+			t.Errorf("slow read: got country %s, %v and calls %v, want xa and no call to the second node", info.Country, err, callCounts(nodes))
 		}
 		stalls.Store(true)
 		began := time.Now()
-		if who, err := c.Registry(t.Context()); err != nil || who.Country != "xb" || time.Since(began) != 2*time.Second {
-			t.Errorf("stalled read: got country %s, %v after %s, want xb after 2s", who.Country, err, time.Since(began))
+		if info, err := c.Registry(t.Context()); err != nil || info.Country != "xb" || time.Since(began) != 2*time.Second {
+			t.Errorf("stalled read: got country %s, %v after %s, want xb after 2s", info.Country, err, time.Since(began))
 		}
 	})
 }
@@ -116,11 +116,11 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 func TestStreamStaysOpenAfterFailover(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		all, c := nodes(t, 2, Options{})
-		all[0].does(delayed(time.Hour, restored))
-		all[1].does(func(w http.ResponseWriter, r *http.Request) {
+		nodes, c := startNodes(t, 2, Options{})
+		nodes[0].setHandler(delayed(time.Hour, serveRestoredEvents))
+		nodes[1].setHandler(func(w http.ResponseWriter, r *http.Request) {
 			w.(http.Flusher).Flush()
-			delayed(10*time.Second, restored)(w, r)
+			delayed(10*time.Second, serveRestoredEvents)(w, r)
 		})
 		events := 0
 		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { events++; return nil }); err != nil || events != 4 {

@@ -28,9 +28,9 @@ func refuseCursor(w http.ResponseWriter, err registry.Error) {
 	_, _ = w.Write(body)
 }
 
-// restored answers like a registry whose journal had the positions 0 to 3 in incarnation 7, and was then
+// serveRestoredEvents answers like a registry whose journal had the positions 0 to 3 in incarnation 7, and was then
 // restored to 0 and 1.
-func restored(w http.ResponseWriter, r *http.Request) {
+func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
 	from := map[string]int{"": 0, "7.1": 2, "8.1": 2, "8.3": 4}
 	next, good := from[r.URL.Query().Get(wire.ParamAfter)]
 	if !good {
@@ -44,7 +44,7 @@ func restored(w http.ResponseWriter, r *http.Request) {
 
 func TestEventsAfterARestore(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{}, restored)
+	c := clientOf(t, Options{}, serveRestoredEvents)
 	var got []string
 	each := func(e wire.Event) error { got = append(got, e.Cursor.String()); return nil }
 
@@ -79,24 +79,24 @@ func TestBareCursorAdoptsIncarnationOfFirstResponse(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var asked []string
-		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			asked = append(asked, r.URL.Query().Get(wire.ParamAfter))
 			if len(asked) == 1 {
 				w.Header().Set(wire.HeaderIndex, "7.42") // then the stream ends, as when a node is stopped
 				return
 			}
-			restored(w, r)
+			serveRestoredEvents(w, r)
 		})
-		enough, forgot := errors.New("enough"), wire.Cursor{}
-		err := c.Events(t.Context(), Follow{After: wire.CursorAt(0, 3), Live: true, Parted: func(last wire.Cursor, _ error) { forgot = last }},
-			func(wire.Event) error { return enough })
+		errStop, lastShared := errors.New("enough"), wire.Cursor{}
+		err := c.Events(t.Context(), Follow{After: wire.CursorAt(0, 3), Live: true, Parted: func(last wire.Cursor, _ error) { lastShared = last }},
+			func(wire.Event) error { return errStop })
 		switch {
-		case err != enough:
-			t.Errorf("stream from cursor 3: err = %v, want %v", err, enough)
+		case err != errStop:
+			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
 		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}):
 			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
-		case forgot != wire.CursorAt(8, 1):
-			t.Errorf("stream from cursor 3: forgot = %v, want %v", forgot, wire.CursorAt(8, 1))
+		case lastShared != wire.CursorAt(8, 1):
+			t.Errorf("stream from cursor 3: forgot = %v, want %v", lastShared, wire.CursorAt(8, 1))
 		}
 	})
 }
@@ -106,14 +106,14 @@ func TestReadsAfterARestore(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var asked atomic.Value
-		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			index := r.URL.Query().Get(wire.ParamMinIndex)
 			asked.Store(index)
 			switch {
 			case index == "7.42":
 				refuseCursor(w, registry.Error{MinIndex: "8.20"})
 			case r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, wire.PathEvents):
-				restored(w, r)
+				serveRestoredEvents(w, r)
 			case r.Method == http.MethodGet:
 				io.WriteString(w, `{"id":"`+string(someID)+`"}`)
 			default:
@@ -138,10 +138,10 @@ func TestReadsAfterARestore(t *testing.T) {
 
 		write()
 		stop := errors.New("enough")
-		var told error
-		err := c.Events(t.Context(), Follow{Live: true, Disconnected: func(err error) { told = err }}, func(wire.Event) error { return stop })
-		if err != stop || !errors.Is(told, registry.Conflict) {
-			t.Errorf("live stream: ended with %v and reported %v, want it to report a conflict and continue", err, told)
+		var reported error
+		err := c.Events(t.Context(), Follow{Live: true, Disconnected: func(err error) { reported = err }}, func(wire.Event) error { return stop })
+		if err != stop || !errors.Is(reported, registry.Conflict) {
+			t.Errorf("live stream: ended with %v and reported %v, want it to report a conflict and continue", err, reported)
 		}
 	})
 }
