@@ -59,7 +59,8 @@ func TestOversizedTrustFileIsRefused(t *testing.T) {
 		codes = append(codes, registry.Country(code))
 	}
 	p := productionProposal(fx, codes...)
-	p.Countries.Quorum.Witnesses, p.Countries.Auditors = 13, make([]federation.Cosigner, 8)
+	p.Countries.Quorum.Witnesses = 13
+	p.Countries.Auditors = make([]federation.Cosigner, 8)
 	for path, wantText := range map[string]string{"": "", "/" + strings.Repeat("w", 150): "name fewer countries"} {
 		for _, code := range codes {
 			p.Countries.Find(code).Cosigner, _ = mldsaCosigner(string(code) + ".example" + path)

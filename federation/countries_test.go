@@ -38,16 +38,19 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 	shared := testkit.Key()
 
 	// Each case breaks a valid proposal in one way. Its key is a part of the expected error.
-	for want, change := range map[string]func(p proposal, de, fr country){
+	cases := map[string]func(p proposal, de, fr country){
 		"the accreditation of country de already": func(_ proposal, de, fr country) { fr.Accreditation = de.Accreditation },
 		"the cosigner of country de already": func(_ proposal, de, fr country) {
-			de.Cosigner, fr.Cosigner = newCosigner("a", shared), newCosigner("b", shared)
+			de.Cosigner = newCosigner("a", shared)
+			fr.Cosigner = newCosigner("b", shared)
 		},
 		"the cosigner of auditor 1 already": func(p proposal, de, _ country) {
-			p.Countries.Auditors[0], de.Cosigner = newCosigner("a", shared), newCosigner("b", shared)
+			p.Countries.Auditors[0] = newCosigner("a", shared)
+			de.Cosigner = newCosigner("b", shared)
 		},
 		"the log of country de already": func(_ proposal, de, fr country) {
-			de.Logs[0].Key, fr.Accreditation[0] = rogue.Must(notary.VerifierKey("a/de", shared.Public())), shared.Public().Multikey()
+			de.Logs[0].Key = rogue.Must(notary.VerifierKey("a/de", shared.Public()))
+			fr.Accreditation[0] = shared.Public().Multikey()
 		},
 		"host de.example belongs to":       func(_ proposal, _, fr country) { fr.Cosigner = newCosigner("de.example/other", shared) },
 		`log "fr.example/fr": decision ""`: func(_ proposal, _, fr country) { fr.Logs[0].Decision = "" },
@@ -68,7 +71,8 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 		"1 of 3 members":                   func(p proposal, _, _ country) { p.Board.Threshold = 1 },
 		"3 of 3 members":                   func(p proposal, _, _ country) { p.Board.Threshold = 3 },
 		"the online key have the same key": func(p proposal, _, _ country) { p.Board.Online = p.Board.Members["ben"] },
-	} {
+	}
+	for want, change := range cases {
 		p := productionProposal(fx, "fr", "de", "ee", "it")
 		fx.must(p.Check(nil, fx.now))
 		change(p, p.Countries.Find("de"), p.Countries.Find("fr"))
@@ -89,12 +93,13 @@ func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
 	fx.must(p.SetStatus("pl", fx.period(federation.Suspended)))
 	fx.must(p.Check(nil, fx.now))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
-	for names, want := range map[string]bool{
+	cases := map[string]bool{
 		"de it auditor:auditor.example": true,
 		"de ee it":                      false,
 		"de fr auditor:auditor.example": false,
 		"de pl auditor:auditor.example": false,
-	} {
+	}
+	for names, want := range cases {
 		signed := map[string]bool{}
 		for name := range strings.FieldsSeq(names) {
 			signed[name] = true
@@ -114,7 +119,8 @@ func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 	fx.must(p.Sign(nil, fx.keys["anna"], fx.now))
 	fx.must(p.Sign(nil, fx.keys["ben"], fx.now))
 
-	text, valid := rogue.Must(p.JSON()), 0
+	text := rogue.Must(p.JSON())
+	valid := 0
 	body := text[:bytes.Index(text, []byte(`"signatures"`))]
 	valueEnds := regexp.MustCompile(`\w"?,?\n`).FindAllIndex(body, -1)
 	for _, end := range valueEnds {

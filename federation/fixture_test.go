@@ -37,19 +37,28 @@ type fixture struct {
 }
 
 func newFixture(t testing.TB) *fixture {
-	fx := &fixture{TB: t, now: time.Now(), keys: map[string]jws.PrivateKey{}, dir: federation.Dir(t.TempDir()), registry: rogue.New(),
-		node: rogue.NewNode()}
+	fx := &fixture{
+		TB:       t,
+		now:      time.Now(),
+		keys:     map[string]jws.PrivateKey{},
+		dir:      federation.Dir(t.TempDir()),
+		registry: rogue.New(),
+		node:     rogue.NewNode(),
+	}
 	t.Cleanup(fx.node.Close)
 
 	p := fx.foundingProposal()
 	p.Countries.Test = true
 	c := newCountry(rogue.Country)
-	c.Endpoints, c.Logs, c.Accreditation = []string{fx.node.URL}, []federation.Log{{Key: fx.registry.Key()}}, fx.registry.Accreditation()
+	c.Endpoints = []string{fx.node.URL}
+	c.Logs = []federation.Log{{Key: fx.registry.Key()}}
+	c.Accreditation = fx.registry.Accreditation()
 	p.SetCountry(c, fx.period(""))
 	fx.must(fx.publish(p, "anna", "ben"))
 
 	fx.root = fx.read("1.root.json")
-	fx.follower, fx.keeper = fx.newFollower(t.TempDir()), fx.newFollower(t.TempDir())
+	fx.follower = fx.newFollower(t.TempDir())
+	fx.keeper = fx.newFollower(t.TempDir())
 	fx.must(fx.refresh())
 	return fx
 }
@@ -108,8 +117,12 @@ func (fx *fixture) wantError(err, kind error, text string) {
 
 // newFollower returns a new follower of the zone that stores its copy in dir.
 func (fx *fixture) newFollower(dir string) *federation.Follower {
-	f := rogue.Must(federation.NewFollower(federation.Config{Root: fx.root, Dir: federation.Dir(dir),
-		Sources: []string{string(fx.dir)}, Now: fx.clock}))
+	f := rogue.Must(federation.NewFollower(federation.Config{
+		Root:    fx.root,
+		Dir:     federation.Dir(dir),
+		Sources: []string{string(fx.dir)},
+		Now:     fx.clock,
+	}))
 	fx.Cleanup(f.Close)
 	return f
 }
@@ -128,7 +141,10 @@ func (fx *fixture) runKeeper() error {
 }
 
 // published returns the zone in the board's directory, or nil if there is none.
-func (fx *fixture) published() *federation.Zone { z, _ := board.Published(fx.dir, nil); return z }
+func (fx *fixture) published() *federation.Zone {
+	z, _ := board.Published(fx.dir, nil)
+	return z
+}
 
 func (fx *fixture) propose() *board.Proposal { return board.Propose(fx.published(), fx.now) }
 
@@ -191,9 +207,11 @@ func (fx *fixture) forgeTimestamp(change func(*metadata.TimestampType)) {
 func (fx *fixture) forgeSnapshot(targets int64) {
 	last := fx.follower.Zone().Timestamp().Version
 	forge(fx, federation.RoleFile("snapshot", last), federation.RoleFile("snapshot", last+1), func(s *metadata.SnapshotType) {
-		s.Version, s.Meta["targets.json"] = last+1, metadata.MetaFile(targets)
+		s.Version = last + 1
+		s.Meta["targets.json"] = metadata.MetaFile(targets)
 	}, "online")
 	fx.forgeTimestamp(func(t *metadata.TimestampType) {
-		t.Version, t.Meta["snapshot.json"] = last+1, metadata.MetaFile(last+1)
+		t.Version = last + 1
+		t.Meta["snapshot.json"] = metadata.MetaFile(last + 1)
 	})
 }

@@ -38,27 +38,53 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	timestamp := func(change func(*metadata.TimestampType)) func(*fixture) {
 		return func(fx *fixture) { fx.forgeTimestamp(change) }
 	}
-	suspend := func(fx *fixture) { fx.setStatus(federation.Suspended); fx.must(fx.refresh()) }
-	for name, c := range map[string]struct {
+	suspend := func(fx *fixture) {
+		fx.setStatus(federation.Suspended)
+		fx.must(fx.refresh())
+	}
+	cases := map[string]struct {
 		attack func(*fixture)
 		want   string
 	}{
-		"targets with one signature too few":      {targets(2, "anna", "online"), "got 1, want 2"},
-		"one signature twice":                     {targets(2, "anna", "anna"), "multiple signatures"},
-		"an implausible version of targets":       {targets(1<<50, "anna", "ben"), "implausible version"},
-		"an implausible version of the timestamp": {timestamp(func(t *metadata.TimestampType) { t.Version = 1 << 50 }), "implausible version"},
-		"a timestamp for a year":                  {timestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.AddDate(1, 0, 0) }), "at most 24 hours"},
-		"a timestamp without a snapshot":          {timestamp(func(t *metadata.TimestampType) { clear(t.Meta) }), "lacks a required field"},
-		"a rolled-back timestamp":                 {timestamp(func(t *metadata.TimestampType) { t.Version-- }), "timestamp was rolled back"},
-		"a frozen timestamp":                      {func(fx *fixture) { fx.now = fx.now.Add(25 * time.Hour) }, "timestamp expired at"},
-		"an expired root":                         {func(fx *fixture) { fx.now = fx.now.AddDate(0, 0, 366) }, "root expired at"},
-		"an oversized file":                       {func(fx *fixture) { fx.write(federation.TimestampFile, make([]byte, 1<<20)) }, "too long"},
-		"old targets under a new timestamp":       {func(fx *fixture) { suspend(fx); fx.forgeSnapshot(1) }, "rolled back to root version 1 and targets version 1"},
+		"targets with one signature too few": {targets(2, "anna", "online"), "got 1, want 2"},
+		"one signature twice":                {targets(2, "anna", "anna"), "multiple signatures"},
+		"an implausible version of targets":  {targets(1<<50, "anna", "ben"), "implausible version"},
+		"an implausible version of the timestamp": {
+			timestamp(func(t *metadata.TimestampType) { t.Version = 1 << 50 }),
+			"implausible version",
+		},
+		"a timestamp for a year": {
+			timestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.AddDate(1, 0, 0) }),
+			"at most 24 hours",
+		},
+		"a timestamp without a snapshot": {
+			timestamp(func(t *metadata.TimestampType) { clear(t.Meta) }),
+			"lacks a required field",
+		},
+		"a rolled-back timestamp": {
+			timestamp(func(t *metadata.TimestampType) { t.Version-- }),
+			"timestamp was rolled back",
+		},
+		"a frozen timestamp": {
+			func(fx *fixture) { fx.now = fx.now.Add(25 * time.Hour) },
+			"timestamp expired at",
+		},
+		"an expired root": {func(fx *fixture) { fx.now = fx.now.AddDate(0, 0, 366) }, "root expired at"},
+		"an oversized file": {
+			func(fx *fixture) { fx.write(federation.TimestampFile, make([]byte, 1<<20)) },
+			"too long",
+		},
+		"old targets under a new timestamp": {func(fx *fixture) {
+			suspend(fx)
+			fx.forgeSnapshot(1)
+		}, "rolled back to root version 1 and targets version 1"},
 		"a root with one signature too few": {func(fx *fixture) {
 			forge(fx, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.Roles["root"].Threshold = 2, 1 }, "anna")
 		}, "got 1, want 2"},
 		"a root without consistent snapshots": {func(fx *fixture) { // TUF 5.3.12
-			forge(fx, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.ConsistentSnapshot = 2, false }, "anna", "ben")
+			forge(fx, "1.root.json", "2.root.json", func(r *metadata.RootType) {
+				r.Version, r.ConsistentSnapshot = 2, false
+			}, "anna", "ben")
 		}, "turns consistent snapshots off"},
 		"a snapshot without targets": {func(fx *fixture) { // TUF 5.5.5
 			name := federation.RoleFile("snapshot", fx.follower.Zone().Timestamp().Version+1)
@@ -66,10 +92,16 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 			forge(fx, name, name, func(s *metadata.SnapshotType) { clear(s.Meta) }, "online")
 		}, "does not list targets.json"},
 		"targets without the countries": {func(fx *fixture) { // TUF 5.7.2
-			forge(fx, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) { t.Version = 2; clear(t.Targets) }, "anna", "ben")
+			forge(fx, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) {
+				t.Version = 2
+				clear(t.Targets)
+			}, "anna", "ben")
 			fx.forgeSnapshot(2)
 		}, "does not list countries.json"},
-		"a timestamp for a minute":        {timestamp(func(t *metadata.TimestampType) { t.Expires = time.Unix(t.Version+60, 0).UTC() }), "valid for 24 hours"},
+		"a timestamp for a minute": {
+			timestamp(func(t *metadata.TimestampType) { t.Expires = time.Unix(t.Version+60, 0).UTC() }),
+			"valid for 24 hours",
+		},
 		"the same targets in other bytes": {targets(1, "ben", "cleo"), "1.targets.json has changed"},
 		"a root that is left out": {func(fx *fixture) {
 			p := fx.propose()
@@ -83,8 +115,12 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 			restore()
 			fx.setStatus(federation.Leaving)
 		}, "is split"},
-		"a suspension that is deleted": {func(fx *fixture) { suspend(fx); targets(3, "anna", "ben")(fx) }, "history was rewritten"},
-	} {
+		"a suspension that is deleted": {func(fx *fixture) {
+			suspend(fx)
+			targets(3, "anna", "ben")(fx)
+		}, "history was rewritten"},
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
@@ -114,7 +150,8 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	p := fx.propose()
 	p.Board = board.Of(fx.published())
 	delete(fx.keys, "online")
-	p.Board.Members["ben"], p.Board.Online = fx.publicKey("new"), fx.publicKey("online")
+	p.Board.Members["ben"] = fx.publicKey("new")
+	p.Board.Online = fx.publicKey("online")
 	fx.wantError(fx.publish(p, "anna", "new"), registry.Forbidden, "1 more of the board must sign: ben, cleo")
 	fx.wantError(fx.publish(p, "anna", "ben"), registry.Forbidden, "1 more of the new board")
 	fx.must(fx.publish(p, "anna", "cleo"))
@@ -124,7 +161,8 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	fx.wantError(board.Keep(t.Context(), fx.dir, fx.keeper, stolen, fx.now), registry.Forbidden, "online key")
 
 	// A follower with the old copy can be pinned to the new root.
-	restoreRotatedFiles, first := fx.backup(), fx.root
+	restoreRotatedFiles := fx.backup()
+	first := fx.root
 	repinned := t.TempDir()
 	fx.root = fx.read("2.root.json")
 	fx.must(os.CopyFS(repinned, os.DirFS(string(fx.follower.Dir()))))
@@ -223,7 +261,8 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	for _, unwritten := range [][]string{{}, {"2.root.json"}, {"2.root.json", "2.targets.json"}} {
 		fx := newFixture(t)
-		old, p := fx.read(federation.TimestampFile), fx.propose()
+		old := fx.read(federation.TimestampFile)
+		p := fx.propose()
 		p.Board = board.Of(fx.published())
 		fx.must(fx.publish(p, "anna", "ben"))
 
@@ -272,7 +311,8 @@ func TestFollowerFallsBackToRegistryMirror(t *testing.T) {
 
 	warning := zonewatch.RefreshWarnings(fx.follower)
 	if len(warning) != 1 || !strings.HasSuffix(warning[0], "'zone' gives no usable root zone: no such file or directory") {
-		t.Errorf("with the root host down: warnings %q (source errors %v), want one about the missing directory", warning, fx.follower.SourceErrors())
+		t.Errorf("with the root host down: warnings %q (source errors %v), want one about the missing directory",
+			warning, fx.follower.SourceErrors())
 	}
 
 	fx.must(os.Rename(mirror, string(fx.dir)))

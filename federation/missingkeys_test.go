@@ -105,11 +105,13 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	fx := newFixture(t)
 
 	// Only the node serves the zone with the new key. The root host still has the old version.
-	restore, later := fx.backup(), t.TempDir()
+	restore := fx.backup()
+	later := t.TempDir()
 	fx.rotateLog()
 	fx.must(os.CopyFS(later, os.DirFS(string(fx.dir))))
 	restore()
-	view, files := fx.registry.Seal(), http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
+	view := fx.registry.Seal()
+	files := http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
 	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, wire.PathZone) {
 			files.ServeHTTP(out, r)

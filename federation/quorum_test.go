@@ -18,14 +18,17 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	fx.must(fx.publish(productionProposal(fx, "de", "ee", "fr"), "anna", "ben"))
 	base := fx.published()
 	type proposal = *board.Proposal
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		change func(proposal)
 		want   []string // a part of each expected warning
 	}{
 		"a renewal":        {func(proposal) {}, nil},
 		"a fourth country": {func(p proposal) { p.SetCountry(newCountry("it"), fx.period("")) }, nil},
 		"a fourth country that is needed at once": {
-			func(p proposal) { p.SetCountry(newCountry("it"), fx.period("")); p.Countries.Quorum.Witnesses = 3 },
+			func(p proposal) {
+				p.SetCountry(newCountry("it"), fx.period(""))
+				p.Countries.Quorum.Witnesses = 3
+			},
 			[]string{"de cannot meet the quorum until a new witness cosigns: it needs 3, and 2", "ee cannot", "fr cannot"}},
 		"a suspension": {func(p proposal) { fx.must(p.SetStatus("ee", fx.period(federation.Suspended))) },
 			[]string{"de cannot meet the quorum of 2 countries, since it has only 1", "fr cannot"}},
@@ -35,9 +38,12 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		}, []string{"fr cannot meet the quorum of 2 countries, since no country witnesses it"}},
 		"a witness's new key": {func(p proposal) { p.Countries.Find("fr").Cosigner = newCosigner("fr.example/witness", testkit.Key()) },
 			[]string{"de cannot meet the quorum until a new witness", "ee cannot"}},
-		"another auditor in place of the first": {func(p proposal) { p.Countries.Auditors[0] = newCosigner("other.example", testkit.Key()) },
+		"another auditor in place of the first": {func(p proposal) {
+			p.Countries.Auditors[0] = newCosigner("other.example", testkit.Key())
+		},
 			[]string{"no country can meet the quorum until a new auditor"}},
-	} {
+	}
+	for name, c := range cases {
 		p := board.Propose(base, fx.now)
 		c.change(p)
 		fx.must(p.Check(base, fx.now))

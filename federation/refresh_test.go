@@ -29,17 +29,22 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 	t.Parallel()
 	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n<!doctype html>") }
 	forbidden := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		missing http.HandlerFunc // answers for a file that does not exist
 		empty   bool             // the host serves no file at all
 		want    string           // a part of the error, or empty for success
 	}{
-		"a bucket":          {forbidden, false, ""},
-		"a private bucket":  {forbidden, true, "timestamp.json is unavailable: status 403"},
-		"a web application": {page, false, ""},
-		"a captive portal":  {page, true, "a page of its own"},
-		"a host that moved": {http.RedirectHandler("/new?token=s3cr3t", http.StatusFound).ServeHTTP, true, `redirect to "/new"`},
-	} {
+		"a bucket":          {missing: forbidden, empty: false},
+		"a private bucket":  {missing: forbidden, empty: true, want: "timestamp.json is unavailable: status 403"},
+		"a web application": {missing: page, empty: false},
+		"a captive portal":  {missing: page, empty: true, want: "a page of its own"},
+		"a host that moved": {
+			missing: http.RedirectHandler("/new?token=s3cr3t", http.StatusFound).ServeHTTP,
+			empty:   true,
+			want:    `redirect to "/new"`,
+		},
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
@@ -167,15 +172,18 @@ func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
 func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	restore, first := fx.backup(), fx.keys["online"]
+	restore := fx.backup()
+	first := fx.keys["online"]
 	fx.forgeTimestamp(func(t *metadata.TimestampType) { t.Version += 3000 })
 	fx.must(fx.refresh())
 	restore()
 	for _, key := range []string{"new", "first"} { // the follower sees both roots at once
-		fx.keys["new"], fx.keys["first"] = testkit.Key(), first
+		fx.keys["new"] = testkit.Key()
+		fx.keys["first"] = first
 		p := fx.propose()
 		p.Board = board.Of(fx.published())
-		fx.keys["online"], p.Board.Online = fx.keys[key], fx.publicKey(key)
+		fx.keys["online"] = fx.keys[key]
+		p.Board.Online = fx.publicKey(key)
 		fx.must(fx.publish(p, "anna", "ben"))
 	}
 	fx.must(fx.refresh())

@@ -21,7 +21,8 @@ import (
 func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*resolver.Result, error) {
 	r := resolver.New(trust, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 	return func(later time.Duration) (*resolver.Result, error) {
-		fx.now, fx.registry.Skew = fx.now.Add(later), fx.registry.Skew+later
+		fx.now = fx.now.Add(later)
+		fx.registry.Skew = fx.registry.Skew + later
 		fx.node.Show(fx.registry.Seal())
 		return r.Resolve(fx.Context(), string(fx.registry.Alice))
 	}
@@ -77,8 +78,10 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	fx.wantError(errorOf(fx.newResolveFunc(fx.follower)(0)), resolver.Unverifiable, "is split")
 
 	// A node cannot hide the split by replacing or omitting the zone entry in its proof.
-	for want, last := range map[string]*proof.Entry{"not the last one": {JWS: fx.published().Version.Text()},
-		"expected its last entry": nil} {
+	for want, last := range map[string]*proof.Entry{
+		"not the last one":        {JWS: fx.published().Version.Text()},
+		"expected its last entry": nil,
+	} {
 		b := fx.registry.Seal().ZoneBundle()
 
 		b.Subject.Last = last
@@ -123,7 +126,8 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 	fx.wantError(errorOf(resolve(0)), resolver.Unverifiable, "accredits with the key")
 
 	// If the node does not say which zone it follows, the lookup fails as unreachable.
-	view, uncached := fx.registry.Seal(), resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+	view := fx.registry.Seal()
+	uncached := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 	defer uncached.Close()
 	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, fmt.Sprintf("%x", merkle.ZoneKey())) {
@@ -194,7 +198,9 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 	}
 
 	// The registry is restored from a backup that is older than both decisions, and starts a new log.
-	backup.Origin, backup.Epoch, backup.Skew = backup.Origin+"/2", 2, fx.registry.Skew
+	backup.Origin = backup.Origin + "/2"
+	backup.Epoch = 2
+	backup.Skew = fx.registry.Skew
 	fx.registry = backup
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
 		t.Error("the zone lacks the new log, and the last answer is not marked")
@@ -216,14 +222,15 @@ func (fx *fixture) publishAndRefresh(edit func(*federation.Country)) {
 func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 	t.Parallel()
 	other := newCountry("xb").Accreditation
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		edit       func(*federation.Country)
 		wantCached bool
 	}{
 		"a key is added":     {func(c *federation.Country) { c.Accreditation = append(other, c.Accreditation...) }, true},
 		"a key is removed":   {func(c *federation.Country) { c.Accreditation = other }, false},
 		"the log's key ends": {func(c *federation.Country) { c.Logs = newCountry(rogue.Country).Logs }, false},
-	} {
+	}
+	for name, c := range cases {
 		fx := newFixture(t)
 		r := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 		fx.node.Show(fx.registry.Seal())

@@ -23,12 +23,15 @@ var withSpecVersion = map[string]func(fx *fixture, spec string){
 			digest = federation.Digest(*r)
 		}, "anna", "ben")
 		forge(fx, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) {
-			t.Version, t.UnrecognizedFields[federation.RootMember] = 2, digest
+			t.Version = 2
+			t.UnrecognizedFields[federation.RootMember] = digest
 		}, "anna", "ben")
 		fx.forgeSnapshot(2)
 	},
 	"targets": func(fx *fixture, spec string) {
-		forge(fx, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) { t.Version, t.SpecVersion = 2, spec }, "anna", "ben")
+		forge(fx, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) {
+			t.Version, t.SpecVersion = 2, spec
+		}, "anna", "ben")
 		fx.forgeSnapshot(2)
 	},
 	"snapshot": func(fx *fixture, spec string) {
@@ -44,14 +47,20 @@ var withSpecVersion = map[string]func(fx *fixture, spec string){
 func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {
-		for spec, wantText := range map[string]string{"1.1.0": "", "2.0.0": "upgrade dcann", "10.0.0": "upgrade dcann", "": "expected 1."} {
+		for spec, wantText := range map[string]string{
+			"1.1.0":  "",
+			"2.0.0":  "upgrade dcann",
+			"10.0.0": "upgrade dcann",
+			"":       "expected 1.",
+		} {
 			if role != "timestamp" && spec != "1.1.0" && spec != "2.0.0" {
 				continue // all roles share one check, so one role covers the odd versions
 			}
 			t.Run(role+" "+spec, func(t *testing.T) {
 				t.Parallel()
 				fx := newFixture(t)
-				before, next := fx.follower.Zone().Roles, fx.propose()
+				before := fx.follower.Zone().Roles
+				next := fx.propose()
 				fx.must(next.Sign(fx.published(), fx.keys["anna"], fx.now))
 				fx.must(next.Sign(fx.published(), fx.keys["ben"], fx.now))
 				sign(fx, spec)
@@ -94,7 +103,8 @@ func TestRootOfNewerTUFVersionCannotBePinned(t *testing.T) {
 func TestCopyOfNewerTUFVersionIsNotReportedAsDamaged(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {
-		fx, copied := newFixture(t), filepath.Join(t.TempDir(), "copy")
+		fx := newFixture(t)
+		copied := filepath.Join(t.TempDir(), "copy")
 		sign(fx, "2.0.0")
 		fx.must(os.CopyFS(copied, os.DirFS(string(fx.dir))))
 		err := fx.newFollower(copied).Load()

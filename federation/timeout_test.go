@@ -21,8 +21,12 @@ func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 		hang := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 		silent := memnet.Serve(t, http.HandlerFunc(hang)).URL
 		for _, sources := range [][]string{{silent, string(fx.dir)}, {string(fx.dir), silent}} {
-			f := rogue.Must(federation.NewFollower(federation.Config{Root: fx.root, Dir: federation.Dir(t.TempDir()),
-				Sources: sources, Now: fx.clock}))
+			f := rogue.Must(federation.NewFollower(federation.Config{
+				Root:    fx.root,
+				Dir:     federation.Dir(t.TempDir()),
+				Sources: sources,
+				Now:     fx.clock,
+			}))
 			f.SetTransport(memnet.Transport())
 			wantDuration := func(refresh func(context.Context) error, want time.Duration) {
 				began := time.Now()

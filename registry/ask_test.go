@@ -11,8 +11,14 @@ import (
 func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 	t.Parallel()
 	now := start.Unix()
-	for iat, good := range map[int64]bool{now - 61: false, now - 60: true, now + 60: true, now + 61: false,
-		math.MaxInt64: false} {
+	cases := map[int64]bool{
+		now - 61:      false,
+		now - 60:      true,
+		now + 60:      true,
+		now + 61:      false,
+		math.MaxInt64: false,
+	}
+	for iat, good := range cases {
 		content := AskContent{Iss: unknownProvider(), Aud: "de", Iat: iat}
 		text := must(content.Sign(key(t, "b")))(t).Compact()
 		ask := must(ParseAsk([]byte(text)))(t)

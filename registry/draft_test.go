@@ -10,13 +10,26 @@ import (
 func TestSignedContentRoundTrips(t *testing.T) {
 	t.Parallel()
 	x := disclosure(t, strand("x", Public))
-	id, op := unknownProvider(), unknownProvider().Create()
+	id := unknownProvider()
+	op := unknownProvider().Create()
 	person := passport(t, "a p256-b", x)
-	person.Keys = append(person.Keys, Key{ID: "old", Key: key(t, "old").multikey(), Use: []Use{UseAuth, UseGrant}, Retired: new(int64(0))})
+	person.Keys = append(person.Keys, Key{
+		ID:      "old",
+		Key:     key(t, "old").multikey(),
+		Use:     []Use{UseAuth, UseGrant},
+		Retired: new(int64(0)),
+	})
 	full := organisation(t, "a", `Vault "& Söhne" <AG>`)
 	declareUse(full, []string{service}, purchases, biometric)
-	bare := &Record{Kind: Organisation, Rotation: keys(t, "a"), Keys: []Key{}, Name: "Bare", Jurisdiction: "be", Roles: []Role{RoleAttestor}}
-	for name, c := range map[string]Content{
+	bare := &Record{
+		Kind:         Organisation,
+		Rotation:     keys(t, "a"),
+		Keys:         []Key{},
+		Name:         "Bare",
+		Jurisdiction: "be",
+		Roles:        []Role{RoleAttestor},
+	}
+	cases := map[string]Content{
 		"create":              {Act: Create, Country: "fr", Iat: 1, Record: person},
 		"create organisation": {Act: Create, Country: "fr", Iat: 1, Record: full},
 		"create bare":         {Act: Create, Country: "fr", Iat: 1, Record: bare},
@@ -24,7 +37,8 @@ func TestSignedContentRoundTrips(t *testing.T) {
 		"recover":             {Act: Recover, ID: id, Prev: op, Seq: 1<<64 - 1, Iat: 1, Undo: op, Record: person},
 		"deactivate":          {Act: Deactivate, ID: id, Prev: op, Seq: 1, Iat: 1},
 		"erase":               {Act: Erase, ID: id, Prev: op, Seq: 1, Iat: 1},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var ds []Disclosure
@@ -53,20 +67,38 @@ func TestSignedContentRoundTrips(t *testing.T) {
 // Sign refuses everything that a registry would refuse for its form.
 func TestSignRefusesMalformedContent(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]Content{
-		"no act":             {Iat: 1},
-		"transfer":           {Act: Transfer, ID: unknownProvider(), Prev: unknownProvider().Create(), Seq: 1, Iat: 1, Record: passport(t, "a")},
-		"update of nothing":  {Act: Update, Seq: 1, Iat: 1, Record: passport(t, "a")},
-		"no record":          {Act: Create, Country: "fr", Iat: 1},
-		"no time":            {Act: Create, Country: "fr", Record: passport(t, "a")},
-		"a record too large": {Act: Create, Country: "fr", Iat: 1, Record: &Record{Kind: Passport, Rotation: keys(t, "a"), Strands: decoys(65)}},
-	} {
+	cases := map[string]Content{
+		"no act": {Iat: 1},
+		"transfer": {
+			Act:    Transfer,
+			ID:     unknownProvider(),
+			Prev:   unknownProvider().Create(),
+			Seq:    1,
+			Iat:    1,
+			Record: passport(t, "a"),
+		},
+		"update of nothing": {Act: Update, Seq: 1, Iat: 1, Record: passport(t, "a")},
+		"no record":         {Act: Create, Country: "fr", Iat: 1},
+		"no time":           {Act: Create, Country: "fr", Record: passport(t, "a")},
+		"a record too large": {
+			Act:     Create,
+			Country: "fr",
+			Iat:     1,
+			Record:  &Record{Kind: Passport, Rotation: keys(t, "a"), Strands: decoys(65)},
+		},
+	}
+	for name, c := range cases {
 		_, err := c.Sign(key(t, "a"))
 		t.Run(name, func(t *testing.T) { wantKind(t, err, Invalid) })
 	}
 
 	// This acceptance lacks the member "accepted".
-	_, err := AcceptanceContent{Iss: unknownProvider(), Sub: unknownProvider(), Strand: decoys(1)[0], Iat: 1}.Sign(key(t, "a"), "sign-1")
+	_, err := AcceptanceContent{
+		Iss:    unknownProvider(),
+		Sub:    unknownProvider(),
+		Strand: decoys(1)[0],
+		Iat:    1,
+	}.Sign(key(t, "a"), "sign-1")
 	wantKind(t, err, Invalid)
 }
 

@@ -12,14 +12,35 @@ import (
 
 // canonicalTexts returns payloads and disclosures as this package writes them.
 func canonicalTexts(t testing.TB) (texts [][]byte) {
-	record := &Record{Kind: Passport, Rotation: []jws.Multikey{"r", "s"}, Strands: []Digest{"d", "e"},
-		Keys: []Key{{ID: "g", Key: "k", Use: []Use{UseGrant, UseAuth}}, {ID: "h", Key: "l", Use: []Use{UseAuth}}}}
+	record := &Record{
+		Kind:     Passport,
+		Rotation: []jws.Multikey{"r", "s"},
+		Strands:  []Digest{"d", "e"},
+		Keys:     []Key{{ID: "g", Key: "k", Use: []Use{UseGrant, UseAuth}}, {ID: "h", Key: "l", Use: []Use{UseAuth}}},
+	}
 	bare := &Record{Kind: Passport, Rotation: []jws.Multikey{"r"}}
 	for _, v := range []any{
-		payloadJSON{V: 1, Act: Create, Country: new("xa"), Seq: new(uint64(0)), Iat: 17, Record: &signedRecord{recordJSON: record.form()}},
-		payloadJSON{V: 1, Act: Update, ID: new("i"), Prev: new("p"), Seq: new(uint64(10)), Iat: 999999999999999999,
-			Record: &signedRecord{recordJSON: bare.form()}},
-		[]any{"salt", Strand{ID: "a", Provider: "p", Path: "x/y", Visibility: Public, Class: []string{"c", "d"}, Tags: []string{"t"}}},
+		payloadJSON{
+			V:       1,
+			Act:     Create,
+			Country: new("xa"),
+			Seq:     new(uint64(0)),
+			Iat:     17,
+			Record:  &signedRecord{recordJSON: record.form()},
+		},
+		payloadJSON{
+			V:      1,
+			Act:    Update,
+			ID:     new("i"),
+			Prev:   new("p"),
+			Seq:    new(uint64(10)),
+			Iat:    999999999999999999,
+			Record: &signedRecord{recordJSON: bare.form()},
+		},
+		[]any{
+			"salt",
+			Strand{ID: "a", Provider: "p", Path: "x/y", Visibility: Public, Class: []string{"c", "d"}, Tags: []string{"t"}},
+		},
 		[]any{"salt", Strand{ID: "a", Provider: "p", Path: "x", Visibility: Granted}},
 	} {
 		text, err := encodeJSON(v)
@@ -53,7 +74,10 @@ func checkFastPath[T any](t *testing.T, text []byte, read func([]byte) (T, bool)
 }
 
 func TestFastPathDecodersMatchDecodeJSON(t *testing.T) {
-	fragments := []string{"", "0", "9", "-", ".5", "a", `"`, `\`, `\n`, "\n", " ", "\xff", "é", ",", "]", "}", "null", `"x",`, `,"tags":[]`}
+	fragments := []string{
+		"", "0", "9", "-", ".5", "a", `"`, `\`, `\n`, "\n", " ", "\xff", "é", ",", "]", "}", "null", `"x",`,
+		`,"tags":[]`,
+	}
 	for _, text := range canonicalTexts(t) {
 		if !checkFastPaths(t, text) {
 			t.Errorf("the fast path declines %s, want it accepted", text)

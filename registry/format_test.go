@@ -62,7 +62,10 @@ func TestFormatExamples(t *testing.T) {
 	seen := map[string]bool{}
 
 	// example returns the example with this label, and notes that it was checked.
-	example := func(label string) string { seen[label] = true; return examples[label] }
+	example := func(label string) string {
+		seen[label] = true
+		return examples[label]
+	}
 	wantExample := func(label, want string) {
 		t.Helper()
 		if example(label) != want {
@@ -81,7 +84,8 @@ func TestFormatExamples(t *testing.T) {
 	policy := signed("registry", "", TypPolicy, "policy payload").Compact()
 	wantExample("policy", policy)
 	p := must(ParsePolicy([]byte(policy), nil))(t)
-	reg, now := newMemRegistry(p), Millis(p.Iat*1000)
+	reg := newMemRegistry(p)
+	now := Millis(p.Iat * 1000)
 	submit := func(message jws.Message, disclosures string) Outcome {
 		t.Helper()
 		op := must(ParseOperation([]byte(message.Compact() + "~" + disclosures)))(t)
@@ -149,7 +153,7 @@ func TestFormatMembers(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
 	row := regexp.MustCompile("(?m)^\\| `([a-zA-Z]+)` \\|")
-	for heading, types := range map[string][]any{
+	cases := map[string][]any{
 		"Operations":            {payloadJSON{}},
 		"Records":               {recordJSON{}, keyJSON{}, Bounds{}},
 		"Strands":               {Strand{}},
@@ -157,7 +161,8 @@ func TestFormatMembers(t *testing.T) {
 		"Status":                {StatusContent{}},
 		"Acceptance":            {AcceptanceContent{}},
 		"Policy":                {Policy{}},
-	} {
+	}
+	for heading, types := range cases {
 		var documented, want []string
 		for _, table := range strings.Split(strings.TrimSpace(section(text, heading)), "\n\n") {
 			if strings.HasPrefix(table, "| member |") {
@@ -184,7 +189,7 @@ func TestFormatMembers(t *testing.T) {
 func TestFormatLimits(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
-	for _, c := range []struct {
+	cases := []struct {
 		heading, format string
 		limits          []any
 	}{
@@ -213,7 +218,8 @@ func TestFormatLimits(t *testing.T) {
 		{"Policy", "Times the days of the recovery window it is at most %d", []any{MaxUndoable}},
 		{"What a registry checks", "%d an hour, %d a day", []any{DefaultPerHour, DefaultPerDay}},
 		{"What a registry checks", "%d deactivations a day", []any{DefaultDeactivations}},
-	} {
+	}
+	for _, c := range cases {
 		want := fmt.Sprintf(c.format, c.limits...)
 		if !strings.Contains(strings.Join(strings.Fields(section(text, c.heading)), " "), want) {
 			t.Errorf("FORMAT.md, %s, want it to say %q", c.heading, want)

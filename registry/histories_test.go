@@ -85,7 +85,9 @@ func finalStateOf(reg *memRegistry, id ID) finalState {
 	}
 	if l.Kind == Organisation {
 		a, standing := reg.Accreditation(id)
-		e.Standing, e.Epoch, e.Accredited = standing, a.Epoch, reg.replayOf(id).AccreditedUses()
+		e.Standing = standing
+		e.Epoch = a.Epoch
+		e.Accredited = reg.replayOf(id).AccreditedUses()
 	}
 	if r := reg.InForce(id); r != nil {
 		for _, k := range r.Keys {
@@ -141,12 +143,14 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 	}
 	var e *Error
 	if errors.As(err, &e) && (e.Head != st.Head || e.Country != st.Country || e.RetryAfter != time.Duration(st.RetryAfter)*time.Millisecond) {
-		t.Errorf("head %s, country %s, retry after %v, want %s, %s, %d ms", e.Head, e.Country, e.RetryAfter, st.Head, st.Country, st.RetryAfter)
+		t.Errorf("head %s, country %s, retry after %v, want %s, %s, %d ms",
+			e.Head, e.Country, e.RetryAfter, st.Head, st.Country, st.RetryAfter)
 	}
 
 	// Conflict needs a head, Misdirected a country and Quota a wait. No other kind may have them.
 	if (st.Error == Conflict) != (st.Head != "") || (st.Error == Misdirected) != (st.Country != "") || (st.Error == Quota) != (st.RetryAfter > 0) {
-		t.Errorf("details do not fit the kind %s: head %q, country %q, retry after %d ms", st.Error, st.Head, st.Country, st.RetryAfter)
+		t.Errorf("details do not fit the kind %s: head %q, country %q, retry after %d ms",
+			st.Error, st.Head, st.Country, st.RetryAfter)
 	}
 }
 

@@ -10,7 +10,21 @@ import (
 // ISO 3166 leaves aa, qm to qz, xa to xz and zz to users. xk is in use for Kosovo.
 func TestUserAssigned(t *testing.T) {
 	t.Parallel()
-	for c, want := range map[Country]bool{"aa": true, "zz": true, "qm": true, "qz": true, "xa": true, "xz": true, "xk": false, "ql": false, "fr": false, "ab": false, "zy": false, "": false} {
+	cases := map[Country]bool{
+		"aa": true,
+		"zz": true,
+		"qm": true,
+		"qz": true,
+		"xa": true,
+		"xz": true,
+		"xk": false,
+		"ql": false,
+		"fr": false,
+		"ab": false,
+		"zy": false,
+		"":   false,
+	}
+	for c, want := range cases {
 		if c.UserAssigned() != want {
 			t.Errorf("Country(%q).UserAssigned() = %t, want %t", c, !want, want)
 		}

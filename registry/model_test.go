@@ -237,7 +237,9 @@ func (r *modelRecord) push(op *modelOp) {
 	var undone *modelOp
 	switch op.Act {
 	case Erase:
-		r.erased, r.held, r.accepted = true, nil, []*modelOp{op}
+		r.erased = true
+		r.held = nil
+		r.accepted = []*modelOp{op}
 		return
 	case Create:
 	case Recover:

@@ -6,14 +6,21 @@ import "testing"
 // concerns the provider.
 func TestWithhold(t *testing.T) {
 	t.Parallel()
-	yes, no := &AcceptanceState{Accepted: true}, &AcceptanceState{}
-	good := ProviderView{Known: true, Reachable: true, Status: Active, Standing: OrgActive, Endpoints: []Endpoint{{protocol, "https://vault.example/"}}}
+	yes := &AcceptanceState{Accepted: true}
+	no := &AcceptanceState{}
+	good := ProviderView{
+		Known:     true,
+		Reachable: true,
+		Status:    Active,
+		Standing:  OrgActive,
+		Endpoints: []Endpoint{{protocol, "https://vault.example/"}},
+	}
 	with := func(change func(*ProviderView)) ProviderView {
 		p := good
 		change(&p)
 		return p
 	}
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		accepted *AcceptanceState
 		p        ProviderView
 		want     Withheld
@@ -28,9 +35,14 @@ func TestWithhold(t *testing.T) {
 		"suspended":             {yes, with(func(p *ProviderView) { p.Standing = OrgSuspended }), ProviderSuspended},
 		"revoked":               {yes, with(func(p *ProviderView) { p.Standing = OrgRevoked }), ProviderRevoked},
 		"deactivated":           {yes, with(func(p *ProviderView) { p.Status = Deactivated }), ProviderDeactivated},
-		"revoked, deactivated":  {yes, with(func(p *ProviderView) { p.Status, p.Standing = Deactivated, OrgRevoked }), ProviderRevoked},
-		"no provider any more":  {yes, with(func(p *ProviderView) { p.Endpoints = nil }), ProviderUnknown},
-	} {
+		"revoked, deactivated": {
+			yes,
+			with(func(p *ProviderView) { p.Status, p.Standing = Deactivated, OrgRevoked }),
+			ProviderRevoked,
+		},
+		"no provider any more": {yes, with(func(p *ProviderView) { p.Endpoints = nil }), ProviderUnknown},
+	}
+	for name, c := range cases {
 		if got := Withhold(c.accepted, c.p); got != c.want {
 			t.Errorf("%s: Withhold = %q, want %q", name, got, c.want)
 		}

@@ -23,22 +23,47 @@ func TestPolicySuccession(t *testing.T) {
 		change(&p)
 		return &p
 	}
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		p       *Policy
 		current *Policy
 		signer  string
 		kind    Kind // "" when accepted
 	}{
-		"the first signs itself":              {first, nil, "registry", ""},
-		"the first by a key it does not name": {first, nil, "a", Forbidden},
-		"the first is version 1":              {next(func(*Policy) {}), nil, "registry", Conflict},
-		"the next":                            {next(func(p *Policy) { p.PerHour = 5 }), first, "registry", ""},
-		"a new key, by the old":               {next(func(p *Policy) { p.Accreditation = keys(t, "new") }), first, "registry", ""},
-		"a new key, by itself":                {next(func(p *Policy) { p.Accreditation = keys(t, "new") }), first, "new", Forbidden},
-		"the same version again":              {next(func(p *Policy) { p.Version = 1 }), first, "registry", Conflict},
-		"a version left out":                  {next(func(p *Policy) { p.Version = 3 }), first, "registry", Conflict},
-		"another country":                     {next(func(p *Policy) { p.Country = "de" }), first, "registry", Forbidden},
-	} {
+		"the first signs itself":              {p: first, signer: "registry"},
+		"the first by a key it does not name": {p: first, signer: "a", kind: Forbidden},
+		"the first is version 1":              {p: next(func(*Policy) {}), signer: "registry", kind: Conflict},
+		"the next":                            {p: next(func(p *Policy) { p.PerHour = 5 }), current: first, signer: "registry"},
+		"a new key, by the old": {
+			p:       next(func(p *Policy) { p.Accreditation = keys(t, "new") }),
+			current: first,
+			signer:  "registry",
+		},
+		"a new key, by itself": {
+			p:       next(func(p *Policy) { p.Accreditation = keys(t, "new") }),
+			current: first,
+			signer:  "new",
+			kind:    Forbidden,
+		},
+		"the same version again": {
+			p:       next(func(p *Policy) { p.Version = 1 }),
+			current: first,
+			signer:  "registry",
+			kind:    Conflict,
+		},
+		"a version left out": {
+			p:       next(func(p *Policy) { p.Version = 3 }),
+			current: first,
+			signer:  "registry",
+			kind:    Conflict,
+		},
+		"another country": {
+			p:       next(func(p *Policy) { p.Country = "de" }),
+			current: first,
+			signer:  "registry",
+			kind:    Forbidden,
+		},
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p, err := ParsePolicy(signedPolicy(t, c.p, c.signer), c.current)
@@ -59,7 +84,7 @@ func TestPolicySuccession(t *testing.T) {
 
 func TestMalformedPolicyIsRefused(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*Policy){
+	cases := map[string]func(*Policy){
 		"v":                        func(p *Policy) { p.V = 2 },
 		"version 0":                func(p *Policy) { p.Version = 0 },
 		"country":                  func(p *Policy) { p.Country = "FR" },
@@ -76,7 +101,8 @@ func TestMalformedPolicyIsRefused(t *testing.T) {
 		"fewer a day than an hour": func(p *Policy) { p.PerDay = p.PerHour - 1 },
 		"too many a day":           func(p *Policy) { p.PerDay = MaxPerDay + 1 },
 		"no deactivations":         func(p *Policy) { p.Deactivations = 0 },
-	} {
+	}
+	for name, change := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := policy(t, "fr")
@@ -112,10 +138,15 @@ func TestMalformedPolicyIsRefused(t *testing.T) {
 // promised.
 func TestPolicyCannotShortenRecoveryWindow(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	cases := []struct {
 		before, after int64 // days
 		want          Kind
-	}{{3, 3, ""}, {4, 3, Forbidden}, {4, 5, ""}} {
+	}{
+		{3, 3, ""},
+		{4, 3, Forbidden},
+		{4, 5, ""},
+	}
+	for _, c := range cases {
 		current := policy(t, "fr")
 		current.RecoveryWindow = c.before * 86400
 		next := *current

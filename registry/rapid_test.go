@@ -55,8 +55,12 @@ var keyNames = []string{"a", "b", "c", "d"}
 
 func newRandomHistory(tb testing.TB) *randomHistory {
 	p := &randomHistory{
-		tb: tb, reg: newMemRegistry(policy(tb, "fr")), now: start, signers: make(map[string]testKey), ops: make(map[string]*modelOp),
-		m: &model{country: "fr", records: make(map[ID]*modelRecord)},
+		tb:      tb,
+		reg:     newMemRegistry(policy(tb, "fr")),
+		now:     start,
+		signers: make(map[string]testKey),
+		ops:     make(map[string]*modelOp),
+		m:       &model{country: "fr", records: make(map[ID]*modelRecord)},
 	}
 	for _, name := range keyNames {
 		p.signers[name] = key(tb, name)
@@ -125,7 +129,9 @@ func (p *randomHistory) drawContent(t *rapid.T, act Act) Content {
 		return c
 	}
 	if len(p.ids) == 0 {
-		c.ID, c.Prev, c.Seq = NewID("fr", OpIDOf([32]byte{})), OpIDOf([32]byte{}), 1
+		c.ID = NewID("fr", OpIDOf([32]byte{}))
+		c.Prev = OpIDOf([32]byte{})
+		c.Seq = 1
 		c.Undo = c.Prev
 		return c
 	}
@@ -197,7 +203,8 @@ func (p *randomHistory) operation(t *rapid.T, act Act) {
 		}
 		for _, d := range p.strands {
 			if slices.Contains(c.Record.Strands, d.Digest) && !taken[d.Strand.ID] && rapid.Bool().Draw(t, "sent") {
-				ds, taken[d.Strand.ID] = append(ds, d), true
+				ds = append(ds, d)
+				taken[d.Strand.ID] = true
 				op.sent[d.Digest] = d.Strand.ID
 			}
 		}
@@ -301,7 +308,8 @@ func (p *randomHistory) wait(t *rapid.T) {
 // compare compares everything that can be seen of the records with the model.
 func (p *randomHistory) compare(t *rapid.T) {
 	for _, id := range p.ids {
-		r, l := p.m.records[id], p.reg.Lineage(id)
+		r := p.m.records[id]
+		l := p.reg.Lineage(id)
 		status := Active
 		switch {
 		case r.erased:

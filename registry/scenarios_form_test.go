@@ -81,7 +81,9 @@ var jsonScenarios = map[string]scenario{
 	"invalid_json_trailing_data": {"nothing follows a JSON text, and an operation ends in ~ (DESIGN 4, 5)", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "", `"strands":[]}}`, `"strands":[]}}{}`, `"strands":[]}}`, `"strands":[]}}]`, `"strands":[]}}`, `"strands":[]}`)
 		good := string(s.sign("a", s.draft(Create, passport(s, "a"))))
-		for _, bad := range []string{good + "\n", good + "x", good + "~", good[:len(good)-1], " " + good, "", "~", "{}~", good + good} {
+		for _, bad := range []string{
+			good + "\n", good + "x", good + "~", good[:len(good)-1], " " + good, "", "~", "{}~", good + good,
+		} {
 			s.wantTextRefused(Invalid, "", []byte(bad))
 		}
 		s.wantTextRefused(Invalid, "", []byte(strings.Replace(good, ".", "..", 1)))
@@ -93,7 +95,10 @@ var jsonScenarios = map[string]scenario{
 		good := string(s.sign("a", s.draft(Create, passport(s, "a", d)), d))
 		parts := strings.FieldsFunc(good, func(c rune) bool { return c == '.' || c == '~' })
 		for i := range parts {
-			for _, bad := range []string{parts[i] + "=", parts[i] + "==", parts[i] + "\n", parts[i] + "A", strings.Map(toStandardAlphabet, parts[i]), strayBits(parts[i])} {
+			for _, bad := range []string{
+				parts[i] + "=", parts[i] + "==", parts[i] + "\n", parts[i] + "A",
+				strings.Map(toStandardAlphabet, parts[i]), strayBits(parts[i]),
+			} {
 				if bad == parts[i] {
 					continue
 				}
@@ -104,7 +109,8 @@ var jsonScenarios = map[string]scenario{
 	}},
 	"invalid_members_of_act": {"every act has its own members, and no others (DESIGN 5)", func(s *scene) {
 		create := s.mustApply("a", s.draft(Create, passport(s, "a")))
-		id, op := `"id":"`+string(s.id)+`",`, `"`+string(create.Name)+`"`
+		id := `"id":"` + string(s.id) + `",`
+		op := `"` + string(create.Name) + `"`
 		s.wantEditsInvalid(passport(s, "a"), "payload.id", `"seq":0`, id+`"prev":`+op+`,"seq":0`, `"seq":0`, `"prev":`+op+`,"seq":0`)
 		s.wantEditsInvalid(passport(s, "a"), "payload.undo", `"seq":0`, `"undo":`+op+`,"seq":0`)
 		s.wantEditsInvalid(passport(s, "a"), "payload.to", `"seq":0`, `"to":"de","seq":0`)
@@ -116,9 +122,14 @@ var jsonScenarios = map[string]scenario{
 		s.wantEditsInvalid(passport(s, "a"), "payload.v", `"v":1,`, ``)
 		for _, c := range []struct{ act, part, by string }{
 			{"update", `"id"`, `"country":"fr","id"`}, // only a create has a country
-			{"update", `"prev":` + op + `,`, ``}, {"update", id, ``}, {"update", `"seq":1`, `"seq":0`}, {"update", `"seq"`, `"undo":` + op + `,"seq"`},
-			{"deactivate", `}`, `,"record":{"kind":"passport","rotation":[],"keys":[],"strands":[]}}`}, {"deactivate", `}`, `,"undo":` + op + `}`},
-			{"erase", `}`, `,"to":"de"}`}, {"recover", `"undo":` + op + `,`, ``},
+			{"update", `"prev":` + op + `,`, ``},
+			{"update", id, ``},
+			{"update", `"seq":1`, `"seq":0`},
+			{"update", `"seq"`, `"undo":` + op + `,"seq"`},
+			{"deactivate", `}`, `,"record":{"kind":"passport","rotation":[],"keys":[],"strands":[]}}`},
+			{"deactivate", `}`, `,"undo":` + op + `}`},
+			{"erase", `}`, `,"to":"de"}`},
+			{"recover", `"undo":` + op + `,`, ``},
 		} {
 			content := s.draft(Act(c.act), passport(s, "a"))
 			content.Undo = create.Name
@@ -135,8 +146,10 @@ var jsonScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := string(s.id)
 		for _, bad := range []string{
-			strings.ToUpper(id), id[:13] + strings.ToUpper(id[13:]), id[:10] + "FR" + id[12:], "DID" + id[3:], id[:len(id)-1], id + "a", id + "=", "", id[:13],
-			id[:13] + "z" + id[14:], id[:len(id)-1] + "b", id[:10] + "f1" + id[12:], strings.Replace(id, ":fr:", ":fra", 1), id[:68] + "1", " " + id[1:],
+			strings.ToUpper(id), id[:13] + strings.ToUpper(id[13:]), id[:10] + "FR" + id[12:], "DID" + id[3:],
+			id[:len(id)-1], id + "a", id + "=", "", id[:13],
+			id[:13] + "z" + id[14:], id[:len(id)-1] + "b", id[:10] + "f1" + id[12:],
+			strings.Replace(id, ":fr:", ":fra", 1), id[:68] + "1", " " + id[1:],
 		} {
 			s.wantTextRefused(Invalid, "payload.id", s.signEdited("a", s.draft(Update, passport(s, "a")), id, bad))
 		}
@@ -185,7 +198,10 @@ func ed25519Multikey(b []byte) string { return "z" + base58.Encode(append([]byte
 
 // badKeys returns texts that are not valid keys.
 func badKeys(s *scene) map[string]string {
-	order8 := []byte{0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98, 0xf0, 0xd5, 0xdf, 0xac, 0x05, 0xd3, 0xc6, 0x33, 0x39, 0xb1, 0x38, 0x02, 0x88, 0x6d, 0x53, 0xfc, 0x05}
+	order8 := []byte{
+		0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98, 0xf0, 0xd5,
+		0xdf, 0xac, 0x05, 0xd3, 0xc6, 0x33, 0x39, 0xb1, 0x38, 0x02, 0x88, 0x6d, 0x53, 0xfc, 0x05,
+	}
 	torsion := must(new(edwards25519.Point).SetBytes(order8))(s)
 	honest := must(new(edwards25519.Point).SetBytes(key(s, "a").ed[32:]))(s)
 	one := append([]byte{1}, make([]byte, 31)...)
@@ -195,8 +211,12 @@ func badKeys(s *scene) map[string]string {
 	uncompressed := must(p256.Bytes())(s)
 	good := string(key(s, "a").multikey())
 	return map[string]string{
-		"order 1": ed25519Multikey(one), "order 8": ed25519Multikey(order8), "mixed order": ed25519Multikey(new(edwards25519.Point).Add(honest, torsion).Bytes()),
-		"not canonical": ed25519Multikey(append(notCanonical, 0x7f)), "not a point": ed25519Multikey(append([]byte{2}, make([]byte, 31)...)), "31 bytes": ed25519Multikey(one[:31]),
+		"order 1":                 ed25519Multikey(one),
+		"order 8":                 ed25519Multikey(order8),
+		"mixed order":             ed25519Multikey(new(edwards25519.Point).Add(honest, torsion).Bytes()),
+		"not canonical":           ed25519Multikey(append(notCanonical, 0x7f)),
+		"not a point":             ed25519Multikey(append([]byte{2}, make([]byte, 31)...)),
+		"31 bytes":                ed25519Multikey(one[:31]),
 		"P-256 uncompressed":      "z" + base58.Encode(append([]byte{0x80, 0x24}, uncompressed...)),
 		"P-256 not on the curve":  "z" + base58.Encode(append([]byte{0x80, 0x24, 2}, bytes.Repeat([]byte{0xff}, 32)...)),
 		"secp256k1":               "z" + base58.Encode(append([]byte{0xe7, 0x01}, order8...)),
@@ -264,7 +284,8 @@ var signatureScenarios = map[string]scenario{
 		r, sv, err := k.sign(jws.FromParts([]byte(header), payload, nil).SigningInput())
 		check(s, err)
 		n := elliptic.P256().Params().N
-		low, high := sv, new(big.Int).Sub(n, sv)
+		low := sv
+		high := new(big.Int).Sub(n, sv)
 		if low.Cmp(high) > 0 {
 			low, high = high, low
 		}
@@ -291,12 +312,19 @@ var signatureScenarios = map[string]scenario{
 	"invalid_header": {"a header has exactly alg, kid and typ (DESIGN 4)", func(s *scene) {
 		payload := string(must(s.draft(Create, passport(s, "a")).encode())(s))
 		good := fmt.Sprintf(`"alg":"Ed25519","kid":"%s","typ":"%s"`, key(s, "a").multikey(), TypOperation)
-		for _, extra := range []string{`"crit":["b64"]`, `"b64":false`, `"jwk":{}`, `"x5c":[]`, `"cty":"JWT"`, `"Alg":"Ed25519"`, `"alg":"Ed25519"`, `"nonce":"x"`} {
+		for _, extra := range []string{
+			`"crit":["b64"]`, `"b64":false`, `"jwk":{}`, `"x5c":[]`, `"cty":"JWT"`, `"Alg":"Ed25519"`,
+			`"alg":"Ed25519"`, `"nonce":"x"`,
+		} {
 			s.wantTextRefused(Invalid, "header", s.signText("a", "{"+good+","+extra+"}", payload))
 		}
 		for _, missing := range []string{
-			fmt.Sprintf(`{"alg":"Ed25519","typ":"%s"}`, TypOperation), fmt.Sprintf(`{"alg":"Ed25519","kid":"%s"}`, key(s, "a").multikey()),
-			fmt.Sprintf(`{"kid":"%s","typ":"%s"}`, key(s, "a").multikey(), TypOperation), `{}`, `[]`, `"x"`,
+			fmt.Sprintf(`{"alg":"Ed25519","typ":"%s"}`, TypOperation),
+			fmt.Sprintf(`{"alg":"Ed25519","kid":"%s"}`, key(s, "a").multikey()),
+			fmt.Sprintf(`{"kid":"%s","typ":"%s"}`, key(s, "a").multikey(), TypOperation),
+			`{}`,
+			`[]`,
+			`"x"`,
 		} {
 			s.wantTextRefused(Invalid, "header", s.signText("a", missing, payload))
 		}

@@ -13,7 +13,9 @@ import (
 // shop returns the record of a recipient with these uses.
 func shop(s *scene, uses ...Purpose) *Record {
 	r := organisation(s, "a b", "Shop")
-	r.Roles, r.Endpoints, r.Uses = []Role{RoleRecipient}, nil, uses
+	r.Roles = []Role{RoleRecipient}
+	r.Endpoints = nil
+	r.Uses = uses
 	return r
 }
 
@@ -42,7 +44,10 @@ var grantScenarios = map[string]scenario{
 	"valid_bounds": {"a use may have a longest life, a frequency and a retention (DESIGN 5)", atLevel7(func(s *scene) {
 		for _, b := range []Bounds{
 			{Life: 397, Frequency: Frequency{4, 30}, Retention: 90},
-			{Life: 1}, {Retention: 36500}, {Frequency: Frequency{1, 1}}, {Frequency: Frequency{1000, 36500}},
+			{Life: 1},
+			{Retention: 36500},
+			{Frequency: Frequency{1, 1}},
+			{Frequency: Frequency{1000, 36500}},
 		} {
 			s.mustApply("a", s.draft(Create, shop(s, use(nil, biometric), use(&b, purchases))))
 		}
@@ -64,7 +69,8 @@ var grantScenarios = map[string]scenario{
 	"valid_accredited_uses": {
 		"a use is accredited while it stands in the record in force and in the one that the status names (DESIGN 6)",
 		atLevel7(func(s *scene) {
-			old, added := use(&Bounds{Life: 90}, purchases, biometric), use(nil, purchases)
+			old := use(&Bounds{Life: 90}, purchases, biometric)
+			added := use(nil, purchases)
 			s.mustApply("a", s.draft(Create, shop(s, old)))
 			s.wantAccreditedUses()
 			s.mustSetStatus(s.draftStatus(OrgActive, 1))

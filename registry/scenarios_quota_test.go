@@ -112,21 +112,36 @@ var orderScenarios = map[string]scenario{
 		s.wantTextRefused(Invalid, "record.rotation", s.signEdited("a", content, `["`+string(key(s, "b").multikey())+`"]`, `[]`))
 	}},
 	"invalid_order_home": {"421 home comes before 404, 403 and 400 iat", func(s *scene) {
-		content := Content{Act: Update, ID: NewID("de", OpIDOf(sha256.Sum256(nil))), Prev: OpIDOf(sha256.Sum256(nil)), Seq: 9, Iat: 1, Record: passport(s, "a")}
+		content := Content{
+			Act:    Update,
+			ID:     NewID("de", OpIDOf(sha256.Sum256(nil))),
+			Prev:   OpIDOf(sha256.Sum256(nil)),
+			Seq:    9,
+			Iat:    1,
+			Record: passport(s, "a"),
+		}
 		s.wantTextRefused(Misdirected, "", s.signBadly("b", content))
 		content = s.draft(Create, passport(s, "a")).shiftIat(-9999)
 		content.Country = "de"
 		s.wantTextRefused(Misdirected, "", s.signBadly("b", content))
 	}},
 	"invalid_order_not_found": {"404 comes before 403 and 400 iat", func(s *scene) {
-		content := Content{Act: Update, ID: NewID("fr", OpIDOf(sha256.Sum256(nil))), Prev: OpIDOf(sha256.Sum256(nil)), Seq: 9, Iat: 1, Record: passport(s, "a")}
+		content := Content{
+			Act:    Update,
+			ID:     NewID("fr", OpIDOf(sha256.Sum256(nil))),
+			Prev:   OpIDOf(sha256.Sum256(nil)),
+			Seq:    9,
+			Iat:    1,
+			Record: passport(s, "a"),
+		}
 		s.wantTextRefused(NotFound, "", s.signBadly("b", content))
 	}},
 	"invalid_order_gone": {"410 comes before 409 prev and 400 seq", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("a", s.draft(Deactivate, nil))
 		content := s.draft(Update, passport(s, "c")).shiftIat(-9999)
-		content.Prev, content.Seq = s.id.Create(), 9
+		content.Prev = s.id.Create()
+		content.Seq = 9
 		s.wantTextRefused(Gone, "", s.signBadly("c", content))
 		content.Act = Erase // an erase is allowed now, but not this one
 		s.wantTextRefused(Conflict, "", s.signBadly("c", content))
@@ -135,7 +150,8 @@ var orderScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 		content := s.draft(Update, organisation(s, "c", "Vault")).shiftIat(-9999)
-		content.Prev, content.Seq = s.id.Create(), 1
+		content.Prev = s.id.Create()
+		content.Seq = 1
 		s.wantTextRefused(Conflict, "", s.signBadly("c", content))
 	}},
 	"invalid_order_seq": {"400 seq comes before 403", func(s *scene) {
@@ -156,7 +172,8 @@ var orderScenarios = map[string]scenario{
 		r := passport(s, "a")
 		r.Keys[0].Retired = new(s.now.Unix() + 60)
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Create, r).shiftIat(-9999)))
-		x, other := disclosure(s, strand("x", Granted)), strand("x", Public)
+		x := disclosure(s, strand("x", Granted))
+		other := strand("x", Public)
 		other.Path = "elsewhere"
 		s.mustApply("a", s.draft(Create, passport(s, "a", x)), x)
 		// Nobody without a key may find out that a granted strand has the id x.

@@ -133,8 +133,10 @@ var recordScenarios = map[string]scenario{
 					r.Endpoints = append(r.Endpoints, Endpoint{protocol, fmt.Sprintf("https://%d.vault.example/", i)})
 				}
 			},
-			"record.keys[0].use: of others":     func(r *Record) { r.Keys[0].Use = []Use{UseGrant} },
-			"record.uses: of no recipient":      func(r *Record) { r.Uses = []Purpose{{Purpose: []string{service}, Class: []string{purchases}}} },
+			"record.keys[0].use: of others": func(r *Record) { r.Keys[0].Use = []Use{UseGrant} },
+			"record.uses: of no recipient": func(r *Record) {
+				r.Uses = []Purpose{{Purpose: []string{service}, Class: []string{purchases}}}
+			},
 			"record.uses[0].purpose has 0: bad": func(r *Record) { declareUse(r, nil, purchases) },
 			"record.uses[0].purpose[0]: bad":    func(r *Record) { declareUse(r, []string{"https://w3id.org/dpv#Fun"}, purchases) },
 			"record.uses[0].purpose[1]: twice":  func(r *Record) { declareUse(r, []string{service, service}, purchases) },
@@ -166,7 +168,11 @@ var recordScenarios = map[string]scenario{
 	"valid_organisations": {"what a role does not need is optional (DESIGN 5)", func(s *scene) {
 		r := organisation(s, "a", "Cadastre de Paris — 登記 ")
 		r.Name = strings.TrimSpace(r.Name)
-		r.Roles, r.Endpoints, r.LEI, r.Domain, r.Keys = []Role{RoleAttestor}, nil, "", "", nil
+		r.Roles = []Role{RoleAttestor}
+		r.Endpoints = nil
+		r.LEI = ""
+		r.Domain = ""
+		r.Keys = nil
 		s.mustApply("a", s.draft(Create, r))
 		r = organisation(s, "a", "Vault")
 		declareUse(r, []string{service}, purchases, biometric)
@@ -217,21 +223,35 @@ func declareUse(r *Record, purposes []string, classes ...string) {
 }
 
 var badEndpoints = []string{
-	"http://vault.example/", "https://vault.example", "https://vault.example/x", "https://user@vault.example/", "https://u:p@vault.example/", "https://@vault.example/",
-	"https://vault.example/?", "https://vault.example/?a=b/", "https://vault.example/#", "https://vault.example/#x/", "HTTPS://vault.example/", "https://Vault.example/",
-	"//vault.example/", "vault.example/", "https:///", "https:/vault.example/", "https:vault.example/", "https://:443/", "https://vault.example:443/", "https://vault.example:/",
-	"https://vault.example:0443/", "https://vault.example:0/", "https://vault.example:65536/", "https://vault.example:x/", "https://vault.example./", "https://.vault.example/",
-	"https://vault..example/", "https://vault_1.example/", "https://-vault.example/", "https://vault.example/../", "https://vault.example/a/./", "https://vault.example/%2e%2e/",
-	"https://vault.example/a%2Fb/", "https://vault.example/a%5cb/", "https://vault.example/%252e/", "https://vault.example/x%2F", "https://vault.example/\\", "https://vault.example\\@evil.example/",
-	"https://vault.example/a b/", "https://vault.example/é/", "https://bücher.example/", "https://b%C3%BCcher.example/", "https://vault.example//", "https://vault.example//a/", "https://vault.example/%00/",
-	"https://2130706433/", "https://0x7f.1/", "https://127.1/", "https://127.0.0.01/", "https://[::1/", "https://[::1%25eth0]/", "https://[0:0:0:0:0:0:0:1]/", "https://[::1]x/", "https://::1/",
-	"https://vault.example\t/", "https://vault.example/\n", " https://vault.example/", "", "/", "javascript:alert(1)/", "https://vault.example/<x>/", `https://vault.example/"/`,
-	"https://" + strings.Repeat("a", 64) + ".example/", "https://vault.example/" + strings.Repeat("a", MaxURL) + "/", "https://" + strings.Repeat("a.", 130) + "example/",
+	"http://vault.example/", "https://vault.example", "https://vault.example/x",
+	"https://user@vault.example/", "https://u:p@vault.example/", "https://@vault.example/",
+	"https://vault.example/?", "https://vault.example/?a=b/", "https://vault.example/#",
+	"https://vault.example/#x/", "HTTPS://vault.example/", "https://Vault.example/",
+	"//vault.example/", "vault.example/", "https:///", "https:/vault.example/", "https:vault.example/",
+	"https://:443/", "https://vault.example:443/", "https://vault.example:/",
+	"https://vault.example:0443/", "https://vault.example:0/", "https://vault.example:65536/",
+	"https://vault.example:x/", "https://vault.example./", "https://.vault.example/",
+	"https://vault..example/", "https://vault_1.example/", "https://-vault.example/",
+	"https://vault.example/../", "https://vault.example/a/./", "https://vault.example/%2e%2e/",
+	"https://vault.example/a%2Fb/", "https://vault.example/a%5cb/", "https://vault.example/%252e/",
+	"https://vault.example/x%2F", "https://vault.example/\\", "https://vault.example\\@evil.example/",
+	"https://vault.example/a b/", "https://vault.example/é/", "https://bücher.example/",
+	"https://b%C3%BCcher.example/", "https://vault.example//", "https://vault.example//a/",
+	"https://vault.example/%00/",
+	"https://2130706433/", "https://0x7f.1/", "https://127.1/", "https://127.0.0.01/", "https://[::1/",
+	"https://[::1%25eth0]/", "https://[0:0:0:0:0:0:0:1]/", "https://[::1]x/", "https://::1/",
+	"https://vault.example\t/", "https://vault.example/\n", " https://vault.example/", "", "/",
+	"javascript:alert(1)/", "https://vault.example/<x>/", `https://vault.example/"/`,
+	"https://" + strings.Repeat("a", 64) + ".example/",
+	"https://vault.example/" + strings.Repeat("a", MaxURL) + "/",
+	"https://" + strings.Repeat("a.", 130) + "example/",
 }
 
 var goodEndpoints = []string{
-	"https://vault.example/", "https://localhost:8443/", "https://127.0.0.1/", "https://[::1]:9443/", "https://vault.example/v1/", "https://vault.example/a/b/c/",
-	"https://xn--bcher-kva.example/", "https://vault.example/caf%C3%A9/", "https://1.vault.example/~x/", "https://vault.example:444/", "https://0x7f.example/", "https://a/",
+	"https://vault.example/", "https://localhost:8443/", "https://127.0.0.1/", "https://[::1]:9443/",
+	"https://vault.example/v1/", "https://vault.example/a/b/c/",
+	"https://xn--bcher-kva.example/", "https://vault.example/caf%C3%A9/", "https://1.vault.example/~x/",
+	"https://vault.example:444/", "https://0x7f.example/", "https://a/",
 }
 
 // wantStrandsInvalid applies each change to a good strand, and expects a create with the result to be invalid. A key of changes
@@ -251,7 +271,8 @@ var strandScenarios = map[string]scenario{
 	"invalid_strand_path": {"a path has 1 to 4 segments, never . or .. (DESIGN 5)", func(s *scene) {
 		changes := make(map[string]func(*Strand))
 		for _, bad := range []string{
-			"", "/", ".", "..", "../x", "a/..", "a/../b", "a/./b", "/a", "a/", "a//b", "a/b/c/d/e", "a b", "é", "a?b", "a#b", "a%2e", "%2e%2e", "a\\b", "a\n", "a:b", "@", strings.Repeat("a", 65),
+			"", "/", ".", "..", "../x", "a/..", "a/../b", "a/./b", "/a", "a/", "a//b", "a/b/c/d/e", "a b", "é",
+			"a?b", "a#b", "a%2e", "%2e%2e", "a\\b", "a\n", "a:b", "@", strings.Repeat("a", 65),
 		} {
 			changes["strand.path: "+bad] = func(st *Strand) { st.Path = bad }
 		}
@@ -302,23 +323,29 @@ var strandScenarios = map[string]scenario{
 	}},
 	"valid_granted_special": {"a granted strand may hold a special category, and need not name a class (DESIGN 5)", func(s *scene) {
 		special, bare := strand("special", Granted), strand("bare", Granted)
-		special.Class, bare.Class = []string{biometric}, nil
+		special.Class = []string{biometric}
+		bare.Class = nil
 		ds := []Disclosure{disclosure(s, special), disclosure(s, bare)}
 		s.mustApply("a", s.draft(Create, passport(s, "a", ds...)), ds...)
 	}},
 	"invalid_disclosure": {"a disclosure is [salt, strand], its salt 16 bytes (DESIGN 5)", func(s *scene) {
 		value := string(must(encodeJSON(strand("x", Public)))(s))
 		for _, bad := range []string{
-			`["AAAAAAAAAAAAAAAAAAAAA",` + value + `]`, `["AAAAAAAAAAAAAAAAAAAAAAA",` + value + `]`, `["AAAAAAAAAAAAAAAAAAAAAB",` + value + `]`, `["",` + value + `]`, `[16,` + value + `]`,
-			`[` + value + `]`, `["AAAAAAAAAAAAAAAAAAAAAA","x",` + value + `]`, `["AAAAAAAAAAAAAAAAAAAAAA",[` + value + `]]`, `["AAAAAAAAAAAAAAAAAAAAAA","x"]`, `["AAAAAAAAAAAAAAAAAAAAAA",` + value + `,null]`,
-			value, `"x"`, `[]`, `{}`, ``, `["AAAAAAAAAAAAAAAAAAAAAA",` + value, `["AAAAAAAAAAAAAAAAAAAAAA",` + value + `] []`,
+			`["AAAAAAAAAAAAAAAAAAAAA",` + value + `]`, `["AAAAAAAAAAAAAAAAAAAAAAA",` + value + `]`,
+			`["AAAAAAAAAAAAAAAAAAAAAB",` + value + `]`, `["",` + value + `]`, `[16,` + value + `]`,
+			`[` + value + `]`, `["AAAAAAAAAAAAAAAAAAAAAA","x",` + value + `]`,
+			`["AAAAAAAAAAAAAAAAAAAAAA",[` + value + `]]`, `["AAAAAAAAAAAAAAAAAAAAAA","x"]`,
+			`["AAAAAAAAAAAAAAAAAAAAAA",` + value + `,null]`,
+			value, `"x"`, `[]`, `{}`, ``, `["AAAAAAAAAAAAAAAAAAAAAA",` + value,
+			`["AAAAAAAAAAAAAAAAAAAAAA",` + value + `] []`,
 		} {
 			d := disclosureText(s, []byte(bad))
 			s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", d)), d)
 		}
 	}},
 	"invalid_disclosure_of_another": {"a disclosure matches a digest of its own operation (DESIGN 5)", func(s *scene) {
-		mine, other := disclosure(s, strand("mine", Public)), disclosure(s, strand("other", Public))
+		mine := disclosure(s, strand("mine", Public))
+		other := disclosure(s, strand("other", Public))
 		s.wantRefused(Invalid, "not in record.strands", "a", s.draft(Create, passport(s, "a", mine)), other)
 		s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, mine)
 		s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, other)
@@ -328,7 +355,8 @@ var strandScenarios = map[string]scenario{
 		s.wantRefused(Invalid, "disclosures", "a", s.draft(Deactivate, nil), mine)
 	}},
 	"invalid_strand_id_held": {"strand ids are unique also among held disclosures that are not sent again (DESIGN 5)", func(s *scene) {
-		first, second := disclosure(s, strand("x", Public)), strand("x", Granted)
+		first := disclosure(s, strand("x", Public))
+		second := strand("x", Granted)
 		second.Path = "elsewhere"
 		other := disclosure(s, second)
 		s.mustApply("a", s.draft(Create, passport(s, "a", first)), first)
@@ -340,7 +368,8 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Update, passport(s, "a", other)), other) // replacing the first strand is allowed
 	}},
 	"valid_disclosures": {"a held disclosure need not be sent again; it goes when no record in force or within reach of a recover refers to it (DESIGN 5)", func(s *scene) {
-		x, y := disclosure(s, strand("x", Public)), disclosure(s, strand("y", Granted))
+		x := disclosure(s, strand("x", Public))
+		y := disclosure(s, strand("y", Granted))
 		r := passport(s, "a b", x, y)
 		r.Strands = append(r.Strands, decoys(6)...)
 		s.mustApply("a", s.draft(Create, r), x) // y is not disclosed
@@ -367,7 +396,8 @@ var strandScenarios = map[string]scenario{
 		s.wantHeld(x, y)
 	}},
 	"valid_disclosures_dropped_at_once": {"what the strongest key takes out nobody can bring back: its disclosure goes at once (DESIGN 5)", func(s *scene) {
-		x, y := disclosure(s, strand("x", Public)), disclosure(s, strand("y", Granted))
+		x := disclosure(s, strand("x", Public))
+		y := disclosure(s, strand("y", Granted))
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x, y)), x, y)
 		s.mustApply("a", s.draft(Update, passport(s, "a b", y)))
 		s.wantHeld(y)
@@ -377,7 +407,8 @@ var strandScenarios = map[string]scenario{
 		s.wantHeld()
 	}},
 	"valid_disclosures_expire": {"an operation long after finds nothing held of what left the record before (DESIGN 5)", func(s *scene) {
-		x, other := disclosure(s, strand("x", Public)), strand("x", Granted)
+		x := disclosure(s, strand("x", Public))
+		other := strand("x", Granted)
 		other.Path = "elsewhere"
 		d := disclosure(s, other)
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
@@ -387,7 +418,8 @@ var strandScenarios = map[string]scenario{
 		s.wantHeld(d)
 	}},
 	"valid_disclosures_undone": {"what only an undone record refers to is dropped (DESIGN 5)", func(s *scene) {
-		x, y := disclosure(s, strand("x", Public)), disclosure(s, strand("y", Granted))
+		x := disclosure(s, strand("x", Public))
+		y := disclosure(s, strand("y", Granted))
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b", y)), y)
 		s.wantHeld(x, y)

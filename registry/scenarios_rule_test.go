@@ -59,7 +59,8 @@ var sequenceScenarios = map[string]scenario{
 	}},
 	"invalid_race": {"of two operations for one head, one wins (DESIGN 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
-		one, other := s.draft(Update, passport(s, "a b")), s.draft(Update, passport(s, "b a"))
+		one := s.draft(Update, passport(s, "a b"))
+		other := s.draft(Update, passport(s, "b a"))
 		first := s.mustApply("a", one)
 		s.wantRefused(Conflict, string(first.Name), "b", other)
 		s.wantRefused(Conflict, string(first.Name), "b", one.shiftIat(1)) // with another iat, it is another operation

@@ -37,7 +37,9 @@ var organisationScenarios = map[string]scenario{
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.wantStanding(OrgActive)
 		for _, change := range []func(*Record){
-			func(r *Record) { r.LEI = "" }, func(r *Record) { r.Jurisdiction = "be" }, func(r *Record) { r.Domain = "other.example" },
+			func(r *Record) { r.LEI = "" },
+			func(r *Record) { r.Jurisdiction = "be" },
+			func(r *Record) { r.Domain = "other.example" },
 			func(r *Record) { r.Roles = []Role{RoleProvider, RoleAttestor} },
 		} {
 			r := organisation(s, "a b", "Vault & Sons")
@@ -49,7 +51,8 @@ var organisationScenarios = map[string]scenario{
 			s.wait(time.Hour)
 		}
 		r := organisation(s, "b a", "Vault & Sons")
-		r.Endpoints[0].URL, r.Keys = "https://elsewhere.example/", nil
+		r.Endpoints[0].URL = "https://elsewhere.example/"
+		r.Keys = nil
 		s.mustApply("a", s.draft(Update, r)) // keys and endpoints are the provider's own
 		s.wantStanding(OrgActive)
 	}},
@@ -290,7 +293,8 @@ var acceptanceScenarios = map[string]scenario{
 		x, _, _, vault := s.createPassportWithStrands()
 		at := func(kind Kind, iat int64, accepted bool) {
 			c := s.draftAcceptance(vault, x)
-			c.Iat, c.Accepted = iat, new(accepted)
+			c.Iat = iat
+			c.Accepted = new(accepted)
 			s.submitAcceptance(kind, "", "sign-1", "sign-1", c)
 		}
 		now := s.now.Unix()
@@ -316,7 +320,8 @@ var acceptanceScenarios = map[string]scenario{
 	"invalid_acceptance_form": {"an acceptance has its members and a kid that names a key of iss (DESIGN 6)", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 		kid := string(vault) + "#sign-1"
-		payload := fmt.Sprintf(`{"v":1,"iss":"%s","sub":"%s","strand":"%s","accepted":true,"iat":%d}`, vault, s.id, x.Digest, s.now.Unix())
+		payload := fmt.Sprintf(`{"v":1,"iss":"%s","sub":"%s","strand":"%s","accepted":true,"iat":%d}`,
+			vault, s.id, x.Digest, s.now.Unix())
 		wantInvalid := func(wantText, kid, part, by string) {
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, kid, TypAcceptance)
 			text := string(s.signText("sign-1", header, strings.Replace(payload, part, by, 1)))

@@ -31,14 +31,17 @@ func newScene(t *testing.T) *scene {
 // setCountry moves a scene that has no steps yet to the registry of another country.
 func (s *scene) setCountry(c Country) {
 	p := policy(s, c)
-	s.reg, s.file.Policy = newMemRegistry(p), must(p.Sign(key(s, "registry")))(s).Compact()
+	s.reg = newMemRegistry(p)
+	s.file.Policy = must(p.Sign(key(s, "registry")))(s).Compact()
 }
 
 // draft returns the content of the next operation of the scene's record, at the scene's time.
 func (s *scene) draft(act Act, r *Record) Content {
 	content := Content{Act: act, Country: s.reg.policy.Country, Iat: s.now.Unix(), Record: r}
 	if l := s.reg.Lineage(s.id); l != nil && act != Create {
-		content.ID, content.Prev, content.Seq = s.id, l.Head, l.Seq+1
+		content.ID = s.id
+		content.Prev = l.Head
+		content.Seq = l.Seq + 1
 	}
 	return content
 }
@@ -91,7 +94,9 @@ func (s *scene) recordStep(st step, o Outcome, err error) {
 	s.lastRefusal = nil
 	errors.As(err, &s.lastRefusal)
 	if s.lastRefusal != nil {
-		st.Head, st.Country, st.RetryAfter = s.lastRefusal.Head, s.lastRefusal.Country, s.lastRefusal.RetryAfter.Milliseconds()
+		st.Head = s.lastRefusal.Head
+		st.Country = s.lastRefusal.Country
+		st.RetryAfter = s.lastRefusal.RetryAfter.Milliseconds()
 	}
 	st.compare(s, o, err)
 	s.file.Steps = append(s.file.Steps, st)

@@ -36,19 +36,24 @@ func serveDNSAnswer(c net.Conn, a netip.Addr) {
 // One name resolves first to a public address, then to private ones. The dialer must check the address on every dial.
 func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	t.Parallel()
-	d, allowed := newDialer(), errors.New("allowed; the test sends nothing")
+	d := newDialer()
+	allowed := errors.New("allowed; the test sends nothing")
 
 	// Abort every dial before it connects: with the guard's error, or else with allowed.
 	guard := d.Control
-	d.Timeout, d.Control = time.Minute, func(network, address string, c syscall.RawConn) error {
+	d.Timeout = time.Minute
+	d.Control = func(network, address string, c syscall.RawConn) error {
 		return cmp.Or(guard(network, address, c), allowed)
 	}
 	for i, address := range []string{"93.184.215.14", "127.0.0.1", "10.0.0.1", "169.254.169.254"} {
-		d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-			ours, theirs := net.Pipe()
-			go serveDNSAnswer(theirs, netip.MustParseAddr(address))
-			return ours, nil
-		}}
+		d.Resolver = &net.Resolver{
+			PreferGo: true,
+			Dial: func(context.Context, string, string) (net.Conn, error) {
+				ours, theirs := net.Pipe()
+				go serveDNSAnswer(theirs, netip.MustParseAddr(address))
+				return ours, nil
+			},
+		}
 		want := ssrf.ErrProhibitedIP
 		if i == 0 {
 			want = allowed

@@ -14,11 +14,16 @@ func TestWithLocalhostAddsOnlyLocalhost(t *testing.T) {
 	defer server.Close()
 	byName := strings.Replace(server.URL, "127.0.0.1", "localhost", 1)
 	guarded := NewTransport(nil)
-	for _, c := range []struct {
+	cases := []struct {
 		transport http.RoundTripper
 		url       string
 		reached   bool
-	}{{WithLocalhost(guarded), byName, true}, {WithLocalhost(guarded), server.URL, false}, {guarded, byName, false}} {
+	}{
+		{transport: WithLocalhost(guarded), url: byName, reached: true},
+		{transport: WithLocalhost(guarded), url: server.URL, reached: false},
+		{transport: guarded, url: byName, reached: false},
+	}
+	for _, c := range cases {
 		answer, err := (&http.Client{Transport: c.transport}).Get(c.url)
 		if err == nil {
 			answer.Body.Close()

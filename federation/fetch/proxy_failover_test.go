@@ -51,14 +51,15 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 	})}
 	defer client.CloseIdleConnections()
 
-	for _, step := range []struct {
+	cases := []struct {
 		name      string
 		addresses []string
 		want      int
 	}{
 		{"the first address is switched off", []string{unresponsive, unready}, http.StatusServiceUnavailable},
 		{"the first address has answered 503", []string{unready, healthy}, http.StatusOK},
-	} {
+	}
+	for _, step := range cases {
 		addresses = step.addresses
 		answer, err := client.Get("https://example.com/") // the name in the certificate of httptest
 		if err != nil {

@@ -42,16 +42,23 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	t.Cleanup(server.Close)
 	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
 	const public = "93.184.215.14" // only named to the test's proxy
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		proxied                                 bool
 		address, password, wantConnect, wantErr string
 	}{
-		"a public address":  {true, public, "s3cr3t", public + ":443", ""},
-		"a private address": {true, "10.0.0.1", "s3cr3t", "", ssrf.ErrProhibitedIP.Error()},
-		"loopback":          {true, "127.0.0.1", "s3cr3t", "", ssrf.ErrProhibitedIP.Error()},
-		"a wrong password":  {true, public, "s3cr3t2", public + ":443", "status 407"},
-		"no choice":         {false, public, "s3cr3t", "", "only with --proxy-all"},
-	} {
+		"a public address":  {proxied: true, address: public, password: "s3cr3t", wantConnect: public + ":443"},
+		"a private address": {proxied: true, address: "10.0.0.1", password: "s3cr3t", wantErr: ssrf.ErrProhibitedIP.Error()},
+		"loopback":          {proxied: true, address: "127.0.0.1", password: "s3cr3t", wantErr: ssrf.ErrProhibitedIP.Error()},
+		"a wrong password": {
+			proxied:     true,
+			address:     public,
+			password:    "s3cr3t2",
+			wantConnect: public + ":443",
+			wantErr:     "status 407",
+		},
+		"no choice": {proxied: false, address: public, password: "s3cr3t", wantErr: "only with --proxy-all"},
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			asked := make(chan string, 8)
@@ -65,12 +72,20 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 				}
 				return guard(network, address, nil)
 			}
-			d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-				ours, theirs := net.Pipe()
-				go serveDNSAnswer(theirs, netip.MustParseAddr(c.address))
-				return ours, nil
-			}}
-			client := http.Client{Transport: newTransport(route{direct: d, config: config, proxyFor: http.ProxyURL(proxy), proxied: c.proxied})}
+			d.Resolver = &net.Resolver{
+				PreferGo: true,
+				Dial: func(context.Context, string, string) (net.Conn, error) {
+					ours, theirs := net.Pipe()
+					go serveDNSAnswer(theirs, netip.MustParseAddr(c.address))
+					return ours, nil
+				},
+			}
+			client := http.Client{Transport: newTransport(route{
+				direct:   d,
+				config:   config,
+				proxyFor: http.ProxyURL(proxy),
+				proxied:  c.proxied,
+			})}
 			defer client.CloseIdleConnections()
 			res, err := client.Get("https://example.com/") // the name in the certificate of httptest
 			if err == nil {
@@ -98,27 +113,32 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)
 	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		byName, direct            bool
 		url, wantConnect, wantErr string
 	}{
-		"by name":            {true, false, "https://example.com/", "example.com:443", ""},
-		"by address":         {false, false, "https://example.com/", "", "--proxy-by-name"},
-		"a private address":  {true, false, server.URL, "", ssrf.ErrProhibitedIP.Error()},
-		"a host in NO_PROXY": {true, true, server.URL, "", ssrf.ErrProhibitedIP.Error()},
-		"plain http":         {true, false, "http://example.com/", "", ErrNotHTTPS.Error()},
-	} {
+		"by name":            {byName: true, direct: false, url: "https://example.com/", wantConnect: "example.com:443"},
+		"by address":         {byName: false, direct: false, url: "https://example.com/", wantErr: "--proxy-by-name"},
+		"a private address":  {byName: true, direct: false, url: server.URL, wantErr: ssrf.ErrProhibitedIP.Error()},
+		"a host in NO_PROXY": {byName: true, direct: true, url: server.URL, wantErr: ssrf.ErrProhibitedIP.Error()},
+		"plain http":         {byName: true, direct: false, url: "http://example.com/", wantErr: ErrNotHTTPS.Error()},
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			asked := make(chan string, 8)
-			proxy, d := newProxy(t, server, asked), newDialer()
+			proxy := newProxy(t, server, asked)
+			d := newDialer()
 			proxy.User = url.UserPassword("anna", "s3cr3t")
 			if c.direct {
 				proxy = nil
 			}
-			d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-				return nil, errors.New("this machine has no DNS")
-			}}
+			d.Resolver = &net.Resolver{
+				PreferGo: true,
+				Dial: func(context.Context, string, string) (net.Conn, error) {
+					return nil, errors.New("this machine has no DNS")
+				},
+			}
 			client := http.Client{Transport: newTransport(route{d, config, http.ProxyURL(proxy), true, c.byName})}
 			defer client.CloseIdleConnections()
 			res, err := client.Get(c.url)

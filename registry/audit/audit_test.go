@@ -21,8 +21,12 @@ func trustFileOf(r *rogue.Registry) *proof.Trust {
 
 // ruleEvidence returns an evidence file which claims that the log in v breaks a rule.
 func ruleEvidence(v rogue.View, policies ...proof.Entry) []byte {
-	file := Evidence{Claim: Rule, Checkpoints: []string{v.Note}, Prefix: proof.Prefix{Size: v.Size, Root: v.Root},
-		Policies: policies}.Line()
+	file := Evidence{
+		Claim:       Rule,
+		Checkpoints: []string{v.Note},
+		Prefix:      proof.Prefix{Size: v.Size, Root: v.Root},
+		Policies:    policies,
+	}.Line()
 	for _, l := range v.Leaves {
 		file = append(file, l.Bytes()...)
 	}
@@ -50,35 +54,73 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
 	keyOf := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
-	erase := func(r R, after time.Duration) { r.Deactivate(); r.Skew += after; r.Erase() }
-	for name, c := range map[string]struct {
+	erase := func(r R, after time.Duration) {
+		r.Deactivate()
+		r.Skew += after
+		r.Erase()
+	}
+	cases := map[string]struct {
 		write func(R)
 		want  string
 	}{
-		"a valid history":              {func(r R) { r.Update(); r.Accept(false); r.MoveVault("https://a.example/"); erase(r, 73*time.Hour) }, ""},
-		"a recovery":                   {func(r R) { r.Deactivate(); r.Append(merkle.TypeRecover, keyOf(r.Alice), 2, "") }, ""},
-		"a restore":                    {func(r R) { r.Origin += "/5"; r.Epoch = 5 }, ""},
-		"a reserved leaf type":         {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
-		"a wrong map":                  {func(r R) { f := r.Fork(); r.Update(); r.TakeMap(f) }, "seals a wrong map"},
+		"a valid history": {func(r R) {
+			r.Update()
+			r.Accept(false)
+			r.MoveVault("https://a.example/")
+			erase(r, 73*time.Hour)
+		}, ""},
+		"a recovery": {func(r R) {
+			r.Deactivate()
+			r.Append(merkle.TypeRecover, keyOf(r.Alice), 2, "")
+		}, ""},
+		"a restore": {func(r R) {
+			r.Origin += "/5"
+			r.Epoch = 5
+		}, ""},
+		"a reserved leaf type": {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
+		"a wrong map": {func(r R) {
+			f := r.Fork()
+			r.Update()
+			r.TakeMap(f)
+		}, "seals a wrong map"},
 		"an erase of an active record": {R.Erase, "was not deactivated"},
 		"an early erase":               {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
-		"an update after an erase":     {func(r R) { erase(r, 73*time.Hour); r.Update() }, "was already erased"},
-		"an erased organisation":       {func(r R) { r.Append(merkle.TypeErase, keyOf(r.Vault), 1, "") }, "erases an organisation"},
-		"an update after deactivation": {func(r R) { r.Deactivate(); r.Update() }, "follows a deactivation"},
-		"a second create":              {func(r R) { r.Append(merkle.TypeCreate, keyOf(r.Alice), 1, "") }, "follows 1 earlier entries"},
-		"no create":                    {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
-		"a gap in operations":          {func(r R) { r.Append(merkle.TypeUpdate, keyOf(r.Vault), 3, "") }, "sequence number 3: expected 1"},
-		"a standing twice":             {func(r R) { r.Append(merkle.TypeSuspended, keyOf(r.Vault), 1, "") }, "sequence number 1: expected 2"},
-		"a strand begun again":         {func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") }, "expected 1"},
-		"a record as a strand":         {func(r R) { r.Append(merkle.TypeWithdrawn, keyOf(r.Alice), 1, "") }, "a different kind"},
-		"a foreign policy":             {func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") }, "not filed under the policy"},
-		"the old origin":               {func(r R) { r.Epoch++ }, "under its old origin"},
-		"another epoch's origin":       {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},
+		"an update after an erase": {func(r R) {
+			erase(r, 73*time.Hour)
+			r.Update()
+		}, "was already erased"},
+		"an erased organisation": {func(r R) { r.Append(merkle.TypeErase, keyOf(r.Vault), 1, "") }, "erases an organisation"},
+		"an update after deactivation": {func(r R) {
+			r.Deactivate()
+			r.Update()
+		}, "follows a deactivation"},
+		"a second create": {func(r R) { r.Append(merkle.TypeCreate, keyOf(r.Alice), 1, "") }, "follows 1 earlier entries"},
+		"no create":       {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
+		"a gap in operations": {
+			func(r R) { r.Append(merkle.TypeUpdate, keyOf(r.Vault), 3, "") },
+			"sequence number 3: expected 1",
+		},
+		"a standing twice": {
+			func(r R) { r.Append(merkle.TypeSuspended, keyOf(r.Vault), 1, "") },
+			"sequence number 1: expected 2",
+		},
+		"a strand begun again": {
+			func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") },
+			"expected 1",
+		},
+		"a record as a strand": {func(r R) { r.Append(merkle.TypeWithdrawn, keyOf(r.Alice), 1, "") }, "a different kind"},
+		"a foreign policy": {
+			func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") },
+			"not filed under the policy",
+		},
+		"the old origin":         {func(r R) { r.Epoch++ }, "under its old origin"},
+		"another epoch's origin": {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},
 		"a revocation taken back": {func(r R) {
 			r.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
 			r.SetStatus(merkle.TypeActive, registry.OrgActive)
 		}, "revoked organisation"},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			r := rogue.New()
 			r.Seal()
@@ -105,7 +147,9 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	forged.Erase()
 	r.Update()
 
-	large, unsigned, stranger := r.Seal(), forged.Seal(), rogue.New().Seal()
+	large := r.Seal()
+	unsigned := forged.Seal()
+	stranger := rogue.New().Seal()
 	unsigned.Note = large.Note
 	otherLeaves := large
 	otherLeaves.Leaves = unsigned.Leaves
@@ -164,7 +208,8 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	r, other := rogue.New(), rogue.New()
 	r.Grow(12)
 	other.Grow(12)
-	v, leaves := r.Seal(), other.Seal().Leaves
+	v := r.Seal()
+	leaves := other.Seal().Leaves
 	for n := int64(1); n <= v.Size; n++ {
 		large := v.With(v.Leaves[:n])
 		tiles := func(proof.Checkpoint) merkle.Tiles { return large }

@@ -27,7 +27,7 @@ func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 		'p': merkle.TypePending,
 	}
 	// Each word is a leaf: the letter of its type and its sequence number. "+" lets the recovery window pass first.
-	for history, want := range map[string]string{
+	cases := map[string]string{
 		"c0 t1 r2 t3 m3+ a7 u8": valid,
 		"a4 t5 m5+":             valid,
 		"c0 t1 u2":              "follows a transfer",
@@ -41,7 +41,8 @@ func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 		"a1 a2":                 "here already",
 		"c0 p0 t1":              "transfers an organisation",
 		"c0 d1 t2":              "follows a deactivation",
-	} {
+	}
+	for history, want := range cases {
 		var leaves []merkle.Leaf
 		var now int64
 		for word := range strings.FieldsSeq(history) {

@@ -46,20 +46,24 @@ func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
 func TestCheckGrowth(t *testing.T) {
 	t.Parallel()
 	newer, tiles := logOf(700, 1)
-	for _, tc := range []struct {
+	cases := []struct {
 		size    int64
 		epoch   uint64
 		altered string // the tile in which the server flips a bit
 		want    string // a part of the error, or empty for success
 	}{
-		{1, 1, "", ""}, {256, 1, "", ""}, {300, 1, "", ""}, {700, 1, "", ""},
-		{701, 1, "", "has shrunk from 701 to 700"},
-		{700, 2, "", "two checkpoints of size 700"},
-		{300, 2, "", "has forked: its first 300 entries"},
-		{300, 1, "/tile/0/001", "tiles of the log"},
-		{300, 1, "/tile/0/002.p/188", "tiles of the log"},
-		{300, 1, "/tile/1/000.p/2", "tiles of the log"},
-	} {
+		{size: 1, epoch: 1},
+		{size: 256, epoch: 1},
+		{size: 300, epoch: 1},
+		{size: 700, epoch: 1},
+		{size: 701, epoch: 1, want: "has shrunk from 701 to 700"},
+		{size: 700, epoch: 2, want: "two checkpoints of size 700"},
+		{size: 300, epoch: 2, want: "has forked: its first 300 entries"},
+		{size: 300, epoch: 1, altered: "/tile/0/001", want: "tiles of the log"},
+		{size: 300, epoch: 1, altered: "/tile/0/002.p/188", want: "tiles of the log"},
+		{size: 300, epoch: 1, altered: "/tile/1/000.p/2", want: "tiles of the log"},
+	}
+	for _, tc := range cases {
 		older, _ := logOf(tc.size, tc.epoch)
 		c := clientServing(t, func(path string) []byte {
 			tile := slices.Clone(tiles[path])
@@ -82,8 +86,9 @@ func TestCheckGrowth(t *testing.T) {
 
 func TestBundleRefusesBadPages(t *testing.T) {
 	t.Parallel()
-	id, other := registry.NewID("xa", registry.OpIDOf([32]byte{1})), registry.NewID("xa", registry.OpIDOf([32]byte{2}))
-	for _, tc := range []struct {
+	id := registry.NewID("xa", registry.OpIDOf([32]byte{1}))
+	other := registry.NewID("xa", registry.OpIDOf([32]byte{2}))
+	cases := []struct {
 		page proof.Bundle
 		want string
 	}{
@@ -92,7 +97,8 @@ func TestBundleRefusesBadPages(t *testing.T) {
 		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"},
 		{proof.Bundle{Record: &proof.History{ID: id, Entries: make([]proof.Entry, 1), More: true}}, "repeats"},
 		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
-	} {
+	}
+	for _, tc := range cases {
 		tc.page.V = 1
 		c := clientServing(t, func(string) []byte { return tc.page.JSON() })
 		_, _, err := c.Bundle(t.Context(), id, proof.Query{}, false)

@@ -108,19 +108,38 @@ func TestRecordWithWrongIDIsRefused(t *testing.T) {
 
 func TestRetry(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct {
+	cases := []struct {
 		name     string
 		retry    time.Duration
 		first    error
 		calls    int32
 		wantKind registry.Kind // "" if it succeeds in the end
 	}{
-		{"unavailable, with retries", time.Minute, &registry.Error{Kind: registry.Unavailable}, 2, ""},
-		{"quota, with retries", time.Minute, &registry.Error{Kind: registry.Quota}, 2, ""},
-		{"unavailable, without retries", 0, &registry.Error{Kind: registry.Unavailable}, 1, registry.Unavailable},
-		{"quota with a wait beyond the retry period", time.Second, &registry.Error{Kind: registry.Quota, RetryAfter: time.Hour}, 1, registry.Quota},
-		{"conflict", time.Minute, &registry.Error{Kind: registry.Conflict}, 1, registry.Conflict},
-	} {
+		{name: "unavailable, with retries", retry: time.Minute, first: &registry.Error{Kind: registry.Unavailable}, calls: 2},
+		{name: "quota, with retries", retry: time.Minute, first: &registry.Error{Kind: registry.Quota}, calls: 2},
+		{
+			name:     "unavailable, without retries",
+			retry:    0,
+			first:    &registry.Error{Kind: registry.Unavailable},
+			calls:    1,
+			wantKind: registry.Unavailable,
+		},
+		{
+			name:     "quota with a wait beyond the retry period",
+			retry:    time.Second,
+			first:    &registry.Error{Kind: registry.Quota, RetryAfter: time.Hour},
+			calls:    1,
+			wantKind: registry.Quota,
+		},
+		{
+			name:     "conflict",
+			retry:    time.Minute,
+			first:    &registry.Error{Kind: registry.Conflict},
+			calls:    1,
+			wantKind: registry.Conflict,
+		},
+	}
+	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			testkit.Virtual(t, func(t *testing.T) {
@@ -165,7 +184,7 @@ func TestRefusedConnectionIsUnavailable(t *testing.T) {
 func TestReadsWaitForOwnWrites(t *testing.T) {
 	t.Parallel()
 	operations := [][]byte{[]byte("op~")}
-	for _, tt := range []struct {
+	cases := []struct {
 		name  string
 		write func(context.Context, *Client) error
 		want  string
@@ -182,7 +201,8 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 				c.Resolve(ctx, []registry.ID{someID}, func(wire.ResolveLine) error { return nil }),
 				c.Events(ctx, Follow{}, func(wire.Event) error { return nil }))
 		}, "consistency=linearizable"},
-	} {
+	}
+	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			var asked atomic.Value
@@ -365,7 +385,8 @@ func TestEventsResume(t *testing.T) {
 			return nil
 		})
 		if !errors.Is(err, context.Canceled) || len(got) < 5 || lost < 2 {
-			t.Fatalf("got positions %v, %v and %d disconnections, want 5 events, a cancellation and at least 2 disconnections", got, err, lost)
+			t.Fatalf("got positions %v, %v and %d disconnections, want 5 events, a cancellation and at least 2 disconnections",
+				got, err, lost)
 		}
 		for i, position := range got {
 			if position != uint64(i) {
@@ -521,7 +542,10 @@ func TestResolutionErrors(t *testing.T) {
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeResolution+"; charset=utf-8")
 		w.WriteHeader(http.StatusNotFound)
-		body, _ := wire.Encode(wire.Resolution{Document: []byte("null"), Metadata: wire.ResolutionMetadata{Error: wire.DIDNotFound.Error("no such passport")}})
+		body, _ := wire.Encode(wire.Resolution{
+			Document: []byte("null"),
+			Metadata: wire.ResolutionMetadata{Error: wire.DIDNotFound.Error("no such passport")},
+		})
 		w.Write(body)
 	})
 	if _, err := c.ResolveDID(t.Context(), string(someID)); !errors.Is(err, registry.NotFound) || err.Error() != "no such passport" {
@@ -531,7 +555,10 @@ func TestResolutionErrors(t *testing.T) {
 
 func TestNewRefusesInvalidURLs(t *testing.T) {
 	t.Parallel()
-	for _, base := range []string{"", "registry.example", "ftp://registry.example", "http://", "http://r.example/?q", "http://r.example/#f", "http://r.example,", "http://r.example,r.example:80"} {
+	for _, base := range []string{
+		"", "registry.example", "ftp://registry.example", "http://", "http://r.example/?q",
+		"http://r.example/#f", "http://r.example,", "http://r.example,r.example:80",
+	} {
 		if _, err := New(base, Options{}); !errors.Is(err, registry.Invalid) {
 			t.Errorf("New(%q): got %v, want invalid", base, err)
 		}

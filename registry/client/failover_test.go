@@ -44,7 +44,8 @@ func startNodes(t *testing.T, count int, o Options) ([]*fakeNode, *Client) {
 			n.calls.Add(1)
 			(*n.handle.Load())(w, r)
 		}))
-		nodes, urls = append(nodes, n), append(urls, n.URL+"/")
+		nodes = append(nodes, n)
+		urls = append(urls, n.URL+"/")
 	}
 	o.Transport = memnet.Transport()
 	c, err := New(strings.Join(urls, ", "), o)
@@ -82,20 +83,25 @@ func callCounts(nodes []*fakeNode) (n []int32) {
 // Options.Retry. Later calls begin with the node that answered.
 func TestFailoverToNextNode(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct {
+	cases := []struct {
 		name     string
 		first    http.HandlerFunc // nil: the node is gone
 		calls    []int32          // of each node, after two submissions
 		wantKind registry.Kind    // of the first submission's error
 	}{
-		{"gone", nil, []int32{0, 2, 0}, ""},
-		{"hangs up", abortConnection, []int32{1, 2, 0}, ""},
-		{"unavailable", refuseWith(registry.Unavailable), []int32{1, 2, 0}, ""},
-		{"503 from a proxy", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }, []int32{1, 2, 0}, ""},
-		{"quota", refuseWith(registry.Quota), []int32{2, 0, 0}, registry.Quota},
-		{"conflict", refuseWith(registry.Conflict), []int32{2, 0, 0}, registry.Conflict},
-		{"internal", refuseWith(registry.Internal), []int32{2, 0, 0}, registry.Internal},
-	} {
+		{name: "gone", first: nil, calls: []int32{0, 2, 0}},
+		{name: "hangs up", first: abortConnection, calls: []int32{1, 2, 0}},
+		{name: "unavailable", first: refuseWith(registry.Unavailable), calls: []int32{1, 2, 0}},
+		{
+			name:  "503 from a proxy",
+			first: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
+			calls: []int32{1, 2, 0},
+		},
+		{name: "quota", first: refuseWith(registry.Quota), calls: []int32{2, 0, 0}, wantKind: registry.Quota},
+		{name: "conflict", first: refuseWith(registry.Conflict), calls: []int32{2, 0, 0}, wantKind: registry.Conflict},
+		{name: "internal", first: refuseWith(registry.Internal), calls: []int32{2, 0, 0}, wantKind: registry.Internal},
+	}
+	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			testkit.Virtual(t, func(t *testing.T) {
@@ -173,11 +179,14 @@ func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer stop()
 		asked := 0
-		c, err := New("http://a.example,http://b.example", Options{Retry: time.Minute, Transport: transport(func(*http.Request) (*http.Response, error) {
-			asked++
-			<-ctx.Done()
-			return nil, ctx.Err()
-		})})
+		c, err := New("http://a.example,http://b.example", Options{
+			Retry: time.Minute,
+			Transport: transport(func(*http.Request) (*http.Response, error) {
+				asked++
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -319,7 +328,10 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
 		}
-		err = c.Events(t.Context(), Follow{Live: true, Disconnected: func(error) { t.Error("Disconnected was called before any connection") }}, func(wire.Event) error { return nil })
+		err = c.Events(t.Context(), Follow{
+			Live:         true,
+			Disconnected: func(error) { t.Error("Disconnected was called before any connection") },
+		}, func(wire.Event) error { return nil })
 		if !errors.Is(err, registry.Unavailable) || !slices.Equal(callCounts(nodes), []int32{1, 1, 1}) {
 			t.Errorf("no node available: got %v and calls %v, want unavailable and one call each", err, callCounts(nodes))
 		}
@@ -356,7 +368,7 @@ func TestFreshness(t *testing.T) {
 		"events": func(ctx context.Context) error { return c.Events(ctx, Follow{}, func(wire.Event) error { return nil }) },
 	}
 	at := wire.CursorAt(7, 42)
-	for value, want := range map[string]Freshness{
+	cases := map[string]Freshness{
 		"0":                       {at, 0, true},
 		"7":                       {at, 7 * time.Second, true},
 		"unknown":                 {Index: at},
@@ -364,7 +376,8 @@ func TestFreshness(t *testing.T) {
 		"-1":                      {Index: at},
 		"soon":                    {Index: at},
 		"99999999999999999999999": {Index: at},
-	} {
+	}
+	for value, want := range cases {
 		header.Store(value)
 		for name, read := range reads {
 			// Begin with values that the read must overwrite.

@@ -29,7 +29,9 @@ func ignore[T any](T) error { return nil }
 
 // everyCall has a call of each method of Client that takes a context. A method that is missing fails the test.
 func everyCall(t *testing.T) map[string]func(*Client) error {
-	ctx, op, ids := t.Context(), []byte("op~"), []registry.ID{someID}
+	ctx := t.Context()
+	op := []byte("op~")
+	ids := []registry.ID{someID}
 	var older, newer proof.Checkpoint
 	older.Size, newer.Size = 3, 7
 	calls := map[string]func(*Client) error{
@@ -89,13 +91,19 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 			answer http.HandlerFunc
 			want   string
 		}{
-			{fixedResponse(404, "text/html", "<h1>Not Found</h1>"), `answered 404 Not Found with "text/html": expected application/problem+json`},
+			{
+				fixedResponse(404, "text/html", "<h1>Not Found</h1>"),
+				`answered 404 Not Found with "text/html": expected application/problem+json`,
+			},
 			{fixedResponse(404, wire.TypeJSON, `{"message":"no route"}`), "answered 404"},
 			{fixedResponse(404, wire.TypeProblem, `{"type":"about:blank","title":"No route"}`), "No route"},
 			{fixedResponse(401, "text/html", "<h1>Log in</h1>"), "answered 401"},
 			{fixedResponse(410, "", ""), "answered 410"},
 			{fixedResponse(400, "text/plain", "This port is for printers.\n"), `it says "This port is for printers."`},
-			{http.RedirectHandler("https://registry.example/", http.StatusMovedPermanently).ServeHTTP, `it leads to "https://registry.example/"`},
+			{
+				http.RedirectHandler("https://registry.example/", http.StatusMovedPermanently).ServeHTTP,
+				`it leads to "https://registry.example/"`,
+			},
 			{fixedResponse(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
 			{fixedResponse(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
 			{fixedResponse(200, "application/octet-stream", "Back soon"), "a proxy"},
@@ -105,7 +113,8 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 			{fixedResponse(200, "text/plain", ""), "a proxy"},
 			{fixedResponse(204, "", ""), "a proxy"},
 		} {
-			c, began := clientOf(t, Options{Retry: time.Minute}, tt.answer), time.Now()
+			c := clientOf(t, Options{Retry: time.Minute}, tt.answer)
+			began := time.Now()
 			for name, call := range everyCall(t) {
 				err := call(c)
 				switch {
@@ -126,7 +135,8 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 // A URL with the wrong scheme is an error at once, since no retry can help.
 func TestWrongScheme(t *testing.T) {
 	t.Parallel()
-	plain, secure := httptest.NewServer(http.HandlerFunc(acceptOperation)), httptest.NewUnstartedServer(http.HandlerFunc(acceptOperation))
+	plain := httptest.NewServer(http.HandlerFunc(acceptOperation))
+	secure := httptest.NewUnstartedServer(http.HandlerFunc(acceptOperation))
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()
 	t.Cleanup(plain.Close)

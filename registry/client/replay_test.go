@@ -41,7 +41,9 @@ func (h *history) add(key jws.PrivateKey, c registry.Content) *registry.Operatio
 	if c.Act == registry.Create {
 		c.Country = "xz"
 	} else {
-		c.ID, c.Prev, c.Seq = h.id, h.head.Name, uint64(n)
+		c.ID = h.id
+		c.Prev = h.head.Name
+		c.Seq = uint64(n)
 	}
 	op, err := c.Sign(key)
 	if err != nil {
@@ -52,7 +54,11 @@ func (h *history) add(key jws.PrivateKey, c registry.Content) *registry.Operatio
 	}
 	h.head = op
 	h.page.Operations = append(h.page.Operations, wire.HistoryEntry{
-		Op: op.Name, Seq: uint64(n), Position: uint64(n), Time: wire.Time(historyStart + registry.Millis(n)), Operation: string(op.Bytes()),
+		Op:        op.Name,
+		Seq:       uint64(n),
+		Position:  uint64(n),
+		Time:      wire.Time(historyStart + registry.Millis(n)),
+		Operation: string(op.Bytes()),
 	})
 	return op
 }
@@ -92,7 +98,8 @@ func TestReplayAcceptsValidHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := replayed.InForce(); len(r.Rotation) != 1 || r.Rotation[0] != safe.Public().Multikey() || replayed.Lineage().Head != h.head.Name {
-		t.Errorf("got rotation %v and head %s, want only the safe key and head %s", r.Rotation, replayed.Lineage().Head, h.head.Name)
+		t.Errorf("got rotation %v and head %s, want only the safe key and head %s",
+			r.Rotation, replayed.Lineage().Head, h.head.Name)
 	}
 }
 
@@ -101,7 +108,7 @@ func TestReplayAcceptsValidHistory(t *testing.T) {
 func TestReplayRefusesForgedHistory(t *testing.T) {
 	t.Parallel()
 	safe, attacker := testkit.Key(), testkit.Key()
-	for _, tt := range []struct {
+	cases := []struct {
 		name   string
 		tamper func(h *history)
 		want   string
@@ -136,7 +143,8 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			h.add(safe, registry.Content{Act: registry.Update, Record: passportOf(safe)})
 			h.page.Operations = append(h.page.Operations[:1], h.page.Operations[2])
 		}, "prev"},
-	} {
+	}
+	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			h := &history{t: t}

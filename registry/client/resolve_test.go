@@ -56,7 +56,7 @@ func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string,
 
 func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct {
+	cases := []struct {
 		retry          time.Duration
 		asked, answers string
 	}{
@@ -64,10 +64,14 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 		{10 * time.Second, "0s [a b c d e]", "a 200, b 429, c 200, d 429, e 200"},
 		{30 * time.Second, "0s [a b c d e], 20s [b d]", "a 200, b 429, c 200, d 200, e 200"},
 		{time.Minute, "0s [a b c d e], 20s [b d], 40s [b]", "a 200, b 200, c 200, d 200, e 200"},
-	} {
+	}
+	for _, tt := range cases {
 		t.Run(tt.retry.String(), func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
-				server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"b": 40 * time.Second, "d": time.Second}}
+				server := &limiter{
+					began:   time.Now(),
+					allowed: map[registry.ID]time.Duration{"b": 40 * time.Second, "d": time.Second},
+				}
 				c := clientOf(t, Options{Retry: tt.retry}, server.serve)
 
 				got, err := statuses(t.Context(), c, "a", "b", "c", "d", "e")

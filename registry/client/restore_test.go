@@ -20,7 +20,8 @@ import (
 
 // refuseCursor answers like a registry that was restored after it had given out the cursor.
 func refuseCursor(w http.ResponseWriter, err registry.Error) {
-	err.Kind, err.Detail = registry.Conflict, "the registry was restored"
+	err.Kind = registry.Conflict
+	err.Detail = "the registry was restored"
 	p := wire.ProblemOf(&err)
 	body, _ := wire.Encode(p)
 	w.Header().Set("Content-Type", wire.TypeProblem)
@@ -46,7 +47,10 @@ func TestEventsAfterARestore(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, serveRestoredEvents)
 	var got []string
-	each := func(e wire.Event) error { got = append(got, e.Cursor.String()); return nil }
+	each := func(e wire.Event) error {
+		got = append(got, e.Cursor.String())
+		return nil
+	}
 
 	// Without a Parted callback, a cursor that the restore has lost is an error.
 	follow := Follow{After: wire.CursorAt(7, 3)}
@@ -87,8 +91,13 @@ func TestBareCursorAdoptsIncarnationOfFirstResponse(t *testing.T) {
 			}
 			serveRestoredEvents(w, r)
 		})
-		errStop, lastShared := errors.New("enough"), wire.Cursor{}
-		err := c.Events(t.Context(), Follow{After: wire.CursorAt(0, 3), Live: true, Parted: func(last wire.Cursor, _ error) { lastShared = last }},
+		errStop := errors.New("enough")
+		lastShared := wire.Cursor{}
+		err := c.Events(t.Context(), Follow{
+			After:  wire.CursorAt(0, 3),
+			Live:   true,
+			Parted: func(last wire.Cursor, _ error) { lastShared = last },
+		},
 			func(wire.Event) error { return errStop })
 		switch {
 		case err != errStop:
@@ -139,7 +148,10 @@ func TestReadsAfterARestore(t *testing.T) {
 		write()
 		stop := errors.New("enough")
 		var reported error
-		err := c.Events(t.Context(), Follow{Live: true, Disconnected: func(err error) { reported = err }}, func(wire.Event) error { return stop })
+		err := c.Events(t.Context(), Follow{
+			Live:         true,
+			Disconnected: func(err error) { reported = err },
+		}, func(wire.Event) error { return stop })
 		if err != stop || !errors.Is(reported, registry.Conflict) {
 			t.Errorf("live stream: ended with %v and reported %v, want it to report a conflict and continue", err, reported)
 		}

@@ -42,19 +42,55 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 		}
 		healthy(w, r)
 	}
-	for scenario, tt := range map[string]struct {
+	cases := map[string]struct {
 		nodes       [3]http.HandlerFunc
 		wantKind    registry.Kind
 		first, next time.Duration // of the first and the second call
 	}{
-		"one is silent":               {[3]http.HandlerFunc{silent, healthy, healthy}, registry.Forbidden, 2 * s, 0},
-		"two are silent":              {[3]http.HandlerFunc{silent, silent, healthy}, registry.Forbidden, 4 * s, 0},
-		"all are silent":              {[3]http.HandlerFunc{silent, silent, silent}, registry.Unavailable, 34 * s, 34 * s},
-		"all are slow":                {[3]http.HandlerFunc{slow, slow, slow}, registry.Forbidden, 21 * s, 21 * s},
-		"only a slow one":             {[3]http.HandlerFunc{down, slow, abortConnection}, registry.Forbidden, 21 * s, 21 * s},
-		"the leader is silent":        {[3]http.HandlerFunc{electing, electing, silent}, registry.Forbidden, 6 * s, 0},
-		"a proxy answers 404 for one": {[3]http.HandlerFunc{http.NotFound, healthy, healthy}, registry.Forbidden, 0, 0},
-	} {
+		"one is silent": {
+			nodes:    [3]http.HandlerFunc{silent, healthy, healthy},
+			wantKind: registry.Forbidden,
+			first:    2 * s,
+			next:     0,
+		},
+		"two are silent": {
+			nodes:    [3]http.HandlerFunc{silent, silent, healthy},
+			wantKind: registry.Forbidden,
+			first:    4 * s,
+			next:     0,
+		},
+		"all are silent": {
+			nodes:    [3]http.HandlerFunc{silent, silent, silent},
+			wantKind: registry.Unavailable,
+			first:    34 * s,
+			next:     34 * s,
+		},
+		"all are slow": {
+			nodes:    [3]http.HandlerFunc{slow, slow, slow},
+			wantKind: registry.Forbidden,
+			first:    21 * s,
+			next:     21 * s,
+		},
+		"only a slow one": {
+			nodes:    [3]http.HandlerFunc{down, slow, abortConnection},
+			wantKind: registry.Forbidden,
+			first:    21 * s,
+			next:     21 * s,
+		},
+		"the leader is silent": {
+			nodes:    [3]http.HandlerFunc{electing, electing, silent},
+			wantKind: registry.Forbidden,
+			first:    6 * s,
+			next:     0,
+		},
+		"a proxy answers 404 for one": {
+			nodes:    [3]http.HandlerFunc{http.NotFound, healthy, healthy},
+			wantKind: registry.Forbidden,
+			first:    0,
+			next:     0,
+		},
+	}
+	for scenario, tt := range cases {
 		testkit.Virtual(t, func(t *testing.T) {
 			for name, call := range everyCall(t) {
 				nodes, c := startNodes(t, 3, Options{})
@@ -103,7 +139,8 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 			t.Errorf("slow write: got %+v, %v, want success in one try", done, err)
 		}
 		if info, err := c.Registry(t.Context()); err != nil || info.Country != "xa" || nodes[1].calls.Load() > 0 {
-			t.Errorf("slow read: got country %s, %v and calls %v, want xa and no call to the second node", info.Country, err, callCounts(nodes))
+			t.Errorf("slow read: got country %s, %v and calls %v, want xa and no call to the second node",
+				info.Country, err, callCounts(nodes))
 		}
 		stalls.Store(true)
 		began := time.Now()
@@ -123,7 +160,10 @@ func TestStreamStaysOpenAfterFailover(t *testing.T) {
 			delayed(10*time.Second, serveRestoredEvents)(w, r)
 		})
 		events := 0
-		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { events++; return nil }); err != nil || events != 4 {
+		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error {
+			events++
+			return nil
+		}); err != nil || events != 4 {
 			t.Errorf("got %d events, %v, want 4", events, err)
 		}
 	})

@@ -16,13 +16,18 @@ import (
 // If a proxy or a login page answers in place of the registry, the error says so, and hides the URL's password.
 func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	cases := []struct {
 		status    int
 		typ, body string
 	}{
-		{200, "text/html", "<p>Log in"}, {200, wire.TypeJSON, "<p>Log in"}, {200, wire.TypeJSON, `{"message":"ok"}`},
-		{204, "", ""}, {409, "text/html", "<p>No"}, {413, "text/html", "<p>Too large"},
-	} {
+		{200, "text/html", "<p>Log in"},
+		{200, wire.TypeJSON, "<p>Log in"},
+		{200, wire.TypeJSON, `{"message":"ok"}`},
+		{204, "", ""},
+		{409, "text/html", "<p>No"},
+		{413, "text/html", "<p>Too large"},
+	}
+	for _, c := range cases {
 		host := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.Copy(io.Discard, r.Body)
 			w.Header().Set("Content-Type", c.typ)

@@ -14,10 +14,19 @@ import (
 // means a temporary failure is an error.
 func TestWitnessLatestToleratesMissingEndpoint(t *testing.T) {
 	t.Parallel()
-	for status, want := range map[int]error{
-		200: nil, 302: nil, 400: nil, 403: nil, 404: nil, 405: nil, 501: nil,
-		429: registry.Unavailable, 500: registry.Unavailable, 503: registry.Unavailable,
-	} {
+	cases := map[int]error{
+		200: nil,
+		302: nil,
+		400: nil,
+		403: nil,
+		404: nil,
+		405: nil,
+		501: nil,
+		429: registry.Unavailable,
+		500: registry.Unavailable,
+		503: registry.Unavailable,
+	}
+	for status, want := range cases {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, "<!doctype html><p>A witness", status)
 		}))

@@ -11,18 +11,19 @@ import (
 
 func TestVocabulary(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	cases := []struct {
 		iri            string
 		known, special bool
 	}{
-		{"https://w3id.org/dpv/pd#PurchasesAndSpendingHabit", true, false},
-		{"https://w3id.org/dpv/pd#Biometric", true, true},
-		{"https://w3id.org/dpv/pd#BloodType", true, true},
-		{"https://w3id.org/dpv/pd#bloodtype", false, false},
-		{"https://w3id.org/dpv#ServicePersonalisation", false, false},
-		{"iri", false, false},
-		{"", false, false},
-	} {
+		{iri: "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit", known: true, special: false},
+		{iri: "https://w3id.org/dpv/pd#Biometric", known: true, special: true},
+		{iri: "https://w3id.org/dpv/pd#BloodType", known: true, special: true},
+		{iri: "https://w3id.org/dpv/pd#bloodtype", known: false, special: false},
+		{iri: "https://w3id.org/dpv#ServicePersonalisation", known: false, special: false},
+		{iri: "iri", known: false, special: false},
+		{iri: "", known: false, special: false},
+	}
+	for _, c := range cases {
 		term, ok := PersonalData(c.iri)
 		if ok != c.known || term.Special != c.special {
 			t.Errorf("PersonalData(%q) = special %v, known %v; want %v, %v", c.iri, term.Special, ok, c.special, c.known)
@@ -42,11 +43,15 @@ func TestVocabulary(t *testing.T) {
 func TestBundledTerms(t *testing.T) {
 	t.Parallel()
 	const root = "https://w3id.org/dpv#"
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		terms  map[string]Term
 		prefix string
 		least  int
-	}{"personal data": {personalData(), root[:len(root)-1] + "/pd#", 200}, "purposes": {purposes(), root, 100}} {
+	}{
+		"personal data": {personalData(), root[:len(root)-1] + "/pd#", 200},
+		"purposes":      {purposes(), root, 100},
+	}
+	for name, c := range cases {
 		if len(c.terms) < c.least {
 			t.Errorf("%s: got %d terms, want at least %d", name, len(c.terms), c.least)
 		}
@@ -83,10 +88,14 @@ func TestFormatTerms(t *testing.T) {
 	if len(lists) != 2 {
 		t.Fatalf("FORMAT.md, Terms: %d lists, want classes and purposes", len(lists))
 	}
-	for i, c := range []struct {
+	cases := []struct {
 		prefix string
 		terms  map[string]Term
-	}{{"https://w3id.org/dpv/pd#", personalData()}, {"https://w3id.org/dpv#", purposes()}} {
+	}{
+		{"https://w3id.org/dpv/pd#", personalData()},
+		{"https://w3id.org/dpv#", purposes()},
+	}
+	for i, c := range cases {
 		var want []string
 		for _, iri := range slices.Sorted(maps.Keys(c.terms)) {
 			name := strings.TrimPrefix(iri, c.prefix)

@@ -62,7 +62,8 @@ func TestWriteFileIgnoresLeftoverTempFile(t *testing.T) {
 
 func TestReplaceIsSafeForConcurrentWriters(t *testing.T) {
 	t.Parallel()
-	path, content := filepath.Join(t.TempDir(), "f"), strings.Repeat("x", 1<<16)
+	path := filepath.Join(t.TempDir(), "f")
+	content := strings.Repeat("x", 1<<16)
 	var writers sync.WaitGroup
 	for range 8 {
 		writers.Go(func() {

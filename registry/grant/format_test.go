@@ -52,17 +52,27 @@ func recordOf(s grant.Signer, use registry.Use) *registry.Record {
 // shopParty returns the shop as the registry knows it: accredited to use purchases for up to 90 days.
 func shopParty() grant.Party {
 	r := recordOf(shop, registry.UseSign)
-	r.Roles, r.Domain = []registry.Role{registry.RoleRecipient}, "shop.example"
-	return grant.Party{Record: r, Standing: registry.OrgActive, Epoch: 4,
-		Uses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}}}
+	r.Roles = []registry.Role{registry.RoleRecipient}
+	r.Domain = "shop.example"
+	return grant.Party{
+		Record:   r,
+		Standing: registry.OrgActive,
+		Epoch:    4,
+		Uses:     []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}},
+	}
 }
 
 // exampleAsk returns the terms that the shop asks for.
 func exampleAsk() grant.Ask {
-	return grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", State: "state-1", Nonce: "nonce-1",
+	return grant.Ask{
+		Life:        90,
+		RedirectURI: "https://shop.example/back",
+		State:       "state-1",
+		Nonce:       "nonce-1",
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose,
 			Frequency: registry.Frequency{N: 4, Per: 30}, Retention: 90, Onward: grant.OnwardNone,
-			Consideration: &grant.Consideration{Kind: "money", Amount: "2.50", Currency: "EUR", Per: "P30D"}}}
+			Consideration: &grant.Consideration{Kind: "money", Amount: "2.50", Currency: "EUR", Per: "P30D"}},
+	}
 }
 
 func exampleRequest() *grant.Request { return must(exampleAsk().Sign(shop, now, 10*time.Minute)) }
@@ -83,7 +93,10 @@ func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
 			c.Path = "s/8f3c"
 		}
 		r := must(c.Sign(vault))
-		all, c.Seq, c.Prev, c.Iat = append(all, r), c.Seq+1, r.Name, c.Iat+60
+		all = append(all, r)
+		c.Seq = c.Seq + 1
+		c.Prev = r.Name
+		c.Iat = c.Iat + 60
 	}
 	return all
 }
@@ -99,10 +112,19 @@ func TestFormatVectors(t *testing.T) {
 	receipts := receiptChain(grant.EventGranted, grant.EventRead)
 	part := func(text string, i int) string { return string(must(jws.DecodeBase64(strings.Split(text, ".")[i]))) }
 	signature := func(text string) string { return strings.Split(text, ".")[2] }
-	want := map[string]string{"The grant's name": string(exampleGrant().Name), "The answer": exampleRequest().Approved(exampleGrant())}
-	for name, text := range map[string]string{"request": exampleRequest().Text(), "grant": exampleGrant().Text(),
-		"first receipt": receipts[0].Text(), "second receipt": receipts[1].Text()} {
-		want["The "+name+"'s header"], want["The "+name+"'s payload"] = part(text, 0), part(text, 1)
+	want := map[string]string{
+		"The grant's name": string(exampleGrant().Name),
+		"The answer":       exampleRequest().Approved(exampleGrant()),
+	}
+	cases := map[string]string{
+		"request":        exampleRequest().Text(),
+		"grant":          exampleGrant().Text(),
+		"first receipt":  receipts[0].Text(),
+		"second receipt": receipts[1].Text(),
+	}
+	for name, text := range cases {
+		want["The "+name+"'s header"] = part(text, 0)
+		want["The "+name+"'s payload"] = part(text, 1)
 		want["The "+name+"'s signature"] = signature(text)
 	}
 	delete(want, "The second receipt's header")

@@ -21,19 +21,26 @@ import (
 func validFacts() *grant.Facts {
 	holder := recordOf(alice, registry.UseGrant)
 	holder.Strands = []registry.Digest{"digest"}
-	return &grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: alice.Key.Public().Multikey()},
-		Path: "s/8f3c", Action: grant.Read, TokenKey: shop.Key.Public().Multikey(),
-		Strands: []grant.Strand{{Digest: "digest", Class: []string{purchases}}, {Digest: "earlier", Class: []string{health}}},
-		Holder:  grant.Party{Record: holder}, Grantee: shopParty(),
-		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}}, Standing: registry.OrgActive}}
+	return &grant.Facts{
+		Now:      now,
+		Deposit:  grant.Deposit{Time: now.Unix(), Key: alice.Key.Public().Multikey()},
+		Path:     "s/8f3c",
+		Action:   grant.Read,
+		TokenKey: shop.Key.Public().Multikey(),
+		Strands:  []grant.Strand{{Digest: "digest", Class: []string{purchases}}, {Digest: "earlier", Class: []string{health}}},
+		Holder:   grant.Party{Record: holder},
+		Grantee:  shopParty(),
+		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}}, Standing: registry.OrgActive},
+	}
 }
 
 // TestCheckReportsReasonsInPriorityOrder adds one fault after the other, from the last reason to the first. Each must win over
 // all that are there already.
 func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
-	g, f := exampleGrant(), validFacts()
+	g := exampleGrant()
+	f := validFacts()
 	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }
-	for _, step := range []struct {
+	cases := []struct {
 		want  grant.Reason
 		fault func()
 	}{
@@ -56,7 +63,8 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 		{grant.Expired, func() { f.Now = time.Unix(g.Exp, 0) }},
 		{grant.Replaced, func() { f.Deposit.Stopped = grant.Replaced }},
 		{grant.Revoked, func() { f.Deposit.Stopped = grant.Revoked }},
-	} {
+	}
+	for _, step := range cases {
 		step.fault()
 		if err := grant.Check(&g.Content, f); grant.ReasonOf(err) != step.want {
 			t.Fatalf("%q (%v), want %q", grant.ReasonOf(err), err, step.want)
@@ -68,13 +76,18 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 	base := exampleGrant().Content
 	rapid.Check(t, func(t *rapid.T) {
-		g, f := base, validFacts()
+		g := base
+		f := validFacts()
 		g.Actions = []grant.Action{grant.Read, grant.Append}
-		g.Frequency = registry.Frequency{N: rapid.IntRange(1, 4).Draw(t, "n"), Per: registry.Days(rapid.IntRange(1, 3).Draw(t, "days"))}
+		g.Frequency = registry.Frequency{
+			N:   rapid.IntRange(1, 4).Draw(t, "n"),
+			Per: registry.Days(rapid.IntRange(1, 3).Draw(t, "days")),
+		}
 		var all []time.Time
 		var lastRead time.Time
 		for _, pause := range rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 3599, 3600, 82800, 86400}), 1, 40).Draw(t, "pauses") {
-			f.Now, f.Action = f.Now.Add(time.Duration(pause)*time.Second), rapid.SampledFrom(g.Actions).Draw(t, "action")
+			f.Now = f.Now.Add(time.Duration(pause) * time.Second)
+			f.Action = rapid.SampledFrom(g.Actions).Draw(t, "action")
 			inWindow := 0
 			for _, at := range all {
 				if f.Now.Sub(at) < g.Frequency.Per.Duration() {
@@ -89,7 +102,8 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 				t.Fatalf("%d accesses in the window: got %v, want allowed: %t", inWindow, err, wantAllowed)
 			}
 			if err == nil && !sameAccess {
-				all, f.Accesses = append(all, f.Now), f.Accesses.Add(f.Action, g.Frequency, f.Now)
+				all = append(all, f.Now)
+				f.Accesses = f.Accesses.Add(f.Action, g.Frequency, f.Now)
 				if f.Action == grant.Read {
 					lastRead = f.Now
 				}
@@ -99,23 +113,34 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 }
 
 func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
-	for _, c := range []struct {
+	cases := []struct {
 		name string
 		edit func(*grant.Ask, *grant.Party, *time.Time)
 		want error
 	}{
 		{"good", func(*grant.Ask, *grant.Party, *time.Time) {}, nil},
-		{"suspended", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Standing = registry.OrgSuspended }, grant.GranteeInactive},
+		{
+			"suspended",
+			func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Standing = registry.OrgSuspended },
+			grant.GranteeInactive,
+		},
 		{"forged", func(_ *grant.Ask, p *grant.Party, _ *time.Time) {
 			p.Record.Keys[0].Key = seededKey(1).Public().Multikey()
 		}, registry.BadSignature},
-		{"key retired", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Record.Keys[0].Retired = new(int64(1)) }, grant.KeyGone},
+		{
+			"key retired",
+			func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Record.Keys[0].Retired = new(int64(1)) },
+			grant.KeyGone,
+		},
 		{"expired", func(_ *grant.Ask, _ *grant.Party, at *time.Time) { *at = at.Add(time.Hour) }, registry.Invalid},
 		{"another class", func(a *grant.Ask, _ *grant.Party, _ *time.Time) { a.Class = []string{health} }, grant.UseNotAccredited},
 		{"too long", func(a *grant.Ask, _ *grant.Party, _ *time.Time) { a.Life = 91 }, grant.UseNotAccredited},
 		{"no domain", func(_ *grant.Ask, p *grant.Party, _ *time.Time) { p.Record.Domain = "" }, registry.Forbidden},
-	} {
-		a, p, at := exampleAsk(), shopParty(), now
+	}
+	for _, c := range cases {
+		a := exampleAsk()
+		p := shopParty()
+		at := now
 		c.edit(&a, &p, &at)
 		if err := must(a.Sign(shop, now, 10*time.Minute)).Check(p, at); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
@@ -125,14 +150,25 @@ func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 
 func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 	for domain, cases := range map[string]map[string]bool{
-		"shop.example": {"https://shop.example/": true, "https://eu.Shop.example:8443/a?b=c": true, "https://myshop.example/": false,
-			"https://shop.example.evil.example/": false, "https://shop.example@evil.example/": false, "http://shop.example/": false,
-			`https://evil.example\.shop.example/`: false, "https://evil.example#.shop.example": false, "https://shop.example/#a": false,
-			"javascript://shop.example/%0aalert(1)": false, "//shop.example/": false, "http://localhost:80/": false},
+		"shop.example": {
+			"https://shop.example/":                 true,
+			"https://eu.Shop.example:8443/a?b=c":    true,
+			"https://myshop.example/":               false,
+			"https://shop.example.evil.example/":    false,
+			"https://shop.example@evil.example/":    false,
+			"http://shop.example/":                  false,
+			`https://evil.example\.shop.example/`:   false,
+			"https://evil.example#.shop.example":    false,
+			"https://shop.example/#a":               false,
+			"javascript://shop.example/%0aalert(1)": false,
+			"//shop.example/":                       false,
+			"http://localhost:80/":                  false,
+		},
 		"localhost:8080": {"http://localhost:8080/back": true, "http://localhost:8081/": false, "https://localhost:8080/": false},
 	} {
 		for address, good := range cases {
-			a, p := exampleAsk(), shopParty()
+			a := exampleAsk()
+			p := shopParty()
 			a.RedirectURI, p.Record.Domain = address, domain
 			r, err := a.Sign(shop, now, time.Minute)
 			if err == nil {
@@ -149,18 +185,19 @@ func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 	payload := string(must(jws.DecodeBase64(strings.Split(exampleRequest().Text(), ".")[1])))
 
 	// Each case sets the header, or replaces old by new in the payload.
-	for _, c := range []struct{ header, old, new, wantText string }{
-		{`"alg":"EdDSA","kid":"sign-1"`, `"state"`, `"scope":"openid","nbf":1.5,"state"`, ""},
-		{`"alg":"Ed25519","kid":"sign-1","typ":"dcann-grant+jwt"`, "", "", "header.typ"},
-		{`"alg":"none","kid":"sign-1"`, "", "", "header.alg"},
-		{"", "urn:dcann:wallet", "https://vault.example/", "aud"},
-		{"", `"response_type":"none"`, `"response_type":"code"`, "response_type"},
-		{"", `"retention"`, `"retension"`, "unknown member"},
-		{"", "urn:dcann:strand", "payment", "type"},
-		{"", `"life":"P90D"`, `"life":"P398D"`, "life"},
-		{"", `"nonce":"nonce-1"`, `"nonce":"a\u001b"`, "nonce"},
-		{"", `"state":"state-1"`, `"state":"a","state":"b"`, "duplicate"},
-	} {
+	cases := []struct{ header, old, new, wantText string }{
+		{header: `"alg":"EdDSA","kid":"sign-1"`, old: `"state"`, new: `"scope":"openid","nbf":1.5,"state"`},
+		{header: `"alg":"Ed25519","kid":"sign-1","typ":"dcann-grant+jwt"`, wantText: "header.typ"},
+		{header: `"alg":"none","kid":"sign-1"`, wantText: "header.alg"},
+		{header: "", old: "urn:dcann:wallet", new: "https://vault.example/", wantText: "aud"},
+		{header: "", old: `"response_type":"none"`, new: `"response_type":"code"`, wantText: "response_type"},
+		{header: "", old: `"retention"`, new: `"retension"`, wantText: "unknown member"},
+		{header: "", old: "urn:dcann:strand", new: "payment", wantText: "type"},
+		{header: "", old: `"life":"P90D"`, new: `"life":"P398D"`, wantText: "life"},
+		{header: "", old: `"nonce":"nonce-1"`, new: `"nonce":"a\u001b"`, wantText: "nonce"},
+		{header: "", old: `"state":"state-1"`, new: `"state":"a","state":"b"`, wantText: "duplicate"},
+	}
+	for _, c := range cases {
 		if c.header == "" {
 			c.header = `"alg":"Ed25519","kid":"sign-1"`
 		}
@@ -178,7 +215,10 @@ func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 	r := exampleRequest()
 	link := r.Link("https://wallet.example/")
-	for _, text := range []string{link, r.Text(), " <" + link + ">.\r\n", "\ufeff“" + link + "”", link[:70] + "\r\n  " + link[70:], link + "&utm=1"} {
+	for _, text := range []string{
+		link, r.Text(), " <" + link + ">.\r\n", "\ufeff“" + link + "”", link[:70] + "\r\n  " + link[70:],
+		link + "&utm=1",
+	} {
 		if got, err := grant.ParseLink(text); err != nil || got.Text() != r.Text() {
 			t.Errorf("ParseLink(%q) did not return the request: %v", text, err)
 		}
@@ -195,7 +235,8 @@ func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 
 func TestDeniedRedirectEscapesState(t *testing.T) {
 	a := exampleAsk()
-	a.RedirectURI, a.State = "https://shop.example/back?from=mail", "a&grant=x #y"
+	a.RedirectURI = "https://shop.example/back?from=mail"
+	a.State = "a&grant=x #y"
 	q := must(url.Parse(must(a.Sign(shop, now, time.Minute)).Denied())).Query()
 	switch {
 	case q.Get("state") != a.State:
@@ -210,13 +251,14 @@ func TestDeniedRedirectEscapesState(t *testing.T) {
 }
 
 func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
-	for wantText, edit := range map[string]func(*grant.Content){
+	cases := map[string]func(*grant.Content){
 		"":       func(c *grant.Content) { c.Exp -= 86400 },
 		"nonce":  func(c *grant.Content) { c.Nonce = "other" },
 		"terms":  func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} },
 		"longer": func(c *grant.Content) { c.Exp++ },
 		"is for": func(c *grant.Content) { c.Grantee.ID = vault.ID },
-	} {
+	}
+	for wantText, edit := range cases {
 		c := exampleGrant().Content
 		edit(&c)
 		if err := exampleAsk().AnsweredBy(&c, shop.ID); (err == nil) != (wantText == "") || !strings.Contains(fmt.Sprint(err), wantText) {
@@ -228,13 +270,14 @@ func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 	good := receiptChain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
 	other := receiptChain(grant.EventGranted, grant.EventRevoked)
-	for wantText, receipts := range map[string][]*grant.Receipt{
+	cases := map[string][]*grant.Receipt{
 		"":                {good[0], good[1], good[1], good[2], good[3]},
 		"before number 1": {good[1], good[2]},
 		"between 0 and 2": {good[0], good[2], good[3]},
 		"two histories":   {good[0], good[1], other[1]},
 		"signed evidence": good,
-	} {
+	}
+	for wantText, receipts := range cases {
 		chains, faults := grant.Chains{}, []string{}
 		for _, r := range receipts {
 			if err := chains.Add(must(grant.ParseReceipt(r.Text()))); err != nil {
@@ -252,7 +295,8 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 }
 
 func TestReceiptNeedsKeyValidAtSigningTime(t *testing.T) {
-	receipts, record := receiptChain(grant.EventGranted, grant.EventRead), recordOf(vault, registry.UseSign)
+	receipts := receiptChain(grant.EventGranted, grant.EventRead)
+	record := recordOf(vault, registry.UseSign)
 	record.Keys[0].Retired = new(now.Unix())
 	if err := receipts[0].Verify(record); err != nil {
 		t.Errorf("receipt from before the key's retirement: unexpected error: %v", err)

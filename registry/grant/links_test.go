@@ -21,25 +21,37 @@ const iban = "DE89370400440532013000"
 
 // bankClaims returns the bank's claims about Alice, valid for 90 days.
 func bankClaims() grant.Attested {
-	return grant.Attested{Iss: bank.ID, Sub: alice.ID, Kind: grant.LinkBank, Assurance: grant.AssuranceSubstantial, Iat: now.Unix(),
-		Exp: now.Unix() + 90*86400, Claims: map[string]any{"name": "Zoë <b>", "iban": iban}}
+	return grant.Attested{
+		Iss:       bank.ID,
+		Sub:       alice.ID,
+		Kind:      grant.LinkBank,
+		Assurance: grant.AssuranceSubstantial,
+		Iat:       now.Unix(),
+		Exp:       now.Unix() + 90*86400,
+		Claims:    map[string]any{"name": "Zoë <b>", "iban": iban},
+	}
 }
 
 // bankParty returns the bank as the registry knows it.
 func bankParty() grant.Party {
-	return grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleAttestor}}, Standing: registry.OrgActive,
-		Keyring: registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}}}
+	return grant.Party{
+		Record:   &registry.Record{Roles: []registry.Role{registry.RoleAttestor}},
+		Standing: registry.OrgActive,
+		Keyring:  registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}},
+	}
 }
 
 func TestParseAttestationRefusesMalformedText(t *testing.T) {
-	a, other := must(bankClaims().Sign(bank)), must(bankClaims().Sign(bank))
+	a := must(bankClaims().Sign(bank))
+	other := must(bankClaims().Sign(bank))
 	if again := must(grant.ParseAttestation(a.Text())); !reflect.DeepEqual(again.Attested, bankClaims()) {
 		t.Fatalf("after a round trip: got %+v, want %+v", again.Attested, bankClaims())
 	}
 
 	// bare has no disclosures. own and foreign disclose the IBAN of this attestation and of another.
 	bare := a.Show()
-	own, foreign := strings.TrimPrefix(a.Show("iban"), bare), strings.TrimPrefix(other.Show("iban"), other.Show())
+	own := strings.TrimPrefix(a.Show("iban"), bare)
+	foreign := strings.TrimPrefix(other.Show("iban"), other.Show())
 	plain := string(must(jws.DecodeBase64(strings.TrimSuffix(own, "~"))))
 	altered := jws.EncodeBase64([]byte(strings.Replace(plain, iban, "GB82WEST12345698765432", 1)))
 
@@ -48,7 +60,7 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		payload := strings.Replace(string(must(jws.DecodeBase64(strings.Split(bare, ".")[1]))), old, by, 1)
 		return must(jws.Sign(bank.Key, string(bank.ID)+"#sign-1", typ, []byte(payload))).Compact() + "~"
 	}
-	for text, want := range map[string]string{
+	cases := map[string]string{
 		bare + altered + "~":             "altered",
 		bare + own + own:                 "twice",
 		bare + foreign:                   "another attestation",
@@ -65,7 +77,8 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		resign(grant.TypAttestation, "sha-256", "md5"):                      "_sd_alg",
 		resign(grant.TypAttestation, `"_sd":[`, `"iban":"x","_sd":[`):       "iban",
 		resign(grant.TypAttestation, `"iss":"did:dcann:xz`, `"iss":"did:x`): "iss",
-	} {
+	}
+	for text, want := range cases {
 		if _, err := grant.ParseAttestation(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
@@ -73,20 +86,35 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 }
 
 func TestAttestationValidatesClaimValues(t *testing.T) {
-	for _, c := range []struct {
+	cases := []struct {
 		kind  grant.LinkKind
 		claim string
 		good  any
 		bad   []any
 	}{
-		{grant.LinkMobile, "phone_number", "+33612345678", []any{"0612345678", "+33 6 12", "+33612345678\n", 33612345678.0}},
-		{grant.LinkBank, "iban", iban, []any{"DE88370400440532013000", strings.ToLower(iban)}},
-		{grant.LinkPassport, "birthdate", "2000-02-29", []any{"2001-02-29", "2000-2-9", "2000"}},
-		{grant.LinkPassport, "age_over_18", false, []any{"true", nil}},
-		{grant.LinkPassport, "given_name", "李", []any{"", "a\x1b[2J", "\u202eb", strings.Repeat("x", 201), "\xff"}},
-		{grant.LinkBroadband, "address", map[string]any{"locality": "Lyon"},
-			[]any{"Lyon", map[string]any{}, map[string]any{"town": "Lyon"}, map[string]any{"postal_code": 69001.0}}},
-	} {
+		{
+			kind:  grant.LinkMobile,
+			claim: "phone_number",
+			good:  "+33612345678",
+			bad:   []any{"0612345678", "+33 6 12", "+33612345678\n", 33612345678.0},
+		},
+		{kind: grant.LinkBank, claim: "iban", good: iban, bad: []any{"DE88370400440532013000", strings.ToLower(iban)}},
+		{kind: grant.LinkPassport, claim: "birthdate", good: "2000-02-29", bad: []any{"2001-02-29", "2000-2-9", "2000"}},
+		{kind: grant.LinkPassport, claim: "age_over_18", good: false, bad: []any{"true", nil}},
+		{
+			kind:  grant.LinkPassport,
+			claim: "given_name",
+			good:  "李",
+			bad:   []any{"", "a\x1b[2J", "\u202eb", strings.Repeat("x", 201), "\xff"},
+		},
+		{
+			kind:  grant.LinkBroadband,
+			claim: "address",
+			good:  map[string]any{"locality": "Lyon"},
+			bad:   []any{"Lyon", map[string]any{}, map[string]any{"town": "Lyon"}, map[string]any{"postal_code": 69001.0}},
+		},
+	}
+	for _, c := range cases {
 		a := bankClaims()
 		a.Kind = c.kind
 		for i, value := range append([]any{c.good}, c.bad...) {
@@ -99,8 +127,9 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 }
 
 func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
-	a, hour := must(bankClaims().Sign(bank)), registry.MillisOf(now.Add(time.Hour))
-	for name, c := range map[string]struct {
+	a := must(bankClaims().Sign(bank))
+	hour := registry.MillisOf(now.Add(time.Hour))
+	cases := map[string]struct {
 		edit  func(*grant.Party)
 		after time.Duration
 		want  grant.Reason
@@ -110,12 +139,19 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 		"before it begins": {after: -61 * time.Second, want: grant.LinkExpired},
 		"suspended":        {edit: func(p *grant.Party) { p.Standing = registry.OrgSuspended }, want: grant.AttestorInactive},
 		"no such role":     {edit: func(p *grant.Party) { p.Record = shopParty().Record }, want: grant.AttestorInactive},
-		"no proof":         {edit: func(p *grant.Party) { p.Unproved = grant.Errorf(grant.Unverifiable, "") }, want: grant.Unverifiable},
-		"another key":      {edit: func(p *grant.Party) { p.Keyring[0].Key = shop.Key.Public().Multikey() }, want: grant.FalseLink},
-		"retired later":    {edit: func(p *grant.Party) { p.Keyring[0].Until = hour }},
-		"retired earlier":  {edit: func(p *grant.Party) { p.Keyring[0].Until = hour.Add(-2 * time.Hour) }, want: grant.KeyGone},
-		"stolen later":     {edit: func(p *grant.Party) { p.Keyring[0].Until, p.Keyring[0].Stolen = hour, true }, want: grant.KeyGone},
-	} {
+		"no proof": {
+			edit: func(p *grant.Party) { p.Unproved = grant.Errorf(grant.Unverifiable, "") },
+			want: grant.Unverifiable,
+		},
+		"another key":     {edit: func(p *grant.Party) { p.Keyring[0].Key = shop.Key.Public().Multikey() }, want: grant.FalseLink},
+		"retired later":   {edit: func(p *grant.Party) { p.Keyring[0].Until = hour }},
+		"retired earlier": {edit: func(p *grant.Party) { p.Keyring[0].Until = hour.Add(-2 * time.Hour) }, want: grant.KeyGone},
+		"stolen later": {
+			edit: func(p *grant.Party) { p.Keyring[0].Until, p.Keyring[0].Stolen = hour, true },
+			want: grant.KeyGone,
+		},
+	}
+	for name, c := range cases {
 		p := bankParty()
 		if c.edit != nil {
 			c.edit(&p)
@@ -133,17 +169,24 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 func linkOnlyAsk() grant.Ask {
 	a := exampleAsk()
 	a.Permission = grant.Permission{Purpose: purpose}
-	a.Links = []grant.LinkAsk{{Kind: grant.LinkBank, Claims: []string{"iban"}, Optional: []string{"name"}, Assurance: "substantial"}}
+	a.Links = []grant.LinkAsk{{
+		Kind:      grant.LinkBank,
+		Claims:    []string{"iban"},
+		Optional:  []string{"name"},
+		Assurance: "substantial",
+	}}
 	return a
 }
 
 func TestRequestForIdentityLinksIsValidated(t *testing.T) {
-	r, accredited := must(linkOnlyAsk().Sign(shop, now, time.Minute)), shopParty()
+	r := must(linkOnlyAsk().Sign(shop, now, time.Minute))
+	accredited := shopParty()
 	switch {
 	case !reflect.DeepEqual(r.Ask, linkOnlyAsk()):
 		t.Errorf("signed request: Ask = %v, want %v", r.Ask, linkOnlyAsk())
 	case !strings.Contains(r.Words().Enforced[0], "only: IBAN; if you agree, also: name"):
-		t.Errorf("signed request: Words().Enforced[0] = %q, want it to contain %q", r.Words().Enforced[0], "only: IBAN; if you agree, also: name")
+		t.Errorf("signed request: Words().Enforced[0] = %q, want it to contain %q",
+			r.Words().Enforced[0], "only: IBAN; if you agree, also: name")
 	}
 
 	// The company must be accredited for the data classes of both claims, also the optional one.
@@ -158,7 +201,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 			t.Errorf("after adding the class %s: got %v, want %v", class, err, want)
 		}
 	}
-	for want, edit := range map[string]func(*grant.Ask){
+	cases := map[string]func(*grant.Ask){
 		"kind bank is asked for twice": func(a *grant.Ask) { a.Links = append(a.Links, a.Links[0]) },
 		"iban is asked for twice":      func(a *grant.Ask) { a.Links[0].Optional = []string{"iban"} },
 		"has no claim":                 func(a *grant.Ask) { a.Links[0].Claims = []string{"phone_number"} },
@@ -166,7 +209,8 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 		"assurance":                    func(a *grant.Ask) { a.Links[0].Assurance = "total" },
 		"'actions', 'class'":           func(a *grant.Ask) { a.Class = []string{purchases} },
 		"'actions' is empty":           func(a *grant.Ask) { a.Links = nil },
-	} {
+	}
+	for want, edit := range cases {
 		a := linkOnlyAsk()
 		edit(&a)
 		if _, err := a.Sign(shop, now, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
@@ -176,12 +220,18 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 }
 
 func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
-	signed := func(edit func(*grant.Attested)) string { a := bankClaims(); edit(&a); return must(a.Sign(bank)).Text() }
-	a, r := must(bankClaims().Sign(bank)), must(linkOnlyAsk().Sign(shop, now, time.Minute))
+	signed := func(edit func(*grant.Attested)) string {
+		a := bankClaims()
+		edit(&a)
+		return must(a.Sign(bank)).Text()
+	}
+	a := must(bankClaims().Sign(bank))
+	r := must(linkOnlyAsk().Sign(shop, now, time.Minute))
 	mobile := signed(func(a *grant.Attested) {
-		a.Kind, a.Claims = grant.LinkMobile, map[string]any{"phone_number": "+33612345678"}
+		a.Kind = grant.LinkMobile
+		a.Claims = map[string]any{"phone_number": "+33612345678"}
 	})
-	for _, c := range []struct {
+	cases := []struct {
 		want  string
 		links []string
 	}{
@@ -194,7 +244,8 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 		{"at least substantial", []string{signed(func(a *grant.Attested) { a.Assurance = grant.AssuranceLow })}},
 		{"expected an attestation of", []string{signed(func(a *grant.Attested) { a.Sub = idOf("bob") })}},
 		{"paths has 0", nil},
-	} {
+	}
+	for _, c := range cases {
 		content := r.Approve(vault.ID, nil, 4, 0, now)
 		content.Links = c.links
 		g, err := content.Sign(alice)

@@ -65,7 +65,7 @@ func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 func TestCheckOffersReportsBadOffers(t *testing.T) {
 	with := func(old, new string) string { return offerWith(shop, grant.TypOffer, old, new) }
 	forger := grant.Signer{ID: shop.ID, KeyID: shop.KeyID, Key: vault.Key}
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		line string
 		want error
 	}{
@@ -87,7 +87,8 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 		"a colon in the id":  {with("city-bike", "a:b"), registry.Invalid},
 		"a nonce":            {with(`"v":1`, `"v":1,"nonce":"n"`), registry.Invalid},
 		"a later version":    {with(`"v":1`, `"v":2`), registry.Invalid},
-	} {
+	}
+	for name, c := range cases {
 		// The offer is on line 3, after a byte order mark, a comment and an empty line.
 		lines := grant.CheckOffers([]byte("\ufeff# a note\r\n\r\n "+c.line+" \r\n"), shop.ID, shopParty(), now)
 		if len(lines) != 1 || lines[0].Number != 3 {

@@ -41,17 +41,24 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 	ask := exampleRequest().Ask
 	ask.Shapes = []string{"purchase", "name"}
-	for _, c := range []struct {
+	cases := []struct {
 		askedSince, grantedSince string
 		shapes                   []string // of the grant
 		valid                    bool
 	}{
-		{"2026-01", "2026-01", ask.Shapes, true}, {"2026-01", "2026-06", []string{"name", "purchase"}, true},
-		{"", "2026-06", ask.Shapes, true}, {"2026-01", "2025-12", ask.Shapes, false}, {"2026-01", "", ask.Shapes, false},
-		{"", "", nil, false}, {"", "", ask.Shapes[:1], false},
-	} {
+		{askedSince: "2026-01", grantedSince: "2026-01", shapes: ask.Shapes, valid: true},
+		{askedSince: "2026-01", grantedSince: "2026-06", shapes: []string{"name", "purchase"}, valid: true},
+		{askedSince: "", grantedSince: "2026-06", shapes: ask.Shapes, valid: true},
+		{askedSince: "2026-01", grantedSince: "2025-12", shapes: ask.Shapes, valid: false},
+		{askedSince: "2026-01", shapes: ask.Shapes, valid: false},
+		{askedSince: "", valid: false},
+		{askedSince: "", shapes: ask.Shapes[:1], valid: false},
+	}
+	for _, c := range cases {
 		g := exampleGrant().Content
-		ask.Since, g.Since, g.Shapes = c.askedSince, c.grantedSince, c.shapes
+		ask.Since = c.askedSince
+		g.Since = c.grantedSince
+		g.Shapes = c.shapes
 		if err := ask.AnsweredBy(&g, shop.ID); (err == nil) != c.valid {
 			t.Errorf("%+v: AnsweredBy = %v, want valid: %t", c, err, c.valid)
 		}
@@ -61,9 +68,11 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 func TestWordsDescribeShapes(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
 	g := exampleGrant().Content
-	g.Shapes, g.Since = []string{"purchase", "name", "email"}, "2026-01"
+	g.Shapes = []string{"purchase", "name", "email"}
+	g.Since = "2026-01"
 	open := g
-	open.Grantee, open.Terms = grant.Grantee{ID: grant.Anyone}, &grant.Terms{URI: "https://licence.example/"}
+	open.Grantee = grant.Grantee{ID: grant.Anyone}
+	open.Terms = &grant.Terms{URI: "https://licence.example/"}
 	for _, w := range []grant.Words{g.Words(), open.Words()} {
 		if !slices.Contains(w.Enforced, want) || len(w.Enforced) != 4 {
 			t.Errorf("got %q, want 4 sentences, among them %q", w.Enforced, want)

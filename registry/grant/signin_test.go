@@ -105,7 +105,8 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 		return p
 	}
 	for _, v := range vectors.Covers {
-		ask, g := grant.Ask{Permission: permission(v.Ask)}, grant.Content{Permission: permission(v.Grant)}
+		ask := grant.Ask{Permission: permission(v.Ask)}
+		g := grant.Content{Permission: permission(v.Grant)}
 		if v.Link != nil {
 			v.Link.Kind = grant.LinkBank
 			ask.Links = []grant.LinkAsk{*v.Link}

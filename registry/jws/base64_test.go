@@ -23,12 +23,24 @@ func TestBase64(t *testing.T) {
 	}
 
 	// Malformed texts, each with a part of its error.
-	for text, message := range map[string]string{
-		"A": "impossible length", "AB": "trailing bits", "AAB": "trailing bits", "AA==": "padding at byte 2",
-		"AA=": "padding", "=": "padding", "AA\n": "line end at byte 2", "\r\nAA": "line end at byte 0",
-		"A+AA": `'+' at byte 1`, "AA/A": `'/' at byte 2`, "AA AA": "byte 0x20 at position 2", "AAAA.": "byte 0x2e at position 4",
-		"AAAAA": "impossible length", "é": "byte 0xc3 at position 0", "AA\x00A": "byte 0x00 at position 2",
-	} {
+	cases := map[string]string{
+		"A":       "impossible length",
+		"AB":      "trailing bits",
+		"AAB":     "trailing bits",
+		"AA==":    "padding at byte 2",
+		"AA=":     "padding",
+		"=":       "padding",
+		"AA\n":    "line end at byte 2",
+		"\r\nAA":  "line end at byte 0",
+		"A+AA":    `'+' at byte 1`,
+		"AA/A":    `'/' at byte 2`,
+		"AA AA":   "byte 0x20 at position 2",
+		"AAAA.":   "byte 0x2e at position 4",
+		"AAAAA":   "impossible length",
+		"é":       "byte 0xc3 at position 0",
+		"AA\x00A": "byte 0x00 at position 2",
+	}
+	for text, message := range cases {
 		_, err := DecodeBase64(text)
 		if err == nil {
 			t.Errorf("%q was accepted", text)

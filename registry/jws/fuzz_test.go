@@ -48,7 +48,8 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%q came back from its parts as %q", text, again.Compact())
 		}
 		if h := m.Header(); h.Kid == "" || h.Typ == "" || h.Alg != Ed25519 && h.Alg != ES256 || len(sig) != SignatureLen || len(payload) == 0 {
-			t.Errorf("Parse accepted an incomplete message: header %+v, payload of %d bytes, signature of %d bytes", h, len(payload), len(sig))
+			t.Errorf("Parse accepted an incomplete message: header %+v, payload of %d bytes, signature of %d bytes",
+				h, len(payload), len(sig))
 		}
 		if err := m.Verify(key.Public()); !errors.Is(err, BadSignature) {
 			t.Errorf("Verify with an unrelated key: got %v, want a bad signature", err)

@@ -55,18 +55,23 @@ func wantError(tb testing.TB, err error, kind Kind, part string) {
 // The keys of RFC 8032 section 7.1, the did:key method's test vectors, and RFC 7515 appendix A.3.
 func TestKnownMultikeys(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	cases := []struct {
 		text string
 		alg  Algorithm
 		key  string // hex, where the source gives it
 	}{
-		{"z6MktwupdmLXVVqTzCw4i46r4uGyosGXRnR3XjN4Zq7oMMsw", Ed25519, "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a"},
+		{
+			"z6MktwupdmLXVVqTzCw4i46r4uGyosGXRnR3XjN4Zq7oMMsw",
+			Ed25519,
+			"d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a",
+		},
 		{"z6MkiTBz1ymuepAQ4HEHYSF1H8quG5GLVVQR3djdX3mDooWp", Ed25519, ""},
 		{"z6MkjchhfUsD6mmvni8mCdXHw216Xrm9bQe2mBH1P5RDjVJG", Ed25519, ""},
 		{"zDnaerx9CtbPJ1q36T5Ln5wYt3MQYeGRG5ehnPAmxcf5mDZpv", ES256, ""},
 		{"zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169", ES256, ""},
 		{"", ES256, "037fcdce2770f6c45d4183cbee6fdb4b7b580733357be9ef13bacf6e3c7bd15445"},
-	} {
+	}
+	for _, c := range cases {
 		codec := multicodec.Ed25519Pub
 		if c.alg == ES256 {
 			codec = multicodec.P256Pub
@@ -108,7 +113,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 	good := string(key.Public().Multikey())
 	b58 := multibase.Encoding(multibase.Base58BTC)
 
-	for name, c := range map[string]struct{ text, message string }{
+	cases := map[string]struct{ text, message string }{
 		"empty":                 {"", "Multikey"},
 		"z alone":               {"z", "base58btc"},
 		"one byte":              {"z5", "multicodec"},
@@ -142,11 +147,18 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 		"P-256 prefix 4":        {encodeKey(t, b58, multicodec.P256Pub, append([]byte{4}, compressed[1:]...)), "compressed"},
 		"P-256 infinity":        {encodeKey(t, b58, multicodec.P256Pub, []byte{0}), "compressed"},
 		// No point has x = 1, because 1 - 3 + b is not a square. x = p is another spelling of x = 0.
-		"P-256 off the curve": {encodeKey(t, b58, multicodec.P256Pub, append([]byte{2}, append(make([]byte, 31), 1)...)), "not a point"},
-		"P-256 x not below p": {encodeKey(t, b58, multicodec.P256Pub, append([]byte{2}, elliptic.P256().Params().P.Bytes()...)), "not a point"},
+		"P-256 off the curve": {
+			encodeKey(t, b58, multicodec.P256Pub, append([]byte{2}, append(make([]byte, 31), 1)...)),
+			"not a point",
+		},
+		"P-256 x not below p": {
+			encodeKey(t, b58, multicodec.P256Pub, append([]byte{2}, elliptic.P256().Params().P.Bytes()...)),
+			"not a point",
+		},
 		// y = 2 has no point.
 		"Ed25519 off the curve": {encodeKey(t, b58, multicodec.Ed25519Pub, append([]byte{2}, make([]byte, 31)...)), "not a point"},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			k, err := ParseMultikey(c.text)
@@ -233,7 +245,8 @@ func TestEd25519Subgroup(t *testing.T) {
 	for low := 0xed; low <= 0xff; low++ {
 		for _, top := range []byte{0x7f, 0xff} {
 			b := bytes.Repeat([]byte{0xff}, 32)
-			b[0], b[31] = byte(low), top
+			b[0] = byte(low)
+			b[31] = top
 			message := "not a point"
 			if _, err := new(edwards25519.Point).SetBytes(b); err == nil {
 				message = "y is not below"
@@ -263,7 +276,9 @@ func TestBelowFieldPrime(t *testing.T) {
 		for _, top := range []byte{0x7e, 0x7f, 0xfe, 0xff} {
 			for _, middle := range []byte{0xfe, 0xff} {
 				b := bytes.Repeat([]byte{0xff}, 32)
-				b[0], b[17], b[31] = byte(low), middle, top
+				b[0] = byte(low)
+				b[17] = middle
+				b[31] = top
 				p, err := new(edwards25519.Point).SetBytes(b)
 				if err != nil || p.Equal(new(edwards25519.Point).Negate(p)) == 1 {
 					continue // not a point; or x = 0, where the sign of x can make the encoding wrong too
@@ -287,11 +302,18 @@ func TestNewPublicKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, key := range map[string]any{
-		"nil": nil, "P-384": &p384.PublicKey, "by value": p384.PublicKey, "no ECDSA key": (*ecdsa.PublicKey)(nil),
-		"empty ECDSA key": &ecdsa.PublicKey{}, "ECDSA key without a point": &ecdsa.PublicKey{Curve: elliptic.P256()},
-		"RSA": &rsa.PublicKey{}, "short Ed25519": ed25519.PublicKey{1}, "bytes": make([]byte, 32),
-	} {
+	cases := map[string]any{
+		"nil":                       nil,
+		"P-384":                     &p384.PublicKey,
+		"by value":                  p384.PublicKey,
+		"no ECDSA key":              (*ecdsa.PublicKey)(nil),
+		"empty ECDSA key":           &ecdsa.PublicKey{},
+		"ECDSA key without a point": &ecdsa.PublicKey{Curve: elliptic.P256()},
+		"RSA":                       &rsa.PublicKey{},
+		"short Ed25519":             ed25519.PublicKey{1},
+		"bytes":                     make([]byte, 32),
+	}
+	for name, key := range cases {
 		if _, err := NewPublicKey(key); err == nil {
 			t.Errorf("%s was accepted", name)
 		} else {

@@ -68,7 +68,9 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 	_, m := signedMessage(t, Ed25519)
 	good := m.Compact()
 	header, payload, sig := m.Parts()
-	h, p, s := EncodeBase64(header), EncodeBase64(payload), EncodeBase64(sig)
+	h := EncodeBase64(header)
+	p := EncodeBase64(payload)
+	s := EncodeBase64(sig)
 	// Each part has a length that leaves unused bits in its last character.
 	unalignedHeader := EncodeBase64(append(bytes.Clone(header), ' '))
 	for len(unalignedHeader)%4 == 0 {
@@ -79,7 +81,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		i := strings.IndexByte(alphabet, s[len(s)-1])
 		return s[:len(s)-1] + alphabet[i^1:i^1+1]
 	}
-	for name, c := range map[string]struct{ text, message string }{
+	cases := map[string]struct{ text, message string }{
 		"nothing":              {"", "1 parts"},
 		"a word":               {"hello", "1 parts"},
 		"two parts":            {h + "." + p, "2 parts"},
@@ -110,7 +112,8 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		"65 bytes":             {h + "." + p + "." + EncodeBase64(append(bytes.Clone(sig), 0)), "65 bytes, expected 64"},
 		"disclosures":          {good + "~", "base64url"},
 		"JSON serialisation":   {`{"protected":"` + h + `","payload":"` + p + `","signature":"` + s + `"}`, "1 parts"},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			_, err := Parse([]byte(c.text), 1<<20)
@@ -132,7 +135,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 func TestParseValidatesHeader(t *testing.T) {
 	t.Parallel()
 	sig := make([]byte, 64)
-	for name, c := range map[string]struct{ header, message string }{
+	cases := map[string]struct{ header, message string }{
 		"empty object":        {`{}`, "alg"},
 		"no alg":              {`{"kid":"k","typ":"t"}`, "alg"},
 		"no kid":              {`{"alg":"ES256","typ":"t"}`, "kid is missing"},
@@ -175,7 +178,8 @@ func TestParseValidatesHeader(t *testing.T) {
 		"not JSON":            {`alg=ES256`, "not JSON"},
 		"single quotes":       {`{'alg':'ES256'}`, "not JSON"},
 		"a very long unknown": {`{"` + strings.Repeat("x", 10000) + `":1}`, "…: unknown member"},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m, err := Parse([]byte(compact(c.header, "{}", sig)), 1<<20)

@@ -62,7 +62,7 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, c := range map[string]struct{ text, message string }{
+	cases := map[string]struct{ text, message string }{
 		"empty":                {"", "expected the letter b"},
 		"too short":            {good[:NameLen-1], "expected the letter b"},
 		"too long":             {good + "a", "expected the letter b"},
@@ -81,7 +81,8 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 		"SHA3-256":             {sha3, "not a sha2-256 multihash"},
 		"length 33":            {"bciqq" + good[5:], "not a sha2-256 multihash"},
 		"all zero":             {"b" + strings.Repeat("a", NameLen-1), "not a sha2-256 multihash"},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			digest, err := ParseName(c.text)

@@ -88,7 +88,7 @@ func TestParsePrivateKeyRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	p384, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		text    string
 		kind    Kind
 		message string
@@ -109,7 +109,8 @@ func TestParsePrivateKeyRefuses(t *testing.T) {
 		"P-384":          {pkcs8(p384, err), Invalid, "P-256"},
 		"RSA":            {pkcs8(rsa.GenerateKey(rand.Reader, 2048)), Invalid, "Ed25519 or P-256"},
 		"too long":       {string(good) + strings.Repeat("\n", maxPEM), TooLarge, "at most 4096"},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			_, err := ParsePrivateKey([]byte(c.text))

@@ -150,7 +150,8 @@ func TestInteroperatesWithJWX(t *testing.T) {
 					t.Errorf("what jwx signed is refused: %v", err)
 				}
 				if theirs.Header() != m.Header() || !bytes.Equal(theirs.Payload(), m.Payload()) {
-					t.Errorf("message from jwx: got %+v, %s, want %+v, %s", theirs.Header(), theirs.Payload(), m.Header(), m.Payload())
+					t.Errorf("message from jwx: got %+v, %s, want %+v, %s",
+						theirs.Header(), theirs.Payload(), m.Header(), m.Payload())
 				}
 			}
 		})

@@ -50,18 +50,22 @@ func TestVerifyP256Signatures(t *testing.T) {
 	key, m := signedMessage(t, ES256)
 	order := elliptic.P256().Params().N
 	number := func(n *big.Int) []byte { return n.FillBytes(make([]byte, 32)) }
-	zero, one := make([]byte, 32), number(big.NewInt(1))
+	zero := make([]byte, 32)
+	one := number(big.NewInt(1))
 	r, s := m.sig[:32], m.sig[32:]
 	der, err := key.secret().p256.Sign(rand.Reader, make([]byte, 32), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		sig     []byte
 		message string
 	}{
-		"high s":            {negateS(m.sig), "high s"},
-		"lowest high s":     {slices.Concat(r, number(new(big.Int).Add(new(big.Int).SetBytes(halfOrder), big.NewInt(1)))), "high s"},
+		"high s": {negateS(m.sig), "high s"},
+		"lowest high s": {
+			slices.Concat(r, number(new(big.Int).Add(new(big.Int).SetBytes(halfOrder), big.NewInt(1)))),
+			"high s",
+		},
 		"highest low s":     {slices.Concat(r, halfOrder), "does not match the key"},
 		"r zero":            {slices.Concat(zero, s), "does not match the key"},
 		"s zero":            {slices.Concat(r, zero), "does not match the key"},
@@ -77,7 +81,8 @@ func TestVerifyP256Signatures(t *testing.T) {
 		"63 bytes":          {m.sig[:63], "63 bytes"},
 		"65 bytes":          {append(bytes.Clone(m.sig), 0), "65 bytes"},
 		"96 bytes, P-384's": {make([]byte, 96), "96 bytes"},
-	} {
+	}
+	for name, c := range cases {
 		err := key.Public().Verify(m.SigningInput(), c.sig)
 		if err == nil {
 			t.Errorf("%s: accepted", name)
@@ -119,7 +124,7 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 
 	zero := make([]byte, 32)
 	identity := append([]byte{1}, make([]byte, 31)...)
-	for name, sig := range map[string][]byte{
+	cases := map[string][]byte{
 		"S not below the order": slices.Concat(m.sig[:32], tooBig),
 		"S zero":                slices.Concat(m.sig[:32], zero),
 		"R the identity":        slices.Concat(identity, m.sig[32:]),
@@ -129,7 +134,8 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 		"empty":                 nil,
 		"63 bytes":              m.sig[:63],
 		"65 bytes":              append(bytes.Clone(m.sig), 0),
-	} {
+	}
+	for name, sig := range cases {
 		if err := public.Verify(m.SigningInput(), sig); !errors.Is(err, BadSignature) {
 			t.Errorf("%s: got %v, want a bad signature", name, err)
 		}

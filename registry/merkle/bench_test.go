@@ -20,7 +20,10 @@ type benchMap struct {
 }
 
 // benchMaps builds the map of each size on first use.
-var benchMaps = map[int]func() *benchMap{1e6: sync.OnceValue(func() *benchMap { return newBenchMap(1e6) }), 1e7: sync.OnceValue(func() *benchMap { return newBenchMap(1e7) })}
+var benchMaps = map[int]func() *benchMap{
+	1e6: sync.OnceValue(func() *benchMap { return newBenchMap(1e6) }),
+	1e7: sync.OnceValue(func() *benchMap { return newBenchMap(1e7) }),
+}
 
 // newBenchMap builds a map of n random subjects.
 func newBenchMap(n int) *benchMap {
@@ -119,7 +122,9 @@ func BenchmarkLoadMap(b *testing.B) {
 
 func BenchmarkProve(b *testing.B) {
 	forEachSize(b, func(b *testing.B, f *benchMap) {
-		i, rows, size := 0, f.cursor(), 0
+		i := 0
+		rows := f.cursor()
+		size := 0
 		b.ReportAllocs()
 		for b.Loop() {
 			i++

@@ -60,7 +60,8 @@ func forgeProofs(proof []byte, k Key) []forgery {
 
 	// The other forgeries change the path. Each of its steps is a bit number and the hash of a sibling.
 	start := pathStart(proof)
-	head, path := proof[:start], slices.Collect(slices.Chunk(proof[start:], stepSize))
+	head := proof[:start]
+	path := slices.Collect(slices.Chunk(proof[start:], stepSize))
 	with := func(why string, steps ...[]byte) {
 		all = append(all, forgery{why, k, slices.Concat(head, bytes.Join(steps, nil))})
 	}
@@ -97,8 +98,10 @@ type malformed struct {
 
 // malformedTrees returns what a dishonest registry could publish, to give one subject several proofs.
 func malformedTrees() (all []malformed) {
-	k, o := Key{0: 0x55}, Opening{Count: 1, Standing: Active}
-	value, sibling := o.Value(), Hash{1}
+	k := Key{0: 0x55}
+	o := Opening{Count: 1, Standing: Active}
+	value := o.Value()
+	sibling := Hash{1}
 	for _, c := range []struct {
 		why  string
 		bits []int
@@ -106,7 +109,8 @@ func malformedTrees() (all []malformed) {
 		{"bits that fall", []int{9, 4}},
 		{"one bit twice", []int{4, 4}},
 	} {
-		h, path := leafOf(&k, &value), []byte(nil)
+		h := leafOf(&k, &value)
+		path := []byte(nil)
 		for _, bit := range slices.Backward(c.bits) {
 			path = slices.Concat([]byte{byte(bit)}, sibling[:], path)
 			if k.bit(bit) == 0 {

@@ -28,7 +28,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 // An opening summarises the leaves of a subject. Each case lists their types, and the standing that they result in.
 func TestOpeningTracksStanding(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	cases := []struct {
 		types []Type
 		want  Standing
 	}{
@@ -48,7 +48,8 @@ func TestOpeningTracksStanding(t *testing.T) {
 		{[]Type{TypeCredentialValid, TypeCredentialRevoked}, 50},
 		{[]Type{TypePolicy}, 64},
 		{[]Type{TypeZone}, 65},
-	} {
+	}
+	for _, c := range cases {
 		var o Opening
 		for i, typ := range c.types {
 			l, err := NewLeaf(typ, Key{1}, uint64(i), 0, [32]byte{})

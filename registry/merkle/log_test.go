@@ -96,7 +96,8 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 
 // checkProofs checks an inclusion proof and a consistency proof at a random index, with both implementations.
 func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
-	size, root := log.Size(), log.Root()
+	size := log.Size()
+	root := log.Root()
 	index := rapid.Int64Range(0, size-1).Draw(t, "index")
 	proof, err := log.ProveLeaf(index, tiles)
 	if err != nil {
@@ -141,7 +142,8 @@ func bytesOf(proof []Hash) [][]byte {
 
 func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	t.Parallel()
-	tiles, leaves := tileStore{}, distinctLeaves(1000)
+	tiles := tileStore{}
+	leaves := distinctLeaves(1000)
 	log, pieces := Log{}.Append(leaves...)
 	tiles.add(pieces)
 

@@ -21,7 +21,8 @@ var clusteredKeys = rapid.Custom(func(t *rapid.T) Key {
 func TestMapModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		store, current := newMemStore(3), map[Key]Opening{}
+		store := newMemStore(3)
+		current := map[Key]Opening{}
 		var m, published Map
 		publishedContents := map[Key]Opening{} // the contents of the published map
 		for range rapid.IntRange(1, 8).Draw(t, "batches") {
@@ -43,7 +44,8 @@ func TestMapModel(t *testing.T) {
 			checkMap(t, m, current, store)
 			checkMap(t, published, publishedContents, store)
 			if rapid.Bool().Draw(t, "publish") {
-				published, publishedContents = m, maps.Clone(current)
+				published = m
+				publishedContents = maps.Clone(current)
 			}
 		}
 		checkStored(t, m, published, store)
@@ -125,7 +127,8 @@ func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	again := newMemStore(3)
 	built, err := BuildMap(m.Size(), store.cursor(), again.save)
 	if err != nil || built.Root() != m.Root() || !maps.Equal(again.buckets, store.buckets) {
-		t.Fatalf("built %x with %d buckets, %v, want %x with %d", built.Root(), len(again.buckets), err, m.Root(), len(store.buckets))
+		t.Fatalf("built %x with %d buckets, %v, want %x with %d",
+			built.Root(), len(again.buckets), err, m.Root(), len(store.buckets))
 	}
 }
 
@@ -148,7 +151,8 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 	want := referenceRoot(contents)
 	var buckets map[string]Hash
 	for _, batch := range []int{1, 7, 100, 1000} {
-		store, m := newMemStore(3), Map{}
+		store := newMemStore(3)
+		m := Map{}
 		all := changesOf(contents)
 		r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		for changes := range slices.Chunk(all, batch) {

@@ -138,7 +138,8 @@ func referenceTree(contents map[Key]Opening, keys []Key, bit int) Hash {
 		side := k[bit/8] >> (7 - bit%8) & 1
 		parts[side] = append(parts[side], k)
 	}
-	left, right := referenceTree(contents, parts[0], bit+1), referenceTree(contents, parts[1], bit+1)
+	left := referenceTree(contents, parts[0], bit+1)
+	right := referenceTree(contents, parts[1], bit+1)
 	switch {
 	case len(parts[0]) == 0:
 		return right

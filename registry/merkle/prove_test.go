@@ -14,7 +14,8 @@ func randomMap(tb testing.TB, n int) (Map, map[Key]Opening, *memStore) {
 	for range n {
 		contents[randomKey(r)] = Opening{r.Uint64N(9) + 1, Active, Hash(randomKey(r))}
 	}
-	store, changes := newMemStore(3), changesOf(contents)
+	store := newMemStore(3)
+	changes := changesOf(contents)
 	m, err := Map{}.Update(int64(n), changes, store.cursor(), store.save)
 	if err != nil {
 		tb.Fatal(err)
@@ -78,7 +79,8 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 	m, contents, store := randomMap(t, 100)
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 50 {
-		absent, proofs := randomKey(r), 0
+		absent := randomKey(r)
+		proofs := 0
 		for k, o := range contents {
 			proof, err := m.Prove(k, store.cursor())
 			if err != nil {
@@ -128,7 +130,7 @@ func TestDamagedRow(t *testing.T) {
 // TestLoadMapRefuses gives LoadMap buckets that are not those of one map.
 func TestLoadMapRefuses(t *testing.T) {
 	t.Parallel()
-	for why, names := range map[string][]string{
+	cases := map[string][]string{
 		"no bit":       {"\x00"},
 		"empty":        {""},
 		"too long":     {string(make([]byte, 33)) + "\x80"},
@@ -136,7 +138,8 @@ func TestLoadMapRefuses(t *testing.T) {
 		"twice":        {"\x40", "\x40"},
 		"overlapping":  {"\x40", "\x60"},
 		"out of order": {"\xc0", "\x40"},
-	} {
+	}
+	for why, names := range cases {
 		t.Run(why, func(t *testing.T) {
 			t.Parallel()
 			_, err := LoadMap(1, func() ([]byte, Hash, error) {

@@ -11,13 +11,20 @@ import (
 // the numbers of types, and the keys of subjects.
 func TestTypesAndKeysMatchPackageRegistry(t *testing.T) {
 	t.Parallel()
-	for ours, theirs := range map[merkle.Type]registry.EntryType{
-		merkle.TypeCreate: registry.EntryCreate, merkle.TypeUpdate: registry.EntryUpdate, merkle.TypeRecover: registry.EntryRecover,
-		merkle.TypeDeactivate: registry.EntryDeactivate, merkle.TypeErase: registry.EntryErase,
-		merkle.TypeActive: registry.EntryActive, merkle.TypeSuspended: registry.EntrySuspended,
-		merkle.TypeRevoked: registry.EntryRevoked, merkle.TypePending: registry.EntryPending,
-		merkle.TypeAccepted: registry.EntryAccepted, merkle.TypeWithdrawn: registry.EntryWithdrawn,
-	} {
+	cases := map[merkle.Type]registry.EntryType{
+		merkle.TypeCreate:     registry.EntryCreate,
+		merkle.TypeUpdate:     registry.EntryUpdate,
+		merkle.TypeRecover:    registry.EntryRecover,
+		merkle.TypeDeactivate: registry.EntryDeactivate,
+		merkle.TypeErase:      registry.EntryErase,
+		merkle.TypeActive:     registry.EntryActive,
+		merkle.TypeSuspended:  registry.EntrySuspended,
+		merkle.TypeRevoked:    registry.EntryRevoked,
+		merkle.TypePending:    registry.EntryPending,
+		merkle.TypeAccepted:   registry.EntryAccepted,
+		merkle.TypeWithdrawn:  registry.EntryWithdrawn,
+	}
+	for ours, theirs := range cases {
 		if uint8(ours) != uint8(theirs) {
 			t.Errorf("type %d is %d (%s) in package registry", ours, theirs, theirs)
 		}

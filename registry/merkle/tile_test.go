@@ -9,7 +9,7 @@ func TestTilePaths(t *testing.T) {
 	t.Parallel()
 
 	// A Tile is {level, index, width}.
-	for path, want := range map[string]Tile{
+	cases := map[string]Tile{
 		"tile/0/000":                    {0, 0, 256},
 		"tile/0/x001/x234/067":          {0, 1234067, 256},
 		"tile/4/001.p/17":               {4, 1, 17},
@@ -18,15 +18,19 @@ func TestTilePaths(t *testing.T) {
 		"tile/63/000.p/1":               {63, 0, 1},
 		"tile/0/x999/x999/x999/999":     {0, 999_999_999_999, 256},
 		"tile/0/x999/x999/x999/999.p/1": {0, 999_999_999_999, 1},
-	} {
+	}
+	for path, want := range cases {
 		if got, err := ParseTile(path); err != nil || got != want || got.Path() != path {
 			t.Errorf("ParseTile(%s) = %+v, %v with path %s, want %+v", path, got, err, got.Path(), want)
 		}
 	}
 	for _, path := range []string{
-		"", "tile", "tile/", "tile/0", "tile/0/", "tile/0/0", "tile/0/0000", "tile/00/000", "tile/-1/000", "tile/64/000", "tile/data/000",
-		"tile/8/0/000", "tile/0/x000/001", "tile/0/001/002", "tile/0/000.p/0", "tile/0/000.p/256", "tile/0/000.p/01", "tile/0/000.p", "0/000",
-		"/tile/0/000", "tile/0/000/", "tile/entries/0", "tile/0/x999/x999/x999/x999/x999/x999/x999/999", "tile/0/../000",
+		"", "tile", "tile/", "tile/0", "tile/0/", "tile/0/0", "tile/0/0000", "tile/00/000", "tile/-1/000",
+		"tile/64/000", "tile/data/000",
+		"tile/8/0/000", "tile/0/x000/001", "tile/0/001/002", "tile/0/000.p/0", "tile/0/000.p/256",
+		"tile/0/000.p/01", "tile/0/000.p", "0/000",
+		"/tile/0/000", "tile/0/000/", "tile/entries/0", "tile/0/x999/x999/x999/x999/x999/x999/x999/999",
+		"tile/0/../000",
 	} {
 		got, err := ParseTile(path)
 		if err == nil {
@@ -40,11 +44,23 @@ func TestTilePaths(t *testing.T) {
 // TestTilesInLog has the example of C2SP tlog-tiles: a log of 70,000 leaves.
 func TestTilesInLog(t *testing.T) {
 	t.Parallel()
-	for tile, want := range map[Tile]bool{
-		{0, 272, 256}: true, {0, 273, 112}: true, {0, 273, 113}: false, {0, 274, 1}: false, {0, 1 << 62, 256}: false,
-		{1, 0, 256}: true, {1, 1, 17}: true, {1, 1, 18}: false, {2, 0, 1}: true, {2, 0, 2}: false, {3, 0, 1}: false, {63, 0, 1}: false,
-		{Entries, 273, 112}: true, {Entries, 273, 113}: false,
-	} {
+	cases := map[Tile]bool{
+		{0, 272, 256}:       true,
+		{0, 273, 112}:       true,
+		{0, 273, 113}:       false,
+		{0, 274, 1}:         false,
+		{0, 1 << 62, 256}:   false,
+		{1, 0, 256}:         true,
+		{1, 1, 17}:          true,
+		{1, 1, 18}:          false,
+		{2, 0, 1}:           true,
+		{2, 0, 2}:           false,
+		{3, 0, 1}:           false,
+		{63, 0, 1}:          false,
+		{Entries, 273, 112}: true,
+		{Entries, 273, 113}: false,
+	}
+	for tile, want := range cases {
 		if tile.In(70_000) != want {
 			t.Errorf("%s: In(70000) = %t, want %t", tile.Path(), !want, want)
 		}

@@ -94,8 +94,10 @@ const (
 // exampleLeaves is a small registry. The first four leaves are those of the package comment.
 func exampleLeaves(tb testing.TB) []Leaf {
 	tb.Helper()
-	passport, strand := RecordKey(examplePassport), StrandKey(examplePassport, exampleDisclosure)
-	organisation, policy := RecordKey(strings.Replace(examplePassport, "bciqg", "bciqa", 1)), PolicyKey("fr")
+	passport := RecordKey(examplePassport)
+	strand := StrandKey(examplePassport, exampleDisclosure)
+	organisation := RecordKey(strings.Replace(examplePassport, "bciqg", "bciqa", 1))
+	policy := PolicyKey("fr")
 	const start = 1795000000000
 	var leaves []Leaf
 	add := func(t Type, k Key, seq uint64) {
@@ -161,14 +163,18 @@ func TestVectors(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Errorf("%s is not what this package computes. If its format was meant to change: go test ./registry/merkle -run TestVectors -update", vectorsFile)
+		t.Errorf("%s is not what this package computes. If its format was meant to change: go test ./registry/merkle -run TestVectors -update",
+			vectorsFile)
 	}
 }
 
 func makeVectors(t *testing.T) vectors {
 	v := vectors{About: "Examples for the package comment of registry/merkle. Made by go test ./registry/merkle -run TestVectors -update"}
-	strand, zone := StrandKey(examplePassport, exampleDisclosure), ZoneKey()
-	record, credential, policy := RecordKey(examplePassport), CredentialKey(examplePassport, "gym"), PolicyKey("fr")
+	strand := StrandKey(examplePassport, exampleDisclosure)
+	zone := ZoneKey()
+	record := RecordKey(examplePassport)
+	credential := CredentialKey(examplePassport, "gym")
+	policy := PolicyKey("fr")
 	v.Subjects = []subjectVector{
 		{"record", []string{examplePassport}, record[:]},
 		{"strand", []string{examplePassport, exampleDisclosure}, strand[:]},
@@ -178,7 +184,9 @@ func makeVectors(t *testing.T) vectors {
 	}
 	leaves := exampleLeaves(t)
 	for _, l := range leaves {
-		subject, commitment, hash := l.Subject(), l.Commitment(), l.Hash()
+		subject := l.Subject()
+		commitment := l.Commitment()
+		hash := l.Hash()
 		v.Leaves = append(v.Leaves, leafVector{l.Type(), subject[:], l.Seq(), l.Time(), commitment[:], l.Bytes(), hash[:]})
 	}
 	for _, bad := range badLeaves(leaves[0], leaves[3]) {
@@ -257,7 +265,13 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 		}
 		store.write(1, changes)
 		root := made.Root()
-		v := mapVector{Note: m.note, Openings: openingVectors(m.contents), Root: root[:], Proofs: []proofVector{}, Refused: []proofVector{}}
+		v := mapVector{
+			Note:     m.note,
+			Openings: openingVectors(m.contents),
+			Root:     root[:],
+			Proofs:   []proofVector{},
+			Refused:  []proofVector{},
+		}
 		prove := func(note string, k Key) {
 			proof, err := made.Prove(k, store.cursor())
 			if err != nil {

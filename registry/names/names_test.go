@@ -9,15 +9,22 @@ import (
 func TestRealNamesPass(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
-		"Société Générale", "Łódź Bank", "M&S", "O'Neill", "O’Neill & Söhne GmbH", "7-Eleven", "3M", "E*TRADE", "Yahoo!", "Ca$h+", "AT&T Inc.",
-		"Müller – Straße 5 (Köln)", "Hawaiʻi Gas", "Azərbaycan Dəmir Yolları", "Türkiye İş Bankası", "Ngân hàng Ngoại thương Việt Nam",
+		"Société Générale", "Łódź Bank", "M&S", "O'Neill", "O’Neill & Söhne GmbH", "7-Eleven", "3M", "E*TRADE",
+		"Yahoo!", "Ca$h+", "AT&T Inc.",
+		"Müller – Straße 5 (Köln)", "Hawaiʻi Gas", "Azərbaycan Dəmir Yolları", "Türkiye İş Bankası",
+		"Ngân hàng Ngoại thương Việt Nam",
 		"Íslandsbanki hf.", "Ẹ̀kọ́ Bank", "Guarani Mba’apo g̃",
-		"株式会社日立", "日立システムズ", "LINEヤフー株式会社", "東京ガス", "〇一商店", "中国工商银行", "汇丰银行（中国）有限公司", "삼성전자", "LG전자", "KT&G 주식회사",
-		"ООО «Яндекс»", "МБОУ СОШ № 5", "ПриватБанк", "X5 Ритейл Групп", "Εθνική Τράπεζα της Ελλάδος", "ΔΕΗ Α.Ε.",
+		"株式会社日立", "日立システムズ", "LINEヤフー株式会社", "東京ガス", "〇一商店", "中国工商银行", "汇丰银行（中国）有限公司", "삼성전자", "LG전자",
+		"KT&G 주식회사",
+		"ООО «Яндекс»", "МБОУ СОШ № 5", "ПриватБанк", "X5 Ритейл Групп", "Εθνική Τράπεζα της Ελλάδος",
+		"ΔΕΗ Α.Ε.",
 		"بنك مصر", "شركة stc", "بانک ملّی ایران", "بیمه\u200cهای ایران", "בנק הפועלים בע״מ", "בנק לאומי בע\"מ",
-		"भारतीय स्टेट बैंक", "क्\u200dष बैंक", "ශ්\u200dරී ලංකා බැංකුව", "বাংলাদেশ ব্যাংক", "இந்தியன் வங்கி", "ธนาคารกรุงเทพ จำกัด (มหาชน)", "ທະນາຄານ", "ធនាគារជាតិ",
-		"Հայաստան և Բանկ", "ບໍລິສັດ ໝາກ", "₹ Bank", "საქართველოს ბანკი", "የኢትዮጵያ ንግድ ባንክ", "မြန်မာ့စီးပွားရေးဘဏ်", "Банк Apple", "Bank १२३",
-		"株式会社山﨑", "髙﨑銀行", "e-ΕΦΚΑ", "IT-Парк", "র\u200d্যাব", "ব্র্যাক ব্যাংক", "1.º de Maio", "Escola 2ª", "Banco Nº 5", "Escola (Nº 2)", "Colegio Mª Auxiliadora",
+		"भारतीय स्टेट बैंक", "क्\u200dष बैंक", "ශ්\u200dරී ලංකා බැංකුව", "বাংলাদেশ ব্যাংক", "இந்தியன் வங்கி",
+		"ธนาคารกรุงเทพ จำกัด (มหาชน)", "ທະນາຄານ", "ធនាគារជាតិ",
+		"Հայաստան և Բանկ", "ບໍລິສັດ ໝາກ", "₹ Bank", "საქართველოს ბანკი", "የኢትዮጵያ ንግድ ባንክ",
+		"မြန်မာ့စီးပွားရေးဘဏ်", "Банк Apple", "Bank १२३",
+		"株式会社山﨑", "髙﨑銀行", "e-ΕΦΚΑ", "IT-Парк", "র\u200d্যাব", "ব্র্যাক ব্যাংক", "1.º de Maio", "Escola 2ª",
+		"Banco Nº 5", "Escola (Nº 2)", "Colegio Mª Auxiliadora",
 	} {
 		if err := Check(Normal(name)); err != nil {
 			t.Errorf("Check(%q): unexpected error: %v", name, err)
@@ -27,7 +34,7 @@ func TestRealNamesPass(t *testing.T) {
 
 func TestDeceptiveNamesAreRefused(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct{ what, name, wantText string }{
+	cases := []struct{ what, name, wantText string }{
 		{"a zero-width space", "Pay\u200bPal", "character 4, U+200B, is a character that cannot be seen here: leave it out"},
 		{"a word joiner at the end", "PayPal\u2060", "character 7, U+2060"},
 		{"invisible characters alone", "\u200b\u2060", "U+200B"},
@@ -53,7 +60,11 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 		{"an outer space", "PayPal ", "character 7, U+0020"},
 		{"nothing but a space", " ", "U+0020"},
 		{"punctuation alone", "-", "must contain a letter or a digit"},
-		{"a Cyrillic letter among Latin ones", "Pаypal", "character 2, U+0430, is Cyrillic, and character 1, U+0050, is Latin: write each word in one script"},
+		{
+			"a Cyrillic letter among Latin ones",
+			"Pаypal",
+			"character 2, U+0430, is Cyrillic, and character 1, U+0050, is Latin: write each word in one script",
+		},
 		{"in the second word", "The Pаypal", "character 6, U+0430, is Cyrillic, and character 5, U+0050, is Latin"},
 		{"a Latin letter among Cyrillic ones", "Сбeрбанк", "U+0065, is Latin"},
 		{"a Cyrillic letter before an apostrophe", "О'Neill", "U+004E, is Latin"},
@@ -80,8 +91,13 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 		{"an ordinal sign at the end of a word", "Tescº", "character 5, U+00BA, is an ordinal sign"},
 		{"the same mark twice", "Bank q\u0301\u0301", "a mark without a letter"},
 		{"a Bengali four, which looks like 8, among digits", "2৪7", "a digit of another script"},
-		{"a letter and its accent apart", "Socie\u0301te\u0301", `character 5, U+0065, is not in Unicode's composed form, NFC: write "\u00e9t\u00e9"`},
-	} {
+		{
+			"a letter and its accent apart",
+			"Socie\u0301te\u0301",
+			`character 5, U+0065, is not in Unicode's composed form, NFC: write "\u00e9t\u00e9"`,
+		},
+	}
+	for _, tt := range cases {
 		if err := Check(tt.name); err == nil || !strings.Contains(err.Error(), tt.wantText) {
 			t.Errorf("%s: Check(%+q) = %v, want an error with %q", tt.what, tt.name, err, tt.wantText)
 		}
@@ -90,10 +106,16 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 
 func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	t.Parallel()
-	for text, good := range map[string]bool{
-		"": true, "complaint 17 ✔ of «Pаypal»®": true, "بیمه\u200cهای": true,
-		"lost \u202edata": false, "lost\u200bdata": false, "lost\ndata": false, "lost \uf8ff": false,
-	} {
+	cases := map[string]bool{
+		"":                            true,
+		"complaint 17 ✔ of «Pаypal»®": true,
+		"بیمه\u200cهای":               true,
+		"lost \u202edata":             false,
+		"lost\u200bdata":              false,
+		"lost\ndata":                  false,
+		"lost \uf8ff":                 false,
+	}
+	for text, good := range cases {
 		if err := CheckText(text); (err == nil) != good {
 			t.Errorf("CheckText(%+q) = %v, want valid: %t", text, err, good)
 		}
@@ -103,17 +125,31 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 // The results are those of Unicode's form NFC.
 func TestNormal(t *testing.T) {
 	t.Parallel()
-	for from, to := range map[string]string{
-		"": "", "plain": "plain", "Socie\u0301te\u0301": "Soci\u00e9t\u00e9", "\u00e9": "\u00e9",
+	cases := map[string]string{
+		"":                    "",
+		"plain":               "plain",
+		"Socie\u0301te\u0301": "Soci\u00e9t\u00e9",
+		"\u00e9":              "\u00e9",
 		// The order of two marks above a letter counts.
-		"u\u0308\u0304": "\u01d6", "\u00fc\u0304": "\u01d6", "u\u0304\u0308": "\u1e7b",
+		"u\u0308\u0304": "\u01d6",
+		"\u00fc\u0304":  "\u01d6",
+		"u\u0304\u0308": "\u1e7b",
 		// The order of a mark above a letter and one below it does not count.
-		"a\u0301\u0328": "\u0105\u0301", "\u00e1\u0328": "\u0105\u0301", "a\u0328\u0301": "\u0105\u0301",
-		"q\u0300\u0306": "q\u0300\u0306", "O\u05ae\u0304": "\u014c\u05ae",
-		"q\u0307\u0323": "q\u0323\u0307", "a\u0301b": "\u00e1b",
-		"\u095b": "\u091c\u093c", "\u09c7\u09be": "\u09cb", "\u304b\u3099": "\u304c",
-		"\u0628\u0651\u064e": "\u0628\u064e\u0651", "\u0627\u0653": "\u0622", "\u212b": "\u212b",
-	} {
+		"a\u0301\u0328":      "\u0105\u0301",
+		"\u00e1\u0328":       "\u0105\u0301",
+		"a\u0328\u0301":      "\u0105\u0301",
+		"q\u0300\u0306":      "q\u0300\u0306",
+		"O\u05ae\u0304":      "\u014c\u05ae",
+		"q\u0307\u0323":      "q\u0323\u0307",
+		"a\u0301b":           "\u00e1b",
+		"\u095b":             "\u091c\u093c",
+		"\u09c7\u09be":       "\u09cb",
+		"\u304b\u3099":       "\u304c",
+		"\u0628\u0651\u064e": "\u0628\u064e\u0651",
+		"\u0627\u0653":       "\u0622",
+		"\u212b":             "\u212b",
+	}
+	for from, to := range cases {
 		if got := Normal(from); got != to || Normal(got) != got {
 			t.Errorf("Normal(%+q) = %+q, want %+q, also when applied twice", from, got, to)
 		}
@@ -123,10 +159,21 @@ func TestNormal(t *testing.T) {
 // Fold makes search ignore case and accents: each folded query must be a prefix of its folded name.
 func TestFold(t *testing.T) {
 	t.Parallel()
-	for query, name := range map[string]string{
-		"societe generale": "Société Générale", "LODZ": "Łódź Bank", "o'neill": "O’Neill", "strasse": "Straße", "is bank": "İş Bankası",
-		"εθνικη": "Εθνική Τράπεζα", "иогурт": "Йогурт", "株式会社": "株式会社日立", "malmo": "Malmö", "汇丰银行(": "汇丰银行（中国）有限公司", "aerø": "Ærø", "société": "Socie\u0301te\u0301",
-	} {
+	cases := map[string]string{
+		"societe generale": "Société Générale",
+		"LODZ":             "Łódź Bank",
+		"o'neill":          "O’Neill",
+		"strasse":          "Straße",
+		"is bank":          "İş Bankası",
+		"εθνικη":           "Εθνική Τράπεζα",
+		"иогурт":           "Йогурт",
+		"株式会社":             "株式会社日立",
+		"malmo":            "Malmö",
+		"汇丰银行(":            "汇丰银行（中国）有限公司",
+		"aerø":             "Ærø",
+		"société":          "Socie\u0301te\u0301",
+	}
+	for query, name := range cases {
 		if !strings.HasPrefix(Fold(name), Fold(query)) {
 			t.Errorf("%q does not find %q: their forms are %q and %q", query, name, Fold(query), Fold(name))
 		}

@@ -25,7 +25,8 @@ func flipBits(t *testing.T, parts int) {
 	noQuorum := trustOf(t, strings.Replace(trustText, "quorum both", "quorum none", 1)) // faster to verify
 
 	// The verifier has seen both records before. Then the passport changes.
-	vault, alice := s.verify(s.bundle(s.vault, 0), nil), s.verify(s.bundle(s.alice, 0), nil)
+	vault := s.verify(s.bundle(s.vault, 0), nil)
+	alice := s.verify(s.bundle(s.alice, 0), nil)
 	known := func(k merkle.Key) *Subject {
 		if found := vault.Subject(k); found != nil {
 			return found
@@ -51,7 +52,8 @@ func flipBits(t *testing.T, parts int) {
 					}
 					if parsed, err := ParseBundle(text); err == nil {
 						if _, err = Verify(parsed, trust, known, s.clock()); err == nil {
-							t.Errorf("Verify accepted a flipped bit in byte %d, near %s", i, text[max(0, i-40):min(len(text), i+10)])
+							t.Errorf("Verify accepted a flipped bit in byte %d, near %s",
+								i, text[max(0, i-40):min(len(text), i+10)])
 						}
 					}
 					text[i] ^= bit

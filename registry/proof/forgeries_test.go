@@ -23,7 +23,8 @@ type verifyArgs struct {
 // republish publishes a new seal, and rebuilds the bundle under it.
 func (q *verifyArgs) republish() {
 	q.publish()
-	q.b, q.now = q.bundle(q.alice, 0, q.strand), q.clock()
+	q.b = q.bundle(q.alice, 0, q.strand)
+	q.now = q.clock()
 }
 
 // forgeries lists ways in which a registry could deceive a verifier, each with a part of the expected error.
@@ -97,7 +98,8 @@ var forgeries = map[string]struct {
 			q.cosigners[i].at = q.now.Add(6 * time.Minute)
 		}
 		q.sign()
-		q.b, q.now = q.bundle(q.alice, 0, q.strand), q.now.Add(6*time.Minute)
+		q.b = q.bundle(q.alice, 0, q.strand)
+		q.now = q.now.Add(6 * time.Minute)
 	}, "that of one does not count, because it was made 6m0s after the seal"},
 	"a cosignature from long before the seal": {func(q *verifyArgs) {
 		q.cosigners[2].at = q.clock().Add(-6 * time.Minute)
@@ -108,7 +110,8 @@ var forgeries = map[string]struct {
 			q.cosigners[i].at = q.clock().Add(-4 * time.Minute)
 		}
 		q.sign()
-		q.b, q.now = q.bundle(q.alice, 0, q.strand), q.now.Add(2*time.Minute)
+		q.b = q.bundle(q.alice, 0, q.strand)
+		q.now = q.now.Add(2 * time.Minute)
 	}, "the answer is 6m"},
 	"the country's own cosigner": {func(q *verifyArgs) {
 		q.trust = trustOf(q, "log "+verifierKey(originFR, logKeyType, key(originFR))+"\nwitness own "+verifierKey("registry.example/witness", cosignerKeyType, key("own"))+"\nquorum own")
@@ -123,7 +126,8 @@ var forgeries = map[string]struct {
 	"a proof of absence for a record that is there": {func(q *verifyArgs) {
 		nobody := registry.NewID("fr", registry.OpIDOf([32]byte{1}))
 		q.b = q.bundle(q.alice, 0)
-		q.b.Record.Map, q.b.Record.Entries = q.mapProof(merkle.RecordKey(string(nobody))), nil
+		q.b.Record.Map = q.mapProof(merkle.RecordKey(string(nobody)))
+		q.b.Record.Entries = nil
 	}, "absence"},
 	"a record for an identifier that is not its own": {func(q *verifyArgs) {
 		q.b.Record.ID = q.vault
@@ -137,7 +141,10 @@ var forgeries = map[string]struct {
 	}, "expected ascending bits"},
 
 	// the history
-	"a history without its end": {func(q *verifyArgs) { q.b.Record.Entries = q.b.Record.Entries[:3] }, "4 entries in the map, and 3 in the bundle"},
+	"a history without its end": {
+		func(q *verifyArgs) { q.b.Record.Entries = q.b.Record.Entries[:3] },
+		"4 entries in the map, and 3 in the bundle",
+	},
 	"a history without its beginning": {func(q *verifyArgs) {
 		q.b.Record.Entries = q.b.Record.Entries[1:]
 	}, "is not known here"},
@@ -145,7 +152,10 @@ var forgeries = map[string]struct {
 	"a missing recovery": {func(q *verifyArgs) {
 		q.b.Record.Entries = append(q.b.Record.Entries[:3:3], q.b.Record.Entries[2])
 	}, "appears twice"},
-	"a wrong salt":          {func(q *verifyArgs) { q.b.Record.Entries[0].Salt[0] ^= 1 }, "a salt or a text of its entries is not the one in the log"},
+	"a wrong salt": {
+		func(q *verifyArgs) { q.b.Record.Entries[0].Salt[0] ^= 1 },
+		"a salt or a text of its entries is not the one in the log",
+	},
 	"a time that falls":     {func(q *verifyArgs) { q.b.Record.Entries[2].Time = start }, "its time 1794900000000 is not between"},
 	"a time after the seal": {func(q *verifyArgs) { q.b.Record.Entries[3].Time = q.seal.Time + 1 }, "and of the seal"},
 	"an operation of a thief": {func(q *verifyArgs) {
@@ -171,7 +181,12 @@ var forgeries = map[string]struct {
 		q.republish()
 	}, "entry 4: erase: the record must be deactivated"},
 	"a hidden status": {func(q *verifyArgs) {
-		check(q, q.submitStatus(registry.StatusContent{Sub: q.vault, Head: q.records[q.vault].Lineage().Head, Status: registry.OrgRevoked, Epoch: 1}, "desk"))
+		check(q, q.submitStatus(registry.StatusContent{
+			Sub:    q.vault,
+			Head:   q.records[q.vault].Lineage().Head,
+			Status: registry.OrgRevoked,
+			Epoch:  1,
+		}, "desk"))
 		q.publish()
 		q.b = q.bundle(q.vault, 0)
 		q.b.Record.Entries = q.b.Record.Entries[:2]
@@ -206,10 +221,14 @@ var forgeries = map[string]struct {
 	"a page of 257 small entries": {func(q *verifyArgs) {
 		q.b.Record.Entries = make([]Entry, 257)
 	}, "257 entries on one page: expected at most 256"},
-	"a page after the last":  {func(q *verifyArgs) { q.b.Record.More = true }, "the map has no more"},
-	"a page without entries": {func(q *verifyArgs) { q.b.Providers[0].From = 3 }, "the bundle has a place in its history, and no entries"},
+	"a page after the last": {func(q *verifyArgs) { q.b.Record.More = true }, "the map has no more"},
+	"a page without entries": {
+		func(q *verifyArgs) { q.b.Providers[0].From = 3 },
+		"the bundle has a place in its history, and no entries",
+	},
 	"a page that is not the last": {func(q *verifyArgs) {
-		q.b.Record.Entries, q.b.Record.More = q.b.Record.Entries[:3], true
+		q.b.Record.Entries = q.b.Record.Entries[:3]
+		q.b.Record.More = true
 	}, "this page ends after 3 of 4 entries: join it with the next"},
 
 	// a history that the verifier knows in part
@@ -243,7 +262,8 @@ var forgeries = map[string]struct {
 	"no policy": {func(q *verifyArgs) { q.b.Policy = nil }, "does not prove the policy that its entries are judged by"},
 	"a policy with another log's key": {func(q *verifyArgs) {
 		p := *q.policy
-		p.Version, p.Checkpoint = 2, []string{verifierKey(originFR, logKeyType, key("other"))}
+		p.Version = 2
+		p.Checkpoint = []string{verifierKey(originFR, logKeyType, key("other"))}
 		q.setPolicy(p, "desk")
 		q.republish()
 	}, "names other keys for checkpoints"},
@@ -254,7 +274,8 @@ var forgeries = map[string]struct {
 		before := q.b.Strands[0]
 		check(q, q.submitAcceptance(q.alice, q.strand, false, "sign-1"))
 		q.republish()
-		q.b.Strands[0].Last, q.b.Strands[0].Chain = before.Last, before.Chain
+		q.b.Strands[0].Last = before.Last
+		q.b.Strands[0].Chain = before.Chain
 	}, "strand purchases: the statement of its provider is not the last one in the log"},
 	"an acceptance that somebody else signed": {func(q *verifyArgs) {
 		accepted := true
@@ -267,9 +288,18 @@ var forgeries = map[string]struct {
 		q.republish()
 		q.b.Providers[0] = *q.history(q.vault, 0)
 	}, "strand purchases: the signature does not match the key"},
-	"no acceptance":             {func(q *verifyArgs) { q.b.Strands[0].Last = nil }, "the last statement of its provider is missing"},
-	"a strand of somebody else": {func(q *verifyArgs) { q.b.Strands[0].Disclosure = disclosure(q, q.vault, "other").Text }, "is not in the record"},
-	"a strand twice":            {func(q *verifyArgs) { q.b.Strands = append(q.b.Strands, q.b.Strands[0]) }, "strand purchases is in the bundle twice"},
+	"no acceptance": {
+		func(q *verifyArgs) { q.b.Strands[0].Last = nil },
+		"the last statement of its provider is missing",
+	},
+	"a strand of somebody else": {
+		func(q *verifyArgs) { q.b.Strands[0].Disclosure = disclosure(q, q.vault, "other").Text },
+		"is not in the record",
+	},
+	"a strand twice": {
+		func(q *verifyArgs) { q.b.Strands = append(q.b.Strands, q.b.Strands[0]) },
+		"strand purchases is in the bundle twice",
+	},
 }
 
 func TestVerifyRefusesForgedBundles(t *testing.T) {

@@ -40,7 +40,8 @@ func FuzzParseBundle(f *testing.F) {
 func FuzzParsePages(f *testing.F) {
 	s := newScene(f)
 	first := s.bundle(s.alice, 0)
-	first.Record.Entries, first.Record.More = first.Record.Entries[:1], true
+	first.Record.Entries = first.Record.Entries[:1]
+	first.Record.More = true
 	f.Add(append(first.JSON(), s.bundle(s.alice, 1).JSON()...))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if _, err := ParsePages(raw); err != nil && !errors.Is(err, registry.Unverifiable) {

@@ -72,14 +72,16 @@ func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Know
 	check(t, err)
 	a, err := Verify(b, reg.trust(), known, reg.clock())
 	check(t, err)
-	r, want := a.Record(id), reg.records[id]
+	r := a.Record(id)
+	want := reg.records[id]
 	if r.Status() != want.Lineage().Status {
 		t.Fatalf("%s is %s, want %s", id, r.Status(), want.Lineage().Status)
 	}
 	if r.Status() == registry.Erased {
 		return a
 	}
-	got, expected := *r.History().Lineage(), *want.Lineage()
+	got := *r.History().Lineage()
+	expected := *want.Lineage()
 	got.Recent, expected.Recent = nil, nil // a verifier judges no quotas
 	if skipUndoStack {
 		got.Stack, expected.Stack = nil, nil

@@ -55,7 +55,8 @@ type subjectState struct {
 func newMemRegistry(tb testing.TB) *memRegistry {
 	reg := emptyMemRegistry(tb)
 	p := registry.DefaultPolicy("fr")
-	p.Accreditation, p.Iat = []jws.Multikey{key("desk").Multikey()}, reg.now.Unix()
+	p.Accreditation = []jws.Multikey{key("desk").Multikey()}
+	p.Iat = reg.now.Unix()
 	p.Checkpoint = []string{verifierKey(originFR, logKeyType, key(originFR))}
 	reg.setPolicy(p, "desk")
 	return reg
@@ -63,7 +64,12 @@ func newMemRegistry(tb testing.TB) *memRegistry {
 
 func emptyMemRegistry(tb testing.TB) *memRegistry {
 	return &memRegistry{
-		TB: tb, now: start, records: map[registry.ID]*registry.Replay{}, subjects: map[merkle.Key]*subjectState{}, tiles: tiles{}, origin: originFR,
+		TB:        tb,
+		now:       start,
+		records:   map[registry.ID]*registry.Replay{},
+		subjects:  map[merkle.Key]*subjectState{},
+		tiles:     tiles{},
+		origin:    originFR,
 		cosigners: []cosigner{{name: "witness.example/1"}, {name: "witness.example/2"}, {name: "auditor.example/1"}},
 	}
 }
@@ -104,7 +110,8 @@ func (reg *memRegistry) appendLeaf(t merkle.Type, k merkle.Key, seq uint64, jws 
 	check(reg, err)
 	reg.append(leaf)
 	s := reg.subject(k)
-	s.before, s.opening = s.opening, s.opening.Next(leaf)
+	s.before = s.opening
+	s.opening = s.opening.Next(leaf)
 	return salt
 }
 
@@ -134,7 +141,11 @@ func (reg *memRegistry) setPolicy(p registry.Policy, signer string) {
 func (reg *memRegistry) logPolicy(p *registry.Policy, text string) {
 	k := merkle.PolicyKey("fr")
 	s := reg.subject(k)
-	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(merkle.TypePolicy, k, s.opening.Count, text)})
+	s.entries = append(s.entries, Entry{
+		Time: reg.now,
+		JWS:  text,
+		Salt: reg.appendLeaf(merkle.TypePolicy, k, s.opening.Count, text),
+	})
 	reg.policy = p
 	for _, r := range reg.records {
 		r.SetPolicy(reg.policy)
@@ -153,14 +164,17 @@ func (reg *memRegistry) submit(op *registry.Operation) error {
 		return err
 	}
 	reg.records[op.ID] = r
-	k, text := merkle.RecordKey(string(op.ID)), op.Message().Compact()
+	k := merkle.RecordKey(string(op.ID))
+	text := op.Message().Compact()
 	s := reg.subject(k)
 	e := Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(actTypes[op.Act], k, op.Seq, text)}
 
 	// An operation that changes an organisation's standing gets a second leaf.
 	if _, standing := r.Accreditation(); r.Lineage().Kind == registry.Organisation && standing != s.standing {
 		salt := reg.appendLeaf(standingTypes[standing], k, s.standings, text)
-		e.Standing, s.standing, s.standings = &salt, standing, s.standings+1
+		e.Standing = &salt
+		s.standing = standing
+		s.standings = s.standings + 1
 	}
 	s.entries = append(s.entries, e)
 	reg.tick()
@@ -189,15 +203,26 @@ func (reg *memRegistry) submitStatusText(text string) error {
 	}
 	k := merkle.RecordKey(string(st.Sub))
 	s := reg.subject(k)
-	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(standingTypes[st.Status], k, s.standings, text)})
-	s.standing, s.standings = st.Status, s.standings+1
+	s.entries = append(s.entries, Entry{
+		Time: reg.now,
+		JWS:  text,
+		Salt: reg.appendLeaf(standingTypes[st.Status], k, s.standings, text),
+	})
+	s.standing = st.Status
+	s.standings = s.standings + 1
 	reg.tick()
 	return nil
 }
 
 // submitAcceptance signs a provider's acceptance or withdrawal of a strand, applies it and logs it.
 func (reg *memRegistry) submitAcceptance(passport registry.ID, d registry.Disclosure, accepted bool, signer string) error {
-	c := registry.AcceptanceContent{Iss: d.Strand.Provider, Sub: passport, Strand: d.Digest, Accepted: &accepted, Iat: reg.now.Unix()}
+	c := registry.AcceptanceContent{
+		Iss:      d.Strand.Provider,
+		Sub:      passport,
+		Strand:   d.Digest,
+		Accepted: &accepted,
+		Iat:      reg.now.Unix(),
+	}
 	msg, err := c.Sign(key(signer), signer)
 	check(reg, err)
 	a, err := registry.ParseAcceptance([]byte(msg.Compact()))
@@ -215,7 +240,11 @@ func (reg *memRegistry) submitAcceptance(passport registry.ID, d registry.Disclo
 	}
 	k := merkle.StrandKey(string(passport), d.Text)
 	s := reg.subject(k)
-	s.entries = append(s.entries, Entry{Time: reg.now, JWS: msg.Compact(), Salt: reg.appendLeaf(typ, k, s.opening.Count, msg.Compact())})
+	s.entries = append(s.entries, Entry{
+		Time: reg.now,
+		JWS:  msg.Compact(),
+		Salt: reg.appendLeaf(typ, k, s.opening.Count, msg.Compact()),
+	})
 	reg.tick()
 	return nil
 }
@@ -316,11 +345,15 @@ func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Di
 		p := Placement{Disclosure: d.Text, Map: reg.mapProof(k)}
 		if s := reg.subject(k); s.opening.Count > 0 {
 			chain := Bytes32(s.before.Chain)
-			p.Chain, p.Last = &chain, &s.entries[len(s.entries)-1]
+			p.Chain = &chain
+			p.Last = &s.entries[len(s.entries)-1]
 		}
 		b.Strands = append(b.Strands, p)
 		if !slices.ContainsFunc(b.Providers, func(h History) bool { return h.ID == d.Strand.Provider }) {
-			b.Providers = append(b.Providers, History{ID: d.Strand.Provider, Map: reg.mapProof(merkle.RecordKey(string(d.Strand.Provider)))})
+			b.Providers = append(b.Providers, History{
+				ID:  d.Strand.Provider,
+				Map: reg.mapProof(merkle.RecordKey(string(d.Strand.Provider))),
+			})
 		}
 	}
 	return b

@@ -19,7 +19,8 @@ func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
 		p := &randomHistory{scene: newScene(tt), seen: map[merkle.Key]*Subject{}}
-		p.passports, p.organisations = []registry.ID{p.alice}, []registry.ID{p.vault}
+		p.passports = []registry.ID{p.alice}
+		p.organisations = []registry.ID{p.vault}
 		t.Repeat(map[string]func(*rapid.T){
 			"passport":     func(t *rapid.T) { p.operation(t, &p.passports, p.passport) },
 			"organisation": func(t *rapid.T) { p.operation(t, &p.organisations, p.organisation) },
@@ -67,7 +68,10 @@ func (p *randomHistory) organisation(t *rapid.T) *registry.Record {
 
 // operation tries an operation on one of these records. The rules may refuse it.
 func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *registry.Record) {
-	act := rapid.SampledFrom([]registry.Act{registry.Update, registry.Create, registry.Update, registry.Recover, registry.Recover, registry.Deactivate, registry.Erase}).Draw(t, "act")
+	act := rapid.SampledFrom([]registry.Act{
+		registry.Update, registry.Create, registry.Update, registry.Recover, registry.Recover,
+		registry.Deactivate, registry.Erase,
+	}).Draw(t, "act")
 	id := rapid.SampledFrom(*ids).Draw(t, "id")
 
 	// Adjust the act to the record's status, so that histories often get as far as an erasure.
@@ -115,7 +119,9 @@ func (p *randomHistory) status(t *rapid.T) {
 	id := rapid.SampledFrom(p.organisations).Draw(t, "id")
 	err := p.submitStatus(registry.StatusContent{
 		Sub: id, Head: p.records[id].Lineage().Head, Epoch: 1,
-		Status: rapid.SampledFrom([]registry.OrgStatus{registry.OrgActive, registry.OrgActive, registry.OrgSuspended}).Draw(t, "status"),
+		Status: rapid.SampledFrom([]registry.OrgStatus{
+			registry.OrgActive, registry.OrgActive, registry.OrgSuspended,
+		}).Draw(t, "status"),
 	}, p.accreditationKey(p.policySigner))
 	t.Logf("status: %v", err)
 }
@@ -136,7 +142,8 @@ func (p *randomHistory) accreditationKey(n int) string {
 // newPolicy replaces the accreditation key, or allows more.
 func (p *randomHistory) newPolicy(t *rapid.T) {
 	p.skipUndoStack = p.skipUndoStack || p.batch
-	next, signer := *p.policy, p.accreditationKey(p.policySigner)
+	next := *p.policy
+	signer := p.accreditationKey(p.policySigner)
 	next.Version++
 	if rapid.Bool().Draw(t, "another key") {
 		p.policySigner++

@@ -31,7 +31,10 @@ func (reg *memRegistry) mustApply(signer string, c registry.Content, ds ...regis
 
 // passport returns a record with these rotation keys, strongest first, and these strands, padded to 8 digests.
 func passport(rotation []string, ds ...registry.Disclosure) *registry.Record {
-	r := &registry.Record{Kind: registry.Passport, Keys: []registry.Key{{ID: "grant-1", Key: key("grant-1").Multikey(), Use: []registry.Use{registry.UseGrant}}}}
+	r := &registry.Record{
+		Kind: registry.Passport,
+		Keys: []registry.Key{{ID: "grant-1", Key: key("grant-1").Multikey(), Use: []registry.Use{registry.UseGrant}}},
+	}
 	r.Rotation = multikeys(rotation)
 	for _, d := range ds {
 		r.Strands = append(r.Strands, d.Digest)
@@ -117,7 +120,8 @@ func (reg *memRegistry) logUnchecked(signer testKey, c registry.Content) {
 	reg.Helper()
 	op, err := c.Sign(signer)
 	check(reg, err)
-	k, text := merkle.RecordKey(string(op.ID)), op.Message().Compact()
+	k := merkle.RecordKey(string(op.ID))
+	text := op.Message().Compact()
 	s := reg.subject(k)
 	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(actTypes[op.Act], k, op.Seq, text)})
 	reg.tick()

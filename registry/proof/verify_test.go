@@ -108,7 +108,8 @@ func TestVerifyErased(t *testing.T) {
 	b.Record = &History{ID: s.alice, Map: s.mapProof(k), From: 6, Entries: []Entry{again}}
 	_, err := Verify(b, s.trust(), erased.Subject, s.clock())
 	wantUnverifiable(t, err, "the entries begin after 6 others, and the asker knows 0")
-	b.Record, b.Providers = nil, []History{{ID: s.alice, Map: s.mapProof(k)}}
+	b.Record = nil
+	b.Providers = []History{{ID: s.alice, Map: s.mapProof(k)}}
 	_, err = Verify(b, s.trust(), erased.Subject, s.clock())
 	wantUnverifiable(t, err, "was proved to be erased, which is final")
 }
@@ -129,7 +130,7 @@ func TestVerifySubject(t *testing.T) {
 // An acceptance stands while its key is listed in the provider's record (DESIGN 6).
 func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		change func(*scene, *registry.Key)
 		want   registry.Withheld
 	}{
@@ -137,7 +138,8 @@ func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 		"retired before":    {func(_ *scene, k *registry.Key) { k.Retired = new(start.Unix()) }, registry.NotAccepted},
 		"another id":        {func(_ *scene, k *registry.Key) { k.ID = "sign-2" }, registry.NotAccepted},
 		"another key by id": {func(_ *scene, k *registry.Key) { k.Key = key("sign-2").Multikey() }, registry.NotAccepted},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newScene(t)
@@ -159,7 +161,8 @@ func TestJoinCombinesPages(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	first := s.bundle(s.vault, 0)
-	first.Record.Entries, first.Record.More = first.Record.Entries[:1], true
+	first.Record.Entries = first.Record.Entries[:1]
+	first.Record.More = true
 	from, more := first.Next()
 	if from != 2 || !more {
 		t.Fatalf("the next page begins at %d, %v, want 2, after the create and its standing", from, more)
@@ -192,7 +195,12 @@ func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)
 	vault := s.verify(old, nil)
-	check(t, s.submitStatus(registry.StatusContent{Sub: s.vault, Head: s.vault.Create(), Status: registry.OrgSuspended, Epoch: 1}, "desk"))
+	check(t, s.submitStatus(registry.StatusContent{
+		Sub:    s.vault,
+		Head:   s.vault.Create(),
+		Status: registry.OrgSuspended,
+		Epoch:  1,
+	}, "desk"))
 	s.publish()
 	a := s.verify(s.bundle(s.alice, 0, s.strand), vault.Subject)
 	if got := a.Strands[0]; got.Withheld != registry.ProviderSuspended || len(got.Endpoints) > 0 {

@@ -68,7 +68,8 @@ func TestShapeVectors(t *testing.T) {
 	}
 	for _, f := range v.Files {
 		if records, bad, err := countLines(f.Shape, f.Month, strings.NewReader(f.Text)); records != f.Records || len(bad) != f.Bad {
-			t.Errorf("%s: got %d records, bad lines %v, %v, want %d records and %d bad lines", f.About, records, bad, err, f.Records, f.Bad)
+			t.Errorf("%s: got %d records, bad lines %v, %v, want %d records and %d bad lines",
+				f.About, records, bad, err, f.Records, f.Bad)
 		}
 	}
 	for _, n := range v.Names {
@@ -125,7 +126,8 @@ func TestLongLinesAndBrokenReads(t *testing.T) {
 	}
 	cut := io.MultiReader(strings.NewReader(padded(99)+`{"id"`), iotest.ErrReader(io.ErrUnexpectedEOF))
 	if records, bad, err := countLines("viewing", "", cut); records != 1 || bad != nil || err != io.ErrUnexpectedEOF {
-		t.Errorf("failing reader: got %d records, bad lines %v, %v, want 1 record, no bad line and ErrUnexpectedEOF", records, bad, err)
+		t.Errorf("failing reader: got %d records, bad lines %v, %v, want 1 record, no bad line and ErrUnexpectedEOF",
+			records, bad, err)
 	}
 }
 
@@ -137,7 +139,8 @@ func FuzzLines(f *testing.F) {
 		for _, s := range shape.All() {
 			for line, err := range s.Lines(bytes.NewReader(text), "") {
 				if err != nil || (line.Bad == nil) != (s.Check(line.Record) == nil) {
-					t.Fatalf("%s, line %d: Lines reports %v (read error %v), but Check reports %v", s.Name, line.Number, line.Bad, err, s.Check(line.Record))
+					t.Fatalf("%s, line %d: Lines reports %v (read error %v), but Check reports %v",
+						s.Name, line.Number, line.Bad, err, s.Check(line.Record))
 				}
 			}
 		}

@@ -59,14 +59,20 @@ func TestSignatureVectors(t *testing.T) {
 			sh, _ := shape.Find(cmp.Or(c.Shape, "purchase"))
 			file := strings.NewReplacer(c.Replace...).Replace(string(example))
 
-			c.Key.ID, c.Key.Key = cmp.Or(c.Key.ID, shop.KeyID), cmp.Or(c.Key.Key, shop.Key.Public().Multikey())
-			signer := grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleRecipient}}, Epoch: cmp.Or(c.Epoch, 1),
-				Standing: cmp.Or(registry.OrgStatus(c.Status), registry.OrgActive), Keyring: registry.Keyring{c.Key}}
+			c.Key.ID = cmp.Or(c.Key.ID, shop.KeyID)
+			c.Key.Key = cmp.Or(c.Key.Key, shop.Key.Public().Multikey())
+			signer := grant.Party{
+				Record:   &registry.Record{Roles: []registry.Role{registry.RoleRecipient}},
+				Epoch:    cmp.Or(c.Epoch, 1),
+				Standing: cmp.Or(registry.OrgStatus(c.Status), registry.OrgActive),
+				Keyring:  registry.Keyring{c.Key},
+			}
 
 			got := "none"
 			_, signature, err := sh.CutSignature([]byte(file), cmp.Or(registry.ID(c.Passport), alice))
 			if signature != nil {
-				got, err = "valid", signature.Verify(signer)
+				got = "valid"
+				err = signature.Verify(signer)
 			}
 			if reason := grant.ReasonOf(err); reason != "" {
 				got = string(reason)

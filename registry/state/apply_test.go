@@ -146,7 +146,8 @@ func TestAcceptance(t *testing.T) {
 	case len(s.Endpoints) != 1:
 		t.Errorf("accepted strand: len(Endpoints) = %v, want 1", len(s.Endpoints))
 	case s.Strand.Endpoint(s.Endpoints[0]) != "https://vault.example/s/purchases/":
-		t.Errorf("accepted strand: Strand.Endpoint(Endpoints[0]) = %v, want https://vault.example/s/purchases/", s.Strand.Endpoint(s.Endpoints[0]))
+		t.Errorf("accepted strand: Strand.Endpoint(Endpoints[0]) = %v, want https://vault.example/s/purchases/",
+			s.Strand.Endpoint(s.Endpoints[0]))
 	}
 	switch {
 	case v.Position != r.Position:
@@ -263,7 +264,10 @@ func TestStandingOfOrganisations(t *testing.T) {
 		}
 		seqs[isStanding]++
 	}
-	want := []registry.EntryType{registry.EntryCreate, registry.EntryPending, registry.EntryActive, registry.EntryUpdate, registry.EntryPending, registry.EntryRecover, registry.EntryActive, registry.EntryRevoked}
+	want := []registry.EntryType{
+		registry.EntryCreate, registry.EntryPending, registry.EntryActive, registry.EntryUpdate,
+		registry.EntryPending, registry.EntryRecover, registry.EntryActive, registry.EntryRevoked,
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("types %v, want %v", got, want)
 	}
@@ -328,7 +332,8 @@ func TestJournal(t *testing.T) {
 	case create.Type != registry.EntryCreate:
 		t.Errorf("entry of the passport: create.Type = %v, want %v", create.Type, registry.EntryCreate)
 	case commitmentOf(*create.Salt, op.Message().Compact()) != create.Commitment:
-		t.Errorf("entry of the passport: commitmentOf(*create.Salt, Message().Compact()) = %v, want %v", commitmentOf(*create.Salt, op.Message().Compact()), create.Commitment)
+		t.Errorf("entry of the passport: commitmentOf(*create.Salt, Message().Compact()) = %v, want %v",
+			commitmentOf(*create.Salt, op.Message().Compact()), create.Commitment)
 	}
 	switch e := entries[6]; {
 	case e.Subject != d.Subject(p.id):
@@ -344,7 +349,8 @@ func TestJournal(t *testing.T) {
 	case leaf.Type() != merkle.TypeCreate:
 		t.Errorf("leaf of the create: leaf.Type() = %v, want %v", leaf.Type(), merkle.TypeCreate)
 	case registry.SubjectKey(leaf.Subject()) != create.Subject:
-		t.Errorf("leaf of the create: registry.SubjectKey(leaf.Subject()) = %v, want %v", registry.SubjectKey(leaf.Subject()), create.Subject)
+		t.Errorf("leaf of the create: registry.SubjectKey(leaf.Subject()) = %v, want %v",
+			registry.SubjectKey(leaf.Subject()), create.Subject)
 	case leaf.Commitment() != create.Commitment:
 		t.Errorf("leaf of the create: leaf.Commitment() = %v, want %v", leaf.Commitment(), create.Commitment)
 	}
@@ -363,7 +369,11 @@ func TestJournal(t *testing.T) {
 func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	g := &createGenerator{rng: rand.NewChaCha8([32]byte{9}), iat: fx.now.Unix(), providers: []registry.ID{fx.createProvider("Vault").id}}
+	g := &createGenerator{
+		rng:       rand.NewChaCha8([32]byte{9}),
+		iat:       fx.now.Unix(),
+		providers: []registry.ID{fx.createProvider("Vault").id},
+	}
 	began := fx.store.LastTime()
 	var entries []Entry
 	index, term := fx.store.Applied()
@@ -429,10 +439,16 @@ func TestHistoryAndVersions(t *testing.T) {
 	case more:
 		t.Fatal("History: more = true, want false")
 	}
-	for i, want := range []struct {
+	cases := []struct {
 		op     *registry.Operation
 		undone bool
-	}{{created, false}, {update, true}, {deactivation, true}, {recovery, false}} {
+	}{
+		{created, false},
+		{update, true},
+		{deactivation, true},
+		{recovery, false},
+	}
+	for i, want := range cases {
 		e := entries[i]
 		switch {
 		case e.Seq != uint64(i):
@@ -442,7 +458,8 @@ func TestHistoryAndVersions(t *testing.T) {
 		case e.Operation.Name != want.op.Name:
 			t.Errorf("operation %d: Operation.Name = %v, want %v", i, e.Operation.Name, want.op.Name)
 		case e.Operation.Message().Compact() != want.op.Message().Compact():
-			t.Errorf("operation %d: Operation.Message().Compact() = %v, want %v", i, e.Operation.Message().Compact(), want.op.Message().Compact())
+			t.Errorf("operation %d: Operation.Message().Compact() = %v, want %v",
+				i, e.Operation.Message().Compact(), want.op.Message().Compact())
 		}
 	}
 	if n := len(entries[0].Operation.Disclosures); n != 1 {
@@ -462,8 +479,12 @@ func TestHistoryAndVersions(t *testing.T) {
 		status registry.Status
 		next   registry.OpID
 		undone bool
-	}{{created, registry.Active, update.Name, false}, {update, registry.Active, deactivation.Name, true},
-		{deactivation, registry.Deactivated, recovery.Name, true}, {recovery, registry.Active, "", false}} {
+	}{
+		{op: created, status: registry.Active, next: update.Name, undone: false},
+		{op: update, status: registry.Active, next: deactivation.Name, undone: true},
+		{op: deactivation, status: registry.Deactivated, next: recovery.Name, undone: true},
+		{op: recovery, status: registry.Active, undone: false},
+	} {
 		v, err := fx.store.RecordAtVersion(p.id, c.op.Name)
 		must(t, err)
 		switch {
@@ -513,7 +534,9 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 
 	// An unknown key.
 	stranger := newPerson(t)
-	stranger.id, stranger.head, stranger.seq = p.id, p.head, p.seq
+	stranger.id = p.id
+	stranger.head = p.head
+	stranger.seq = p.seq
 	fx.wantRefused(registry.Forbidden, errorOf(fx.submitOp(fx.signOp(stranger, registry.Update, firstKey, noUndo, stranger.record()))))
 
 	// An iat that is 11 minutes old.
@@ -523,7 +546,8 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 
 	// An unknown record.
 	unknown := newPerson(t)
-	unknown.id, unknown.head = registry.NewID(testCountry, p.head), p.head
+	unknown.id = registry.NewID(testCountry, p.head)
+	unknown.head = p.head
 	fx.wantRefused(registry.NotFound, errorOf(fx.submitOp(fx.signOp(unknown, registry.Update, firstKey, noUndo, unknown.record()))))
 	_, err = fx.store.Record(unknown.id)
 	fx.wantRefused(registry.NotFound, err)
@@ -625,7 +649,10 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	must(t, err)
 	before := dump(t, fx.store)
 	for name, data := range map[string][]byte{"version": newer, "command": command, "level": level} {
-		_, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: good}, {Index: fx.index + 2, Term: 1, Data: data}})
+		_, err := fx.store.ApplyBatch([]Entry{
+			{Index: fx.index + 1, Term: 1, Data: good},
+			{Index: fx.index + 2, Term: 1, Data: data},
+		})
 		var unknown *UnknownVersionError
 		if !errors.As(err, &unknown) || !strings.Contains(err.Error(), "upgrade this node") {
 			t.Errorf("unknown %s: got %v, want an *UnknownVersionError that asks for an upgrade", name, err)
@@ -663,7 +690,9 @@ func TestPolicyChain(t *testing.T) {
 	fx := newFixture(t)
 	next := *fx.store.Policy()
 	key := testkit.KeyOf(jws.ES256)
-	next.Version, next.Accreditation, next.PerHour = 2, []jws.Multikey{key.Public().Multikey()}, 1
+	next.Version = 2
+	next.Accreditation = []jws.Multikey{key.Public().Multikey()}
+	next.PerHour = 1
 
 	// Only the current accreditation key can sign the next policy.
 	fx.wantRefused(registry.Forbidden, errorOf(fx.submitPolicy(next, key)))
@@ -708,7 +737,8 @@ func TestKnownPolicy(t *testing.T) {
 		bad[0] ^= 1
 		return []byte(msg.Compact()), []byte(jws.FromParts(header, payload, bad).Compact())
 	}
-	second, third := *fx.store.Policy(), *fx.store.Policy()
+	second := *fx.store.Policy()
+	third := *fx.store.Policy()
 	second.Version, third.Version = 2, 3
 	text, forged := signed(second)
 	fx.mustSucceed(fx.submit(checkPolicy(fx.store, text)))

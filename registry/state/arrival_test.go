@@ -86,7 +86,8 @@ func TestFutureDatedAcceptanceDoesNotBlockWithdrawalAfterMove(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xc.createProvider("Dritter")
 	d := n.xa.newStrand("purchases", vault.id)
-	alice, ahead := n.xa.createPassport(d), &fixture{t: t, now: start.Add(1000 * time.Hour)}
+	alice := n.xa.createPassport(d)
+	ahead := &fixture{t: t, now: start.Add(1000 * time.Hour)}
 
 	// A dishonest old country logs an acceptance that is dated 1,000 hours ahead.
 	n.xa.store.Policy().MaxClockSkew = math.MaxInt32

@@ -135,7 +135,10 @@ func BenchmarkApplySealedCreates(b *testing.B) {
 	for _, c := range []struct {
 		name  string
 		seals bool
-	}{{"open", false}, {"sealed", true}} {
+	}{
+		{"open", false},
+		{"sealed", true},
+	} {
 		s, err := Open(filepath.Join(b.TempDir(), c.name), Options{})
 		must(b, err)
 		fx := fixtureOn(b, s)
@@ -252,7 +255,10 @@ func BenchmarkRecord(b *testing.B) {
 	for _, c := range []struct {
 		name string
 		of   int
-	}{{"hot", 1000}, {"random", len(ids)}} {
+	}{
+		{"hot", 1000},
+		{"random", len(ids)},
+	} {
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
 			defer reportCPUTime(b)()

@@ -65,7 +65,8 @@ type provedSubjects map[merkle.Key]*proof.Subject
 // fetchAndVerify fetches all pages that are not in m yet, and verifies them.
 func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version registry.OpID) *proof.Answer {
 	fx.t.Helper()
-	own, policy := merkle.RecordKey(string(id)), merkle.PolicyKey(string(testCountry))
+	own := merkle.RecordKey(string(id))
+	policy := merkle.PolicyKey(string(testCountry))
 	q := proof.Query{From: m[own].From(), PolicyFrom: m[policy].From(), Version: version}
 	var pages []byte
 	for more := true; more; {
@@ -111,7 +112,8 @@ func (a *actor) publishAndProve() {
 	a.m.sweep(at)
 	must(a.rt, auditLog(a.store))
 	for _, id := range ids {
-		answer, v := a.fetchAndVerify(id, a.remembered, ""), a.record(id)
+		answer := a.fetchAndVerify(id, a.remembered, "")
+		v := a.record(id)
 		s := answer.Record(id)
 		if s.Status() != v.Status || v.Status != registry.Erased && s.History().Lineage().Head != v.Head {
 			a.rt.Fatalf("%s is proved to be %s: the state says %s, with the head %s", id, s.Status(), v.Status, v.Head)
@@ -264,7 +266,8 @@ func TestNewIncarnationStartsNewLog(t *testing.T) {
 	for range 2 { // the second time after reloading from disk
 		_, due := fx.store.Log().Unpublished("registry.example")
 		if log := fx.store.Log(); due || log.Published() != nil || !slices.Equal(log.Former(), []string{old.Note}) {
-			t.Fatalf("due %v, published %v, former %q, want only the old checkpoint, as a former one", due, log.Published(), log.Former())
+			t.Fatalf("due %v, published %v, former %q, want only the old checkpoint, as a former one",
+				due, log.Published(), log.Former())
 		}
 		must(t, fx.store.load())
 	}
@@ -301,7 +304,8 @@ func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
 func TestLongHistoriesHavePages(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	vault, alice := fx.createProvider("Vault"), fx.createPassport()
+	vault := fx.createProvider("Vault")
+	alice := fx.createPassport()
 	for i := range proof.MaxEntries + 5 {
 		fx.now += 3600_000
 		fx.mustUpdate(alice, firstKey, alice.record())
@@ -332,12 +336,21 @@ func TestLongHistoriesHavePages(t *testing.T) {
 func TestStrandsInBundles(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	alice, vault := fx.createPassport(), fx.createProvider("Vault")
-	granted, err := registry.NewDisclosure(registry.Strand{ID: "hidden", Provider: vault.id, Path: "s/h", Visibility: registry.Granted})
+	alice := fx.createPassport()
+	vault := fx.createProvider("Vault")
+	granted, err := registry.NewDisclosure(registry.Strand{
+		ID:         "hidden",
+		Provider:   vault.id,
+		Path:       "s/h",
+		Visibility: registry.Granted,
+	})
 	must(t, err)
 	all := []registry.Disclosure{
-		granted, fx.newStrand("own", alice.id), fx.newStrand("person", fx.createPassport().id),
-		fx.newStrand("foreign", registry.NewID("de", vault.head)), fx.newStrand("nobody", registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))),
+		granted,
+		fx.newStrand("own", alice.id),
+		fx.newStrand("person", fx.createPassport().id),
+		fx.newStrand("foreign", registry.NewID("de", vault.head)),
+		fx.newStrand("nobody", registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))),
 	}
 	fx.mustUpdate(alice, firstKey, alice.record(digests(all)...), all...)
 	fx.mustSucceed(fx.submitAcceptance(vault, alice.id, granted.Digest, true))

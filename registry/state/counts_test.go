@@ -99,8 +99,11 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 }
 
 func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
-	lineage := lineageRow{Kind: codeOf(kindCodes, registry.Passport), Status: codeOf(statusCodes, registry.Moved),
-		Moves: []lineageMove{{To: "xb"}}}
+	lineage := lineageRow{
+		Kind:   codeOf(kindCodes, registry.Passport),
+		Status: codeOf(statusCodes, registry.Moved),
+		Moves:  []lineageMove{{To: "xb"}},
+	}
 	value, err := encodeRow(&recordRow{Lineage: lineage})
 	must(t, err)
 

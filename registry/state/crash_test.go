@@ -61,7 +61,8 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 			d, err := s.DurableIndex()
 			must(rt, err)
 			if d != index || index > uint64(next) || index < durable {
-				rt.Fatalf("reopened at index %d with durable index %d, want both equal, at most %d and at least %d", index, d, next, durable)
+				rt.Fatalf("reopened at index %d with durable index %d, want both equal, at most %d and at least %d",
+					index, d, next, durable)
 			}
 			must(rt, s.VerifyContent(t.Context()))
 			checkCounts(rt, s)
@@ -153,9 +154,13 @@ func TestDiskFull(t *testing.T) {
 		var disk fullDisk
 		mem := vfs.NewCrashableMem()
 		reported := make(chan error, 100)
-		s, err := Open("state", Options{FS: errorfs.Wrap(mem, &disk), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
+		s, err := Open("state", Options{
+			FS:                errorfs.Wrap(mem, &disk),
+			MemTableBytes:     256 << 10,
+			CacheBytes:        1 << 20,
 			OnBackgroundError: func(err error) { reported <- err },
-			OnFatal:           func(err error) { t.Errorf("fatal: %v", err) }})
+			OnFatal:           func(err error) { t.Errorf("fatal: %v", err) },
+		})
 		must(t, err)
 		fx := fixtureOn(t, s)
 		fx.createPassport()
@@ -231,8 +236,12 @@ func TestDiskBroken(t *testing.T) {
 			}
 			return nil
 		})
-		s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), inj), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
-			OnFatal: func(error) {}})
+		s, err := Open("state", Options{
+			FS:            errorfs.Wrap(vfs.NewMem(), inj),
+			MemTableBytes: 256 << 10,
+			CacheBytes:    1 << 20,
+			OnFatal:       func(error) {},
+		})
 		must(t, err)
 		fx := fixtureOn(t, s)
 		failing.Store(true)
@@ -301,7 +310,8 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 		}
 		v := fx.record(p.id)
 		if v.Seq != p.seq || len(v.Strands[0].Endpoints) != 1 || v.Strands[0].Endpoints[0].URL != o.url {
-			t.Fatalf("read after the write: got seq %d and endpoints %v, want %d and %s", v.Seq, v.Strands[0].Endpoints, p.seq, o.url)
+			t.Fatalf("read after the write: got seq %d and endpoints %v, want %d and %s",
+				v.Seq, v.Strands[0].Endpoints, p.seq, o.url)
 		}
 	}
 	close(stop)

@@ -186,7 +186,11 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	// Collect the bytes that must disappear, and check that the files have them now.
 	entries, err := s.Journal(0, 100)
 	must(t, err)
-	secrets := map[string][]byte{"dropped": []byte(dropped.Text), "sig": ops[1].Message().Signature(), "sig0": ops[0].Message().Signature()}
+	secrets := map[string][]byte{
+		"dropped": []byte(dropped.Text),
+		"sig":     ops[1].Message().Signature(),
+		"sig0":    ops[0].Message().Signature(),
+	}
 	for _, d := range ds {
 		secrets["disclosure "+d.Strand.ID] = []byte(d.Text)
 	}

@@ -36,7 +36,10 @@ func newNetwork(t *testing.T) *network {
 	newCountry := func(country registry.Country) *fixture {
 		fx := &fixture{t: t, store: n.open(), now: start, accreditationKey: testkit.Key(), country: country}
 		p := registry.DefaultPolicy(country)
-		p.Accreditation, p.Iat, p.PerHour, p.PerDay = []jws.Multikey{fx.accreditationKey.Public().Multikey()}, start.Unix(), 100, 100
+		p.Accreditation = []jws.Multikey{fx.accreditationKey.Public().Multikey()}
+		p.Iat = start.Unix()
+		p.PerHour = 100
+		p.PerDay = 100
 		fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 		fx.raiseToMaxLevel()
 		fx.publish()
@@ -78,7 +81,8 @@ func (n *network) open() *Store {
 func (n *network) fork(fx *fixture) *fixture {
 	n.t.Helper()
 	forked := *fx
-	forked.store, forked.log = n.open(), slices.Clone(fx.log)
+	forked.store = n.open()
+	forked.log = slices.Clone(fx.log)
 	_, err := forked.store.ApplyBatch(fx.log)
 	must(n.t, err)
 	wantSameDump(n.t, "the state after a crash", dump(n.t, forked.store), dump(n.t, fx.store))
@@ -180,17 +184,23 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 
 func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	n := newNetwork(t)
-	vault, other, third := n.xb.createProvider("Tresor"), n.xb.createProvider("Anderer"), n.xc.createProvider("Dritter")
+	vault := n.xb.createProvider("Tresor")
+	other := n.xb.createProvider("Anderer")
+	third := n.xc.createProvider("Dritter")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
-	pagesOf := func(fx *fixture, id registry.ID) []byte { _, text := fx.publishBundle(id, proof.Query{}); return text }
+	pagesOf := func(fx *fixture, id registry.ID) []byte {
+		_, text := fx.publishBundle(id, proof.Query{})
+		return text
+	}
 	send := func(by *org, pages []byte) (Result, error) {
 		return n.xa.submitAllPages(ForeignAcceptanceCommand,
 			proof.Attach(string(n.xa.signAcceptance(by, alice.id, d.Digest, true).Bytes()), pages))
 	}
 
 	// Wrong signers.
-	good, thief := pagesOf(n.xb, vault.id), *vault
+	good := pagesOf(n.xb, vault.id)
+	thief := *vault
 	thief.signKey = other.signKey
 	n.wantRefused(registry.BadSignature, "", errorOf(send(&thief, good)))
 	n.wantRefused(registry.Forbidden, "placed with", errorOf(send(other, pagesOf(n.xb, other.id))))
@@ -215,11 +225,14 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 // may sign one policy without the old operator.
 func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	n := newNetwork(t)
-	fx, successor := n.xa, testkit.Key()
-	alice, epoch := fx.createPassport(), fx.store.Incarnations().Present().Number
+	fx := n.xa
+	successor := testkit.Key()
+	alice := fx.createPassport()
+	epoch := fx.store.Incarnations().Present().Number
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {
 		p := *fx.store.Policy()
-		p.Version, p.Accreditation = p.Version+1, []jws.Multikey{to.Public().Multikey()}
+		p.Version = p.Version + 1
+		p.Accreditation = []jws.Multikey{to.Public().Multikey()}
 		return fx.submitPolicy(p, by)
 	}
 	nameSuccessor := func(country registry.Country, epoch uint64) {

@@ -159,7 +159,14 @@ func (fx *fixture) submitPolicy(p registry.Policy, signer jws.Signer) (Result, e
 
 func (fx *fixture) submitStatus(id registry.ID, head registry.OpID, st registry.OrgStatus, epoch uint64) (Result, error) {
 	fx.t.Helper()
-	msg, err := registry.StatusContent{Sub: id, Head: head, Status: st, Epoch: epoch, Iat: fx.now.Unix(), Reason: "as asked"}.Sign(fx.accreditationKey)
+	msg, err := registry.StatusContent{
+		Sub:    id,
+		Head:   head,
+		Status: st,
+		Epoch:  epoch,
+		Iat:    fx.now.Unix(),
+		Reason: "as asked",
+	}.Sign(fx.accreditationKey)
 	must(fx.t, err)
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(fx.t, err)
@@ -173,7 +180,13 @@ func (fx *fixture) submitAcceptance(o *org, sub registry.ID, d registry.Digest, 
 
 func (fx *fixture) signAcceptance(o *org, sub registry.ID, d registry.Digest, accepted bool) *registry.Acceptance {
 	fx.t.Helper()
-	msg, err := registry.AcceptanceContent{Iss: o.id, Sub: sub, Strand: d, Accepted: &accepted, Iat: fx.now.Unix()}.Sign(o.signKey, "sign-1")
+	msg, err := registry.AcceptanceContent{
+		Iss:      o.id,
+		Sub:      sub,
+		Strand:   d,
+		Accepted: &accepted,
+		Iat:      fx.now.Unix(),
+	}.Sign(o.signKey, "sign-1")
 	must(fx.t, err)
 	a, err := registry.ParseAcceptance([]byte(msg.Compact()))
 	must(fx.t, err)
@@ -224,8 +237,11 @@ func newPerson(t failer) *person {
 }
 
 func (p *person) record(strands ...registry.Digest) *registry.Record {
-	r := &registry.Record{Kind: registry.Passport, Strands: slices.Clone(strands),
-		Keys: []registry.Key{{ID: "grant-1", Key: p.grantKey.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}}
+	r := &registry.Record{
+		Kind:    registry.Passport,
+		Strands: slices.Clone(strands),
+		Keys:    []registry.Key{{ID: "grant-1", Key: p.grantKey.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
+	}
 	for _, k := range p.keys {
 		r.Rotation = append(r.Rotation, k.Public().Multikey())
 	}
@@ -237,7 +253,8 @@ func (fx *fixture) signOp(p *person, act registry.Act, k int, undo registry.OpID
 	fx.t.Helper()
 	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1, Iat: fx.now.Unix(), Undo: undo, Record: r}
 	if act == registry.Create {
-		c.Country, c.Seq = cmp.Or(fx.country, testCountry), 0
+		c.Country = cmp.Or(fx.country, testCountry)
+		c.Seq = 0
 	}
 	op, err := c.Sign(p.keys[k], d...)
 	must(fx.t, err)
@@ -248,7 +265,10 @@ func (fx *fixture) signOp(p *person, act registry.Act, k int, undo registry.OpID
 func (fx *fixture) mustApply(p *person, op *registry.Operation) Result {
 	fx.t.Helper()
 	r := fx.mustSucceed(fx.submitOp(op))
-	p.id, p.head, p.seq, p.last = op.ID, op.Name, op.Seq, op
+	p.id = op.ID
+	p.head = op.Name
+	p.seq = op.Seq
+	p.last = op
 	return r
 }
 
@@ -294,10 +314,16 @@ type org struct {
 }
 
 func (o *org) orgRecord() *registry.Record {
-	return &registry.Record{Kind: registry.Organisation, Rotation: []jws.Multikey{o.keys[0].Public().Multikey(), o.keys[1].Public().Multikey()},
-		Keys: []registry.Key{{ID: "sign-1", Key: o.signKey.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
-		Name: o.name, Jurisdiction: "fi", Roles: []registry.Role{registry.RoleProvider}, Domain: "vault.example",
-		Endpoints: []registry.Endpoint{{Protocol: "https://solidproject.org/TR/protocol", URL: o.url}}}
+	return &registry.Record{
+		Kind:         registry.Organisation,
+		Rotation:     []jws.Multikey{o.keys[0].Public().Multikey(), o.keys[1].Public().Multikey()},
+		Keys:         []registry.Key{{ID: "sign-1", Key: o.signKey.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
+		Name:         o.name,
+		Jurisdiction: "fi",
+		Roles:        []registry.Role{registry.RoleProvider},
+		Domain:       "vault.example",
+		Endpoints:    []registry.Endpoint{{Protocol: "https://solidproject.org/TR/protocol", URL: o.url}},
+	}
 }
 
 // createOrganisation creates a provider that is not accredited yet.
@@ -319,8 +345,14 @@ func (fx *fixture) createProvider(name string) *org {
 // newStrand returns the disclosure of a new public strand.
 func (fx *fixture) newStrand(id string, provider registry.ID) registry.Disclosure {
 	fx.t.Helper()
-	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: provider, Path: "s/" + id, Visibility: registry.Public,
-		Class: []string{purchases}, Tags: []string{"frequent-flyer"}})
+	d, err := registry.NewDisclosure(registry.Strand{
+		ID:         id,
+		Provider:   provider,
+		Path:       "s/" + id,
+		Visibility: registry.Public,
+		Class:      []string{purchases},
+		Tags:       []string{"frequent-flyer"},
+	})
 	must(fx.t, err)
 	return d
 }
@@ -342,7 +374,8 @@ func wantSameDump(t failer, what string, got, want []string) {
 	t.Helper()
 	for i := range max(len(got), len(want)) {
 		if i >= len(got) || i >= len(want) || got[i] != want[i] {
-			t.Fatalf("%s: row %d differs (got %d rows, want %d):\ngot  %s\nwant %s", what, i, len(got), len(want), rowAt(got, i), rowAt(want, i))
+			t.Fatalf("%s: row %d differs (got %d rows, want %d):\ngot  %s\nwant %s",
+				what, i, len(got), len(want), rowAt(got, i), rowAt(want, i))
 		}
 	}
 }
@@ -350,7 +383,8 @@ func wantSameDump(t failer, what string, got, want []string) {
 // wantSameTrees checks that two stores have the same log and the same map.
 func wantSameTrees(t failer, got, want *Store) {
 	t.Helper()
-	g, w := got.visible.Load().trees, want.visible.Load().trees
+	g := got.visible.Load().trees
+	w := want.visible.Load().trees
 	if g.Log.Size() != w.Log.Size() || g.Log.Root() != w.Log.Root() || g.Map.Root() != w.Map.Root() {
 		t.Fatalf("log of %d leaves, root %s, and map %s; want %d, %s and %s",
 			g.Log.Size(), g.Log.Root(), g.Map.Root(), w.Log.Size(), w.Log.Root(), w.Map.Root())

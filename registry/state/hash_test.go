@@ -60,7 +60,8 @@ func TestHashAt(t *testing.T) {
 		for index := range fx.index + 5 {
 			hash, ok := again.HashAt(index)
 			if ok != (index == fx.index) || ok && hash != want[index] {
-				t.Errorf("after reopening: HashAt(%d) = %x, %t, want only index %d, with %x", index, hash, ok, fx.index, want[fx.index])
+				t.Errorf("after reopening: HashAt(%d) = %x, %t, want only index %d, with %x",
+					index, hash, ok, fx.index, want[fx.index])
 			}
 		}
 		must(t, again.Close())
@@ -160,12 +161,13 @@ func TestResultIndex(t *testing.T) {
 	_, err := fx.submit(fx.store.Check(a, fx.now))
 	must(t, err)
 	fx.propose(TickProposal().Command())
-	for name, check := range map[string]func() (Proposal, *Result, error){
+	cases := map[string]func() (Proposal, *Result, error){
 		"create":     func() (Proposal, *Result, error) { return fx.store.Check(create, fx.now) },
 		"update":     func() (Proposal, *Result, error) { return fx.store.Check(update, fx.now) },
 		"acceptance": func() (Proposal, *Result, error) { return fx.store.Check(a, fx.now) },
 		"policy":     func() (Proposal, *Result, error) { return checkPolicy(fx.store, fx.policyText()) },
-	} {
+	}
+	for name, check := range cases {
 		_, known, err := check()
 		must(t, err)
 		if known == nil || !known.Known || known.Index != fx.index {
@@ -192,7 +194,14 @@ func TestKnownStatusIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createOrganisation("Vault")
-	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgActive, Epoch: 1, Iat: fx.now.Unix(), Reason: "as asked"}.Sign(fx.accreditationKey)
+	msg, err := registry.StatusContent{
+		Sub:    o.id,
+		Head:   o.head,
+		Status: registry.OrgActive,
+		Epoch:  1,
+		Iat:    fx.now.Unix(),
+		Reason: "as asked",
+	}.Sign(fx.accreditationKey)
 	must(t, err)
 	st, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(t, err)
@@ -224,7 +233,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		return c.VerifyContent(context.Background())
 	}
 	ref, _ := refOf(p.id)
-	for name, alter := range map[string]func(db *pebble.DB) error{
+	cases := map[string]func(db *pebble.DB) error{
 		"nothing": func(*pebble.DB) error { return nil },
 		"altered": func(db *pebble.DB) error {
 			value, closer, err := db.Get(ref.key())
@@ -236,7 +245,8 @@ func TestVerifyCheckpoint(t *testing.T) {
 		},
 		"missing": func(db *pebble.DB) error { return db.Delete(ref.key(), pebble.Sync) },
 		"added":   func(db *pebble.DB) error { return db.Set(ref.operation(9), []byte{1}, pebble.Sync) },
-	} {
+	}
+	for name, alter := range cases {
 		must(t, s.Checkpoint(name))
 		db, err := pebble.Open(name, &pebble.Options{FS: fs, Logger: pebbleLogger{func(err error) { panic(err) }}})
 		must(t, err)

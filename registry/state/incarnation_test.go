@@ -71,7 +71,8 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 
 	// Incarnations survive a restart, and another node derives the same ones from the log.
 	fx.checkIntegrity()
-	want, all := dump(t, fx.store), fx.store.Incarnations()
+	want := dump(t, fx.store)
+	all := fx.store.Incarnations()
 	must(t, fx.store.Close())
 	fx.store = openMem(t, fs)
 	defer fx.store.Close()
@@ -123,19 +124,25 @@ func TestIncarnationNeedsLevel2(t *testing.T) {
 func TestSharedHistory(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
-	l := Incarnations{{Number: 10, Position: 2, Index: 9}, {Number: 20, Position: 7, Index: 30}, {Number: 30, Position: 3, Index: 12}, {Number: 40, Position: 5, Index: 20}}
-	for number, want := range map[uint64]struct {
+	l := Incarnations{
+		{Number: 10, Position: 2, Index: 9},
+		{Number: 20, Position: 7, Index: 30},
+		{Number: 30, Position: 3, Index: 12},
+		{Number: 40, Position: 5, Index: 20},
+	}
+	cases := map[uint64]struct {
 		position, index uint64
 		known           bool
 	}{
-		0:  {all, all, true}, // the present one
-		40: {all, all, true},
-		30: {5, 20, true},
-		20: {3, 12, true}, // the minimum over all later restores
-		10: {3, 12, true},
-		11: {0, 0, false},
-		50: {0, 0, false},
-	} {
+		0:  {position: all, index: all, known: true}, // the present one
+		40: {position: all, index: all, known: true},
+		30: {position: 5, index: 20, known: true},
+		20: {position: 3, index: 12, known: true}, // the minimum over all later restores
+		10: {position: 3, index: 12, known: true},
+		11: {position: 0, index: 0, known: false},
+		50: {position: 0, index: 0, known: false},
+	}
+	for number, want := range cases {
 		if position, index, known := l.Shared(number); position != want.position || index != want.index || known != want.known {
 			t.Errorf("Shared(%d) = %d, %d, %t, want %+v", number, position, index, known, want)
 		}

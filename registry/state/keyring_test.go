@@ -56,7 +56,8 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 	provider := n.prove(fx, o.id)
 	a, err := proof.VerifyAt(func(registry.ID) registry.Country { return fx.country }, b, n.trust, provider.Subject, fx.now.Time())
 	must(n.t, err)
-	node, proved := fx.record(p.id).Strands[0], a.Strands[0]
+	node := fx.record(p.id).Strands[0]
+	proved := a.Strands[0]
 	if (len(node.Endpoints) > 0) != want || (len(proved.Endpoints) > 0) != want || node.Withheld != proved.Withheld ||
 		(node.Acceptance == nil) != (proved.Accepted == nil) {
 		n.t.Errorf("in %s, want accepted to be %v\nthe node shows %+v\nand proves %+v", fx.country, want, node, proved)
@@ -67,35 +68,70 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		after  time.Duration // between the acceptance and the change
 		change func(*fixture, *org)
 		want   bool // the acceptance still counts
 	}{
-		"retired in the same second": {0, func(fx *fixture, o *org) { fx.retire(o, 0) }, true},
-		"retired and dropped":        {0, func(fx *fixture, o *org) { fx.retire(o, 0); fx.replaceKey(o) }, true},
-		"stolen later and dropped":   {long, func(fx *fixture, o *org) { fx.retire(o, time.Minute); fx.replaceKey(o) }, true},
-		"stolen before":              {time.Minute, func(fx *fixture, o *org) { fx.retire(o, long) }, false},
-		"stolen before and dropped":  {time.Minute, func(fx *fixture, o *org) { fx.retire(o, long); fx.replaceKey(o) }, false},
-		"removed":                    {long, (*fixture).replaceKey, false},
-		"removed by a thief": {0, func(fx *fixture, o *org) {
-			before := o.last.Record
-			fx.replaceKey(o)
-			fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, before))
-		}, true},
-		"retired by a thief, then removed": {0, func(fx *fixture, o *org) {
-			fx.retire(o, 0)
-			o.signKey = testkit.Key()
-			fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, o.orgRecord()))
-		}, false},
-		"dropped, and declared stolen under another id": {0, func(fx *fixture, o *org) {
-			old := o.last.Record.Keys[0]
-			fx.retire(o, 0)
-			fx.replaceKey(o)
-			old.ID, old.Retired = "old", new(int64(0))
-			fx.editKeys(o, func(keys []registry.Key) []registry.Key { return append(keys, old) })
-		}, false},
-	} {
+		"retired in the same second": {after: 0, change: func(fx *fixture, o *org) { fx.retire(o, 0) }, want: true},
+		"retired and dropped": {
+			after: 0,
+			change: func(fx *fixture, o *org) {
+				fx.retire(o, 0)
+				fx.replaceKey(o)
+			},
+			want: true,
+		},
+		"stolen later and dropped": {
+			after: long,
+			change: func(fx *fixture, o *org) {
+				fx.retire(o, time.Minute)
+				fx.replaceKey(o)
+			},
+			want: true,
+		},
+		"stolen before": {after: time.Minute, change: func(fx *fixture, o *org) { fx.retire(o, long) }, want: false},
+		"stolen before and dropped": {
+			after: time.Minute,
+			change: func(fx *fixture, o *org) {
+				fx.retire(o, long)
+				fx.replaceKey(o)
+			},
+			want: false,
+		},
+		"removed": {after: long, change: (*fixture).replaceKey, want: false},
+		"removed by a thief": {
+			after: 0,
+			change: func(fx *fixture, o *org) {
+				before := o.last.Record
+				fx.replaceKey(o)
+				fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, before))
+			},
+			want: true,
+		},
+		"retired by a thief, then removed": {
+			after: 0,
+			change: func(fx *fixture, o *org) {
+				fx.retire(o, 0)
+				o.signKey = testkit.Key()
+				fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, o.orgRecord()))
+			},
+			want: false,
+		},
+		"dropped, and declared stolen under another id": {
+			after: 0,
+			change: func(fx *fixture, o *org) {
+				old := o.last.Record.Keys[0]
+				fx.retire(o, 0)
+				fx.replaceKey(o)
+				old.ID = "old"
+				old.Retired = new(int64(0))
+				fx.editKeys(o, func(keys []registry.Key) []registry.Key { return append(keys, old) })
+			},
+			want: false,
+		},
+	}
+	for name, c := range cases {
 		for _, movesFirst := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, moves first %v", name, movesFirst), func(t *testing.T) {
 				n := newNetwork(t)
@@ -180,7 +216,8 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.createProvider("Vault")
 	d := n.xa.newStrand("purchases", vault.id)
-	alice, before := n.xa.createPassport(d), vault.last.Record
+	alice := n.xa.createPassport(d)
+	before := vault.last.Record
 	n.xa.replaceKey(vault)
 	n.xa.mustSucceed(n.xa.submitAcceptance(vault, alice.id, d.Digest, true))
 	n.wantAccepted(true, n.xa, alice, n.xa, vault)

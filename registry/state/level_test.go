@@ -34,22 +34,43 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 	newer := strings.Replace(payload, `"record":{`, `"record":{"motto":"onward",`, 1)
 	acceptance := fx.anyAcceptance()
 	before := dump(t, fx.store)
-	for _, tt := range []struct {
+	cases := []struct {
 		name string
 		Command
 		wantText string
 	}{
-		{"a member of a newer release", Command{Type: OperationCommand, Bytes: []byte(sign(registry.TypOperation, newer) + "~")}, "/record/motto: unknown member"},
+		{
+			"a member of a newer release",
+			Command{Type: OperationCommand, Bytes: []byte(sign(registry.TypOperation, newer) + "~")},
+			"/record/motto: unknown member",
+		},
 		{"no operation", Command{Type: OperationCommand, Bytes: []byte("a.b.c~")}, "(operation)"},
 		{"too long an operation", Command{Type: OperationCommand, Bytes: []byte(strings.Repeat("A", 40_000))}, "expected at most"},
-		{"a status of a newer release", Command{Type: StatusCommand, Bytes: []byte(sign(registry.TypStatus, `{"v":2}`))}, "(status)"},
-		{"an acceptance of a newer release", Command{Type: AcceptanceCommand, Bytes: []byte(sign(registry.TypAcceptance, `{"v":1,"until":7}`))}, "unknown member"},
-		{"an acceptance whose provider is not pinned", Command{Type: AcceptanceCommand, Bytes: []byte(acceptance)}, "which version of the signer's record"},
-		{"a policy of a newer release", Command{Type: PolicyCommand, Bytes: []byte(sign(registry.TypPolicy, `{"v":1,"fees":1}`))}, "unknown member"},
+		{
+			"a status of a newer release",
+			Command{Type: StatusCommand, Bytes: []byte(sign(registry.TypStatus, `{"v":2}`))},
+			"(status)",
+		},
+		{
+			"an acceptance of a newer release",
+			Command{Type: AcceptanceCommand, Bytes: []byte(sign(registry.TypAcceptance, `{"v":1,"until":7}`))},
+			"unknown member",
+		},
+		{
+			"an acceptance whose provider is not pinned",
+			Command{Type: AcceptanceCommand, Bytes: []byte(acceptance)},
+			"which version of the signer's record",
+		},
+		{
+			"a policy of a newer release",
+			Command{Type: PolicyCommand, Bytes: []byte(sign(registry.TypPolicy, `{"v":1,"fees":1}`))},
+			"unknown member",
+		},
 		{"a level of another length", Command{Type: LevelCommand, Bytes: []byte{1}}, "expected 4"},
 		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},
 		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
-	} {
+	}
+	for _, tt := range cases {
 		b := Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}, tt.Command}}
 		data, err := b.Encode()
 		must(t, err)
@@ -86,14 +107,18 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 		return ok && op.Record != nil && op.Record.Name == "onward"
 	}}}
 	with := &registry.Operation{Content: registry.Content{Record: &registry.Record{Name: "onward"}}}
-	for _, tt := range []struct {
+	cases := []struct {
 		object  any
 		level   uint32
 		refused bool
 	}{
-		{with, 2, true}, {with, 3, false}, {with, 4, false},
-		{&registry.Operation{}, 2, false}, {&registry.Policy{}, 2, false},
-	} {
+		{object: with, level: 2, refused: true},
+		{object: with, level: 3, refused: false},
+		{object: with, level: 4, refused: false},
+		{object: &registry.Operation{}, level: 2, refused: false},
+		{object: &registry.Policy{}, level: 2, refused: false},
+	}
+	for _, tt := range cases {
 		err := checkAdditions(motto, tt.object, tt.level)
 		if (err != nil) != tt.refused {
 			t.Errorf("%T at level %d: got %v, want refused: %t", tt.object, tt.level, err, tt.refused)
@@ -120,7 +145,12 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
-	signers := map[CommandType]jws.PrivateKey{OperationCommand: p.keys[0], StatusCommand: fx.accreditationKey, AcceptanceCommand: o.signKey, PolicyCommand: fx.accreditationKey}
+	signers := map[CommandType]jws.PrivateKey{
+		OperationCommand:  p.keys[0],
+		StatusCommand:     fx.accreditationKey,
+		AcceptanceCommand: o.signKey,
+		PolicyCommand:     fx.accreditationKey,
+	}
 
 	// The seeds are one valid payload of each kind.
 	add := func(typ CommandType, m jws.Message, disclosures string) { f.Add(uint8(typ), m.Payload(), disclosures) }
@@ -131,7 +161,14 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	add(OperationCommand, fx.signOp(p, registry.Erase, firstKey, noUndo, nil).Message(), "")
 	o.keys[0] = p.keys[0] // the key with which the fuzz target signs operations
 	add(OperationCommand, fx.signOp(&person{keys: o.keys}, registry.Create, firstKey, noUndo, o.orgRecord()).Message(), "")
-	status, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgSuspended, Epoch: 2, Iat: fx.now.Unix(), Reason: "as asked"}.Sign(fx.accreditationKey)
+	status, err := registry.StatusContent{
+		Sub:    o.id,
+		Head:   o.head,
+		Status: registry.OrgSuspended,
+		Epoch:  2,
+		Iat:    fx.now.Unix(),
+		Reason: "as asked",
+	}.Sign(fx.accreditationKey)
 	must(f, err)
 	add(StatusCommand, status, "")
 	add(AcceptanceCommand, fx.signAcceptance(o, p.id, d.Digest, true).Message(), "")
@@ -230,7 +267,8 @@ func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 				}
 				usesTable := (from.Name == "strings" || from.Name == "bytes") && slices.Contains(tables, use.Sel.Name)
 				if from.Name == "unicode" || usesTable {
-					t.Errorf("%s uses %s.%s, want a table that is written out, as in package names", set.Position(use.Pos()), from.Name, use.Sel.Name)
+					t.Errorf("%s uses %s.%s, want a table that is written out, as in package names",
+						set.Position(use.Pos()), from.Name, use.Sel.Name)
 				}
 				return true
 			})

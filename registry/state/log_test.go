@@ -39,7 +39,11 @@ func (fx *fixture) raiseTo(level uint32) {
 // applySyntheticCreates applies synthetic creates, 256 an entry.
 func (fx *fixture) applySyntheticCreates(entries int) {
 	fx.t.Helper()
-	g := &createGenerator{rng: rand.NewChaCha8([32]byte{byte(fx.index)}), iat: fx.now.Unix(), providers: []registry.ID{fx.anyProvider()}}
+	g := &createGenerator{
+		rng:       rand.NewChaCha8([32]byte{byte(fx.index)}),
+		iat:       fx.now.Unix(),
+		providers: []registry.ID{fx.anyProvider()},
+	}
 	for range entries {
 		var commands []Command
 		for range 256 {
@@ -74,7 +78,8 @@ func TestFollowLog(t *testing.T) {
 	stop()
 	must(t, followAll(fx.store))
 	if size := uint64(fx.store.visible.Load().trees.Log.Size()); size != fx.store.NextPosition() || fx.store.Unlogged() != 0 {
-		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0", size, fx.store.NextPosition(), fx.store.Unlogged())
+		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0",
+			size, fx.store.NextPosition(), fx.store.Unlogged())
 	}
 	fx.checkIntegrity()
 	before := fx.index
@@ -226,7 +231,8 @@ func TestSealCommand(t *testing.T) {
 	case entries[0].ID != "":
 		t.Errorf("journal entry of the seal: entries[0].ID = %q, want it empty", entries[0].ID)
 	case entries[0].Subject != registry.SubjectKey(fx.store.visible.Load().trees.Map.Root()):
-		t.Errorf("journal entry of the seal: entries[0].Subject = %v, want %v", entries[0].Subject, registry.SubjectKey(fx.store.visible.Load().trees.Map.Root()))
+		t.Errorf("journal entry of the seal: entries[0].Subject = %v, want %v",
+			entries[0].Subject, registry.SubjectKey(fx.store.visible.Load().trees.Map.Root()))
 	}
 }
 
@@ -305,7 +311,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 
 	// The key spaces are H for the head with both roots, L for the log's tiles, M for the map's rows and B for its
 	// buckets.
-	for _, c := range []struct {
+	cases := []struct {
 		space    byte
 		bytes    []int
 		wantText string
@@ -316,7 +322,8 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		// Bytes 0 to 7 of a row say since when the rest holds. An earlier time changes nothing.
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
-	} {
+	}
+	for _, c := range cases {
 		keys, err := fx.store.writer.keysWithPrefix([]byte{'l', c.space}, 1000)
 		must(t, err)
 		if len(keys) == 0 {
@@ -409,7 +416,8 @@ func TestPoliciesInTheJournal(t *testing.T) {
 		s := openMem(t, vfs.NewMem())
 		fx := &fixture{t: t, store: s, now: start, accreditationKey: testkit.Key()}
 		p := registry.DefaultPolicy(testCountry)
-		p.Accreditation, p.Iat = []jws.Multikey{fx.accreditationKey.Public().Multikey()}, start.Unix()
+		p.Accreditation = []jws.Multikey{fx.accreditationKey.Public().Multikey()}
+		p.Iat = start.Unix()
 		for ; p.Version <= before; p.Version++ {
 			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 		}
@@ -436,9 +444,11 @@ func TestPoliciesInTheJournal(t *testing.T) {
 			case signed.Version != first+uint64(i):
 				t.Errorf("after %d policies, entry %d: signed.Version = %v, want %v", before, i, signed.Version, first+uint64(i))
 			case e.Subject != registry.SubjectKey(merkle.PolicyKey(string(testCountry))):
-				t.Errorf("after %d policies, entry %d: Subject = %v, want %v", before, i, e.Subject, registry.SubjectKey(merkle.PolicyKey(string(testCountry))))
+				t.Errorf("after %d policies, entry %d: Subject = %v, want %v",
+					before, i, e.Subject, registry.SubjectKey(merkle.PolicyKey(string(testCountry))))
 			case commitmentOf(*e.Salt, string(e.Object)) != e.Commitment:
-				t.Errorf("after %d policies, entry %d: commitmentOf(*Salt, string(Object)) = %v, want %v", before, i, commitmentOf(*e.Salt, string(e.Object)), e.Commitment)
+				t.Errorf("after %d policies, entry %d: commitmentOf(*Salt, string(Object)) = %v, want %v",
+					before, i, commitmentOf(*e.Salt, string(e.Object)), e.Commitment)
 			}
 		}
 		fx.checkIntegrity()
@@ -469,7 +479,8 @@ func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 	var epochs [2]uint64
 	for i := range epochs {
 		fx := newFixture(t)
-		fx.now, fx.index = fx.now-window+registry.Millis(i), fx.index+uint64(i) // the index decides the seed
+		fx.now = fx.now - window + registry.Millis(i)
+		fx.index = fx.index + uint64(i) // the index decides the seed
 		epochs[i] = fx.mustSucceed(fx.submit(IncarnationProposal(0, 1), nil, nil)).Seq
 	}
 	if epochs[0] == epochs[1] {

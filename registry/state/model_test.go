@@ -68,10 +68,15 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 			return true, nil
 		}
 	}
-	env := registry.Env{Now: m.nextTime(now), Policy: m.policy, Held: func(registry.Digest) (d registry.Disclosure, ok bool) { return }}
+	env := registry.Env{
+		Now:    m.nextTime(now),
+		Policy: m.policy,
+		Held:   func(registry.Digest) (d registry.Disclosure, ok bool) { return },
+	}
 	var l *registry.Lineage
 	if r != nil {
-		l, env.InForce = r.lineage, r.inForce()
+		l = r.lineage
+		env.InForce = r.inForce()
 		env.RecordAt = func(seq uint64) (*registry.Record, error) { return r.record(seq), nil }
 		env.Held = func(d registry.Digest) (registry.Disclosure, bool) {
 			x, ok := r.disclosed[d]
@@ -85,11 +90,16 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 	m.appendEntry(actEntries[op.Act], now)
 	next := v.Next()
 	if r == nil {
-		r = &modelRecord{undone: map[uint64]bool{}, disclosed: map[registry.Digest]registry.Disclosure{},
-			until: map[registry.Digest]registry.Millis{}, strands: map[registry.Digest]*registry.AcceptanceState{}}
+		r = &modelRecord{
+			undone:    map[uint64]bool{},
+			disclosed: map[registry.Digest]registry.Disclosure{},
+			until:     map[registry.Digest]registry.Millis{},
+			strands:   map[registry.Digest]*registry.AcceptanceState{},
+		}
 		m.records[op.ID] = r
 	}
-	r.lineage, r.ops = &next, append(r.ops, op)
+	r.lineage = &next
+	r.ops = append(r.ops, op)
 	for _, s := range v.Undone() {
 		r.undone[s.Seq] = true
 	}
@@ -346,8 +356,13 @@ func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	fx := fixtureOn(rt, openMem(rt, fs))
 	// With a small sweep limit, due rows pile up.
 	fx.store.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
-	a := &actor{fixture: fx, rt: rt, remembered: provedSubjects{}, m: &model{policy: fx.store.Policy(), records: map[registry.ID]*modelRecord{},
-		acceptances: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: fx.store.LastTime()}}
+	a := &actor{
+		fixture:    fx,
+		rt:         rt,
+		remembered: provedSubjects{},
+		m: &model{policy: fx.store.Policy(), records: map[registry.ID]*modelRecord{},
+			acceptances: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: fx.store.LastTime()},
+	}
 	for _, name := range []string{"Vault", "Fault"} {
 		o := &org{person: *newPerson(rt), signKey: testkit.Key(), name: name, url: "https://vault.example/"}
 		a.orgs = append(a.orgs, o)
@@ -360,7 +375,8 @@ func newActor(rt *rapid.T, fs vfs.FS) *actor {
 // to date in small steps.
 func (a *actor) openReplica(fs vfs.FS) *Store {
 	s := openMem(a.rt, fs)
-	s.writer.sweeps, s.chunk = a.store.writer.sweeps, 3
+	s.writer.sweeps = a.store.writer.sweeps
+	s.chunk = 3
 	return s
 }
 
@@ -403,7 +419,10 @@ func (a *actor) send(p *person, op *registry.Operation) {
 		a.rt.Fatalf("%s by %s: %v (known %v), want %v (known %v)", op.Act, op.Signer, err, r.Known, want, known)
 	}
 	if err == nil && !known && p != nil {
-		p.id, p.head, p.seq, p.last = op.ID, op.Name, op.Seq, op
+		p.id = op.ID
+		p.head = op.Name
+		p.seq = op.Seq
+		p.last = op
 		a.operations = append(a.operations, op)
 	}
 }
@@ -584,17 +603,24 @@ func (a *actor) actOrg() {
 }
 
 func (a *actor) sendStatus(o *org) {
-	st := rapid.SampledFrom([]registry.OrgStatus{registry.OrgActive, registry.OrgActive, registry.OrgSuspended}).Draw(a.rt, "status")
+	st := rapid.SampledFrom([]registry.OrgStatus{
+		registry.OrgActive, registry.OrgActive, registry.OrgSuspended,
+	}).Draw(a.rt, "status")
 	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: st, Epoch: 1, Iat: a.now.Unix()}.Sign(a.accreditationKey)
 	must(a.rt, err)
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(a.rt, err)
 	r := a.m.records[o.id]
 	at := a.m.nextTime(a.now)
-	next, want := r.acc.Check(s, registry.StatusEnv{Now: a.m.nextTime(a.now), Policy: a.m.policy, Lineage: r.lineage, InForce: r.inForce(),
+	next, want := r.acc.Check(s, registry.StatusEnv{
+		Now:     a.m.nextTime(a.now),
+		Policy:  a.m.policy,
+		Lineage: r.lineage,
+		InForce: r.inForce(),
 		Named: func(op registry.OpID) (uint64, *registry.Record, error) {
 			return r.lineage.Seq, r.ops[r.lineage.Seq].Record, nil
-		}})
+		},
+	})
 	res, err := a.submit(a.store.Check(s, a.now))
 	if res.Known {
 		return
@@ -632,7 +658,13 @@ func (a *actor) accept(p *person) {
 // applyAcceptance submits an acceptance to the store and to the model, and compares the results.
 func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 	r := a.m.records[acc.Sub]
-	env := registry.AcceptanceEnv{Now: a.m.nextTime(a.now), Policy: a.m.policy, Passport: r.lineage, Provider: a.m.records[o.id].lineage, ProviderRecord: a.m.records[o.id].inForce()}
+	env := registry.AcceptanceEnv{
+		Now:            a.m.nextTime(a.now),
+		Policy:         a.m.policy,
+		Passport:       r.lineage,
+		Provider:       a.m.records[o.id].lineage,
+		ProviderRecord: a.m.records[o.id].inForce(),
+	}
 	if x, ok := r.disclosed[acc.Strand]; ok && slices.Contains(r.inForce().Strands, acc.Strand) {
 		env.Strand = &x.Strand
 	}
@@ -652,7 +684,9 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 		if res.Seq != next.Count-1 {
 			a.rt.Fatalf("acceptance has seq %d in the journal, want %d", res.Seq, next.Count-1)
 		}
-		r.strands[acc.Strand], a.m.acceptances[acc.Name], a.acceptances = &next, true, append(a.acceptances, acc)
+		r.strands[acc.Strand] = &next
+		a.m.acceptances[acc.Name] = true
+		a.acceptances = append(a.acceptances, acc)
 		typ := registry.EntryWithdrawn
 		if next.Accepted {
 			typ = registry.EntryAccepted
@@ -664,7 +698,9 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 
 // advanceClock advances the clock, often to around the end of a recovery window.
 func (a *actor) advanceClock() {
-	a.now += rapid.SampledFrom([]registry.Millis{0, 1, 10, 1000, 3600_000, 10 * 3600_000, window, window + 1, window - 10}).Draw(a.rt, "pass")
+	a.now += rapid.SampledFrom([]registry.Millis{
+		0, 1, 10, 1000, 3600_000, 10 * 3600_000, window, window + 1, window - 10,
+	}).Draw(a.rt, "pass")
 }
 
 // replay submits an earlier operation and an earlier acceptance again.

@@ -22,8 +22,15 @@ const untilFinal = registry.DefaultRecoveryWindow + time.Minute
 
 // signTransfer signs a transfer with the second key, which the first can undo.
 func (fx *fixture) signTransfer(p *person, to registry.Country) *registry.Operation {
-	op, err := registry.Content{Act: registry.Transfer, ID: p.id, Prev: p.head, Seq: p.seq + 1, Iat: fx.now.Unix(), To: to,
-		Record: p.last.Record}.Sign(p.keys[1])
+	op, err := registry.Content{
+		Act:    registry.Transfer,
+		ID:     p.id,
+		Prev:   p.head,
+		Seq:    p.seq + 1,
+		Iat:    fx.now.Unix(),
+		To:     to,
+		Record: p.last.Record,
+	}.Sign(p.keys[1])
 	must(fx.t, err)
 	return op
 }
@@ -36,8 +43,12 @@ func (fx *fixture) arrivalOf(p *person, bundleOf registry.ID, known ...registry.
 }
 
 func (fx *fixture) signArrival(p *person, b *proof.Bundle) string {
-	m, err := registry.ArrivalContent{Sub: p.id, From: fx.country, Seal: registry.DigestOf(b.Seal.Root),
-		Iat: fx.now.Unix()}.Sign(p.keys[1])
+	m, err := registry.ArrivalContent{
+		Sub:  p.id,
+		From: fx.country,
+		Seal: registry.DigestOf(b.Seal.Root),
+		Iat:  fx.now.Unix(),
+	}.Sign(p.keys[1])
 	must(fx.t, err)
 	return m.Compact()
 }
@@ -119,9 +130,14 @@ func (fx *fixture) countTraces(p *person) (n int) {
 func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
-	near, far := from.createProvider("Coffre"), to.createProvider("Tresor")
-	hidden, err := registry.NewDisclosure(registry.Strand{ID: "health", Provider: near.id, Path: "h",
-		Visibility: registry.Granted})
+	near := from.createProvider("Coffre")
+	far := to.createProvider("Tresor")
+	hidden, err := registry.NewDisclosure(registry.Strand{
+		ID:         "health",
+		Provider:   near.id,
+		Path:       "h",
+		Visibility: registry.Granted,
+	})
 	must(t, err)
 	public := from.newStrand("purchases", far.id)
 	alice := from.createPassport(public, hidden)
@@ -131,7 +147,8 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	// crash rebuilds both countries from their Raft logs, and checks where the passport lives.
 	crash := func(home *fixture) {
 		t.Helper()
-		*from, *to = *n.fork(from), *n.fork(to)
+		*from = *n.fork(from)
+		*to = *n.fork(to)
 		n.wantHome(alice, home)
 	}
 
@@ -224,7 +241,8 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n := newNetwork(t)
 	fx := n.xa
-	alice, vault := fx.createPassport(), fx.createProvider("Coffre")
+	alice := fx.createPassport()
+	vault := fx.createProvider("Coffre")
 	n.wantRefused(registry.Forbidden, "only passports", errorOf(fx.submitOp(fx.signTransfer(&vault.person, "xb"))))
 	n.wantRefused(registry.Invalid, "another country", errorOf(fx.submitOp(fx.signTransfer(alice, "xa"))))
 	n.wantRefused(registry.Forbidden, "cannot verify proofs from country xd", errorOf(fx.submitOp(fx.signTransfer(alice, "xd"))))
@@ -240,7 +258,9 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	fx.now = fx.now.Add(untilFinal)
 	fx.mustApply(alice, fx.signTransfer(alice, "xc"))
 	longer := *fx.store.Policy()
-	longer.Version, longer.RecoveryWindow, longer.PerDay = 2, 2*longer.RecoveryWindow, 30
+	longer.Version = 2
+	longer.RecoveryWindow = 2 * longer.RecoveryWindow
+	longer.PerDay = 30
 	longer.PerHour = 10
 	fx.mustSucceed(fx.submitPolicy(longer, fx.accreditationKey))
 	n.advance(untilFinal)
@@ -297,7 +317,8 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
-	alice, decoys := from.createPassport(), make([]registry.Digest, registry.MaxStrands)
+	alice := from.createPassport()
+	decoys := make([]registry.Digest, registry.MaxStrands)
 	for i := range decoys {
 		decoys[i] = registry.DigestOf([32]byte{byte(i)})
 	}
@@ -307,7 +328,8 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	}
 
 	// A fork of the old country closes the passport with a different history.
-	forked, aliceOnFork := n.fork(from), *alice
+	forked := n.fork(from)
+	aliceOnFork := *alice
 	forked.now++
 	forked.mustApply(&aliceOnFork, forked.signTransfer(&aliceOnFork, "xb"))
 	n.transferAndClose(alice, from, to)
@@ -356,12 +378,16 @@ func TestFourMovesOnSampledRoutes(t *testing.T) {
 func moveFourTimes(t *testing.T, oneIn int) {
 	for route := 0; route < 1<<registry.MaxMoves; route += oneIn {
 		t.Run(fmt.Sprintf("%04b", route), func(t *testing.T) {
-			n, at, rng := newNetwork(t), 0, rand.New(rand.NewPCG(uint64(route), 1))
+			n := newNetwork(t)
+			at := 0
+			rng := rand.New(rand.NewPCG(uint64(route), 1))
 			vault := n.xa.createProvider("Coffre")
 			d := n.xa.newStrand("purchases", vault.id)
 			alice := n.xa.createPassport(d)
 			for hop := range registry.MaxMoves {
-				from, accepted, removed := n.all()[at], rng.IntN(3) > 0, rng.IntN(4) == 0
+				from := n.all()[at]
+				accepted := rng.IntN(3) > 0
+				removed := rng.IntN(4) == 0
 				at = (at + 1 + route>>hop&1) % 3
 				to := n.all()[at]
 				from.mustSucceed(from.acceptFrom(n.xa, vault, alice.id, d.Digest, accepted))
@@ -417,7 +443,7 @@ func TestVerifyRefusesForgedMove(t *testing.T) {
 	later, _ := n.xa.publishBundle(alice.id, proof.Query{})
 
 	// Each case tampers with Alice's history. Its key is a part of the expected error.
-	for want, alter := range map[string]func(*proof.History){
+	cases := map[string]func(*proof.History){
 		`belongs to country "xa"`:      func(h *proof.History) { h.Closings = nil },
 		`belongs to country "xb" here`: func(h *proof.History) { h.Closings = append(h.Closings, h.Closings...) },
 		"proof of its move 1":          func(h *proof.History) { h.Closings = other.Record.Closings },
@@ -433,7 +459,8 @@ func TestVerifyRefusesForgedMove(t *testing.T) {
 		"the arrival names another seal": func(h *proof.History) {
 			h.Closings[0] = proof.Closing{Log: later.Log, Seal: later.Seal, Policy: *later.Policy, Map: later.Record.Map}
 		},
-	} {
+	}
+	for want, alter := range cases {
 		b, _ := n.xb.publishBundle(alice.id, proof.Query{})
 		alter(b.Record)
 		_, err := proof.Verify(b, n.trust, nil, n.xb.now.Time())

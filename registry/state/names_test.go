@@ -88,7 +88,14 @@ func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
-	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: registry.OrgSuspended, Epoch: 1, Iat: fx.now.Unix(), Reason: "lost\u200bdata"}.Sign(fx.accreditationKey)
+	msg, err := registry.StatusContent{
+		Sub:    o.id,
+		Head:   o.head,
+		Status: registry.OrgSuspended,
+		Epoch:  1,
+		Iat:    fx.now.Unix(),
+		Reason: "lost\u200bdata",
+	}.Sign(fx.accreditationKey)
 	must(t, err)
 	st, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(t, err)
@@ -127,7 +134,8 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 			t.Errorf("%d rows an entry: %q are found by their new form, want %q", sweeps, got, want)
 		}
 		if fx.searchByName("lodz") != nil || !slices.Equal(fx.searchByName("bank lodzki"), []string{bank.name}) {
-			t.Errorf("%d rows an entry: the old name finds %q and the new one %q, want only the new one to match", sweeps, fx.searchByName("lodz"), fx.searchByName("bank lodzki"))
+			t.Errorf("%d rows an entry: the old name finds %q and the new one %q, want only the new one to match",
+				sweeps, fx.searchByName("lodz"), fx.searchByName("bank lodzki"))
 		}
 		if got := fx.countRows(spaceIndex); got != before {
 			t.Errorf("%d rows an entry: the index has %d rows, want %d, and none of the old form", sweeps, got, before)

@@ -40,8 +40,11 @@ func TestOrganisationSearch(t *testing.T) {
 	gone := fx.createProvider("Gone")
 	fx.mustDeactivate(&gone.person)
 	fx.createPassport()
-	sorted := func(names []string) []string { slices.Sort(names); return names }
-	for _, c := range []struct {
+	sorted := func(names []string) []string {
+		slices.Sort(names)
+		return names
+	}
+	cases := []struct {
 		what string
 		q    OrganisationQuery
 		want []string
@@ -56,7 +59,8 @@ func TestOrganisationSearch(t *testing.T) {
 		{"domain", OrganisationQuery{Domain: "vault.example", Name: "o"}, []string{"Other"}},
 		{"another domain", OrganisationQuery{Domain: "vault.exampl"}, nil},
 		{"LEI", OrganisationQuery{LEI: "5493001KJTIIGC8Y1R12"}, nil},
-	} {
+	}
+	for _, c := range cases {
 		if got := sorted(fx.search(c.q)); !slices.Equal(got, sorted(c.want)) {
 			t.Errorf("%s: %q, want %q", c.what, got, c.want)
 		}

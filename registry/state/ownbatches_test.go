@@ -62,9 +62,15 @@ func TestBloomReaderAgreesWithGet(t *testing.T) {
 		// The record's key, a missing row, and a prefix and an extension of the record's key.
 		for _, key := range [][]byte{r.key(), r.operation(7), r.key()[:20], append(r.key(), 0)} {
 			var got, want []byte
-			found, err := p.view(key, func(v []byte) error { got = bytes.Clone(v); return nil })
+			found, err := p.view(key, func(v []byte) error {
+				got = bytes.Clone(v)
+				return nil
+			})
 			must(t, err)
-			there, err := committed{fx.store.db}.view(key, func(v []byte) error { want = bytes.Clone(v); return nil })
+			there, err := committed{fx.store.db}.view(key, func(v []byte) error {
+				want = bytes.Clone(v)
+				return nil
+			})
 			must(t, err)
 			if found != there || !bytes.Equal(got, want) {
 				t.Fatalf("row %x: found %t with %d bytes, want %t with %d", key, found, len(got), there, len(want))

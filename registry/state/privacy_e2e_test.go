@@ -43,15 +43,18 @@ func wantSameTiming(t *testing.T, what string, prepare func() [2]func()) {
 func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	o, stranger := fx.createProvider("Vault"), fx.createProvider("Stranger")
+	o := fx.createProvider("Vault")
+	stranger := fx.createProvider("Stranger")
 	p, granted := fx.createPaddedPassport(o, registry.Granted)
 	digests := p.last.Record.Strands
 	decoy := digests[0]
 	if decoy == granted.Digest {
 		decoy = digests[1]
 	}
-	for what, acceptance := range map[string]func(registry.Digest) *registry.Acceptance{
-		"signed by another provider": func(d registry.Digest) *registry.Acceptance { return fx.signAcceptance(stranger, p.id, d, true) },
+	cases := map[string]func(registry.Digest) *registry.Acceptance{
+		"signed by another provider": func(d registry.Digest) *registry.Acceptance {
+			return fx.signAcceptance(stranger, p.id, d, true)
+		},
 		"a guess at what the provider has signed": func(d registry.Digest) *registry.Acceptance {
 			signed := fx.signAcceptance(o, p.id, d, true)
 			if d == granted.Digest {
@@ -59,7 +62,8 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 			}
 			return withBadSignature(t, signed)
 		},
-	} {
+	}
+	for what, acceptance := range cases {
 		refusal := func(d registry.Digest) func() {
 			a := acceptance(d)
 			return func() {

@@ -40,12 +40,24 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 			moves bool // whether the record's position changes, if the strand is public
 			do    func()
 		}{
-			{"its provider accepts it", true, func() { fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true)) }},
-			{"its provider moves", false, func() {
-				o.url = "https://moved.example/"
-				fx.mustUpdate(&o.person, firstKey, o.orgRecord())
-			}},
-			{"its provider is suspended", false, func() { fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1)) }},
+			{
+				name:  "its provider accepts it",
+				moves: true,
+				do:    func() { fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true)) },
+			},
+			{
+				name:  "its provider moves",
+				moves: false,
+				do: func() {
+					o.url = "https://moved.example/"
+					fx.mustUpdate(&o.person, firstKey, o.orgRecord())
+				},
+			},
+			{
+				name:  "its provider is suspended",
+				moves: false,
+				do:    func() { fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1)) },
+			},
 		} {
 			before := fx.record(p.id)
 			event.do()
@@ -64,7 +76,8 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 			t.Fatal("the disclosure was not dropped")
 		}
 		if current := fx.store.Current(before.Stamp); current == isPublic {
-			t.Errorf("%s strand: Current(earlier view) = %t after its disclosure was dropped, want %t", visibility, current, !current)
+			t.Errorf("%s strand: Current(earlier view) = %t after its disclosure was dropped, want %t",
+				visibility, current, !current)
 		}
 		fx.checkIntegrity()
 	}

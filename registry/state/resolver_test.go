@@ -74,7 +74,8 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	status := http.StatusOK
 	if err != nil {
 		body, _ = wire.Encode(wire.ProblemOf(err))
-		typ, status = wire.TypeProblem, wire.ProblemOf(err).Status
+		typ = wire.TypeProblem
+		status = wire.ProblemOf(err).Status
 	}
 	out.Header().Set("Content-Type", typ)
 	out.WriteHeader(status)
@@ -88,7 +89,8 @@ func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 		body, err = fx.store.Log().Tile(tile)
 		return wire.TypeTile, body, err
 	}
-	name, q := path.Base(path.Dir(r.URL.Path)), r.URL.Query()
+	name := path.Base(path.Dir(r.URL.Path))
+	q := r.URL.Query()
 	from, _ := strconv.ParseUint(q.Get(wire.ParamFrom), 10, 64)
 	var b *proof.Bundle
 	if key, _ := hex.DecodeString(name); len(key) == 32 {
@@ -131,7 +133,8 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
-	alice, warm := n.xa.createPassport(d), n.newResolver()
+	alice := n.xa.createPassport(d)
+	warm := n.newResolver()
 
 	// wantStrand expects the strand's endpoint, or the reason why it is withheld.
 	wantStrand := func(r *resolver.Resolver, want string, stale bool) {
@@ -151,10 +154,13 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 
 	// The provider's country fails in each way. Only if it is unreachable does a cached endpoint stay, marked as
 	// stale.
-	for kind, want := range map[resolver.Kind]string{
-		resolver.Unreachable: "country-unreachable", resolver.Suspended: "country-suspended",
-		resolver.Unverifiable: "country-unverifiable", resolver.Untrusted: "provider-foreign",
-	} {
+	cases := map[resolver.Kind]string{
+		resolver.Unreachable:  "country-unreachable",
+		resolver.Suspended:    "country-suspended",
+		resolver.Unverifiable: "country-unverifiable",
+		resolver.Untrusted:    "provider-foreign",
+	}
+	for kind, want := range cases {
 		n.failing["xb"] = kind
 		wantStrand(n.newResolver(), want, false)
 		if kind == resolver.Unreachable {
@@ -179,7 +185,9 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 // After each step of four moves, a resolver with a warm cache and a new one must find the passport.
 func TestResolverFollowsMoves(t *testing.T) {
 	n := newNetwork(t)
-	alice, warm, from := n.xa.createPassport(), n.newResolver(), n.xa
+	alice := n.xa.createPassport()
+	warm := n.newResolver()
+	from := n.xa
 	for _, to := range []*fixture{n.xb, n.xa, n.xc, n.xb} {
 		n.transferAndClose(alice, from, to)
 		for _, r := range []*resolver.Resolver{warm, n.newResolver()} {
@@ -221,8 +229,10 @@ func TestResolverFollowsMoves(t *testing.T) {
 // The old country shows that the passport has moved, and then serves a fork of its log in which it has not.
 func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n := newNetwork(t)
-	alice, r := n.xa.createPassport(), n.newResolver()
-	branch, aliceOnFork := n.fork(n.xa), *alice
+	alice := n.xa.createPassport()
+	r := n.newResolver()
+	branch := n.fork(n.xa)
+	aliceOnFork := *alice
 	n.transferAndClose(alice, n.xa, n.xb)
 	n.resolve(r, alice, resolver.Moved)
 	n.xb.mustSucceed(n.xb.submitAllPages(ArrivalCommand, n.xa.arrivalOf(alice, alice.id)))
@@ -246,7 +256,8 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 
 func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n := newNetwork(t)
-	alice, r := n.xa.createPassport(), n.newResolver()
+	alice := n.xa.createPassport()
+	r := n.newResolver()
 	n.move(alice, n.xa, n.xb)
 	n.failing["xa"] = resolver.Moved
 	n.resolve(r, alice, resolver.Unverifiable)
@@ -260,7 +271,9 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
-			alice, r, from := n.xc.createPassport(), n.newResolver(), n.xc
+			alice := n.xc.createPassport()
+			r := n.newResolver()
+			from := n.xc
 			for _, to := range []*fixture{n.xb, n.xc, n.xa} {
 				n.move(alice, from, to)
 				from.mustSucceed(n.reportArrival(alice, from, to))
@@ -282,7 +295,10 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 
 func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
-	movedOut, stayed, moving, far := n.xa.createPassport(), n.xa.createPassport(), n.xa.createPassport(), n.xa.createPassport()
+	movedOut := n.xa.createPassport()
+	stayed := n.xa.createPassport()
+	moving := n.xa.createPassport()
+	far := n.xa.createPassport()
 	n.move(movedOut, n.xa, n.xc)
 	n.move(far, n.xa, n.xb)
 	n.move(far, n.xb, n.xc)
@@ -308,7 +324,8 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 
 	// A right hint spares the search. A wrong one does no harm.
 	for hint, mayAskOthers := range map[registry.Country]bool{"xc": false, "xb": true, "xa": true, "zz": true} {
-		r, n.requests = n.newResolver(), nil
+		r = n.newResolver()
+		n.requests = nil
 		_, err := r.Find(t.Context(), string(movedOut.id), resolver.Query{Hint: hint})
 		r.Close()
 		if err != nil {
@@ -331,7 +348,9 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 
 func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
-	back, stayed, r := n.xa.createPassport(), n.xa.createPassport(), n.newResolver()
+	back := n.xa.createPassport()
+	stayed := n.xa.createPassport()
+	r := n.newResolver()
 	for _, p := range []*person{back, stayed} {
 		n.move(p, n.xa, n.xb)
 		n.resolve(r, p, noError)

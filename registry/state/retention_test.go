@@ -42,11 +42,15 @@ func (fx *fixture) wantStrands(p *person, want ...registry.Disclosure) {
 // be sent again within this time. After it, the disclosure is gone.
 func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	cases := []struct {
 		name string
 		wait registry.Millis
 		want int // disclosures kept
-	}{{"at the end of the window", window, 1}, {"a moment later", window + 1, 0}} {
+	}{
+		{"at the end of the window", window, 1},
+		{"a moment later", window + 1, 0},
+	}
+	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
@@ -119,7 +123,9 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
-	a, b, c := fx.newStrand("a", o.id), fx.newStrand("b", o.id), fx.newStrand("c", o.id)
+	a := fx.newStrand("a", o.id)
+	b := fx.newStrand("b", o.id)
+	c := fx.newStrand("c", o.id)
 	p := &person{grantKey: testkit.Key()}
 	for range 3 {
 		p.keys = append(p.keys, testkit.Key())

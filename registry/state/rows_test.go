@@ -97,10 +97,14 @@ func TestRowsStoreEveryField(t *testing.T) {
 }
 
 func FuzzDecodeBatch(f *testing.F) {
-	good, err := (&Batch{Time: start, Seed: seedOf(1), Commands: []Command{
-		{Type: OperationCommand, Bytes: []byte("a~")},
-		{Type: AcceptanceCommand, Bytes: []byte("b"), Pins: []Pin{{ID: "i", Head: "h"}}},
-	}}).Encode()
+	good, err := (&Batch{
+		Time: start,
+		Seed: seedOf(1),
+		Commands: []Command{
+			{Type: OperationCommand, Bytes: []byte("a~")},
+			{Type: AcceptanceCommand, Bytes: []byte("b"), Pins: []Pin{{ID: "i", Head: "h"}}},
+		},
+	}).Encode()
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -134,7 +138,10 @@ func FuzzRows(f *testing.F) {
 	defer s.Close()
 	fx := fixtureOn(f, s)
 	fx.createPassport(fx.newStrand("purchases", fx.createProvider("Vault").id))
-	if err := s.Scan(f.Context(), func(k, v []byte) error { f.Add(k[0], bytes.Clone(v)); return nil }); err != nil {
+	if err := s.Scan(f.Context(), func(k, v []byte) error {
+		f.Add(k[0], bytes.Clone(v))
+		return nil
+	}); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(byte(spaceRecord), []byte{1, 0x80})

@@ -217,7 +217,8 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 			fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(sortedDigests(ds)...), ds...))
 			fx.mustUpdate(p, thirdKey, p.record())
 			longer := *fx.store.Policy()
-			longer.Version, longer.RecoveryWindow = 2, 2*longer.RecoveryWindow
+			longer.Version = 2
+			longer.RecoveryWindow = 2 * longer.RecoveryWindow
 			fx.mustSucceed(fx.submitPolicy(longer, fx.accreditationKey))
 			fx.now += window + 1000
 			fx.mustApply(p, fx.signOp(p, registry.Recover, secondKey, p.head, p.record()))

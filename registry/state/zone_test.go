@@ -15,8 +15,10 @@ import (
 // zoneVersion returns a zone version whose two hashes repeat digit.
 func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 	sum := strings.Repeat(digit, 64)
-	return registry.ZoneVersion{Root: registry.RoleVersion{Version: root, SHA256: sum},
-		Targets: registry.RoleVersion{Version: targets, SHA256: sum}}
+	return registry.ZoneVersion{
+		Root:    registry.RoleVersion{Version: root, SHA256: sum},
+		Targets: registry.RoleVersion{Version: targets, SHA256: sum},
+	}
 }
 
 func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
@@ -24,7 +26,7 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
 	defer fx.store.Close()
 	var last registry.ZoneVersion
-	for _, c := range []struct {
+	cases := []struct {
 		zone   registry.ZoneVersion
 		logged bool
 	}{
@@ -35,7 +37,8 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 		{zoneVersion(2, 6, "b"), false}, // another root of the same version
 		{zoneVersion(2, 7, "a"), true},
 		{zoneVersion(3, 8, "b"), true},
-	} {
+	}
+	for _, c := range cases {
 		fx.publish()
 		p, refusal := fx.store.ZoneProposal(c.zone)
 		result := fx.propose(p.Command())[0]
@@ -84,7 +87,8 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	v := fx.record(alice.id)
 	switch {
 	case v.Strands[0].Withheld != registry.ProviderSuspended:
-		t.Errorf("strand at a foreign provider: Strands[0].Withheld = %v, want %v", v.Strands[0].Withheld, registry.ProviderSuspended)
+		t.Errorf("strand at a foreign provider: Strands[0].Withheld = %v, want %v",
+			v.Strands[0].Withheld, registry.ProviderSuspended)
 	case !s.Current(v.Stamp):
 		t.Error("strand at a foreign provider: Current(Stamp) = false, want true")
 	}

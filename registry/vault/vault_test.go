@@ -27,23 +27,73 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	tokenWithLocation := func(location string) string {
 		return `{"access_token":"a","authorization_details":[{"locations":["` + location + `"]}]}`
 	}
-	for _, c := range []struct {
+	cases := []struct {
 		name, route string
 		status      int
 		body        string
 		call        func(*vault.Session) error
 		want        grant.Reason
 	}{
-		{"a location on another host", "token", 200, tokenWithLocation("https://elsewhere.example/s/1/"), token, vault.WrongGate},
-		{"a location with ..", "token", 200, tokenWithLocation("ISSUER../x/"), token, vault.WrongGate},
-		{"a token with shell syntax", "token", 200, `{"access_token":"a $(b) c"}`, token, vault.WrongGate},
-		{"a redirect", "token", 307, "", token, vault.Unreachable},
-		{"a proxy's page", "token", 502, "<h1>Bad Gateway</h1>", token, vault.Unreachable},
-		{"an escape in a refusal", "token", 400, `{"reason":"revoked","error_description":"\u001b[2J"}`, token, grant.Revoked},
-		{"a name with ..", "s/1/", 200, `{"items":[{"name":"../.profile"}]}`, files, vault.WrongGate},
-		{"pages without end", "s/1/", 200, `{"items":[],"next":"a"}`, files, vault.WrongGate},
-		{"folders without end", "/", 200, `{"items":[{"name":"` + strings.Repeat("a", 200) + `/"}]}`, files, vault.Invalid},
-	} {
+		{
+			name:   "a location on another host",
+			route:  "token",
+			status: 200,
+			body:   tokenWithLocation("https://elsewhere.example/s/1/"),
+			call:   token,
+			want:   vault.WrongGate,
+		},
+		{
+			name:   "a location with ..",
+			route:  "token",
+			status: 200,
+			body:   tokenWithLocation("ISSUER../x/"),
+			call:   token,
+			want:   vault.WrongGate,
+		},
+		{
+			name:   "a token with shell syntax",
+			route:  "token",
+			status: 200,
+			body:   `{"access_token":"a $(b) c"}`,
+			call:   token,
+			want:   vault.WrongGate,
+		},
+		{name: "a redirect", route: "token", status: 307, call: token, want: vault.Unreachable},
+		{name: "a proxy's page", route: "token", status: 502, body: "<h1>Bad Gateway</h1>", call: token, want: vault.Unreachable},
+		{
+			name:   "an escape in a refusal",
+			route:  "token",
+			status: 400,
+			body:   `{"reason":"revoked","error_description":"\u001b[2J"}`,
+			call:   token,
+			want:   grant.Revoked,
+		},
+		{
+			name:   "a name with ..",
+			route:  "s/1/",
+			status: 200,
+			body:   `{"items":[{"name":"../.profile"}]}`,
+			call:   files,
+			want:   vault.WrongGate,
+		},
+		{
+			name:   "pages without end",
+			route:  "s/1/",
+			status: 200,
+			body:   `{"items":[],"next":"a"}`,
+			call:   files,
+			want:   vault.WrongGate,
+		},
+		{
+			name:   "folders without end",
+			route:  "/",
+			status: 200,
+			body:   `{"items":[{"name":"` + strings.Repeat("a", 200) + `/"}]}`,
+			call:   files,
+			want:   vault.Invalid,
+		},
+	}
+	for _, c := range cases {
 		var issuer string
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch {

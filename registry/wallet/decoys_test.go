@@ -32,7 +32,8 @@ func TestOnlyOwnKeyRecognisesDecoys(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !mine.made(decoy) || other.made(decoy) {
-			t.Fatalf("decoy %s: recognised by its key %t and by another key %t, want true and false", decoy, mine.made(decoy), other.made(decoy))
+			t.Fatalf("decoy %s: recognised by its key %t and by another key %t, want true and false",
+				decoy, mine.made(decoy), other.made(decoy))
 		}
 		if mine.made(registry.NewDecoy()) {
 			t.Fatal("a digest of somebody else is taken for a decoy")

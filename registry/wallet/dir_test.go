@@ -17,12 +17,13 @@ const testID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrr
 
 func TestDefaultDir(t *testing.T) {
 	t.Parallel()
-	for want, env := range map[Dir]map[string]string{
+	cases := map[Dir]map[string]string{
 		"/x/dcann/wallet":                {"XDG_DATA_HOME": "/x", "HOME": "/h"},
 		"/h/.local/share/dcann/wallet":   {"XDG_DATA_HOME": "relative", "HOME": "/h"},
 		"/her/.local/share/dcann/wallet": {"HOME": "/her"},
 		"":                               {},
-	} {
+	}
+	for want, env := range cases {
 		if got := DefaultDir(func(name string) string { return env[name] }); got != want {
 			t.Errorf("with %v: got %q, want %q", env, got, want)
 		}
@@ -101,7 +102,9 @@ func TestDirIsPrivate(t *testing.T) {
 func TestDirKeepsStrands(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
-	old, health, shop := grantedStrand(t, "health", "s/1"), grantedStrand(t, "health", "s/2"), grantedStrand(t, "shop", "s/3")
+	old := grantedStrand(t, "health", "s/1")
+	health := grantedStrand(t, "health", "s/2")
+	shop := grantedStrand(t, "shop", "s/3")
 	for _, d := range []registry.Disclosure{shop, old, health, health} {
 		if err := dir.KeepStrand(testID, d); err != nil {
 			t.Fatal(err)

@@ -21,7 +21,10 @@ func Example() {
 	safe, phone := newKey(mine, "safe"), newKey(mine, "phone")
 
 	// Make a passport. Decoys hide how many strands it has.
-	passport := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{safe.Public().Multikey(), phone.Public().Multikey()}}
+	passport := &registry.Record{
+		Kind:     registry.Passport,
+		Rotation: []jws.Multikey{safe.Public().Multikey(), phone.Public().Multikey()},
+	}
 	draft := wallet.Create("xz", passport)
 	check(draft.Pad(phone))
 	history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
@@ -29,7 +32,10 @@ func Example() {
 
 	// Add a private strand, which only grantees get to see. The wallet must store its disclosure.
 	strand, err := registry.NewDisclosure(registry.Strand{
-		ID: "purchases", Provider: "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da", Path: "s/8f3c", Visibility: registry.Granted,
+		ID:         "purchases",
+		Provider:   "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da",
+		Path:       "s/8f3c",
+		Visibility: registry.Granted,
 	})
 	check(err)
 	draft = wallet.Update(history)

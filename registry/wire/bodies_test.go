@@ -14,18 +14,49 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 	t.Parallel()
 	at := wire.Time(registry.MillisOf(time.Date(2026, 11, 21, 12, 0, 0, 7e6, time.UTC)))
 	seq, position, index := uint64(0), uint64(17), uint64(42)
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		value any
 		text  string
 	}{
-		"submitted": {&wire.Submitted{ID: "did:x", Op: "b1", Seq: 0, Position: 17}, `{"id":"did:x","op":"b1","seq":0,"position":17}`},
+		"submitted": {
+			&wire.Submitted{ID: "did:x", Op: "b1", Seq: 0, Position: 17},
+			`{"id":"did:x","op":"b1","seq":0,"position":17}`,
+		},
 		"passport": {
-			&wire.Record{ID: "did:x", Kind: "passport", Status: "active", Head: "b1", Seq: 3, Created: at, Updated: at, FinalAt: at, Position: 17,
-				Record: []byte(`{"kind":"passport"}`), Strands: []wire.Strand{
-					{ID: "a", Digest: "D", Provider: "did:p", Path: "s/1", Visibility: "public", Class: []string{"c"}, Tags: []string{"t"}, Accepted: true, Endpoint: wire.Endpoints{"https://v/"}},
-					{ID: "b", Digest: "E", Provider: "did:p", Path: "s/1", Visibility: "public", Endpoint: wire.Endpoints{"https://v/", "https://w/"}},
+			&wire.Record{
+				ID:       "did:x",
+				Kind:     "passport",
+				Status:   "active",
+				Head:     "b1",
+				Seq:      3,
+				Created:  at,
+				Updated:  at,
+				FinalAt:  at,
+				Position: 17,
+				Record:   []byte(`{"kind":"passport"}`),
+				Strands: []wire.Strand{
+					{
+						ID:         "a",
+						Digest:     "D",
+						Provider:   "did:p",
+						Path:       "s/1",
+						Visibility: "public",
+						Class:      []string{"c"},
+						Tags:       []string{"t"},
+						Accepted:   true,
+						Endpoint:   wire.Endpoints{"https://v/"},
+					},
+					{
+						ID:         "b",
+						Digest:     "E",
+						Provider:   "did:p",
+						Path:       "s/1",
+						Visibility: "public",
+						Endpoint:   wire.Endpoints{"https://v/", "https://w/"},
+					},
 					{ID: "c", Digest: "F", Provider: "did:p", Path: "s/1", Visibility: "public", Withheld: "provider-suspended"},
-				}},
+				},
+			},
 			`{"id":"did:x","kind":"passport","status":"active","head":"b1","seq":3,"created":"2026-11-21T12:00:00.007Z","updated":"2026-11-21T12:00:00.007Z",` +
 				`"finalAt":"2026-11-21T12:00:00.007Z","position":17,"record":{"kind":"passport"},"strands":[` +
 				`{"id":"a","digest":"D","provider":"did:p","path":"s/1","visibility":"public","class":["c"],"tags":["t"],"accepted":true,"endpoint":"https://v/"},` +
@@ -33,18 +64,42 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 				`{"id":"c","digest":"F","provider":"did:p","path":"s/1","visibility":"public","accepted":false,"withheld":"provider-suspended"}]}`,
 		},
 		"organisation": {
-			&wire.Record{ID: "did:x", Kind: "organisation", Status: "deactivated", Head: "b1", Created: at, Updated: at, Organisation: &wire.Standing{Status: "active", Epoch: 1, Since: at}},
+			&wire.Record{
+				ID:           "did:x",
+				Kind:         "organisation",
+				Status:       "deactivated",
+				Head:         "b1",
+				Created:      at,
+				Updated:      at,
+				Organisation: &wire.Standing{Status: "active", Epoch: 1, Since: at},
+			},
 			`{"id":"did:x","kind":"organisation","status":"deactivated","head":"b1","seq":0,"created":"2026-11-21T12:00:00.007Z","updated":"2026-11-21T12:00:00.007Z",` +
 				`"position":0,"organisation":{"status":"active","epoch":1,"since":"2026-11-21T12:00:00.007Z"}}`,
 		},
-		"history":           {&wire.History{Operations: []wire.HistoryEntry{{Op: "b1", Time: at, Operation: "x~"}}, Next: &seq}, `{"operations":[{"op":"b1","seq":0,"position":0,"time":"2026-11-21T12:00:00.007Z","undone":false,"operation":"x~"}],"next":0}`},
-		"last page":         {&wire.History{Operations: []wire.HistoryEntry{}}, `{"operations":[]}`},
-		"resolved":          {&wire.ResolveLine{ID: "x", Status: 404, Problem: &wire.Problem{Type: "t", Title: "u", Status: 404}}, `{"id":"x","status":404,"problem":{"type":"t","title":"u","status":404}}`},
-		"batch line":        {&wire.BatchLine{Status: 201, ID: "did:x", Op: "b1", Seq: &seq, Position: &position, Index: &index}, `{"status":201,"id":"did:x","op":"b1","seq":0,"position":17,"index":42}`},
-		"event":             {&wire.Event{Position: 17, Cursor: wire.CursorAt(9, 17), Type: registry.EntryUpdate.String(), Time: at, Subject: wire.Subject{0xab}, Seq: &seq}, `{"position":17,"cursor":"9.17","type":"update","time":"2026-11-21T12:00:00.007Z","subject":"ab00000000000000000000000000000000000000000000000000000000000000","seq":0}`},
-		"seal":              {&wire.Event{Position: 17, Cursor: wire.CursorAt(9, 17), Type: registry.EntrySeal.String(), Time: at, Root: "ab", Epoch: 9}, `{"position":17,"cursor":"9.17","type":"seal","time":"2026-11-21T12:00:00.007Z","root":"ab","epoch":9}`},
+		"history": {
+			&wire.History{Operations: []wire.HistoryEntry{{Op: "b1", Time: at, Operation: "x~"}}, Next: &seq},
+			`{"operations":[{"op":"b1","seq":0,"position":0,"time":"2026-11-21T12:00:00.007Z","undone":false,"operation":"x~"}],"next":0}`,
+		},
+		"last page": {&wire.History{Operations: []wire.HistoryEntry{}}, `{"operations":[]}`},
+		"resolved": {
+			&wire.ResolveLine{ID: "x", Status: 404, Problem: &wire.Problem{Type: "t", Title: "u", Status: 404}},
+			`{"id":"x","status":404,"problem":{"type":"t","title":"u","status":404}}`,
+		},
+		"batch line": {
+			&wire.BatchLine{Status: 201, ID: "did:x", Op: "b1", Seq: &seq, Position: &position, Index: &index},
+			`{"status":201,"id":"did:x","op":"b1","seq":0,"position":17,"index":42}`,
+		},
+		"event": {
+			&wire.Event{Position: 17, Cursor: wire.CursorAt(9, 17), Type: registry.EntryUpdate.String(), Time: at, Subject: wire.Subject{0xab}, Seq: &seq},
+			`{"position":17,"cursor":"9.17","type":"update","time":"2026-11-21T12:00:00.007Z","subject":"ab00000000000000000000000000000000000000000000000000000000000000","seq":0}`,
+		},
+		"seal": {
+			&wire.Event{Position: 17, Cursor: wire.CursorAt(9, 17), Type: registry.EntrySeal.String(), Time: at, Root: "ab", Epoch: 9},
+			`{"position":17,"cursor":"9.17","type":"seal","time":"2026-11-21T12:00:00.007Z","root":"ab","epoch":9}`,
+		},
 		"organisation page": {&wire.OrganisationPage{Organisations: []wire.Record{}}, `{"organisations":[]}`},
-	} {
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			text, err := wire.Encode(c.value)
@@ -92,14 +147,19 @@ func TestTimes(t *testing.T) {
 func TestPaths(t *testing.T) {
 	t.Parallel()
 	after := uint64(0)
-	for got, want := range map[string]string{
-		wire.HistoryPath("did:x", nil, 0):                                        "/v1/records/did:x/operations",
-		wire.HistoryPath("did:x", &after, 5):                                     "/v1/records/did:x/operations?after=0&limit=5",
-		wire.EventsPath(wire.Cursor{}, 0, true):                                  "/v1/events",
-		wire.EventsPath(wire.CursorAt(7, 0), 0, false):                           "/v1/events?after=7.0&follow=false",
-		wire.SealsPath(wire.Cursor{}, 5, true):                                   "/v1/events?limit=5&seals=true",
-		wire.OrganisationQuery{Role: "provider", Name: "A & B", Limit: 2}.Path(): "/v1/organisations?limit=2&name=A+%26+B&role=provider",
-	} {
+	cases := map[string]string{
+		wire.HistoryPath("did:x", nil, 0):              "/v1/records/did:x/operations",
+		wire.HistoryPath("did:x", &after, 5):           "/v1/records/did:x/operations?after=0&limit=5",
+		wire.EventsPath(wire.Cursor{}, 0, true):        "/v1/events",
+		wire.EventsPath(wire.CursorAt(7, 0), 0, false): "/v1/events?after=7.0&follow=false",
+		wire.SealsPath(wire.Cursor{}, 5, true):         "/v1/events?limit=5&seals=true",
+		wire.OrganisationQuery{
+			Role:  "provider",
+			Name:  "A & B",
+			Limit: 2,
+		}.Path(): "/v1/organisations?limit=2&name=A+%26+B&role=provider",
+	}
+	for got, want := range cases {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}

@@ -9,7 +9,7 @@ import (
 // "start".
 func TestCursor(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]Cursor{
+	cases := map[string]Cursor{
 		"start":                 {},
 		"0":                     {0, 1},
 		"17":                    {0, 18},
@@ -17,7 +17,8 @@ func TestCursor(t *testing.T) {
 		"1795000000000.17":      {1795000000000, 18},
 		"9223372036854775807":   {0, 1 << 63},
 		"1.9223372036854775807": {1, 1 << 63},
-	} {
+	}
+	for text, want := range cases {
 		got, err := ParseCursor(text)
 		if err != nil || got != want || got.String() != text {
 			t.Errorf("%s: got %+v, %v, want %+v", text, got, err, want)

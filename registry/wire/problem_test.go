@@ -14,10 +14,19 @@ import (
 
 // statuses repeats the table in DESIGN 10.
 var statuses = map[registry.Kind]int{
-	registry.Invalid: 400, registry.Unauthorised: 401, registry.Forbidden: 403, registry.BadSignature: 403,
-	registry.NotFound: 404, registry.Conflict: 409, registry.Gone: 410, registry.TooLarge: 413,
-	registry.Misdirected: 421, registry.Quota: 429, registry.Unverifiable: 502, registry.Unavailable: 503,
-	registry.Internal: 500,
+	registry.Invalid:      400,
+	registry.Unauthorised: 401,
+	registry.Forbidden:    403,
+	registry.BadSignature: 403,
+	registry.NotFound:     404,
+	registry.Conflict:     409,
+	registry.Gone:         410,
+	registry.TooLarge:     413,
+	registry.Misdirected:  421,
+	registry.Quota:        429,
+	registry.Unverifiable: 502,
+	registry.Unavailable:  503,
+	registry.Internal:     500,
 }
 
 var now = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
@@ -31,7 +40,13 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 	for kind, status := range statuses {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
-			in := &registry.Error{Kind: kind, Detail: "what, where, expected", Head: "bhead", Country: "de", RetryAfter: 1500 * time.Millisecond}
+			in := &registry.Error{
+				Kind:       kind,
+				Detail:     "what, where, expected",
+				Head:       "bhead",
+				Country:    "de",
+				RetryAfter: 1500 * time.Millisecond,
+			}
 			p := wire.ProblemOf(fmt.Errorf("outer: %w", in))
 			if p.Status != status || wire.StatusOf(kind) != status || p.Type != "https://dcann.org/problems/"+string(kind) || p.Title == "" {
 				t.Fatalf("%s: problem %+v, want status %d", kind, p, status)
@@ -80,32 +95,89 @@ func TestProblemOfOtherErrors(t *testing.T) {
 
 func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		status int
 		header http.Header
 		body   string
 		kind   registry.Kind
 		retry  time.Duration
 	}{
-		"a proxy's page":        {503, http.Header{"Content-Type": {"text/html"}}, "<h1>no</h1>", registry.Unavailable, 0},
-		"a gateway's time-out":  {504, http.Header{}, "", registry.Unavailable, 0},
-		"a bad gateway":         {502, http.Header{}, "", registry.Unavailable, 0},
-		"too slow a body":       {408, http.Header{}, "", registry.Unavailable, 0},
-		"a bare 404":            {404, http.Header{}, "", registry.Unverifiable, 0},
-		"another server's 404":  {404, problemHeader(), `{"type":"about:blank","title":"Not Found","status":404}`, registry.Unverifiable, 0},
-		"a proxy's 413":         {413, http.Header{}, "", registry.Unverifiable, 0},
-		"a teapot":              {418, http.Header{}, "", registry.Unverifiable, 0},
-		"an empty 200":          {200, http.Header{}, "", registry.Unverifiable, 0},
-		"seconds in the header": {429, http.Header{"Retry-After": {"7"}}, "", registry.Quota, 7 * time.Second},
-		"a date in the header":  {503, http.Header{"Retry-After": {"Sat, 21 Nov 2026 12:00:09 GMT"}}, "", registry.Unavailable, 10 * time.Second},
-		"a date in the past":    {503, http.Header{"Retry-After": {"Sat, 21 Nov 2020 12:00:09 GMT"}}, "", registry.Unavailable, 0},
-		"an absurd wait":        {503, http.Header{"Retry-After": {"999999999999"}}, "", registry.Unavailable, 24 * time.Hour},
-		"no JSON":               {409, problemHeader(), "{", registry.Unverifiable, 0},
-		"a kind of the future":  {451, problemHeader(), `{"type":"https://dcann.org/problems/shy","status":451}`, registry.Invalid, 0},
-		"blank":                 {405, problemHeader(), `{"type":"about:blank","title":"Method Not Allowed","status":405}`, registry.Unverifiable, 0},
-		"body against status":   {409, problemHeader(), `{"type":"https://dcann.org/problems/conflict","status":200}`, registry.Conflict, 0},
-		"unknown members":       {410, problemHeader(), `{"type":"https://dcann.org/problems/gone","title":"t","status":410,"x":[null]}`, registry.Gone, 0},
-	} {
+		"a proxy's page": {
+			status: 503,
+			header: http.Header{"Content-Type": {"text/html"}},
+			body:   "<h1>no</h1>",
+			kind:   registry.Unavailable,
+			retry:  0,
+		},
+		"a gateway's time-out": {status: 504, header: http.Header{}, kind: registry.Unavailable, retry: 0},
+		"a bad gateway":        {status: 502, header: http.Header{}, kind: registry.Unavailable, retry: 0},
+		"too slow a body":      {status: 408, header: http.Header{}, kind: registry.Unavailable, retry: 0},
+		"a bare 404":           {status: 404, header: http.Header{}, kind: registry.Unverifiable, retry: 0},
+		"another server's 404": {
+			status: 404,
+			header: problemHeader(),
+			body:   `{"type":"about:blank","title":"Not Found","status":404}`,
+			kind:   registry.Unverifiable,
+			retry:  0,
+		},
+		"a proxy's 413": {status: 413, header: http.Header{}, kind: registry.Unverifiable, retry: 0},
+		"a teapot":      {status: 418, header: http.Header{}, kind: registry.Unverifiable, retry: 0},
+		"an empty 200":  {status: 200, header: http.Header{}, kind: registry.Unverifiable, retry: 0},
+		"seconds in the header": {
+			status: 429,
+			header: http.Header{"Retry-After": {"7"}},
+			kind:   registry.Quota,
+			retry:  7 * time.Second,
+		},
+		"a date in the header": {
+			status: 503,
+			header: http.Header{"Retry-After": {"Sat, 21 Nov 2026 12:00:09 GMT"}},
+			kind:   registry.Unavailable,
+			retry:  10 * time.Second,
+		},
+		"a date in the past": {
+			status: 503,
+			header: http.Header{"Retry-After": {"Sat, 21 Nov 2020 12:00:09 GMT"}},
+			kind:   registry.Unavailable,
+			retry:  0,
+		},
+		"an absurd wait": {
+			status: 503,
+			header: http.Header{"Retry-After": {"999999999999"}},
+			kind:   registry.Unavailable,
+			retry:  24 * time.Hour,
+		},
+		"no JSON": {status: 409, header: problemHeader(), body: "{", kind: registry.Unverifiable, retry: 0},
+		"a kind of the future": {
+			status: 451,
+			header: problemHeader(),
+			body:   `{"type":"https://dcann.org/problems/shy","status":451}`,
+			kind:   registry.Invalid,
+			retry:  0,
+		},
+		"blank": {
+			status: 405,
+			header: problemHeader(),
+			body:   `{"type":"about:blank","title":"Method Not Allowed","status":405}`,
+			kind:   registry.Unverifiable,
+			retry:  0,
+		},
+		"body against status": {
+			status: 409,
+			header: problemHeader(),
+			body:   `{"type":"https://dcann.org/problems/conflict","status":200}`,
+			kind:   registry.Conflict,
+			retry:  0,
+		},
+		"unknown members": {
+			status: 410,
+			header: problemHeader(),
+			body:   `{"type":"https://dcann.org/problems/gone","title":"t","status":410,"x":[null]}`,
+			kind:   registry.Gone,
+			retry:  0,
+		},
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			err := wire.ReadProblem(c.status, c.header, []byte(c.body), now)
