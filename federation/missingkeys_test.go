@@ -82,7 +82,7 @@ func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
 	view.Note = view.Text() + view.Note[len(view.Text()):len(view.Note)-8] + "AAAAAA=\n"
 	fx.node.Show(view)
 
-	r := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+	r := fx.newResolver(fx.follower)
 	defer r.Close()
 	fx.wantError(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))), resolver.Unverifiable, "not for this text")
 }
@@ -97,7 +97,9 @@ func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 	publishKeys(newCountry(rogue.Country).Accreditation)
 	fx.must(fx.follower.Refresh(t.Context()))
 	publishKeys(fx.registry.Accreditation())
-	fx.must(errorOf(fx.newResolveFunc(fx.follower)(0)))
+
+	resolve := fx.newResolveFunc(fx.follower)
+	fx.must(errorOf(resolve(0)))
 }
 
 func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
@@ -120,7 +122,7 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 		view.ServeHTTP(out, r)
 	})
 
-	r := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+	r := fx.newResolver(fx.follower)
 	defer r.Close()
 	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 }

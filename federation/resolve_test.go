@@ -17,12 +17,18 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// newResolveFunc returns a function that lets time pass, has the registry publish, and resolves its passport.
+// newResolver returns a resolver on the fixture's clock.
+func (fx *fixture) newResolver(trust resolver.Trust) *resolver.Resolver {
+	return resolver.New(trust, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+}
+
+// newResolveFunc returns a function that advances all clocks by its argument, has the registry publish a new seal,
+// and resolves Alice's passport. All calls share one resolver and its cache.
 func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*resolver.Result, error) {
-	r := resolver.New(trust, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+	r := fx.newResolver(trust)
 	return func(later time.Duration) (*resolver.Result, error) {
 		fx.now = fx.now.Add(later)
-		fx.registry.Skew = fx.registry.Skew + later
+		fx.registry.Skew += later
 		fx.node.Show(fx.registry.Seal())
 		return r.Resolve(fx.Context(), string(fx.registry.Alice))
 	}
@@ -75,7 +81,9 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	restore()
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.refresh())
-	fx.wantError(errorOf(fx.newResolveFunc(fx.follower)(0)), resolver.Unverifiable, "is split")
+
+	resolve := fx.newResolveFunc(fx.follower)
+	fx.wantError(errorOf(resolve(0)), resolver.Unverifiable, "is split")
 
 	// A node cannot hide the split by replacing or omitting the zone entry in its proof.
 	for want, last := range map[string]*proof.Entry{
@@ -83,7 +91,6 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 		"expected its last entry": nil,
 	} {
 		b := fx.registry.Seal().ZoneBundle()
-
 		b.Subject.Last = last
 		_, err := proof.Verify(b, rogue.Must(fx.follower.Registry(t.Context(), rogue.Country)).Signers, nil, fx.now)
 		fx.wantError(err, registry.Unverifiable, want)
@@ -127,7 +134,7 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 
 	// If the node does not say which zone it follows, the lookup fails as unreachable.
 	view := fx.registry.Seal()
-	uncached := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+	uncached := fx.newResolver(fx.follower)
 	defer uncached.Close()
 	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, fmt.Sprintf("%x", merkle.ZoneKey())) {
@@ -165,7 +172,7 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 		}
 		view.ServeHTTP(out, r)
 	})
-	r := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+	r := fx.newResolver(fx.follower)
 	defer r.Close()
 	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 }
@@ -177,7 +184,9 @@ func TestOwnTrustFileAddsToZoneRequirements(t *testing.T) {
 	// resolveWithTrustFile resolves with an additional trust file that names this log and requires its own witness.
 	resolveWithTrustFile := func(log string) error {
 		text := "log " + log + "\nwitness own " + newCosigner("shop.example", testkit.Key()).Key + "\nquorum own"
-		return errorOf(fx.newResolveFunc(resolver.Demanding(fx.follower, rogue.Must(proof.ParseTrust([]byte(text)))))(0))
+		own := rogue.Must(proof.ParseTrust([]byte(text)))
+		resolve := fx.newResolveFunc(resolver.Demanding(fx.follower, own))
+		return errorOf(resolve(0))
 	}
 	fx.wantError(resolveWithTrustFile(fx.registry.Key()), resolver.Unreachable, `quorum "own"`)
 	fx.wantError(resolveWithTrustFile(rogue.New().Key()), resolver.Untrusted, "root zone lacks")
@@ -198,12 +207,12 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 	}
 
 	// The registry is restored from a backup that is older than both decisions, and starts a new log.
-	backup.Origin = backup.Origin + "/2"
+	backup.Origin += "/2"
 	backup.Epoch = 2
 	backup.Skew = fx.registry.Skew
 	fx.registry = backup
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
-		t.Error("the zone lacks the new log, and the last answer is not marked")
+		t.Error("the zone lacks the new log: Proof.Stale = false, want true")
 	}
 
 	fx.publishAndRefresh(func(c *federation.Country) { c.Logs = []federation.Log{{Key: backup.Key()}} })
@@ -226,13 +235,13 @@ func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 		edit       func(*federation.Country)
 		wantCached bool
 	}{
-		"a key is added":     {func(c *federation.Country) { c.Accreditation = append(other, c.Accreditation...) }, true},
-		"a key is removed":   {func(c *federation.Country) { c.Accreditation = other }, false},
-		"the log's key ends": {func(c *federation.Country) { c.Logs = newCountry(rogue.Country).Logs }, false},
+		"a key is added":            {func(c *federation.Country) { c.Accreditation = append(other, c.Accreditation...) }, true},
+		"a key is removed":          {func(c *federation.Country) { c.Accreditation = other }, false},
+		"the log's key is replaced": {func(c *federation.Country) { c.Logs = newCountry(rogue.Country).Logs }, false},
 	}
 	for name, c := range cases {
 		fx := newFixture(t)
-		r := resolver.New(fx.follower, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
+		r := fx.newResolver(fx.follower)
 		fx.node.Show(fx.registry.Seal())
 		fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 

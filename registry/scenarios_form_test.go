@@ -2,7 +2,9 @@ package registry
 
 import (
 	"bytes"
+	"crypto/elliptic"
 	"crypto/sha256"
+	"encoding/asn1"
 	"fmt"
 	"maps"
 	"math/big"
@@ -10,9 +12,6 @@ import (
 
 	"filippo.io/edwards25519"
 	"github.com/mr-tron/base58"
-
-	"crypto/elliptic"
-	"encoding/asn1"
 
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -54,7 +53,8 @@ var jsonScenarios = map[string]scenario{
 	"invalid_json_duplicate_member": {"JSON is strict: no duplicate members, at any depth (DESIGN 4)", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "duplicate member", `{"v":1,`, `{"v":1,"v":1,`, `"kind":"passport",`, `"kind":"passport","kind":"passport",`,
 			`"id":"grant-1",`, `"id":"grant-1","id":"grant-1",`, `"v":1,`, `"v":1,"\u0076":1,`)
-		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","id":"x","provider":"`+string(unknownProvider())+`","path":"p","visibility":"granted"}]`))
+		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","id":"x","provider":"`+string(unknownProvider())+
+			`","path":"p","visibility":"granted"}]`))
 		s.wantRefused(Invalid, "duplicate member", "a", s.draft(Create, passport(s, "a", d)), d)
 	}},
 	"invalid_json_unknown_member": {"JSON is strict: no unknown members (DESIGN 4)", func(s *scene) {
@@ -62,7 +62,8 @@ var jsonScenarios = map[string]scenario{
 		r.Strands = decoys(1)
 		s.wantEditsInvalid(r, "unknown member", `{"v":1,`, `{"v":1,"note":"x",`, `"kind":"passport",`, `"kind":"passport","x":[],`,
 			`"id":"grant-1",`, `"id":"grant-1","x":1,`, `{"...":`, `{"x":1,"...":`, string(r.Strands[0])+`"`, string(r.Strands[0])+`","x":1`)
-		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","provider":"`+string(unknownProvider())+`","path":"p","visibility":"granted","x":1}]`))
+		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","provider":"`+string(unknownProvider())+
+			`","path":"p","visibility":"granted","x":1}]`))
 		s.wantRefused(Invalid, "unknown member", "a", s.draft(Create, passport(s, "a", d)), d)
 	}},
 	"invalid_json_case_folded_member": {"JSON is strict: a member is not another one in capitals (DESIGN 4)", func(s *scene) {

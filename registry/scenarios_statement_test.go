@@ -216,15 +216,15 @@ func (s *scene) draftAcceptance(vault ID, d Disclosure) AcceptanceContent {
 var acceptanceScenarios = map[string]scenario{
 	"valid_acceptance": {"a provider accepts a strand, withdraws, and accepts again (DESIGN 6)", func(s *scene) {
 		x, y, _, vault := s.createPassportWithStrands()
-		first := s.submitAcceptance("", "", "sign-1", "sign-1", s.draftAcceptance(vault, x))
-		s.submitAcceptance("", "", "sign-1", "sign-1", s.draftAcceptance(vault, y))
+		first := s.mustAccept(s.draftAcceptance(vault, x))
+		s.mustAccept(s.draftAcceptance(vault, y))
 		withdrawal := s.draftAcceptance(vault, x)
 		withdrawal.Accepted = new(false)
-		s.submitAcceptance("", "", "sign-1", "sign-1", withdrawal)
+		s.mustAccept(withdrawal)
 		s.submitAcceptanceText("", "", first, true)
 		s.wait(time.Hour)
 		s.submitAcceptanceText("", "", first, true) // known, and nothing changes
-		s.submitAcceptance("", "", "sign-1", "sign-1", s.draftAcceptance(vault, y))
+		s.mustAccept(s.draftAcceptance(vault, y))
 	}},
 	"invalid_acceptance_parties": {"iss, the strand's provider and the DID in kid agree, and the key is a listed sign key (DESIGN 6)", func(s *scene) {
 		x, y, _, vault := s.createPassportWithStrands()

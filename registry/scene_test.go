@@ -175,6 +175,12 @@ func (s *scene) submitAcceptance(kind Kind, wantText, signer, keyID string, c Ac
 	return text
 }
 
+// mustAccept submits a valid acceptance by the key sign-1, and returns its text.
+func (s *scene) mustAccept(c AcceptanceContent) string {
+	s.Helper()
+	return s.submitAcceptance("", "", "sign-1", "sign-1", c)
+}
+
 // submitAcceptanceText is like submitText, for the text of an acceptance.
 func (s *scene) submitAcceptanceText(kind Kind, wantText, text string, known bool) {
 	s.Helper()

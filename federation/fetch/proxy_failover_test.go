@@ -31,7 +31,7 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 		}
 		back, err := net.Dial("tcp", r.Host)
 		if err != nil {
-			t.Error(err)
+			t.Errorf("the proxy cannot reach its server: %v", err)
 			return
 		}
 		splice(w, back)

@@ -27,7 +27,7 @@ func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.U
 		}
 		back, err := net.Dial("tcp", server.Listener.Addr().String())
 		if err != nil {
-			t.Error(err)
+			t.Errorf("the proxy cannot reach its server: %v", err)
 			return
 		}
 		splice(w, back)
@@ -139,7 +139,8 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 					return nil, errors.New("this machine has no DNS")
 				},
 			}
-			client := http.Client{Transport: newTransport(route{d, config, http.ProxyURL(proxy), true, c.byName})}
+			transport := newTransport(route{direct: d, config: config, proxyFor: http.ProxyURL(proxy), proxied: true, byName: c.byName})
+			client := http.Client{Transport: transport}
 			defer client.CloseIdleConnections()
 			res, err := client.Get(c.url)
 			if err == nil {

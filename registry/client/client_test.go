@@ -21,6 +21,9 @@ import (
 
 const someID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
 
+// eventLine is the format of an event in a stream. Its arguments are the position and a number for the subject.
+const eventLine = `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}` + "\n"
+
 // clientOf serves f and returns a client of it.
 func clientOf(t *testing.T, o Options, f http.HandlerFunc) *Client {
 	t.Helper()
@@ -321,7 +324,8 @@ func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
 		io.WriteString(w, `{"status":201,"op":"a"}`+"\n")
 	})
 	ops := slices.Values([][]byte{[]byte("a"), []byte("b")})
-	if err := c.SubmitBatch(t.Context(), ops, func(wire.BatchLine) error { return nil }); !errors.Is(err, registry.Unavailable) {
+	err := c.SubmitBatch(t.Context(), ops, func(wire.BatchLine) error { return nil })
+	if !errors.Is(err, registry.Unavailable) {
 		t.Errorf("got %v, want unavailable, since one operation was not answered", err)
 	}
 }
@@ -331,7 +335,8 @@ func TestResolveRefusesLineWithWrongID(t *testing.T) {
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other","status":404}`+"\n")
 	})
-	if err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return nil }); !errors.Is(err, registry.Unverifiable) {
+	err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return nil })
+	if !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("got %v, want unverifiable", err)
 	}
 }
@@ -368,7 +373,7 @@ func TestEventsResume(t *testing.T) {
 			calls.Add(1)
 			fmt.Fprint(w, "\n") // a heartbeat
 			for n := range 2 {
-				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", from+n, n)
+				fmt.Fprintf(w, eventLine, from+n, n)
 			}
 			w.(http.Flusher).Flush()
 			panic(http.ErrAbortHandler)
@@ -409,7 +414,7 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 					writeProblem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
 					return
 				}
-				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
+				fmt.Fprintf(w, eventLine, n, n)
 				w.(http.Flusher).Flush()
 				if n == 2 {
 					panic(http.ErrAbortHandler)
@@ -424,7 +429,11 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 				}
 				return nil
 			})
-			if live && err != errStop || !live && err != nil || !slices.Equal(got, []uint64{2, 4}) {
+			var wantErr error
+			if live {
+				wantErr = errStop
+			}
+			if err != wantErr || !slices.Equal(got, []uint64{2, 4}) {
 				t.Errorf("live %v: got %v, %v, want the events of the second and the fourth answer", live, got, err)
 			}
 		}
@@ -472,10 +481,11 @@ func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 				w.(http.Flusher).Flush()
 				panic(http.ErrAbortHandler)
 			}
-			fmt.Fprintf(w, `{"position":0,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", 1)
+			fmt.Fprintf(w, eventLine, 0, 1)
 		})
 		errStop := errors.New("enough")
-		if err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return errStop }); err != errStop {
+		err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return errStop })
+		if err != errStop {
 			t.Errorf("got %v after %d calls, want the event of the second", err, calls.Load())
 		}
 	})
@@ -485,10 +495,11 @@ func TestEventsRefuseRepeatedPosition(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		for range 2 {
-			fmt.Fprintf(w, `{"position":3,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", 1)
+			fmt.Fprintf(w, eventLine, 3, 1)
 		}
 	})
-	if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil }); !errors.Is(err, registry.Unverifiable) {
+	err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil })
+	if !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("got %v, want unverifiable", err)
 	}
 }
@@ -500,7 +511,8 @@ func TestIdleStreamTimesOut(t *testing.T) {
 			w.(http.Flusher).Flush()
 			<-r.Context().Done()
 		})
-		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil }); !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), "silent") {
+		err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil })
+		if !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), "silent") {
 			t.Errorf("got %v, want to be told of the silence", err)
 		}
 	})
@@ -514,7 +526,7 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 		const timeout = 500 * time.Millisecond
 		c := clientOf(t, Options{Timeout: timeout, Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			for n := range 2 {
-				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
+				fmt.Fprintf(w, eventLine, n, n)
 				w.(http.Flusher).Flush()
 				time.Sleep(3 * timeout / 2)
 			}
@@ -530,7 +542,11 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 				}
 				return nil
 			})
-			if live && err != errStop || !live && err != nil {
+			var wantErr error
+			if live {
+				wantErr = errStop
+			}
+			if err != wantErr {
 				t.Errorf("live %v: got %v, want the stream to deliver both events", live, err)
 			}
 		}

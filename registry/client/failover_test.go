@@ -116,7 +116,10 @@ func TestFailoverToNextNode(t *testing.T) {
 				}
 				for range 2 {
 					done, err := c.Submit(t.Context(), []byte("op~"))
-					if tt.wantKind == "" && (err != nil || done.Position != 7) || tt.wantKind != "" && !errors.Is(err, tt.wantKind) {
+					if tt.wantKind == "" && (err != nil || done.Position != 7) {
+						t.Errorf("got %+v, %v, want position 7", done, err)
+					}
+					if tt.wantKind != "" && !errors.Is(err, tt.wantKind) {
 						t.Errorf("got %+v, %v, want kind %q", done, err, tt.wantKind)
 					}
 				}
@@ -293,7 +296,7 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 				from++
 			}
 			for n := range 2 {
-				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", from+n, n)
+				fmt.Fprintf(w, eventLine, from+n, n)
 			}
 			w.(http.Flusher).Flush()
 			panic(http.ErrAbortHandler)

@@ -73,7 +73,7 @@ func (h *history) fetch() (*registry.Replay, error) {
 		}
 		body, err := wire.Encode(v)
 		if err != nil {
-			h.t.Error(err)
+			h.t.Errorf("encode the response: %v", err)
 		}
 		w.Write(body)
 	}))

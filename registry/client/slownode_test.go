@@ -160,10 +160,11 @@ func TestStreamStaysOpenAfterFailover(t *testing.T) {
 			delayed(10*time.Second, serveRestoredEvents)(w, r)
 		})
 		events := 0
-		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error {
+		err := c.Events(t.Context(), Follow{}, func(wire.Event) error {
 			events++
 			return nil
-		}); err != nil || events != 4 {
+		})
+		if err != nil || events != 4 {
 			t.Errorf("got %d events, %v, want 4", events, err)
 		}
 	})

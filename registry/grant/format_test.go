@@ -36,6 +36,9 @@ const (
 	purpose   = "https://w3id.org/dpv#ServicePersonalisation"
 )
 
+// shopEpoch is the epoch of the shop's accreditation. A grant is valid only in the epoch that it names.
+const shopEpoch = 4
+
 // The parties of the examples in FORMAT.md.
 var (
 	alice = grant.Signer{ID: idOf("alice"), KeyID: "grant-1", Key: seededKey(6)}
@@ -57,7 +60,7 @@ func shopParty() grant.Party {
 	return grant.Party{
 		Record:   r,
 		Standing: registry.OrgActive,
-		Epoch:    4,
+		Epoch:    shopEpoch,
 		Uses:     []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}, Max: &registry.Bounds{Life: 90}}},
 	}
 }
@@ -79,7 +82,7 @@ func exampleRequest() *grant.Request { return must(exampleAsk().Sign(shop, now, 
 
 // exampleGrant returns the grant with which Alice approves the shop's request.
 func exampleGrant() *grant.Grant {
-	c := exampleRequest().Approve(vault.ID, []string{"s/8f3c"}, 4, 0, now)
+	c := exampleRequest().Approve(vault.ID, []string{"s/8f3c"}, shopEpoch, 0, now)
 	c.Jti = "AAECAwQFBgcICQoLDA0ODw"
 	return must(c.Sign(alice))
 }
@@ -94,9 +97,9 @@ func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
 		}
 		r := must(c.Sign(vault))
 		all = append(all, r)
-		c.Seq = c.Seq + 1
+		c.Seq++
 		c.Prev = r.Name
-		c.Iat = c.Iat + 60
+		c.Iat += 60
 	}
 	return all
 }

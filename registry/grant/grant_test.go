@@ -246,7 +246,7 @@ func TestDeniedRedirectEscapesState(t *testing.T) {
 	case q.Get("error") != "access_denied":
 		t.Errorf("query of the redirect: Get('error') = %v, want access_denied", q.Get("error"))
 	case q.Has("grant"):
-		t.Error("query of the redirect: Has('grant') = true, want false")
+		t.Error("query of the redirect: the state has injected a parameter named grant")
 	}
 }
 

@@ -246,7 +246,7 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 		{"paths has 0", nil},
 	}
 	for _, c := range cases {
-		content := r.Approve(vault.ID, nil, 4, 0, now)
+		content := r.Approve(vault.ID, nil, shopEpoch, 0, now)
 		content.Links = c.links
 		g, err := content.Sign(alice)
 		if err == nil {

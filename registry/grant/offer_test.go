@@ -121,7 +121,7 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 	o := exampleOffer()
 	r := o.Request()
-	g := must(r.Approve(vault.ID, []string{"s/1"}, 4, 0, now).Sign(alice))
+	g := must(r.Approve(vault.ID, []string{"s/1"}, shopEpoch, 0, now).Sign(alice))
 	if err := o.AcceptedBy(&g.Content); err != nil {
 		t.Errorf("AcceptedBy(matching grant): unexpected error: %v", err)
 	}

@@ -114,7 +114,8 @@ var forgeries = map[string]struct {
 		q.now = q.now.Add(2 * time.Minute)
 	}, "the answer is 6m"},
 	"the country's own cosigner": {func(q *verifyArgs) {
-		q.trust = trustOf(q, "log "+verifierKey(originFR, logKeyType, key(originFR))+"\nwitness own "+verifierKey("registry.example/witness", cosignerKeyType, key("own"))+"\nquorum own")
+		q.trust = trustOf(q, "log "+verifierKey(originFR, logKeyType, key(originFR))+
+			"\nwitness own "+verifierKey("registry.example/witness", cosignerKeyType, key("own"))+"\nquorum own")
 		q.cosigners = []cosigner{{name: "registry.example/witness", key: "own"}}
 		q.republish()
 	}, "0 good cosignatures: expected the quorum \"own\""},
@@ -232,7 +233,7 @@ var forgeries = map[string]struct {
 	}, "this page ends after 3 of 4 entries: join it with the next"},
 
 	// a history that the verifier knows in part
-	"entries after others that the asker does not know": {func(q *verifyArgs) {
+	"entries after others that the verifier does not know": {func(q *verifyArgs) {
 		q.b = q.bundle(q.alice, 2)
 	}, "the entries begin after 2 others, and the asker knows 0"},
 	"a forged beginning": {func(q *verifyArgs) {

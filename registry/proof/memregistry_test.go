@@ -174,7 +174,7 @@ func (reg *memRegistry) submit(op *registry.Operation) error {
 		salt := reg.appendLeaf(standingTypes[standing], k, s.standings, text)
 		e.Standing = &salt
 		s.standing = standing
-		s.standings = s.standings + 1
+		s.standings++
 	}
 	s.entries = append(s.entries, e)
 	reg.tick()
@@ -209,7 +209,7 @@ func (reg *memRegistry) submitStatusText(text string) error {
 		Salt: reg.appendLeaf(standingTypes[st.Status], k, s.standings, text),
 	})
 	s.standing = st.Status
-	s.standings = s.standings + 1
+	s.standings++
 	reg.tick()
 	return nil
 }

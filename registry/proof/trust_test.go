@@ -102,7 +102,8 @@ func TestCosignatureOfAnotherImplementation(t *testing.T) {
 	signed, err := note.Sign(n, witness)
 	check(t, err)
 
-	trust := trustOf(t, "log "+verifierKey(originFR, logKeyType, key(originFR))+"\nwitness w "+verifierKey("w.example/1", cosignerKeyType, key("1"))+"\nquorum w")
+	trust := trustOf(t, "log "+verifierKey(originFR, logKeyType, key(originFR))+
+		"\nwitness w "+verifierKey("w.example/1", cosignerKeyType, key("1"))+"\nquorum w")
 	c, err := openCheckpoint(string(signed), trust)
 	check(t, err)
 	if c.log.country != "fr" || len(c.sigs) != 2 {

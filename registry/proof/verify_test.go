@@ -53,13 +53,13 @@ func TestVerify(t *testing.T) {
 	case alice.History().Lineage().Seq != 3:
 		t.Errorf("Alice's record: alice.History().Lineage().Seq = %v, want 3", alice.History().Lineage().Seq)
 	case !alice.History().Operations()[2].Undone:
-		t.Error("Alice's record: alice.History().Operations()[2].Undone = false, want true")
+		t.Error("Alice's record: the theft is not marked as undone")
 	}
 	switch {
 	case a.Quorum != "both":
 		t.Errorf("checkpoint: Quorum = %v, want both", a.Quorum)
 	case !a.Time.Equal(s.seal.Time.Time()):
-		t.Error("checkpoint: Time.Equal(seal.Time.Time()) = false, want true")
+		t.Errorf("checkpoint: Time = %v, want %v", a.Time, s.seal.Time.Time())
 	}
 }
 

@@ -88,7 +88,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 	for _, s := range shape.All() {
 		switch _, known := dpv.PersonalData(s.Class); {
 		case !known:
-			t.Errorf("shape %s: known = false, want true", s.Name)
+			t.Errorf("shape %s: the class %s is not in the vocabulary", s.Name, s.Class)
 		case s.Check(s.Example()) != nil:
 			t.Errorf("shape %s: Check(Example()) = %v, want nil", s.Name, s.Check(s.Example()))
 		case s.Members()[0].Name != "id":

@@ -53,15 +53,15 @@ func TestCreateAndReadBack(t *testing.T) {
 	// Positions 0 to 3 are the policy and the provider's three entries.
 	switch {
 	case first.ID != op.ID:
-		t.Errorf("result of the create: first.ID = %v, want %v", first.ID, op.ID)
+		t.Errorf("result of the create: ID = %v, want %v", first.ID, op.ID)
 	case first.Op != op.Name:
-		t.Errorf("result of the create: first.Op = %v, want %v", first.Op, op.Name)
+		t.Errorf("result of the create: Op = %v, want %v", first.Op, op.Name)
 	case first.Seq != 0:
-		t.Errorf("result of the create: first.Seq = %v, want 0", first.Seq)
+		t.Errorf("result of the create: Seq = %v, want 0", first.Seq)
 	case first.Known:
-		t.Error("result of the create: first.Known = true, want false")
+		t.Error("result of the create: Known = true, want false")
 	case first.Position != 4:
-		t.Errorf("result of the create: first.Position = %v, want 4", first.Position)
+		t.Errorf("result of the create: Position = %v, want 4", first.Position)
 	}
 	v := fx.record(op.ID)
 	switch {
@@ -107,15 +107,15 @@ func TestCreateAndReadBack(t *testing.T) {
 
 	// Submitting the operation again returns the first result, even a year later.
 	again := fx.mustSucceed(fx.submitOp(op))
-	switch want := first; {
+	switch {
 	case !again.Known:
-		t.Error("second submission: again.Known = false, want true")
-	case again.Position != want.Position:
-		t.Errorf("second submission: again.Position = %v, want %v", again.Position, want.Position)
-	case again.Op != want.Op:
-		t.Errorf("second submission: again.Op = %v, want %v", again.Op, want.Op)
+		t.Error("second submission: Known = false, want true")
+	case again.Position != first.Position:
+		t.Errorf("second submission: Position = %v, want %v", again.Position, first.Position)
+	case again.Op != first.Op:
+		t.Errorf("second submission: Op = %v, want %v", again.Op, first.Op)
 	}
-	fx.now += 365 * 24 * 3600 * 1000
+	fx.now += 365 * 24 * hourMillis
 	if again := fx.mustSucceed(fx.submitOp(op)); !again.Known {
 		t.Error("a year later: Known = false, want true")
 	}
@@ -146,7 +146,7 @@ func TestAcceptance(t *testing.T) {
 	case len(s.Endpoints) != 1:
 		t.Errorf("accepted strand: len(Endpoints) = %v, want 1", len(s.Endpoints))
 	case s.Strand.Endpoint(s.Endpoints[0]) != "https://vault.example/s/purchases/":
-		t.Errorf("accepted strand: Strand.Endpoint(Endpoints[0]) = %v, want https://vault.example/s/purchases/",
+		t.Errorf("accepted strand: URL = %v, want https://vault.example/s/purchases/",
 			s.Strand.Endpoint(s.Endpoints[0]))
 	}
 	switch {
@@ -158,7 +158,7 @@ func TestAcceptance(t *testing.T) {
 
 	// The provider withdraws.
 	fx.now += 1000
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, false))
+	fx.mustWithdraw(o, p.id, d.Digest)
 	switch s := fx.record(p.id).Strands[0]; {
 	case s.Withheld != registry.Withdrawn:
 		t.Errorf("withdrawn strand: Withheld = %v, want %v", s.Withheld, registry.Withdrawn)
@@ -186,7 +186,7 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustAccept(o, p.id, d.Digest)
 	v := fx.record(p.id)
 	o.url = "https://elsewhere.example/"
 	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
@@ -204,9 +204,9 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 	}
 	switch got := fx.record(p.id).Strands[0]; {
 	case got.Withheld != registry.ProviderSuspended:
-		t.Errorf("strand at a suspended provider: got.Withheld = %v, want %v", got.Withheld, registry.ProviderSuspended)
+		t.Errorf("strand at a suspended provider: Withheld = %v, want %v", got.Withheld, registry.ProviderSuspended)
 	case got.Endpoints != nil:
-		t.Errorf("strand at a suspended provider: got.Endpoints = %v, want nil", got.Endpoints)
+		t.Errorf("strand at a suspended provider: Endpoints = %v, want nil", got.Endpoints)
 	}
 	fx.checkIntegrity()
 }
@@ -234,7 +234,7 @@ func TestStandingOfOrganisations(t *testing.T) {
 	wantStanding(registry.OrgPending)
 	o.name = "Vault"
 	fx.now += 1000
-	fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, renamed.Name, o.orgRecord()))
+	fx.mustRecover(&o.person, firstKey, renamed.Name, o.orgRecord())
 	wantStanding(registry.OrgActive)
 
 	// A status cannot name the undone operation, and a revocation is final.
@@ -297,7 +297,7 @@ func TestJournal(t *testing.T) {
 	op := p.last
 	fx.now += 1000
 	fx.mustUpdate(p, firstKey, p.record(d.Digest))
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustAccept(o, p.id, d.Digest)
 	entries, err := fx.store.Journal(0, 100)
 	must(t, err)
 	switch {
@@ -324,15 +324,15 @@ func TestJournal(t *testing.T) {
 	create := entries[4]
 	switch {
 	case create.ID != "":
-		t.Errorf("entry of the passport: create.ID = %q, want it empty", create.ID)
+		t.Errorf("entry of the passport: ID = %q, want it empty", create.ID)
 	case create.Object != nil:
-		t.Errorf("entry of the passport: create.Object = %v, want nil", create.Object)
+		t.Errorf("entry of the passport: Object = %v, want nil", create.Object)
 	case create.Subject != p.id.Subject():
-		t.Errorf("entry of the passport: create.Subject = %v, want %v", create.Subject, p.id.Subject())
+		t.Errorf("entry of the passport: Subject = %v, want %v", create.Subject, p.id.Subject())
 	case create.Type != registry.EntryCreate:
-		t.Errorf("entry of the passport: create.Type = %v, want %v", create.Type, registry.EntryCreate)
+		t.Errorf("entry of the passport: Type = %v, want %v", create.Type, registry.EntryCreate)
 	case commitmentOf(*create.Salt, op.Message().Compact()) != create.Commitment:
-		t.Errorf("entry of the passport: commitmentOf(*create.Salt, Message().Compact()) = %v, want %v",
+		t.Errorf("entry of the passport: recomputed commitment = %x, want %x",
 			commitmentOf(*create.Salt, op.Message().Compact()), create.Commitment)
 	}
 	switch e := entries[6]; {
@@ -349,7 +349,7 @@ func TestJournal(t *testing.T) {
 	case leaf.Type() != merkle.TypeCreate:
 		t.Errorf("leaf of the create: leaf.Type() = %v, want %v", leaf.Type(), merkle.TypeCreate)
 	case registry.SubjectKey(leaf.Subject()) != create.Subject:
-		t.Errorf("leaf of the create: registry.SubjectKey(leaf.Subject()) = %v, want %v",
+		t.Errorf("leaf of the create: Subject = %v, want %v",
 			registry.SubjectKey(leaf.Subject()), create.Subject)
 	case leaf.Commitment() != create.Commitment:
 		t.Errorf("leaf of the create: leaf.Commitment() = %v, want %v", leaf.Commitment(), create.Commitment)
@@ -410,10 +410,10 @@ func TestHistoryAndVersions(t *testing.T) {
 	// Four operations, a minute apart: a create, an update, a deactivation, and a recover that undoes the last two.
 	p := fx.createPassport(one)
 	created := p.last
-	fx.now += 60_000
+	fx.now += minuteMillis
 	update := fx.signOp(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
 	fx.mustApply(p, update)
-	fx.now += 60_000
+	fx.now += minuteMillis
 	deactivation := fx.signOp(p, registry.Deactivate, secondKey, noUndo, nil)
 	fx.mustApply(p, deactivation)
 	switch v := fx.record(p.id); {
@@ -427,7 +427,7 @@ func TestHistoryAndVersions(t *testing.T) {
 		t.Errorf("after the deactivation: len(Strands) = %v, want 1", len(v.Strands))
 	}
 	fx.wantRefused(registry.Gone, errorOf(fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))))
-	fx.now += 60_000
+	fx.now += minuteMillis
 	recovery := fx.signOp(p, registry.Recover, firstKey, update.Name, p.record(one.Digest))
 	fx.mustApply(p, recovery)
 
@@ -541,7 +541,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 
 	// An iat that is 11 minutes old.
 	old := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
-	fx.now += 11 * 60_000
+	fx.now += 11 * minuteMillis
 	fx.wantRefused(registry.Invalid, errorOf(fx.submitOp(old)))
 
 	// An unknown record.
@@ -572,7 +572,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Apply judges everything again, by its own state. So a proposer whose state is behind cannot get a wrong
+// Apply validates each command again, against its own state. So a proposer whose state is behind cannot get a wrong
 // operation accepted.
 func TestApplyRevalidatesCommands(t *testing.T) {
 	t.Parallel()
@@ -627,11 +627,11 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
 	switch {
 	case !again.Known:
-		t.Error("second submission: again.Known = false, want true")
+		t.Error("second submission: Known = false, want true")
 	case again.Position != first.Position:
-		t.Errorf("second submission: again.Position = %v, want %v", again.Position, first.Position)
+		t.Errorf("second submission: Position = %v, want %v", again.Position, first.Position)
 	case again.ID != p.id:
-		t.Errorf("second submission: again.ID = %v, want %v", again.ID, p.id)
+		t.Errorf("second submission: ID = %v, want %v", again.ID, p.id)
 	}
 }
 
@@ -707,9 +707,9 @@ func TestPolicyChain(t *testing.T) {
 	}
 	switch again := fx.mustSucceed(fx.submit(checkPolicy(fx.store, []byte(msg.Compact())))); {
 	case !again.Known:
-		t.Error("policy 2 again: again.Known = false, want true")
+		t.Error("policy 2 again: Known = false, want true")
 	case again.Seq != 2:
-		t.Errorf("policy 2 again: again.Seq = %v, want 2", again.Seq)
+		t.Errorf("policy 2 again: Seq = %v, want 2", again.Seq)
 	}
 
 	// There is only one version 2, its quota applies, and no policy can change the country.
@@ -748,11 +748,11 @@ func TestKnownPolicy(t *testing.T) {
 	case known == nil:
 		t.Error("the policy in force again: known is not set")
 	case !known.Known:
-		t.Error("the policy in force again: known.Known = false, want true")
+		t.Error("the policy in force again: Known = false, want true")
 	case known.Seq != 2:
-		t.Errorf("the policy in force again: known.Seq = %v, want 2", known.Seq)
+		t.Errorf("the policy in force again: Seq = %v, want 2", known.Seq)
 	case known.Index != fx.index:
-		t.Errorf("the policy in force again: known.Index = %v, want %v", known.Index, fx.index)
+		t.Errorf("the policy in force again: Index = %v, want %v", known.Index, fx.index)
 	}
 	check := func(kind registry.Kind, raw []byte, wantText string) {
 		t.Helper()

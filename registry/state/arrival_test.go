@@ -44,7 +44,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 
 	// The old acceptance is refused there. A new one is accepted.
 	n.wantRefused(registry.Conflict, "before the passport has moved", errorOf(n.xb.submit(n.xb.store.Check(old, n.xb.now))))
-	n.xb.mustSucceed(n.xb.submitAcceptance(vault, alice.id, d.Digest, true))
+	n.xb.mustAccept(vault, alice.id, d.Digest)
 }
 
 // The proof that closes a passport in its old country includes every version of that country's policy.
@@ -65,7 +65,7 @@ func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	vault := n.xa.createProvider("Coffre")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
-	n.xa.mustSucceed(n.xa.submitAcceptance(vault, alice.id, d.Digest, true))
+	n.xa.mustAccept(vault, alice.id, d.Digest)
 
 	// The strand is removed in xa, and added again in xb without an acceptance.
 	n.xa.mustUpdate(alice, firstKey, alice.record())

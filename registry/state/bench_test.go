@@ -65,7 +65,9 @@ func (g *createGenerator) create() []byte {
 	for i := range ds {
 		ds[i] = `{"...":"` + ds[i] + `"}`
 	}
-	payload := fmt.Sprintf(`{"v":1,"act":"create","country":"%s","seq":0,"iat":%d,"record":{"kind":"passport","rotation":["%s","%s"],"keys":[{"id":"grant-1","key":"%s","use":["grant"]},{"id":"auth-1","key":"%s","use":["auth"]}],"strands":[%s]}}`,
+	payload := fmt.Sprintf(`{"v":1,"act":"create","country":"%s","seq":0,"iat":%d,`+
+		`"record":{"kind":"passport","rotation":["%s","%s"],`+
+		`"keys":[{"id":"grant-1","key":"%s","use":["grant"]},{"id":"auth-1","key":"%s","use":["auth"]}],"strands":[%s]}}`,
 		testCountry, g.iat, signer, g.key(), g.key(), g.key(), strings.Join(ds, ","))
 	header := `{"alg":"Ed25519","kid":"` + signer + `","typ":"dcann-op+sd-jwt"}`
 	return []byte(jws.FromParts([]byte(header), []byte(payload), g.bytes(64)).Compact() + "~" + text + "~")

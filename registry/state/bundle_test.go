@@ -307,7 +307,7 @@ func TestLongHistoriesHavePages(t *testing.T) {
 	vault := fx.createProvider("Vault")
 	alice := fx.createPassport()
 	for i := range proof.MaxEntries + 5 {
-		fx.now += 3600_000
+		fx.now += hourMillis
 		fx.mustUpdate(alice, firstKey, alice.record())
 		if i%2 == 0 { // pending, and active again
 			vault.name = "Vault " + strconv.Itoa(i)
@@ -353,7 +353,7 @@ func TestStrandsInBundles(t *testing.T) {
 		fx.newStrand("nobody", registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))),
 	}
 	fx.mustUpdate(alice, firstKey, alice.record(digests(all)...), all...)
-	fx.mustSucceed(fx.submitAcceptance(vault, alice.id, granted.Digest, true))
+	fx.mustAccept(vault, alice.id, granted.Digest)
 	version := alice.head
 	fx.mustUpdate(alice, secondKey, alice.record())
 	fx.publish()

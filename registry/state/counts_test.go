@@ -122,7 +122,7 @@ func TestCountsOfApplications(t *testing.T) {
 		if got := checkCounts(t, fx.store); got.Applications != applications || got.OldestApplication != oldest {
 			t.Fatalf("got %+v, want %d applications, the oldest of %d", got, applications, oldest)
 		}
-		fx.now += 60_000
+		fx.now += minuteMillis
 	}
 	expect(0, 0)
 

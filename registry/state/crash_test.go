@@ -270,7 +270,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustAccept(o, p.id, d.Digest)
 	id := p.id
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
@@ -301,7 +301,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 		})
 	}
 	for i := range 50 {
-		fx.now += 3 * 3600_000
+		fx.now += 3 * hourMillis
 		if i%10 == 9 {
 			o.url = "https://v" + string(rune('a'+i/10)) + ".example/"
 			fx.mustUpdate(&o.person, firstKey, o.orgRecord())

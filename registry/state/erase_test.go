@@ -31,10 +31,10 @@ func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclo
 		fx.mustApply(p, op)
 		ops = append(ops, op)
 	}
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, one.Digest, true))
+	fx.mustAccept(o, p.id, one.Digest)
 	update := fx.signOp(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
 	do(update)
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, two.Digest, true))
+	fx.mustAccept(o, p.id, two.Digest)
 	do(fx.signOp(p, registry.Recover, firstKey, update.Name, p.record(one.Digest)))
 	do(fx.signOp(p, registry.Deactivate, secondKey, noUndo, nil))
 	return p, []registry.Disclosure{one, two}, ops
@@ -85,9 +85,9 @@ func TestErase(t *testing.T) {
 	// The erasure itself can be repeated. Everything else about the passport is gone.
 	switch again := fx.mustSucceed(fx.submitOp(erase)); {
 	case !again.Known:
-		t.Error("second erasure: again.Known = false, want true")
+		t.Error("second erasure: Known = false, want true")
 	case again.Position != done.Position:
-		t.Errorf("second erasure: again.Position = %v, want %v", again.Position, done.Position)
+		t.Errorf("second erasure: Position = %v, want %v", again.Position, done.Position)
 	}
 	for _, op := range ops {
 		_, err := fx.submitOp(op)
@@ -137,7 +137,7 @@ func TestEraseALongHistory(t *testing.T) {
 	fx := newFixture(t)
 	p := fx.createPassport()
 	for range 200 {
-		fx.now += 3600_000
+		fx.now += hourMillis
 		fx.mustUpdate(p, firstKey, p.record())
 	}
 	fx.mustDeactivate(p)

@@ -231,7 +231,7 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	epoch := fx.store.Incarnations().Present().Number
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {
 		p := *fx.store.Policy()
-		p.Version = p.Version + 1
+		p.Version++
 		p.Accreditation = []jws.Multikey{to.Public().Multikey()}
 		return fx.submitPolicy(p, by)
 	}

@@ -26,6 +26,12 @@ const (
 	purchases   = "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"
 )
 
+// Steps for the clock of a fixture, which counts milliseconds.
+const (
+	minuteMillis = 60_000
+	hourMillis   = 60 * minuteMillis
+)
+
 // The rotation keys of a person, strongest first. A stronger key can undo the operations of a weaker one.
 const (
 	firstKey = iota
@@ -57,7 +63,7 @@ type fixture struct {
 func must(t failer, err error) {
 	t.Helper()
 	if err != nil {
-		t.Fatalf("%v", err)
+		t.Fatalf("unexpected error: %v", err)
 	}
 }
 
@@ -276,6 +282,24 @@ func (fx *fixture) mustApply(p *person, op *registry.Operation) Result {
 func (fx *fixture) mustUpdate(p *person, k int, r *registry.Record, d ...registry.Disclosure) {
 	fx.t.Helper()
 	fx.mustApply(p, fx.signOp(p, registry.Update, k, noUndo, r, d...))
+}
+
+// mustRecover undoes the operation undo and all later ones, and makes r the record of p.
+func (fx *fixture) mustRecover(p *person, k int, undo registry.OpID, r *registry.Record, d ...registry.Disclosure) {
+	fx.t.Helper()
+	fx.mustApply(p, fx.signOp(p, registry.Recover, k, undo, r, d...))
+}
+
+// mustAccept has the provider o accept a strand of the passport sub.
+func (fx *fixture) mustAccept(o *org, sub registry.ID, d registry.Digest) {
+	fx.t.Helper()
+	fx.mustSucceed(fx.submitAcceptance(o, sub, d, true))
+}
+
+// mustWithdraw has the provider o withdraw its acceptance of a strand.
+func (fx *fixture) mustWithdraw(o *org, sub registry.ID, d registry.Digest) {
+	fx.t.Helper()
+	fx.mustSucceed(fx.submitAcceptance(o, sub, d, false))
 }
 
 // mustDeactivate deactivates the record of p with its strongest key.

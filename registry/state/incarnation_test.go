@@ -47,15 +47,15 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	case r.Seq != second.Number:
 		t.Errorf("second incarnation: Seq = %v, want %v", r.Seq, second.Number)
 	case second.Number <= first.Number:
-		t.Errorf("second incarnation: second.Number = %v, want more than %v", second.Number, first.Number)
+		t.Errorf("second incarnation: Number = %v, want more than %v", second.Number, first.Number)
 	case second.Name == first.Name:
-		t.Errorf("second incarnation: second.Name = %v, want anything but %v", second.Name, first.Name)
+		t.Errorf("second incarnation: Name = %v, want anything but %v", second.Name, first.Name)
 	case second.Position != 1:
-		t.Errorf("second incarnation: second.Position = %v, want 1", second.Position)
+		t.Errorf("second incarnation: Position = %v, want 1", second.Position)
 	case second.Index != 2:
-		t.Errorf("second incarnation: second.Index = %v, want 2", second.Index)
+		t.Errorf("second incarnation: Index = %v, want 2", second.Index)
 	case second.Began != fx.index:
-		t.Errorf("second incarnation: second.Began = %v, want %v", second.Began, fx.index)
+		t.Errorf("second incarnation: Began = %v, want %v", second.Began, fx.index)
 	}
 	if again, _ := fx.store.Registry(); again != name {
 		t.Errorf("the registry's name has changed from %x to %x", name, again)
@@ -63,10 +63,10 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	p = newPerson(t)
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
 	if r := fx.mustApply(p, op); r.Incarnation != second.Number {
-		t.Errorf("a write is of incarnation %d, want %d", r.Incarnation, second.Number)
+		t.Errorf("a write has incarnation %d, want %d", r.Incarnation, second.Number)
 	}
 	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.Incarnation != second.Number {
-		t.Errorf("a known write is of %+v, %v, want incarnation %d", known, err, second.Number)
+		t.Errorf("known write: got %+v, %v, want incarnation %d", known, err, second.Number)
 	}
 
 	// Incarnations survive a restart, and another node derives the same ones from the log.

@@ -58,13 +58,19 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 	must(n.t, err)
 	node := fx.record(p.id).Strands[0]
 	proved := a.Strands[0]
-	if (len(node.Endpoints) > 0) != want || (len(proved.Endpoints) > 0) != want || node.Withheld != proved.Withheld ||
-		(node.Acceptance == nil) != (proved.Accepted == nil) {
-		n.t.Errorf("in %s, want accepted to be %v\nthe node shows %+v\nand proves %+v", fx.country, want, node, proved)
+	if (len(node.Endpoints) > 0) != want {
+		n.t.Errorf("in %s: the node shows %+v, want an endpoint: %t", fx.country, node, want)
+	}
+	if (len(proved.Endpoints) > 0) != want {
+		n.t.Errorf("in %s: the proof shows %+v, want an endpoint: %t", fx.country, proved, want)
+	}
+	if node.Withheld != proved.Withheld || (node.Acceptance == nil) != (proved.Accepted == nil) {
+		n.t.Errorf("in %s: the node shows %+v, but its proof %+v", fx.country, node, proved)
 	}
 }
 
-// The verdict on an acceptance is the same at the node, in proofs and at a resolver, at home and abroad, and after each move.
+// A provider accepts a strand, and then its keys change. Node, proof and resolver must agree on whether the acceptance
+// still counts, also after the passport has moved to another country and back.
 func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
@@ -105,7 +111,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 			change: func(fx *fixture, o *org) {
 				before := o.last.Record
 				fx.replaceKey(o)
-				fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, before))
+				fx.mustRecover(&o.person, firstKey, o.head, before)
 			},
 			want: true,
 		},
@@ -114,7 +120,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 			change: func(fx *fixture, o *org) {
 				fx.retire(o, 0)
 				o.signKey = testkit.Key()
-				fx.mustApply(&o.person, fx.signOp(&o.person, registry.Recover, firstKey, o.head, o.orgRecord()))
+				fx.mustRecover(&o.person, firstKey, o.head, o.orgRecord())
 			},
 			want: false,
 		},
@@ -138,7 +144,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 				vault := n.xa.createProvider("Vault")
 				d := n.xa.newStrand("purchases", vault.id)
 				alice := n.xa.createPassport(d)
-				n.xa.mustSucceed(n.xa.submitAcceptance(vault, alice.id, d.Digest, true))
+				n.xa.mustAccept(vault, alice.id, d.Digest)
 				n.wantAccepted(true, n.xa, alice, n.xa, vault)
 				logged := n.xa.now
 
@@ -176,7 +182,7 @@ func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 		if i%33 == 0 {
 			d := n.xa.newStrand("purchases", vault.id)
 			customer := n.xa.createPassport(d)
-			n.xa.mustSucceed(n.xa.submitAcceptance(vault, customer.id, d.Digest, true))
+			n.xa.mustAccept(vault, customer.id, d.Digest)
 			customers = append(customers, customer)
 		}
 		n.xa.retire(vault, 0)
@@ -219,9 +225,9 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	alice := n.xa.createPassport(d)
 	before := vault.last.Record
 	n.xa.replaceKey(vault)
-	n.xa.mustSucceed(n.xa.submitAcceptance(vault, alice.id, d.Digest, true))
+	n.xa.mustAccept(vault, alice.id, d.Digest)
 	n.wantAccepted(true, n.xa, alice, n.xa, vault)
-	n.xa.mustApply(&vault.person, n.xa.signOp(&vault.person, registry.Recover, firstKey, vault.head, before))
+	n.xa.mustRecover(&vault.person, firstKey, vault.head, before)
 	n.wantAccepted(false, n.xa, alice, n.xa, vault)
 }
 
@@ -238,7 +244,7 @@ func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 		for range 9 {
 			ops = append(ops, fx.mustApply(p, fx.signOp(p, registry.Update, secondKey, noUndo, p.record())).Op)
 		}
-		fx.mustApply(p, fx.signOp(p, registry.Recover, firstKey, ops[0], p.record()))
+		fx.mustRecover(p, firstKey, ops[0], p.record())
 		_, err := fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
 
 		if level < grantsLevel && registry.KindOf(err) != registry.Quota {

@@ -447,7 +447,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 				t.Errorf("after %d policies, entry %d: Subject = %v, want %v",
 					before, i, e.Subject, registry.SubjectKey(merkle.PolicyKey(string(testCountry))))
 			case commitmentOf(*e.Salt, string(e.Object)) != e.Commitment:
-				t.Errorf("after %d policies, entry %d: commitmentOf(*Salt, string(Object)) = %v, want %v",
+				t.Errorf("after %d policies, entry %d: recomputed commitment = %x, want %x",
 					before, i, commitmentOf(*e.Salt, string(e.Object)), e.Commitment)
 			}
 		}
@@ -480,7 +480,7 @@ func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 	for i := range epochs {
 		fx := newFixture(t)
 		fx.now = fx.now - window + registry.Millis(i)
-		fx.index = fx.index + uint64(i) // the index decides the seed
+		fx.index += uint64(i) // the index decides the seed
 		epochs[i] = fx.mustSucceed(fx.submit(IncarnationProposal(0, 1), nil, nil)).Seq
 	}
 	if epochs[0] == epochs[1] {

@@ -699,7 +699,7 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 // advanceClock advances the clock, often to around the end of a recovery window.
 func (a *actor) advanceClock() {
 	a.now += rapid.SampledFrom([]registry.Millis{
-		0, 1, 10, 1000, 3600_000, 10 * 3600_000, window, window + 1, window - 10,
+		0, 1, 10, 1000, hourMillis, 10 * hourMillis, window, window + 1, window - 10,
 	}).Draw(a.rt, "pass")
 }
 

@@ -142,7 +142,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	public := from.newStrand("purchases", far.id)
 	alice := from.createPassport(public, hidden)
 	from.mustSucceed(from.acceptFrom(to, far, alice.id, public.Digest, true))
-	from.mustSucceed(from.submitAcceptance(near, alice.id, hidden.Digest, true))
+	from.mustAccept(near, alice.id, hidden.Digest)
 
 	// crash rebuilds both countries from their Raft logs, and checks where the passport lives.
 	crash := func(home *fixture) {
@@ -252,7 +252,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 
 	// A transfer can be undone until the recovery window ends.
 	fx.now = fx.store.LastTime().Add(registry.DefaultRecoveryWindow) // the last millisecond
-	fx.mustApply(alice, fx.signOp(alice, registry.Recover, firstKey, alice.head, alice.record()))
+	fx.mustRecover(alice, firstKey, alice.head, alice.record())
 
 	// A policy with a longer window delays a pending move.
 	fx.now = fx.now.Add(untilFinal)
@@ -300,9 +300,9 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n.advance(time.Hour)
 	switch again := to.mustSucceed(arrive(good)); {
 	case !again.Known:
-		t.Error("the same arrival again: again.Known = false, want true")
+		t.Error("the same arrival again: Known = false, want true")
 	case again.Position != first.Position:
-		t.Errorf("the same arrival again: again.Position = %v, want %v", again.Position, first.Position)
+		t.Errorf("the same arrival again: Position = %v, want %v", again.Position, first.Position)
 	}
 	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.move(alice, to, n.xc)
@@ -388,8 +388,11 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				from := n.all()[at]
 				accepted := rng.IntN(3) > 0
 				removed := rng.IntN(4) == 0
-				at = (at + 1 + route>>hop&1) % 3
+				skip := (route >> hop) & 1
+				at = (at + 1 + skip) % 3
 				to := n.all()[at]
+
+				// Before the move: an acceptance or a withdrawal, and perhaps the removal of the strand.
 				from.mustSucceed(from.acceptFrom(n.xa, vault, alice.id, d.Digest, accepted))
 				if removed {
 					from.mustUpdate(alice, secondKey, alice.record())
@@ -400,8 +403,10 @@ func moveFourTimes(t *testing.T, oneIn int) {
 					from.mustSucceed(n.reportArrival(alice, from, to))
 					n.advance(time.Duration(rng.IntN(3)) * keptAfterArrival * 2 / 3)
 				}
+
+				// Disclose the strand again. Its acceptance has moved too, unless the strand was removed.
 				to.mustUpdate(alice, secondKey, alice.record(d.Digest), d)
-				to.mustApply(alice, to.signOp(alice, registry.Recover, firstKey, alice.head, alice.record(d.Digest), d))
+				to.mustRecover(alice, firstKey, alice.head, alice.record(d.Digest), d)
 				b, _ := to.publishBundle(alice.id, proof.Query{From: before.Record(alice.id).From()})
 				after, err := proof.Verify(b, n.trust, before.Subject, to.now.Time())
 				must(t, err)
@@ -409,11 +414,13 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				proved := slices.ContainsFunc(after.Strands,
 					func(s proof.Strand) bool { return s.Last != nil && s.Last.Accepted })
 				if (shown == nil) != removed || !removed && shown.Accepted != accepted || proved != (accepted && !removed) {
-					t.Errorf("move %d: shown %+v, proved %t, want accepted %t, left behind %t", hop, shown, proved,
+					t.Errorf("move %d: shown %+v, proved %t, want accepted %t, removed %t", hop, shown, proved,
 						accepted, removed)
 				}
 				n.prove(from, alice.id)
 			}
+
+			// The last country has the whole history, allows no fifth move, and can erase the passport.
 			home := n.all()[at]
 			n.advance(2 * keptAfterArrival) // no purge of an earlier stay may touch it
 			for _, o := range n.prove(home, alice.id).Record(alice.id).History().Operations() {

@@ -80,7 +80,7 @@ func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
 	_, err = fx.submitOp(fx.signOp(&old.person, registry.Update, firstKey, noUndo, old.orgRecord()))
 	fx.wantRefused(registry.Invalid, err)
 	// A recover may bring the old name back.
-	fx.mustApply(&old.person, fx.signOp(&old.person, registry.Recover, firstKey, old.head, old.orgRecord()))
+	fx.mustRecover(&old.person, firstKey, old.head, old.orgRecord())
 	fx.checkIntegrity()
 }
 

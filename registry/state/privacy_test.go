@@ -93,7 +93,7 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 		fx := newFixture(t)
 		o := fx.createProvider("Vault")
 		p, d := fx.createPaddedPassport(o, visibility)
-		fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+		fx.mustAccept(o, p.id, d.Digest)
 		fx.record(p.id)
 		o.url = "https://moved.example/"
 		fx.mustUpdate(&o.person, firstKey, o.orgRecord())
@@ -208,13 +208,13 @@ func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
 	right := fx.now
-	fx.now += 3600_000
+	fx.now += hourMillis
 	d := fx.newStrand("purchases", o.id)
 	fx.createPassport()
 	ahead := fx.store.LastTime()
 	fx.now = right
 	p := fx.createPassport(d)
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustAccept(o, p.id, d.Digest)
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
 	if v := fx.record(p.id); v.Created <= ahead {
 		t.Errorf("created at %d, want after %d", v.Created, ahead)

@@ -112,7 +112,7 @@ func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 		t.Fatalf("%d disclosures are kept, want 1", n)
 	}
 	fx.now += 1000
-	fx.mustApply(p, fx.signOp(p, registry.Recover, firstKey, weak.Name, p.record(d.Digest)))
+	fx.mustRecover(p, firstKey, weak.Name, p.record(d.Digest))
 	fx.wantStrands(p, d)
 	fx.checkIntegrity()
 }
@@ -140,13 +140,13 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 		t.Fatalf("%d disclosures are kept, want a and b", n)
 	}
 	fx.now += window / 2
-	fx.mustApply(p, fx.signOp(p, registry.Recover, secondKey, first.Name, p.record()))
+	fx.mustRecover(p, secondKey, first.Name, p.record())
 	if n := fx.countRows(spaceDisclosure); n != 1 {
 		t.Fatalf("%d disclosures are kept, want a", n)
 	}
 	fx.checkIntegrity()
 	fx.now += window - 1000 // more than a window after the removal of a, less than one after the recovery
-	fx.mustApply(p, fx.signOp(p, registry.Recover, firstKey, p.head, p.record(a.Digest, b.Digest)))
+	fx.mustRecover(p, firstKey, p.head, p.record(a.Digest, b.Digest))
 	fx.wantStrands(p, a)
 	fx.checkIntegrity()
 }
@@ -158,7 +158,7 @@ func TestResentDisclosureContinuesStrandLog(t *testing.T) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustAccept(o, p.id, d.Digest)
 	fx.now += 1000
 	fx.mustUpdate(p, firstKey, p.record())
 	if n := fx.countRows(spaceStrand); n != 1 {
@@ -190,7 +190,7 @@ func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustAccept(o, p.id, d.Digest)
 	fx.now += 1000
 	fx.mustUpdate(p, secondKey, p.record())
 	fx.mustUpdate(p, secondKey, p.record(d.Digest))

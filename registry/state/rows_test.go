@@ -138,10 +138,11 @@ func FuzzRows(f *testing.F) {
 	defer s.Close()
 	fx := fixtureOn(f, s)
 	fx.createPassport(fx.newStrand("purchases", fx.createProvider("Vault").id))
-	if err := s.Scan(f.Context(), func(k, v []byte) error {
+	err := s.Scan(f.Context(), func(k, v []byte) error {
 		f.Add(k[0], bytes.Clone(v))
 		return nil
-	}); err != nil {
+	})
+	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add(byte(spaceRecord), []byte{1, 0x80})

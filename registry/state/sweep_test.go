@@ -147,7 +147,7 @@ func TestLevel1StateHashIsUnchanged(t *testing.T) {
 	b.now += 1000
 	b.accept(true)
 	b.mustUpdate(b.holder, secondKey, b.holder.record())
-	b.mustApply(b.holder, b.signOp(b.holder, registry.Recover, firstKey, b.holder.head, b.holder.record(b.strand.Digest)))
+	b.mustRecover(b.holder, firstKey, b.holder.head, b.holder.record(b.strand.Digest))
 	b.mustDeactivate(b.holder)
 	b.now += window + 1000
 	b.mustErase(b.holder)
@@ -186,7 +186,7 @@ func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
-	fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, true))
+	fx.mustAccept(o, p.id, d.Digest)
 	last := fx.signAcceptance(o, p.id, d.Digest, false)
 	fx.mustSucceed(fx.submit(fx.store.Check(last, fx.now)))
 	fx.mustDeactivate(p)
@@ -221,7 +221,7 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 			longer.RecoveryWindow = 2 * longer.RecoveryWindow
 			fx.mustSucceed(fx.submitPolicy(longer, fx.accreditationKey))
 			fx.now += window + 1000
-			fx.mustApply(p, fx.signOp(p, registry.Recover, secondKey, p.head, p.record()))
+			fx.mustRecover(p, secondKey, p.head, p.record())
 			fx.sweepAll()
 			if n := fx.countRows(spaceDisclosure); n != 0 {
 				t.Errorf("%d disclosures are held, want 0", n)

@@ -81,7 +81,7 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	vault := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", vault.id)
 	alice := fx.createPassport(d)
-	fx.mustSucceed(fx.submitAcceptance(vault, alice.id, d.Digest, true))
+	fx.mustAccept(vault, alice.id, d.Digest)
 
 	abroad = vault.id
 	v := fx.record(alice.id)
