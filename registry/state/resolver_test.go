@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// These tests run a real resolver against the stores of three countries. The network of foreign_test.go acts as its
+// These tests run a real resolver against the stores of three countries. The network of network_test.go acts as its
 // root zone and its HTTP transport.
 
 // Registry implements resolver.Trust.

@@ -1,0 +1,455 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"pgregory.net/rapid"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+)
+
+// This file generates random histories, and compares the store with the model of model_test.go.
+
+// actor does the same random acts to a fixture and to a model.
+type actor struct {
+	*fixture
+	m           *model
+	rt          *rapid.T
+	people      []*person
+	orgs        []*org
+	spare       []registry.Disclosure  // strands to be placed
+	operations  []*registry.Operation  // accepted, and candidates for a replay
+	acceptances []*registry.Acceptance // likewise
+
+	remembered provedSubjects // of a client that verifies all records at each checkpoint
+}
+
+func newActor(rt *rapid.T, fs vfs.FS) *actor {
+	fx := fixtureOn(rt, openMem(rt, fs))
+	// With a small sweep limit, due rows pile up.
+	fx.store.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
+	a := &actor{
+		fixture:    fx,
+		rt:         rt,
+		remembered: provedSubjects{},
+		m: &model{policy: fx.store.Policy(), records: map[registry.ID]*modelRecord{},
+			acceptances: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: fx.store.LastTime()},
+	}
+	for _, name := range []string{"Vault", "Fault"} {
+		o := &org{person: *newPerson(rt), signKey: testkit.Key(), name: name, url: "https://vault.example/"}
+		a.orgs = append(a.orgs, o)
+		a.send(&o.person, fx.signOp(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()))
+	}
+	return a
+}
+
+// openReplica opens a store that sweeps as many rows per entry as the actor's. It brings the log and the map up
+// to date in small steps.
+func (a *actor) openReplica(fs vfs.FS) *Store {
+	s := openMem(a.rt, fs)
+	s.writer.sweeps = a.store.writer.sweeps
+	s.chunk = 3
+	return s
+}
+
+// send applies op to both and compares the verdicts. Half of the time, op is checked first, as a leader does.
+// Otherwise it is applied right away, as if it came from a leader with another state. Then there may be a
+// seal before it in the same entry, or after it.
+func (a *actor) send(p *person, op *registry.Operation) {
+	a.rt.Helper()
+	at := a.m.nextTime(a.now)
+	checked := rapid.Bool().Draw(a.rt, "checked")
+	before := !checked && rapid.IntRange(0, 3).Draw(a.rt, "seal before") == 0
+	after := !checked && rapid.IntRange(0, 3).Draw(a.rt, "seal after") == 0
+	if before {
+		a.m.entries = append(a.m.entries, registry.EntrySeal)
+	}
+	known, want := a.m.operation(op, a.now)
+	var r Result
+	var err error
+	if checked {
+		r, err = a.submitOp(op)
+		if known || want != nil {
+			r.Err = err // no entry was made, so nothing was swept
+		} else {
+			a.m.sweep(at)
+		}
+	} else {
+		r = a.proposeSealed(before, after, Command{Type: OperationCommand, Bytes: op.Bytes()})
+		if after && !before {
+			a.m.entries = append(a.m.entries, registry.EntrySeal)
+		}
+		if before || after {
+			a.m.last = at
+		}
+		a.m.sweep(at)
+	}
+	if err == nil {
+		err = r.Err
+	}
+	if registry.KindOf(err) != registry.KindOf(want) || r.Known != known || (err == nil) != (want == nil) {
+		a.rt.Fatalf("%s by %s: %v (known %v), want %v (known %v)", op.Act, op.Signer, err, r.Known, want, known)
+	}
+	if err == nil && !known && p != nil {
+		p.id = op.ID
+		p.head = op.Name
+		p.seq = op.Seq
+		p.last = op
+		a.operations = append(a.operations, op)
+	}
+}
+
+// proposeSealed applies a command as one entry with a seal before it, after it, or both. The second seal of
+// an entry is refused.
+func (a *actor) proposeSealed(before, after bool, c Command) Result {
+	a.rt.Helper()
+	seal := SealProposal().Command()
+	commands := []Command{c}
+	if before {
+		commands = []Command{seal, c}
+	}
+	if after {
+		commands = append(commands, seal)
+	}
+	results := a.propose(commands...)
+	if before {
+		must(a.rt, results[0].Err)
+		results = results[1:]
+	}
+	if after && (results[1].Err != nil) != before {
+		a.rt.Fatalf("seal after the command: got error %v, want refused: %t", results[1].Err, before)
+	}
+	return results[0]
+}
+
+// seal seals the journal.
+func (a *actor) seal() {
+	at := a.m.nextTime(a.now)
+	r := a.propose(SealProposal().Command())[0]
+	must(a.rt, r.Err)
+	if r.Position != uint64(len(a.m.entries)) {
+		a.rt.Fatalf("a seal at position %d, want %d", r.Position, len(a.m.entries))
+	}
+	a.m.appendEntry(registry.EntrySeal, a.now)
+	a.m.sweep(at)
+}
+
+// nextPolicy puts another version of the policy in force.
+func (a *actor) nextPolicy() {
+	at := a.m.nextTime(a.now)
+	next := *a.m.policy
+	next.Version++
+	_, err := a.submitPolicy(next, a.accreditationKey)
+	must(a.rt, err)
+	a.m.policy = &next
+	a.m.appendEntry(registry.EntryPolicy, a.now)
+	a.m.sweep(at)
+}
+
+// oneOf draws the number of an element, so that a failing history is printed briefly.
+func oneOf[T any](t *rapid.T, from []T, label string) T {
+	return from[rapid.IntRange(0, len(from)-1).Draw(t, label)]
+}
+
+// pick draws an existing holder, or returns nil if a new one should be created.
+func (a *actor) pick() *person {
+	if len(a.people) == 0 || len(a.people) < 6 && rapid.IntRange(0, 4).Draw(a.rt, "new") == 0 {
+		return nil
+	}
+	return oneOf(a.rt, a.people, "person")
+}
+
+// drawStrands draws old and new strands, and which of their disclosures to send.
+func (a *actor) drawStrands(p *person) (ds []registry.Digest, sent []registry.Disclosure) {
+	pool := a.spare
+	for i := range rapid.IntRange(0, 3).Draw(a.rt, "strands") {
+		var d registry.Disclosure
+		if len(pool) > 0 && rapid.IntRange(0, 2).Draw(a.rt, "again") > 0 {
+			d = oneOf(a.rt, pool, "strand")
+		} else {
+			d = a.newStrand(fmt.Sprintf("s%d", len(a.spare)%7), a.orgs[i%2].id)
+			a.spare = append(a.spare, d)
+		}
+		if slices.Contains(ds, d.Digest) {
+			continue
+		}
+		ds = append(ds, d.Digest)
+		clash := slices.ContainsFunc(sent, func(x registry.Disclosure) bool { return x.Strand.ID == d.Strand.ID })
+		if !clash && rapid.IntRange(0, 3).Draw(a.rt, "send") > 0 {
+			sent = append(sent, d)
+		}
+	}
+	return ds, sent
+}
+
+// createRandomPassport creates a passport with three rotation keys.
+func (a *actor) createRandomPassport() {
+	p := newPerson(a.rt)
+	p.keys = append(p.keys, testkit.Key())
+	ds, sent := a.drawStrands(p)
+	a.send(p, a.signOp(p, registry.Create, firstKey, noUndo, p.record(ds...), sent...))
+	a.people = append(a.people, p)
+}
+
+// act sends a random operation on a passport. It need not be valid.
+func (a *actor) act() {
+	p := a.pick()
+	if p == nil {
+		a.createRandomPassport()
+		return
+	}
+	k := rapid.IntRange(0, len(p.keys)-1).Draw(a.rt, "key")
+	switch rapid.IntRange(0, 9).Draw(a.rt, "act") {
+	case 0:
+		a.send(p, a.signOp(p, registry.Deactivate, k, noUndo, nil))
+	case 1:
+		a.send(p, a.signOp(p, registry.Erase, k, noUndo, nil))
+	case 2, 3, 4:
+		undo := p.head
+		if l := a.m.records[p.id].lineage; len(l.Stack) > 0 {
+			undo = oneOf(a.rt, l.Stack, "undo").Op
+		}
+		ds, sent := a.drawStrands(p)
+		a.send(p, a.signOp(p, registry.Recover, k, undo, p.record(ds...), sent...))
+	default:
+		ds, sent := a.drawStrands(p)
+		r := p.record(ds...)
+		if rapid.IntRange(0, 5).Draw(a.rt, "rotate") == 0 { // the weaker keys make themselves stronger
+			slices.Reverse(r.Rotation)
+		}
+		a.send(p, a.signOp(p, registry.Update, k, noUndo, r, sent...))
+	}
+}
+
+// expireDisclosures removes all strands from some passports, with their weakest keys. It lets time pass until the
+// disclosures are due. Then it sends a few of them again at once, while others still wait for the sweep.
+func (a *actor) expireDisclosures() {
+	a.createRandomPassport()
+	a.createRandomPassport()
+	for _, p := range a.people[max(0, len(a.people)-3):] {
+		a.accept(p)
+		a.send(p, a.signOp(p, registry.Update, len(p.keys)-1, "", p.record()))
+	}
+	a.now += window + 1000
+	for range rapid.IntRange(0, 3).Draw(a.rt, "again") {
+		a.sendAgain()
+	}
+}
+
+// sendAgain places strands of a passport again, with their disclosures. It chooses strands that have been
+// accepted or withdrawn.
+func (a *actor) sendAgain() {
+	if len(a.people) == 0 {
+		return
+	}
+	p := oneOf(a.rt, a.people, "person")
+	var sent []registry.Disclosure
+	for _, d := range a.spare {
+		clash := slices.ContainsFunc(sent, func(x registry.Disclosure) bool { return x.Strand.ID == d.Strand.ID })
+		if a.m.records[p.id].strands[d.Digest] != nil && !clash {
+			sent = append(sent, d)
+		}
+	}
+	a.send(p, a.signOp(p, registry.Update, firstKey, noUndo, p.record(sortedDigests(sent)...), sent...))
+}
+
+// actOrg renames or recovers an organisation, or sends a status or an acceptance for it.
+func (a *actor) actOrg() {
+	o := oneOf(a.rt, a.orgs, "org")
+	switch rapid.IntRange(0, 3).Draw(a.rt, "orgact") {
+	case 0:
+		o.name = strings.ToUpper(o.name)
+		if rapid.Bool().Draw(a.rt, "rename") {
+			o.name = "Vault"
+		}
+		a.send(&o.person, a.signOp(&o.person, registry.Update, rapid.IntRange(0, 1).Draw(a.rt, "key"), "", o.orgRecord()))
+	case 1:
+		if l := a.m.records[o.id].lineage; len(l.Stack) > 0 {
+			a.send(&o.person, a.signOp(&o.person, registry.Recover, firstKey, oneOf(a.rt, l.Stack, "undo").Op, o.orgRecord()))
+		}
+	case 2:
+		a.sendStatus(o)
+	default:
+		a.sendAcceptance(o)
+	}
+}
+
+func (a *actor) sendStatus(o *org) {
+	st := rapid.SampledFrom([]registry.OrgStatus{
+		registry.OrgActive, registry.OrgActive, registry.OrgSuspended,
+	}).Draw(a.rt, "status")
+	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: st, Epoch: 1, Iat: a.now.Unix()}.Sign(a.accreditationKey)
+	must(a.rt, err)
+	s, err := registry.ParseStatus([]byte(msg.Compact()))
+	must(a.rt, err)
+	r := a.m.records[o.id]
+	at := a.m.nextTime(a.now)
+	next, want := r.acc.Check(s, registry.StatusEnv{
+		Now:     a.m.nextTime(a.now),
+		Policy:  a.m.policy,
+		Lineage: r.lineage,
+		InForce: r.inForce(),
+		Named: func(op registry.OpID) (uint64, *registry.Record, error) {
+			return r.lineage.Seq, r.ops[r.lineage.Seq].Record, nil
+		},
+	})
+	res, err := a.submit(a.store.Check(s, a.now))
+	if res.Known {
+		return
+	}
+	if registry.KindOf(err) != registry.KindOf(want) {
+		a.rt.Fatalf("status: %v, want %v", err, want)
+	}
+	if err == nil {
+		r.acc, r.standing = next, next.Status
+		a.m.appendEntry(standingEntries[st], a.now)
+		a.m.sweep(at)
+	}
+}
+
+// sendAcceptance has o sign for a random strand, which is often not its own.
+func (a *actor) sendAcceptance(o *org) {
+	if len(a.people) == 0 || len(a.spare) == 0 {
+		return
+	}
+	p, d := oneOf(a.rt, a.people, "of"), oneOf(a.rt, a.spare, "strand")
+	a.applyAcceptance(o, a.signAcceptance(o, p.id, d.Digest, rapid.Bool().Draw(a.rt, "accept")))
+}
+
+// accept has the right provider accept or withdraw a strand that p shows.
+func (a *actor) accept(p *person) {
+	v := a.record(p.id)
+	if len(v.Strands) == 0 {
+		return
+	}
+	s := oneOf(a.rt, v.Strands, "shown")
+	o := a.orgs[slices.IndexFunc(a.orgs, func(o *org) bool { return o.id == s.Strand.Provider })]
+	a.applyAcceptance(o, a.signAcceptance(o, p.id, s.Digest, rapid.Bool().Draw(a.rt, "accept")))
+}
+
+// applyAcceptance submits an acceptance to the store and to the model, and compares the results.
+func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
+	r := a.m.records[acc.Sub]
+	env := registry.AcceptanceEnv{
+		Now:            a.m.nextTime(a.now),
+		Policy:         a.m.policy,
+		Passport:       r.lineage,
+		Provider:       a.m.records[o.id].lineage,
+		ProviderRecord: a.m.records[o.id].inForce(),
+	}
+	if x, ok := r.disclosed[acc.Strand]; ok && slices.Contains(r.inForce().Strands, acc.Strand) {
+		env.Strand = &x.Strand
+	}
+	at := a.m.nextTime(a.now)
+	next, want := r.strands[acc.Strand].Check(acc, env)
+	res, err := a.submit(a.store.Check(acc, a.now))
+	if known := a.m.acceptances[acc.Name] && r.lineage.Status != registry.Erased; res.Known != known {
+		a.rt.Fatalf("acceptance: known %v, want %v", res.Known, known)
+	}
+	if res.Known {
+		return
+	}
+	if registry.KindOf(err) != registry.KindOf(want) {
+		a.rt.Fatalf("acceptance: %v, want %v", err, want)
+	}
+	if err == nil {
+		if res.Seq != next.Count-1 {
+			a.rt.Fatalf("acceptance has seq %d in the journal, want %d", res.Seq, next.Count-1)
+		}
+		r.strands[acc.Strand] = &next
+		a.m.acceptances[acc.Name] = true
+		a.acceptances = append(a.acceptances, acc)
+		typ := registry.EntryWithdrawn
+		if next.Accepted {
+			typ = registry.EntryAccepted
+		}
+		a.m.appendEntry(typ, a.now)
+		a.m.sweep(at)
+	}
+}
+
+// advanceClock advances the clock, often to around the end of a recovery window.
+func (a *actor) advanceClock() {
+	a.now += rapid.SampledFrom([]registry.Millis{
+		0, 1, 10, 1000, hourMillis, 10 * hourMillis, window, window + 1, window - 10,
+	}).Draw(a.rt, "pass")
+}
+
+// replay submits an earlier operation and an earlier acceptance again.
+func (a *actor) replay() {
+	if len(a.operations) > 0 {
+		a.send(nil, oneOf(a.rt, a.operations, "old"))
+	}
+	if len(a.acceptances) > 0 {
+		acc := oneOf(a.rt, a.acceptances, "said")
+		a.applyAcceptance(a.orgs[slices.IndexFunc(a.orgs, func(o *org) bool { return o.id == acc.Iss })], acc)
+	}
+}
+
+func (a *actor) tick() {
+	at := a.m.nextTime(a.now)
+	a.propose(TickProposal().Command())
+	a.m.sweep(at)
+}
+
+// sweepUntilDone proposes ticks until no disclosure is due.
+func (a *actor) sweepUntilDone() {
+	a.tick()
+	for a.store.DueTick(a.m.nextTime(a.now)) {
+		a.tick()
+	}
+}
+
+// runRandomHistory runs a random history. Actions that are listed several times are drawn more often.
+func (a *actor) runRandomHistory() {
+	a.rt.Repeat(map[string]func(*rapid.T){
+		"act":   func(*rapid.T) { a.act() },
+		"act2":  func(*rapid.T) { a.act() },
+		"act3":  func(*rapid.T) { a.act() },
+		"due":   func(*rapid.T) { a.expireDisclosures() },
+		"again": func(*rapid.T) { a.sendAgain() },
+		"org":   func(*rapid.T) { a.actOrg() },
+		"org2":  func(*rapid.T) { a.actOrg() },
+		"pass":  func(*rapid.T) { a.advanceClock() },
+		"old":   func(*rapid.T) { a.replay() },
+		"idle":  func(*rapid.T) { a.tick() },
+		"seal":  func(*rapid.T) { a.seal() },
+		"prove": func(*rapid.T) { a.publishAndProve() },
+		"rules": func(*rapid.T) { a.nextPolicy() },
+	})
+}
+
+// The state after a random history agrees with the model, and the content hash agrees with a scan. The same
+// entries give the same bytes when they are cut into other batches and commits.
+func TestStateMatchesModelOnRandomHistories(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(rt *rapid.T) {
+		a := newActor(rt, vfs.NewMem())
+		defer a.store.Close()
+		a.runRandomHistory()
+		a.sweepUntilDone()
+		a.m.compare(rt, a.store)
+		a.checkIntegrity()
+		want := dump(rt, a.store)
+
+		other := a.openReplica(vfs.NewMem())
+		defer other.Close()
+		other.writer.limit = rapid.SampledFrom([]int{0, 5000, maxOverlay}).Draw(rt, "limit")
+		for rest := a.log; len(rest) > 0; {
+			n := rapid.IntRange(1, len(rest)).Draw(rt, "cut")
+			_, err := other.ApplyBatch(rest[:n])
+			must(rt, err)
+			rest = rest[n:]
+		}
+		wantSameDump(rt, "other batches", dump(rt, other), want)
+		wantSameTrees(rt, other, a.store)
+		must(rt, other.VerifyContent(t.Context()))
+		checkCounts(rt, other)
+		a.m.compare(rt, other)
+	})
+}

@@ -1,0 +1,181 @@
+package state
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// These tests cover commands and Raft entries that the store must not apply.
+
+func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	p := fx.createPassport()
+
+	// An operation on an old head.
+	stale := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	fx.now += 1000
+	fx.mustUpdate(p, firstKey, p.record())
+	_, err := fx.submitOp(stale)
+	var e *registry.Error
+	if !errors.As(err, &e) || e.Kind != registry.Conflict || e.Head != p.head {
+		t.Errorf("stale operation: got %v, want a conflict that names the head %s", err, p.head)
+	}
+
+	// An unknown key.
+	stranger := newPerson(t)
+	stranger.id = p.id
+	stranger.head = p.head
+	stranger.seq = p.seq
+	fx.wantRefused(registry.Forbidden, errorOf(fx.submitOp(fx.signOp(stranger, registry.Update, firstKey, noUndo, stranger.record()))))
+
+	// An iat that is 11 minutes old.
+	old := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	fx.now += 11 * minuteMillis
+	fx.wantRefused(registry.Invalid, errorOf(fx.submitOp(old)))
+
+	// An unknown record.
+	unknown := newPerson(t)
+	unknown.id = registry.NewID(testCountry, p.head)
+	unknown.head = p.head
+	fx.wantRefused(registry.NotFound, errorOf(fx.submitOp(fx.signOp(unknown, registry.Update, firstKey, noUndo, unknown.record()))))
+	_, err = fx.store.Record(unknown.id)
+	fx.wantRefused(registry.NotFound, err)
+	_, err = fx.store.Record("did:dcann:")
+	fx.wantRefused(registry.NotFound, err)
+
+	// Another country.
+	foreign := newPerson(t)
+	c := registry.Content{Act: registry.Create, Country: "qz", Iat: fx.now.Unix(), Record: foreign.record()}
+	op, err := c.Sign(foreign.keys[0])
+	must(t, err)
+	fx.wantRefused(registry.Misdirected, errorOf(fx.submitOp(op)))
+
+	// The eleventh operation within an hour.
+	for range 8 {
+		fx.mustUpdate(p, firstKey, p.record())
+	}
+	_, err = fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
+	if !errors.As(err, &e) || e.Kind != registry.Quota || e.RetryAfter <= 0 || e.RetryAfter > time.Hour {
+		t.Errorf("over the quota: got %v, want a quota error with a wait of at most an hour", err)
+	}
+	fx.checkIntegrity()
+}
+
+// Apply validates each command again, against its own state. So a proposer whose state is behind cannot get a wrong
+// operation accepted.
+func TestApplyRevalidatesCommands(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	p := fx.createPassport()
+	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
+	var commands []Command
+	for _, op := range []*registry.Operation{a, b, a} {
+		c, known, err := fx.store.Check(op, fx.now)
+		must(t, err)
+		if known != nil {
+			t.Fatalf("Check = %+v, want the operation to be new", known)
+		}
+		commands = append(commands, c.Command())
+	}
+	got := fx.propose(commands...)
+	switch {
+	case got[0].Err != nil:
+		t.Errorf("results of a, b and a again: got[0].Err = %v, want nil", got[0].Err)
+	case !errors.Is(got[1].Err, registry.Conflict):
+		t.Errorf("results of a, b and a again: got[1].Err = %v, want %v", got[1].Err, registry.Conflict)
+	case got[2].Err != nil:
+		t.Errorf("results of a, b and a again: got[2].Err = %v, want nil", got[2].Err)
+	case !got[2].Known:
+		t.Error("results of a, b and a again: got[2].Known = false, want true")
+	case got[2].Position != got[0].Position:
+		t.Errorf("results of a, b and a again: got[2].Position = %v, want %v", got[2].Position, got[0].Position)
+	}
+	fx.checkIntegrity()
+}
+
+// Check pins the head of the provider's record in the command. If that record changes before the command is applied,
+// the command is refused and can be checked again.
+func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	o := fx.createProvider("Vault")
+	d := fx.newStrand("purchases", o.id)
+	p := fx.createPassport(d)
+	prop, _, err := fx.store.Check(fx.signAcceptance(o, p.id, d.Digest, true), fx.now)
+	must(t, err)
+	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
+	if r := fx.propose(prop.Command())[0]; !r.Moved || r.Err == nil || r.Known {
+		t.Errorf("got %+v, want a refusal with Moved set", r)
+	}
+	if fx.record(p.id).Strands[0].Acceptance != nil {
+		t.Error("the refused acceptance was stored")
+	}
+	a := fx.signAcceptance(o, p.id, d.Digest, true)
+	first := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
+	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
+	switch {
+	case !again.Known:
+		t.Error("second submission: Known = false, want true")
+	case again.Position != first.Position:
+		t.Errorf("second submission: Position = %v, want %v", again.Position, first.Position)
+	case again.ID != p.id:
+		t.Errorf("second submission: ID = %v, want %v", again.ID, p.id)
+	}
+}
+
+func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	good, err := (&Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}}}).Encode()
+	must(t, err)
+
+	// Entries of a newer release: an unknown encoding, command type and level.
+	newer := append([]byte{2}, good[1:]...)
+	command, err := (&Batch{Time: fx.now, Commands: []Command{{Type: 77}}}).Encode()
+	must(t, err)
+	level, err := (&Batch{Time: fx.now, Commands: []Command{{Type: LevelCommand, Bytes: levelBytes(MaxLevel + 1)}}}).Encode()
+	must(t, err)
+	before := dump(t, fx.store)
+	for name, data := range map[string][]byte{"version": newer, "command": command, "level": level} {
+		_, err := fx.store.ApplyBatch([]Entry{
+			{Index: fx.index + 1, Term: 1, Data: good},
+			{Index: fx.index + 2, Term: 1, Data: data},
+		})
+		var unknown *UnknownVersionError
+		if !errors.As(err, &unknown) || !strings.Contains(err.Error(), "upgrade this node") {
+			t.Errorf("unknown %s: got %v, want an *UnknownVersionError that asks for an upgrade", name, err)
+		}
+	}
+	if _, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Data: []byte{1, 0xff}}}); err == nil {
+		t.Error("a damaged entry was applied")
+	}
+	wantSameDump(t, "after entries that stop a node", dump(t, fx.store), before)
+	fx.propose(Command{Type: TickCommand}) // good entries can still be applied
+}
+
+func TestAlreadyAppliedEntriesAreSkipped(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	fx.createPassport()
+	before := dump(t, fx.store)
+	results, err := fx.store.ApplyBatch(append(slices.Clone(fx.log), Entry{Index: 1, Configuration: true}))
+	must(t, err)
+	switch {
+	case len(results) != len(fx.log)+1:
+		t.Errorf("applying the log again: len(results) = %v, want %v", len(results), len(fx.log)+1)
+	case len(results[0]) != 1:
+		t.Errorf("applying the log again: len(results[0]) = %v, want 1", len(results[0]))
+	case !errors.Is(results[1][0].Err, registry.Unavailable):
+		t.Errorf("applying the log again: results[1][0].Err = %v, want %v", results[1][0].Err, registry.Unavailable)
+	case results[len(fx.log)] != nil:
+		t.Errorf("applying the log again: results[len(log)] = %v, want nil", results[len(fx.log)])
+	}
+	wantSameDump(t, "entries applied twice", dump(t, fx.store), before)
+}
