@@ -222,7 +222,7 @@ func TestFormatLimits(t *testing.T) {
 	for _, c := range cases {
 		want := fmt.Sprintf(c.format, c.limits...)
 		if !strings.Contains(strings.Join(strings.Fields(section(text, c.heading)), " "), want) {
-			t.Errorf("FORMAT.md, %s, want it to say %q", c.heading, want)
+			t.Errorf("FORMAT.md, %s: want it to say %q", c.heading, want)
 		}
 	}
 }

@@ -139,7 +139,7 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 		return
 	}
 	if !strings.Contains(err.Error(), st.Says) {
-		t.Errorf("message %q, want to say %q", err, st.Says)
+		t.Errorf("got message %q, want it to contain %q", err, st.Says)
 	}
 	var e *Error
 	if errors.As(err, &e) && (e.Head != st.Head || e.Country != st.Country || e.RetryAfter != time.Duration(st.RetryAfter)*time.Millisecond) {
