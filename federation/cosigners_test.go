@@ -26,6 +26,7 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr", "de", "ee")
 	de, ee := p.Countries.Find("de"), p.Countries.Find("ee")
+
 	var signer note.Signer
 	de.Cosigner, signer = mldsaCosigner("de.example/witness")
 	p.Countries.Auditors[0], _ = mldsaCosigner("auditor.example")
@@ -35,6 +36,7 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	text := proof.Checkpoint{Origin: "fr.example/fr", Size: 1}.Text()
 	signed := string(rogue.Must(note.Sign(&note.Note{Text: text}, signer)))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
+
 	for _, witness := range trust.Witnesses("fr.example/fr") {
 		if _, _, ok := witness.Cosignature(signed); ok != (witness.Name == "de") {
 			t.Errorf("cosignature of de counts for %s = %t, want %t", witness.Name, ok, !ok)
@@ -44,6 +46,7 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	// Duplicate and malformed keys are refused.
 	ee.Cosigner = de.Cosigner
 	fx.wantError(p.Check(nil, fx.now), registry.Invalid, "the cosigner of country de already")
+
 	ee.Cosigner, _ = mldsaCosigner("ee.example/witness")
 	ee.Cosigner.Key += "\n"
 	fx.wantError(p.Check(nil, fx.now), registry.Invalid, "expected NAME+HASH+KEY")
@@ -58,6 +61,7 @@ func TestOversizedTrustFileIsRefused(t *testing.T) {
 	for code := range strings.FieldsSeq("at be bg cy cz de dk ee es fi fr gr hr hu ie it lt lu lv mt nl pl pt ro se") {
 		codes = append(codes, registry.Country(code))
 	}
+
 	p := productionProposal(fx, codes...)
 	p.Countries.Quorum.Witnesses = 13
 	p.Countries.Auditors = make([]federation.Cosigner, 8)
@@ -65,9 +69,11 @@ func TestOversizedTrustFileIsRefused(t *testing.T) {
 		for _, code := range codes {
 			p.Countries.Find(code).Cosigner, _ = mldsaCosigner(string(code) + ".example" + path)
 		}
+
 		for i := range p.Countries.Auditors {
 			p.Countries.Auditors[i], _ = mldsaCosigner(fmt.Sprint("auditor", i, ".example", path))
 		}
+
 		if err := p.Check(nil, fx.now); (err == nil) != (wantText == "") || !strings.Contains(fmt.Sprint(err), wantText) {
 			t.Errorf("names with paths of %d bytes: got error %v, want %q", len(path), err, wantText)
 		}

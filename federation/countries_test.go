@@ -72,6 +72,7 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 		"3 of 3 members":                   func(p proposal, _, _ country) { p.Board.Threshold = 3 },
 		"the online key have the same key": func(p proposal, _, _ country) { p.Board.Online = p.Board.Members["ben"] },
 	}
+
 	for want, change := range cases {
 		p := productionProposal(fx, "fr", "de", "ee", "it")
 		fx.must(p.Check(nil, fx.now))
@@ -93,12 +94,14 @@ func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
 	fx.must(p.SetStatus("pl", fx.period(federation.Suspended)))
 	fx.must(p.Check(nil, fx.now))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
+
 	cases := map[string]bool{
 		"de it auditor:auditor.example": true,
 		"de ee it":                      false,
 		"de fr auditor:auditor.example": false,
 		"de pl auditor:auditor.example": false,
 	}
+
 	for names, want := range cases {
 		signed := map[string]bool{}
 		for name := range strings.FieldsSeq(names) {
@@ -123,6 +126,7 @@ func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 	valid := 0
 	body := text[:bytes.Index(text, []byte(`"signatures"`))]
 	valueEnds := regexp.MustCompile(`\w"?,?\n`).FindAllIndex(body, -1)
+
 	for _, end := range valueEnds {
 		changed := bytes.Clone(text)
 		changed[end[0]]++
@@ -139,6 +143,7 @@ func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 			}
 		}
 	}
+
 	if valid < 15 {
 		t.Errorf("%d edits gave a valid proposal, want at least 15", valid)
 	}
@@ -177,11 +182,13 @@ func BenchmarkVerify(b *testing.B) {
 			codes = append(codes, c)
 		}
 	}
+
 	p := productionProposal(fx, codes...)
 	for i := range codes {
 		// Each country is witnessed by the next three.
 		p.Countries.Countries[i].WitnessedBy = slices.Concat(codes, codes)[i+1:][:3]
 	}
+
 	fx.dir = federation.Dir(b.TempDir())
 	fx.must(fx.publish(p, "anna", "ben"))
 	for b.Loop() {

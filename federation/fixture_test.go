@@ -188,6 +188,7 @@ func forge[T metadata.Roles](fx *fixture, from, to string, change func(*T), sign
 	m := rogue.Must(new(metadata.Metadata[T]).FromBytes(fx.read(from)))
 	change(&m.Signed)
 	m.ClearSignatures()
+
 	for _, name := range signers {
 		key := fx.keys[name]
 		public := rogue.Must(metadata.KeyFromPublicKey(ed25519.PublicKey(key.Public().Ed25519())))
@@ -210,6 +211,7 @@ func (fx *fixture) forgeSnapshot(targets int64) {
 		s.Version = last + 1
 		s.Meta["targets.json"] = metadata.MetaFile(targets)
 	}, "online")
+
 	fx.forgeTimestamp(func(t *metadata.TimestampType) {
 		t.Version = last + 1
 		t.Meta["snapshot.json"] = metadata.MetaFile(last + 1)

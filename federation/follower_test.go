@@ -35,13 +35,16 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 			fx.forgeSnapshot(version)
 		}
 	}
+
 	timestamp := func(change func(*metadata.TimestampType)) func(*fixture) {
 		return func(fx *fixture) { fx.forgeTimestamp(change) }
 	}
+
 	suspend := func(fx *fixture) {
 		fx.setStatus(federation.Suspended)
 		fx.must(fx.refresh())
 	}
+
 	cases := map[string]struct {
 		attack func(*fixture)
 		want   string
@@ -120,6 +123,7 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 			targets(3, "anna", "ben")(fx)
 		}, "history was rewritten"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -154,6 +158,7 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	p.Board.Online = fx.publicKey("online")
 	fx.wantError(fx.publish(p, "anna", "new"), registry.Forbidden, "1 more of the board must sign: ben, cleo")
 	fx.wantError(fx.publish(p, "anna", "ben"), registry.Forbidden, "1 more of the new board")
+
 	fx.must(fx.publish(p, "anna", "cleo"))
 
 	// The old keys can no longer sign.
@@ -172,6 +177,7 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	// The follower gets no further than the new root. Still, the stolen key is of no use from then on.
 	fx.must(os.Remove(filepath.Join(string(fx.dir), "2.targets.json")))
 	fx.wantError(fx.refresh(), registry.Unavailable, "2.targets.json")
+
 	restoreThiefsFiles()
 	fx.wantError(fx.refresh(), registry.Unverifiable, "got 0, want 1")
 	restoreRotatedFiles()
@@ -193,6 +199,7 @@ func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 			if keeperRuns {
 				fx.must(fx.runKeeper())
 			}
+
 			refreshErr := fx.refresh()
 			r, err := fx.follower.Registry(t.Context(), rogue.Country)
 
@@ -202,6 +209,7 @@ func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 						keeperRuns, hours, what, got, want, refreshErr, err)
 				}
 			}
+
 			check("warns", len(fx.follower.Zone().Warnings(fx.now)) > 0, 12)
 			check("stale", err != nil || r.Zone.Stale, 24)
 			check("refresh fails", refreshErr != nil, 24)
@@ -271,6 +279,7 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 		for _, name := range unwritten {
 			fx.must(os.Remove(filepath.Join(string(fx.dir), name)))
 		}
+
 		_ = fx.runKeeper() // both may fail until the publication is complete
 		_ = fx.refresh()
 		if fx.follower.Zone().Version.Root.Version != 1 {
@@ -298,6 +307,7 @@ func TestFollowerFallsBackToRegistryMirror(t *testing.T) {
 	mirror := filepath.Join(t.TempDir(), "zone")
 	fx.must(os.Rename(string(fx.dir), mirror))
 	fx.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound))
+
 	fx.wantError(fx.follower.Refresh(t.Context()), registry.Unavailable, string(fx.dir))
 	if n := fx.node.Requests.Load(); n != 1 {
 		t.Errorf("%d requests, want no redirect to be followed", n)
@@ -342,11 +352,13 @@ func FuzzVerifyAlteredFile(f *testing.F) {
 	p.Board = board.Of(fx.published())
 	fx.must(fx.publish(p, "anna", "ben"))
 	want := fx.published()
+
 	var all []federation.File
 	for i, entry := range rogue.Must(os.ReadDir(string(fx.dir)))[1:] { // without the lock
 		all = append(all, federation.File{Name: entry.Name(), Text: fx.read(entry.Name())})
 		f.Add(uint8(i), uint16(300), uint8(1), []byte("0"))
 	}
+
 	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) {
 		file := all[int(which)%len(all)]
 		i := int(at) % len(file.Text)

@@ -45,11 +45,13 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
+
 	resolveAfter := func(later time.Duration, stale bool) {
 		t.Helper()
 		r, err := resolve(later)
 		fx.wantAnswer(stale, r, err)
 	}
+
 	resolveAfter(0, false)
 
 	// The resolver meets a new checkpoint key, refreshes the zone and finds the key there.
@@ -94,6 +96,7 @@ func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 	publishKeys := func(keys []jws.Multikey) {
 		fx.publishCountryChange(func(c *federation.Country) { c.Accreditation = keys })
 	}
+
 	publishKeys(newCountry(rogue.Country).Accreditation)
 	fx.must(fx.follower.Refresh(t.Context()))
 	publishKeys(fx.registry.Accreditation())
@@ -114,6 +117,7 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	restore()
 	view := fx.registry.Seal()
 	files := http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
+
 	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, wire.PathZone) {
 			files.ServeHTTP(out, r)

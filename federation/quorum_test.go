@@ -17,6 +17,7 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 	fx.dir = federation.Dir(t.TempDir())
 	fx.must(fx.publish(productionProposal(fx, "de", "ee", "fr"), "anna", "ben"))
 	base := fx.published()
+
 	type proposal = *board.Proposal
 	cases := map[string]struct {
 		change func(proposal)
@@ -43,6 +44,7 @@ func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
 		},
 			[]string{"no country can meet the quorum until a new auditor"}},
 	}
+
 	for name, c := range cases {
 		p := board.Propose(base, fx.now)
 		c.change(p)

@@ -29,6 +29,7 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 	t.Parallel()
 	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n<!doctype html>") }
 	forbidden := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
+
 	cases := map[string]struct {
 		missing http.HandlerFunc // answers for a file that does not exist
 		empty   bool             // the host serves no file at all
@@ -44,11 +45,13 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 			want:    `redirect to "/new"`,
 		},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
 			fx.setStatus(federation.Leaving)
+
 			host := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 				text, err := federation.Read(r.Context(), fx.dir, r.URL.Path[1:])
 				if _, password, _ := r.BasicAuth(); password != "s3cr3t" {
@@ -60,6 +63,7 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 				}
 			}))
 			defer host.Close()
+
 			source := federation.SourceAt(strings.Replace(host.URL, "//", "//anna:s3cr3t@", 1), host.Client().Transport)
 			err := fx.follower.RefreshFrom(t.Context(), source)
 			if c.want == "" {
@@ -69,6 +73,7 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 				}
 				return
 			}
+
 			fx.wantError(err, registry.Unavailable, c.want)
 			if strings.Contains(err.Error(), "s3cr3t") {
 				t.Errorf("the error shows the password: %v", err)
@@ -107,6 +112,7 @@ func TestSlowRefreshNeitherBlocksNorRollsBackAnother(t *testing.T) {
 			t.Fatal("a refresh waits for another one's source")
 		}
 	}})
+
 	fx.wantError(err, registry.Unverifiable, "rolled back")
 	for _, f := range []*federation.Follower{slow, fx.newFollower(string(slow.Dir()))} {
 		fx.must(f.Load())
@@ -138,6 +144,7 @@ func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
 		case fx.node.Requests.Load() != 0:
 			t.Errorf("with %s blocked: node.Requests.Load() = %v, want 0", name, fx.node.Requests.Load())
 		}
+
 		fx.must(errors.Join(os.RemoveAll(obstacle), f.Refresh(t.Context())))
 		switch z := rogue.Must(federation.Verify(t.Context(), fx.root, f.Dir(), fx.now)); {
 		case z.Version.Root.Version != 2:
@@ -177,6 +184,7 @@ func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 	fx.forgeTimestamp(func(t *metadata.TimestampType) { t.Version += 3000 })
 	fx.must(fx.refresh())
 	restore()
+
 	for _, key := range []string{"new", "first"} { // the follower sees both roots at once
 		fx.keys["new"] = testkit.Key()
 		fx.keys["first"] = first
@@ -215,8 +223,10 @@ func TestRootChainResumesAfterLimit(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for version := int64(2); version <= 4; version++ {
-		forge(fx, "1.root.json", federation.RoleFile("root", version), func(r *metadata.RootType) { r.Version = version }, "anna", "ben")
+		forge(fx, "1.root.json", federation.RoleFile("root", version),
+			func(r *metadata.RootType) { r.Version = version }, "anna", "ben")
 	}
+
 	newest := federation.File{Text: fx.root}
 	for _, want := range []string{"3.root.json", "4.root.json"} {
 		chain, err := federation.RootsUpTo(t.Context(), newest.Text, fx.dir, 2)

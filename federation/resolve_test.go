@@ -49,6 +49,7 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	fx.setStatus(federation.Suspended)
 	fx.must(fx.follower.Refresh(t.Context()))
 	fx.wantError(errorOf(resolve(0)), resolver.Suspended, `by decision "2027/1": "a reason"`) // although it is cached
+
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.follower.Refresh(t.Context()))
 
@@ -58,7 +59,9 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
 		t.Error("the registry follows a newer zone: Proof.Stale = false, want true")
 	}
-	fx.wantError(errorOf(resolve(proof.MaxAge)), resolver.Stale, "targets version 4 of the root zone, and this resolver has only 1 and 3")
+
+	fx.wantError(errorOf(resolve(proof.MaxAge)), resolver.Stale,
+		"targets version 4 of the root zone, and this resolver has only 1 and 3")
 
 	// The zone's timestamp expires after a day, and its snapshot after a week.
 	fx.must(fx.follower.Refresh(t.Context()))
@@ -136,6 +139,7 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 	view := fx.registry.Seal()
 	uncached := fx.newResolver(fx.follower)
 	defer uncached.Close()
+
 	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, fmt.Sprintf("%x", merkle.ZoneKey())) {
 			rogue.Refuse(out, registry.Unavailable)
@@ -143,12 +147,14 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 		}
 		view.ServeHTTP(out, r)
 	})
+
 	fx.wantError(errorOf(uncached.Resolve(t.Context(), string(fx.registry.Alice))), resolver.Unreachable, "")
 
 	// The board admits the registry's key. Only the registry has seen that so far.
 	publishKeys(own)
 	fx.registry.Follow(fx.published().Version)
 	fx.wantError(errorOf(resolve(0)), resolver.Stale, "this resolver has only")
+
 	fx.must(fx.follower.Refresh(t.Context()))
 	fx.must(errorOf(resolve(0)))
 }
@@ -159,6 +165,7 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 	publishLogs := func(logs []federation.Log) {
 		fx.publishCountryChange(func(c *federation.Country) { c.Logs = logs })
 	}
+
 	own := fx.published().Find(rogue.Country).Logs
 	publishLogs(newCountry(rogue.Country).Logs)
 	fx.must(fx.follower.Refresh(t.Context()))
@@ -172,6 +179,7 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 		}
 		view.ServeHTTP(out, r)
 	})
+
 	r := fx.newResolver(fx.follower)
 	defer r.Close()
 	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
@@ -188,6 +196,7 @@ func TestOwnTrustFileAddsToZoneRequirements(t *testing.T) {
 		resolve := fx.newResolveFunc(resolver.Demanding(fx.follower, own))
 		return errorOf(resolve(0))
 	}
+
 	fx.wantError(resolveWithTrustFile(fx.registry.Key()), resolver.Unreachable, `quorum "own"`)
 	fx.wantError(resolveWithTrustFile(rogue.New().Key()), resolver.Untrusted, "root zone lacks")
 	fx.must(resolveWithTrustFile(newCountry("xa").Logs[0].Key))
@@ -199,6 +208,7 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 	resolve := fx.newResolveFunc(fx.follower)
 	fx.registry.Follow(fx.published().Version)
 	backup := fx.registry.Fork()
+
 	for _, status := range []federation.Status{federation.Leaving, federation.Active} {
 		fx.setStatus(status)
 		fx.must(fx.follower.Refresh(t.Context()))
@@ -239,6 +249,7 @@ func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 		"a key is removed":          {func(c *federation.Country) { c.Accreditation = other }, false},
 		"the log's key is replaced": {func(c *federation.Country) { c.Logs = newCountry(rogue.Country).Logs }, false},
 	}
+
 	for name, c := range cases {
 		fx := newFixture(t)
 		r := fx.newResolver(fx.follower)

@@ -22,6 +22,7 @@ var withSpecVersion = map[string]func(fx *fixture, spec string){
 			r.Version, r.SpecVersion = 2, spec
 			digest = federation.Digest(*r)
 		}, "anna", "ben")
+
 		forge(fx, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) {
 			t.Version = 2
 			t.UnrecognizedFields[federation.RootMember] = digest
@@ -75,9 +76,11 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 						fx.wantError(err, registry.Unverifiable, wantText)
 					}
 				}
+
 				if wantText == "" {
 					return
 				}
+
 				fx.wantError(board.Publish(fx.dir, next, fx.keys["online"], fx.now), registry.Unverifiable, wantText)
 				restarted := fx.newFollower(string(fx.follower.Dir()))
 				fx.must(restarted.Load())

@@ -27,6 +27,7 @@ func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 				Sources: sources,
 				Now:     fx.clock,
 			}))
+
 			f.SetTransport(memnet.Transport())
 			wantDuration := func(refresh func(context.Context) error, want time.Duration) {
 				began := time.Now()
@@ -34,6 +35,7 @@ func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 					t.Errorf("sources %v: got error %v after %s, want success after %s", sources, err, time.Since(began), want)
 				}
 			}
+
 			wantDuration(f.RefreshQuickly, 2*time.Second)
 			wantDuration(f.Refresh, federation.DefaultTimeout)
 		}

@@ -18,6 +18,7 @@ func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 		now + 61:      false,
 		math.MaxInt64: false,
 	}
+
 	for iat, good := range cases {
 		content := AskContent{Iss: unknownProvider(), Aud: "de", Iat: iat}
 		text := must(content.Sign(key(t, "b")))(t).Compact()
@@ -37,6 +38,7 @@ func FuzzAsk(f *testing.F) {
 	f.Add([]byte(`{"v":1,"iss":"` + unknownProvider() + `","aud":["de"],"iat":1}`))
 	f.Add([]byte(`{"v":2,"iss":"` + unknownProvider() + `","aud":"de","iat":1}`))
 	f.Add([]byte(`{"v":1,"aud":"de","iat":1}`))
+
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		msg, err := jws.Sign(key(t, "a"), string(key(t, "a").multikey()), TypAsk, payload)
 		if err != nil {

@@ -63,12 +63,14 @@ func BenchmarkCheck(b *testing.B) {
 		}
 		return Disclosure{}, false
 	}
+
 	env := Env{Now: start, Policy: p, Held: held, RecordAt: func(uint64) (*Record, error) { return create.Record, nil }}
 	v := must((*Lineage)(nil).Check(create, env))(b)
 	l := v.Next()
 	content := Content{Act: Update, ID: create.ID, Prev: l.Head, Seq: 1, Iat: start.Unix(), Record: create.Record}
 	op := must(content.Sign(key(b, "b")))(b)
 	env.InForce = create.Record
+
 	b.Run("create", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
@@ -77,6 +79,7 @@ func BenchmarkCheck(b *testing.B) {
 			}
 		}
 	})
+
 	b.Run("update", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
@@ -85,10 +88,12 @@ func BenchmarkCheck(b *testing.B) {
 			}
 		}
 	})
+
 	content = Content{Act: Recover, ID: create.ID, Prev: op.Name, Seq: 2, Undo: op.Name, Iat: start.Unix(), Record: create.Record}
 	recover := must(content.Sign(key(b, "a")))(b)
 	v = must(l.Check(op, env))(b)
 	after := v.Next()
+
 	b.Run("recover", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {

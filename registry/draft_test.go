@@ -13,12 +13,14 @@ func TestSignedContentRoundTrips(t *testing.T) {
 	id := unknownProvider()
 	op := unknownProvider().Create()
 	person := passport(t, "a p256-b", x)
+
 	person.Keys = append(person.Keys, Key{
 		ID:      "old",
 		Key:     key(t, "old").multikey(),
 		Use:     []Use{UseAuth, UseGrant},
 		Retired: new(int64(0)),
 	})
+
 	full := organisation(t, "a", `Vault "& Söhne" <AG>`)
 	declareUse(full, []string{service}, purchases, biometric)
 	bare := &Record{
@@ -29,6 +31,7 @@ func TestSignedContentRoundTrips(t *testing.T) {
 		Jurisdiction: "be",
 		Roles:        []Role{RoleAttestor},
 	}
+
 	cases := map[string]Content{
 		"create":              {Act: Create, Country: "fr", Iat: 1, Record: person},
 		"create organisation": {Act: Create, Country: "fr", Iat: 1, Record: full},
@@ -38,6 +41,7 @@ func TestSignedContentRoundTrips(t *testing.T) {
 		"deactivate":          {Act: Deactivate, ID: id, Prev: op, Seq: 1, Iat: 1},
 		"erase":               {Act: Erase, ID: id, Prev: op, Seq: 1, Iat: 1},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,11 +49,13 @@ func TestSignedContentRoundTrips(t *testing.T) {
 			if c.Record == person {
 				ds = append(ds, x)
 			}
+
 			signed := must(c.Sign(key(t, "a"), ds...))(t)
 			want := c
 			if c.Act == Create {
 				want.ID = NewID("fr", signed.Name)
 			}
+
 			read := must(ParseOperation(signed.Bytes()))(t)
 			if !reflect.DeepEqual(read.Content, want) {
 				t.Errorf("parsed content %+v, want %+v", read.Content, want)
@@ -87,6 +93,7 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 			Record:  &Record{Kind: Passport, Rotation: keys(t, "a"), Strands: decoys(65)},
 		},
 	}
+
 	for name, c := range cases {
 		_, err := c.Sign(key(t, "a"))
 		t.Run(name, func(t *testing.T) { wantKind(t, err, Invalid) })
@@ -113,6 +120,7 @@ func TestNewDisclosure(t *testing.T) {
 	if read := must(ParseDisclosure(one.Text))(t); !reflect.DeepEqual(read, one) {
 		t.Errorf("parsed disclosure %+v, want %+v", read, one)
 	}
+
 	s.Path = ".."
 	_, err := NewDisclosure(s)
 	wantKind(t, err, Invalid)
@@ -129,6 +137,7 @@ func TestPadStrands(t *testing.T) {
 		if len(padded) != want || r.check() != nil {
 			t.Errorf("%d padded to %d (%v), want %d", n, len(padded), r.check(), want)
 		}
+
 		for _, d := range real {
 			if !reflect.DeepEqual(r.form().Strands, digestList(padded)) || !slices.Contains(padded, d) {
 				t.Fatalf("digest %s is missing from the padded list %v or from the record's JSON form", d, padded)

@@ -23,6 +23,7 @@ func ExampleReplay() {
 		Act: registry.Update, ID: create.ID, Prev: create.Name, Seq: 1,
 		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{phone.Public().Multikey()}},
 	})
+
 	final, _ := history.Lineage().FinalAt(policy.Window())
 	fmt.Println("can be undone until", final.Time().Format(time.DateTime))
 	submit(history, now+2000, home, registry.Content{

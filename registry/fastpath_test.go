@@ -18,6 +18,7 @@ func canonicalTexts(t testing.TB) (texts [][]byte) {
 		Strands:  []Digest{"d", "e"},
 		Keys:     []Key{{ID: "g", Key: "k", Use: []Use{UseGrant, UseAuth}}, {ID: "h", Key: "l", Use: []Use{UseAuth}}},
 	}
+
 	bare := &Record{Kind: Passport, Rotation: []jws.Multikey{"r"}}
 	for _, v := range []any{
 		payloadJSON{

@@ -59,6 +59,7 @@ func (k testKey) Sign(input []byte) ([]byte, error) {
 	if k.ed != nil {
 		return ed25519.Sign(k.ed, input), nil
 	}
+
 	r, s, err := k.sign(input)
 	if err != nil {
 		return nil, err

@@ -48,6 +48,7 @@ func formatKeys(t *testing.T, text string) map[string]testKey {
 		if string(k.multikey()) != m[4] {
 			t.Errorf("FORMAT.md, key %s: got %s, want %s", m[1], m[4], k.multikey())
 		}
+
 		keys[m[1]] = k
 	}
 	return keys
@@ -66,12 +67,14 @@ func TestFormatExamples(t *testing.T) {
 		seen[label] = true
 		return examples[label]
 	}
+
 	wantExample := func(label, want string) {
 		t.Helper()
 		if example(label) != want {
 			t.Errorf("FORMAT.md, %s:\n    %s\nit is:\n    %s", label, examples[label], want)
 		}
 	}
+
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {
@@ -83,9 +86,11 @@ func TestFormatExamples(t *testing.T) {
 	// The policy.
 	policy := signed("registry", "", TypPolicy, "policy payload").Compact()
 	wantExample("policy", policy)
+
 	p := must(ParsePolicy([]byte(policy), nil))(t)
 	reg := newMemRegistry(p)
 	now := Millis(p.Iat * 1000)
+
 	submit := func(message jws.Message, disclosures string) Outcome {
 		t.Helper()
 		op := must(ParseOperation([]byte(message.Compact() + "~" + disclosures)))(t)
@@ -96,6 +101,7 @@ func TestFormatExamples(t *testing.T) {
 	// A provider and its accreditation.
 	org := submit(signed("provider", "", TypOperation, "organisation payload"), "")
 	wantExample("organisation name", string(org.Name))
+
 	status := signed("registry", "", TypStatus, "status payload").Compact()
 	wantExample("status", status)
 	must(reg.SubmitStatus(must(ParseStatus([]byte(status)))(t), now))(t)
@@ -106,12 +112,14 @@ func TestFormatExamples(t *testing.T) {
 	// A passport with one strand.
 	disclosure := jws.EncodeBase64([]byte(example("salt and strand")))
 	wantExample("disclosure", disclosure)
+
 	d := must(ParseDisclosure(disclosure))(t)
 	wantExample("digest", string(d.Digest))
 	create := signed("phone", "", TypOperation, "create payload")
 	header, _, _ := create.Parts()
 	wantExample("header", string(header))
 	wantExample("operation", create.Compact()+"~"+disclosure+"~")
+
 	o := submit(create, disclosure+"~")
 	wantExample("create name", string(o.Name))
 	wantExample("identifier", string(o.ID))
@@ -122,6 +130,7 @@ func TestFormatExamples(t *testing.T) {
 	header, _, _ = acceptance.Parts()
 	wantExample("acceptance header", string(header))
 	wantExample("acceptance", acceptance.Compact())
+
 	must(reg.SubmitAcceptance(must(ParseAcceptance([]byte(acceptance.Compact())))(t), now))(t)
 	if a := reg.Acceptance(o.ID, d.Digest); a == nil || !a.Accepted {
 		t.Errorf("after the acceptance, the strand is %+v, want it accepted", a)
@@ -133,6 +142,7 @@ func TestFormatExamples(t *testing.T) {
 	if ops := reg.Operations(o.ID); len(ops) != 3 || !ops[1].Undone || !reg.InForce(o.ID).Entitled(keys["new phone"].multikey()) {
 		t.Errorf("after the recovery: got %+v, want 3 operations with the theft undone and the new phone's key in force", ops)
 	}
+
 	for label := range examples {
 		if !seen[label] {
 			t.Errorf("FORMAT.md, %s: no test looks at this example", label)
@@ -153,6 +163,7 @@ func TestFormatMembers(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
 	row := regexp.MustCompile("(?m)^\\| `([a-zA-Z]+)` \\|")
+
 	cases := map[string][]any{
 		"Operations":            {payloadJSON{}},
 		"Records":               {recordJSON{}, keyJSON{}, Bounds{}},
@@ -162,6 +173,7 @@ func TestFormatMembers(t *testing.T) {
 		"Acceptance":            {AcceptanceContent{}},
 		"Policy":                {Policy{}},
 	}
+
 	for heading, types := range cases {
 		var documented, want []string
 		for _, table := range strings.Split(strings.TrimSpace(section(text, heading)), "\n\n") {
@@ -171,12 +183,14 @@ func TestFormatMembers(t *testing.T) {
 				}
 			}
 		}
+
 		for _, v := range types {
 			for field := range reflect.TypeOf(v).Fields() {
 				name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 				want = append(want, name)
 			}
 		}
+
 		slices.Sort(documented)
 		slices.Sort(want)
 		if !slices.Equal(documented, want) {
@@ -219,6 +233,7 @@ func TestFormatLimits(t *testing.T) {
 		{"What a registry checks", "%d an hour, %d a day", []any{DefaultPerHour, DefaultPerDay}},
 		{"What a registry checks", "%d deactivations a day", []any{DefaultDeactivations}},
 	}
+
 	for _, c := range cases {
 		want := fmt.Sprintf(c.format, c.limits...)
 		if !strings.Contains(strings.Join(strings.Fields(section(text, c.heading)), " "), want) {

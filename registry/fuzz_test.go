@@ -62,11 +62,13 @@ func FuzzPayload(f *testing.F) {
 			f.Add(op.Message().Payload())
 		}
 	})
+
 	k := key(f, "a")
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		if len(payload) == 0 || len(payload) > MaxPayload {
 			return
 		}
+
 		msg := must(jws.Sign(k, string(k.multikey()), TypOperation, payload))(t)
 		raw := AppendOperation(nil, msg, nil)
 		op, err := ParseOperation(raw)
@@ -75,6 +77,7 @@ func FuzzPayload(f *testing.F) {
 			return
 		}
 		wantRoundTrip(t, op, raw)
+
 		again, err := op.Content.Sign(k) // what was read can be written, and means the same
 		if err != nil {
 			t.Fatalf("cannot sign the parsed payload %s again: %v", payload, err)
@@ -95,6 +98,7 @@ func FuzzParseDisclosure(f *testing.F) {
 			}
 		}
 	})
+
 	f.Fuzz(func(t *testing.T, text string) {
 		d, err := ParseDisclosure(text)
 		if err != nil {
@@ -104,6 +108,7 @@ func FuzzParseDisclosure(f *testing.F) {
 		if d.Text != text || d.Digest != digestOfText(text) || DigestOf(d.Digest.Bytes()) != d.Digest {
 			t.Errorf("ParseDisclosure(%q) = %+v, want the same text and its digest", text, d)
 		}
+
 		// The URL of a strand lies below its provider's endpoint, whatever the strand's path is.
 		base := must(url.Parse("https://vault.example/v1/"))(t)
 		end := must(url.Parse(d.Strand.Endpoint(Endpoint{URL: base.String()})))(t)
@@ -118,6 +123,7 @@ func FuzzParseID(f *testing.F) {
 	for _, s := range []string{id, strings.ToUpper(id), id[:68], id + "a", "did:dcann:xk:" + id[13:], "did:web:example.org", ""} {
 		f.Add(s)
 	}
+
 	f.Fuzz(func(t *testing.T, s string) {
 		id, err := ParseID(s)
 		if err != nil {
@@ -171,6 +177,7 @@ func FuzzParsePolicy(f *testing.F) {
 	k := key(f, "registry")
 	payload := must(encodeJSON(p))(f)
 	f.Add(payload)
+
 	for _, change := range []string{`"v":2`, `"version":0`, `"country":"FR"`, `"recoveryWindowSeconds":1`, `"x":1`} {
 		name, _, _ := strings.Cut(change, ":")
 		at := bytes.Index(payload, []byte(name))
@@ -179,10 +186,12 @@ func FuzzParsePolicy(f *testing.F) {
 		}
 		f.Add([]byte(string(payload[:at]) + change + "," + string(payload[at:])))
 	}
+
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		if len(payload) == 0 || len(payload) > MaxStatement/2 {
 			return
 		}
+
 		msg := must(jws.Sign(k, string(k.multikey()), TypPolicy, payload))(t)
 		p, err := ParsePolicy([]byte(msg.Compact()), nil)
 		if err != nil {
@@ -194,6 +203,7 @@ func FuzzParsePolicy(f *testing.F) {
 		if p.Window() <= 0 || p.Window().Seconds() != float64(p.RecoveryWindow) || len(p.Accreditation) == 0 {
 			t.Errorf("ParsePolicy(%s) = %+v, want a positive recovery window and an accreditation key", payload, p)
 		}
+
 		again := must(p.Sign(k))(t)
 		if _, err := ParsePolicy([]byte(again.Compact()), nil); err != nil {
 			t.Errorf("cannot parse the policy after signing it again: %v", err)
@@ -209,14 +219,18 @@ func FuzzEndpointURL(f *testing.F) {
 		if checkEndpointURL(s) != nil {
 			return
 		}
+
 		u, err := url.Parse(s)
-		if err != nil || u.String() != s || u.Scheme != "https" || u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.Hostname() == "" {
+		if err != nil || u.String() != s || u.Scheme != "https" || u.User != nil || u.RawQuery != "" ||
+			u.Fragment != "" || u.Hostname() == "" {
 			t.Fatalf("accepted %q, which parses as %+v, %v, want a canonical https URL with only host and path", s, u, err)
 		}
+
 		// The path of a strand is appended to the endpoint. The result must lie below the endpoint, however a
 		// URL library resolves it.
 		to := u.ResolveReference(must(url.Parse("./s/8f3c/"))(t))
-		if to.String() != s+"s/8f3c/" || to.JoinPath("x").Host != u.Host || strings.Contains(to.Path, "/../") || strings.Contains(to.Path, "//") {
+		if to.String() != s+"s/8f3c/" || to.JoinPath("x").Host != u.Host || strings.Contains(to.Path, "/../") ||
+			strings.Contains(to.Path, "//") {
 			t.Errorf("endpoint %q leads to %s, want a URL below it", s, to)
 		}
 	})
@@ -229,6 +243,7 @@ func TestEndpointURL(t *testing.T) {
 			t.Errorf("%q was accepted", s)
 		}
 	}
+
 	for _, s := range goodEndpoints {
 		check(t, checkEndpointURL(s))
 	}

@@ -73,6 +73,7 @@ func finalStateOf(reg *memRegistry, id ID) finalState {
 		}
 		e.Operations++
 	}
+
 	for _, d := range reg.Held(id) {
 		e.Held = append(e.Held, d.Digest)
 		switch a := reg.Acceptance(id, d.Digest); {
@@ -83,6 +84,7 @@ func finalStateOf(reg *memRegistry, id ID) finalState {
 			e.Withdrawn = append(e.Withdrawn, d.Digest)
 		}
 	}
+
 	if l.Kind == Organisation {
 		a, standing := reg.Accreditation(id)
 		e.Standing = standing
@@ -116,6 +118,7 @@ func (st step) submitStatement(reg *memRegistry) (Outcome, error) {
 		}
 		return reg.SubmitStatus(s, st.Time)
 	}
+
 	a, err := ParseAcceptance([]byte(st.Acceptance))
 	if err != nil {
 		return Outcome{}, err
@@ -134,6 +137,7 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 		}
 		return
 	}
+
 	wantKind(t, err, st.Error)
 	if err == nil {
 		return
@@ -141,14 +145,17 @@ func (st step) compare(t testing.TB, o Outcome, err error) {
 	if !strings.Contains(err.Error(), st.Says) {
 		t.Errorf("got message %q, want it to contain %q", err, st.Says)
 	}
+
 	var e *Error
-	if errors.As(err, &e) && (e.Head != st.Head || e.Country != st.Country || e.RetryAfter != time.Duration(st.RetryAfter)*time.Millisecond) {
+	if errors.As(err, &e) &&
+		(e.Head != st.Head || e.Country != st.Country || e.RetryAfter != time.Duration(st.RetryAfter)*time.Millisecond) {
 		t.Errorf("head %s, country %s, retry after %v, want %s, %s, %d ms",
 			e.Head, e.Country, e.RetryAfter, st.Head, st.Country, st.RetryAfter)
 	}
 
 	// Conflict needs a head, Misdirected a country and Quota a wait. No other kind may have them.
-	if (st.Error == Conflict) != (st.Head != "") || (st.Error == Misdirected) != (st.Country != "") || (st.Error == Quota) != (st.RetryAfter > 0) {
+	if (st.Error == Conflict) != (st.Head != "") || (st.Error == Misdirected) != (st.Country != "") ||
+		(st.Error == Quota) != (st.RetryAfter > 0) {
 		t.Errorf("details do not fit the kind %s: head %q, country %q, retry after %d ms",
 			st.Error, st.Head, st.Country, st.RetryAfter)
 	}
@@ -161,6 +168,7 @@ func TestHistories(t *testing.T) {
 	dir := filepath.Join("testdata", "histories")
 	files := must(filepath.Glob(filepath.Join(dir, "*.json")))(t)
 	made := make(map[string]bool)
+
 	for name, play := range scenarios() {
 		path := filepath.Join(dir, name+".json")
 		made[path] = true
@@ -169,15 +177,18 @@ func TestHistories(t *testing.T) {
 			s := newScene(t)
 			s.file.Rule = play.rule
 			play.run(s)
+
 			for _, id := range s.ids {
 				s.file.End = append(s.file.End, finalStateOf(s.reg, id))
 			}
+
 			text := must(json.Marshal(s.file, jsontext.WithIndent("  "), jsontext.EscapeForHTML(false)))(t)
 			text = append(text, '\n')
 			if *update && !t.Failed() {
 				check(t, os.MkdirAll(dir, 0o755))
 				check(t, os.WriteFile(path, text, 0o644))
 			}
+
 			old, err := os.ReadFile(path)
 			if err != nil || !bytes.Equal(old, text) {
 				t.Errorf("%s differs from what the scenario makes (%v): run with -update and look at the difference", path, err)
@@ -185,6 +196,7 @@ func TestHistories(t *testing.T) {
 			playFile(t, name, old)
 		})
 	}
+
 	for _, f := range files {
 		if !made[f] {
 			t.Errorf("%s is made by no scenario", f)
@@ -199,6 +211,7 @@ func playFile(t *testing.T, name string, text []byte) {
 	check(t, json.Unmarshal(text, &f, json.RejectUnknownMembers(true)))
 	reg := newMemRegistry(must(ParsePolicy([]byte(f.Policy), nil))(t))
 	refused := 0
+
 	for i, st := range f.Steps {
 		before := snapshot(reg)
 		var o Outcome
@@ -212,6 +225,7 @@ func playFile(t *testing.T, name string, text []byte) {
 		} else {
 			o, err = st.submitStatement(reg)
 		}
+
 		st.compare(t, o, err)
 		if t.Failed() {
 			t.Fatalf("stopped at step %d", i)
@@ -219,14 +233,17 @@ func playFile(t *testing.T, name string, text []byte) {
 		if st.Error != "" {
 			refused++
 		}
+
 		wantChange := st.Error == "" && !st.Known
 		if changed := !reflect.DeepEqual(before, snapshot(reg)); changed != wantChange {
 			t.Fatalf("step %d: state changed = %t, want %t", i, changed, wantChange)
 		}
 	}
+
 	if strings.HasPrefix(name, "valid_") != (refused == 0) || strings.HasPrefix(name, "invalid_") != (refused > 0) {
 		t.Errorf("%d refusals in %s, want none in a valid_ file and some in an invalid_ file", refused, name)
 	}
+
 	for _, want := range f.End {
 		if got := finalStateOf(reg, want.ID); !reflect.DeepEqual(got, want) {
 			t.Errorf("ends as %+v, want %+v", got, want)
@@ -255,13 +272,16 @@ func wantRoundTrip(t testing.TB, op *Operation, raw []byte) {
 	if !bytes.Equal(op.Bytes(), raw) {
 		t.Fatalf("read %q, writes %q", raw, op.Bytes())
 	}
+
 	replayed := must(ReplayOperation(raw))(t)
 	stored := must(ParseStored(op.Message().Parts()))(t)
 	for _, o := range []*Operation{replayed, stored} {
-		if !reflect.DeepEqual(o.Content, op.Content) || o.Name != op.Name || o.Signer != op.Signer || !bytes.Equal(o.RecordJSON(), op.RecordJSON()) {
+		if !reflect.DeepEqual(o.Content, op.Content) || o.Name != op.Name || o.Signer != op.Signer ||
+			!bytes.Equal(o.RecordJSON(), op.RecordJSON()) {
 			t.Fatalf("parsed as %+v, again as %+v", op, o)
 		}
 	}
+
 	if !reflect.DeepEqual(replayed.Disclosures, op.Disclosures) || len(stored.Disclosures) != 0 {
 		t.Fatalf("disclosures %v, replayed %v, stored %v", op.Disclosures, replayed.Disclosures, stored.Disclosures)
 	}

@@ -24,6 +24,7 @@ func TestUserAssigned(t *testing.T) {
 		"zy": false,
 		"":   false,
 	}
+
 	for c, want := range cases {
 		if c.UserAssigned() != want {
 			t.Errorf("Country(%q).UserAssigned() = %t, want %t", c, !want, want)
@@ -40,6 +41,7 @@ func TestUnparsedID(t *testing.T) {
 		}
 		wantKind(t, Home(nil).Check(id, "fr"), Misdirected)
 	}
+
 	if unknownProvider().Subject() != sha256.Sum256([]byte(unknownProvider())) {
 		t.Error("the subject of an identifier is not its SHA-256")
 	}

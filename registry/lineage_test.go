@@ -20,6 +20,7 @@ func TestRecoverUndoesKeyRetirement(t *testing.T) {
 	stolen.Keys[0].Retired = &retired
 	theft := s.mustApply("b", s.draft(Update, stolen))
 	s.wantRefused(Invalid, "", "a", s.draft(Update, original))
+
 	s.mustApply("a", s.draftRecover(theft, original))
 
 	// The reverse: a key was retired already, and the thief dropped it. In the recover, it must still be
@@ -44,11 +45,13 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 			t.Errorf("final at %d, want %d", got, want)
 		}
 	}
+
 	s.mustApply("a", s.draft(Create, passport(t, "a b")))
 	wantFinalAt(0)
 	weakTime := s.now
 	firstByB := s.mustApply("b", s.draft(Update, passport(t, "a b")))
 	wantFinalAt(weakTime.Add(72 * time.Hour))
+
 	s.mustApply("a", s.draft(Update, passport(t, "a b")))
 	wantFinalAt(0)
 	s.wantRefused(Forbidden, "", "a", s.draftRecover(firstByB, passport(t, "a b")))
@@ -57,6 +60,7 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	weakTime = s.now
 	secondByB := s.mustApply("b", s.draft(Update, passport(t, "c a b")))
 	wantFinalAt(weakTime.Add(72 * time.Hour))
+
 	strongTime := s.now
 	op := s.mustApply("a", s.draft(Update, passport(t, "a b"))) // second in "c a b": c could undo it
 	wantFinalAt(strongTime.Add(72 * time.Hour))
@@ -65,6 +69,7 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	// Each recover brings back the deadline from before the undone operation.
 	s.mustApply("c", s.draftRecover(op, passport(t, "c a b")))
 	wantFinalAt(weakTime.Add(72 * time.Hour)) // a can undo b again
+
 	s.mustApply("a", s.draftRecover(secondByB, passport(t, "a b")))
 	wantFinalAt(0)
 }

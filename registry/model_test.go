@@ -45,10 +45,12 @@ func (m *model) submit(op *modelOp, now Millis) Kind {
 	if op.ID.Country() != m.country {
 		return Misdirected
 	}
+
 	r := m.records[op.ID]
 	if r != nil && slices.ContainsFunc(r.accepted, func(o *modelOp) bool { return o.name == op.name }) {
 		return modelKnown
 	}
+
 	kind := m.validate(r, op, now)
 	if kind != "" {
 		return kind
@@ -57,6 +59,7 @@ func (m *model) submit(op *modelOp, now Millis) Kind {
 		r = &modelRecord{held: make(map[Digest]string)}
 		m.records[op.ID] = r
 	}
+
 	op.time = now
 	r.push(op)
 	return ""
@@ -83,6 +86,7 @@ func (m *model) validate(r *modelRecord, op *modelOp, now Millis) Kind {
 	case !r.entitled(op, now):
 		return Forbidden
 	}
+
 	if op.forged {
 		return BadSignature
 	}
@@ -162,6 +166,7 @@ func (r *modelRecord) consistent(op *modelOp, now Millis) bool {
 	if op.Record == nil {
 		return true
 	}
+
 	before := r.inForce()
 	if op.Act == Recover {
 		before = r.stack[r.stackIndex(op.Undo)].base
@@ -184,6 +189,7 @@ func (r *modelRecord) consistent(op *modelOp, now Millis) bool {
 	for _, k := range op.Record.Keys {
 		names[k.ID]++
 	}
+
 	for _, d := range op.Record.Strands {
 		if name, ok := op.sent[d]; ok {
 			names[name]++
@@ -191,6 +197,7 @@ func (r *modelRecord) consistent(op *modelOp, now Millis) bool {
 			names[name]++
 		}
 	}
+
 	for _, n := range names {
 		if n > 1 {
 			return false
@@ -212,6 +219,7 @@ func (r *modelRecord) overQuota(op *modelOp, now Millis) bool {
 	if op.Act == Recover || op.Act == Erase {
 		return false
 	}
+
 	hour, day, stops := 0, 0, 0
 	for _, o := range r.accepted {
 		if o.Act == Deactivate && now-o.time < 24*3600*1000 {
@@ -249,10 +257,12 @@ func (r *modelRecord) push(op *modelOp) {
 	default:
 		op.base = r.inForce()
 	}
+
 	r.stack = append(r.stack, op)
 	if undone != nil {
 		r.refundQuota(op, undone)
 	}
+
 	for d, name := range op.sent {
 		r.held[d] = name
 	}
@@ -268,6 +278,7 @@ func (r *modelRecord) refundQuota(by, undone *modelOp) {
 			today++
 		}
 	}
+
 	by.gaveRefund = today < 3 || today < 6 && r.finalAt(by.time) == 0
 	for _, o := range r.accepted[1:] {
 		if by.gaveRefund && o.time >= undone.time {
@@ -290,6 +301,7 @@ func (r *modelRecord) refers(d Digest, now Millis) bool {
 	if slices.Contains(r.inForce().Record.Strands, d) {
 		return true
 	}
+
 	for at, o := range r.stack {
 		if at > 0 && r.undoable(at, now) && slices.Contains(o.base.Record.Strands, d) {
 			return true
@@ -310,6 +322,7 @@ func (r *modelRecord) finalAt(now Millis) (final Millis) {
 	if r.erased {
 		return 0
 	}
+
 	for at, o := range r.stack {
 		if at > 0 && rotation(o.base)[0] != o.signer && r.undoable(at, now) {
 			final = max(final, o.time.Add(72*time.Hour))

@@ -8,6 +8,7 @@ func TestWithhold(t *testing.T) {
 	t.Parallel()
 	yes := &AcceptanceState{Accepted: true}
 	no := &AcceptanceState{}
+
 	good := ProviderView{
 		Known:     true,
 		Reachable: true,
@@ -15,11 +16,13 @@ func TestWithhold(t *testing.T) {
 		Standing:  OrgActive,
 		Endpoints: []Endpoint{{protocol, "https://vault.example/"}},
 	}
+
 	with := func(change func(*ProviderView)) ProviderView {
 		p := good
 		change(&p)
 		return p
 	}
+
 	cases := map[string]struct {
 		accepted *AcceptanceState
 		p        ProviderView
@@ -42,6 +45,7 @@ func TestWithhold(t *testing.T) {
 		},
 		"no provider any more": {yes, with(func(p *ProviderView) { p.Endpoints = nil }), ProviderUnknown},
 	}
+
 	for name, c := range cases {
 		if got := Withhold(c.accepted, c.p); got != c.want {
 			t.Errorf("%s: Withhold = %q, want %q", name, got, c.want)

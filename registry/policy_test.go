@@ -23,6 +23,7 @@ func TestPolicySuccession(t *testing.T) {
 		change(&p)
 		return &p
 	}
+
 	cases := map[string]struct {
 		p       *Policy
 		current *Policy
@@ -63,6 +64,7 @@ func TestPolicySuccession(t *testing.T) {
 			kind:    Forbidden,
 		},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -102,6 +104,7 @@ func TestMalformedPolicyIsRefused(t *testing.T) {
 		"too many a day":           func(p *Policy) { p.PerDay = MaxPerDay + 1 },
 		"no deactivations":         func(p *Policy) { p.Deactivations = 0 },
 	}
+
 	for name, change := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -127,6 +130,7 @@ func TestMalformedPolicyIsRefused(t *testing.T) {
 	if err == nil || KindOf(err) != BadSignature && KindOf(err) != Invalid {
 		t.Errorf("wrong signature: got %v, want bad-signature or invalid", err)
 	}
+
 	_, err = ParsePolicy([]byte(strings.Repeat("x", MaxStatement+1)), nil)
 	wantKind(t, err, TooLarge)
 	_, err = ParsePolicy([]byte(must(StatusContent{}.Sign(key(t, "registry")))(t).Compact()), nil)
@@ -146,6 +150,7 @@ func TestPolicyCannotShortenRecoveryWindow(t *testing.T) {
 		{4, 3, Forbidden},
 		{4, 5, ""},
 	}
+
 	for _, c := range cases {
 		current := policy(t, "fr")
 		current.RecoveryWindow = c.before * 86400

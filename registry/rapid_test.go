@@ -62,9 +62,11 @@ func newRandomHistory(tb testing.TB) *randomHistory {
 		ops:     make(map[string]*modelOp),
 		m:       &model{country: "fr", records: make(map[ID]*modelRecord)},
 	}
+
 	for _, name := range keyNames {
 		p.signers[name] = key(tb, name)
 	}
+
 	for _, s := range []struct{ id, path string }{{"x", "1"}, {"x", "2"}, {"y", "3"}} {
 		st := strand(s.id, Granted)
 		st.Path = s.path
@@ -97,11 +99,13 @@ func (p *randomHistory) drawRecord(t *rapid.T) *Record {
 	if seldom(t, "organisation") {
 		return organisation(p.tb, "a b", "Vault")
 	}
+
 	r := &Record{Kind: Passport}
 	perm := rapid.Permutation(keyNames).Draw(t, "rotation")
 	for _, name := range perm[:mostly(t, "keys", 3, 1, 2, 4)] {
 		r.Rotation = append(r.Rotation, p.signers[name].multikey())
 	}
+
 	if rapid.Bool().Draw(t, "listed") {
 		k := Key{ID: mostly(t, "key id", "grant-1", "x"), Key: key(p.tb, "grant-1").multikey(), Use: []Use{UseGrant}}
 		if rapid.Bool().Draw(t, "retired") {
@@ -109,6 +113,7 @@ func (p *randomHistory) drawRecord(t *rapid.T) *Record {
 		}
 		r.Keys = append(r.Keys, k)
 	}
+
 	for _, d := range p.strands {
 		if rapid.Bool().Draw(t, "strand") {
 			r.Strands = append(r.Strands, d.Digest)
@@ -135,15 +140,18 @@ func (p *randomHistory) drawContent(t *rapid.T, act Act) Content {
 		c.Undo = c.Prev
 		return c
 	}
+
 	c.ID = rapid.SampledFrom(p.ids).Draw(t, "id")
 	r := p.m.records[c.ID]
 	if act == Recover && len(r.stack) == 1 && !seldom(t, "nothing to undo") {
 		act, c.Act = Update, Update
 	}
+
 	names := []OpID{OpIDOf([32]byte{})}
 	for _, o := range r.accepted {
 		names = append(names, o.name)
 	}
+
 	c.Prev = mostly(t, "prev", r.last().name, names...)
 	c.Seq = r.last().Seq + mostly(t, "seq", uint64(1), 2, 3)
 	if act == Recover {
@@ -168,6 +176,7 @@ func (p *randomHistory) drawSigner(t *rapid.T, c Content) testKey {
 			}
 		}
 	}
+
 	name := rapid.SampledFrom(keyNames).Draw(t, "signer")
 	if record == nil {
 		return p.signers[name]
@@ -193,6 +202,7 @@ func (p *randomHistory) operation(t *rapid.T, act Act) {
 	if len(p.ids) > 1 && act == Create && !seldom(t, "one more") {
 		act = Update
 	}
+
 	c := p.drawContent(t, act)
 	op := &modelOp{forged: seldom(t, "forged"), sent: make(map[Digest]string)}
 	var ds []Disclosure
@@ -209,6 +219,7 @@ func (p *randomHistory) operation(t *rapid.T, act Act) {
 			}
 		}
 	}
+
 	signer := p.drawSigner(t, c)
 	op.signer = string(signer.multikey())
 	raw := p.sign(signer, c, op.forged, ds)
@@ -220,11 +231,13 @@ func (p *randomHistory) burst(t *rapid.T) {
 	if len(p.ids) == 0 || !seldom(t, "burst") {
 		return
 	}
+
 	id := rapid.SampledFrom(p.ids).Draw(t, "id")
 	r := p.m.records[id]
 	if r.erased || r.top().Act == Deactivate {
 		return
 	}
+
 	first := r.inForce().Record.Rotation[0]
 	for range rapid.IntRange(1, 11).Draw(t, "updates") {
 		c := Content{Act: Update, ID: id, Prev: r.last().name, Seq: r.last().Seq + 1, Iat: p.now.Unix(), Record: r.inForce().Record}
@@ -261,6 +274,7 @@ func (p *randomHistory) submit(t *rapid.T, raw []byte, mo *modelOp) {
 	case o.Known:
 		got = modelKnown
 	}
+
 	if got != want {
 		t.Fatalf("%s by %s at %d: got %q (%v), the model says %q", op.Act, op.Signer, p.now, got, err, want)
 	}
@@ -268,6 +282,7 @@ func (p *randomHistory) submit(t *rapid.T, raw []byte, mo *modelOp) {
 	if want != "" {
 		return
 	}
+
 	p.raws = append(p.raws, raw)
 	p.ops[string(raw)] = mo
 	if op.Act == Create {
@@ -293,6 +308,7 @@ func (p *randomHistory) wait(t *rapid.T) {
 		p.now = p.now.Add(time.Minute)
 		return
 	}
+
 	for _, id := range p.ids {
 		for _, o := range p.m.records[id].accepted {
 			for _, period := range []time.Duration{time.Hour, 24 * time.Hour, 72 * time.Hour, 72 * time.Hour} {
@@ -320,6 +336,7 @@ func (p *randomHistory) compare(t *rapid.T) {
 		if l.Status != status || l.Head != r.last().name || l.Seq != r.last().Seq || l.Updated != r.last().time {
 			t.Fatalf("got lineage %+v, but the model has status %s and head %+v", l, status, r.last())
 		}
+
 		if final, _ := l.FinalAt(DefaultRecoveryWindow); final != r.finalAt(p.now) && max(final, r.finalAt(p.now)) >= p.now {
 			t.Fatalf("final at %d: the model says %d, at %d", final, r.finalAt(p.now), p.now)
 		}
@@ -327,19 +344,23 @@ func (p *randomHistory) compare(t *rapid.T) {
 		for _, d := range p.reg.Held(id) {
 			held = append(held, d.Digest)
 		}
+
 		if !slices.Equal(held, slices.Sorted(maps.Keys(r.held))) {
 			t.Fatalf("holds %v: the model says %v", held, r.held)
 		}
 		if r.erased {
 			continue
 		}
-		if got, want := recordText(t, p.reg.InForce(id)), recordText(t, r.inForce().Record); got != want || l.RecordSeq != r.inForce().Seq {
+		if got, want := recordText(t, p.reg.InForce(id)), recordText(t, r.inForce().Record); got != want ||
+			l.RecordSeq != r.inForce().Seq {
 			t.Fatalf("in force is %d %s: the model says %d %s", l.RecordSeq, got, r.inForce().Seq, want)
 		}
+
 		standing := make(map[OpID]bool)
 		for _, o := range r.stack {
 			standing[o.name] = true
 		}
+
 		for i, a := range p.reg.Operations(id) {
 			if a.Undone == standing[a.Operation.Name] || a.Operation.Name != r.accepted[i].name {
 				t.Fatalf("operation %d, undone %v: the model has %s standing %v", i, a.Undone, r.accepted[i].name, standing)

@@ -22,6 +22,7 @@ func TestEmptyReplayHasNoState(t *testing.T) {
 	case reg.Acceptance(id, decoys(1)[0]) != nil:
 		t.Errorf("unknown record: Acceptance(id, decoys(1)[0]) = %v, want nil", reg.Acceptance(id, decoys(1)[0]))
 	}
+
 	if a, standing := reg.Accreditation(id); a != (Accreditation{}) || standing != OrgPending {
 		t.Errorf("unknown record: got accreditation %+v and standing %s, want none and pending", a, standing)
 	}
@@ -70,12 +71,14 @@ func TestReplayParse(t *testing.T) {
 	create := s.mustApply("a", s.draft(Create, passport(t, "a b")))
 	raw := s.sign("a", s.draft(Update, passport(t, "a b")))
 	h := ReplayPast("fr", *policy(t, "fr"))
+
 	for _, text := range [][]byte{create.Bytes(), raw} {
 		want := must(ParseOperation(text))(t)
 		if got := must(h.Parse(text))(t); !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
+
 	bad := passport(t, "a b")
 	bad.Rotation[1] = "z6Mkbad"
 	_, err := h.Parse(s.sign("a", s.draft(Update, bad)))

@@ -51,8 +51,13 @@ func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 
 var jsonScenarios = map[string]scenario{
 	"invalid_json_duplicate_member": {"JSON is strict: no duplicate members, at any depth (DESIGN 4)", func(s *scene) {
-		s.wantEditsInvalid(passport(s, "a"), "duplicate member", `{"v":1,`, `{"v":1,"v":1,`, `"kind":"passport",`, `"kind":"passport","kind":"passport",`,
-			`"id":"grant-1",`, `"id":"grant-1","id":"grant-1",`, `"v":1,`, `"v":1,"\u0076":1,`)
+		s.wantEditsInvalid(passport(s, "a"), "duplicate member",
+			`{"v":1,`, `{"v":1,"v":1,`,
+			`"kind":"passport",`, `"kind":"passport","kind":"passport",`,
+			`"id":"grant-1",`, `"id":"grant-1","id":"grant-1",`,
+			`"v":1,`, `"v":1,"\u0076":1,`,
+		)
+
 		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","id":"x","provider":"`+string(unknownProvider())+
 			`","path":"p","visibility":"granted"}]`))
 		s.wantRefused(Invalid, "duplicate member", "a", s.draft(Create, passport(s, "a", d)), d)
@@ -60,33 +65,65 @@ var jsonScenarios = map[string]scenario{
 	"invalid_json_unknown_member": {"JSON is strict: no unknown members (DESIGN 4)", func(s *scene) {
 		r := passport(s, "a")
 		r.Strands = decoys(1)
-		s.wantEditsInvalid(r, "unknown member", `{"v":1,`, `{"v":1,"note":"x",`, `"kind":"passport",`, `"kind":"passport","x":[],`,
-			`"id":"grant-1",`, `"id":"grant-1","x":1,`, `{"...":`, `{"x":1,"...":`, string(r.Strands[0])+`"`, string(r.Strands[0])+`","x":1`)
+		s.wantEditsInvalid(r, "unknown member",
+			`{"v":1,`, `{"v":1,"note":"x",`,
+			`"kind":"passport",`, `"kind":"passport","x":[],`,
+			`"id":"grant-1",`, `"id":"grant-1","x":1,`,
+			`{"...":`, `{"x":1,"...":`,
+			string(r.Strands[0])+`"`, string(r.Strands[0])+`","x":1`,
+		)
+
 		d := disclosureText(s, []byte(`["AAAAAAAAAAAAAAAAAAAAAA",{"id":"x","provider":"`+string(unknownProvider())+
 			`","path":"p","visibility":"granted","x":1}]`))
 		s.wantRefused(Invalid, "unknown member", "a", s.draft(Create, passport(s, "a", d)), d)
 	}},
 	"invalid_json_case_folded_member": {"JSON is strict: a member is not another one in capitals (DESIGN 4)", func(s *scene) {
-		s.wantEditsInvalid(passport(s, "a"), "unknown member", `"act":`, `"Act":`, `"kind":`, `"KIND":`, `"use":`, `"uSe":`)
+		s.wantEditsInvalid(passport(s, "a"), "unknown member",
+			`"act":`, `"Act":`,
+			`"kind":`, `"KIND":`,
+			`"use":`, `"uSe":`,
+		)
 		s.wantEditsInvalid(passport(s, "a"), "", `"act":"create"`, `"act":"create","ACT":"update"`)
 	}},
 	"invalid_json_null": {"JSON is strict: what is absent is left out, never null (DESIGN 4)", func(s *scene) {
-		s.wantEditsInvalid(passport(s, "a"), "null", `"v":1,`, `"v":1,"undo":null,`, `"kind":"passport",`, `"kind":"passport","name":null,`,
-			`"seq":0`, `"seq":null`, `"use":["grant"]`, `"use":null`, `"use":["grant"]`, `"use":["grant"],"retired":null`, `"strands":[]`, `"strands":null`)
+		s.wantEditsInvalid(passport(s, "a"), "null",
+			`"v":1,`, `"v":1,"undo":null,`,
+			`"kind":"passport",`, `"kind":"passport","name":null,`,
+			`"seq":0`, `"seq":null`,
+			`"use":["grant"]`, `"use":null`,
+			`"use":["grant"]`, `"use":["grant"],"retired":null`,
+			`"strands":[]`, `"strands":null`,
+		)
 	}},
 	"invalid_json_number": {"integers are written as integers (DESIGN 4)", func(s *scene) {
-		s.wantEditsInvalid(passport(s, "a"), "", `"v":1`, `"v":1.0`, `"seq":0`, `"seq":0.0`, `"seq":0`, `"seq":-0`, `"iat":17949`, `"iat":1.7949e9,"x":17949`,
-			`"iat":1794900000`, `"iat":1794900000.5`, `"seq":0`, `"seq":"0"`, `"seq":0`, `"seq":18446744073709551616`, `"seq":0`, `"seq":-1`, `"v":1`, `"v":2`,
-			`"iat":1794900000`, `"iat":-1794900000`, `"iat":1794900000`, `"iat":01794900000`)
+		s.wantEditsInvalid(passport(s, "a"), "",
+			`"v":1`, `"v":1.0`,
+			`"seq":0`, `"seq":0.0`,
+			`"seq":0`, `"seq":-0`,
+			`"iat":17949`, `"iat":1.7949e9,"x":17949`,
+			`"iat":1794900000`, `"iat":1794900000.5`,
+			`"seq":0`, `"seq":"0"`,
+			`"seq":0`, `"seq":18446744073709551616`,
+			`"seq":0`, `"seq":-1`,
+			`"v":1`, `"v":2`,
+			`"iat":1794900000`, `"iat":-1794900000`,
+			`"iat":1794900000`, `"iat":01794900000`,
+		)
 	}},
 	"invalid_json_trailing_data": {"nothing follows a JSON text, and an operation ends in ~ (DESIGN 4, 5)", func(s *scene) {
-		s.wantEditsInvalid(passport(s, "a"), "", `"strands":[]}}`, `"strands":[]}}{}`, `"strands":[]}}`, `"strands":[]}}]`, `"strands":[]}}`, `"strands":[]}`)
+		s.wantEditsInvalid(passport(s, "a"), "",
+			`"strands":[]}}`, `"strands":[]}}{}`,
+			`"strands":[]}}`, `"strands":[]}}]`,
+			`"strands":[]}}`, `"strands":[]}`,
+		)
+
 		good := string(s.sign("a", s.draft(Create, passport(s, "a"))))
 		for _, bad := range []string{
 			good + "\n", good + "x", good + "~", good[:len(good)-1], " " + good, "", "~", "{}~", good + good,
 		} {
 			s.wantTextRefused(Invalid, "", []byte(bad))
 		}
+
 		s.wantTextRefused(Invalid, "", []byte(strings.Replace(good, ".", "..", 1)))
 		s.wantTextRefused(Invalid, "", s.signText("a", "", "[]"))
 		s.wantTextRefused(Invalid, "", s.signText("a", "", "\xff"))
@@ -112,14 +149,33 @@ var jsonScenarios = map[string]scenario{
 		create := s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := `"id":"` + string(s.id) + `",`
 		op := `"` + string(create.Name) + `"`
-		s.wantEditsInvalid(passport(s, "a"), "payload.id", `"seq":0`, id+`"prev":`+op+`,"seq":0`, `"seq":0`, `"prev":`+op+`,"seq":0`)
+
+		s.wantEditsInvalid(passport(s, "a"), "payload.id",
+			`"seq":0`, id+`"prev":`+op+`,"seq":0`,
+			`"seq":0`, `"prev":`+op+`,"seq":0`,
+		)
+
 		s.wantEditsInvalid(passport(s, "a"), "payload.undo", `"seq":0`, `"undo":`+op+`,"seq":0`)
 		s.wantEditsInvalid(passport(s, "a"), "payload.to", `"seq":0`, `"to":"de","seq":0`)
 		s.wantEditsInvalid(passport(s, "a"), "payload.country", `"country":"fr",`, ``)
-		s.wantEditsInvalid(passport(s, "a"), "payload.country", `"country":"fr"`, `"country":"FR"`, `"country":"fr"`, `"country":"fra"`)
-		s.wantEditsInvalid(passport(s, "a"), "payload.seq", `"seq":0`, `"seq":1`, `"seq":0,`, ``)
+
+		s.wantEditsInvalid(passport(s, "a"), "payload.country",
+			`"country":"fr"`, `"country":"FR"`,
+			`"country":"fr"`, `"country":"fra"`,
+		)
+
+		s.wantEditsInvalid(passport(s, "a"), "payload.seq",
+			`"seq":0`, `"seq":1`,
+			`"seq":0,`, ``,
+		)
+
 		s.wantEditsInvalid(passport(s, "a"), "payload.iat", `"iat":1794900001,`, ``)
-		s.wantEditsInvalid(passport(s, "a"), "payload.act", `"act":"create",`, ``, `"act":"create"`, `"act":"Create"`, `"act":"create"`, `"act":""`)
+		s.wantEditsInvalid(passport(s, "a"), "payload.act",
+			`"act":"create",`, ``,
+			`"act":"create"`, `"act":"Create"`,
+			`"act":"create"`, `"act":""`,
+		)
+
 		s.wantEditsInvalid(passport(s, "a"), "payload.v", `"v":1,`, ``)
 		for _, c := range []struct{ act, part, by string }{
 			{"update", `"id"`, `"country":"fr","id"`}, // only a create has a country
@@ -141,7 +197,8 @@ var jsonScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.wantTextRefused(Invalid, "payload.to",
 			s.signEdited("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer","to":"Germany"`))
-		s.wantTextRefused(Invalid, "payload.to", s.signEdited("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
+		s.wantTextRefused(Invalid, "payload.to",
+			s.signEdited("a", s.draft(Update, passport(s, "a")), `"act":"update"`, `"act":"transfer"`))
 	}},
 	"invalid_identifier": {"an identifier has one spelling (DESIGN 3)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
@@ -154,8 +211,10 @@ var jsonScenarios = map[string]scenario{
 		} {
 			s.wantTextRefused(Invalid, "payload.id", s.signEdited("a", s.draft(Update, passport(s, "a")), id, bad))
 		}
+
 		for _, bad := range []string{"", id, id[13:68], strings.ToUpper(id[13:]), id[13:] + "a"} {
-			s.wantTextRefused(Invalid, "payload.prev", s.signEdited("a", s.draft(Update, passport(s, "a")), `"prev":"`+id[13:], `"prev":"`+bad))
+			s.wantTextRefused(Invalid, "payload.prev",
+				s.signEdited("a", s.draft(Update, passport(s, "a")), `"prev":"`+id[13:], `"prev":"`+bad))
 		}
 	}},
 }
@@ -203,14 +262,17 @@ func badKeys(s *scene) map[string]string {
 		0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98, 0xf0, 0xd5,
 		0xdf, 0xac, 0x05, 0xd3, 0xc6, 0x33, 0x39, 0xb1, 0x38, 0x02, 0x88, 0x6d, 0x53, 0xfc, 0x05,
 	}
+
 	torsion := must(new(edwards25519.Point).SetBytes(order8))(s)
 	honest := must(new(edwards25519.Point).SetBytes(key(s, "a").ed[32:]))(s)
 	one := append([]byte{1}, make([]byte, 31)...)
+
 	// y = p + 3 is a point, but its canonical encoding is y = 3.
 	notCanonical := append([]byte{0xf0}, bytes.Repeat([]byte{0xff}, 30)...)
 	p256 := key(s, "p256").p256.PublicKey
 	uncompressed := must(p256.Bytes())(s)
 	good := string(key(s, "a").multikey())
+
 	return map[string]string{
 		"order 1":                 ed25519Multikey(one),
 		"order 8":                 ed25519Multikey(order8),
@@ -242,7 +304,9 @@ var signatureScenarios = map[string]scenario{
 		good := key(s, "a").multikey()
 		for name, bad := range sorted(badKeys(s)) {
 			s.wantTextRefused(Invalid, "", s.signEdited("a", s.draft(Create, passport(s, "a b")), string(key(s, "b").multikey()), bad))
-			s.wantTextRefused(Invalid, "", s.signEdited("a", s.draft(Create, passport(s, "a")), string(key(s, "grant-1").multikey()), bad))
+			s.wantTextRefused(Invalid, "",
+				s.signEdited("a", s.draft(Create, passport(s, "a")), string(key(s, "grant-1").multikey()), bad))
+
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, bad, TypOperation)
 			payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)), string(good), bad, 1)
 			s.wantTextRefused(Invalid, "", s.signText("a", header, payload))
@@ -255,7 +319,8 @@ var signatureScenarios = map[string]scenario{
 		// With A of order 1, R = identity and S = 0 satisfy the equation for every message.
 		identity := append([]byte{1}, make([]byte, 31)...)
 		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, ed25519Multikey(identity), TypOperation)
-		payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)), string(key(s, "a").multikey()), ed25519Multikey(identity), 1)
+		payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)),
+			string(key(s, "a").multikey()), ed25519Multikey(identity), 1)
 		sig := append(identity, make([]byte, 32)...)
 		s.wantTextRefused(Invalid, "order", AppendOperation(nil, jws.FromParts([]byte(header), []byte(payload), sig), nil))
 	}},
@@ -268,6 +333,7 @@ var signatureScenarios = map[string]scenario{
 			bad[at] ^= 1
 			s.wantTextRefused(BadSignature, "", AppendOperation(nil, jws.FromParts(header, payload, bad), nil))
 		}
+
 		// A verifier that does not check whether S is canonical accepts S + ℓ too.
 		s.wantTextRefused(BadSignature, "", AppendOperation(nil, jws.FromParts(header, payload, plusOrder(sig)), nil))
 		other := bytes.Replace(payload, []byte(`"iat":1794900000`), []byte(`"iat":1794900001`), 1)
@@ -279,9 +345,11 @@ var signatureScenarios = map[string]scenario{
 		k := key(s, "p256-a")
 		header := fmt.Sprintf(`{"alg":"ES256","kid":"%s","typ":"%s"}`, k.multikey(), TypOperation)
 		payload := must(s.draft(Create, passport(s, "p256-a")).encode())(s)
+
 		with := func(sig []byte) []byte {
 			return AppendOperation(nil, jws.FromParts([]byte(header), payload, sig), nil)
 		}
+
 		r, sv, err := k.sign(jws.FromParts([]byte(header), payload, nil).SigningInput())
 		check(s, err)
 		n := elliptic.P256().Params().N
@@ -290,6 +358,7 @@ var signatureScenarios = map[string]scenario{
 		if low.Cmp(high) > 0 {
 			low, high = high, low
 		}
+
 		der := must(asn1.Marshal(struct{ R, S *big.Int }{r, low}))(s)
 		s.wantTextRefused(Invalid, "signature", with(der))
 		s.wantTextRefused(BadSignature, "high s", with(rawSignature(r, high)))
@@ -304,6 +373,7 @@ var signatureScenarios = map[string]scenario{
 			header := fmt.Sprintf(`{"alg":"%s","kid":"%s","typ":"%s"}`, alg, key(s, "a").multikey(), TypOperation)
 			s.wantTextRefused(Invalid, "alg", s.signText("a", header, payload))
 		}
+
 		header := fmt.Sprintf(`{"alg":"ES256","kid":"%s","typ":"%s"}`, key(s, "a").multikey(), TypOperation)
 		s.wantTextRefused(BadSignature, "alg", s.signText("a", header, payload))
 		header = fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, key(s, "p256-a").multikey(), TypOperation)
@@ -319,6 +389,7 @@ var signatureScenarios = map[string]scenario{
 		} {
 			s.wantTextRefused(Invalid, "header", s.signText("a", "{"+good+","+extra+"}", payload))
 		}
+
 		for _, missing := range []string{
 			fmt.Sprintf(`{"alg":"Ed25519","typ":"%s"}`, TypOperation),
 			fmt.Sprintf(`{"alg":"Ed25519","kid":"%s"}`, key(s, "a").multikey()),
@@ -329,6 +400,7 @@ var signatureScenarios = map[string]scenario{
 		} {
 			s.wantTextRefused(Invalid, "header", s.signText("a", missing, payload))
 		}
+
 		for _, typ := range []string{"dcann-op", "JWT", "dcann-op+jwt", TypStatus, "DCANN-OP+SD-JWT", TypOperation + " "} {
 			s.wantTextRefused(Invalid, "typ", s.signText("a", strings.Replace("{"+good+"}", TypOperation, typ, 1), payload))
 		}
@@ -342,6 +414,7 @@ func plusOrder(sig []byte) []byte {
 	for i := range s {
 		s[i] = sig[63-i]
 	}
+
 	sum := new(big.Int).Add(new(big.Int).SetBytes(s), order).FillBytes(make([]byte, 32))
 	out := bytes.Clone(sig)
 	for i := range s {
@@ -355,7 +428,8 @@ var sizeScenarios = map[string]scenario{
 		s.wantTextRefused(TooLarge, "32768", bytes.Repeat([]byte("~"), MaxOperation+1))
 		good := s.sign("a", s.draft(Create, passport(s, "a")))
 		s.wantTextRefused(TooLarge, "32768", append(good, bytes.Repeat([]byte("A"), MaxOperation)...))
-		s.wantTextRefused(TooLarge, "8192", s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", MaxPayload)+`"kind"`))
+		s.wantTextRefused(TooLarge, "8192",
+			s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", MaxPayload)+`"kind"`))
 		// Everything is wrong in these texts, but the error must be about their size.
 		s.wantTextRefused(TooLarge, "8192", []byte("x."+strings.Repeat("!", 12_000)+".x"))
 		s.wantTextRefused(TooLarge, "8192", []byte("."+strings.Repeat("=", 12_000)))
@@ -366,7 +440,8 @@ var sizeScenarios = map[string]scenario{
 	}},
 	"invalid_payload_one_byte_over": {"a payload of 8 KiB and one byte does not pass (DESIGN 5)", func(s *scene) {
 		n := MaxPayload + 1 - len(must(s.draft(Create, passport(s, "a")).encode())(s))
-		s.wantTextRefused(TooLarge, "8193", s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`))
+		s.wantTextRefused(TooLarge, "8193",
+			s.signEdited("a", s.draft(Create, passport(s, "a")), `"kind"`, strings.Repeat(" ", n)+`"kind"`))
 	}},
 	"invalid_misdirected": {"another country's identifiers are refused with the country to ask (DESIGN 6)", func(s *scene) {
 		content := s.draft(Create, passport(s, "a"))

@@ -58,11 +58,17 @@ var grantScenarios = map[string]scenario{
 			"P3M", "PT90D", "P1.5D", " P90D", "P90DT"} {
 			s.wantEditsInvalid(r, "like P90D", `"P90D"`, `"`+bad+`"`)
 		}
+
 		for _, bad := range []string{"", "4", "4/", "/P30D", "0/P30D", "04/P30D", "1001/P30D",
 			"4/P0D", "4 / P30D", "4/P30D/P30D"} {
 			s.wantEditsInvalid(r, "like 4/P30D", `"4/P30D"`, `"`+bad+`"`)
 		}
-		s.wantEditsInvalid(r, "string", `"P90D"`, `90`, `"4/P30D"`, `{"N":4,"Per":"P30D"}`)
+
+		s.wantEditsInvalid(r, "string",
+			`"P90D"`, `90`,
+			`"4/P30D"`, `{"N":4,"Per":"P30D"}`,
+		)
+
 		s.wantEditsInvalid(r, "unknown member", `"life"`, `"lifetime"`)
 		s.wantEditsInvalid(r, "max is empty", `"life":"P90D","frequency":"4/P30D"`, ``)
 	})},
@@ -73,6 +79,7 @@ var grantScenarios = map[string]scenario{
 			added := use(nil, purchases)
 			s.mustApply("a", s.draft(Create, shop(s, old)))
 			s.wantAccreditedUses()
+
 			s.mustSetStatus(s.draftStatus(OrgActive, 1))
 			s.wantAccreditedUses(old)
 
@@ -93,6 +100,7 @@ var grantScenarios = map[string]scenario{
 			s.mustApply("a", s.draft(Update, shop(s, added, old)))
 			s.mustSetStatus(s.draftStatus(OrgSuspended, 1))
 			s.wantAccreditedUses()
+
 			s.mustSetStatus(s.draftStatus(OrgActive, 1))
 			s.wantAccreditedUses(added, old)
 			s.wait(time.Hour)

@@ -17,10 +17,12 @@ var quotaScenarios = map[string]scenario{
 		for range 9 {
 			op = s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		}
+
 		s.now = start.Add(time.Hour) - 1
 		s.wantRefused(Quota, "10 operations an hour", "a", s.draft(Update, passport(s, "a b")))
 		s.wantRetryAfter(time.Millisecond)
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Update, passport(s, "a b"))))
+
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
 		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
@@ -33,6 +35,7 @@ var quotaScenarios = map[string]scenario{
 			update := s.mustApply("d", s.draft(Update, passport(s, "c d")))
 			s.mustApply("c", s.draftRecover(update, passport(s, "c d")))
 		}
+
 		s.wantRefused(Quota, "10 operations an hour", "c", s.draft(Update, passport(s, "c d")))
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a")))
 		for range 9 {
@@ -45,10 +48,12 @@ var quotaScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draftRecover(deactivation, passport(s, "a b")))
+
 		for range 5 + 9 { // 5 more recovers refund their quota, and 9 use it up
 			update := s.mustApply("b", s.draft(Update, passport(s, "a b")))
 			s.mustApply("a", s.draftRecover(update, passport(s, "a b")))
 		}
+
 		s.wantRefused(Quota, "10 operations an hour", "b", s.draft(Update, passport(s, "a b")))
 		s.now = start.Add(time.Hour)
 		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // the create is an hour old
@@ -62,12 +67,15 @@ var quotaScenarios = map[string]scenario{
 			s.now = start.Add(time.Duration(i/9+1) * time.Hour).Add(time.Duration(i%9) * time.Second)
 			s.mustApply("a", s.draft(Update, passport(s, "a")))
 		}
+
 		s.now = start.Add(12 * time.Hour)
 		s.wantRefused(Quota, "30 operations a day", "a", s.draft(Update, passport(s, "a")))
 		s.wantRetryAfter(12 * time.Hour)
+
 		s.now = start.Add(24*time.Hour) - 1
 		s.wantRefused(Quota, "30 operations a day", "a", s.draft(Deactivate, nil))
 		s.wantRetryAfter(time.Millisecond)
+
 		s.now++
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 	}},
@@ -89,6 +97,7 @@ var quotaScenarios = map[string]scenario{
 				s.mustApply("a", s.draft(Update, passport(s, "a")))
 			}
 		}
+
 		s.wantRefused(Quota, "30 operations a day", "a", s.draft(Update, passport(s, "a"))) // the hourly quota is used up too
 		s.wantRetryAfter(time.Duration(start.Add(24*time.Hour)-s.now) * time.Millisecond)
 	}},
@@ -120,6 +129,7 @@ var orderScenarios = map[string]scenario{
 			Iat:    1,
 			Record: passport(s, "a"),
 		}
+
 		s.wantTextRefused(Misdirected, "", s.signBadly("b", content))
 		content = s.draft(Create, passport(s, "a")).shiftIat(-9999)
 		content.Country = "de"
@@ -172,10 +182,12 @@ var orderScenarios = map[string]scenario{
 		r := passport(s, "a")
 		r.Keys[0].Retired = new(s.now.Unix() + 60)
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Create, r).shiftIat(-9999)))
+
 		x := disclosure(s, strand("x", Granted))
 		other := strand("x", Public)
 		other.Path = "elsewhere"
 		s.mustApply("a", s.draft(Create, passport(s, "a", x)), x)
+
 		// Nobody without a key may find out that a granted strand has the id x.
 		y := disclosure(s, other)
 		s.wantTextRefused(BadSignature, "", s.signBadly("a", s.draft(Update, passport(s, "a", x, y)), y))

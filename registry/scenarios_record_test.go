@@ -31,6 +31,7 @@ func (s *scene) wantHeld(want ...Disclosure) {
 	for _, d := range s.reg.Held(s.id) {
 		ids = append(ids, d.Strand.ID)
 	}
+
 	slices.Sort(ids)
 	if !slices.EqualFunc(ids, want, func(id string, d Disclosure) bool { return d.Strand.ID == id }) {
 		s.Errorf("the registry holds the strands %v, want %+v", ids, want)
@@ -88,12 +89,34 @@ var recordScenarios = map[string]scenario{
 		})
 	}},
 	"invalid_record_members": {"a record has the members of its kind, all that are needed and no others (DESIGN 5)", func(s *scene) {
-		s.wantEditsInvalid(passport(s, "a"), "record", `"strands":[]`, `"strands":[],"name":"x"`, `"strands":[]`, `"strands":[],"lei":"x"`, `"strands":[]`, `"strands":[],"endpoints":[]`,
-			`"strands":[]`, `"strands":[],"roles":[]`, `"strands":[]`, `"strands":[],"uses":[]`, `"strands":[]`, `"strands":[],"domain":""`, `,"strands":[]`, ``,
-			`"kind":"passport",`, ``, `"rotation":`, `"strands2":`)
-		s.wantEditsInvalid(passport(s, "a"), "", `"strands":[]`, `"strands":[{}]`, `"strands":[]`, `"strands":["AAAA"]`, `"strands":[]`, `"strands":{}`, `"use":["grant"]`, `"use":"grant"`)
-		s.wantEditsInvalid(organisation(s, "a", "Vault"), "record", `"name":"Vault",`, ``, `"jurisdiction":"fr",`, ``, `"roles":["provider"],`, ``, `"jurisdiction"`, `"strands":[],"jurisdiction"`,
-			`"lei":"529900T8BM49AURSDO55"`, `"lei":""`, `"domain":"vault.example"`, `"domain":""`, `"protocol":"`+protocol+`",`, ``)
+		s.wantEditsInvalid(passport(s, "a"), "record",
+			`"strands":[]`, `"strands":[],"name":"x"`,
+			`"strands":[]`, `"strands":[],"lei":"x"`,
+			`"strands":[]`, `"strands":[],"endpoints":[]`,
+			`"strands":[]`, `"strands":[],"roles":[]`,
+			`"strands":[]`, `"strands":[],"uses":[]`,
+			`"strands":[]`, `"strands":[],"domain":""`,
+			`,"strands":[]`, ``,
+			`"kind":"passport",`, ``,
+			`"rotation":`, `"strands2":`,
+		)
+
+		s.wantEditsInvalid(passport(s, "a"), "",
+			`"strands":[]`, `"strands":[{}]`,
+			`"strands":[]`, `"strands":["AAAA"]`,
+			`"strands":[]`, `"strands":{}`,
+			`"use":["grant"]`, `"use":"grant"`,
+		)
+
+		s.wantEditsInvalid(organisation(s, "a", "Vault"), "record",
+			`"name":"Vault",`, ``,
+			`"jurisdiction":"fr",`, ``,
+			`"roles":["provider"],`, ``,
+			`"jurisdiction"`, `"strands":[],"jurisdiction"`,
+			`"lei":"529900T8BM49AURSDO55"`, `"lei":""`,
+			`"domain":"vault.example"`, `"domain":""`,
+			`"protocol":"`+protocol+`",`, ``,
+		)
 	}},
 	"invalid_digest_order": {"digests rise strictly, by the bytes of their text (DESIGN 5)", func(s *scene) {
 		r := passport(s, "a")
@@ -191,6 +214,7 @@ var recordScenarios = map[string]scenario{
 		r := passport(s, "a b")
 		r.Keys[0].Retired = new(s.now.Unix())
 		s.mustApply("a", s.draft(Update, r))
+
 		for _, retired := range []*int64{nil, new(s.now.Unix()), new(int64(0)), new(s.now.Unix() + 3600)} {
 			r := passport(s, "a b")
 			r.Keys[0].Retired = retired
@@ -350,6 +374,7 @@ var strandScenarios = map[string]scenario{
 		s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, mine)
 		s.wantRefused(Invalid, "", "a", s.draft(Create, passport(s, "a", mine)), mine, other)
 		s.wantRefused(Invalid, "disclosures", "a", s.draft(Create, organisation(s, "a", "Vault")), mine)
+
 		s.mustApply("a", s.draft(Create, passport(s, "a", mine)), mine)
 		s.wantRefused(Invalid, "not in record.strands", "a", s.draft(Update, passport(s, "a", other)), mine)
 		s.wantRefused(Invalid, "disclosures", "a", s.draft(Deactivate, nil), mine)
@@ -361,10 +386,12 @@ var strandScenarios = map[string]scenario{
 		other := disclosure(s, second)
 		s.mustApply("a", s.draft(Create, passport(s, "a", first)), first)
 		s.wantRefused(Invalid, "also that of a key or another strand", "a", s.draft(Update, passport(s, "a", first, other)), other)
+
 		named := passport(s, "a", first)
 		named.Keys[0].ID = "x"
 		s.wantRefused(Invalid, "also that of a key or another strand", "a", s.draft(Update, named))
-		s.wantRefused(Invalid, "also that of a key or another strand", "a", s.draft(Create, passport(s, "a", first, other)), first, other)
+		s.wantRefused(Invalid, "also that of a key or another strand", "a",
+			s.draft(Create, passport(s, "a", first, other)), first, other)
 		s.mustApply("a", s.draft(Update, passport(s, "a", other)), other) // replacing the first strand is allowed
 	}},
 	"valid_disclosures": {"a held disclosure need not be sent again; it goes when no record in force or within reach of a recover refers to it (DESIGN 5)", func(s *scene) {
@@ -374,22 +401,27 @@ var strandScenarios = map[string]scenario{
 		r.Strands = append(r.Strands, decoys(6)...)
 		s.mustApply("a", s.draft(Create, r), x) // y is not disclosed
 		s.wantHeld(x)
+
 		s.mustApply("a", s.draft(Update, r), y) // now it is
 		s.wantHeld(x, y)
 		removedAt := s.now
 		s.mustApply("b", s.draft(Update, passport(s, "a b", y)))
 		s.wantHeld(x, y) // x left the record, but a could bring it back
+
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wantHeld(x, y)
 		s.now = removedAt.Add(window)
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wantHeld(x, y) // exactly 72 h is still inside
+
 		s.now = removedAt.Add(window) + 1
 		s.mustApply("b", s.draft(Update, passport(s, "a b", y))) // held, so not sent again
 		s.wantHeld(y)
+
 		s.wait(window)
 		s.mustApply("b", s.draft(Update, passport(s, "a b", y, x))) // the disclosure of x is gone, so its digest is like a decoy
 		s.wantHeld(y)
+
 		s.mustApply("b", s.draft(Update, passport(s, "a b", x)), x)
 		s.wantHeld(x, y)
 		s.mustApply("b", s.draft(Deactivate, nil))
@@ -401,6 +433,7 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x, y)), x, y)
 		s.mustApply("a", s.draft(Update, passport(s, "a b", y)))
 		s.wantHeld(y)
+
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		s.wantHeld(y)
 		s.mustApply("a", s.draft(Update, passport(s, "a b"))) // a has signed after b, so now even a cannot undo b
@@ -423,6 +456,7 @@ var strandScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b", y)), y)
 		s.wantHeld(x, y)
+
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a b", x))) // x need not be sent again
 		s.wantHeld(x)
 		s.mustApply("a", s.draft(Deactivate, nil))

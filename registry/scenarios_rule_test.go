@@ -71,11 +71,13 @@ var sequenceScenarios = map[string]scenario{
 		create := s.mustApply("a", s.draft(Create, passport(s, "a b", x)))
 		s.wantKnown(create)
 		s.wantKnown(create, x) // nothing is stored
+
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a b", x)), x)
 		s.wait(time.Hour) // iat has aged
 		s.wantKnown(create)
 		s.wantKnown(theft) // undone, and known
+
 		s.mustApply("a", s.draft(Deactivate, nil))
 		s.wantKnown(create)
 		s.wait(window)
@@ -99,12 +101,15 @@ var sequenceScenarios = map[string]scenario{
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Create, passport(s, "a")).shiftIat(660))
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Create, passport(s, "a")).shiftIat(601))
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Create, passport(s, "a")).shiftIat(-601))
+
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Update, passport(s, "a")).shiftIat(660))
 		s.wantRefused(Invalid, "payload.iat", "a", s.draft(Deactivate, nil).shiftIat(-660))
+
 		far := s.draft(Update, passport(s, "a"))
 		far.Iat = 1<<63 - 1
 		s.wantRefused(Invalid, "payload.iat", "a", far)
+
 		far.Iat = 0
 		s.wantRefused(Invalid, "payload.iat", "a", far)
 	}},
@@ -165,6 +170,7 @@ var recoverScenarios = map[string]scenario{
 		s.wantRefused(Forbidden, "rotation", "d", s.draftRecover(op, passport(s, "d"))) // added by what it undoes
 		s.wantRefused(Forbidden, "rotation", "e", s.draftRecover(op, passport(s, "e"))) // a stranger
 		s.wantRefused(Forbidden, "rotation", "grant-1", s.draftRecover(op, passport(s, "e")))
+
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b c")))
 		s.wantRefused(Forbidden, "stands", "a", s.draftRecover(op, passport(s, "a"))) // undone already
 	}},
@@ -251,9 +257,11 @@ var deactivationScenarios = map[string]scenario{
 		s.mustApply("b", s.draft(Deactivate, nil))
 		s.wantRefused(Gone, "deactivated", "a", s.draft(Update, passport(s, "a b")))
 		s.wantRefused(Gone, "deactivated", "a", s.draft(Deactivate, nil))
+
 		wrong := s.draft(Update, passport(s, "a b"))
 		wrong.Prev = create.Name
 		s.wantRefused(Gone, "deactivated", "c", wrong) // 410 before 409 and 403
+
 		s.wait(window)
 		s.wantRefused(Gone, "deactivated", "a", s.draft(Update, passport(s, "a b")))
 	}},
@@ -274,12 +282,15 @@ var deactivationScenarios = map[string]scenario{
 		x := disclosure(s, strand("x", Public))
 		s.mustApply("a", s.draft(Create, passport(s, "a b", x)), x)
 		s.wantRefused(Forbidden, "deactivated", "b", s.draft(Erase, nil))
+
 		s.mustApply("b", s.draft(Update, passport(s, "b")))
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.wantRefused(Forbidden, "until", "b", s.draft(Erase, nil))
+
 		s.now = (start + 2000).Add(window)
 		s.wantRefused(Forbidden, "until", "b", s.draft(Erase, nil)) // exactly 72 h: it can still be undone
 		s.wantRefused(Forbidden, "rotation", "a", s.draftRecover(deactivation, passport(s, "a")))
+
 		s.now++
 		s.wantRefused(Forbidden, "rotation", "a", s.draft(Erase, nil)) // a is not in the last rotation
 		s.mustApply("b", s.draft(Erase, nil))

@@ -34,6 +34,7 @@ var organisationScenarios = map[string]scenario{
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
 		s.wantStanding(OrgPending)
+
 		s.mustSetStatus(s.draftStatus(OrgActive, 1))
 		s.wantStanding(OrgActive)
 		for _, change := range []func(*Record){
@@ -50,6 +51,7 @@ var organisationScenarios = map[string]scenario{
 			s.wantStanding(OrgActive) // a status named a head with these values
 			s.wait(time.Hour)
 		}
+
 		r := organisation(s, "b a", "Vault & Sons")
 		r.Endpoints[0].URL = "https://elsewhere.example/"
 		r.Keys = nil
@@ -151,10 +153,12 @@ var organisationScenarios = map[string]scenario{
 		payload := string(must(encodeJSON(s.draftStatus(OrgActive, 1).withIat(s.now)))(s))
 		payload = strings.Replace(payload, `"v":0`, `"v":1`, 1)
 		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, key(s, "registry").multikey(), TypStatus)
+
 		wantInvalid := func(wantText, part, by string) {
 			text := string(s.signText("registry", header, strings.Replace(payload, part, by, 1)))
 			s.submitStatusText(Invalid, wantText, strings.TrimSuffix(text, "~"), false)
 		}
+
 		wantInvalid("v", `"v":1`, `"v":2`)
 		wantInvalid("unknown member", `"v":1`, `"v":1,"x":1`)
 		wantInvalid("duplicate member", `"v":1`, `"v":1,"v":1`)
@@ -169,6 +173,7 @@ var organisationScenarios = map[string]scenario{
 		wantInvalid("reason", `"epoch"`, `"reason":"`+strings.Repeat("x", MaxReason+1)+`","epoch"`)
 		wantInvalid("null", `"epoch"`, `"reason":null,"epoch"`)
 		wantInvalid("iat", fmt.Sprintf(`"iat":%d`, s.now.Unix()), `"iat":0`)
+
 		text := string(s.signText("registry", strings.Replace(header, TypStatus, TypAcceptance, 1), payload))
 		s.submitStatusText(Invalid, "typ", strings.TrimSuffix(text, "~"), false)
 		text = string(s.signText("registry", header, payload))
@@ -198,11 +203,13 @@ func (s *scene) createPassportWithStrands() (x, y, z Disclosure, vault ID) {
 	s.Helper()
 	s.mustApply("p", s.draft(Create, organisation(s, "p", "Vault")))
 	vault = s.id
+
 	at := func(id string, v Visibility) Disclosure {
 		st := strand(id, v)
 		st.Provider = vault
 		return disclosure(s, st)
 	}
+
 	x, y, z = at("x", Public), at("y", Granted), at("z", Granted)
 	s.mustApply("a", s.draft(Create, passport(s, "a b", x, y, z)), x, y)
 	return x, y, z, vault
@@ -250,7 +257,8 @@ var acceptanceScenarios = map[string]scenario{
 	"invalid_acceptance_not_held": {"only a disclosed strand can be accepted (DESIGN 6)", func(s *scene) {
 		_, _, z, vault := s.createPassportWithStrands()
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1", s.draftAcceptance(vault, z))
-		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1", s.draftAcceptance(vault, Disclosure{Digest: decoys(1)[0]}))
+		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1",
+			s.draftAcceptance(vault, Disclosure{Digest: decoys(1)[0]}))
 		x := disclosure(s, strand("gone", Public))
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-1", "sign-1", s.draftAcceptance(vault, x))
 	}},
@@ -266,6 +274,7 @@ var acceptanceScenarios = map[string]scenario{
 			s.submitAcceptance(NotFound, "", signer, keyID, c)
 			messages[strings.ReplaceAll(s.lastRefusal.Error(), string(c.Strand), "")] = true
 		}
+
 		for _, d := range []Disclosure{y, z, {Digest: decoys(1)[0]}} {
 			c := s.draftAcceptance(vault, d)
 			probe(c, "b", "sign-1")
@@ -275,6 +284,7 @@ var acceptanceScenarios = map[string]scenario{
 			c.Iss = unknownProvider()
 			probe(c, "b", "sign-1")
 		}
+
 		if len(messages) != 1 {
 			s.Errorf("got %d different refusals, want one for granted strands and decoys alike: %v", len(messages), messages)
 		}
@@ -297,6 +307,7 @@ var acceptanceScenarios = map[string]scenario{
 			c.Accepted = new(accepted)
 			s.submitAcceptance(kind, "", "sign-1", "sign-1", c)
 		}
+
 		now := s.now.Unix()
 		at(Invalid, now-660, true)
 		at(Invalid, now+660, true)
@@ -322,11 +333,13 @@ var acceptanceScenarios = map[string]scenario{
 		kid := string(vault) + "#sign-1"
 		payload := fmt.Sprintf(`{"v":1,"iss":"%s","sub":"%s","strand":"%s","accepted":true,"iat":%d}`,
 			vault, s.id, x.Digest, s.now.Unix())
+
 		wantInvalid := func(wantText, kid, part, by string) {
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, kid, TypAcceptance)
 			text := string(s.signText("sign-1", header, strings.Replace(payload, part, by, 1)))
 			s.submitAcceptanceText(Invalid, wantText, strings.TrimSuffix(text, "~"), false)
 		}
+
 		wantInvalid("kid", string(s.id)+"#sign-1", "", "")
 		wantInvalid("kid", string(vault), "", "")
 		wantInvalid("kid", string(vault)+"#", "", "")
@@ -340,6 +353,7 @@ var acceptanceScenarios = map[string]scenario{
 		wantInvalid("strand", kid, string(x.Digest), string(x.Digest[1:]))
 		wantInvalid("strand", kid, string(x.Digest), string(x.Digest[:42])+"=")
 		wantInvalid("v", kid, `"v":1`, `"v":0`)
+
 		s.submitAcceptanceText(TooLarge, "8192", strings.Repeat("x", MaxStatement+1), false)
 	}},
 }

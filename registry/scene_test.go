@@ -98,6 +98,7 @@ func (s *scene) recordStep(st step, o Outcome, err error) {
 		st.Country = s.lastRefusal.Country
 		st.RetryAfter = s.lastRefusal.RetryAfter.Milliseconds()
 	}
+
 	st.compare(s, o, err)
 	s.file.Steps = append(s.file.Steps, st)
 	if err == nil {
@@ -170,6 +171,7 @@ func (s *scene) submitAcceptance(kind Kind, wantText, signer, keyID string, c Ac
 	if c.Accepted == nil {
 		c.Accepted = new(true)
 	}
+
 	text := must(c.Sign(key(s, signer), keyID))(s).Compact()
 	s.submitAcceptanceText(kind, wantText, text, false)
 	return text

@@ -13,10 +13,12 @@ func TestWordMatcherAgreesWithRegexp(t *testing.T) {
 	for n := range 70 {
 		texts = append(texts, strings.Repeat("a", n))
 	}
+
 	for c := range 256 {
 		s := string([]byte{byte(c)})
 		texts = append(texts, s, s+"a", "a"+s, "aa"+s+"a")
 	}
+
 	for _, w := range []*word{idPattern, tagPattern, segmentPattern} {
 		re := regexp.MustCompile(w.String())
 		for _, s := range texts {

@@ -22,6 +22,7 @@ func serveDNSAnswer(c net.Conn, a netip.Addr) {
 	if _, err := c.Read(m); err != nil {
 		return
 	}
+
 	const questionAt = 2 + 12 // after the length prefix and the header
 	id := m[2:4]
 	nameLength := bytes.IndexByte(m[questionAt:], 0) + 1
@@ -42,9 +43,11 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	// Abort every dial before it connects: with the guard's error, or else with allowed.
 	guard := d.Control
 	d.Timeout = time.Minute
+
 	d.Control = func(network, address string, c syscall.RawConn) error {
 		return cmp.Or(guard(network, address, c), allowed)
 	}
+
 	for i, address := range []string{"93.184.215.14", "127.0.0.1", "10.0.0.1", "169.254.169.254"} {
 		d.Resolver = &net.Resolver{
 			PreferGo: true,
@@ -54,6 +57,7 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 				return ours, nil
 			},
 		}
+
 		want := ssrf.ErrProhibitedIP
 		if i == 0 {
 			want = allowed

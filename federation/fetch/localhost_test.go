@@ -14,6 +14,7 @@ func TestWithLocalhostAddsOnlyLocalhost(t *testing.T) {
 	defer server.Close()
 	byName := strings.Replace(server.URL, "127.0.0.1", "localhost", 1)
 	guarded := NewTransport(nil)
+
 	cases := []struct {
 		transport http.RoundTripper
 		url       string
@@ -23,6 +24,7 @@ func TestWithLocalhostAddsOnlyLocalhost(t *testing.T) {
 		{transport: WithLocalhost(guarded), url: server.URL, reached: false},
 		{transport: guarded, url: byName, reached: false},
 	}
+
 	for _, c := range cases {
 		answer, err := (&http.Client{Transport: c.transport}).Get(c.url)
 		if err == nil {
@@ -32,6 +34,7 @@ func TestWithLocalhostAddsOnlyLocalhost(t *testing.T) {
 			t.Errorf("%T, GET %s: got error %v, want success: %t", c.transport, c.url, err, c.reached)
 		}
 	}
+
 	if onlyLoopback("tcp", "192.0.2.1:8080", nil) == nil { // a function call: nothing is dialled
 		t.Error("onlyLoopback accepted 192.0.2.1, want an error")
 	}

@@ -20,6 +20,7 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 		t.Cleanup(server.Close)
 		return server.Listener.Addr().String()
 	}
+
 	unresponsive := serve(http.StatusOK)
 	unready := serve(http.StatusServiceUnavailable)
 	healthy := serve(http.StatusOK)
@@ -29,6 +30,7 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 			<-r.Context().Done()
 			return
 		}
+
 		back, err := net.Dial("tcp", r.Host)
 		if err != nil {
 			t.Errorf("the proxy cannot reach its server: %v", err)
@@ -59,6 +61,7 @@ func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 		{"the first address is switched off", []string{unresponsive, unready}, http.StatusServiceUnavailable},
 		{"the first address has answered 503", []string{unready, healthy}, http.StatusOK},
 	}
+
 	for _, step := range cases {
 		addresses = step.addresses
 		answer, err := client.Get("https://example.com/") // the name in the certificate of httptest

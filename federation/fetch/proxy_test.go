@@ -25,6 +25,7 @@ func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.U
 			w.WriteHeader(http.StatusProxyAuthRequired)
 			return
 		}
+
 		back, err := net.Dial("tcp", server.Listener.Addr().String())
 		if err != nil {
 			t.Errorf("the proxy cannot reach its server: %v", err)
@@ -41,6 +42,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)
 	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
+
 	const public = "93.184.215.14" // only named to the test's proxy
 	cases := map[string]struct {
 		proxied                                 bool
@@ -58,6 +60,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 		},
 		"no choice": {proxied: false, address: public, password: "s3cr3t", wantErr: "only with --proxy-all"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -66,12 +69,14 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 			proxy.User = url.UserPassword("anna", c.password)
 			d := newDialer()
 			guard := d.Control
+
 			d.Control = func(network, address string, socket syscall.RawConn) error {
 				if socket != nil {
 					return errors.New("the test makes no direct connection")
 				}
 				return guard(network, address, nil)
 			}
+
 			d.Resolver = &net.Resolver{
 				PreferGo: true,
 				Dial: func(context.Context, string, string) (net.Conn, error) {
@@ -80,6 +85,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 					return ours, nil
 				},
 			}
+
 			client := http.Client{Transport: newTransport(route{
 				direct:   d,
 				config:   config,
@@ -87,6 +93,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 				proxied:  c.proxied,
 			})}
 			defer client.CloseIdleConnections()
+
 			res, err := client.Get("https://example.com/") // the name in the certificate of httptest
 			if err == nil {
 				res.Body.Close()
@@ -97,6 +104,7 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 			if err != nil && strings.Contains(err.Error(), "s3cr3t") {
 				t.Errorf("the error shows the password: %v", err)
 			}
+
 			got := ""
 			if len(asked) > 0 {
 				got = <-asked
@@ -113,6 +121,7 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)
 	config := &tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs}
+
 	cases := map[string]struct {
 		byName, direct            bool
 		url, wantConnect, wantErr string
@@ -123,6 +132,7 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 		"a host in NO_PROXY": {byName: true, direct: true, url: server.URL, wantErr: ssrf.ErrProhibitedIP.Error()},
 		"plain http":         {byName: true, direct: false, url: "http://example.com/", wantErr: ErrNotHTTPS.Error()},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -133,13 +143,22 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 			if c.direct {
 				proxy = nil
 			}
+
 			d.Resolver = &net.Resolver{
 				PreferGo: true,
 				Dial: func(context.Context, string, string) (net.Conn, error) {
 					return nil, errors.New("this machine has no DNS")
 				},
 			}
-			transport := newTransport(route{direct: d, config: config, proxyFor: http.ProxyURL(proxy), proxied: true, byName: c.byName})
+
+			transport := newTransport(route{
+				direct:   d,
+				config:   config,
+				proxyFor: http.ProxyURL(proxy),
+				proxied:  true,
+				byName:   c.byName,
+			})
+
 			client := http.Client{Transport: transport}
 			defer client.CloseIdleConnections()
 			res, err := client.Get(c.url)
@@ -149,6 +168,7 @@ func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 			if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
 				t.Errorf("got %v, want %q", err, c.wantErr)
 			}
+
 			close(asked)
 			if got := <-asked; got != c.wantConnect {
 				t.Errorf("the proxy was asked for %q, want %q", got, c.wantConnect)

@@ -27,6 +27,7 @@ func ruleEvidence(v rogue.View, policies ...proof.Entry) []byte {
 		Prefix:      proof.Prefix{Size: v.Size, Root: v.Root},
 		Policies:    policies,
 	}.Line()
+
 	for _, l := range v.Leaves {
 		file = append(file, l.Bytes()...)
 	}
@@ -54,11 +55,13 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
 	keyOf := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
+
 	erase := func(r R, after time.Duration) {
 		r.Deactivate()
 		r.Skew += after
 		r.Erase()
 	}
+
 	cases := map[string]struct {
 		write func(R)
 		want  string
@@ -120,6 +123,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 			r.SetStatus(merkle.TypeActive, registry.OrgActive)
 		}, "revoked organisation"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			r := rogue.New()
@@ -134,6 +138,7 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 	r := rogue.New()
 	v := r.Seal()
 	wantViolation(t, r, ruleEvidence(v.With(v.Leaves[:v.Size-1])), "does not end in a seal")
+
 	backdated := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))
 	wantViolation(t, r, ruleEvidence(v.With(append(v.Leaves, backdated))), "ms before")
 }
@@ -173,6 +178,7 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	} {
 		files = append(files, e.Line())
 	}
+
 	whole := ruleEvidence(large)
 	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], ruleEvidence(unsigned), ruleEvidence(otherLeaves))
 }
@@ -182,6 +188,7 @@ func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 	for i := range files {
 		f.Add(uint8(i), uint16(0), uint8(0), []byte{})
 	}
+
 	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) { // each process has its own keys
 		file := files[int(which)%len(files)]
 		i := int(at) % len(file)
@@ -210,6 +217,7 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	other.Grow(12)
 	v := r.Seal()
 	leaves := other.Seal().Leaves
+
 	for n := int64(1); n <= v.Size; n++ {
 		large := v.With(v.Leaves[:n])
 		tiles := func(proof.Checkpoint) merkle.Tiles { return large }
@@ -223,6 +231,7 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 			if m < n && !powerOfTwo && merkle.GrownFrom(large.Request(m).Growth, n, m) != honest.Root {
 				t.Errorf("the proof from size %d to %d claims another root", m, n)
 			}
+
 			forked := v.With(leaves[:m])
 			lie := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*Lie)
 			wantViolation(t, r, lie.Evidence.Line(), "has forked")

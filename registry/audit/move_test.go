@@ -26,6 +26,7 @@ func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 		'a': merkle.TypeArrived,
 		'p': merkle.TypePending,
 	}
+
 	// Each word is a leaf: the letter of its type and its sequence number. "+" lets the recovery window pass first.
 	cases := map[string]string{
 		"c0 t1 r2 t3 m3+ a7 u8": valid,
@@ -42,6 +43,7 @@ func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 		"c0 p0 t1":              "transfers an organisation",
 		"c0 d1 t2":              "follows a deactivation",
 	}
+
 	for history, want := range cases {
 		var leaves []merkle.Leaf
 		var now int64
@@ -54,6 +56,7 @@ func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 			leaf := rogue.Must(merkle.NewLeaf(types[word[0]], merkle.Key{1}, seq, now, [32]byte{1}))
 			leaves = append(leaves, leaf)
 		}
+
 		if err := audit.NewReplay("registry.example/fr").Add(leaves...); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", history, err, want)
 		}

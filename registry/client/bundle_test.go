@@ -34,6 +34,7 @@ func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
 	for i := range leaves {
 		leaves[i], _ = merkle.NewSeal(merkle.Hash{}, epoch, int64(i))
 	}
+
 	log, pieces := merkle.Log{}.Append(leaves...)
 	tiles := make(map[string][]byte)
 	for _, p := range pieces {
@@ -63,6 +64,7 @@ func TestCheckGrowth(t *testing.T) {
 		{size: 300, epoch: 1, altered: "/tile/0/002.p/188", want: "tiles of the log"},
 		{size: 300, epoch: 1, altered: "/tile/1/000.p/2", want: "tiles of the log"},
 	}
+
 	for _, tc := range cases {
 		older, _ := logOf(tc.size, tc.epoch)
 		c := clientServing(t, func(path string) []byte {
@@ -88,6 +90,7 @@ func TestBundleRefusesBadPages(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("xa", registry.OpIDOf([32]byte{1}))
 	other := registry.NewID("xa", registry.OpIDOf([32]byte{2}))
+
 	cases := []struct {
 		page proof.Bundle
 		want string
@@ -98,6 +101,7 @@ func TestBundleRefusesBadPages(t *testing.T) {
 		{proof.Bundle{Record: &proof.History{ID: id, Entries: make([]proof.Entry, 1), More: true}}, "repeats"},
 		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
 	}
+
 	for _, tc := range cases {
 		tc.page.V = 1
 		c := clientServing(t, func(string) []byte { return tc.page.JSON() })

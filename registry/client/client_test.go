@@ -51,6 +51,7 @@ func TestProblemDocumentBecomesTypedError(t *testing.T) {
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, &registry.Error{Kind: registry.Conflict, Head: head, Detail: "prev is not the head"})
 	})
+
 	_, err := c.Submit(t.Context(), []byte("x~"))
 	var typed *registry.Error
 	if !errors.Is(err, registry.Conflict) || !errors.As(err, &typed) || typed.Head != head {
@@ -67,6 +68,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 		}
 		http.Redirect(w, r, "/elsewhere", http.StatusTemporaryRedirect)
 	})
+
 	if _, err := c.Record(t.Context(), someID); !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("got %v, want unverifiable", err)
 	}
@@ -83,6 +85,7 @@ func TestAnswersAreCapped(t *testing.T) {
 			io.WriteString(w, strings.Repeat(" ", 1024))
 		}
 	})
+
 	if _, err := c.Registry(t.Context()); !errors.Is(err, registry.Unverifiable) || !strings.Contains(fmt.Sprint(err), "longer") {
 		t.Errorf("got %v, want to be told that the answer is too long", err)
 	}
@@ -142,6 +145,7 @@ func TestRetry(t *testing.T) {
 			wantKind: registry.Conflict,
 		},
 	}
+
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -157,6 +161,7 @@ func TestRetry(t *testing.T) {
 					}
 					io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
 				})
+
 				done, err := c.Submit(t.Context(), []byte("op~"))
 				if calls.Load() != tt.calls {
 					t.Errorf("%d calls, want %d", calls.Load(), tt.calls)
@@ -205,6 +210,7 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 				c.Events(ctx, Follow{}, func(wire.Event) error { return nil }))
 		}, "consistency=linearizable"},
 	}
+
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -224,6 +230,7 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 					io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
 				}
 			})
+
 			if err := tt.write(t.Context(), c); err != nil {
 				t.Fatal(err)
 			}
@@ -254,10 +261,12 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 				w.(http.Flusher).Flush()
 			}
 		})
+
 		var sent, got []string
 		for n := range 8 {
 			sent = append(sent, fmt.Sprintf("op-%d", n))
 		}
+
 		err := c.SubmitBatch(t.Context(), func(yield func([]byte) bool) {
 			for _, op := range sent {
 				if !yield([]byte(op)) {
@@ -268,6 +277,7 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 			got = append(got, string(l.Op))
 			return nil
 		})
+
 		if err != nil || !slices.Equal(got, sent) || calls.Load() != 2 {
 			t.Errorf("%d calls, %v, %v, want 2 calls and every operation answered once", calls.Load(), got, err)
 		}
@@ -283,6 +293,7 @@ func TestBatchIsSentInParts(t *testing.T) {
 		if err != nil || len(body) > batchBytes {
 			t.Errorf("got a request of %d bytes, %v, want at most %d", len(body), err, batchBytes)
 		}
+
 		for line := range strings.Lines(string(body)) {
 			if len(line) > 10 {
 				// Echo the operation's name without its padding.
@@ -291,6 +302,7 @@ func TestBatchIsSentInParts(t *testing.T) {
 			fmt.Fprintf(w, `{"status":201,"op":%s}`+"\n", strings.TrimSpace(line))
 		}
 	})
+
 	got := 0
 	each := func(l wire.BatchLine) error {
 		if want := fmt.Sprintf("op-%05d", got); string(l.Op) != want {
@@ -299,6 +311,7 @@ func TestBatchIsSentInParts(t *testing.T) {
 		got++
 		return nil
 	}
+
 	operations := func(n, size int) func(func([]byte) bool) {
 		return func(yield func([]byte) bool) {
 			for i := range n {
@@ -308,9 +321,12 @@ func TestBatchIsSentInParts(t *testing.T) {
 			}
 		}
 	}
-	if err := c.SubmitBatch(t.Context(), operations(2*batchLines+1, 0), each); err != nil || got != 2*batchLines+1 || calls.Load() != 3 {
+
+	if err := c.SubmitBatch(t.Context(), operations(2*batchLines+1, 0), each); err != nil || got != 2*batchLines+1 ||
+		calls.Load() != 3 {
 		t.Errorf("split by lines: got %d answers in %d requests, %v, want %d in 3", got, calls.Load(), err, 2*batchLines+1)
 	}
+
 	got = 0
 	calls.Store(0)
 	if err := c.SubmitBatch(t.Context(), operations(300, 30<<10), each); err != nil || got != 300 || calls.Load() != 3 {
@@ -323,6 +339,7 @@ func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"status":201,"op":"a"}`+"\n")
 	})
+
 	ops := slices.Values([][]byte{[]byte("a"), []byte("b")})
 	err := c.SubmitBatch(t.Context(), ops, func(wire.BatchLine) error { return nil })
 	if !errors.Is(err, registry.Unavailable) {
@@ -351,6 +368,7 @@ func TestCallbackErrorIsNotRetried(t *testing.T) {
 			calls.Add(1)
 			io.WriteString(w, `{"id":"`+string(someID)+`","status":200}`+"\n")
 		})
+
 		own := registry.Errorf(registry.Unavailable, "the caller's disk is full")
 		err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return own })
 		if err != error(own) || calls.Load() != 1 {
@@ -370,6 +388,7 @@ func TestResolutionErrors(t *testing.T) {
 		})
 		w.Write(body)
 	})
+
 	if _, err := c.ResolveDID(t.Context(), string(someID)); !errors.Is(err, registry.NotFound) || err.Error() != "no such passport" {
 		t.Errorf("got %v, want not-found with the registry's words", err)
 	}

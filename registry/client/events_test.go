@@ -29,18 +29,22 @@ func TestEventsResume(t *testing.T) {
 				fmt.Sscan(after, &from)
 				from++
 			}
+
 			calls.Add(1)
 			fmt.Fprint(w, "\n") // a heartbeat
 			for n := range 2 {
 				fmt.Fprintf(w, eventLine, from+n, n)
 			}
+
 			w.(http.Flusher).Flush()
 			panic(http.ErrAbortHandler)
 		})
+
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		var got []uint64
 		lost := 0
+
 		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
 			got = append(got, e.Position)
 			if len(got) == 5 {
@@ -48,10 +52,12 @@ func TestEventsResume(t *testing.T) {
 			}
 			return nil
 		})
+
 		if !errors.Is(err, context.Canceled) || len(got) < 5 || lost < 2 {
 			t.Fatalf("got positions %v, %v and %d disconnections, want 5 events, a cancellation and at least 2 disconnections",
 				got, err, lost)
 		}
+
 		for i, position := range got {
 			if position != uint64(i) {
 				t.Fatalf("got positions %v, want every one once, in order", got)
@@ -73,12 +79,14 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 					writeProblem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
 					return
 				}
+
 				fmt.Fprintf(w, eventLine, n, n)
 				w.(http.Flusher).Flush()
 				if n == 2 {
 					panic(http.ErrAbortHandler)
 				}
 			})
+
 			var got []uint64
 			errStop := errors.New("enough")
 			err := c.Events(t.Context(), Follow{Live: live}, func(e wire.Event) error {
@@ -88,6 +96,7 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 				}
 				return nil
 			})
+
 			var wantErr error
 			if live {
 				wantErr = errStop
@@ -107,8 +116,10 @@ func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 			var asked []string
 			c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 				asked = append(asked, r.URL.RawQuery)
-				fmt.Fprintf(w, `{"position":%d,"cursor":"9.%[1]d","type":"seal","time":"2026-01-01T00:00:00.000Z","root":"%064[1]x","epoch":9}`+"\n", len(asked))
+				fmt.Fprintf(w, `{"position":%d,"cursor":"9.%[1]d","type":"seal","time":"2026-01-01T00:00:00.000Z","root":"%064[1]x","epoch":9}`+"\n",
+					len(asked))
 			})
+
 			errStop := errors.New("enough")
 			err := c.Events(t.Context(), Follow{Live: true, Seals: seals}, func(e wire.Event) error {
 				if e.Epoch != 9 || e.Root == "" || e.Seq != nil {
@@ -119,6 +130,7 @@ func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 				}
 				return nil
 			})
+
 			want := []string{"", "after=9.1"}
 			if seals {
 				want = []string{"seals=true", "after=9.1&seals=true"}
@@ -142,6 +154,7 @@ func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 			}
 			fmt.Fprintf(w, eventLine, 0, 1)
 		})
+
 		errStop := errors.New("enough")
 		err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return errStop })
 		if err != errStop {
@@ -157,6 +170,7 @@ func TestEventsRefuseRepeatedPosition(t *testing.T) {
 			fmt.Fprintf(w, eventLine, 3, 1)
 		}
 	})
+
 	err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil })
 	if !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("got %v, want unverifiable", err)
@@ -190,6 +204,7 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 				time.Sleep(3 * timeout / 2)
 			}
 		})
+
 		errStop := errors.New("enough")
 		for _, live := range []bool{false, true} {
 			lost := func(err error) { t.Errorf("live %v: unexpected disconnection: %v", live, err) }
@@ -201,6 +216,7 @@ func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 				}
 				return nil
 			})
+
 			var wantErr error
 			if live {
 				wantErr = errStop

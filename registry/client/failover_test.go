@@ -47,6 +47,7 @@ func startNodes(t *testing.T, count int, o Options) ([]*fakeNode, *Client) {
 		nodes = append(nodes, n)
 		urls = append(urls, n.URL+"/")
 	}
+
 	o.Transport = memnet.Transport()
 	c, err := New(strings.Join(urls, ", "), o)
 	if err != nil {
@@ -101,6 +102,7 @@ func TestFailoverToNextNode(t *testing.T) {
 		{name: "conflict", first: refuseWith(registry.Conflict), calls: []int32{2, 0, 0}, wantKind: registry.Conflict},
 		{name: "internal", first: refuseWith(registry.Internal), calls: []int32{2, 0, 0}, wantKind: registry.Internal},
 	}
+
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -114,6 +116,7 @@ func TestFailoverToNextNode(t *testing.T) {
 				} else {
 					nodes[0].setHandler(tt.first)
 				}
+
 				for range 2 {
 					done, err := c.Submit(t.Context(), []byte("op~"))
 					if tt.wantKind == "" && (err != nil || done.Position != 7) {
@@ -123,6 +126,7 @@ func TestFailoverToNextNode(t *testing.T) {
 						t.Errorf("got %+v, %v, want kind %q", done, err, tt.wantKind)
 					}
 				}
+
 				if got := callCounts(nodes); !slices.Equal(got, tt.calls) {
 					t.Errorf("calls %v, want %v", got, tt.calls)
 				}
@@ -143,6 +147,7 @@ func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
 		}
+
 		if _, err := c.Submit(t.Context(), []byte("op~")); !errors.Is(err, registry.Unavailable) {
 			t.Errorf("got %v, want unavailable", err)
 		}
@@ -154,6 +159,7 @@ func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
 		}
+
 		nodes[2].setHandler(func(w http.ResponseWriter, r *http.Request) {
 			if nodes[2].calls.Load() < 3 {
 				writeProblem(w, &registry.Error{Kind: registry.Unavailable})
@@ -161,6 +167,7 @@ func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 			}
 			acceptOperation(w, r)
 		})
+
 		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Position != 7 {
 			t.Errorf("with retries: got %+v, %v, want position 7", done, err)
 		}
@@ -182,6 +189,7 @@ func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer stop()
 		asked := 0
+
 		c, err := New("http://a.example,http://b.example", Options{
 			Retry: time.Minute,
 			Transport: transport(func(*http.Request) (*http.Response, error) {
@@ -208,11 +216,13 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})
 		var arrived sync.WaitGroup
 		arrived.Add(many)
+
 		nodes[0].setHandler(func(w http.ResponseWriter, r *http.Request) {
 			arrived.Done()
 			arrived.Wait()
 			writeProblem(w, &registry.Error{Kind: registry.Unavailable})
 		})
+
 		var calls sync.WaitGroup
 		for range many {
 			calls.Go(func() {
@@ -221,6 +231,7 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 				}
 			})
 		}
+
 		calls.Wait()
 		if got := callCounts(nodes); !slices.Equal(got, []int32{many, many, 0}) {
 			t.Errorf("calls %v, want %v", got, []int32{many, many, 0})
@@ -249,9 +260,11 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 				}
 			}
 		}
+
 		nodes[0].setHandler(answer(3))
 		nodes[1].setHandler(answer(99))
 		sent := []string{"a", "b", "c", "d", "e"}
+
 		var got []string
 		operations := func(yield func([]byte) bool) {
 			for _, op := range sent {
@@ -260,10 +273,12 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 				}
 			}
 		}
+
 		err := c.SubmitBatch(t.Context(), operations, func(l wire.BatchLine) error {
 			got = append(got, string(l.Op))
 			return nil
 		})
+
 		if err != nil || !slices.Equal(got, sent) {
 			t.Errorf("SubmitBatch: got %v, %v, want answers for %v", got, err, sent)
 		}
@@ -275,6 +290,7 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 			}
 			io.WriteString(w, `{"id":"`+string(someID)+`"}`)
 		})
+
 		if _, err := c.Record(t.Context(), someID); err != nil {
 			t.Errorf("Record: %v", err)
 		}
@@ -295,17 +311,21 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 				fmt.Sscan(after, &from)
 				from++
 			}
+
 			for n := range 2 {
 				fmt.Fprintf(w, eventLine, from+n, n)
 			}
+
 			w.(http.Flusher).Flush()
 			panic(http.ErrAbortHandler)
 		}
+
 		nodes[0].setHandler(refuseWith(registry.Unavailable))
 		nodes[1].setHandler(twoEventsThenAbort)
 		nodes[2].setHandler(twoEventsThenAbort)
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
+
 		var got []uint64
 		disconnects := 0
 		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { disconnects++ }}, func(e wire.Event) error {
@@ -315,6 +335,7 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 			}
 			return nil
 		})
+
 		switch {
 		case !errors.Is(err, context.Canceled):
 			t.Errorf("stream over several nodes: err = %v, want %v", err, context.Canceled)
@@ -331,10 +352,12 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
 		}
+
 		err = c.Events(t.Context(), Follow{
 			Live:         true,
 			Disconnected: func(error) { t.Error("Disconnected was called before any connection") },
 		}, func(wire.Event) error { return nil })
+
 		if !errors.Is(err, registry.Unavailable) || !slices.Equal(callCounts(nodes), []int32{1, 1, 1}) {
 			t.Errorf("no node available: got %v and calls %v, want unavailable and one call each", err, callCounts(nodes))
 		}
@@ -361,6 +384,7 @@ func TestFreshness(t *testing.T) {
 			io.WriteString(w, `{"id":"`+string(someID)+`","operations":[]}`)
 		}
 	})
+
 	reads := map[string]func(context.Context) error{
 		"record":  func(ctx context.Context) error { _, err := c.Record(ctx, someID); return err },
 		"history": func(ctx context.Context) error { _, err := c.History(ctx, someID, nil, 0); return err },
@@ -370,6 +394,7 @@ func TestFreshness(t *testing.T) {
 		"did":    func(ctx context.Context) error { _, err := c.ResolveDID(ctx, string(someID)); return err },
 		"events": func(ctx context.Context) error { return c.Events(ctx, Follow{}, func(wire.Event) error { return nil }) },
 	}
+
 	at := wire.CursorAt(7, 42)
 	cases := map[string]Freshness{
 		"0":                       {at, 0, true},
@@ -380,6 +405,7 @@ func TestFreshness(t *testing.T) {
 		"soon":                    {Index: at},
 		"99999999999999999999999": {Index: at},
 	}
+
 	for value, want := range cases {
 		header.Store(value)
 		for name, read := range reads {

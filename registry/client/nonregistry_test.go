@@ -32,6 +32,7 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 	ctx := t.Context()
 	op := []byte("op~")
 	ids := []registry.ID{someID}
+
 	var older, newer proof.Checkpoint
 	older.Size, newer.Size = 3, 7
 	calls := map[string]func(*Client) error{
@@ -65,6 +66,7 @@ func everyCall(t *testing.T) map[string]func(*Client) error {
 			return err
 		},
 	}
+
 	for m := range reflect.TypeFor[*Client]().Methods() {
 		if m.Type.NumIn() > 1 && m.Type.In(1) == reflect.TypeFor[context.Context]() && calls[m.Name] == nil {
 			t.Fatalf("everyCall lacks Client.%s", m.Name)
@@ -141,6 +143,7 @@ func TestWrongScheme(t *testing.T) {
 	secure.StartTLS()
 	t.Cleanup(plain.Close)
 	t.Cleanup(secure.Close)
+
 	for base, want := range map[string]string{
 		strings.Replace(plain.URL, "http:", "https:", 1):  "speaks http, not https: expected " + plain.URL,
 		strings.Replace(secure.URL, "https:", "http:", 1): "speaks https, not http: expected " + secure.URL,
@@ -167,6 +170,7 @@ func TestFailoverErrorKeepsAnswerOfEarlierNode(t *testing.T) {
 		nodes[1].setHandler(func(w http.ResponseWriter, _ *http.Request) {
 			writeProblem(w, &registry.Error{Kind: registry.Unavailable, Detail: "nobody leads", RetryAfter: time.Second})
 		})
+
 		nodes[2].Server.Close()
 		_, submitted := c.Submit(t.Context(), []byte("op~"))
 		followed := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return nil })

@@ -45,6 +45,7 @@ func (h *history) add(key jws.PrivateKey, c registry.Content) *registry.Operatio
 		c.Prev = h.head.Name
 		c.Seq = uint64(n)
 	}
+
 	op, err := c.Sign(key)
 	if err != nil {
 		h.t.Fatal(err)
@@ -52,6 +53,7 @@ func (h *history) add(key jws.PrivateKey, c registry.Content) *registry.Operatio
 	if c.Act == registry.Create {
 		h.id = op.ID
 	}
+
 	h.head = op
 	h.page.Operations = append(h.page.Operations, wire.HistoryEntry{
 		Op:        op.Name,
@@ -71,6 +73,7 @@ func (h *history) fetch() (*registry.Replay, error) {
 		if r.URL.Path == wire.PathRegistry {
 			v = wire.Registry{Country: "xz", Policy: registry.DefaultPolicy("xz")}
 		}
+
 		body, err := wire.Encode(v)
 		if err != nil {
 			h.t.Errorf("encode the response: %v", err)
@@ -78,6 +81,7 @@ func (h *history) fetch() (*registry.Replay, error) {
 		w.Write(body)
 	}))
 	defer server.Close()
+
 	c, err := client.New(server.URL, client.Options{})
 	if err != nil {
 		h.t.Fatal(err)
@@ -97,7 +101,8 @@ func TestReplayAcceptsValidHistory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := replayed.InForce(); len(r.Rotation) != 1 || r.Rotation[0] != safe.Public().Multikey() || replayed.Lineage().Head != h.head.Name {
+	if r := replayed.InForce(); len(r.Rotation) != 1 || r.Rotation[0] != safe.Public().Multikey() ||
+		replayed.Lineage().Head != h.head.Name {
 		t.Errorf("got rotation %v and head %s, want only the safe key and head %s",
 			r.Rotation, replayed.Lineage().Head, h.head.Name)
 	}
@@ -144,6 +149,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 			h.page.Operations = append(h.page.Operations[:1], h.page.Operations[2])
 		}, "prev"},
 	}
+
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

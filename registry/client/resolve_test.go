@@ -65,6 +65,7 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 		{30 * time.Second, "0s [a b c d e], 20s [b d]", "a 200, b 429, c 200, d 200, e 200"},
 		{time.Minute, "0s [a b c d e], 20s [b d], 40s [b]", "a 200, b 200, c 200, d 200, e 200"},
 	}
+
 	for _, tt := range cases {
 		t.Run(tt.retry.String(), func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
@@ -72,6 +73,7 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 					began:   time.Now(),
 					allowed: map[registry.ID]time.Duration{"b": 40 * time.Second, "d": time.Second},
 				}
+
 				c := clientOf(t, Options{Retry: tt.retry}, server.serve)
 
 				got, err := statuses(t.Context(), c, "a", "b", "c", "d", "e")

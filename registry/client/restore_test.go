@@ -38,8 +38,10 @@ func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
 		refuseCursor(w, registry.Error{After: "8.1"})
 		return
 	}
+
 	for n := next; n < 4; n++ {
-		fmt.Fprintf(w, `{"position":%d,"cursor":"8.%d","type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n, n)
+		fmt.Fprintf(w, `{"position":%d,"cursor":"8.%d","type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n",
+			n, n, n)
 	}
 }
 
@@ -65,6 +67,7 @@ func TestEventsAfterARestore(t *testing.T) {
 			t.Errorf("Parted was called with %v, want a conflict", why)
 		}
 	}
+
 	if err := c.Events(t.Context(), follow, each); err != nil || !slices.Equal(got, []string{"forget after 8.1", "8.2", "8.3"}) {
 		t.Errorf("with Parted: got %v, %v, want a rollback to 8.1 and then 8.2 and 8.3", got, err)
 	}
@@ -91,6 +94,7 @@ func TestBareCursorAdoptsIncarnationOfFirstResponse(t *testing.T) {
 			}
 			serveRestoredEvents(w, r)
 		})
+
 		errStop := errors.New("enough")
 		lastShared := wire.Cursor{}
 		err := c.Events(t.Context(), Follow{
@@ -99,6 +103,7 @@ func TestBareCursorAdoptsIncarnationOfFirstResponse(t *testing.T) {
 			Parted: func(last wire.Cursor, _ error) { lastShared = last },
 		},
 			func(wire.Event) error { return errStop })
+
 		switch {
 		case err != errStop:
 			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
@@ -130,6 +135,7 @@ func TestReadsAfterARestore(t *testing.T) {
 				io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
 			}
 		})
+
 		read := func() error { _, err := c.Record(t.Context(), someID); return err }
 		write := func() {
 			t.Helper()
@@ -137,6 +143,7 @@ func TestReadsAfterARestore(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		write()
 		if err := read(); !errors.Is(err, registry.Conflict) {
 			t.Errorf("got %v, want a conflict", err)
@@ -152,6 +159,7 @@ func TestReadsAfterARestore(t *testing.T) {
 			Live:         true,
 			Disconnected: func(err error) { reported = err },
 		}, func(wire.Event) error { return stop })
+
 		if err != stop || !errors.Is(reported, registry.Conflict) {
 			t.Errorf("live stream: ended with %v and reported %v, want it to report a conflict and continue", err, reported)
 		}

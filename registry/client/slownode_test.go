@@ -30,10 +30,12 @@ func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
+
 	// A healthy node answers Forbidden, because that is a final answer for every method.
 	healthy := refuseWith(registry.Forbidden)
 	down := refuseWith(registry.Unavailable)
 	silent, slow := delayed(time.Hour, healthy), delayed(21*s, healthy)
+
 	var began atomic.Pointer[time.Time]
 	electing := func(w http.ResponseWriter, r *http.Request) {
 		if time.Since(*began.Load()) < 5*s {
@@ -42,6 +44,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 		}
 		healthy(w, r)
 	}
+
 	cases := map[string]struct {
 		nodes       [3]http.HandlerFunc
 		wantKind    registry.Kind
@@ -90,6 +93,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 			next:     0,
 		},
 	}
+
 	for scenario, tt := range cases {
 		testkit.Virtual(t, func(t *testing.T) {
 			for name, call := range everyCall(t) {
@@ -97,6 +101,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 				for i, n := range nodes {
 					n.setHandler(tt.nodes[i])
 				}
+
 				began.Store(new(time.Now()))
 				for _, want := range []time.Duration{tt.first, tt.next} {
 					asked := time.Now()
@@ -134,6 +139,7 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 				}
 			}
 		})
+
 		nodes[1].setHandler(fixedResponse(200, wire.TypeJSON, `{"country":"xb"}`))
 		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Tries != 1 {
 			t.Errorf("slow write: got %+v, %v, want success in one try", done, err)
@@ -142,6 +148,7 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 			t.Errorf("slow read: got country %s, %v and calls %v, want xa and no call to the second node",
 				info.Country, err, callCounts(nodes))
 		}
+
 		stalls.Store(true)
 		began := time.Now()
 		if info, err := c.Registry(t.Context()); err != nil || info.Country != "xb" || time.Since(began) != 2*time.Second {
@@ -159,11 +166,13 @@ func TestStreamStaysOpenAfterFailover(t *testing.T) {
 			w.(http.Flusher).Flush()
 			delayed(10*time.Second, serveRestoredEvents)(w, r)
 		})
+
 		events := 0
 		err := c.Events(t.Context(), Follow{}, func(wire.Event) error {
 			events++
 			return nil
 		})
+
 		if err != nil || events != 4 {
 			t.Errorf("got %d events, %v, want 4", events, err)
 		}

@@ -27,6 +27,7 @@ func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 		{409, "text/html", "<p>No"},
 		{413, "text/html", "<p>Too large"},
 	}
+
 	for _, c := range cases {
 		host := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.Copy(io.Discard, r.Body)
@@ -34,6 +35,7 @@ func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 			w.WriteHeader(c.status)
 			_, _ = io.WriteString(w, c.body)
 		}))
+
 		node, err := client.New(strings.Replace(host.URL, "//", "//anna:s3cr3t@", 1), client.Options{})
 		if err != nil {
 			t.Fatal(err)
@@ -44,6 +46,7 @@ func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 		} else if strings.Contains(err.Error(), "s3cr3t") {
 			t.Errorf("response %+v: the error shows the password: %v", c, err)
 		}
+
 		node.Close()
 		host.Close()
 	}

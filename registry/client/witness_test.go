@@ -26,6 +26,7 @@ func TestWitnessLatestToleratesMissingEndpoint(t *testing.T) {
 		500: registry.Unavailable,
 		503: registry.Unavailable,
 	}
+
 	for status, want := range cases {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, "<!doctype html><p>A witness", status)

@@ -23,12 +23,14 @@ func TestVocabulary(t *testing.T) {
 		{iri: "iri", known: false, special: false},
 		{iri: "", known: false, special: false},
 	}
+
 	for _, c := range cases {
 		term, ok := PersonalData(c.iri)
 		if ok != c.known || term.Special != c.special {
 			t.Errorf("PersonalData(%q) = special %v, known %v; want %v, %v", c.iri, term.Special, ok, c.special, c.known)
 		}
 	}
+
 	if _, ok := Purpose("https://w3id.org/dpv#ServicePersonalisation"); !ok {
 		t.Error("ServicePersonalisation is not a purpose")
 	}
@@ -51,6 +53,7 @@ func TestBundledTerms(t *testing.T) {
 		"personal data": {personalData(), root[:len(root)-1] + "/pd#", 200},
 		"purposes":      {purposes(), root, 100},
 	}
+
 	for name, c := range cases {
 		if len(c.terms) < c.least {
 			t.Errorf("%s: got %d terms, want at least %d", name, len(c.terms), c.least)
@@ -59,6 +62,7 @@ func TestBundledTerms(t *testing.T) {
 			if iri != term.IRI || !strings.HasPrefix(iri, c.prefix) || term.Label == "" {
 				t.Errorf("%s: got term %+v, want a label and the IRI %s below %s", name, term, iri, c.prefix)
 			}
+
 			for _, b := range term.Broader {
 				broader, known := c.terms[b]
 				if !known && !strings.HasPrefix(b, root) {
@@ -68,6 +72,7 @@ func TestBundledTerms(t *testing.T) {
 					t.Errorf("%s is below the special category %s, but is not marked as special", iri, b)
 				}
 			}
+
 			if slices.Contains(term.Broader, root+"SpecialCategoryPersonalData") && !term.Special {
 				t.Errorf("%s is a special category, and not marked as one", iri)
 			}
@@ -88,6 +93,7 @@ func TestFormatTerms(t *testing.T) {
 	if len(lists) != 2 {
 		t.Fatalf("FORMAT.md, Terms: %d lists, want classes and purposes", len(lists))
 	}
+
 	cases := []struct {
 		prefix string
 		terms  map[string]Term
@@ -95,6 +101,7 @@ func TestFormatTerms(t *testing.T) {
 		{"https://w3id.org/dpv/pd#", personalData()},
 		{"https://w3id.org/dpv#", purposes()},
 	}
+
 	for i, c := range cases {
 		var want []string
 		for _, iri := range slices.Sorted(maps.Keys(c.terms)) {
@@ -104,6 +111,7 @@ func TestFormatTerms(t *testing.T) {
 			}
 			want = append(want, name)
 		}
+
 		if documented := strings.Fields(lists[i]); !slices.Equal(documented, want) {
 			t.Errorf("FORMAT.md, Terms:\n%v\nexpected:\n%v", documented, want)
 		}

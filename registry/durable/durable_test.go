@@ -31,6 +31,7 @@ func TestFailedWriteKeepsOldFile(t *testing.T) {
 	if err := Create(path, []byte("new"), 0o600); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("second Create: got %v, want ErrExist", err)
 	}
+
 	half := io.MultiReader(strings.NewReader("ne"), iotest.ErrReader(io.ErrUnexpectedEOF))
 	if err := WriteVia(path+".tmp", path, half, 0o600); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("WriteVia with a failing reader: got %v, want ErrUnexpectedEOF", err)
@@ -64,6 +65,7 @@ func TestReplaceIsSafeForConcurrentWriters(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "f")
 	content := strings.Repeat("x", 1<<16)
+
 	var writers sync.WaitGroup
 	for range 8 {
 		writers.Go(func() {
@@ -72,6 +74,7 @@ func TestReplaceIsSafeForConcurrentWriters(t *testing.T) {
 			}
 		})
 	}
+
 	writers.Wait()
 	wantOnly(t, path, content)
 }

@@ -57,6 +57,7 @@ func shopParty() grant.Party {
 	r := recordOf(shop, registry.UseSign)
 	r.Roles = []registry.Role{registry.RoleRecipient}
 	r.Domain = "shop.example"
+
 	return grant.Party{
 		Record:   r,
 		Standing: registry.OrgActive,
@@ -72,9 +73,15 @@ func exampleAsk() grant.Ask {
 		RedirectURI: "https://shop.example/back",
 		State:       "state-1",
 		Nonce:       "nonce-1",
-		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose,
-			Frequency: registry.Frequency{N: 4, Per: 30}, Retention: 90, Onward: grant.OnwardNone,
-			Consideration: &grant.Consideration{Kind: "money", Amount: "2.50", Currency: "EUR", Per: "P30D"}},
+		Permission: grant.Permission{
+			Actions:       []grant.Action{grant.Read},
+			Class:         []string{purchases},
+			Purpose:       purpose,
+			Frequency:     registry.Frequency{N: 4, Per: 30},
+			Retention:     90,
+			Onward:        grant.OnwardNone,
+			Consideration: &grant.Consideration{Kind: "money", Amount: "2.50", Currency: "EUR", Per: "P30D"},
+		},
 	}
 }
 
@@ -95,6 +102,7 @@ func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
 		if e == grant.EventRead {
 			c.Path = "s/8f3c"
 		}
+
 		r := must(c.Sign(vault))
 		all = append(all, r)
 		c.Seq++
@@ -112,24 +120,29 @@ func TestFormatVectors(t *testing.T) {
 	for _, m := range labelled.FindAllStringSubmatch(format, -1) {
 		documented[m[1]] = m[2]
 	}
+
 	receipts := receiptChain(grant.EventGranted, grant.EventRead)
 	part := func(text string, i int) string { return string(must(jws.DecodeBase64(strings.Split(text, ".")[i]))) }
 	signature := func(text string) string { return strings.Split(text, ".")[2] }
+
 	want := map[string]string{
 		"The grant's name": string(exampleGrant().Name),
 		"The answer":       exampleRequest().Approved(exampleGrant()),
 	}
+
 	cases := map[string]string{
 		"request":        exampleRequest().Text(),
 		"grant":          exampleGrant().Text(),
 		"first receipt":  receipts[0].Text(),
 		"second receipt": receipts[1].Text(),
 	}
+
 	for name, text := range cases {
 		want["The "+name+"'s header"] = part(text, 0)
 		want["The "+name+"'s payload"] = part(text, 1)
 		want["The "+name+"'s signature"] = signature(text)
 	}
+
 	delete(want, "The second receipt's header")
 	for label, text := range want {
 		if documented[label] != text {

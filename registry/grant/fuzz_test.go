@@ -32,6 +32,7 @@ func FuzzGrant(f *testing.F) {
 			return
 		}
 		wantPlainText(t, g.Words())
+
 		_ = grant.Check(&g.Content, validFacts())
 		if again, err := g.Content.Sign(alice); err != nil || !again.Permission.Equal(g.Permission) {
 			t.Errorf("signing the parsed grant again fails or changes its permission: %v", err)
@@ -52,7 +53,8 @@ func FuzzRequest(f *testing.F) {
 		if err := r.Check(shopParty(), now); (err == nil) != (text == exampleRequest().Text()) {
 			t.Errorf("Check = %v, want success for the seed and for nothing else", err)
 		}
-		if g, err := r.Approve(vault.ID, []string{"s/1"}, 1, 0, now).Sign(alice); err != nil || r.AnsweredBy(&g.Content, r.Company) != nil {
+		if g, err := r.Approve(vault.ID, []string{"s/1"}, 1, 0, now).Sign(alice); err != nil ||
+			r.AnsweredBy(&g.Content, r.Company) != nil {
 			t.Errorf("a request that cannot be granted: %v", err)
 		}
 	})

@@ -30,7 +30,10 @@ func validFacts() *grant.Facts {
 		Strands:  []grant.Strand{{Digest: "digest", Class: []string{purchases}}, {Digest: "earlier", Class: []string{health}}},
 		Holder:   grant.Party{Record: holder},
 		Grantee:  shopParty(),
-		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}}, Standing: registry.OrgActive},
+		Provider: grant.Party{
+			Record:   &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
+			Standing: registry.OrgActive,
+		},
 	}
 }
 
@@ -40,6 +43,7 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 	g := exampleGrant()
 	f := validFacts()
 	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }
+
 	cases := []struct {
 		want  grant.Reason
 		fault func()
@@ -64,6 +68,7 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 		{grant.Replaced, func() { f.Deposit.Stopped = grant.Replaced }},
 		{grant.Revoked, func() { f.Deposit.Stopped = grant.Revoked }},
 	}
+
 	for _, step := range cases {
 		step.fault()
 		if err := grant.Check(&g.Content, f); grant.ReasonOf(err) != step.want {
@@ -79,10 +84,12 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 		g := base
 		f := validFacts()
 		g.Actions = []grant.Action{grant.Read, grant.Append}
+
 		g.Frequency = registry.Frequency{
 			N:   rapid.IntRange(1, 4).Draw(t, "n"),
 			Per: registry.Days(rapid.IntRange(1, 3).Draw(t, "days")),
 		}
+
 		var all []time.Time
 		var lastRead time.Time
 		for _, pause := range rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 3599, 3600, 82800, 86400}), 1, 40).Draw(t, "pauses") {
@@ -197,6 +204,7 @@ func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 		{header: "", old: `"nonce":"nonce-1"`, new: `"nonce":"a\u001b"`, wantText: "nonce"},
 		{header: "", old: `"state":"state-1"`, new: `"state":"a","state":"b"`, wantText: "duplicate"},
 	}
+
 	for _, c := range cases {
 		if c.header == "" {
 			c.header = `"alg":"Ed25519","kid":"sign-1"`
@@ -223,11 +231,13 @@ func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 			t.Errorf("ParseLink(%q) did not return the request: %v", text, err)
 		}
 	}
+
 	for _, cut := range []string{link[:400], link[:len(link)-10]} {
 		if _, err := grant.ParseLink(cut); err == nil || !strings.Contains(err.Error(), "cut off") {
 			t.Errorf("truncated link: got %v, want an error that says it is cut off", err)
 		}
 	}
+
 	if _, err := grant.ParseLink("https://wallet.example/"); err == nil || !strings.Contains(err.Error(), "#request=") {
 		t.Errorf("link without a fragment: got %v, want an error that names #request=", err)
 	}
@@ -261,7 +271,8 @@ func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 	for wantText, edit := range cases {
 		c := exampleGrant().Content
 		edit(&c)
-		if err := exampleAsk().AnsweredBy(&c, shop.ID); (err == nil) != (wantText == "") || !strings.Contains(fmt.Sprint(err), wantText) {
+		if err := exampleAsk().AnsweredBy(&c, shop.ID); (err == nil) != (wantText == "") ||
+			!strings.Contains(fmt.Sprint(err), wantText) {
 			t.Errorf("got %v, want %q", err, wantText)
 		}
 	}
@@ -277,6 +288,7 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 		"two histories":   {good[0], good[1], other[1]},
 		"signed evidence": good,
 	}
+
 	for wantText, receipts := range cases {
 		chains, faults := grant.Chains{}, []string{}
 		for _, r := range receipts {
@@ -284,6 +296,7 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 				faults = append(faults, err.Error())
 			}
 		}
+
 		wantFaults := 1
 		if wantText == "" {
 			wantFaults = 0

@@ -60,6 +60,7 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		payload := strings.Replace(string(must(jws.DecodeBase64(strings.Split(bare, ".")[1]))), old, by, 1)
 		return must(jws.Sign(bank.Key, string(bank.ID)+"#sign-1", typ, []byte(payload))).Compact() + "~"
 	}
+
 	cases := map[string]string{
 		bare + altered + "~":             "altered",
 		bare + own + own:                 "twice",
@@ -78,6 +79,7 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 		resign(grant.TypAttestation, `"_sd":[`, `"iban":"x","_sd":[`):       "iban",
 		resign(grant.TypAttestation, `"iss":"did:dcann:xz`, `"iss":"did:x`): "iss",
 	}
+
 	for text, want := range cases {
 		if _, err := grant.ParseAttestation(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -151,6 +153,7 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 			want: grant.KeyGone,
 		},
 	}
+
 	for name, c := range cases {
 		p := bankParty()
 		if c.edit != nil {
@@ -160,6 +163,7 @@ func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
+
 	if err := a.Verify(bankParty(), idOf("bob"), now); !errors.Is(err, grant.NotYours) {
 		t.Errorf("for another passport: got %v, want %v", err, grant.NotYours)
 	}
@@ -201,6 +205,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 			t.Errorf("after adding the class %s: got %v, want %v", class, err, want)
 		}
 	}
+
 	cases := map[string]func(*grant.Ask){
 		"kind bank is asked for twice": func(a *grant.Ask) { a.Links = append(a.Links, a.Links[0]) },
 		"iban is asked for twice":      func(a *grant.Ask) { a.Links[0].Optional = []string{"iban"} },
@@ -210,6 +215,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 		"'actions', 'class'":           func(a *grant.Ask) { a.Class = []string{purchases} },
 		"'actions' is empty":           func(a *grant.Ask) { a.Links = nil },
 	}
+
 	for want, edit := range cases {
 		a := linkOnlyAsk()
 		edit(&a)
@@ -225,12 +231,14 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 		edit(&a)
 		return must(a.Sign(bank)).Text()
 	}
+
 	a := must(bankClaims().Sign(bank))
 	r := must(linkOnlyAsk().Sign(shop, now, time.Minute))
 	mobile := signed(func(a *grant.Attested) {
 		a.Kind = grant.LinkMobile
 		a.Claims = map[string]any{"phone_number": "+33612345678"}
 	})
+
 	cases := []struct {
 		want  string
 		links []string
@@ -245,6 +253,7 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 		{"expected an attestation of", []string{signed(func(a *grant.Attested) { a.Sub = idOf("bob") })}},
 		{"paths has 0", nil},
 	}
+
 	for _, c := range cases {
 		content := r.Approve(vault.ID, nil, shopEpoch, 0, now)
 		content.Links = c.links
@@ -256,6 +265,7 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 			t.Errorf("got %v, want %q", err, c.want)
 		}
 	}
+
 	if err := (&grant.Content{Links: []string{a.Text()}}).Answers([]grant.LinkAsk{{Kind: grant.LinkBank}}); err == nil {
 		t.Error("Answers accepted a claim that was not requested, want an error")
 	}

@@ -55,6 +55,7 @@ func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 			t.Errorf("ParseOffer accepted %s, which is not an offer", payloadOf(text))
 		}
 	}
+
 	for _, typ := range []string{grant.TypRequest, "JWT"} {
 		if _, err := grant.ParseOffer(offerWith(shop, typ, "", "")); err == nil {
 			t.Errorf("ParseOffer accepted the typ %s", typ)
@@ -88,6 +89,7 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 		"a nonce":            {with(`"v":1`, `"v":1,"nonce":"n"`), registry.Invalid},
 		"a later version":    {with(`"v":1`, `"v":2`), registry.Invalid},
 	}
+
 	for name, c := range cases {
 		// The offer is on line 3, after a byte order mark, a comment and an empty line.
 		lines := grant.CheckOffers([]byte("\ufeff# a note\r\n\r\n "+c.line+" \r\n"), shop.ID, shopParty(), now)
@@ -98,6 +100,7 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
+
 	suspended := shopParty()
 	suspended.Standing = registry.OrgSuspended
 	if err := exampleOffer().Check(suspended, now); !errors.Is(err, grant.GranteeInactive) {
@@ -131,6 +134,7 @@ func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 	if back := r.Approved(g); !strings.HasPrefix(back, "https://shop.example/back?provider=") {
 		t.Errorf("the holder is redirected to %s, want the offer's redirect URI with the provider", back)
 	}
+
 	richer := g.Content
 	richer.Consideration = &grant.Consideration{Kind: "discount", Percent: 100}
 	if o.AcceptedBy(&exampleGrant().Content) == nil {
@@ -147,7 +151,8 @@ func FuzzOffer(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if err := o.Check(shopParty(), now); (err == nil) != (text == exampleOffer().Text()) || strings.ContainsAny(o.Title, "\x1b\r\n") {
+		if err := o.Check(shopParty(), now); (err == nil) != (text == exampleOffer().Text()) ||
+			strings.ContainsAny(o.Title, "\x1b\r\n") {
 			t.Errorf("offer %q: Check = %v, want a printable title and success only for the seed", o.Title, err)
 		}
 	})

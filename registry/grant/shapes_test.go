@@ -20,6 +20,7 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 			Valid   bool
 		}
 	}
+
 	if err := json.Unmarshal(must(os.ReadFile("../shape/testdata/vectors.json")), &vectors); err != nil || vectors.Permissions == nil {
 		t.Fatal("no vectors:", err)
 	}
@@ -30,6 +31,7 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 		if err := json.Unmarshal(payload, &content); err != nil {
 			t.Fatal(err)
 		}
+
 		maps.Copy(content, v.Members)
 		signed := must(jws.Sign(alice.Key, string(alice.ID)+"#"+alice.KeyID, grant.TypGrant, must(json.Marshal(content))))
 		if _, err := grant.Parse(signed.Compact()); (err == nil) != v.Valid {
@@ -54,6 +56,7 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 		{askedSince: "", valid: false},
 		{askedSince: "", shapes: ask.Shapes[:1], valid: false},
 	}
+
 	for _, c := range cases {
 		g := exampleGrant().Content
 		ask.Since = c.askedSince
@@ -73,6 +76,7 @@ func TestWordsDescribeShapes(t *testing.T) {
 	open := g
 	open.Grantee = grant.Grantee{ID: grant.Anyone}
 	open.Terms = &grant.Terms{URI: "https://licence.example/"}
+
 	for _, w := range []grant.Words{g.Words(), open.Words()} {
 		if !slices.Contains(w.Enforced, want) || len(w.Enforced) != 4 {
 			t.Errorf("got %q, want 4 sentences, among them %q", w.Enforced, want)

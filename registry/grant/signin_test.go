@@ -63,6 +63,7 @@ func TestParseRequestRecognisesSignIn(t *testing.T) {
 	if err := json.Unmarshal(must(jws.Parse([]byte(exampleRequest().Text()), grant.MaxText)).Payload(), &claims); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, v := range signInVectors().Details {
 		r, err := grant.ParseRequest(signedBy(shop, grant.TypRequest, merged(claims, members{"authorization_details": v.Details})))
 		got := "permission"
@@ -78,6 +79,7 @@ func TestParseRequestRecognisesSignIn(t *testing.T) {
 			t.Errorf("%s: got %s (%v), want %s", v.About, got, err, v.Asks)
 		}
 	}
+
 	ask := grant.Ask{SignIn: true, RedirectURI: "https://shop.example/"}
 	offer := grant.Listing{Ask: ask, ID: "a", Title: "A", Tags: []string{"a"}}
 	if _, err := offer.Sign(shop, now, time.Hour); err == nil {
@@ -104,6 +106,7 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 		}
 		return p
 	}
+
 	for _, v := range vectors.Covers {
 		ask := grant.Ask{Permission: permission(v.Ask)}
 		g := grant.Content{Permission: permission(v.Grant)}
@@ -118,6 +121,7 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 			t.Errorf("%s: CoveredBy = %v, want covered: %t", v.About, err, v.Covers)
 		}
 	}
+
 	for _, v := range vectors.Ends {
 		end := now.Unix() + v.Left
 		g := grant.Content{Iat: end - v.Life, Exp: end}

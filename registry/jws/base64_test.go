@@ -40,6 +40,7 @@ func TestBase64(t *testing.T) {
 		"é":       "byte 0xc3 at position 0",
 		"AA\x00A": "byte 0x00 at position 2",
 	}
+
 	for text, message := range cases {
 		_, err := DecodeBase64(text)
 		if err == nil {

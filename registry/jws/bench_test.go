@@ -15,6 +15,7 @@ func signedMessage(tb testing.TB, alg Algorithm) (PrivateKey, Message) {
 	kid := string(key.Public().Multikey())
 	payload := `{"v":1,"act":"create","country":"fr","seq":0,"iat":1795000000,"record":{"kind":"passport","rotation":["` +
 		kid + `"],"keys":[{"id":"grant-1","key":"` + kid + `","use":["grant"]}],"strands":[`
+
 	for i := range 8 {
 		if i > 0 {
 			payload += ","
@@ -25,6 +26,7 @@ func signedMessage(tb testing.TB, alg Algorithm) (PrivateKey, Message) {
 		}
 		payload += `{"...":"` + EncodeBase64(digest) + `"}`
 	}
+
 	m, err := Sign(key, kid, "dcann-op+sd-jwt", []byte(payload+`]}}`))
 	if err != nil {
 		tb.Fatal(err)
@@ -37,6 +39,7 @@ func BenchmarkParse(b *testing.B) {
 	text := []byte(m.Compact())
 	b.SetBytes(int64(len(text)))
 	b.ReportAllocs()
+
 	for b.Loop() {
 		if _, err := Parse(text, len(text)); err != nil {
 			b.Fatal(err)
@@ -92,6 +95,7 @@ func BenchmarkParseMultikey(b *testing.B) {
 			}
 			text := string(key.Public().Multikey())
 			b.ReportAllocs()
+
 			for b.Loop() {
 				if _, err := ParseMultikey(text); err != nil {
 					b.Fatal(err)
@@ -105,6 +109,7 @@ func BenchmarkDecodeJSON(b *testing.B) {
 	_, m := signedMessage(b, Ed25519)
 	b.SetBytes(int64(len(m.payload)))
 	b.ReportAllocs()
+
 	for b.Loop() {
 		var v struct {
 			V       int    `json:"v"`
@@ -140,6 +145,7 @@ func BenchmarkName(b *testing.B) {
 			name = m.Name()
 		}
 	})
+
 	b.Run("parse", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {

@@ -11,6 +11,7 @@ func TestErrorKind(t *testing.T) {
 	t.Parallel()
 	_, err := ParseName("x")
 	err = fmt.Errorf("read the head: %w", err)
+
 	var kind Kind
 	switch {
 	case !errors.Is(err, Invalid):

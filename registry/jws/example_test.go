@@ -29,10 +29,12 @@ func Example() {
 	if err := received.Verify(key); err != nil {
 		log.Fatal(err)
 	}
+
 	var payload struct {
 		V   int  `json:"v"`
 		Seq *int `json:"seq"` // 0 is legal and absence is not: a pointer
 	}
+
 	if err := jws.DecodeJSON(received.Payload(), &payload); err != nil {
 		log.Fatal(err)
 	}

@@ -16,6 +16,7 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(v.Compact))
 		f.Add([]byte(v.Compact + "\n"))
 	}
+
 	sig := make([]byte, 64)
 	f.Add([]byte(compact(`{"alg":"ES256","kid":"k","typ":"t"}`, "x", sig)))
 	f.Add([]byte(compact(`{ "typ":"t", "\u0061lg":"Ed25519","kid":"k"}`, "\xff", sig)))
@@ -25,6 +26,7 @@ func FuzzParse(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Fuzz(func(t *testing.T, text []byte) {
 		m, err := Parse(text, 1<<16)
 		if err != nil {
@@ -38,16 +40,19 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
+
 		if m.Compact() != string(text) {
 			t.Errorf("%q came back as %q", text, m.Compact())
 		}
+
 		header, payload, sig := m.Parts()
 		again := FromParts(header, payload, sig)
 		if again.Compact() != string(text) || again.Header() != m.Header() || again.Name() != m.Name() ||
 			!bytes.Equal(again.SigningInput(), m.SigningInput()) {
 			t.Errorf("%q came back from its parts as %q", text, again.Compact())
 		}
-		if h := m.Header(); h.Kid == "" || h.Typ == "" || h.Alg != Ed25519 && h.Alg != ES256 || len(sig) != SignatureLen || len(payload) == 0 {
+		if h := m.Header(); h.Kid == "" || h.Typ == "" || h.Alg != Ed25519 && h.Alg != ES256 ||
+			len(sig) != SignatureLen || len(payload) == 0 {
 			t.Errorf("Parse accepted an incomplete message: header %+v, payload of %d bytes, signature of %d bytes",
 				h, len(payload), len(sig))
 		}
@@ -65,9 +70,11 @@ func FuzzMultikey(f *testing.F) {
 		f.Add("Z" + v.Multikey[1:])
 		f.Add("z1" + v.Multikey[1:])
 	}
+
 	for _, p := range torsion(f) {
 		f.Add(encodeKey(f, multibase.Base58BTC, multicodec.Ed25519Pub, p.Bytes()))
 	}
+
 	f.Fuzz(func(t *testing.T, s string) {
 		k, err := ParseMultikey(s)
 		if err != nil {
@@ -77,6 +84,7 @@ func FuzzMultikey(f *testing.F) {
 			}
 			return
 		}
+
 		var text string
 		var again PublicKey
 		switch k.Algorithm() {
@@ -92,6 +100,7 @@ func FuzzMultikey(f *testing.F) {
 			text = encodeKey(t, multibase.Base58BTC, multicodec.P256Pub, compressed)
 			again, err = NewPublicKey(k.p256)
 		}
+
 		if err != nil || text != s || string(k.Multikey()) != s || string(again.Multikey()) != s {
 			t.Errorf("%q: the libraries write %q, the key %q, again %q, %v", s, text, k.Multikey(), again.Multikey(), err)
 		}

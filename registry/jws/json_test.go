@@ -73,6 +73,7 @@ func TestDecodeJSON(t *testing.T) {
 	case v.Empty != "e":
 		t.Errorf("decoded body: Empty = %v, want e", v.Empty)
 	}
+
 	// A member that is absent can be told from one that is zero or empty.
 	v = body{}
 	if err := DecodeJSON([]byte(`{}`), &v); err != nil || v.Ptr != nil || v.List != nil {
@@ -88,6 +89,7 @@ func TestDecodeJSONRefuses(t *testing.T) {
 	deep := func(n int) string {
 		return `{"any":` + strings.Repeat("[", n-1) + strings.Repeat("]", n-1) + "}"
 	}
+
 	cases := map[string]struct{ text, message string }{
 		"nothing":                {``, "ends too early"},
 		"white space":            {" \n", "ends too early"},
@@ -180,6 +182,7 @@ func TestDecodeJSONRefuses(t *testing.T) {
 		"deep behind a string":    {`{"text":"\"","any":` + deep(16) + `}`, "nested deeper than 16"},
 		"null behind a backslash": {`{"text":"\\","ptr":null}`, "/ptr: null"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -194,6 +197,7 @@ func TestDecodeJSONRefuses(t *testing.T) {
 			}
 		})
 	}
+
 	var v body
 	if err := DecodeJSON([]byte(deep(16)), &v); err != nil {
 		t.Errorf("nesting of %d is refused: %v", MaxDepth, err)
@@ -242,6 +246,7 @@ func FuzzDecodeJSON(f *testing.F) {
 			wantError(t, err, Invalid, "")
 			return
 		}
+
 		dec := stdjson.NewDecoder(bytes.NewReader(data))
 		dec.DisallowUnknownFields()
 		if err := dec.Decode(&theirs); err != nil {
@@ -276,6 +281,7 @@ func TestFastPathHeaderMatchesDecodeJSON(t *testing.T) {
 	if _, ok := usualHeader([]byte(usual)); !ok {
 		t.Error("the usual form is not recognised")
 	}
+
 	for i := range len(usual) + 1 {
 		for _, fragment := range []string{"", "a", `"`, `\`, `\n`, "\n", " ", "\xff", `","typ":"`, `","x":"y`, `"}`} {
 			for _, text := range []string{usual[:i] + fragment + usual[i:], usual[:i] + fragment + usual[min(i+1, len(usual)):]} {

@@ -71,6 +71,7 @@ func TestKnownMultikeys(t *testing.T) {
 		{"zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169", ES256, ""},
 		{"", ES256, "037fcdce2770f6c45d4183cbee6fdb4b7b580733357be9ef13bacf6e3c7bd15445"},
 	}
+
 	for _, c := range cases {
 		codec := multicodec.Ed25519Pub
 		if c.alg == ES256 {
@@ -83,6 +84,7 @@ func TestKnownMultikeys(t *testing.T) {
 			}
 			c.text = text
 		}
+
 		k, err := ParseMultikey(c.text)
 		if err != nil {
 			t.Errorf("%s: %v", c.text, err)
@@ -105,6 +107,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	full, err := p256.PublicKey.Bytes()
 	if err != nil {
 		t.Fatal(err)
@@ -158,6 +161,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 		// y = 2 has no point.
 		"Ed25519 off the curve": {encodeKey(t, b58, multicodec.Ed25519Pub, append([]byte{2}, make([]byte, 31)...)), "not a point"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -171,6 +175,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 			}
 		})
 	}
+
 	for _, b := range [][]byte{compressed, ed} {
 		codec := multicodec.P256Pub
 		if len(b) == 32 {
@@ -199,6 +204,7 @@ func torsion(tb testing.TB) []*edwards25519.Point {
 		tb.Fatal(err)
 	}
 	points := []*edwards25519.Point{edwards25519.NewIdentityPoint()}
+
 	for i := 1; i < 8; i++ {
 		points = append(points, new(edwards25519.Point).Add(points[i-1], t8))
 		if points[i].Equal(points[0]) == 1 {
@@ -217,15 +223,18 @@ func TestEd25519Subgroup(t *testing.T) {
 			t.Errorf("%s (%x) was accepted", what, b)
 			return
 		}
+
 		wantError(t, err, Invalid, message)
 		if _, err := NewPublicKey(ed25519.PublicKey(b)); err == nil {
 			t.Errorf("%s (%x) was accepted by NewPublicKey", what, b)
 		}
 	}
+
 	small := torsion(t)
 	for _, p := range small {
 		refused("a point of small order", p.Bytes(), "small or mixed order")
 	}
+
 	for range 8 {
 		key, err := GenerateKey(Ed25519)
 		if err != nil {
@@ -235,10 +244,12 @@ func TestEd25519Subgroup(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, s := range small[1:] {
 			refused("a point of mixed order", new(edwards25519.Point).Add(p, s).Bytes(), "small or mixed order")
 		}
 	}
+
 	// Every y that is not below p = 2^255-19, with either sign of x. Some of these encodings decode to a
 	// point, but none is a valid key.
 	points := 0
@@ -255,9 +266,11 @@ func TestEd25519Subgroup(t *testing.T) {
 			refused("y not below p", b, message)
 		}
 	}
+
 	if points == 0 {
 		t.Error("no non-canonical encoding decodes to a point, so the check was not exercised")
 	}
+
 	// x = 0 with a sign, at y = 1 and y = -1.
 	one := append([]byte{1}, make([]byte, 31)...)
 	one[31] = 0x80
@@ -283,6 +296,7 @@ func TestBelowFieldPrime(t *testing.T) {
 				if err != nil || p.Equal(new(edwards25519.Point).Negate(p)) == 1 {
 					continue // not a point; or x = 0, where the sign of x can make the encoding wrong too
 				}
+
 				canonical := bytes.Equal(p.Bytes(), b)
 				seen[canonical]++
 				if got := belowFieldPrime(b); got != canonical {
@@ -291,6 +305,7 @@ func TestBelowFieldPrime(t *testing.T) {
 			}
 		}
 	}
+
 	if seen[true] == 0 || seen[false] == 0 {
 		t.Fatalf("the cases do not cover both answers: %v", seen)
 	}
@@ -313,6 +328,7 @@ func TestNewPublicKey(t *testing.T) {
 		"short Ed25519":             ed25519.PublicKey{1},
 		"bytes":                     make([]byte, 32),
 	}
+
 	for name, key := range cases {
 		if _, err := NewPublicKey(key); err == nil {
 			t.Errorf("%s was accepted", name)
@@ -332,6 +348,7 @@ func TestNewPublicKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	raw[0] ^= 1
 	if !bytes.Equal(k.ed, key.Public().ed) {
 		t.Error("the key changes with the slice it was made from")

@@ -31,6 +31,7 @@ func TestRoundTrip(t *testing.T) {
 			if err := p.Verify(public); err != nil {
 				t.Errorf("Verify of the parsed message: %v", err)
 			}
+
 			if want := (Header{alg, string(key.Public().Multikey()), "dcann-op+sd-jwt"}); p.Header() != want {
 				t.Errorf("got header %+v, want %+v", p.Header(), want)
 			}
@@ -43,10 +44,12 @@ func TestRoundTrip(t *testing.T) {
 			if got := string(p.SigningInput()) + "." + EncodeBase64(p.Signature()); got != string(text) {
 				t.Errorf("signing input and signature make %s, want %s", got, text)
 			}
+
 			// The message has a copy of the text, so it does not change with it.
 			for i := range text {
 				text[i] = 'x'
 			}
+
 			header, payload, sig := p.Parts()
 			rebuilt := FromParts(header, payload, sig)
 			if p.Compact() != m.Compact() || rebuilt.Compact() != m.Compact() || rebuilt.Header() != m.Header() {
@@ -55,6 +58,7 @@ func TestRoundTrip(t *testing.T) {
 			if err := rebuilt.Verify(public); err != nil {
 				t.Errorf("Verify of the rebuilt message: %v", err)
 			}
+
 			_ = append(p.SigningInput(), 'x')
 			if p.Compact() != m.Compact() {
 				t.Error("appending to the signing input writes into the message")
@@ -71,16 +75,19 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 	h := EncodeBase64(header)
 	p := EncodeBase64(payload)
 	s := EncodeBase64(sig)
+
 	// Each part has a length that leaves unused bits in its last character.
 	unalignedHeader := EncodeBase64(append(bytes.Clone(header), ' '))
 	for len(unalignedHeader)%4 == 0 {
 		unalignedHeader = EncodeBase64(append(bytes.Clone(header), "  "...))
 	}
+
 	stray := func(s string) string { // the last character's lowest bit, which is unused
 		const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 		i := strings.IndexByte(alphabet, s[len(s)-1])
 		return s[:len(s)-1] + alphabet[i^1:i^1+1]
 	}
+
 	cases := map[string]struct{ text, message string }{
 		"nothing":              {"", "1 parts"},
 		"a word":               {"hello", "1 parts"},
@@ -113,6 +120,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		"disclosures":          {good + "~", "base64url"},
 		"JSON serialisation":   {`{"protected":"` + h + `","payload":"` + p + `","signature":"` + s + `"}`, "1 parts"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -120,9 +128,11 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 			wantError(t, err, Invalid, c.message)
 		})
 	}
+
 	if _, err := Parse([]byte(unalignedHeader+"."+p+"."+s), 1<<20); err != nil {
 		t.Errorf("the valid text behind these cases is refused: %v", err)
 	}
+
 	t.Run("too long", func(t *testing.T) {
 		t.Parallel()
 		_, err := Parse([]byte(good), len(good)-1)
@@ -179,6 +189,7 @@ func TestParseValidatesHeader(t *testing.T) {
 		"single quotes":       {`{'alg':'ES256'}`, "not JSON"},
 		"a very long unknown": {`{"` + strings.Repeat("x", 10000) + `":1}`, "…: unknown member"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -195,6 +206,7 @@ func TestParseValidatesHeader(t *testing.T) {
 			}
 		})
 	}
+
 	// The signature covers the bytes of the header. So members may come in any order, and white space and
 	// escapes are allowed.
 	for _, header := range []string{
@@ -234,6 +246,7 @@ func TestEveryCharacterIsSigned(t *testing.T) {
 						}
 						continue
 					}
+
 					if err := bad.Verify(key.Public()); !errors.Is(err, BadSignature) {
 						t.Fatalf("byte %d as %q: got %v, want a bad signature", i, c, err)
 					}
@@ -251,10 +264,12 @@ func TestFromPartsWithInvalidHeaderFailsVerify(t *testing.T) {
 	if bad.Header() != (Header{}) {
 		t.Errorf("incomplete header: got %+v, want the zero Header", bad.Header())
 	}
+
 	wantError(t, bad.Verify(key.Public()), BadSignature, "alg")
 	if got := FromParts(nil, nil, nil).Compact(); got != ".." {
 		t.Errorf("FromParts of nothing = %q, want two dots", got)
 	}
+
 	// The zero message cannot be used, but its methods do not panic.
 	var zero Message
 	if zero.Compact() != "" || len(zero.SigningInput()) != 0 {

@@ -29,11 +29,13 @@ func TestName(t *testing.T) {
 	if got, want := NameOf([]byte("abc")), "bciqlu6awx6hqdt7kifaubxs5vyrchmadmgrzmf32ts2bb73b6iablli"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+
 	for _, input := range []string{"", "a", "abc", strings.Repeat("x", 1000)} {
 		name := NameOf([]byte(input))
 		if want := libraryName(t, multihash.SHA2_256, []byte(input)); name != want {
 			t.Errorf("got %s, want %s as go-multihash has it", name, want)
 		}
+
 		digest, err := ParseName(name)
 		if err != nil {
 			t.Fatal(err)
@@ -52,6 +54,7 @@ func TestName(t *testing.T) {
 func TestParseNameRefusesMalformedNames(t *testing.T) {
 	t.Parallel()
 	good := NameOf([]byte("abc"))
+
 	// The last character of 34 bytes has three unused bits. They are zero in a, i, q and y.
 	last := strings.IndexByte(nameAlphabet, good[NameLen-1])
 	long, err := multihash.Encode(make([]byte, 32), multihash.SHA3_256)
@@ -62,6 +65,7 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cases := map[string]struct{ text, message string }{
 		"empty":                {"", "expected the letter b"},
 		"too short":            {good[:NameLen-1], "expected the letter b"},
@@ -82,6 +86,7 @@ func TestParseNameRefusesMalformedNames(t *testing.T) {
 		"length 33":            {"bciqq" + good[5:], "not a sha2-256 multihash"},
 		"all zero":             {"b" + strings.Repeat("a", NameLen-1), "not a sha2-256 multihash"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -135,6 +140,7 @@ func libraryAccepts(s string) bool {
 	if err != nil || hash.Code != multihash.SHA2_256 || hash.Length != 32 {
 		return false
 	}
+
 	again, err := multibase.Encode(base, raw)
 	return err == nil && again == s
 }

@@ -29,6 +29,7 @@ func TestPrivateKeyPEM(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		again, err := ParsePrivateKey(append([]byte("\n"), append(text, "\r\n "...)...))
 		if err != nil {
 			t.Fatal(err)
@@ -36,6 +37,7 @@ func TestPrivateKeyPEM(t *testing.T) {
 		if again.Public().Multikey() != key.Public().Multikey() || again.Public().Algorithm() != alg {
 			t.Errorf("%s came back as %s", key.Public(), again.Public())
 		}
+
 		sig, err := again.Sign([]byte("x"))
 		if err != nil {
 			t.Fatal(err)
@@ -44,12 +46,15 @@ func TestPrivateKeyPEM(t *testing.T) {
 			t.Errorf("signature of the parsed key does not verify: %v", err)
 		}
 	}
+
 	_, err := GenerateKey("EdDSA")
 	wantError(t, err, Invalid, `"EdDSA"`)
+
 	// The zero value returns errors when it is asked to sign, or to write itself.
 	var zero PrivateKey
 	_, err = zero.PEM()
 	wantError(t, err, Invalid, "no private key")
+
 	_, err = zero.Sign([]byte("x"))
 	wantError(t, err, Invalid, "no private key")
 	_, err = Sign(zero, "k", "t", []byte("{}"))
@@ -69,16 +74,19 @@ func TestParsePrivateKeyRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	block, _ := pem.Decode(good)
 	encode := func(kind string, headers map[string]string, der []byte) string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: kind, Headers: headers, Bytes: der}))
 	}
+
 	pkcs8 := func(key any, err error) string {
 		if err != nil {
 			t.Fatal(err)
 		}
 		return string(mustPEM(t, key))
 	}
+
 	sec1, err := x509.MarshalECPrivateKey(key.secret().p256)
 	if err != nil {
 		t.Fatal(err)
@@ -87,6 +95,7 @@ func TestParsePrivateKeyRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p384, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	cases := map[string]struct {
 		text    string
@@ -110,6 +119,7 @@ func TestParsePrivateKeyRefuses(t *testing.T) {
 		"RSA":            {pkcs8(rsa.GenerateKey(rand.Reader, 2048)), Invalid, "Ed25519 or P-256"},
 		"too long":       {string(good) + strings.Repeat("\n", maxPEM), TooLarge, "at most 4096"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -141,25 +151,31 @@ func TestPrivateKeyHidesItsSecret(t *testing.T) {
 			strings.ReplaceAll(list, " ", ", "), new(big.Int).SetBytes(scalar).String(), EncodeBase64(scalar)[:16],
 			strings.Trim(fmt.Sprintf("%#v", scalar[:8]), "[]byte{}"),
 		}
+
 		var logged bytes.Buffer
 		for _, h := range []slog.Handler{slog.NewTextHandler(&logged, nil), slog.NewJSONHandler(&logged, nil)} {
-			slog.New(h).Info("key", "key", key, "pointer", &key, "in", struct{ K PrivateKey }{key}, "hidden", struct{ k PrivateKey }{key})
+			slog.New(h).Info("key", "key", key, "pointer", &key, "in", struct{ K PrivateKey }{key}, "hidden",
+				struct{ k PrivateKey }{key})
 		}
+
 		printed := logged.String()
 		if !strings.Contains(printed, string(key.Public().Multikey())) {
 			t.Error("the log does not show the public key")
 		}
+
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%d", "%x", "%X", "%b", "%t", "%o", "%T", "%p", "%+d"} {
 			for _, v := range []any{key, &key, []PrivateKey{key}, struct{ k PrivateKey }{key}, struct{ k *PrivateKey }{&key},
 				map[string]PrivateKey{"k": key}, struct{ s Signer }{key}, struct{ K any }{key}} {
 				printed += fmt.Sprintf(verb, v) + "\n"
 			}
 		}
+
 		asJSON, err := stdjson.Marshal(map[string]any{"k": key, "p": &key})
 		if err != nil {
 			t.Fatal(err)
 		}
 		printed += string(asJSON) + key.String() + key.GoString() + fmt.Sprint(errors.New(key.String()))
+
 		for _, s := range secrets {
 			if strings.Contains(printed, s) {
 				t.Errorf("%s: the secret is printed as %q", alg, s)
@@ -188,6 +204,7 @@ func TestSignRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	high := append(make([]byte, 32), bytes.Repeat([]byte{0xff}, 32)...)
 	for name, s := range map[string]badSigner{
 		"DER": {key, der, nil}, "high s": {key, high, nil}, "none": {key, nil, nil}, "short": {key, high[:63], nil},
@@ -196,16 +213,19 @@ func TestSignRefuses(t *testing.T) {
 			t.Errorf("%s: got %v, want it to be refused", name, err)
 		}
 	}
+
 	locked := errors.New("the token is locked")
 	if _, err := Sign(badSigner{key, nil, locked}, "k", "t", []byte("{}")); !errors.Is(err, locked) {
 		t.Errorf("got %v, want the signer's own error", err)
 	}
+
 	for _, c := range []struct{ kid, typ, payload string }{
 		{"", "t", "{}"}, {"k", "", "{}"}, {"k", "t", ""}, {"\xff", "t", "{}"}, {"k", "\xff", "{}"},
 	} {
 		_, err := Sign(key, c.kid, c.typ, []byte(c.payload))
 		wantError(t, err, Invalid, "sign: ")
 	}
+
 	// What JSON must escape is escaped.
 	m, err := Sign(key, "a\"\\\n\x00<é\U0001f600", "t", []byte("{}"))
 	if err != nil {
@@ -227,6 +247,7 @@ func TestSignsWithLowS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for range 32 {
 		sig, err := key.Sign([]byte("x"))
 		if err != nil {
@@ -236,6 +257,7 @@ func TestSignsWithLowS(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	// An Ed25519 key always makes the same signature of the same text.
 	ed, err := ParsePrivateKey(mustPEM(t, ed25519.NewKeyFromSeed(make([]byte, 32))))
 	if err != nil {
@@ -265,6 +287,7 @@ func FuzzPrivateKey(f *testing.F) {
 	f.Add(mustPEM(f, p256))
 	f.Add(mustPEM(f, ed25519.NewKeyFromSeed(make([]byte, 32))))
 	f.Add([]byte("-----BEGIN PRIVATE KEY-----\nAA==\n-----END PRIVATE KEY-----\n"))
+
 	f.Fuzz(func(t *testing.T, text []byte) {
 		key, err := ParsePrivateKey(text)
 		if err != nil {
@@ -274,6 +297,7 @@ func FuzzPrivateKey(f *testing.F) {
 			}
 			return
 		}
+
 		written, err := key.PEM()
 		if err != nil {
 			t.Fatal(err)
@@ -282,6 +306,7 @@ func FuzzPrivateKey(f *testing.F) {
 		if err != nil || again.Public().Multikey() != key.Public().Multikey() {
 			t.Fatalf("%s came back as %s, %v", key.Public(), again.Public(), err)
 		}
+
 		sig, err := key.Sign(text)
 		if err != nil {
 			t.Fatal(err)

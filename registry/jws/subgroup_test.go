@@ -52,6 +52,7 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 			t.Errorf("inPrimeOrderSubgroup(torsion point %d) = true, want false", i)
 		}
 	}
+
 	seen := map[bool]int{}
 	for range 200 {
 		p := anyPoint(t)
@@ -70,9 +71,11 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 			}
 		}
 	}
+
 	if seen[true] != 200*4 { // one of eight has prime order; two points, with both signs
 		t.Errorf("saw %d points of prime order and %d others, want 800 of prime order", seen[true], seen[false])
 	}
+
 	for range 200 {
 		key, _, err := ed25519.GenerateKey(nil)
 		if err != nil {
@@ -111,6 +114,7 @@ func BenchmarkSubgroup(b *testing.B) {
 			}
 		}
 	})
+
 	b.Run("multiplication", func(b *testing.B) {
 		for b.Loop() {
 			if !ofPrimeOrder(b, p) {

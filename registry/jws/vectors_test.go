@@ -56,6 +56,7 @@ func TestVectors(t *testing.T) {
 		if err := m.Verify(key); err != nil {
 			t.Errorf("%s: %v", v.Note, err)
 		}
+
 		header, payload, _ := m.Parts()
 		switch {
 		case string(header) != v.Header:
@@ -68,6 +69,7 @@ func TestVectors(t *testing.T) {
 		if _, err := jwxjws.Verify([]byte(v.Compact), jwxjws.WithKey(jwxAlgorithm(key), jwxKey(key))); err != nil {
 			t.Errorf("%s: jwx says %v", v.Note, err)
 		}
+
 		if v.Seed == "" {
 			continue
 		}
@@ -121,20 +123,24 @@ func TestInteroperatesWithJWX(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			var secret any = key.secret().ed
 			if alg == ES256 {
 				secret = key.secret().p256
 			}
+
 			// jwx leaves s high in half of its signatures. Sign until there was a high one and a low one.
 			// Forty of one kind in a row cannot be chance.
 			for high, low, tries := 0, 0, 0; low == 0 || high == 0 && alg == ES256; tries++ {
 				if tries == 40 {
 					t.Fatalf("%d high and %d low of %d signatures", high, low, tries)
 				}
-				text, err := jwxjws.Sign(m.Payload(), jwxjws.WithKey(jwxAlgorithm(key.Public()), secret, jwxjws.WithProtectedHeaders(headers)))
+				text, err := jwxjws.Sign(m.Payload(),
+					jwxjws.WithKey(jwxAlgorithm(key.Public()), secret, jwxjws.WithProtectedHeaders(headers)))
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				theirs, err := Parse(text, len(text))
 				if err != nil {
 					t.Fatalf("%s: %v", text, err)
@@ -149,6 +155,7 @@ func TestInteroperatesWithJWX(t *testing.T) {
 				if err := theirs.Verify(key.Public()); err != nil {
 					t.Errorf("what jwx signed is refused: %v", err)
 				}
+
 				if theirs.Header() != m.Header() || !bytes.Equal(theirs.Payload(), m.Payload()) {
 					t.Errorf("message from jwx: got %+v, %s, want %+v, %s",
 						theirs.Header(), theirs.Payload(), m.Header(), m.Payload())
@@ -178,10 +185,12 @@ func TestRFCExamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	input, sig := split(t, eddsa)
 	if err := key.Verify(input, sig); err != nil {
 		t.Errorf("Ed25519 example: %v", err)
 	}
+
 	_, err = Parse([]byte(eddsa), 1000)
 	wantError(t, err, Invalid, `alg is "EdDSA"`)
 
@@ -195,11 +204,13 @@ func TestRFCExamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	input, sig = split(t, es256)
 	wantError(t, key.Verify(input, sig), BadSignature, "high s") // as the example has it
 	if err := key.Verify(input, negateS(sig)); err != nil {
 		t.Errorf("ES256 example with low s: %v", err)
 	}
+
 	_, err = Parse([]byte(es256), 1000)
 	wantError(t, err, Invalid, "kid is missing")
 }

@@ -37,6 +37,7 @@ func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 	if err := ed.Public().Verify(forged.SigningInput(), forged.Signature()); err != nil {
 		t.Fatalf("the signature itself should be good: %v", err)
 	}
+
 	wantError(t, forged.Verify(ed.Public()), BadSignature, "alg")
 
 	// A signature by another key, and one of another message.
@@ -57,6 +58,7 @@ func TestVerifyP256Signatures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cases := map[string]struct {
 		sig     []byte
 		message string
@@ -82,6 +84,7 @@ func TestVerifyP256Signatures(t *testing.T) {
 		"65 bytes":          {append(bytes.Clone(m.sig), 0), "65 bytes"},
 		"96 bytes, P-384's": {make([]byte, 96), "96 bytes"},
 	}
+
 	for name, c := range cases {
 		err := key.Public().Verify(m.SigningInput(), c.sig)
 		if err == nil {
@@ -90,6 +93,7 @@ func TestVerifyP256Signatures(t *testing.T) {
 		}
 		wantError(t, err, BadSignature, c.message)
 	}
+
 	if !ecdsa.Verify(key.Public().p256, digestOf(m), new(big.Int).SetBytes(r), new(big.Int).SetBytes(negateS(m.sig)[32:])) {
 		t.Error("crypto/ecdsa refuses the signature with high s, so that case does not test the low-s rule")
 	}
@@ -114,6 +118,7 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 	if !ok {
 		t.Fatal("cannot parse the group order")
 	}
+
 	order.Add(order, tail)
 	s := new(big.Int).SetBytes(reversed(m.sig[32:]))
 	tooBig := reversed(s.Add(s, order).FillBytes(make([]byte, 32)))
@@ -135,11 +140,13 @@ func TestVerifyEd25519Signatures(t *testing.T) {
 		"63 bytes":              m.sig[:63],
 		"65 bytes":              append(bytes.Clone(m.sig), 0),
 	}
+
 	for name, sig := range cases {
 		if err := public.Verify(m.SigningInput(), sig); !errors.Is(err, BadSignature) {
 			t.Errorf("%s: got %v, want a bad signature", name, err)
 		}
 	}
+
 	// Signatures of the variants Ed25519ph and Ed25519ctx are not valid here.
 	digest := sha512.Sum512(m.SigningInput())
 	for name, c := range map[string]struct {
@@ -178,6 +185,7 @@ func cofactoredSignature(tb testing.TB, key ed25519.PrivateKey, input []byte) []
 		}
 		return s
 	}
+
 	expanded := sha512.Sum512(key.Seed())
 	a, err := edwards25519.NewScalar().SetBytesWithClamping(expanded[:32])
 	if err != nil {

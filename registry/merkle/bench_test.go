@@ -34,6 +34,7 @@ func newBenchMap(n int) *benchMap {
 		f.keys[i] = randomKey(r)
 		f.set(f.keys[i], row)
 	}
+
 	var err error
 	if f.m, err = BuildMap(1, f.cursor(), f.save); err != nil {
 		panic(err)
@@ -59,6 +60,7 @@ func BenchmarkUpdate(b *testing.B) {
 		const batch = 1000
 		r := rand.New(rand.NewPCG(2, 2))
 		b.ReportAllocs()
+
 		for b.Loop() {
 			b.StopTimer()
 			size := f.m.Size() + batch
@@ -70,16 +72,19 @@ func BenchmarkUpdate(b *testing.B) {
 				}
 				changes[i].Opening = Opening{Count: uint64(size), Standing: Active}
 			}
+
 			changes = slices.CompactFunc(sorted(changes), func(a, b Change) bool { return a.Key == b.Key })
 			b.StartTimer()
 			var err error
 			if f.m, err = f.m.Update(size, changes, f.cursor(), f.save); err != nil {
 				b.Fatal(err)
 			}
+
 			b.StopTimer()
 			f.write(size, changes)
 			b.StartTimer()
 		}
+
 		b.ReportMetric(float64(batch*b.N)/b.Elapsed().Seconds(), "updates/s")
 	})
 }
@@ -106,11 +111,13 @@ func BenchmarkLoadMap(b *testing.B) {
 			runtime.GC()
 			runtime.ReadMemStats(&before)
 			b.StartTimer()
+
 			var err error
 			if m, err = LoadMap(f.m.Size(), next); err != nil {
 				b.Fatal(err)
 			}
 		}
+
 		runtime.GC()
 		runtime.ReadMemStats(&after)
 		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/1e6, "MB")
@@ -126,6 +133,7 @@ func BenchmarkProve(b *testing.B) {
 		rows := f.cursor()
 		size := 0
 		b.ReportAllocs()
+
 		for b.Loop() {
 			i++
 			proof, err := f.m.Prove(f.keys[i%len(f.keys)], rows)
@@ -145,6 +153,7 @@ func BenchmarkCheckSubject(b *testing.B) {
 			b.Fatal(err)
 		}
 		b.ReportAllocs()
+
 		for b.Loop() {
 			if _, err := CheckSubject(proof, f.m.Root(), f.keys[0]); err != nil {
 				b.Fatal(err)

@@ -36,6 +36,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
+
 	stored := rows{passport, merkle.Row{}.With(journal.Size(), opening)}
 
 	for _, key := range []merkle.Key{passport, merkle.RecordKey("did:dcann:fr:nobody")} {

@@ -51,6 +51,7 @@ func forgeProofs(proof []byte, k Key) []forgery {
 		{"an unknown form", k, append([]byte{3}, proof[1:]...)},
 		{"cut", k, proof[:len(proof)-1]},
 	}
+
 	switch proof[0] {
 	case proofPresent:
 		all = append(all, forgery{"another key", Key(flipped(k[:], 255)), proof})
@@ -62,9 +63,11 @@ func forgeProofs(proof []byte, k Key) []forgery {
 	start := pathStart(proof)
 	head := proof[:start]
 	path := slices.Collect(slices.Chunk(proof[start:], stepSize))
+
 	with := func(why string, steps ...[]byte) {
 		all = append(all, forgery{why, k, slices.Concat(head, bytes.Join(steps, nil))})
 	}
+
 	if proof[0] != proofEmpty {
 		with("a step more", append(slices.Clone(path), bytes.Repeat([]byte{255}, stepSize))...)
 		with("nothing aside", append([][]byte{make([]byte, stepSize)}, path...)...)
@@ -78,6 +81,7 @@ func forgeProofs(proof []byte, k Key) []forgery {
 		with("a step missing", path[1:]...)
 		with("a step twice", append(slices.Clone(path), path[len(path)-1])...)
 	}
+
 	if len(path) > 1 {
 		swapped := slices.Clone(path)
 		swapped[0], swapped[1] = swapped[1], swapped[0]
@@ -102,6 +106,7 @@ func malformedTrees() (all []malformed) {
 	o := Opening{Count: 1, Standing: Active}
 	value := o.Value()
 	sibling := Hash{1}
+
 	for _, c := range []struct {
 		why  string
 		bits []int
@@ -119,9 +124,11 @@ func malformedTrees() (all []malformed) {
 				h = inner(bit, &sibling, &h)
 			}
 		}
+
 		proof := append(o.append([]byte{proofPresent}), path...)
 		all = append(all, malformed{forgery{c.why, k, proof}, h})
 	}
+
 	o.Count = 0
 	value = o.Value()
 	return append(all, malformed{forgery{"a count of 0", k, o.append([]byte{proofPresent})}, leafOf(&k, &value)})

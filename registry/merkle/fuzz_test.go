@@ -10,9 +10,11 @@ func FuzzParseLeaf(f *testing.F) {
 	for _, l := range leaves {
 		f.Add(l.Bytes())
 	}
+
 	for _, bad := range badLeaves(leaves[0], leaves[3]) {
 		f.Add(bad.leaf)
 	}
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		l, err := ParseLeaf(b)
 		if err != nil {
@@ -35,6 +37,7 @@ func FuzzParseEntries(f *testing.F) {
 		bundle = AppendEntry(bundle, l)
 		f.Add(bytes.Clone(bundle))
 	}
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		leaves, err := ParseEntries(b)
 		if err != nil {
@@ -45,6 +48,7 @@ func FuzzParseEntries(f *testing.F) {
 		for _, l := range leaves {
 			again = AppendEntry(again, l)
 		}
+
 		if !bytes.Equal(again, b) {
 			t.Errorf("%x came back as %x", b, again)
 		}
@@ -85,10 +89,12 @@ func FuzzCheckSubject(f *testing.F) {
 			}
 		}
 	}
+
 	f.Fuzz(func(t *testing.T, proof, key []byte) {
 		if len(key) != len(Key{}) {
 			return
 		}
+
 		k := Key(key)
 		o, err := CheckSubject(proof, m.Root(), k)
 		if err != nil {
@@ -97,6 +103,7 @@ func FuzzCheckSubject(f *testing.F) {
 			}
 			return
 		}
+
 		valid, err := m.Prove(k, store.cursor())
 		if err != nil || o != contents[k] || !bytes.Equal(proof, valid) {
 			t.Errorf("%x shows %+v for %x; the proof is %x, %v", proof, o, k, valid, err)
@@ -111,11 +118,13 @@ func FuzzCheckLog(f *testing.F) {
 	f.Add([]byte(nil), int64(1), int64(0))
 	f.Add(bytes.Repeat(root[:], 62), int64(1<<63-1), int64(1<<62))
 	f.Add(bytes.Repeat(root[:], 3), int64(7), int64(3))
+
 	f.Fuzz(func(t *testing.T, hashes []byte, size, index int64) {
 		var proof []Hash
 		for ; len(hashes) >= 32; hashes = hashes[32:] {
 			proof = append(proof, Hash(hashes))
 		}
+
 		if err := CheckLeaf(proof, size, root, index, leaf); err == nil && (size != 1 || index != 0) {
 			t.Errorf("leaf %d of %d was proved", index, size)
 		}

@@ -17,10 +17,12 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 			t.Errorf("%x: got %q, want a message with %q", bad.leaf, err, bad.why)
 		}
 	}
+
 	for _, typ := range []Type{0, TypeSeal, 9} {
 		_, err := NewLeaf(typ, Key{}, 0, 0, [32]byte{})
 		wantKind(t, err, Invalid)
 	}
+
 	_, err := NewLeaf(TypeCreate, Key{}, 0, -1, [32]byte{})
 	wantKind(t, err, Invalid)
 }
@@ -49,6 +51,7 @@ func TestOpeningTracksStanding(t *testing.T) {
 		{[]Type{TypePolicy}, 64},
 		{[]Type{TypeZone}, 65},
 	}
+
 	for _, c := range cases {
 		var o Opening
 		for i, typ := range c.types {
@@ -58,6 +61,7 @@ func TestOpeningTracksStanding(t *testing.T) {
 			}
 			o = o.Next(l)
 		}
+
 		if o.Standing != c.want || o.Count != uint64(len(c.types)) {
 			t.Errorf("%v: standing %#x, count %d, want %#x", c.types, o.Standing, o.Count, c.want)
 		}
@@ -73,18 +77,22 @@ func TestRowKeepsOnlyNeededVersions(t *testing.T) {
 	row := Row(nil).With(10, opening(1))
 	row = row.With(20, opening(2), 15, 19)
 	row = row.With(30, opening(3), 15, 25)
+
 	for size, want := range map[int64]uint64{9: 0, 15: 1, 25: 2, 30: 3, 99: 3} {
 		if got := row.At(size).Count; got != want {
 			t.Errorf("at size %d: count %d, want %d", size, got, want)
 		}
 	}
+
 	if got := (Row{}).With(10, opening(1)).With(20, opening(2), 19).At(19).Count; got != 1 {
 		t.Errorf("just before the second version: count %d, want 1", got)
 	}
+
 	row = row.With(40, opening(4), 30, 35)
 	if len(row) != 2*versionSize || row.At(35).Count != 3 {
 		t.Errorf("%d bytes, count %d at 35, want two versions", len(row), row.At(35).Count)
 	}
+
 	row = row.With(50, opening(5))
 	if len(row) != versionSize {
 		t.Errorf("%d bytes, want one version", len(row))
@@ -100,10 +108,12 @@ func TestDocExample(t *testing.T) {
 	}
 	leaves := exampleLeaves(t)[:4]
 	log, _ := Log{}.Append(leaves...)
+
 	var b strings.Builder
 	line := func(format string, args ...any) {
 		b.WriteString("//\t" + strings.TrimRight(fmt.Sprintf(format, args...), " ") + "\n")
 	}
+
 	short := func(h [32]byte) string { return fmt.Sprintf("%x…", h[:4]) }
 	line("leaf  type  subject    seq  hash")
 	for i, l := range leaves {
@@ -113,15 +123,20 @@ func TestDocExample(t *testing.T) {
 		}
 		line("%-4d  %-4d  %s  %-3d  %s%s", i, l.Type(), short(l.Subject()), l.Seq(), short(l.Hash()), note)
 	}
+
 	line("root of the log            %s", short(log.Root()))
 	b.WriteString("//\n")
 	line("subject    count  standing  chain      value      leaf node")
 	contents := openings(leaves[:3])
+
 	for _, c := range changesOf(contents) {
 		s := subjectOf(c.Key, c.Opening)
-		line("%s  %-5d  %-8d  %s  %s  %s", short(c.Key), c.Opening.Count, c.Opening.Standing, short(c.Opening.Chain), short(c.Opening.Value()), short(s.leaf))
+		line("%s  %-5d  %-8d  %s  %s  %s", short(c.Key), c.Opening.Count, c.Opening.Standing, short(c.Opening.Chain),
+			short(c.Opening.Value()), short(s.leaf))
 	}
-	line("root of the map, an inner node at bit %d        %s", differ(&changesOf(contents)[0].Key, &changesOf(contents)[1].Key), short(referenceRoot(contents)))
+
+	line("root of the map, an inner node at bit %d        %s",
+		differ(&changesOf(contents)[0].Key, &changesOf(contents)[1].Key), short(referenceRoot(contents)))
 	if !strings.Contains(string(doc), "//\n"+b.String()+"//\n") {
 		t.Errorf("doc.go does not have this example:\n%s", b.String())
 	}

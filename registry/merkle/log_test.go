@@ -57,6 +57,7 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 		}
 		return hashes, nil
 	})
+
 	for i, l := range leaves {
 		hashes, err := tlog.StoredHashes(int64(i), l.Bytes(), reference)
 		if err != nil {
@@ -64,11 +65,13 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 		}
 		all = append(all, hashes...)
 	}
+
 	rapid.Check(t, func(t *rapid.T) {
 		batches := rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 2, 5, 255, 256, 257, 1000}), 1, 10).Draw(t, "batches")
 		if rapid.IntRange(0, 30).Draw(t, "large") == 0 {
 			batches = append(batches, 66_000) // more than 256 full tiles
 		}
+
 		tiles, log, rest := tileStore{}, Log{}, leaves
 		for _, n := range batches {
 			n = min(n, len(rest))
@@ -77,10 +80,12 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 			rest = rest[n:]
 			tiles.add(pieces)
 		}
+
 		root, err := tlog.TreeHash(log.Size(), reference)
 		if err != nil || log.Root() != root || log.Size() != int64(len(leaves)-len(rest)) {
 			t.Fatalf("size %d has the root %v, want %v, %v", log.Size(), log.Root(), root, err)
 		}
+
 		for _, tile := range tlog.NewTiles(tileHeight, 0, log.Size()) {
 			want, err := tlog.ReadTileData(tile, reference)
 			ours := Tile{tile.L, tile.N, tile.W}
@@ -88,6 +93,7 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 				t.Fatalf("size %d: tile %s has %d bytes, want %d, %v", log.Size(), ours.Path(), len(got), len(want), err)
 			}
 		}
+
 		if log.Size() > 0 {
 			checkProofs(t, log, tiles, leaves)
 		}
@@ -125,6 +131,7 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 	if err := tdproof.VerifyConsistency(rfc6962.DefaultHasher, uint64(old.Size()), uint64(size), bytesOf(proof), oldRoot[:], root[:]); err != nil {
 		t.Errorf("the reference refuses the consistency proof: %v", err)
 	}
+
 	for i := range proof {
 		bad := slices.Clone(proof)
 		bad[i][5] ^= 1
@@ -152,10 +159,12 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 		_, err := log.ProveLeaf(index, tiles)
 		wantKind(t, err, Invalid)
 	}
+
 	for _, size := range []int64{-1, 0, 1001} {
 		_, err := log.ProveGrowth(size, tiles)
 		wantKind(t, err, Invalid)
 	}
+
 	for _, size := range []int64{-1, maxSize + 1} {
 		_, err := OpenLog(size, tiles)
 		wantKind(t, err, Invalid)
@@ -171,6 +180,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	wantKind(t, CheckLeaf(proof, 1000, root, 300, leaves[301]), Unproven)
 	wantKind(t, CheckLeaf(proof[1:], 1000, root, 300, leaves[300]), Unproven)
 	wantKind(t, CheckLeaf(append(proof, Hash{}), 1000, root, 300, leaves[300]), Unproven)
+
 	for _, size := range []int64{-1, 0, 300, 1 << 62, 1<<63 - 1} { // tlog does not return for the last
 		wantKind(t, CheckLeaf(proof, size, root, 300, leaves[300]), Unproven)
 		wantKind(t, CheckGrowth(proof, size, root, 300, root), Unproven)
@@ -180,12 +190,14 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	tiles["tile/0/001"][40] ^= 1
 	_, err = log.ProveLeaf(300, tiles)
 	wantKind(t, err, Damaged)
+
 	_, err = log.ProveGrowth(400, tiles)
 	wantKind(t, err, Damaged)
 	tiles["tile/0/003"][40] ^= 1
 	if again, err := OpenLog(1000, tiles); err != nil || again.Root() == root {
 		t.Errorf("OpenLog with an altered tile: want another root and no error, got error %v", err)
 	}
+
 	tiles["tile/0/003"] = tiles["tile/0/003"][:64]
 	_, err = OpenLog(1000, tiles)
 	wantKind(t, err, Damaged)

@@ -25,12 +25,14 @@ func TestMapModel(t *testing.T) {
 		current := map[Key]Opening{}
 		var m, published Map
 		publishedContents := map[Key]Opening{} // the contents of the published map
+
 		for range rapid.IntRange(1, 8).Draw(t, "batches") {
 			batch := map[Key]Opening{}
 			for range rapid.IntRange(0, 40).Draw(t, "changes") {
 				k := clusteredKeys.Draw(t, "key")
 				batch[k] = Opening{current[k].Count + 1, Standing(rapid.Byte().Draw(t, "standing")), Hash(k)}
 			}
+
 			size := m.Size() + 1 + int64(len(batch))
 			changes := changesOf(batch)
 			next, err := m.Update(size, changes, store.cursor(), store.save)
@@ -42,12 +44,14 @@ func TestMapModel(t *testing.T) {
 			store.write(size, changes, published.Size())
 			maps.Copy(current, batch)
 			checkMap(t, m, current, store)
+
 			checkMap(t, published, publishedContents, store)
 			if rapid.Bool().Draw(t, "publish") {
 				published = m
 				publishedContents = maps.Clone(current)
 			}
 		}
+
 		checkStored(t, m, published, store)
 	})
 }
@@ -64,6 +68,7 @@ func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStor
 			fetched.set(k, row)
 			count++
 		}
+
 		if count > bucketSize {
 			t.Fatalf("the range of %x has %d rows, want at most %d", c.Key, count, bucketSize)
 		}
@@ -90,12 +95,14 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 	if got, want := m.Root(), referenceRoot(contents); got != want {
 		t.Fatalf("%d subjects at size %d have the root %x, want %x", len(contents), m.Size(), got[:], want[:])
 	}
+
 	asked := []Key{{}}
 	for i, c := range changesOf(contents) {
 		if i%(1+len(contents)/8) == 0 {
 			asked = append(asked, c.Key, Key(flipped(c.Key[:], i%256)))
 		}
 	}
+
 	for _, k := range asked {
 		proof, err := m.Prove(k, store.cursor())
 		if err != nil {
@@ -120,6 +127,7 @@ func checkStored(t rapid.TB, m, published Map, store *memStore) {
 			changes = append(changes, Change{k, o})
 		}
 	}
+
 	back, err := loaded.Update(published.Size(), changes, store.cursor(), nil)
 	if err != nil || back.Root() != published.Root() {
 		t.Fatalf("went back to %x, %v, want %x", back.Root(), err, published.Root())
@@ -148,6 +156,7 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 	for range 1000 {
 		contents[randomKey(r)] = Opening{Count: r.Uint64N(9) + 1, Standing: Active}
 	}
+
 	want := referenceRoot(contents)
 	var buckets map[string]Hash
 	for _, batch := range []int{1, 7, 100, 1000} {
@@ -155,6 +164,7 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 		m := Map{}
 		all := changesOf(contents)
 		r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+
 		for changes := range slices.Chunk(all, batch) {
 			sorted(changes)
 			size := m.Size() + int64(len(changes))
@@ -164,6 +174,7 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 			}
 			store.write(size, changes)
 		}
+
 		if m.Root() != want {
 			t.Errorf("batches of %d: root %x, want %x", batch, m.Root(), want)
 		}
@@ -172,6 +183,7 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 		}
 		buckets = store.buckets
 	}
+
 	if len(buckets) < 1000/bucketSize {
 		t.Errorf("got %d buckets, want at least %d", len(buckets), 1000/bucketSize)
 	}

@@ -69,6 +69,7 @@ func (m *memStore) load() func() ([]byte, Hash, error) {
 	for name := range m.buckets {
 		names = append(names, name)
 	}
+
 	slices.Sort(names)
 	return func() ([]byte, Hash, error) {
 		if len(names) == 0 {
@@ -103,6 +104,7 @@ func (c *cursor) Next() (Key, Row, error) {
 			return Key{}, nil, nil
 		}
 	}
+
 	r := c.rows[c.shard][c.at]
 	return r.key, r.row, nil
 }
@@ -133,11 +135,13 @@ func referenceTree(contents map[Key]Opening, keys []Key, bit int) Hash {
 		value := sum([]byte{1}, be64(o.Count), []byte{byte(o.Standing)}, o.Chain[:])
 		return sum([]byte{2}, keys[0][:], value[:])
 	}
+
 	var parts [2][]Key
 	for _, k := range keys {
 		side := k[bit/8] >> (7 - bit%8) & 1
 		parts[side] = append(parts[side], k)
 	}
+
 	left := referenceTree(contents, parts[0], bit+1)
 	right := referenceTree(contents, parts[1], bit+1)
 	switch {

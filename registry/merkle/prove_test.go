@@ -14,6 +14,7 @@ func randomMap(tb testing.TB, n int) (Map, map[Key]Opening, *memStore) {
 	for range n {
 		contents[randomKey(r)] = Opening{r.Uint64N(9) + 1, Active, Hash(randomKey(r))}
 	}
+
 	store := newMemStore(3)
 	changes := changesOf(contents)
 	m, err := Map{}.Update(int64(n), changes, store.cursor(), store.save)
@@ -31,10 +32,12 @@ func TestAlteredProofs(t *testing.T) {
 		m, contents, store := randomMap(t, n)
 		changes := changesOf(contents)
 		absent := Key{1}
+
 		var present Key // stays zero, and absent, in the empty map
 		if n > 0 {
 			present = changes[n/2].Key
 		}
+
 		for _, k := range []Key{absent, present} {
 			proof, err := m.Prove(k, store.cursor())
 			if err != nil {
@@ -43,12 +46,15 @@ func TestAlteredProofs(t *testing.T) {
 			if o, err := CheckSubject(proof, m.Root(), k); err != nil || o != contents[k] {
 				t.Fatalf("proved %+v, %v, want %+v", o, err, contents[k])
 			}
+
 			for bit := range 8 * len(proof) {
 				wantRefused(t, flipped(proof, bit), m.Root(), k)
 			}
+
 			for _, f := range forgeProofs(proof, k) {
 				wantRefused(t, f.proof, m.Root(), f.key)
 			}
+
 			root := m.Root()
 			wantRefused(t, proof, Hash(flipped(root[:], 77)), k)
 		}
@@ -95,6 +101,7 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 			}
 			wantRefused(t, forged, m.Root(), k)
 		}
+
 		if proofs != 1 {
 			t.Errorf("%x has %d proofs of absence, want 1", absent, proofs)
 		}
@@ -117,6 +124,7 @@ func TestDamagedRow(t *testing.T) {
 	store.set(changes[4].Key, row[1:])
 	_, err = m.Prove(changes[5].Key, store.cursor())
 	wantKind(t, err, Damaged)
+
 	_, err = BuildMap(10, store.cursor(), nil)
 	wantKind(t, err, Damaged)
 	_, err = m.Update(11, changes[5:6], store.cursor(), nil)
@@ -139,6 +147,7 @@ func TestLoadMapRefuses(t *testing.T) {
 		"overlapping":  {"\x40", "\x60"},
 		"out of order": {"\xc0", "\x40"},
 	}
+
 	for why, names := range cases {
 		t.Run(why, func(t *testing.T) {
 			t.Parallel()
@@ -153,6 +162,7 @@ func TestLoadMapRefuses(t *testing.T) {
 			wantKind(t, err, Damaged)
 		})
 	}
+
 	errRead := errors.New("disk")
 	if _, err := LoadMap(1, func() ([]byte, Hash, error) { return nil, Hash{}, errRead }); !errors.Is(err, errRead) {
 		t.Errorf("with a failing reader: got %v, want %v", err, errRead)

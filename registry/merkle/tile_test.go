@@ -19,11 +19,13 @@ func TestTilePaths(t *testing.T) {
 		"tile/0/x999/x999/x999/999":     {0, 999_999_999_999, 256},
 		"tile/0/x999/x999/x999/999.p/1": {0, 999_999_999_999, 1},
 	}
+
 	for path, want := range cases {
 		if got, err := ParseTile(path); err != nil || got != want || got.Path() != path {
 			t.Errorf("ParseTile(%s) = %+v, %v with path %s, want %+v", path, got, err, got.Path(), want)
 		}
 	}
+
 	for _, path := range []string{
 		"", "tile", "tile/", "tile/0", "tile/0/", "tile/0/0", "tile/0/0000", "tile/00/000", "tile/-1/000",
 		"tile/64/000", "tile/data/000",
@@ -60,6 +62,7 @@ func TestTilesInLog(t *testing.T) {
 		{Entries, 273, 112}: true,
 		{Entries, 273, 113}: false,
 	}
+
 	for tile, want := range cases {
 		if tile.In(70_000) != want {
 			t.Errorf("%s: In(70000) = %t, want %t", tile.Path(), !want, want)
@@ -74,6 +77,7 @@ func TestEntries(t *testing.T) {
 	for _, l := range leaves {
 		bundle = AppendEntry(bundle, l)
 	}
+
 	got, err := ParseEntries(bundle)
 	if err != nil || !slices.Equal(got, leaves) {
 		t.Errorf("round trip: got %d leaves, %v, want the same %d leaves", len(got), err, len(leaves))
@@ -85,10 +89,12 @@ func TestEntries(t *testing.T) {
 	badLength[1]++
 	badVersion := slices.Clone(bundle)
 	badVersion[2+LeafSize+2] = 0
+
 	for _, bad := range [][]byte{nil, bundle[1:], bundle[:len(bundle)-1], tooMany, badLength, badVersion} {
 		_, err := ParseEntries(bad)
 		wantKind(t, err, Invalid)
 	}
+
 	if _, err := ParseEntries(tooMany[2+LeafSize:]); err != nil {
 		t.Errorf("256 entries: unexpected error: %v", err)
 	}

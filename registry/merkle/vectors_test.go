@@ -98,6 +98,7 @@ func exampleLeaves(tb testing.TB) []Leaf {
 	strand := StrandKey(examplePassport, exampleDisclosure)
 	organisation := RecordKey(strings.Replace(examplePassport, "bciqg", "bciqa", 1))
 	policy := PolicyKey("fr")
+
 	const start = 1795000000000
 	var leaves []Leaf
 	add := func(t Type, k Key, seq uint64) {
@@ -108,6 +109,7 @@ func exampleLeaves(tb testing.TB) []Leaf {
 		}
 		leaves = append(leaves, l)
 	}
+
 	seal := func() {
 		l, err := NewSeal(referenceRoot(openings(leaves)), 7, start+int64(len(leaves)))
 		if err != nil {
@@ -115,6 +117,7 @@ func exampleLeaves(tb testing.TB) []Leaf {
 		}
 		leaves = append(leaves, l)
 	}
+
 	add(TypeCreate, passport, 0)
 	add(TypeAccepted, strand, 0)
 	add(TypeUpdate, passport, 1)
@@ -158,6 +161,7 @@ func TestVectors(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	want, err := os.ReadFile(vectorsFile)
 	if err != nil {
 		t.Fatal(err)
@@ -175,6 +179,7 @@ func makeVectors(t *testing.T) vectors {
 	record := RecordKey(examplePassport)
 	credential := CredentialKey(examplePassport, "gym")
 	policy := PolicyKey("fr")
+
 	v.Subjects = []subjectVector{
 		{"record", []string{examplePassport}, record[:]},
 		{"strand", []string{examplePassport, exampleDisclosure}, strand[:]},
@@ -182,6 +187,7 @@ func makeVectors(t *testing.T) vectors {
 		{"policy", []string{"fr"}, policy[:]},
 		{"zone", []string{}, zone[:]},
 	}
+
 	leaves := exampleLeaves(t)
 	for _, l := range leaves {
 		subject := l.Subject()
@@ -189,9 +195,11 @@ func makeVectors(t *testing.T) vectors {
 		hash := l.Hash()
 		v.Leaves = append(v.Leaves, leafVector{l.Type(), subject[:], l.Seq(), l.Time(), commitment[:], l.Bytes(), hash[:]})
 	}
+
 	for _, bad := range badLeaves(leaves[0], leaves[3]) {
 		v.BadLeaf = append(v.BadLeaf, badVector{bad.why, bad.leaf})
 	}
+
 	v.Log = logVectors(t, leaves)
 	v.Openings = openingVectors(openings(leaves))
 	v.Maps = mapVectors(t, leaves)
@@ -214,10 +222,12 @@ func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 			}
 			v.Leaf0, v.Growth = hexOf(leaf), hexOf(growth)
 		}
+
 		all = append(all, v)
 		if size == int64(len(leaves)) {
 			return all
 		}
+
 		var pieces []Piece
 		l, pieces = l.Append(leaves[size])
 		tiles.add(pieces)
@@ -247,6 +257,7 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 		k := Key{0: byte(i % 3 << 6), 15: byte(i % 5), 31: byte(i)}
 		near[k] = Opening{uint64(i + 1), Active, Hash(k)}
 	}
+
 	for _, m := range []struct {
 		note     string
 		contents map[Key]Opening
@@ -265,6 +276,7 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 		}
 		store.write(1, changes)
 		root := made.Root()
+
 		v := mapVector{
 			Note:     m.note,
 			Openings: openingVectors(m.contents),
@@ -272,12 +284,14 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 			Proofs:   []proofVector{},
 			Refused:  []proofVector{},
 		}
+
 		prove := func(note string, k Key) {
 			proof, err := made.Prove(k, store.cursor())
 			if err != nil {
 				t.Fatal(err)
 			}
 			v.Proofs = append(v.Proofs, proofVector{note, k[:], proof})
+
 			for _, bad := range forgeProofs(proof, k) {
 				if bad.why == "too long" && m.note != "one subject" {
 					continue // two such proofs are enough
@@ -285,9 +299,11 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 				v.Refused = append(v.Refused, proofVector{bad.why, bad.key[:], bad.proof})
 			}
 		}
+
 		for _, c := range changes[:min(len(changes), 2)] {
 			prove("present", c.Key)
 		}
+
 		prove("absent", RecordKey("nobody"))
 		prove("absent", Key{15: 9})
 		all = append(all, v)

@@ -97,6 +97,7 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 			`character 5, U+0065, is not in Unicode's composed form, NFC: write "\u00e9t\u00e9"`,
 		},
 	}
+
 	for _, tt := range cases {
 		if err := Check(tt.name); err == nil || !strings.Contains(err.Error(), tt.wantText) {
 			t.Errorf("%s: Check(%+q) = %v, want an error with %q", tt.what, tt.name, err, tt.wantText)
@@ -115,6 +116,7 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 		"lost\ndata":                  false,
 		"lost \uf8ff":                 false,
 	}
+
 	for text, good := range cases {
 		if err := CheckText(text); (err == nil) != good {
 			t.Errorf("CheckText(%+q) = %v, want valid: %t", text, err, good)
@@ -149,6 +151,7 @@ func TestNormal(t *testing.T) {
 		"\u0627\u0653":       "\u0622",
 		"\u212b":             "\u212b",
 	}
+
 	for from, to := range cases {
 		if got := Normal(from); got != to || Normal(got) != got {
 			t.Errorf("Normal(%+q) = %+q, want %+q, also when applied twice", from, got, to)
@@ -173,6 +176,7 @@ func TestFold(t *testing.T) {
 		"aerø":             "Ærø",
 		"société":          "Socie\u0301te\u0301",
 	}
+
 	for query, name := range cases {
 		if !strings.HasPrefix(Fold(name), Fold(query)) {
 			t.Errorf("%q does not find %q: their forms are %q and %q", query, name, Fold(query), Fold(name))

@@ -29,6 +29,7 @@ func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 			}
 		}
 	}
+
 	for reg.log.Size() < 1<<12-1 {
 		leaf, err := merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, int64(start), [32]byte{})
 		check(reg, err)
@@ -47,6 +48,7 @@ func BenchmarkVerify(b *testing.B) {
 	for range 2 {
 		s.mustApply("phone", s.draft(registry.Update, bob, passport([]string{"safe", "phone"}, s.strand)))
 	}
+
 	check(b, s.submitAcceptance(bob, s.strand, true, "sign-1"))
 
 	// This passport has 1,000 operations.
@@ -55,7 +57,9 @@ func BenchmarkVerify(b *testing.B) {
 		s.now = s.now.Add(time.Hour)
 		s.mustApply("phone", s.draft(registry.Update, long, passport([]string{"safe", "phone"})))
 	}
-	s.padTrees(merkle.RecordKey(string(bob)), merkle.RecordKey(string(s.vault)), merkle.StrandKey(string(bob), s.strand.Text), merkle.PolicyKey("fr"))
+
+	s.padTrees(merkle.RecordKey(string(bob)), merkle.RecordKey(string(s.vault)),
+		merkle.StrandKey(string(bob), s.strand.Text), merkle.PolicyKey("fr"))
 	s.publish()
 
 	vault, err := Verify(s.bundle(s.vault, 0), trust, nil, s.clock())
@@ -65,6 +69,7 @@ func BenchmarkVerify(b *testing.B) {
 	newPolicy := s.bundle(bob, 0, s.strand)
 	knownPolicy := s.bundle(bob, 0, s.strand)
 	knownPolicy.Policy.Entries = nil
+
 	for _, c := range []struct {
 		name   string
 		bundle *Bundle
@@ -89,6 +94,7 @@ func BenchmarkVerify(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
+
 			b.ReportMetric(float64(len(text)), "bytes")
 			b.ReportMetric(float64(gzippedSize(text)), "gzipped-bytes")
 		})

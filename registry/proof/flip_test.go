@@ -27,12 +27,14 @@ func flipBits(t *testing.T, parts int) {
 	// The verifier has seen both records before. Then the passport changes.
 	vault := s.verify(s.bundle(s.vault, 0), nil)
 	alice := s.verify(s.bundle(s.alice, 0), nil)
+
 	known := func(k merkle.Key) *Subject {
 		if found := vault.Subject(k); found != nil {
 			return found
 		}
 		return alice.Subject(k)
 	}
+
 	s.mustApply("safe", s.draft(registry.Update, s.alice, passport([]string{"safe"}, s.strand)))
 	s.publish()
 	for name, b := range map[string]*Bundle{"passport": s.bundle(s.alice, 4, s.strand), "organisation": s.bundle(s.vault, 0)} {
@@ -56,6 +58,7 @@ func flipBits(t *testing.T, parts int) {
 								i, text[max(0, i-40):min(len(text), i+10)])
 						}
 					}
+
 					text[i] ^= bit
 				}
 			})

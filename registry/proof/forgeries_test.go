@@ -188,6 +188,7 @@ var forgeries = map[string]struct {
 			Status: registry.OrgRevoked,
 			Epoch:  1,
 		}, "desk"))
+
 		q.publish()
 		q.b = q.bundle(q.vault, 0)
 		q.b.Record.Entries = q.b.Record.Entries[:2]
@@ -311,6 +312,7 @@ func TestVerifyRefusesForgedBundles(t *testing.T) {
 			s := newScene(t)
 			q := &verifyArgs{scene: s, b: s.bundle(s.alice, 0, s.strand), trust: s.trust(), now: s.clock()}
 			c.tamper(q)
+
 			b, err := ParseBundle(q.b.JSON())
 			if err == nil {
 				_, err = Verify(b, q.trust, q.known, q.now)

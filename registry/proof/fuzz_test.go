@@ -16,6 +16,7 @@ func FuzzParseBundle(f *testing.F) {
 	for _, b := range []*Bundle{s.bundle(s.alice, 0, s.strand), s.bundle(s.vault, 0), s.bundle(s.alice, 4)} {
 		f.Add(b.JSON())
 	}
+
 	trust := s.trust()
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		b, err := ParseBundle(raw)
@@ -30,6 +31,7 @@ func FuzzParseBundle(f *testing.F) {
 		if err != nil || !bytes.Equal(again.JSON(), text) {
 			t.Fatalf("%v: %q is written as %q", err, raw, text)
 		}
+
 		Join(b, again) // must not panic
 		if _, err := Verify(b, trust, known, s.clock()); err != nil && !errors.Is(err, registry.Unverifiable) {
 			t.Errorf("Verify: got kind %s (%v), want unverifiable", registry.KindOf(err), err)
@@ -43,6 +45,7 @@ func FuzzParsePages(f *testing.F) {
 	first.Record.Entries = first.Record.Entries[:1]
 	first.Record.More = true
 	f.Add(append(first.JSON(), s.bundle(s.alice, 1).JSON()...))
+
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if _, err := ParsePages(raw); err != nil && !errors.Is(err, registry.Unverifiable) {
 			t.Errorf("got kind %s (%v), want unverifiable", registry.KindOf(err), err)
@@ -66,6 +69,7 @@ func FuzzParseTrust(f *testing.F) {
 	b := s.bundle(s.vault, 0)
 	f.Add(trustText)
 	f.Add(strings.Replace(trustText, "quorum both", "quorum none", 1))
+
 	f.Fuzz(func(t *testing.T, text string) {
 		trust, err := ParseTrust([]byte(text))
 		if err != nil {

@@ -20,11 +20,13 @@ func TestHistories(t *testing.T) {
 	if len(files) < 10 {
 		t.Fatalf("found %d histories, want at least 10", len(files))
 	}
+
 	for _, path := range files {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			t.Parallel()
 			text, err := os.ReadFile(path)
 			check(t, err)
+
 			var h struct {
 				Policy string
 				Steps  []struct {
@@ -32,6 +34,7 @@ func TestHistories(t *testing.T) {
 					Operation, Status string
 				}
 			}
+
 			check(t, json.Unmarshal(text, &h, json.MatchCaseInsensitiveNames(true)))
 			reg := emptyMemRegistry(t)
 			policy, err := registry.ParsePolicy([]byte(h.Policy), nil)
@@ -39,6 +42,7 @@ func TestHistories(t *testing.T) {
 			if policy.Country != "fr" {
 				return // the registry has the log of one country
 			}
+
 			reg.logPolicy(policy, h.Policy)
 
 			// Histories contain invalid steps, whose refusals are ignored here.
@@ -50,6 +54,7 @@ func TestHistories(t *testing.T) {
 					reg.submitStatusText(step.Status)
 				}
 			}
+
 			reg.publish()
 			for id := range reg.records {
 				reg.compare(t, id, reg.bundle(id, 0), nil, false)
@@ -80,6 +85,7 @@ func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Know
 	if r.Status() == registry.Erased {
 		return a
 	}
+
 	got := *r.History().Lineage()
 	expected := *want.Lineage()
 	got.Recent, expected.Recent = nil, nil // a verifier judges no quotas
@@ -94,6 +100,7 @@ func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Know
 			t.Fatalf("got standing %s and accreditation %+v, want %s and %+v", r.Standing(), got, standing, acc)
 		}
 	}
+
 	for _, s := range a.Strands {
 		if state := want.Acceptance(s.Digest); s.Accepted != nil && (state == nil || *s.Accepted != *state) {
 			t.Fatalf("got acceptance %+v, want %+v", s.Accepted, state)

@@ -146,6 +146,7 @@ func (reg *memRegistry) logPolicy(p *registry.Policy, text string) {
 		JWS:  text,
 		Salt: reg.appendLeaf(merkle.TypePolicy, k, s.opening.Count, text),
 	})
+
 	reg.policy = p
 	for _, r := range reg.records {
 		r.SetPolicy(reg.policy)
@@ -159,6 +160,7 @@ func (reg *memRegistry) submit(op *registry.Operation) error {
 	if r == nil {
 		r = registry.NewReplay(reg.policy)
 	}
+
 	o, err := r.Apply(op, reg.now)
 	if err != nil || o.Known {
 		return err
@@ -176,6 +178,7 @@ func (reg *memRegistry) submit(op *registry.Operation) error {
 		s.standing = standing
 		s.standings++
 	}
+
 	s.entries = append(s.entries, e)
 	reg.tick()
 	return nil
@@ -201,6 +204,7 @@ func (reg *memRegistry) submitStatusText(text string) error {
 	if o, err := r.ApplyStatus(st, reg.now); err != nil || o.Known {
 		return err
 	}
+
 	k := merkle.RecordKey(string(st.Sub))
 	s := reg.subject(k)
 	s.entries = append(s.entries, Entry{
@@ -208,6 +212,7 @@ func (reg *memRegistry) submitStatusText(text string) error {
 		JWS:  text,
 		Salt: reg.appendLeaf(standingTypes[st.Status], k, s.standings, text),
 	})
+
 	s.standing = st.Status
 	s.standings++
 	reg.tick()
@@ -223,10 +228,12 @@ func (reg *memRegistry) submitAcceptance(passport registry.ID, d registry.Disclo
 		Accepted: &accepted,
 		Iat:      reg.now.Unix(),
 	}
+
 	msg, err := c.Sign(key(signer), signer)
 	check(reg, err)
 	a, err := registry.ParseAcceptance([]byte(msg.Compact()))
 	check(reg, err)
+
 	provider := reg.records[a.Iss]
 	if provider == nil {
 		provider = registry.NewReplay(reg.policy)
@@ -234,10 +241,12 @@ func (reg *memRegistry) submitAcceptance(passport registry.ID, d registry.Disclo
 	if o, err := reg.records[passport].ApplyAcceptance(a, provider, reg.now); err != nil || o.Known {
 		return err
 	}
+
 	typ := merkle.TypeWithdrawn
 	if accepted {
 		typ = merkle.TypeAccepted
 	}
+
 	k := merkle.StrandKey(string(passport), d.Text)
 	s := reg.subject(k)
 	s.entries = append(s.entries, Entry{
@@ -245,6 +254,7 @@ func (reg *memRegistry) submitAcceptance(passport registry.ID, d registry.Disclo
 		JWS:  msg.Compact(),
 		Salt: reg.appendLeaf(typ, k, s.opening.Count, msg.Compact()),
 	})
+
 	reg.tick()
 	return nil
 }
@@ -258,12 +268,14 @@ func (reg *memRegistry) publish() {
 			reg.rows.all = append(reg.rows.all, row{k, reg.subjects[k].opening})
 		}
 	}
+
 	var err error
 	reg.sealedMap, err = merkle.BuildMap(reg.log.Size(), reg.rows, nil)
 	check(reg, err)
 	reg.seal = Seal{Root: Bytes32(reg.sealedMap.Root()), Epoch: 1, Time: reg.now}
 	leaf, err := merkle.NewSeal(reg.sealedMap.Root(), reg.seal.Epoch, int64(reg.seal.Time))
 	check(reg, err)
+
 	reg.append(leaf)
 	reg.sign()
 }
@@ -273,6 +285,7 @@ func (reg *memRegistry) sign() {
 	reg.Helper()
 	root := reg.log.Root()
 	text := log.Checkpoint{Origin: reg.origin, Size: uint64(reg.log.Size()), Hash: root[:]}.Marshal()
+
 	var signers []note.Signer
 	for _, c := range reg.cosigners {
 		if c.at.IsZero() {
@@ -280,6 +293,7 @@ func (reg *memRegistry) sign() {
 		}
 		signers = append(signers, c)
 	}
+
 	signed, err := signNote(string(text), reg.origin, signers...)
 	check(reg, err)
 	reg.proof = reg.logProof(reg.log.Size()-1, []byte(signed))
@@ -320,6 +334,7 @@ func (reg *memRegistry) history(id registry.ID, from uint64) *History {
 	if r := reg.records[id]; r == nil || r.Lineage().Status == registry.Erased {
 		return h
 	}
+
 	var count uint64
 	for _, e := range reg.subject(k).entries {
 		if count >= from {
@@ -327,6 +342,7 @@ func (reg *memRegistry) history(id registry.ID, from uint64) *History {
 		}
 		count += (&History{Entries: []Entry{e}}).leaves()
 	}
+
 	if len(h.Entries) > 0 {
 		h.From = from
 	}
@@ -340,6 +356,7 @@ func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Di
 		k := merkle.PolicyKey("fr")
 		b.Policy = &History{Map: reg.mapProof(k), Entries: reg.subject(k).entries}
 	}
+
 	for _, d := range shown {
 		k := merkle.StrandKey(string(id), d.Text)
 		p := Placement{Disclosure: d.Text, Map: reg.mapProof(k)}
@@ -348,6 +365,7 @@ func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Di
 			p.Chain = &chain
 			p.Last = &s.entries[len(s.entries)-1]
 		}
+
 		b.Strands = append(b.Strands, p)
 		if !slices.ContainsFunc(b.Providers, func(h History) bool { return h.ID == d.Strand.Provider }) {
 			b.Providers = append(b.Providers, History{

@@ -21,6 +21,7 @@ func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 		p := &randomHistory{scene: newScene(tt), seen: map[merkle.Key]*Subject{}}
 		p.passports = []registry.ID{p.alice}
 		p.organisations = []registry.ID{p.vault}
+
 		t.Repeat(map[string]func(*rapid.T){
 			"passport":     func(t *rapid.T) { p.operation(t, &p.passports, p.passport) },
 			"organisation": func(t *rapid.T) { p.operation(t, &p.organisations, p.organisation) },
@@ -34,6 +35,7 @@ func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 			"batch":  func(*rapid.T) { p.batch = true },
 			"verify": p.verifyAll,
 		})
+
 		p.verifyAll(t)
 	})
 }
@@ -72,6 +74,7 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 		registry.Update, registry.Create, registry.Update, registry.Recover, registry.Recover,
 		registry.Deactivate, registry.Erase,
 	}).Draw(t, "act")
+
 	id := rapid.SampledFrom(*ids).Draw(t, "id")
 
 	// Adjust the act to the record's status, so that histories often get as far as an erasure.
@@ -84,6 +87,7 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 		act, p.batch = registry.Erase, false
 		p.now = p.now.Add(time.Duration(rapid.SampledFrom([]int{73, 24 * 31}).Draw(t, "hours")) * time.Hour)
 	}
+
 	c := p.draft(act, id, record(t))
 	c.Iat += int64(rapid.SampledFrom([]int{0, -600, 600}).Draw(t, "iat"))
 
@@ -99,16 +103,19 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 		}
 		signers = append([]string{"vault"}, keyNames...)
 	}
+
 	var ds []registry.Disclosure
 	if c.Record != nil && slices.Contains(c.Record.Strands, p.strand.Digest) && act != registry.Deactivate && act != registry.Erase {
 		ds = append(ds, p.strand)
 	}
+
 	op, err := c.Sign(key(rapid.SampledFrom(signers).Draw(t, "signer")), ds...)
 	check(t, err)
 	if err := p.submit(op); err != nil {
 		t.Logf("%s: %v", act, err)
 		return
 	}
+
 	t.Logf("%s %s", act, op.ID)
 	if act == registry.Create {
 		*ids = append(*ids, op.ID)
@@ -118,7 +125,9 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 func (p *randomHistory) status(t *rapid.T) {
 	id := rapid.SampledFrom(p.organisations).Draw(t, "id")
 	err := p.submitStatus(registry.StatusContent{
-		Sub: id, Head: p.records[id].Lineage().Head, Epoch: 1,
+		Sub:   id,
+		Head:  p.records[id].Lineage().Head,
+		Epoch: 1,
 		Status: rapid.SampledFrom([]registry.OrgStatus{
 			registry.OrgActive, registry.OrgActive, registry.OrgSuspended,
 		}).Draw(t, "status"),
@@ -167,12 +176,15 @@ func (p *randomHistory) verifyAll(t *rapid.T) {
 		if before := p.seen[merkle.RecordKey(string(id))]; before != nil {
 			from = before.Opening.Count
 		}
+
 		var shown []registry.Disclosure
 		if r := p.records[id]; r.Lineage().Status == registry.Active && slices.Contains(r.InForce().Strands, p.strand.Digest) {
 			shown = append(shown, p.strand)
 		}
+
 		a := p.compare(t, id, p.bundle(id, from, shown...), known, p.skipUndoStack)
 		p.seen[merkle.RecordKey(string(id))] = a.Record(id)
 	}
+
 	p.tick()
 }

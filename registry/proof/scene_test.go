@@ -35,10 +35,12 @@ func passport(rotation []string, ds ...registry.Disclosure) *registry.Record {
 		Kind: registry.Passport,
 		Keys: []registry.Key{{ID: "grant-1", Key: key("grant-1").Multikey(), Use: []registry.Use{registry.UseGrant}}},
 	}
+
 	r.Rotation = multikeys(rotation)
 	for _, d := range ds {
 		r.Strands = append(r.Strands, d.Digest)
 	}
+
 	for i := len(r.Strands); i < 8; i++ {
 		r.Strands = append(r.Strands, registry.DigestOf(sha256.Sum256([]byte{byte(i)})))
 	}
@@ -134,11 +136,13 @@ func (reg *memRegistry) rewriteSalt(id registry.ID, entry int) {
 	s := reg.subject(k)
 	s.entries[entry].Salt[0] ^= 1
 	again := Subject{Key: k}
+
 	for i, e := range s.entries {
 		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
 		check(reg, err)
 		check(reg, again.add(actTypes[op.Act], uint64(i), &e, e.Salt))
 	}
+
 	s.opening = again.Opening
 	reg.publish()
 }

@@ -16,12 +16,14 @@ func TestExampleFilesAreUpToDate(t *testing.T) {
 	s := newScene(t)
 	alice := s.bundle(s.alice, 0, s.strand)
 	alice.Providers[0] = *s.history(s.vault, 0)
+
 	for name, want := range map[string][]byte{"alice.json": alice.JSON(), "trust": []byte(trustText)} {
 		path := filepath.Join("testdata", name)
 		if *update {
 			check(t, os.MkdirAll("testdata", 0o755))
 			check(t, os.WriteFile(path, want, 0o644))
 		}
+
 		got, err := os.ReadFile(path)
 		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s differs from what the test makes (%v): run with -update and look at the difference", path, err)

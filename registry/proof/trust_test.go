@@ -16,6 +16,7 @@ func TestParseTrust(t *testing.T) {
 	log := "log " + verifierKey(originFR, logKeyType, key(originFR))
 	one := "witness one " + verifierKey("w.example/1", cosignerKeyType, key("1"))
 	two := "witness two " + verifierKey("w.example/2", cosignerKeyType, key("2"))
+
 	cases := map[string]struct{ text, wantText string }{
 		"tabs, comments and a url": {"\t # a comment\n\n" + log + "\thttps://registry.example/ \n quorum\tnone", ""},
 		"groups of groups":         {log + "\n" + one + "\n" + two + "\ngroup a 1 one\ngroup b all a two\nquorum b", ""},
@@ -71,6 +72,7 @@ func TestParseTrust(t *testing.T) {
 		"a carriage return": {log + "\r\nquorum none", "line 1: control character"},
 		"a large file":      {strings.Repeat("#", MaxTrust+1), "expected at most 65536"},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

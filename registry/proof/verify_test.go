@@ -46,6 +46,7 @@ func TestVerify(t *testing.T) {
 	case !st.Accepted.Accepted:
 		t.Error("provider known: Accepted.Accepted = false, want true")
 	}
+
 	alice := a.Record(s.alice)
 	switch {
 	case alice.Status() != registry.Active:
@@ -92,6 +93,7 @@ func TestVerifyErased(t *testing.T) {
 	s.now = s.now.Add(73 * time.Hour)
 	s.mustApply("safe", s.draft(registry.Erase, s.alice, nil))
 	s.publish()
+
 	erased := s.verify(s.bundle(s.alice, 4), alice.Subject)
 	if r := erased.Record(s.alice); r.Status() != registry.Erased || r.History() != nil {
 		t.Errorf("got %+v, want an erased record without history", r)
@@ -108,6 +110,7 @@ func TestVerifyErased(t *testing.T) {
 	b.Record = &History{ID: s.alice, Map: s.mapProof(k), From: 6, Entries: []Entry{again}}
 	_, err := Verify(b, s.trust(), erased.Subject, s.clock())
 	wantUnverifiable(t, err, "the entries begin after 6 others, and the asker knows 0")
+
 	b.Record = nil
 	b.Providers = []History{{ID: s.alice, Map: s.mapProof(k)}}
 	_, err = Verify(b, s.trust(), erased.Subject, s.clock())
@@ -139,6 +142,7 @@ func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 		"another id":        {func(_ *scene, k *registry.Key) { k.ID = "sign-2" }, registry.NotAccepted},
 		"another key by id": {func(_ *scene, k *registry.Key) { k.Key = key("sign-2").Multikey() }, registry.NotAccepted},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -167,21 +171,25 @@ func TestJoinCombinesPages(t *testing.T) {
 	if from != 2 || !more {
 		t.Fatalf("the next page begins at %d, %v, want 2, after the create and its standing", from, more)
 	}
+
 	s.mustApply("vault", s.draft(registry.Update, s.vault, organisation("Vault One", "https://two.example/")))
 	s.publish()
 	last := s.bundle(s.vault, from)
 	if _, more := last.Next(); more {
 		t.Error("there is a page after the last")
 	}
+
 	joined, err := Join(first, last)
 	check(t, err)
 	if got := s.verify(joined, nil).Record(s.vault).History().InForce().Endpoints[0].URL; got != "https://two.example/" {
 		t.Errorf("the joined history ends with the endpoint %s, want https://two.example/", got)
 	}
+
 	_, err = Join(first, s.bundle(s.vault, 3))
 	wantUnverifiable(t, err, "the page begins after 3 entries: expected 2")
 	_, err = Join(first, s.bundle(s.alice, 2))
 	wantUnverifiable(t, err, "not about the same record")
+
 	whole := s.bundle(s.vault, 0)
 	if got, err := Join(first, whole); err != nil || got != whole {
 		t.Errorf("Join with a page that has the whole history: want that page, got error %v", err)
@@ -195,17 +203,20 @@ func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)
 	vault := s.verify(old, nil)
+
 	check(t, s.submitStatus(registry.StatusContent{
 		Sub:    s.vault,
 		Head:   s.vault.Create(),
 		Status: registry.OrgSuspended,
 		Epoch:  1,
 	}, "desk"))
+
 	s.publish()
 	a := s.verify(s.bundle(s.alice, 0, s.strand), vault.Subject)
 	if got := a.Strands[0]; got.Withheld != registry.ProviderSuspended || len(got.Endpoints) > 0 {
 		t.Errorf("got strand %+v, want it withheld because its provider is suspended", got)
 	}
+
 	from := a.Record(s.vault).From()
 	if from != 3 || a.Record(s.vault).History() != nil {
 		t.Errorf("From() = %d, want 3 and no current history", from)
@@ -213,6 +224,7 @@ func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	if got := s.verify(s.bundle(s.vault, from), a.Subject).Record(s.vault); got.Standing() != registry.OrgSuspended || got.From() != 4 {
 		t.Errorf("got vault %+v, want it suspended, with 4 entries known", got)
 	}
+
 	_, err := Verify(old, s.trust(), a.Subject, s.clock())
 	wantUnverifiable(t, err, "has 3 entries in the map, and 4 were proved before")
 }

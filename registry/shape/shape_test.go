@@ -66,12 +66,14 @@ func TestShapeVectors(t *testing.T) {
 			t.Errorf("%s: got %q, %v, want %q, %q", r.Record, month, err, r.Month, r.Reason)
 		}
 	}
+
 	for _, f := range v.Files {
 		if records, bad, err := countLines(f.Shape, f.Month, strings.NewReader(f.Text)); records != f.Records || len(bad) != f.Bad {
 			t.Errorf("%s: got %d records, bad lines %v, %v, want %d records and %d bad lines",
 				f.About, records, bad, err, f.Records, f.Bad)
 		}
 	}
+
 	for _, n := range v.Names {
 		parts, ok := shape.ParseName(n.Name)
 		if parts != n.Parts || ok && parts.String() != n.Name || v.Permission.Shows(n.Name) != n.Shown {
@@ -85,6 +87,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, s := range shape.All() {
 		switch _, known := dpv.PersonalData(s.Class); {
 		case !known:
@@ -94,6 +97,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 		case s.Members()[0].Name != "id":
 			t.Errorf("shape %s: Members()[0].Name = %v, want id", s.Name, s.Members()[0].Name)
 		}
+
 		_, row, _ := strings.Cut(string(manual), "\n| `"+s.Name+"` |")
 		row, _, _ = strings.Cut(row, "\n")
 		for _, m := range s.Members()[1:] {
@@ -103,6 +107,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 			}
 		}
 	}
+
 	if (shape.Shape{Name: "later"}).Check([]byte("{}")) == nil {
 		t.Error("Check of an unknown shape = nil, want an error")
 	}
@@ -114,16 +119,19 @@ func TestLongLinesAndBrokenReads(t *testing.T) {
 		const begin = `{"id":"a","endTime":"2026-03-14","name":"x","pad":"`
 		return begin + strings.Repeat("p", n-len(begin)-2) + "\"}\r\n"
 	}
+
 	text := "\ufeff" + padded(shape.MaxLine) + padded(shape.MaxLine+1) + padded(3<<20) + "{\"name\":\"\xe9\"}\n" + padded(99)
 	records, bad, err := countLines("viewing", "", strings.NewReader(text))
 	if records != 2 || len(bad) != 3 || err != nil {
 		t.Fatalf("got %d records, bad lines %v, %v, want 2 records and 3 bad lines", records, bad, err)
 	}
+
 	for i, want := range []string{"longer than", "longer than", "not UTF-8"} {
 		if bad[i].Number != i+2 || !strings.Contains(bad[i].Bad.Error(), want) {
 			t.Errorf("line %d: got %v, want %q", bad[i].Number, bad[i].Bad, want)
 		}
 	}
+
 	cut := io.MultiReader(strings.NewReader(padded(99)+`{"id"`), iotest.ErrReader(io.ErrUnexpectedEOF))
 	if records, bad, err := countLines("viewing", "", cut); records != 1 || bad != nil || err != io.ErrUnexpectedEOF {
 		t.Errorf("failing reader: got %d records, bad lines %v, %v, want 1 record, no bad line and ErrUnexpectedEOF",

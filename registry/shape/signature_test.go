@@ -49,10 +49,12 @@ func TestSignatureVectors(t *testing.T) {
 		Epoch                   uint64
 		Key                     registry.KeySpan
 	}
+
 	text, err := os.ReadFile("testdata/signatures.json")
 	if err := cmp.Or(err, json.Unmarshal(text, &cases, json.MatchCaseInsensitiveNames(true))); err != nil {
 		t.Fatal(err)
 	}
+
 	example, shop, alice := signedExample(t)
 	for _, c := range cases {
 		t.Run(c.Name, func(t *testing.T) {
@@ -88,6 +90,7 @@ func FuzzCutSignature(f *testing.F) {
 	example, _, alice := signedExample(f)
 	f.Add(example)
 	sh, _ := shape.Find("purchase")
+
 	f.Fuzz(func(t *testing.T, file []byte) {
 		lines, signature, err := sh.CutSignature(file, alice)
 		if !bytes.HasPrefix(file, lines) || signature != nil && err != nil {

@@ -31,15 +31,22 @@ type actor struct {
 
 func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	fx := fixtureOn(rt, openMem(rt, fs))
+
 	// With a small sweep limit, due rows pile up.
 	fx.store.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
 	a := &actor{
 		fixture:    fx,
 		rt:         rt,
 		remembered: provedSubjects{},
-		m: &model{policy: fx.store.Policy(), records: map[registry.ID]*modelRecord{},
-			acceptances: map[registry.OpID]bool{}, entries: []registry.EntryType{registry.EntryPolicy}, last: fx.store.LastTime()},
+		m: &model{
+			policy:      fx.store.Policy(),
+			records:     map[registry.ID]*modelRecord{},
+			acceptances: map[registry.OpID]bool{},
+			entries:     []registry.EntryType{registry.EntryPolicy},
+			last:        fx.store.LastTime(),
+		},
 	}
+
 	for _, name := range []string{"Vault", "Fault"} {
 		o := &org{person: *newPerson(rt), signKey: testkit.Key(), name: name, url: "https://vault.example/"}
 		a.orgs = append(a.orgs, o)
@@ -69,6 +76,7 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	if before {
 		a.m.entries = append(a.m.entries, registry.EntrySeal)
 	}
+
 	known, want := a.m.operation(op, a.now)
 	var r Result
 	var err error
@@ -89,6 +97,7 @@ func (a *actor) send(p *person, op *registry.Operation) {
 		}
 		a.m.sweep(at)
 	}
+
 	if err == nil {
 		err = r.Err
 	}
@@ -116,6 +125,7 @@ func (a *actor) proposeSealed(before, after bool, c Command) Result {
 	if after {
 		commands = append(commands, seal)
 	}
+
 	results := a.propose(commands...)
 	if before {
 		must(a.rt, results[0].Err)
@@ -178,6 +188,7 @@ func (a *actor) drawStrands(p *person) (ds []registry.Digest, sent []registry.Di
 		if slices.Contains(ds, d.Digest) {
 			continue
 		}
+
 		ds = append(ds, d.Digest)
 		clash := slices.ContainsFunc(sent, func(x registry.Disclosure) bool { return x.Strand.ID == d.Strand.ID })
 		if !clash && rapid.IntRange(0, 3).Draw(a.rt, "send") > 0 {
@@ -203,6 +214,7 @@ func (a *actor) act() {
 		a.createRandomPassport()
 		return
 	}
+
 	k := rapid.IntRange(0, len(p.keys)-1).Draw(a.rt, "key")
 	switch rapid.IntRange(0, 9).Draw(a.rt, "act") {
 	case 0:
@@ -235,6 +247,7 @@ func (a *actor) expireDisclosures() {
 		a.accept(p)
 		a.send(p, a.signOp(p, registry.Update, len(p.keys)-1, "", p.record()))
 	}
+
 	a.now += window + 1000
 	for range rapid.IntRange(0, 3).Draw(a.rt, "again") {
 		a.sendAgain()
@@ -247,6 +260,7 @@ func (a *actor) sendAgain() {
 	if len(a.people) == 0 {
 		return
 	}
+
 	p := oneOf(a.rt, a.people, "person")
 	var sent []registry.Disclosure
 	for _, d := range a.spare {
@@ -283,12 +297,14 @@ func (a *actor) sendStatus(o *org) {
 	st := rapid.SampledFrom([]registry.OrgStatus{
 		registry.OrgActive, registry.OrgActive, registry.OrgSuspended,
 	}).Draw(a.rt, "status")
+
 	msg, err := registry.StatusContent{Sub: o.id, Head: o.head, Status: st, Epoch: 1, Iat: a.now.Unix()}.Sign(a.accreditationKey)
 	must(a.rt, err)
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(a.rt, err)
 	r := a.m.records[o.id]
 	at := a.m.nextTime(a.now)
+
 	next, want := r.acc.Check(s, registry.StatusEnv{
 		Now:     a.m.nextTime(a.now),
 		Policy:  a.m.policy,
@@ -298,6 +314,7 @@ func (a *actor) sendStatus(o *org) {
 			return r.lineage.Seq, r.ops[r.lineage.Seq].Record, nil
 		},
 	})
+
 	res, err := a.submit(a.store.Check(s, a.now))
 	if res.Known {
 		return
@@ -342,6 +359,7 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 		Provider:       a.m.records[o.id].lineage,
 		ProviderRecord: a.m.records[o.id].inForce(),
 	}
+
 	if x, ok := r.disclosed[acc.Strand]; ok && slices.Contains(r.inForce().Strands, acc.Strand) {
 		env.Strand = &x.Strand
 	}
@@ -354,6 +372,7 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 	if res.Known {
 		return
 	}
+
 	if registry.KindOf(err) != registry.KindOf(want) {
 		a.rt.Fatalf("acceptance: %v, want %v", err, want)
 	}
@@ -368,6 +387,7 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 		if next.Accepted {
 			typ = registry.EntryAccepted
 		}
+
 		a.m.appendEntry(typ, a.now)
 		a.m.sweep(at)
 	}
@@ -446,6 +466,7 @@ func TestStateMatchesModelOnRandomHistories(t *testing.T) {
 			must(rt, err)
 			rest = rest[n:]
 		}
+
 		wantSameDump(rt, "other batches", dump(rt, other), want)
 		wantSameTrees(rt, other, a.store)
 		must(rt, other.VerifyContent(t.Context()))

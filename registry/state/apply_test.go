@@ -24,6 +24,7 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	if r := fx.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; !errors.Is(r.Err, registry.Unavailable) {
 		t.Errorf("Apply: got %v, want unavailable", r.Err)
 	}
+
 	switch {
 	case s.Policy() != nil:
 		t.Errorf("after the refusal: Policy() = %v, want nil", s.Policy())
@@ -57,6 +58,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	case first.Position != 4:
 		t.Errorf("result of the create: Position = %v, want 4", first.Position)
 	}
+
 	v := fx.record(op.ID)
 	switch {
 	case v.Kind != registry.Passport:
@@ -84,6 +86,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	case v.FinalAt != 0:
 		t.Errorf("view: FinalAt = %v, want 0", v.FinalAt)
 	}
+
 	switch {
 	case len(v.Strands) != 1:
 		t.Errorf("strand in the view: len(Strands) = %v, want 1", len(v.Strands))
@@ -109,6 +112,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	case again.Op != first.Op:
 		t.Errorf("second submission: Op = %v, want %v", again.Op, first.Op)
 	}
+
 	fx.now += 365 * 24 * hourMillis
 	if again := fx.mustSucceed(fx.submitOp(op)); !again.Known {
 		t.Error("a year later: Known = false, want true")
@@ -130,9 +134,11 @@ func TestAcceptance(t *testing.T) {
 	case r.ID != p.id:
 		t.Errorf("result of the acceptance: ID = %v, want %v", r.ID, p.id)
 	}
+
 	if fx.store.Current(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}
+
 	v := fx.record(p.id)
 	switch s := v.Strands[0]; {
 	case s.Withheld != "":
@@ -187,10 +193,12 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 	if fx.store.Current(v.Stamp) {
 		t.Error("a view with the old endpoint is current")
 	}
+
 	v = fx.record(p.id)
 	if got := v.Strands[0].Endpoints; len(got) != 1 || got[0].URL != o.url {
 		t.Errorf("after the move: got endpoints %v, want only %s", got, o.url)
 	}
+
 	fx.now += 1000
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
 	if fx.store.Current(v.Stamp) {
@@ -210,12 +218,14 @@ func TestStandingOfOrganisations(t *testing.T) {
 	fx := newFixture(t)
 	first := fx.store.NextPosition()
 	o := fx.createOrganisation("Vault")
+
 	wantStanding := func(want registry.OrgStatus) {
 		t.Helper()
 		if got := fx.record(o.id).Organisation.Standing; got != want {
 			t.Fatalf("standing %s, want %s", got, want)
 		}
 	}
+
 	wantStanding(registry.OrgPending)
 	accredited := fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgActive, 1))
 	wantStanding(registry.OrgActive)
@@ -226,6 +236,7 @@ func TestStandingOfOrganisations(t *testing.T) {
 	renamed := fx.signOp(&o.person, registry.Update, secondKey, noUndo, o.orgRecord())
 	fx.mustApply(&o.person, renamed)
 	wantStanding(registry.OrgPending)
+
 	o.name = "Vault"
 	fx.now += 1000
 	fx.mustRecover(&o.person, firstKey, renamed.Name, o.orgRecord())
@@ -234,6 +245,7 @@ func TestStandingOfOrganisations(t *testing.T) {
 	// A status cannot name the undone operation, and a revocation is final.
 	fx.now += 1000
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, renamed.Name, registry.OrgActive, 1)))
+
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgRevoked, 2))
 	wantStanding(registry.OrgRevoked)
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, o.head, registry.OrgActive, 2)))
@@ -241,6 +253,7 @@ func TestStandingOfOrganisations(t *testing.T) {
 	// In the journal, operations and changes of standing are numbered separately.
 	entries, err := fx.store.Journal(first, 100)
 	must(t, err)
+
 	var got []registry.EntryType
 	seqs := map[bool]uint64{}
 	for _, e := range entries {
@@ -256,12 +269,15 @@ func TestStandingOfOrganisations(t *testing.T) {
 		case len(e.Object) == 0:
 			t.Errorf("entry %d: len(Object) is not set", e.Position)
 		}
+
 		seqs[isStanding]++
 	}
+
 	want := []registry.EntryType{
 		registry.EntryCreate, registry.EntryPending, registry.EntryActive, registry.EntryUpdate,
 		registry.EntryPending, registry.EntryRecover, registry.EntryActive, registry.EntryRevoked,
 	}
+
 	if !slices.Equal(got, want) {
 		t.Errorf("types %v, want %v", got, want)
 	}
@@ -281,6 +297,7 @@ func TestConfigurationAndLevel(t *testing.T) {
 	if _, err := fx.store.ApplyBatch([]Entry{{Index: 40, Term: 3, Configuration: true, Data: []byte("servers")}}); err != nil {
 		t.Fatal(err)
 	}
+
 	data, index := fx.store.Configuration()
 	applied, term := fx.store.Applied()
 	switch {
@@ -293,9 +310,11 @@ func TestConfigurationAndLevel(t *testing.T) {
 	case term != 3:
 		t.Errorf("after a configuration entry: term = %v, want 3", term)
 	}
+
 	if _, after := fx.store.StateHash(); after != before {
 		t.Error("the Raft configuration has changed the state hash")
 	}
+
 	must(t, fx.store.SetConfiguration([]byte("fewer"), 41))
 	switch data, index := fx.store.Configuration(); {
 	case string(data) != "fewer":

@@ -55,6 +55,7 @@ func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 		p.Version++
 		n.xa.mustSucceed(n.xa.submitPolicy(p, n.xa.accreditationKey))
 	}
+
 	transfer := n.xa.signTransfer(n.xa.createPassport(), "xb")
 	_, err := n.xa.submitOp(transfer)
 	n.wantRefused(registry.Forbidden, "all versions of this registry's policy", err)

@@ -58,17 +58,21 @@ func (g *createGenerator) create() []byte {
 	text := b64([]byte(plain))
 	sum := sha256.Sum256([]byte(text))
 	ds := []string{b64(sum[:])}
+
 	for range 7 {
 		ds = append(ds, b64(g.bytes(32)))
 	}
+
 	slices.Sort(ds)
 	for i := range ds {
 		ds[i] = `{"...":"` + ds[i] + `"}`
 	}
+
 	payload := fmt.Sprintf(`{"v":1,"act":"create","country":"%s","seq":0,"iat":%d,`+
 		`"record":{"kind":"passport","rotation":["%s","%s"],`+
 		`"keys":[{"id":"grant-1","key":"%s","use":["grant"]},{"id":"auth-1","key":"%s","use":["auth"]}],"strands":[%s]}}`,
 		testCountry, g.iat, signer, g.key(), g.key(), g.key(), strings.Join(ds, ","))
+
 	header := `{"alg":"Ed25519","kid":"` + signer + `","typ":"dcann-op+sd-jwt"}`
 	return []byte(jws.FromParts([]byte(header), []byte(payload), g.bytes(64)).Compact() + "~" + text + "~")
 }
@@ -79,6 +83,7 @@ func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
 	for i := range 50 {
 		g.providers = append(g.providers, fx.createProvider("Vault "+strconv.Itoa(i)).id)
 	}
+
 	for done := 0; done < n; {
 		var commands []Command
 		for range min(256, n-done) {
@@ -91,6 +96,7 @@ func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
 			commands = append(commands, Command{Type: OperationCommand, Bytes: raw})
 			done++
 		}
+
 		fx.now += 25
 		g.iat = fx.now.Unix()
 		fx.log = nil
@@ -149,6 +155,7 @@ func BenchmarkApplySealedCreates(b *testing.B) {
 		fx.seal()
 		b.Logf("the first seal took %v", time.Since(began))
 		seed := byte(6)
+
 		b.Run(c.name, func(b *testing.B) {
 			seed++ // each run makes other passports
 			fx.benchCreates(b, seed, c.seals)
@@ -167,6 +174,7 @@ func (fx *fixture) benchCreates(b *testing.B, seed byte, seals bool) {
 		for range size {
 			batch.Commands = append(batch.Commands, Command{Type: OperationCommand, Bytes: g.create()})
 		}
+
 		if seals && i%perCall == perCall-1 {
 			batch.Commands = append(batch.Commands, SealProposal().Command())
 		}
@@ -176,9 +184,11 @@ func (fx *fixture) benchCreates(b *testing.B, seed byte, seals bool) {
 		must(b, err)
 		entries = append(entries, Entry{Index: fx.index, Term: 1, Data: data})
 	}
+
 	b.ReportAllocs()
 	b.ResetTimer()
 	defer reportCPUTime(b)()
+
 	for chunk := range slices.Chunk(entries, perCall) {
 		_, err := fx.store.ApplyBatch(chunk)
 		must(b, err)
@@ -224,6 +234,7 @@ func BenchmarkPublished(b *testing.B) {
 	fx.publish()
 	fx.applySyntheticCreates(4)
 	fx.seal()
+
 	b.Run("open", func(b *testing.B) {
 		defer reportCPUTime(b)()
 		for b.Loop() {
@@ -234,6 +245,7 @@ func BenchmarkPublished(b *testing.B) {
 			must(b, err)
 		}
 	})
+
 	b.Run("bundle", func(b *testing.B) {
 		defer reportCPUTime(b)()
 		size := 0
@@ -254,6 +266,7 @@ func BenchmarkRecord(b *testing.B) {
 	n := benchRows(b, 200_000)
 	ids := fx.fill(n, max(1, n/1_000_000), 4)
 	must(b, s.Flush())
+
 	for _, c := range []struct {
 		name string
 		of   int
@@ -272,11 +285,13 @@ func BenchmarkRecord(b *testing.B) {
 			}
 		})
 	}
+
 	b.Run("current", func(b *testing.B) {
 		b.ReportAllocs()
 		defer reportCPUTime(b)()
 		v, err := s.Record(ids[0])
 		must(b, err)
+
 		for b.Loop() {
 			if !s.Current(v.Stamp) {
 				b.Fatal("the view is out of date without a write")
@@ -291,6 +306,7 @@ func BenchmarkCheckCreate(b *testing.B) {
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
 	b.ReportAllocs()
 	defer reportCPUTime(b)()
+
 	for b.Loop() {
 		_, _, err := fx.store.Check(op, fx.now)
 		must(b, err)

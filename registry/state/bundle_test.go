@@ -30,6 +30,7 @@ func (fx *fixture) checkpointCommand(c proof.Checkpoint) Command {
 	must(fx.t, err)
 	text, err := note.Sign(&note.Note{Text: c.Text()}, signer)
 	must(fx.t, err)
+
 	p, err := CheckpointProposal(public, string(text))
 	must(fx.t, err)
 	return p.Command()
@@ -68,6 +69,7 @@ func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version regi
 	own := merkle.RecordKey(string(id))
 	policy := merkle.PolicyKey(string(testCountry))
 	q := proof.Query{From: m[own].From(), PolicyFrom: m[policy].From(), Version: version}
+
 	var pages []byte
 	for more := true; more; {
 		page, err := fx.bundle(id, q)
@@ -75,12 +77,14 @@ func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version regi
 		pages = append(pages, page.JSON()...)
 		q.From, more = page.Next()
 	}
+
 	b, err := proof.ParsePages(pages)
 	must(fx.t, err)
 	text, err := proof.TrustOnly(fx.store.Log().Published().Key)
 	must(fx.t, err)
 	trust, err := proof.ParseTrust(text)
 	must(fx.t, err)
+
 	a, err := proof.Verify(b, trust, func(k merkle.Key) *proof.Subject { return m[k] }, b.Seal.Time.Time())
 	must(fx.t, err)
 	for _, k := range []merkle.Key{own, policy} {
@@ -98,19 +102,23 @@ func (a *actor) publishAndProve() {
 	for _, o := range a.orgs { // providers first
 		ids = append(ids, o.id)
 	}
+
 	for _, p := range a.people {
 		ids = append(ids, p.id)
 	}
+
 	for _, id := range ids {
 		if a.store.Log().Published() != nil && a.record(id).Status != registry.Erased {
 			a.fetchAndVerify(id, provedSubjects{}, "")
 		}
 	}
+
 	a.seal()
 	at := a.m.nextTime(a.now)
 	must(a.rt, a.propose(a.checkpointCommand(a.unpublished()))[0].Err)
 	a.m.sweep(at)
 	must(a.rt, auditLog(a.store))
+
 	for _, id := range ids {
 		answer := a.fetchAndVerify(id, a.remembered, "")
 		v := a.record(id)
@@ -121,6 +129,7 @@ func (a *actor) publishAndProve() {
 		if v.Organisation != nil && s.Standing() != v.Organisation.Standing {
 			a.rt.Fatalf("%s is proved to be %s: the state says %s", id, s.Standing(), v.Organisation.Standing)
 		}
+
 		same := func(p proof.Strand, v StrandView) bool { return p.Digest == v.Digest && p.Withheld == v.Withheld }
 		if v.Status == registry.Active && !slices.EqualFunc(answer.Strands, v.Strands, same) {
 			a.rt.Fatalf("proved strands %+v: the state shows %+v", answer.Strands, v.Strands)
@@ -153,14 +162,17 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 	if _, err := fx.bundle(alice.id, proof.Query{}); !errors.Is(err, ErrUnpublished) {
 		t.Fatalf("before the first checkpoint: got %v, want ErrUnpublished", err)
 	}
+
 	fx.publish()
 	want, err := fx.bundle(alice.id, proof.Query{})
 	must(t, err)
+
 	for i := range 4 {
 		fx.now += 1000
 		fx.mustSucceed(fx.submitAcceptance(vault, alice.id, d.Digest, i%2 == 1))
 		fx.mustUpdate(alice, firstKey, alice.record(d.Digest))
 		fx.applySyntheticCreates(1)
+
 		fx.seal()
 		if i%2 == 1 {
 			must(t, fx.store.Close())
@@ -170,18 +182,21 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 			t.Fatalf("after %d more seals: the bundle has changed (error: %v)", i+1, err)
 		}
 	}
+
 	if _, err := fx.store.Log().Tile(merkle.Tile{Width: 256}); !errors.Is(err, registry.NotFound) {
 		t.Errorf("Tile, sealed but not published: got %v, want not-found", err)
 	}
 	if _, err := fx.store.Log().PendingTile(merkle.Tile{Width: 256}); err != nil {
 		t.Errorf("PendingTile: unexpected error: %v", err)
 	}
+
 	fx.publish()
 	m := provedSubjects{}
 	fx.fetchAndVerify(vault.id, m, "")
 	if s := fx.fetchAndVerify(alice.id, m, "").Strands[0]; len(s.Endpoints) != 1 || s.Accepted.Count != 4 {
 		t.Errorf("got %+v, want the fourth statement, and an endpoint", s)
 	}
+
 	fx.checkIntegrity()
 
 	// Corrupt a stored link of a subject's hash chain.
@@ -214,10 +229,12 @@ func TestCorruptHashIsDetectedBeforeSigning(t *testing.T) {
 	if err := fx.store.Log().Holds(c.Size, merkle.Hash{1}); !errors.Is(err, proof.ErrOtherRoot) {
 		t.Errorf("Holds with another root: got %v, want ErrOtherRoot", err)
 	}
+
 	fx.flipBit("lL", 0) // a tile of the log
 	if err := fx.store.Log().Holds(c.Size, c.Root); err == nil || errors.Is(err, proof.ErrOtherRoot) {
 		t.Errorf("Holds with a corrupt tile: got %v, want an error other than ErrOtherRoot", err)
 	}
+
 	fx.createPassport()
 	must(t, fx.store.TrySeal())
 	fx.flipBit("lM", 30) // a row of the map
@@ -242,13 +259,16 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	forged := fx.checkpointCommand(c)
 	forged.Bytes = bytes.Replace(forged.Bytes, []byte("\n3\n"), []byte("\n2\n"), 1)
 	c.Root[0] ^= 1
+
 	for want, command := range map[string]Command{IfRootDiffers: fx.checkpointCommand(c), "invalid signature": forged} {
 		data, err := (&Batch{Time: fx.now, Commands: []Command{command}}).Encode()
 		must(t, err)
-		if _, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}}); err == nil ||
+			!strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want the node to stop with %q", err, want)
 		}
 	}
+
 	if p := fx.store.Log().Published(); p != nil {
 		t.Errorf("got the published checkpoint %s, want none", p.Note)
 	}
@@ -263,6 +283,7 @@ func TestNewIncarnationStartsNewLog(t *testing.T) {
 	late := fx.checkpointCommand(fx.unpublished())
 	epoch := fx.mustSucceed(fx.submit(IncarnationProposal(fx.store.NextPosition(), fx.index), nil, nil)).Seq
 	fx.wantRefused(registry.Conflict, fx.propose(late)[0].Err)
+
 	for range 2 { // the second time after reloading from disk
 		_, due := fx.store.Log().Unpublished("registry.example")
 		if log := fx.store.Log(); due || log.Published() != nil || !slices.Equal(log.Former(), []string{old.Note}) {
@@ -271,8 +292,10 @@ func TestNewIncarnationStartsNewLog(t *testing.T) {
 		}
 		must(t, fx.store.load())
 	}
+
 	fx.publish()
-	if got := fx.store.Log().Published().Origin; old.Origin != "registry.example/qm" || got != proof.Origin("registry.example", testCountry, epoch) {
+	if got := fx.store.Log().Published().Origin; old.Origin != "registry.example/qm" ||
+		got != proof.Origin("registry.example", testCountry, epoch) {
 		t.Errorf("got the origins %s and then %s, want registry.example/qm and then the one of epoch %d", old.Origin, got, epoch)
 	}
 }
@@ -285,16 +308,19 @@ func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
 	fx.mustDeactivate(alice)
 	fx.publish()
 	fx.fetchAndVerify(alice.id, provedSubjects{}, "")
+
 	fx.now += 2 * window
 	fx.mustErase(alice)
 	fx.seal()
 	if n := fx.store.db.Metrics().Snapshots.Count; n > 0 {
 		t.Fatalf("%d snapshots keep erased rows", n)
 	}
+
 	must(t, fx.store.CompactErased(t.Context()))
 	if _, err := fx.bundle(alice.id, proof.Query{}); !errors.Is(err, registry.Unavailable) {
 		t.Errorf("bundle of an erased record under an older seal: got %v, want unavailable", err)
 	}
+
 	fx.publish()
 	if got := fx.fetchAndVerify(alice.id, provedSubjects{}, "").Record(alice.id).Status(); got != registry.Erased {
 		t.Errorf("proved status %s, want erased", got)
@@ -306,6 +332,7 @@ func TestLongHistoriesHavePages(t *testing.T) {
 	fx := newFixture(t)
 	vault := fx.createProvider("Vault")
 	alice := fx.createPassport()
+
 	for i := range proof.MaxEntries + 5 {
 		fx.now += hourMillis
 		fx.mustUpdate(alice, firstKey, alice.record())
@@ -315,6 +342,7 @@ func TestLongHistoriesHavePages(t *testing.T) {
 			fx.mustSucceed(fx.submitStatus(vault.id, vault.head, registry.OrgActive, 1))
 		}
 	}
+
 	fx.publish()
 	for _, p := range []*person{alice, &vault.person} {
 		if first, err := fx.bundle(p.id, proof.Query{}); err != nil || !first.Record.More {
@@ -338,6 +366,7 @@ func TestStrandsInBundles(t *testing.T) {
 	fx := newFixture(t)
 	alice := fx.createPassport()
 	vault := fx.createProvider("Vault")
+
 	granted, err := registry.NewDisclosure(registry.Strand{
 		ID:         "hidden",
 		Provider:   vault.id,
@@ -345,6 +374,7 @@ func TestStrandsInBundles(t *testing.T) {
 		Visibility: registry.Granted,
 	})
 	must(t, err)
+
 	all := []registry.Disclosure{
 		granted,
 		fx.newStrand("own", alice.id),
@@ -352,11 +382,13 @@ func TestStrandsInBundles(t *testing.T) {
 		fx.newStrand("foreign", registry.NewID("de", vault.head)),
 		fx.newStrand("nobody", registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))),
 	}
+
 	fx.mustUpdate(alice, firstKey, alice.record(digests(all)...), all...)
 	fx.mustAccept(vault, alice.id, granted.Digest)
 	version := alice.head
 	fx.mustUpdate(alice, secondKey, alice.record())
 	fx.publish()
+
 	a := fx.fetchAndVerify(alice.id, provedSubjects{}, version)
 	if len(a.Strands) != 0 || len(a.Version.Strands) != 4 || a.Record(vault.id) != nil {
 		t.Errorf("got %+v, want the four public strands of the version, and no word of the vault", a.Version.Strands)
@@ -366,7 +398,8 @@ func TestStrandsInBundles(t *testing.T) {
 	subject := merkle.StrandKey(string(alice.id), granted.Text)
 	b, err := fx.store.Log().SubjectBundle(t.Context(), subject)
 	must(t, err)
-	if o, err := merkle.CheckSubject(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil || merkle.Type(o.Standing) != merkle.TypeAccepted {
+	if o, err := merkle.CheckSubject(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil ||
+		merkle.Type(o.Standing) != merkle.TypeAccepted {
 		t.Errorf("granted strand: got %+v, %v, want it accepted", o, err)
 	}
 

@@ -52,6 +52,7 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
 	defer func() { must(t, fx.store.Close()) }()
+
 	restart := func() {
 		must(t, fx.store.Close())
 		fx.store = openMem(t, fs)
@@ -63,6 +64,7 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	for range 12 {
 		people = append(people, fx.createPassport())
 	}
+
 	must(t, fx.store.db.Set(keyPassports, before.passports.encode(before.applied.Content), pebble.NoSync))
 	slices.SortFunc(people, func(a, b *person) int {
 		first, _ := refOf(a.id)
@@ -104,6 +106,7 @@ func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
 		Status: codeOf(statusCodes, registry.Moved),
 		Moves:  []lineageMove{{To: "xb"}},
 	}
+
 	value, err := encodeRow(&recordRow{Lineage: lineage})
 	must(t, err)
 
@@ -124,6 +127,7 @@ func TestCountsOfApplications(t *testing.T) {
 		}
 		fx.now += minuteMillis
 	}
+
 	expect(0, 0)
 
 	first := fx.createOrganisation("First")

@@ -38,13 +38,16 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 			if crashes > 4 || !rapid.Bool().Draw(rt, "crash") {
 				continue
 			}
+
 			crashes++
 			durable, err := s.DurableIndex()
 			must(rt, err)
+
 			crashed := fs.CrashClone(vfs.CrashCloneCfg{
 				UnsyncedDataPercent: rapid.IntRange(0, 100).Draw(rt, "unsynced"),
 				RNG:                 rand.New(rand.NewPCG(uint64(crashes), uint64(next))),
 			})
+
 			must(rt, s.Close())
 			fs = crashed
 			s = a.openReplica(fs)
@@ -55,10 +58,12 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 				rt.Fatalf("reopened at index %d with durable index %d, want both equal, at most %d and at least %d",
 					index, d, next, durable)
 			}
+
 			must(rt, s.VerifyContent(t.Context()))
 			checkCounts(rt, s)
 			next = int(index)
 		}
+
 		wantSameDump(rt, "after crashes", dump(rt, s), want)
 		wantSameTrees(rt, s, a.store)
 		a.m.compare(rt, s)
@@ -73,26 +78,31 @@ func TestCrashWhileErasing(t *testing.T) {
 	s := openMem(t, fs)
 	fx := fixtureOn(t, s)
 	p, _, _ := fx.createDeactivatedPassport(fx.createProvider("Vault"))
+
 	fx.now += window + 10
 	fx.mustErase(p)
 	must(t, s.Flush())
 	want := dump(t, s)
 	before, err := allQueuedKeys(s)
 	must(t, err)
+
 	crashed := make(chan *vfs.MemFS, 1)
 	go func() {
 		crashed <- fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rand.New(rand.NewPCG(1, 2))})
 	}()
+
 	must(t, s.CompactErased(t.Context()))
 	again := openMem(t, <-crashed)
 	defer again.Close()
 	must(t, s.Close())
 	wantSameDump(t, "after the crash", dump(t, again), want)
+
 	rows, err := allQueuedKeys(again)
 	must(t, err)
 	if len(rows) != 0 && len(rows) != len(before) {
 		t.Errorf("%d rows are queued for the scrub, want none or all %d", len(rows), len(before))
 	}
+
 	must(t, again.CompactErased(t.Context()))
 	must(t, again.VerifyContent(t.Context()))
 }
@@ -107,6 +117,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 	fx.mustAccept(o, p.id, d.Digest)
 	id := p.id
 	stop := make(chan struct{})
+
 	var readers sync.WaitGroup
 	for range 3 {
 		readers.Go(func() {
@@ -117,6 +128,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 					return
 				default:
 				}
+
 				if v == nil || !fx.store.Current(v.Stamp) {
 					var err error
 					if v, err = fx.store.Record(id); err != nil {
@@ -127,6 +139,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				if len(v.Rotation) != 2 || len(v.Strands) != 1 || v.Updated < v.Created {
 					t.Errorf("torn read: got %+v, want 2 rotation keys, 1 strand and ordered times", v)
 				}
+
 				_, _, _ = fx.store.History(id, nil, 5)
 				_, _ = fx.store.Journal(0, 10)
 				_, _, _ = fx.store.Organisations(OrganisationQuery{Name: "va"})
@@ -134,6 +147,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 			}
 		})
 	}
+
 	for i := range 50 {
 		fx.now += 3 * hourMillis
 		if i%10 == 9 {
@@ -142,12 +156,14 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 		} else {
 			fx.mustUpdate(p, firstKey, p.record(d.Digest))
 		}
+
 		v := fx.record(p.id)
 		if v.Seq != p.seq || len(v.Strands[0].Endpoints) != 1 || v.Strands[0].Endpoints[0].URL != o.url {
 			t.Fatalf("read after the write: got seq %d and endpoints %v, want %d and %s",
 				v.Seq, v.Strands[0].Endpoints, p.seq, o.url)
 		}
 	}
+
 	close(stop)
 	readers.Wait()
 }
@@ -166,6 +182,7 @@ func TestCheckpoint(t *testing.T) {
 	c, err := Open("copy", Options{FS: fs, ReadOnly: true, CacheBytes: 1 << 20})
 	must(t, err)
 	defer c.Close()
+
 	wantSameDump(t, "checkpoint", dump(t, c), want)
 	must(t, c.VerifyContent(t.Context()))
 	if v, err := c.Record(p.id); err != nil || v.Seq != 0 {
@@ -207,6 +224,7 @@ func TestVerifyContentFindsDamage(t *testing.T) {
 	if err := fx.store.VerifyContent(t.Context()); err == nil {
 		t.Error("VerifyContent with an extra row = nil, want an error")
 	}
+
 	must(t, fx.store.db.Delete(ref.operation(7), pebble.NoSync))
 	fx.checkIntegrity()
 	must(t, fx.store.db.Delete(ref.key(), pebble.NoSync))

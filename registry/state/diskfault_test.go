@@ -65,6 +65,7 @@ func TestDiskFull(t *testing.T) {
 		var disk fullDisk
 		mem := vfs.NewCrashableMem()
 		reported := make(chan error, 100)
+
 		s, err := Open("state", Options{
 			FS:                errorfs.Wrap(mem, &disk),
 			MemTableBytes:     256 << 10,
@@ -73,6 +74,7 @@ func TestDiskFull(t *testing.T) {
 			OnFatal:           func(err error) { t.Errorf("fatal: %v", err) },
 		})
 		must(t, err)
+
 		fx := fixtureOn(t, s)
 		fx.createPassport()
 		disk.full.Store(true)
@@ -86,9 +88,11 @@ func TestDiskFull(t *testing.T) {
 		if !errors.Is(s.DiskError(), syscall.ENOSPC) {
 			t.Errorf("DiskError() = %v, want ENOSPC", s.DiskError())
 		}
+
 		for range 50 {
 			fx.createPassport()
 		}
+
 		fx.record(p.id)
 		disk.full.Store(false)
 		testkit.Eventually(t, "the store recovers", func() bool { return s.DiskError() == nil && s.Flush() == nil })
@@ -111,10 +115,12 @@ func TestApplyWaitsForSpace(t *testing.T) {
 		must(t, s.Flush())
 		disk.full.Store(true)
 		done := make(chan struct{})
+
 		go func() {
 			defer close(done)
 			fx.fill(1000, 100, 9)
 		}()
+
 		testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
 		time.Sleep(time.Second) // fake time advances only once Apply is blocked
 		select {
@@ -122,9 +128,11 @@ func TestApplyWaitsForSpace(t *testing.T) {
 			t.Fatal("everything was applied: the test needs more than fits in memory")
 		default:
 		}
+
 		if _, err := s.Record(registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))); !errors.Is(err, registry.NotFound) {
 			t.Errorf("read of an unknown record while Apply waits: got %v, want not-found", err)
 		}
+
 		disk.full.Store(false)
 		<-done
 		fx.checkIntegrity()
@@ -147,6 +155,7 @@ func TestDiskBroken(t *testing.T) {
 			}
 			return nil
 		})
+
 		s, err := Open("state", Options{
 			FS:            errorfs.Wrap(vfs.NewMem(), inj),
 			MemTableBytes: 256 << 10,
@@ -154,6 +163,7 @@ func TestDiskBroken(t *testing.T) {
 			OnFatal:       func(error) {},
 		})
 		must(t, err)
+
 		fx := fixtureOn(t, s)
 		failing.Store(true)
 		fx.createPassport()
@@ -163,11 +173,13 @@ func TestDiskBroken(t *testing.T) {
 		if s.DiskError() == nil {
 			t.Error("DiskError() = nil, want the write error")
 		}
+
 		before := failures.Load()
 		time.Sleep(time.Second)
 		if n := failures.Load() - before; n > 20 {
 			t.Errorf("%d write attempts in a second, want at most 20", n)
 		}
+
 		failing.Store(false)
 		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
 		must(t, s.Close())

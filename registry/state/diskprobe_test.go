@@ -62,6 +62,7 @@ func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
 		for range 3 * diskQuiet / diskRetry {
 			_ = d.do(func() error { return syscall.EFBIG })
 		}
+
 		if outages != 1 {
 			t.Errorf("%d outages were reported, want 1", outages)
 		}

@@ -25,12 +25,14 @@ func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclo
 	one, two := fx.newStrand("one", o.id), fx.newStrand("two", o.id)
 	p := fx.createPassport(one)
 	ops := []*registry.Operation{p.last}
+
 	do := func(op *registry.Operation) {
 		fx.t.Helper()
 		fx.now += 1000
 		fx.mustApply(p, op)
 		ops = append(ops, op)
 	}
+
 	fx.mustAccept(o, p.id, one.Digest)
 	update := fx.signOp(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
 	do(update)
@@ -73,11 +75,13 @@ func TestErase(t *testing.T) {
 	case v.Version != "":
 		t.Errorf("tombstone: Version = %q, want it empty", v.Version)
 	}
+
 	for _, space := range []byte{spaceAcceptance, spaceDisclosure, spaceStrand, spaceOperation, spaceVersion, spaceDue} {
 		if n := fx.countRows(space); n != 0 {
 			t.Errorf("key space %c has %d rows, want 0", space, n)
 		}
 	}
+
 	if n := fx.countRows(spaceStatement); n != 1 { // the provider's status
 		t.Errorf("%d statements are stored, want 1", n)
 	}
@@ -89,6 +93,7 @@ func TestErase(t *testing.T) {
 	case again.Position != done.Position:
 		t.Errorf("second erasure: Position = %v, want %v", again.Position, done.Position)
 	}
+
 	for _, op := range ops {
 		_, err := fx.submitOp(op)
 		fx.wantRefused(registry.Gone, err)
@@ -96,6 +101,7 @@ func TestErase(t *testing.T) {
 			t.Errorf("the erased %s is still known", op.Act)
 		}
 	}
+
 	_, _, err := fx.store.Check(a, fx.now)
 	fx.wantRefused(registry.Gone, err)
 	_, _, err = fx.store.History(p.id, nil, 10)
@@ -108,6 +114,7 @@ func TestErase(t *testing.T) {
 	entries, err := fx.store.Journal(0, 100)
 	must(t, err)
 	salts := 0
+
 	for _, e := range entries {
 		if e.Salt != nil {
 			salts++
@@ -116,6 +123,7 @@ func TestErase(t *testing.T) {
 			t.Errorf("entry %d lost its commitment", e.Position)
 		}
 	}
+
 	if salts != 4 || len(entries) != 11 { // the policy, and the provider's create, pending, active
 		t.Errorf("%d of %d entries have salts, want 4 of 11", salts, len(entries))
 	}
@@ -140,12 +148,14 @@ func TestEraseALongHistory(t *testing.T) {
 		fx.now += hourMillis
 		fx.mustUpdate(p, firstKey, p.record())
 	}
+
 	fx.mustDeactivate(p)
 	fx.now += window + 10
 	fx.mustErase(p)
 	if fx.countRows(spaceOperation)+fx.countRows(spaceVersion) == 0 || !fx.store.DueTick(fx.now) {
 		t.Fatal("the erasure finished in one step: the test needs a longer history")
 	}
+
 	_, _, err := fx.store.History(p.id, nil, 10)
 	fx.wantRefused(registry.Gone, err)
 	for i := 0; fx.store.DueTick(fx.now); i++ {
@@ -154,9 +164,11 @@ func TestEraseALongHistory(t *testing.T) {
 		}
 		fx.propose(TickProposal().Command())
 	}
+
 	if n := fx.countRows(spaceOperation) + fx.countRows(spaceVersion); n != 0 {
 		t.Errorf("%d rows are left, want 0", n)
 	}
+
 	entries, err := fx.store.Journal(0, 1000)
 	must(t, err)
 	for _, e := range entries {
@@ -164,6 +176,7 @@ func TestEraseALongHistory(t *testing.T) {
 			t.Errorf("entry %d still has its salt", e.Position)
 		}
 	}
+
 	fx.checkIntegrity()
 	fx.checkReplay()
 }
@@ -186,19 +199,23 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	// Collect the bytes that must disappear, and check that the files have them now.
 	entries, err := s.Journal(0, 100)
 	must(t, err)
+
 	secrets := map[string][]byte{
 		"dropped": []byte(dropped.Text),
 		"sig":     ops[1].Message().Signature(),
 		"sig0":    ops[0].Message().Signature(),
 	}
+
 	for _, d := range ds {
 		secrets["disclosure "+d.Strand.ID] = []byte(d.Text)
 	}
+
 	for _, e := range entries {
 		if e.Subject == p.id.Subject() || e.Subject == ds[0].Subject(p.id) {
 			secrets["salt "+string(rune('0'+e.Position))] = e.Salt[:]
 		}
 	}
+
 	must(t, s.Flush())
 	_ = s.db.Compact(context.Background(), []byte{0}, []byte{0xff}, false) // to the last level
 	before := diskContents(t, s, dir)
@@ -220,11 +237,13 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	must(t, s.CompactErased(t.Context()))
 	must(t, s.Flush())
 	all := diskContents(t, s, dir)
+
 	for name, secret := range secrets {
 		if strings.Contains(all, string(secret)) {
 			t.Errorf("%s is still in the files", name)
 		}
 	}
+
 	if !strings.Contains(all, stay.Text) {
 		t.Error("the disclosure of another passport is missing from the files")
 	}
@@ -245,25 +264,30 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	d := fx.newStrand("dropped", o.id)
 	p := fx.createPassport(d)
 	must(t, s.Flush())
+
 	must(t, s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 	if !strings.Contains(diskContents(t, s, dir), d.Text) {
 		t.Fatal("the disclosure is not in the files before its removal")
 	}
+
 	fx.mustUpdate(p, secondKey, p.record())
 	must(t, s.CompactErased(t.Context()))
 	if !strings.Contains(diskContents(t, s, dir), d.Text) {
 		t.Error("the disclosure has left the files within the recovery window")
 	}
+
 	fx.now += window + 10
 	fx.propose(TickProposal().Command())
 	rows, err := allQueuedKeys(s)
 	must(t, err)
 	ref, _ := refOf(p.id)
+
 	for _, key := range [][]byte{ref.key(), ref.disclosure(d.Digest.Bytes())} {
 		if !slices.ContainsFunc(rows, func(row []byte) bool { return bytes.Equal(row, key) }) {
 			t.Errorf("key %q is not queued for the scrub", key)
 		}
 	}
+
 	must(t, s.CompactErased(t.Context()))
 	if strings.Contains(diskContents(t, s, dir), d.Text) {
 		t.Error("the dropped disclosure is still in the files")
@@ -280,6 +304,7 @@ func diskContents(t *testing.T, s *Store, dir string) string {
 		time.Sleep(time.Millisecond)
 		files = filesAtRest(t, s, dir)
 	}
+
 	var all bytes.Buffer
 	for name, raw := range files {
 		all.Write(raw)
@@ -298,10 +323,12 @@ func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 		m := s.db.Metrics()
 		return m.Compact.NumInProgress + m.Flush.NumInProgress + m.Table.ObsoleteCount + m.Table.ZombieCount, m.Compact.Count + m.Flush.Count
 	}
+
 	pending, before := work()
 	if pending > 0 {
 		return nil
 	}
+
 	list, err := os.ReadDir(dir)
 	must(t, err)
 	files := map[string][]byte{}
@@ -311,6 +338,7 @@ func filesAtRest(t *testing.T, s *Store, dir string) map[string][]byte {
 		}
 		must(t, err)
 	}
+
 	if pending, after := work(); pending > 0 || after != before {
 		return nil
 	}
@@ -327,9 +355,11 @@ func tableRows(t *testing.T, out io.Writer, table []byte) {
 	r, err := sstable.NewReader(t.Context(), readable, o.MakeReaderOptions())
 	must(t, err)
 	defer r.Close()
+
 	it, err := r.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
 	must(t, err)
 	defer it.Close()
+
 	for kv := it.First(); kv != nil; kv = it.Next() {
 		v, _, err := kv.Value(nil)
 		must(t, err)

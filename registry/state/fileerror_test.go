@@ -22,21 +22,25 @@ func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	must(t, fx.store.Close())
 	tables, err := fs.List("state")
 	must(t, err)
+
 	for _, name := range tables {
 		if path.Ext(name) == ".sst" {
 			corruptFile(t, fs, path.Join("state", name))
 		}
 	}
+
 	s, err := Open("state", Options{FS: fs})
 	if err == nil {
 		defer s.Close()
 		_, err = s.Record(p.id)
 	}
+
 	var log bytes.Buffer
 	slog.New(slog.NewTextHandler(&log, nil)).Error("read", "error", err)
 	if !pebble.IsCorruptionError(err) {
 		t.Fatalf("got %v, want a corruption error", err)
 	}
+
 	for _, text := range []string{err.Error(), log.String()} {
 		if strings.Contains(text, "carrier") || strings.Contains(text, ".go:") || strings.Count(strings.TrimSpace(text), "\n") > 0 {
 			t.Errorf("got %q, want one line without a stack trace or Pebble's carrier", text)

@@ -17,6 +17,7 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
+
 	wantWithheld := func(want registry.Withheld) {
 		t.Helper()
 		node := n.xa.record(alice.id).Strands[0]
@@ -25,6 +26,7 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 			t.Errorf("the node shows %+v, and proves %+v, want %s", node, proved, want)
 		}
 	}
+
 	wantWithheld(registry.NotAccepted)
 	n.wantRefused(registry.NotFound, "must attach its bundle", errorOf(n.xa.submitAcceptance(vault, alice.id, d.Digest, true)))
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
@@ -32,6 +34,7 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	if !n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Known {
 		t.Error("the same acceptance again: Known = false, want true")
 	}
+
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
 	wantWithheld(registry.Withdrawn)
 	n.fork(n.xa)
@@ -44,10 +47,12 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	third := n.xc.createProvider("Dritter")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
+
 	pagesOf := func(fx *fixture, id registry.ID) []byte {
 		_, text := fx.publishBundle(id, proof.Query{})
 		return text
 	}
+
 	send := func(by *org, pages []byte) (Result, error) {
 		return n.xa.submitAllPages(ForeignAcceptanceCommand,
 			proof.Attach(string(n.xa.signAcceptance(by, alice.id, d.Digest, true).Bytes()), pages))
@@ -70,6 +75,7 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	// A country outside the zone, an expired proof, and a deactivated provider.
 	thief.id = registry.NewID("xd", vault.id.Create())
 	n.wantRefused(registry.Forbidden, "cannot verify proofs from country xd", errorOf(send(&thief, good)))
+
 	n.advance(proof.MaxAge + time.Second)
 	n.wantRefused(registry.Invalid, "old", errorOf(send(vault, good)))
 	n.xb.mustDeactivate(&vault.person)
@@ -84,25 +90,30 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	successor := testkit.Key()
 	alice := fx.createPassport()
 	epoch := fx.store.Incarnations().Present().Number
+
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {
 		p := *fx.store.Policy()
 		p.Version++
 		p.Accreditation = []jws.Multikey{to.Public().Multikey()}
 		return fx.submitPolicy(p, by)
 	}
+
 	nameSuccessor := func(country registry.Country, epoch uint64) {
 		n.setZone(proof.SuccessorLine(proof.Origin("heir.example", country, epoch), successor.Public().Multikey()))
 	}
+
 	trustBefore := n.trust
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 	nameSuccessor("xa", epoch+1) // for another incarnation
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
+
 	nameSuccessor("xb", epoch) // for another country
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 
 	nameSuccessor("xa", epoch)
 	fx.mustSucceed(submitNextPolicy(successor, successor))
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(fx.accreditationKey, fx.accreditationKey)))
+
 	fx.mustSucceed(submitNextPolicy(successor, testkit.Key()))
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor))) // once only
 

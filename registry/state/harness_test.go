@@ -121,6 +121,7 @@ func (fx *fixture) propose(commands ...Command) []Result {
 	e := Entry{Index: fx.index, Term: 1, Data: data}
 	results, err := fx.store.ApplyBatch([]Entry{e})
 	must(fx.t, err)
+
 	fx.log = append(fx.log, e)
 	if len(results) != 1 || len(results[0]) != len(commands) {
 		fx.t.Fatalf("got results for %d entries, want 1 entry with %d results", len(results), len(commands))
@@ -137,6 +138,7 @@ func (fx *fixture) submit(p Proposal, known *Result, err error) (Result, error) 
 	if known != nil {
 		return *known, known.Err
 	}
+
 	r := fx.propose(p.Command())[0]
 	return r, r.Err
 }
@@ -174,6 +176,7 @@ func (fx *fixture) submitStatus(id registry.ID, head registry.OpID, st registry.
 		Reason: "as asked",
 	}.Sign(fx.accreditationKey)
 	must(fx.t, err)
+
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(fx.t, err)
 	return fx.submit(fx.store.Check(s, fx.now))
@@ -194,6 +197,7 @@ func (fx *fixture) signAcceptance(o *org, sub registry.ID, d registry.Digest, ac
 		Iat:      fx.now.Unix(),
 	}.Sign(o.signKey, "sign-1")
 	must(fx.t, err)
+
 	a, err := registry.ParseAcceptance([]byte(msg.Compact()))
 	must(fx.t, err)
 	return a
@@ -248,6 +252,7 @@ func (p *person) record(strands ...registry.Digest) *registry.Record {
 		Strands: slices.Clone(strands),
 		Keys:    []registry.Key{{ID: "grant-1", Key: p.grantKey.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
 	}
+
 	for _, k := range p.keys {
 		r.Rotation = append(r.Rotation, k.Public().Multikey())
 	}
@@ -262,6 +267,7 @@ func (fx *fixture) signOp(p *person, act registry.Act, k int, undo registry.OpID
 		c.Country = cmp.Or(fx.country, testCountry)
 		c.Seq = 0
 	}
+
 	op, err := c.Sign(p.keys[k], d...)
 	must(fx.t, err)
 	return op

@@ -17,10 +17,12 @@ func TestHashAt(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	want := make(map[uint64][32]byte)
+
 	recordHash := func() {
 		index, hash := fx.store.StateHash()
 		want[index] = hash
 	}
+
 	first := fx.index
 	recordHash()
 	for range 20 {
@@ -28,6 +30,7 @@ func TestHashAt(t *testing.T) {
 		fx.createPassport()
 		recordHash()
 	}
+
 	fx.index++
 	configuration := Entry{Index: fx.index, Term: 1, Configuration: true, Data: []byte("members")}
 	_, err := fx.store.ApplyBatch([]Entry{configuration})
@@ -41,9 +44,11 @@ func TestHashAt(t *testing.T) {
 		if _, ok := s.HashAt(0); !ok {
 			t.Error("the empty state has no hash")
 		}
+
 		s.writer.limit = limit
 		_, err = s.ApplyBatch(fx.log)
 		must(t, err)
+
 		for index := range fx.index + 5 {
 			hash, ok := s.HashAt(index)
 			expected, wantOK := want[index]
@@ -55,6 +60,7 @@ func TestHashAt(t *testing.T) {
 				t.Errorf("HashAt(%d) = %x, want %x", index, hash, expected)
 			}
 		}
+
 		must(t, s.Close())
 		again := openMem(t, fs)
 		for index := range fx.index + 5 {
@@ -74,11 +80,13 @@ func TestHashAtEvictsOldestEntries(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	first := fx.index
+
 	var entries []Entry
 	for range hashedEntries + 10 {
 		fx.index++
 		entries = append(entries, Entry{Index: fx.index, Term: 1, Configuration: true, Data: []byte("members")})
 	}
+
 	_, err := fx.store.ApplyBatch(entries)
 	must(t, err)
 	for index := first; index <= fx.index; index++ {
@@ -99,6 +107,7 @@ func TestHashAtAfterFailure(t *testing.T) {
 	if _, err := fx.store.ApplyBatch([]Entry{good, {Index: index + 2, Term: 1, Data: []byte("damaged")}}); err == nil {
 		t.Fatal("a damaged entry is applied")
 	}
+
 	for i := index; i < index+3; i++ {
 		if got, ok := fx.store.HashAt(i); ok != (i == index) || ok && got != hash {
 			t.Errorf("HashAt(%d) = %x, %t, want only index %d, with %x", i, got, ok, index, hash)
@@ -111,6 +120,7 @@ func TestHashAtDuringApply(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	stop := make(chan struct{})
+
 	var readers sync.WaitGroup
 	for range 2 {
 		readers.Go(func() {
@@ -120,6 +130,7 @@ func TestHashAtDuringApply(t *testing.T) {
 					return
 				default:
 				}
+
 				index, hash := fx.store.StateHash()
 				if got, ok := fx.store.HashAt(index); !ok || got != hash {
 					t.Errorf("HashAt(%d) = %x, %t, want %x", index, got, ok, hash)
@@ -128,9 +139,11 @@ func TestHashAtDuringApply(t *testing.T) {
 			}
 		})
 	}
+
 	for range 200 {
 		fx.propose(TickProposal().Command())
 	}
+
 	close(stop)
 	readers.Wait()
 }
@@ -145,21 +158,25 @@ func TestResultIndex(t *testing.T) {
 	if r := fx.mustApply(p, create); r.Index != fx.index || r.Index == 0 {
 		t.Errorf("create: Index = %d, want %d", r.Index, fx.index)
 	}
+
 	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.mustApply(p, update)
 	command := Command{Type: OperationCommand, Bytes: create.Bytes()}
+
 	for _, r := range fx.propose(command, Command{Type: OperationCommand, Bytes: late.Bytes()}) {
 		if r.Index != fx.index {
 			t.Errorf("repeated operation: got %+v, want index %d", r, fx.index)
 		}
 	}
+
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	fx.mustUpdate(p, firstKey, p.record(d.Digest), d)
 	a := fx.signAcceptance(o, p.id, d.Digest, true)
 	_, err := fx.submit(fx.store.Check(a, fx.now))
 	must(t, err)
+
 	fx.propose(TickProposal().Command())
 	cases := map[string]func() (Proposal, *Result, error){
 		"create":     func() (Proposal, *Result, error) { return fx.store.Check(create, fx.now) },
@@ -167,6 +184,7 @@ func TestResultIndex(t *testing.T) {
 		"acceptance": func() (Proposal, *Result, error) { return fx.store.Check(a, fx.now) },
 		"policy":     func() (Proposal, *Result, error) { return checkPolicy(fx.store, fx.policyText()) },
 	}
+
 	for name, check := range cases {
 		_, known, err := check()
 		must(t, err)
@@ -174,6 +192,7 @@ func TestResultIndex(t *testing.T) {
 			t.Errorf("%s: got %+v, want it known at index %d", name, known, fx.index)
 		}
 	}
+
 	again, err := fx.store.ApplyBatch(fx.log[:1])
 	must(t, err)
 	if r := again[0][0]; r.Index != fx.log[0].Index || r.Err == nil {
@@ -194,6 +213,7 @@ func TestKnownStatusIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createOrganisation("Vault")
+
 	msg, err := registry.StatusContent{
 		Sub:    o.id,
 		Head:   o.head,
@@ -203,6 +223,7 @@ func TestKnownStatusIndex(t *testing.T) {
 		Reason: "as asked",
 	}.Sign(fx.accreditationKey)
 	must(t, err)
+
 	st, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(t, err)
 	r := fx.mustSucceed(fx.submit(fx.store.Check(st, fx.now)))
@@ -222,6 +243,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 	defer s.Close()
 	fx := fixtureOn(t, s)
 	p := fx.createPassport()
+
 	verify := func(dir string) error {
 		c, err := Open(dir, Options{FS: fs, ReadOnly: true, CacheBytes: 1 << 20})
 		must(t, err)
@@ -232,6 +254,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		}
 		return c.VerifyContent(context.Background())
 	}
+
 	ref, _ := refOf(p.id)
 	cases := map[string]func(db *pebble.DB) error{
 		"nothing": func(*pebble.DB) error { return nil },
@@ -246,6 +269,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		"missing": func(db *pebble.DB) error { return db.Delete(ref.key(), pebble.Sync) },
 		"added":   func(db *pebble.DB) error { return db.Set(ref.operation(9), []byte{1}, pebble.Sync) },
 	}
+
 	for name, alter := range cases {
 		must(t, s.Checkpoint(name))
 		db, err := pebble.Open(name, &pebble.Options{FS: fs, Logger: pebbleLogger{func(err error) { panic(err) }}})
@@ -253,6 +277,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		must(t, alter(db))
 		must(t, db.Flush())
 		must(t, db.Close())
+
 		for range 2 {
 			if err := verify(name); (err == nil) != (name == "nothing") {
 				t.Errorf("change %q: VerifyContent = %v, want an error exactly if a row was changed", name, err)
@@ -271,6 +296,7 @@ func TestVerifyCheckpointFiles(t *testing.T) {
 	must(t, s.Checkpoint("copy"))
 	names, err := fs.List("copy")
 	must(t, err)
+
 	tables := 0
 	for _, name := range names {
 		if !strings.HasSuffix(name, ".sst") {
@@ -279,6 +305,7 @@ func TestVerifyCheckpointFiles(t *testing.T) {
 		tables++
 		f, err := fs.OpenReadWrite(fs.PathJoin("copy", name), vfs.WriteCategoryUnspecified)
 		must(t, err)
+
 		var b [1]byte
 		_, err = f.ReadAt(b[:], 200)
 		must(t, err)
@@ -287,6 +314,7 @@ func TestVerifyCheckpointFiles(t *testing.T) {
 		must(t, err)
 		must(t, f.Close())
 	}
+
 	if tables == 0 {
 		t.Fatal("the checkpoint has no tables")
 	}

@@ -60,6 +60,7 @@ func (p *player) submit(now registry.Millis, c Proposal, known *Result, err erro
 	if known != nil {
 		return *known, known.Err
 	}
+
 	p.index++
 	b := Batch{Time: now, Seed: [32]byte{byte(p.index)}, Commands: []Command{c.Command()}}
 	data, err := b.Encode()
@@ -91,6 +92,7 @@ func (p *player) step(st historyStep) (Result, error) {
 		c, known, err := p.s.Check(s, st.Time)
 		return p.submit(st.Time, c, known, err)
 	}
+
 	a, err := registry.ParseAcceptance([]byte(st.Acceptance))
 	if err != nil {
 		return Result{}, err
@@ -112,6 +114,7 @@ func playHistories(t *testing.T, oneIn int) {
 	if err != nil || len(files) < 100 {
 		t.Fatalf("found %d histories (%v), want at least 100", len(files), err)
 	}
+
 	for level := uint32(firstLevel); level <= MaxLevel; level++ {
 		golden := loadGoldenHashes(t, level)
 		for i, path := range files {
@@ -122,6 +125,7 @@ func playHistories(t *testing.T, oneIn int) {
 			if level < h.Level {
 				continue
 			}
+
 			t.Run(fmt.Sprintf("level %d, %s", level, filepath.Base(path)), func(t *testing.T) {
 				t.Parallel()
 				golden.compare(t, filepath.Base(path), playHistory(t, h, level))
@@ -150,6 +154,7 @@ func loadGoldenHashes(t *testing.T, level uint32) *goldenHashes {
 			must(t, os.WriteFile(goldenFile, append(text, '\n'), 0o600))
 		})
 	}
+
 	text, err := os.ReadFile(goldenFile)
 	if *update && errors.Is(err, os.ErrNotExist) {
 		return w
@@ -194,6 +199,7 @@ func playHistory(t *testing.T, h history, level uint32) string {
 	if level >= LogLevel {
 		founded-- // the entry that raises the level takes a millisecond of registry time, too
 	}
+
 	c, known, err := checkPolicy(s, []byte(h.Policy))
 	if _, err := p.submit(founded, c, known, err); err != nil {
 		t.Fatal(err)
@@ -204,12 +210,14 @@ func playHistory(t *testing.T, h history, level uint32) string {
 			t.Fatal(err)
 		}
 	}
+
 	for i, st := range h.Steps {
 		if s.DueTick(st.Time) {
 			if _, err := p.submit(st.Time, TickProposal(), nil, nil); err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		r, err := p.step(st)
 		if st.Error == "" {
 			if err != nil || r.Known != st.Known {
@@ -220,6 +228,7 @@ func playHistory(t *testing.T, h history, level uint32) string {
 		if registry.KindOf(err) != st.Error {
 			t.Fatalf("step %d: got %v, want %s", i, err, st.Error)
 		}
+
 		var e *registry.Error
 		if errors.As(err, &e) && (e.Head != st.Head || e.RetryAfter != time.Duration(st.RetryAfterMillis)*time.Millisecond) {
 			t.Fatalf("step %d: head %s, retry after %v, want %s, %d ms", i, e.Head, e.RetryAfter, st.Head, st.RetryAfterMillis)
@@ -241,12 +250,14 @@ func playHistory(t *testing.T, h history, level uint32) string {
 		if !reflect.DeepEqual(v.AccreditedUses, want.Accredited) {
 			t.Errorf("accredited uses %+v, want %+v", v.AccreditedUses, want.Accredited)
 		}
+
 		for _, sv := range v.Strands {
 			if !slices.Contains(want.Held, sv.Digest) {
 				t.Errorf("shows strand %s, which is not held", sv.Strand.ID)
 			}
 		}
 	}
+
 	_, hash := s.StateHash()
 	return hex.EncodeToString(hash[:])
 }

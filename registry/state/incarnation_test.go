@@ -22,10 +22,12 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	if _, ok := fx.store.Registry(); ok || len(fx.store.Incarnations()) != 0 {
 		t.Fatalf("at level 1 there is an incarnation: %+v", fx.store.Incarnations())
 	}
+
 	p := newPerson(t)
 	if r := fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record())); r.Incarnation != 0 {
 		t.Errorf("a write at level 1 has incarnation %d, want 0", r.Incarnation)
 	}
+
 	fx.raiseToMaxLevel()
 	name, ok := fx.store.Registry()
 	first := fx.store.Incarnations().Present()
@@ -35,6 +37,7 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	if first.Number < uint64(fx.now) {
 		t.Errorf("first incarnation: Number = %d, want at least the time, %d", first.Number, fx.now)
 	}
+
 	wantFirst := Incarnation{Number: first.Number, Name: name, Position: 2, Index: fx.index, Began: fx.index}
 	if first != wantFirst {
 		t.Errorf("first incarnation: got %+v, want %+v", first, wantFirst)
@@ -57,9 +60,11 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	case second.Began != fx.index:
 		t.Errorf("second incarnation: Began = %v, want %v", second.Began, fx.index)
 	}
+
 	if again, _ := fx.store.Registry(); again != name {
 		t.Errorf("the registry's name has changed from %x to %x", name, again)
 	}
+
 	p = newPerson(t)
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
 	if r := fx.mustApply(p, op); r.Incarnation != second.Number {
@@ -76,6 +81,7 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	must(t, fx.store.Close())
 	fx.store = openMem(t, fs)
 	defer fx.store.Close()
+
 	wantSameDump(t, "opened again", dump(t, fx.store), want)
 	if got := fx.store.Incarnations(); len(got) != 2 || got[0] != all[0] || got[1] != all[1] {
 		t.Errorf("opened again: got %+v, want %+v", got, all)
@@ -93,6 +99,7 @@ func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
 	fx := newFixture(t)
 	next := fx.store.NextPosition()
 	before := len(fx.store.Incarnations())
+
 	for what, c := range map[string]Command{
 		"a future position": IncarnationProposal(next+1, 0).Command(),
 		"a future index":    IncarnationProposal(next, fx.index+10).Command(),
@@ -101,6 +108,7 @@ func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
 			t.Errorf("%s: got %v, want it to be invalid", what, r.Err)
 		}
 	}
+
 	if got := len(fx.store.Incarnations()); got != before {
 		t.Errorf("%d incarnations, want %d", got, before)
 	}
@@ -114,6 +122,7 @@ func TestIncarnationNeedsLevel2(t *testing.T) {
 	b := Batch{Time: fx.now, Commands: []Command{IncarnationProposal(0, 0).Command()}}
 	data, err := b.Encode()
 	must(t, err)
+
 	_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
 	if _, ok := errors.AsType[*UnknownVersionError](err); !ok {
 		t.Errorf("got %v, want an *UnknownVersionError", err)
@@ -130,6 +139,7 @@ func TestSharedHistory(t *testing.T) {
 		{Number: 30, Position: 3, Index: 12},
 		{Number: 40, Position: 5, Index: 20},
 	}
+
 	cases := map[uint64]struct {
 		position, index uint64
 		known           bool
@@ -142,11 +152,13 @@ func TestSharedHistory(t *testing.T) {
 		11: {position: 0, index: 0, known: false},
 		50: {position: 0, index: 0, known: false},
 	}
+
 	for number, want := range cases {
 		if position, index, known := l.Shared(number); position != want.position || index != want.index || known != want.known {
 			t.Errorf("Shared(%d) = %d, %d, %t, want %+v", number, position, index, known, want)
 		}
 	}
+
 	if position, _, known := Incarnations(nil).Shared(0); position != all || !known {
 		t.Errorf("without incarnations: Shared(0) = %d, %t, want everything and true", position, known)
 	}

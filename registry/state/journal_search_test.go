@@ -18,6 +18,7 @@ func TestJournalAfterATime(t *testing.T) {
 	if entries, count, err := empty.JournalAfter(0, 10); len(entries) != 0 || count != 0 || err != nil {
 		t.Errorf("empty journal: got count %d, %v, want no entries", count, err)
 	}
+
 	first := fx.store.NextPosition()
 	var times []registry.Millis
 	for range 5 {
@@ -25,6 +26,7 @@ func TestJournalAfterATime(t *testing.T) {
 		fx.createPassport()
 		times = append(times, fx.store.LastTime())
 	}
+
 	for i, at := range times {
 		entries, count, err := fx.store.JournalAfter(at-1, 2)
 		switch {
@@ -38,6 +40,7 @@ func TestJournalAfterATime(t *testing.T) {
 			t.Errorf("from entry %d on: len(entries) = %v, want %v", i, len(entries), min(2, len(times)-i))
 		}
 	}
+
 	if _, count, err := fx.store.JournalAfter(times[4], 10); count != 0 || err != nil {
 		t.Errorf("after the last entry: got count %d, %v, want 0", count, err)
 	}

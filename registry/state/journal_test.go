@@ -18,11 +18,13 @@ func TestJournal(t *testing.T) {
 	fx := newFixture(t)
 	grown := fx.store.Grown(false)
 	o := fx.createProvider("Vault")
+
 	select {
 	case <-grown:
 	default:
 		t.Error("the channel from Grown is still open after a write")
 	}
+
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
 	op := p.last
@@ -37,10 +39,12 @@ func TestJournal(t *testing.T) {
 	case fx.store.NextPosition() != 7:
 		t.Fatalf("journal: NextPosition() = %v, want 7", fx.store.NextPosition())
 	}
+
 	for i, e := range entries {
 		if e.Position != uint64(i) {
 			t.Errorf("entry %d has position %d", i, e.Position)
 		}
+
 		// Entries 1 and 2 both come from the provider's create.
 		if i > 0 && i != 2 && e.Time <= entries[i-1].Time {
 			t.Errorf("entry %d has time %d, want more than %d", i, e.Time, entries[i-1].Time)
@@ -49,9 +53,11 @@ func TestJournal(t *testing.T) {
 			t.Errorf("entry %d: the commitment does not match salt and text", i)
 		}
 	}
+
 	if entries[1].Time != entries[2].Time {
 		t.Errorf("two entries of one command have the times %d and %d, want the same", entries[1].Time, entries[2].Time)
 	}
+
 	create := entries[4]
 	switch {
 	case create.ID != "":
@@ -66,6 +72,7 @@ func TestJournal(t *testing.T) {
 		t.Errorf("entry of the passport: recomputed commitment = %x, want %x",
 			commitmentOf(*create.Salt, op.Message().Compact()), create.Commitment)
 	}
+
 	switch e := entries[6]; {
 	case e.Subject != d.Subject(p.id):
 		t.Errorf("entry of the strand: Subject = %v, want %v", e.Subject, d.Subject(p.id))
@@ -74,6 +81,7 @@ func TestJournal(t *testing.T) {
 	case e.Seq != 0:
 		t.Errorf("entry of the strand: Seq = %v, want 0", e.Seq)
 	}
+
 	leaf, err := create.Leaf()
 	must(t, err)
 	switch {
@@ -85,6 +93,7 @@ func TestJournal(t *testing.T) {
 	case leaf.Commitment() != create.Commitment:
 		t.Errorf("leaf of the create: leaf.Commitment() = %v, want %v", leaf.Commitment(), create.Commitment)
 	}
+
 	some, err := fx.store.Journal(4, 1)
 	must(t, err)
 	if len(some) != 1 || some[0].Position != 4 {
@@ -105,6 +114,7 @@ func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 		iat:       fx.now.Unix(),
 		providers: []registry.ID{fx.createProvider("Vault").id},
 	}
+
 	began := fx.store.LastTime()
 	var entries []Entry
 	index, term := fx.store.Applied()
@@ -118,11 +128,13 @@ func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 		index++
 		entries = append(entries, Entry{Index: index, Term: term, Data: data})
 	}
+
 	results, err := fx.store.ApplyBatch(entries)
 	must(t, err)
 	for _, r := range slices.Concat(results...) {
 		must(t, r.Err)
 	}
+
 	if got := fx.store.LastTime(); got != began+3 {
 		t.Errorf("150 commands in 3 entries moved registry time by %d ms, want 3", got-began)
 	}
@@ -144,6 +156,7 @@ func TestHistoryAndVersions(t *testing.T) {
 	fx.now += minuteMillis
 	update := fx.signOp(p, registry.Update, secondKey, noUndo, p.record(two.Digest), two)
 	fx.mustApply(p, update)
+
 	fx.now += minuteMillis
 	deactivation := fx.signOp(p, registry.Deactivate, secondKey, noUndo, nil)
 	fx.mustApply(p, deactivation)
@@ -157,6 +170,7 @@ func TestHistoryAndVersions(t *testing.T) {
 	case len(v.Strands) != 1:
 		t.Errorf("after the deactivation: len(Strands) = %v, want 1", len(v.Strands))
 	}
+
 	fx.wantRefused(registry.Gone, errorOf(fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))))
 	fx.now += minuteMillis
 	recovery := fx.signOp(p, registry.Recover, firstKey, update.Name, p.record(one.Digest))
@@ -170,6 +184,7 @@ func TestHistoryAndVersions(t *testing.T) {
 	case more:
 		t.Fatal("History: more = true, want false")
 	}
+
 	cases := []struct {
 		op     *registry.Operation
 		undone bool
@@ -179,6 +194,7 @@ func TestHistoryAndVersions(t *testing.T) {
 		{deactivation, true},
 		{recovery, false},
 	}
+
 	for i, want := range cases {
 		e := entries[i]
 		switch {
@@ -193,12 +209,14 @@ func TestHistoryAndVersions(t *testing.T) {
 				i, e.Operation.Message().Compact(), want.op.Message().Compact())
 		}
 	}
+
 	if n := len(entries[0].Operation.Disclosures); n != 1 {
 		t.Errorf("the create has %d disclosures, want 1", n)
 	}
 	if n := len(entries[1].Operation.Disclosures); n != 0 {
 		t.Errorf("the undone update has %d disclosures, want 0", n)
 	}
+
 	seq := uint64(1)
 	if entries, more, err = fx.store.History(p.id, &seq, 1); err != nil || !more || len(entries) != 1 || entries[0].Seq != 2 {
 		t.Errorf("page after seq 1: got %v, more %t, %v, want only seq 2 and more", entries, more, err)
@@ -230,17 +248,20 @@ func TestHistoryAndVersions(t *testing.T) {
 		case v.Head != recovery.Name:
 			t.Errorf("version after the %s: Head = %v, want %v", c.op.Act, v.Head, recovery.Name)
 		}
+
 		at, err := fx.store.RecordAtTime(p.id, v.VersionTime)
 		must(t, err)
 		if at.Version != c.op.Name {
 			t.Errorf("at the time of the %s: got version %s, want %s", c.op.Act, at.Version, c.op.Name)
 		}
 	}
+
 	v, err := fx.store.RecordAtTime(p.id, entries[0].Time-1)
 	must(t, err)
 	if v.Version != update.Name {
 		t.Errorf("1 ms before the deactivation: got version %s, want %s", v.Version, update.Name)
 	}
+
 	_, err = fx.store.RecordAtTime(p.id, start-1)
 	fx.wantRefused(registry.NotFound, err)
 	_, err = fx.store.RecordAtVersion(p.id, o.head)

@@ -49,9 +49,11 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 			n.t.Errorf("in %s: the resolver shows %+v, want accepted: %t", fx.country, strand, want)
 		}
 	}
+
 	if home != fx {
 		return
 	}
+
 	b, _ := fx.publishBundle(p.id, proof.Query{})
 	provider := n.prove(fx, o.id)
 	a, err := proof.VerifyAt(func(registry.ID) registry.Country { return fx.country }, b, n.trust, provider.Subject, fx.now.Time())
@@ -64,6 +66,7 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 	if (len(proved.Endpoints) > 0) != want {
 		n.t.Errorf("in %s: the proof shows %+v, want an endpoint: %t", fx.country, proved, want)
 	}
+
 	if node.Withheld != proved.Withheld || (node.Acceptance == nil) != (proved.Accepted == nil) {
 		n.t.Errorf("in %s: the node shows %+v, but its proof %+v", fx.country, node, proved)
 	}
@@ -137,6 +140,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 			want: false,
 		},
 	}
+
 	for name, c := range cases {
 		for _, movesFirst := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, moves first %v", name, movesFirst), func(t *testing.T) {
@@ -146,6 +150,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 				alice := n.xa.createPassport(d)
 				n.xa.mustAccept(vault, alice.id, d.Digest)
 				n.wantAccepted(true, n.xa, alice, n.xa, vault)
+
 				logged := n.xa.now
 
 				// moveAndReturn moves the passport to xb, checks the acceptance there, and moves it back.
@@ -166,6 +171,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 					n.advance(c.after)
 					c.change(n.xa, vault)
 				}
+
 				n.wantAccepted(c.want, n.xa, alice, n.xa, vault)
 				moveAndReturn(c.want)
 				n.wantAccepted(c.want, n.xa, alice, n.xa, vault)
@@ -185,10 +191,12 @@ func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 			n.xa.mustAccept(vault, customer.id, d.Digest)
 			customers = append(customers, customer)
 		}
+
 		n.xa.retire(vault, 0)
 		n.xa.replaceKey(vault)
 		n.advance(time.Hour)
 	}
+
 	n.xa.replaceKey(vault) // a theft of the newest key makes the node look at each statement
 	for _, p := range customers {
 		n.wantAccepted(true, n.xa, p, n.xa, vault)
@@ -210,6 +218,7 @@ func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 			n.xa.mustSucceed(n.xa.submitAllPages(ForeignAcceptanceCommand,
 				proof.Attach(string(n.xa.signAcceptance(vault, alice.id, d.Digest, true).Bytes()), pages)))
 			n.wantAccepted(want, n.xa, alice, n.xb, vault)
+
 			n.move(alice, n.xa, n.xb)
 			n.wantAccepted(want, n.xb, alice, n.xb, vault)
 		})
@@ -227,6 +236,7 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n.xa.replaceKey(vault)
 	n.xa.mustAccept(vault, alice.id, d.Digest)
 	n.wantAccepted(true, n.xa, alice, n.xa, vault)
+
 	n.xa.mustRecover(&vault.person, firstKey, vault.head, before)
 	n.wantAccepted(false, n.xa, alice, n.xa, vault)
 }
@@ -240,10 +250,12 @@ func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 		fx := fixtureAtLevel1(t, s, testkit.Key())
 		fx.raiseTo(level)
 		p := fx.createPassport()
+
 		var ops []registry.OpID
 		for range 9 {
 			ops = append(ops, fx.mustApply(p, fx.signOp(p, registry.Update, secondKey, noUndo, p.record())).Op)
 		}
+
 		fx.mustRecover(p, firstKey, ops[0], p.record())
 		_, err := fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
 

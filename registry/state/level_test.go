@@ -25,15 +25,18 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	person := fx.createPassport()
+
 	sign := func(typ, payload string) string {
 		msg, err := jws.Sign(person.keys[0], string(person.keys[0].Public().Multikey()), typ, []byte(payload))
 		must(t, err)
 		return msg.Compact()
 	}
+
 	payload := string(person.last.Message().Payload())
 	newer := strings.Replace(payload, `"record":{`, `"record":{"motto":"onward",`, 1)
 	acceptance := fx.anyAcceptance()
 	before := dump(t, fx.store)
+
 	cases := []struct {
 		name string
 		Command
@@ -70,22 +73,26 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},
 		{"a tick with a body", Command{Type: TickCommand, Bytes: []byte{1}}, "expected none"},
 	}
+
 	for _, tt := range cases {
 		b := Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}, tt.Command}}
 		data, err := b.Encode()
 		must(t, err)
 		_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
+
 		var unreadable *UnreadableError
 		if !errors.As(err, &unreadable) || registry.KindOf(err) != registry.Internal {
 			t.Errorf("%s: got %v, want an error that stops the node", tt.name, err)
 			continue
 		}
+
 		for _, part := range []string{fmt.Sprintf("apply entry %d: command 1: ", fx.index+1), tt.wantText, "upgrade this node"} {
 			if !strings.Contains(err.Error(), part) {
 				t.Errorf("%s: got %v, want it to say %q", tt.name, err, part)
 			}
 		}
 	}
+
 	wantSameDump(t, "after commands that cannot be read", dump(t, fx.store), before)
 	fx.propose(Command{Type: TickCommand}) // the next release can go on from here
 }
@@ -106,6 +113,7 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 		op, ok := object.(*registry.Operation)
 		return ok && op.Record != nil && op.Record.Name == "onward"
 	}}}
+
 	with := &registry.Operation{Content: registry.Content{Record: &registry.Record{Name: "onward"}}}
 	cases := []struct {
 		object  any
@@ -118,6 +126,7 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 		{object: &registry.Operation{}, level: 2, refused: false},
 		{object: &registry.Policy{}, level: 2, refused: false},
 	}
+
 	for _, tt := range cases {
 		err := checkAdditions(motto, tt.object, tt.level)
 		if (err != nil) != tt.refused {
@@ -126,11 +135,13 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 		if err == nil {
 			continue
 		}
+
 		explains := strings.Contains(err.Error(), "record.motto") && strings.Contains(err.Error(), "dcann cluster upgrade")
 		if registry.KindOf(err) != registry.Invalid || !explains {
 			t.Errorf("%T at level %d: got %v, want invalid, naming the feature and the upgrade command", tt.object, tt.level, err)
 		}
 	}
+
 	if i := slices.IndexFunc(additions, func(a addition) bool { return a.level <= firstLevel || a.level > MaxLevel }); i >= 0 {
 		t.Errorf("%s belongs to level %d, want %d to MaxLevel, %d", additions[i].name, additions[i].level, firstLevel+1, MaxLevel)
 	}
@@ -145,6 +156,7 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
+
 	signers := map[CommandType]jws.PrivateKey{
 		OperationCommand:  p.keys[0],
 		StatusCommand:     fx.accreditationKey,
@@ -161,6 +173,7 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 	add(OperationCommand, fx.signOp(p, registry.Erase, firstKey, noUndo, nil).Message(), "")
 	o.keys[0] = p.keys[0] // the key with which the fuzz target signs operations
 	add(OperationCommand, fx.signOp(&person{keys: o.keys}, registry.Create, firstKey, noUndo, o.orgRecord()).Message(), "")
+
 	status, err := registry.StatusContent{
 		Sub:    o.id,
 		Head:   o.head,
@@ -170,12 +183,14 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 		Reason: "as asked",
 	}.Sign(fx.accreditationKey)
 	must(f, err)
+
 	add(StatusCommand, status, "")
 	add(AcceptanceCommand, fx.signAcceptance(o, p.id, d.Digest, true).Message(), "")
 	next := *fx.store.Policy()
 	next.Version++
 	policy, err := next.Sign(fx.accreditationKey)
 	must(f, err)
+
 	add(PolicyCommand, policy, "")
 
 	typs := map[CommandType]string{
@@ -184,16 +199,19 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 		AcceptanceCommand: registry.TypAcceptance,
 		PolicyCommand:     registry.TypPolicy,
 	}
+
 	f.Fuzz(func(t *testing.T, typ uint8, payload []byte, disclosures string) {
 		command := Command{Type: CommandType(typ)}
 		signer, ok := signers[command.Type]
 		if !ok || len(payload) == 0 || len(payload) > 40<<10 {
 			return
 		}
+
 		kid := string(signer.Public().Multikey())
 		if command.Type == AcceptanceCommand {
 			kid = string(o.id) + "#sign-1"
 		}
+
 		msg, err := jws.Sign(signer, kid, typs[command.Type], payload)
 		must(t, err)
 		if command.Bytes = readAsProposer(command.Type, msg, disclosures); command.Bytes == nil {
@@ -202,6 +220,7 @@ func FuzzWhatIsProposedIsApplied(f *testing.F) {
 		if command.Type == AcceptanceCommand {
 			command.Pins = []Pin{{ID: o.id, Head: o.head}}
 		}
+
 		fx.index++
 		b := Batch{Time: fx.now, Seed: seedOf(fx.index), Commands: []Command{command}}
 		data, err := b.Encode()
@@ -230,7 +249,8 @@ func readAsProposer(typ CommandType, msg jws.Message, disclosures string) []byte
 			return []byte(a.Message().Compact())
 		}
 	case PolicyCommand:
-		if _, err := registry.ParsePolicy(raw, nil); registry.KindOf(err) != registry.Invalid && registry.KindOf(err) != registry.TooLarge {
+		if _, err := registry.ParsePolicy(raw, nil); registry.KindOf(err) != registry.Invalid &&
+			registry.KindOf(err) != registry.TooLarge {
 			return raw
 		}
 	}
@@ -245,6 +265,7 @@ func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 	// Functions of the packages strings and bytes.
 	tables := []string{"ToLower", "ToUpper", "ToTitle", "Title", "EqualFold", "TrimSpace", "Fields"}
 	files := 0
+
 	for _, dir := range []string{".", "..", "../jws", "../dpv", "../names"} {
 		paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		must(t, err)
@@ -256,15 +277,18 @@ func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 			set := token.NewFileSet()
 			file, err := parser.ParseFile(set, path, nil, parser.SkipObjectResolution)
 			must(t, err)
+
 			ast.Inspect(file, func(n ast.Node) bool {
 				use, ok := n.(*ast.SelectorExpr)
 				if !ok {
 					return true
 				}
+
 				from, _ := use.X.(*ast.Ident)
 				if from == nil {
 					return true
 				}
+
 				usesTable := (from.Name == "strings" || from.Name == "bytes") && slices.Contains(tables, use.Sel.Name)
 				if from.Name == "unicode" || usesTable {
 					t.Errorf("%s uses %s.%s, want a table that is written out, as in package names",
@@ -274,6 +298,7 @@ func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 			})
 		}
 	}
+
 	if files < 30 {
 		t.Errorf("looked at %d files, want all of the rules", files)
 	}

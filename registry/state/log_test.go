@@ -44,6 +44,7 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 		iat:       fx.now.Unix(),
 		providers: []registry.ID{fx.anyProvider()},
 	}
+
 	for range entries {
 		var commands []Command
 		for range 256 {
@@ -64,15 +65,18 @@ func TestFollowLog(t *testing.T) {
 		s.chunk = 300
 		return s
 	}
+
 	fs := vfs.NewCrashableMem()
 	fx := fixtureAtLevel1(t, open(fs), testkit.Key())
 	defer func() { _ = fx.store.Close() }()
 	fx.raiseTo(LogLevel - 1)
 	fx.createProvider("Vault")
+
 	fx.applySyntheticCreates(5)
 	if left := fx.store.Unlogged(); left != fx.store.NextPosition() {
 		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, fx.store.NextPosition())
 	}
+
 	stop := follow(t, fx.store)
 	fx.applySyntheticCreates(5)
 	stop()
@@ -81,13 +85,16 @@ func TestFollowLog(t *testing.T) {
 		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0",
 			size, fx.store.NextPosition(), fx.store.Unlogged())
 	}
+
 	fx.checkIntegrity()
 	before := fx.index
 	fx.raiseToMaxLevel()
+
 	for range 3 {
 		fx.createPassport()
 		fx.seal()
 	}
+
 	fx.checkIntegrity()
 	want := dump(t, fx.store)
 
@@ -99,11 +106,13 @@ func TestFollowLog(t *testing.T) {
 		if following {
 			stop = follow(t, other)
 		}
+
 		_, err = other.ApplyBatch(fx.log[before:])
 		must(t, err)
 		stop()
 		wantSameDump(t, "another node", dump(t, other), want)
 		wantSameTrees(t, other, fx.store)
+
 		must(t, other.VerifyContent(t.Context()))
 		must(t, other.Close())
 	}
@@ -114,6 +123,7 @@ func TestFollowLog(t *testing.T) {
 	index, _ := crashed.Applied()
 	_, err := crashed.ApplyBatch(fx.log[index:])
 	must(t, err)
+
 	wantSameDump(t, "after a crash", dump(t, crashed), want)
 	wantSameTrees(t, crashed, fx.store)
 }
@@ -137,6 +147,7 @@ func follow(t *testing.T, s *Store) (stop func()) {
 			if err := followAll(s); err != nil {
 				t.Errorf("FollowLog: %v", err)
 			}
+
 			select {
 			case <-grown:
 			case <-done:
@@ -144,6 +155,7 @@ func follow(t *testing.T, s *Store) (stop func()) {
 			}
 		}
 	})
+
 	return func() {
 		close(done)
 		running.Wait()
@@ -162,21 +174,25 @@ func TestSealDue(t *testing.T) {
 			t.Errorf("%s: a seal is due at %v, %v, want %v, %v", what, at, ok, want, wantOK)
 		}
 	}
+
 	wantDue("empty", time.Time{}, false)
 	fx := fixtureAtLevel1(t, s, testkit.Key())
 	fx.raiseTo(LogLevel - 1)
 	fx.createPassport()
 	wantDue("before the log", time.Time{}, false)
+
 	fx.raiseToMaxLevel()
 	wantDue("never sealed", time.Time{}, true)
 	fx.now += 5000
 	fx.seal()
 	sealed := s.LastTime().Time()
 	wantDue("nothing since the seal", sealed.Add(time.Minute), true)
+
 	fx.createProvider("Vault")
 	wantDue("something since the seal", sealed.Add(time.Second), true)
 	fx.applySyntheticCreates(sealEntries / 256)
 	wantDue("much since the seal", time.Time{}, true)
+
 	fx.seal()
 	wantDue("sealed again", s.LastTime().Time().Add(time.Minute), true)
 }
@@ -190,6 +206,7 @@ func TestSealIsDueWhenTheLevelRises(t *testing.T) {
 	fx.raiseTo(LogLevel - 1)
 	fx.createPassport()
 	must(t, followAll(s))
+
 	fx.raiseToMaxLevel()
 	if wantDue, ok := s.SealDue(); !ok || wantDue.After(start.Time()) {
 		t.Errorf("due at %v, %v, want at once", wantDue, ok)
@@ -211,12 +228,14 @@ func TestSealCommand(t *testing.T) {
 	case r[0].Seq != fx.store.Incarnations().Present().Number:
 		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, fx.store.Incarnations().Present().Number)
 	}
+
 	switch {
 	case !errors.Is(r[1].Err, registry.Conflict):
 		t.Errorf("second seal in the same entry: r[1].Err = %v, want %v", r[1].Err, registry.Conflict)
 	case fx.store.NextPosition() != next+1:
 		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", fx.store.NextPosition(), next+1)
 	}
+
 	entries, err := fx.store.Journal(next, 2)
 	must(t, err)
 	switch {
@@ -252,10 +271,12 @@ func TestSealWakesOnlySealWatchers(t *testing.T) {
 			}
 		}
 	}
+
 	entries, all := fx.store.Grown(false), fx.store.Grown(true)
 	fx.seal()
 	wantWoken("a seal", entries, false)
 	wantWoken("a seal", all, true)
+
 	all = fx.store.Grown(true)
 	fx.createPassport()
 	wantWoken("a passport", entries, true)
@@ -270,18 +291,22 @@ func TestEveryEntryTypeHasProducer(t *testing.T) {
 	for _, typ := range actEntries {
 		made = append(made, typ)
 	}
+
 	for _, typ := range standingEntries {
 		made = append(made, typ)
 	}
+
 	for _, c := range commands {
 		made = append(made, c.entries...)
 	}
+
 	var missing []registry.EntryType
 	for typ := range 256 {
 		if typ := registry.EntryType(typ); typ.String() != "" && !slices.Contains(made, typ) {
 			missing = append(missing, typ)
 		}
 	}
+
 	want := []registry.EntryType{registry.EntryCredentialValid, registry.EntryCredentialSuspended,
 		registry.EntryCredentialRevoked}
 	if !slices.Equal(missing, want) {
@@ -300,6 +325,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		}
 		fx.seal()
 	}
+
 	flip := func(key []byte, i int) {
 		_, err := committed{fx.store.db}.view(key, func(v []byte) error {
 			bad := slices.Clone(v)
@@ -323,12 +349,14 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
 	}
+
 	for _, c := range cases {
 		keys, err := fx.store.writer.keysWithPrefix([]byte{'l', c.space}, 1000)
 		must(t, err)
 		if len(keys) == 0 {
 			t.Errorf("there are no rows in space %c", c.space)
 		}
+
 		for _, key := range keys {
 			for _, i := range c.bytes {
 				flip(key, i)
@@ -339,6 +367,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 			}
 		}
 	}
+
 	fx.checkIntegrity()
 
 	flip([]byte("lH"), 7)
@@ -357,12 +386,15 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 	o := fx.createProvider("Vault")
 	secrets := make(map[string][]byte)
 	p, ds, ops := fx.createDeactivatedPassport(o)
+
 	for _, op := range ops {
 		secrets["signature of "+string(op.Act)] = op.Message().Signature()
 	}
+
 	for _, d := range ds {
 		secrets["disclosure "+d.Strand.ID] = []byte(d.Text)
 	}
+
 	entries, err := s.Journal(0, 100)
 	must(t, err)
 	for _, e := range entries {
@@ -370,18 +402,22 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 			secrets["salt of "+e.Type.String()] = e.Salt[:]
 		}
 	}
+
 	for range 20 {
 		fx.createPassport()
 		fx.seal()
 	}
+
 	fx.now += window + 10
 	erase := fx.signOp(p, registry.Erase, firstKey, noUndo, nil)
 	fx.mustApply(p, erase)
 	secrets["signature of erase"] = erase.Message().Signature()
 	fx.sweepAll()
+
 	for range 20 {
 		fx.seal()
 	}
+
 	must(t, s.CompactErased(t.Context()))
 	all := diskContents(t, s, dir)
 	for name, secret := range secrets {
@@ -399,10 +435,12 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 	fx.createPassport()
 	fx.seal()
 	ctx, cancel := context.WithCancel(t.Context())
+
 	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
 		cancel() // all leaves come at once, so what follows is the map
 		return readLeaves(fx.store.db, uint64(from), fx.store.NextPosition())
 	})
+
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want it to be canceled", err)
 	}
@@ -418,14 +456,17 @@ func TestPoliciesInTheJournal(t *testing.T) {
 		p := registry.DefaultPolicy(testCountry)
 		p.Accreditation = []jws.Multikey{fx.accreditationKey.Public().Multikey()}
 		p.Iat = start.Unix()
+
 		for ; p.Version <= before; p.Version++ {
 			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 		}
+
 		fx.raiseToMaxLevel()
 		for range 2 {
 			fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 			p.Version++
 		}
+
 		fx.seal()
 		entries, err := s.Journal(0, 10)
 		must(t, err)
@@ -433,6 +474,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 		if want := p.Version - first + 1; uint64(len(entries)) != want { // and the seal
 			t.Fatalf("after %d policies: %d entries, want %d", before, len(entries), want)
 		}
+
 		for i, e := range entries[:len(entries)-1] {
 			signed, err := registry.ParseSignedPolicy(e.Object)
 			must(t, err)
@@ -451,6 +493,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 					before, i, commitmentOf(*e.Salt, string(e.Object)), e.Commitment)
 			}
 		}
+
 		fx.checkIntegrity()
 		must(t, s.Close())
 	}
@@ -483,6 +526,7 @@ func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
 		fx.index += uint64(i) // the index decides the seed
 		epochs[i] = fx.mustSucceed(fx.submit(IncarnationProposal(0, 1), nil, nil)).Seq
 	}
+
 	if epochs[0] == epochs[1] {
 		t.Errorf("both restores have the epoch %d, want different ones", epochs[0])
 	}

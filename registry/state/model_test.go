@@ -61,11 +61,13 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 			return true, nil
 		}
 	}
+
 	env := registry.Env{
 		Now:    m.nextTime(now),
 		Policy: m.policy,
 		Held:   func(registry.Digest) (d registry.Disclosure, ok bool) { return },
 	}
+
 	var l *registry.Lineage
 	if r != nil {
 		l = r.lineage
@@ -76,11 +78,13 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 			return x, ok && !r.expired(d, env.Now)
 		}
 	}
+
 	v, err := l.Check(op, env)
 	if err != nil {
 		return false, err
 	}
 	m.appendEntry(actEntries[op.Act], now)
+
 	next := v.Next()
 	if r == nil {
 		r = &modelRecord{
@@ -91,11 +95,13 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 		}
 		m.records[op.ID] = r
 	}
+
 	r.lineage = &next
 	r.ops = append(r.ops, op)
 	for _, s := range v.Undone() {
 		r.undone[s.Seq] = true
 	}
+
 	if op.Act == registry.Erase {
 		clear(r.disclosed)
 		clear(r.strands)
@@ -119,20 +125,24 @@ func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 			delete(r.until, d)
 		}
 	}
+
 	for _, d := range op.Disclosures {
 		r.disclosed[d.Digest] = d
 	}
+
 	for d := range r.disclosed {
 		if slices.Contains(op.Record.Strands, d) {
 			delete(r.until, d)
 			continue
 		}
+
 		var until registry.Millis
 		for i, s := range r.lineage.Stack {
 			if m.canUndo(r, r.lineage.Stack[i:]) && slices.Contains(r.record(s.Base).Strands, d) {
 				until = max(until, s.Time.Add(m.policy.Window()))
 			}
 		}
+
 		r.until[d] = until
 		if until == 0 {
 			delete(r.disclosed, d)
@@ -185,12 +195,14 @@ func (m *model) compare(t failer, s *Store) {
 		v, err := s.Record(id)
 		must(t, err)
 		l := r.lineage
-		if v.Status != l.Status || v.Head != l.Head || v.Seq != l.Seq || v.Created != l.Created || v.Updated != l.Updated || v.Kind != l.Kind {
+		if v.Status != l.Status || v.Head != l.Head || v.Seq != l.Seq || v.Created != l.Created ||
+			v.Updated != l.Updated || v.Kind != l.Kind {
 			t.Fatalf("%s: %+v, want %+v", id, v, l)
 		}
 		if l.Status == registry.Erased {
 			continue
 		}
+
 		final, _ := l.FinalAt(m.policy.Window())
 		switch {
 		case string(v.RecordJSON) != string(r.ops[l.RecordSeq].RecordJSON()):
@@ -198,10 +210,12 @@ func (m *model) compare(t failer, s *Store) {
 		case v.FinalAt != final:
 			t.Fatalf("%s: FinalAt = %v, want %v", id, v.FinalAt, final)
 		}
+
 		m.compareStrands(t, r, v)
 		if o := v.Organisation; o != nil && (o.Standing != r.standing || o.Epoch != r.acc.Epoch) {
 			t.Fatalf("%s: standing %s, want %s", id, o.Standing, r.standing)
 		}
+
 		m.compareHistory(t, s, id, r)
 		rec, err := loadRecord(committed{s.db}, id)
 		must(t, err)
@@ -209,12 +223,14 @@ func (m *model) compare(t failer, s *Store) {
 			t.Fatalf("%s: %d disclosures are kept, want %d", id, rec.Kept, len(r.until))
 		}
 	}
+
 	entries, err := s.Journal(0, len(m.entries)+1)
 	must(t, err)
 	var types []registry.EntryType
 	for _, e := range entries {
 		types = append(types, e.Type)
 	}
+
 	if !slices.Equal(types, m.entries) {
 		t.Fatalf("journal %v, want %v", types, m.entries)
 	}
@@ -229,6 +245,7 @@ func compareSeals(t failer, entries []JournalEntry) {
 		subject  registry.SubjectKey
 		standing bool
 	}
+
 	seqs := make(map[counted]uint64)
 	openings := make(openingsByKey)
 	for _, e := range entries {
@@ -242,10 +259,12 @@ func compareSeals(t failer, entries []JournalEntry) {
 			}
 			continue
 		}
+
 		c := counted{e.Subject, registry.EntryActive <= e.Type && e.Type <= registry.EntryPending}
 		if e.Seq != seqs[c] {
 			t.Fatalf("the entry at position %d, %s, has seq %d, want %d", e.Position, e.Type, e.Seq, seqs[c])
 		}
+
 		seqs[c]++
 		openings[leaf.Subject()] = openings[leaf.Subject()].Next(leaf)
 	}
@@ -294,6 +313,7 @@ func (m *model) compareStrands(t failer, r *modelRecord, v *View) {
 			n++
 		}
 	}
+
 	if n != len(v.Strands) {
 		t.Fatalf("%s: %d strands, want %d", v.ID, len(v.Strands), n)
 	}
@@ -306,6 +326,7 @@ func (m *model) compareHistory(t failer, s *Store, id registry.ID, r *modelRecor
 	if more || len(entries) != len(r.ops) {
 		t.Fatalf("%s: history of %d, want %d", id, len(entries), len(r.ops))
 	}
+
 	for i, e := range entries {
 		switch {
 		case e.Operation.Name != r.ops[i].Name:
@@ -313,10 +334,12 @@ func (m *model) compareHistory(t failer, s *Store, id registry.ID, r *modelRecor
 		case e.Undone != r.undone[uint64(i)]:
 			t.Fatalf("%s, operation %d: Undone = %v, want %v", id, i, e.Undone, r.undone[uint64(i)])
 		}
+
 		var held []registry.Digest
 		for _, d := range e.Operation.Disclosures {
 			held = append(held, d.Digest)
 		}
+
 		var want []registry.Digest
 		if rec := r.ops[i].Record; rec != nil {
 			for _, d := range rec.Strands {

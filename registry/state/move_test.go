@@ -100,6 +100,7 @@ func (n *network) wantHome(p *person, home *fixture) {
 		if !errors.Is(err, registry.Misdirected) {
 			n.t.Fatalf("History in %s: got %v, want misdirected", fx.country, err)
 		}
+
 		_, err = fx.submitOp(fx.signOp(p, registry.Deactivate, firstKey, noUndo, nil))
 		n.wantRefused(registry.Misdirected, "", err)
 	}
@@ -112,6 +113,7 @@ func (fx *fixture) countTraces(p *person) (n int) {
 	it, err := fx.store.db.NewIter(nil)
 	must(fx.t, err)
 	defer it.Close()
+
 	for it.First(); it.Valid(); it.Next() {
 		switch space := it.Key()[0]; {
 		case space == spaceJournal:
@@ -132,6 +134,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	from, to := n.xa, n.xb
 	near := from.createProvider("Coffre")
 	far := to.createProvider("Tresor")
+
 	hidden, err := registry.NewDisclosure(registry.Strand{
 		ID:         "health",
 		Provider:   near.id,
@@ -139,6 +142,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 		Visibility: registry.Granted,
 	})
 	must(t, err)
+
 	public := from.newStrand("purchases", far.id)
 	alice := from.createPassport(public, hidden)
 	from.mustSucceed(from.acceptFrom(to, far, alice.id, public.Digest, true))
@@ -186,6 +190,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	n.advance(2 * keptAfterArrival)
 	n.wantRefused(registry.Invalid, "country xb", errorOf(n.reportArrival(alice, from, n.xc)))
 	n.wantRefused(registry.Forbidden, "", errorOf(n.reportArrival(&person{id: alice.id, keys: newPerson(t).keys}, from, to)))
+
 	from.mustSucceed(n.reportArrival(alice, from, to))
 	crash(to)
 
@@ -204,10 +209,12 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	case v.RecordJSON == nil:
 		t.Error("holder's read before the purge: RecordJSON is not set")
 	}
+
 	n.advance(2 * time.Hour)
 	if _, err := from.readAsHolder(alice); !errors.Is(err, registry.Misdirected) {
 		t.Errorf("holder's read after the purge: got %v, want misdirected", err)
 	}
+
 	crash(to)
 	if rows := from.countTraces(alice); rows > 0 {
 		t.Errorf("after the purge: the old country has %d rows, want 0", rows)
@@ -246,8 +253,10 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.wantRefused(registry.Forbidden, "only passports", errorOf(fx.submitOp(fx.signTransfer(&vault.person, "xb"))))
 	n.wantRefused(registry.Invalid, "another country", errorOf(fx.submitOp(fx.signTransfer(alice, "xa"))))
 	n.wantRefused(registry.Forbidden, "cannot verify proofs from country xd", errorOf(fx.submitOp(fx.signTransfer(alice, "xd"))))
+
 	fx.mustApply(alice, fx.signTransfer(alice, "xb"))
-	n.wantRefused(registry.Forbidden, "is moving", errorOf(fx.submitOp(fx.signOp(alice, registry.Update, firstKey, noUndo, alice.record()))))
+	n.wantRefused(registry.Forbidden, "is moving",
+		errorOf(fx.submitOp(fx.signOp(alice, registry.Update, firstKey, noUndo, alice.record()))))
 	n.wantRefused(registry.Forbidden, "is moving", errorOf(fx.submitOp(fx.signTransfer(alice, "xc"))))
 
 	// A transfer can be undone until the recovery window ends.
@@ -265,6 +274,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	fx.mustSucceed(fx.submitPolicy(longer, fx.accreditationKey))
 	n.advance(untilFinal)
 	n.wantHome(alice, fx)
+
 	n.advance(untilFinal)
 	n.wantHome(alice, nil)
 	n.prove(fx, alice.id)
@@ -282,17 +292,20 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n.transferAndClose(bob, from, to)
 	n.wantRefused(registry.Conflict, "has not closed", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Invalid, "another record", errorOf(arrive(from.arrivalOf(alice, bob.id))))
+
 	from.mustApply(alice, from.signTransfer(alice, "xb"))
 	n.wantRefused(registry.Conflict, "can still be undone", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.advance(untilFinal)
 	n.wantRefused(registry.Misdirected, "xb", errorOf(n.xc.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Forbidden, "rotation", errorOf(arrive(from.arrivalOf(&person{id: alice.id, keys: bob.keys}, alice.id))))
+
 	_, pages := from.publishBundle(alice.id, proof.Query{})
 	n.wantRefused(registry.Invalid, "seal.root", errorOf(arrive(proof.Attach(from.signArrival(alice, new(proof.Bundle)), pages))))
 	good := from.arrivalOf(alice, alice.id)
 	to.now -= 1000
 	n.wantRefused(registry.Unavailable, "clock is ahead", errorOf(arrive(good)))
 	n.wantHome(alice, nil)
+
 	to.now += 1000
 
 	// An arrival is idempotent, and an old closing cannot be used a second time.
@@ -304,10 +317,12 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	case again.Position != first.Position:
 		t.Errorf("the same arrival again: Position = %v, want %v", again.Position, first.Position)
 	}
+
 	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.move(alice, to, n.xc)
 	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id)))) // that would be a second home
 	n.wantHome(alice, n.xc)
+
 	n.xc.mustDeactivate(alice)
 	n.advance(untilFinal)
 	n.xc.mustErase(alice)
@@ -319,9 +334,11 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	from, to := n.xa, n.xb
 	alice := from.createPassport()
 	decoys := make([]registry.Digest, registry.MaxStrands)
+
 	for i := range decoys {
 		decoys[i] = registry.DigestOf([32]byte{byte(i)})
 	}
+
 	for range 150 {
 		n.advance(time.Hour)
 		from.mustUpdate(alice, firstKey, alice.record(decoys...))
@@ -337,11 +354,14 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 
 	// One page is staged. The fork's history cannot continue it, and it expires after a day.
 	n.wantRefused(registry.Unavailable, "a part", errorOf(to.submitOnePage(ArrivalCommand, from.arrivalOf(alice, alice.id))))
-	n.wantRefused(registry.Conflict, "two different versions", errorOf(to.submitOnePage(ArrivalCommand, forked.arrivalOf(&aliceOnFork, alice.id))))
+	n.wantRefused(registry.Conflict, "two different versions",
+		errorOf(to.submitOnePage(ArrivalCommand, forked.arrivalOf(&aliceOnFork, alice.id))))
+
 	n.advance(stagingTimeout - time.Hour)
 	if to.countTraces(alice) == 0 {
 		t.Error("the staged page is gone before its timeout")
 	}
+
 	n.advance(2 * time.Hour)
 	if to.countTraces(alice) > 0 {
 		t.Errorf("%d staged rows are left after the timeout, want 0", to.countTraces(alice))
@@ -358,10 +378,12 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 		if len(p.command.Bytes) > maxPageBytes+256 {
 			t.Errorf("got a page of %d bytes, want at most %d", len(p.command.Bytes), maxPageBytes+256)
 		}
+
 		more = to.propose(p.Command())[0].More
 		to.propose(p.Command()) // as after a lost answer
 		*to = *n.fork(to)
 	}
+
 	if got := n.prove(to, alice.id).Record(alice.id).History().Lineage(); pages < 3 || got.Head != alice.head {
 		t.Errorf("after %d pages: got %+v, want at least 3 pages and the head %s", pages, got, alice.head)
 	}
@@ -384,6 +406,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 			vault := n.xa.createProvider("Coffre")
 			d := n.xa.newStrand("purchases", vault.id)
 			alice := n.xa.createPassport(d)
+
 			for hop := range registry.MaxMoves {
 				from := n.all()[at]
 				accepted := rng.IntN(3) > 0
@@ -397,6 +420,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				if removed {
 					from.mustUpdate(alice, secondKey, alice.record())
 				}
+
 				n.move(alice, from, to)
 				before := n.prove(to, alice.id)
 				if rng.IntN(3) > 0 {
@@ -410,6 +434,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				b, _ := to.publishBundle(alice.id, proof.Query{From: before.Record(alice.id).From()})
 				after, err := proof.Verify(b, n.trust, before.Subject, to.now.Time())
 				must(t, err)
+
 				shown := to.record(alice.id).Strands[0].Acceptance
 				proved := slices.ContainsFunc(after.Strands,
 					func(s proof.Strand) bool { return s.Last != nil && s.Last.Accepted })
@@ -423,14 +448,18 @@ func moveFourTimes(t *testing.T, oneIn int) {
 			// The last country has the whole history, allows no fifth move, and can erase the passport.
 			home := n.all()[at]
 			n.advance(2 * keptAfterArrival) // no purge of an earlier stay may touch it
+
 			for _, o := range n.prove(home, alice.id).Record(alice.id).History().Operations() {
 				if v, err := home.store.RecordAtVersion(alice.id, o.Operation.Name); err != nil || v.Undone != o.Undone {
 					t.Errorf("operation %d: got %+v, %v, want undone: %t", o.Operation.Seq, v, err, o.Undone)
 				}
 			}
-			n.wantRefused(registry.Forbidden, "moved 4 times", errorOf(home.submitOp(home.signTransfer(alice, n.all()[(at+1)%3].country))))
+
+			n.wantRefused(registry.Forbidden, "moved 4 times",
+				errorOf(home.submitOp(home.signTransfer(alice, n.all()[(at+1)%3].country))))
 			home.mustDeactivate(alice)
 			n.advance(untilFinal)
+
 			home.mustErase(alice)
 			if n.fork(home).countTraces(alice) > 0 {
 				t.Errorf("the erasure has left %d rows", home.countTraces(alice))
@@ -446,6 +475,7 @@ func TestVerifyRefusesForgedMove(t *testing.T) {
 		n.move(p, n.xa, n.xb)
 		n.transferAndClose(p, n.xb, n.xc)
 	}
+
 	other, _ := n.xb.publishBundle(bob.id, proof.Query{})
 	later, _ := n.xa.publishBundle(alice.id, proof.Query{})
 
@@ -467,6 +497,7 @@ func TestVerifyRefusesForgedMove(t *testing.T) {
 			h.Closings[0] = proof.Closing{Log: later.Log, Seal: later.Seal, Policy: *later.Policy, Map: later.Record.Map}
 		},
 	}
+
 	for want, alter := range cases {
 		b, _ := n.xb.publishBundle(alice.id, proof.Query{})
 		alter(b.Record)

@@ -21,9 +21,11 @@ func orgWithUncheckedName(t failer, name string) *org {
 	t.Helper()
 	o := &org{person: *newPerson(t), signKey: testkit.Key(), name: "Placeholder", url: "https://vault.example/"}
 	fx := &fixture{t: t, now: start}
-	payload := strings.Replace(string(fx.signOp(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()).Message().Payload()), o.name, name, 1)
+	payload := strings.Replace(string(fx.signOp(&o.person, registry.Create, firstKey, noUndo, o.orgRecord()).Message().Payload()),
+		o.name, name, 1)
 	msg, err := jws.Sign(o.keys[0], string(o.keys[0].Public().Multikey()), registry.TypOperation, []byte(payload))
 	must(t, err)
+
 	o.last, err = registry.ParseOperation(registry.AppendOperation(nil, msg, nil))
 	must(t, err)
 	o.name = name
@@ -59,13 +61,15 @@ func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
 	if again := fx.mustSucceed(fx.submitOp(create)); !again.Known {
 		t.Error("the operation of level 2 is not known any more")
 	}
-	if v := fx.record(old.id); v.Organisation.Record.Name != deceptive || !slices.Equal(fx.searchByName(deceptive), []string{deceptive}) {
+	if v := fx.record(old.id); v.Organisation.Record.Name != deceptive ||
+		!slices.Equal(fx.searchByName(deceptive), []string{deceptive}) {
 		t.Error("the record of level 2 is not shown, or not found")
 	}
 
 	// The old one can be suspended, but not accredited.
 	_, err = fx.submitStatus(old.id, old.head, registry.OrgActive, 1)
 	fx.wantRefused(registry.Invalid, err)
+
 	fx.mustSucceed(fx.submitStatus(old.id, old.head, registry.OrgSuspended, 1))
 
 	// It may keep its name, but cannot change to a deceptive one.
@@ -74,11 +78,13 @@ func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
 	old.name = "Pаypal"                                   // with a Cyrillic letter
 	_, err = fx.submitOp(fx.signOp(&old.person, registry.Update, firstKey, noUndo, old.orgRecord()))
 	fx.wantRefused(registry.Invalid, err)
+
 	old.name = "Thief"
 	fx.mustUpdate(&old.person, secondKey, old.orgRecord())
 	old.name = deceptive
 	_, err = fx.submitOp(fx.signOp(&old.person, registry.Update, firstKey, noUndo, old.orgRecord()))
 	fx.wantRefused(registry.Invalid, err)
+
 	// A recover may bring the old name back.
 	fx.mustRecover(&old.person, firstKey, old.head, old.orgRecord())
 	fx.checkIntegrity()
@@ -88,6 +94,7 @@ func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
+
 	msg, err := registry.StatusContent{
 		Sub:    o.id,
 		Head:   o.head,
@@ -97,6 +104,7 @@ func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 		Reason: "lost\u200bdata",
 	}.Sign(fx.accreditationKey)
 	must(t, err)
+
 	st, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(t, err)
 	_, err = fx.submit(fx.store.Check(st, fx.now))
@@ -116,19 +124,24 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 		fx.createOrganisation("Société Générale")
 		decomposed := orgWithUncheckedName(t, "Socie\u0301te\u0301 Anonyme") // a form that new names may not have
 		fx.mustApply(&decomposed.person, decomposed.last)
+
 		for range 3 {
 			fx.createOrganisation("Société")
 		}
+
 		if got := fx.searchByName("SOCIÉTÉ G"); !slices.Equal(got, []string{"Société Générale"}) || fx.searchByName("lodz") != nil {
 			t.Errorf("at level 1: found %q, want only Société Générale, and no match without accents", got)
 		}
+
 		before := fx.countRows(spaceIndex)
 		fx.raiseToMaxLevel()
 		bank.name = "Bank Łódzki" // perhaps before the sweep reaches its old name
 		fx.mustUpdate(&bank.person, firstKey, bank.orgRecord())
+
 		for s.DueTick(fx.now) {
 			fx.propose(TickProposal().Command())
 		}
+
 		want := []string{"Société", "Société", "Société", decomposed.name, "Société Générale"}
 		if got := fx.searchByName("societe"); !slices.Equal(got, want) {
 			t.Errorf("%d rows an entry: %q are found by their new form, want %q", sweeps, got, want)

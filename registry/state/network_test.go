@@ -46,6 +46,7 @@ func newNetwork(t *testing.T) *network {
 		fx.publish()
 		return fx
 	}
+
 	n.xa = newCountry("xa")
 	n.xb = newCountry("xb")
 	n.xc = newCountry("xc")
@@ -86,6 +87,7 @@ func (n *network) fork(fx *fixture) *fixture {
 	forked.log = slices.Clone(fx.log)
 	_, err := forked.store.ApplyBatch(fx.log)
 	must(n.t, err)
+
 	wantSameDump(n.t, "the state after a crash", dump(n.t, forked.store), dump(n.t, fx.store))
 	forked.checkIntegrity()
 	return &forked

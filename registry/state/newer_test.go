@@ -16,6 +16,7 @@ func TestOpenReportsNewerStateAsUnknownVersion(t *testing.T) {
 	must(t, err)
 	must(t, s.db.Set(keyCounters, []byte{movedVersion + 1, 0xff}, pebble.NoSync)) // a row of an unknown version
 	must(t, s.Close())
+
 	_, err = Open("state", Options{FS: fs})
 	if _, ok := errors.AsType[*UnknownVersionError](err); !ok {
 		t.Errorf("got %v, want an *UnknownVersionError", err)

@@ -19,9 +19,11 @@ func (fx *fixture) search(q OrganisationQuery) (names []string) {
 		if len(views) > q.Limit && q.Limit > 0 {
 			fx.t.Fatalf("got %d results on a page, want at most %d", len(views), q.Limit)
 		}
+
 		for _, v := range views {
 			names = append(names, v.Organisation.Record.Name)
 		}
+
 		if next == "" {
 			return names
 		}
@@ -36,14 +38,17 @@ func TestOrganisationSearch(t *testing.T) {
 	for _, name := range []string{"Älypankki", "Vault", "vault two", "VAULT THREE", "Other"} {
 		orgs[name] = fx.createProvider(name)
 	}
+
 	pending := fx.createOrganisation("Pending")
 	gone := fx.createProvider("Gone")
 	fx.mustDeactivate(&gone.person)
 	fx.createPassport()
+
 	sorted := func(names []string) []string {
 		slices.Sort(names)
 		return names
 	}
+
 	cases := []struct {
 		what string
 		q    OrganisationQuery
@@ -60,6 +65,7 @@ func TestOrganisationSearch(t *testing.T) {
 		{"another domain", OrganisationQuery{Domain: "vault.exampl"}, nil},
 		{"LEI", OrganisationQuery{LEI: "5493001KJTIIGC8Y1R12"}, nil},
 	}
+
 	for _, c := range cases {
 		if got := sorted(fx.search(c.q)); !slices.Equal(got, sorted(c.want)) {
 			t.Errorf("%s: %q, want %q", c.what, got, c.want)
@@ -76,12 +82,14 @@ func TestOrganisationSearch(t *testing.T) {
 	if got := fx.search(OrganisationQuery{Name: "ren"}); len(got) != 1 {
 		t.Errorf("search by the new name: got %q, want one", got)
 	}
+
 	fx.mustSucceed(fx.submitStatus(pending.id, pending.head, registry.OrgActive, 1))
 	for status, want := range map[registry.OrgStatus]int{registry.OrgPending: 0, registry.OrgActive: 6} {
 		if got := fx.search(OrganisationQuery{Status: status}); len(got) != want {
 			t.Errorf("%s after the last is accredited: %q, want %d", status, got, want)
 		}
 	}
+
 	if n := fx.countRows(spaceIndex); n != 7*3 {
 		t.Errorf("the index has %d rows, want 3 (list, name and domain) for each of 7 organisations", n)
 	}
@@ -98,12 +106,14 @@ func TestOrganisationSearchIsBounded(t *testing.T) {
 	for range LookedAt + 1 {
 		fx.createOrganisation("Pending")
 	}
+
 	q := OrganisationQuery{Role: registry.RoleAttestor}
 	views, next, err := fx.store.Organisations(q)
 	must(t, err)
 	if len(views) != 0 || next == "" {
 		t.Fatalf("first page: got %d organisations and cursor %q, want none and a cursor", len(views), next)
 	}
+
 	q.After = next
 	if _, next, err = fx.store.Organisations(q); err != nil || next != "" {
 		t.Errorf("second page: got cursor %q, %v, want the end", next, err)
@@ -137,6 +147,7 @@ func TestStampOfManyProviders(t *testing.T) {
 		orgs = append(orgs, fx.createProvider("Vault"))
 		ds = append(ds, fx.newStrand("s"+string(rune('a'+i)), orgs[i].id))
 	}
+
 	p := newPerson(t)
 	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands(digests(ds))...), ds...))
 	for _, o := range orgs {
@@ -144,6 +155,7 @@ func TestStampOfManyProviders(t *testing.T) {
 		if !fx.store.Current(v.Stamp) {
 			t.Fatal("a fresh view is out of date")
 		}
+
 		fx.now += 1000
 		fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
 		if fx.store.Current(v.Stamp) {
@@ -158,10 +170,12 @@ func BenchmarkOrganisations(b *testing.B) {
 	must(b, err)
 	defer s.Close()
 	fx := fixtureOn(b, s)
+
 	for i := range 500 {
 		fx.createOrganisation(fmt.Sprint("Vault ", i))
 	}
 	defer reportCPUTime(b)()
+
 	for b.Loop() {
 		q := OrganisationQuery{Role: registry.RoleAttestor}
 		for {

@@ -20,6 +20,7 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 		must(t, err)
 		return b, data
 	}
+
 	b, data := encode(1)
 	_, other := encode(2)
 	if s.own.take(bytes.Clone(data)) != nil || s.own.take(data[:len(data)-1]) != nil {
@@ -31,9 +32,11 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 	if got := s.own.take(data); got != nil {
 		t.Errorf("second take = %v, want nil", got)
 	}
+
 	for range maxOwnBatches {
 		encode(3)
 	}
+
 	if s.own.take(other) != nil {
 		t.Errorf("a batch is still cached after %d newer ones", maxOwnBatches)
 	}
@@ -54,6 +57,7 @@ func TestBloomReaderAgreesWithGet(t *testing.T) {
 			must(t, fx.store.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 		}
 	}
+
 	p := &bloomReader{db: fx.store.db}
 	defer p.close()
 	for _, id := range ids {
@@ -67,6 +71,7 @@ func TestBloomReaderAgreesWithGet(t *testing.T) {
 				return nil
 			})
 			must(t, err)
+
 			there, err := committed{fx.store.db}.view(key, func(v []byte) error {
 				want = bytes.Clone(v)
 				return nil

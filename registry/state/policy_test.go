@@ -24,6 +24,7 @@ func TestPolicyChain(t *testing.T) {
 	fx.wantRefused(registry.Forbidden, errorOf(fx.submitPolicy(next, key)))
 	msg, err := next.Sign(fx.accreditationKey)
 	must(t, err)
+
 	r := fx.mustSucceed(fx.submit(checkPolicy(fx.store, []byte(msg.Compact()))))
 	switch {
 	case r.Seq != 2:
@@ -42,6 +43,7 @@ func TestPolicyChain(t *testing.T) {
 	fork := next
 	fork.PerHour = 5
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitPolicy(fork, fx.accreditationKey)))
+
 	p := fx.createPassport()
 	fx.wantRefused(registry.Quota, errorOf(fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))))
 	other := next
@@ -63,6 +65,7 @@ func TestKnownPolicy(t *testing.T) {
 		bad[0] ^= 1
 		return []byte(msg.Compact()), []byte(jws.FromParts(header, payload, bad).Compact())
 	}
+
 	second := *fx.store.Policy()
 	third := *fx.store.Policy()
 	second.Version, third.Version = 2, 3
@@ -80,6 +83,7 @@ func TestKnownPolicy(t *testing.T) {
 	case known.Index != fx.index:
 		t.Errorf("the policy in force again: Index = %v, want %v", known.Index, fx.index)
 	}
+
 	check := func(kind registry.Kind, raw []byte, wantText string) {
 		t.Helper()
 		_, known, err := checkPolicy(fx.store, raw)
@@ -87,6 +91,7 @@ func TestKnownPolicy(t *testing.T) {
 			t.Errorf("got %+v, %v, want a refusal of kind %s that says %q", known, err, kind, wantText)
 		}
 	}
+
 	check(registry.BadSignature, forged, "")
 	next, _ := signed(third)
 	fx.mustSucceed(fx.submit(checkPolicy(fx.store, next)))

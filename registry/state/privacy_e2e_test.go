@@ -28,10 +28,12 @@ func wantSameTiming(t *testing.T, what string, prepare func() [2]func()) {
 			actions[i]()
 			took[i] = time.Since(begun)
 		}
+
 		if took[0] < took[1] {
 			faster++
 		}
 	}
+
 	t.Logf("%s: the first is faster in %d of %d pairs", what, faster, pairs)
 	if faster < pairs/4 || faster > pairs-pairs/4 {
 		t.Errorf("%s: the first action is faster in %d of %d pairs, want about half", what, faster, pairs)
@@ -51,6 +53,7 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 	if decoy == granted.Digest {
 		decoy = digests[1]
 	}
+
 	cases := map[string]func(registry.Digest) *registry.Acceptance{
 		"signed by another provider": func(d registry.Digest) *registry.Acceptance {
 			return fx.signAcceptance(stranger, p.id, d, true)
@@ -63,6 +66,7 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 			return withBadSignature(t, signed)
 		},
 	}
+
 	for what, acceptance := range cases {
 		refusal := func(d registry.Digest) func() {
 			a := acceptance(d)

@@ -35,6 +35,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 		o := fx.createProvider("Vault")
 		p, d := fx.createPaddedPassport(o, visibility)
 		isPublic := visibility == registry.Public
+
 		for _, event := range []struct {
 			name  string
 			moves bool // whether the record's position changes, if the strand is public
@@ -68,6 +69,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 				t.Errorf("%s strand: position changed = %t after %s, want %t", visibility, moved, event.name, !moved)
 			}
 		}
+
 		fx.mustUpdate(p, secondKey, p.record())
 		before := fx.record(p.id)
 		fx.now = before.Updated + window + 1
@@ -99,12 +101,14 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 		fx.mustUpdate(&o.person, firstKey, o.orgRecord())
 		ref, _ := refOf(o.id)
 		set := &fx.store.orgs[slotOf(ref)%organisationSets]
+
 		cached := func() (all [organisationPlaces]*organisation) {
 			for i := range set {
 				all[i] = set[i].Load()
 			}
 			return all
 		}
+
 		before := cached()
 		fx.record(p.id)
 		if looked := cached() != before; looked != (visibility == registry.Public) {
@@ -135,6 +139,7 @@ func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
 	if again := fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now))); !again.Known {
 		t.Error("the provider's own acceptance is not known")
 	}
+
 	_, err := fx.submit(fx.store.Check(withBadSignature(t, signed), fx.now))
 	fx.wantRefused(registry.NotFound, err)
 }
@@ -163,6 +168,7 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	with, granted := fx.createPaddedPassport(fx.createProvider("Vault"), registry.Granted)
 	without := newPerson(t)
 	fx.mustApply(without, fx.signOp(without, registry.Create, firstKey, noUndo, without.record(registry.PadStrands(nil)...)))
+
 	for _, p := range []*person{with, without} {
 		digests := p.last.Record.Strands
 		taken := max(0, slices.Index(digests, granted.Digest))
@@ -170,6 +176,7 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 			fx.mustUpdate(p, secondKey, p.record(slices.Delete(slices.Clone(digests), taken, taken+1)...))
 		}
 	}
+
 	if fx.countRows(spaceDisclosure) != 1 {
 		t.Fatal("the disclosure is not held")
 	}
@@ -179,6 +186,7 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 		must(t, err)
 		return r.n
 	}
+
 	if a, b := reads(with), reads(without); a != b || a == 0 {
 		t.Errorf("%d reads after removing a granted strand and %d after removing a decoy, want the same, above 0", a, b)
 	}
@@ -208,6 +216,7 @@ func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
 	right := fx.now
+
 	fx.now += hourMillis
 	d := fx.newStrand("purchases", o.id)
 	fx.createPassport()
@@ -215,6 +224,7 @@ func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	fx.now = right
 	p := fx.createPassport(d)
 	fx.mustAccept(o, p.id, d.Digest)
+
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
 	if v := fx.record(p.id); v.Created <= ahead {
 		t.Errorf("created at %d, want after %d", v.Created, ahead)

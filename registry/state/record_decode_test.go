@@ -71,11 +71,13 @@ func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 		if !checkFastDecoder(t, value) {
 			t.Fatalf("readRecordRow declines the valid row %x: does record_decode.go know all fields?", value)
 		}
+
 		for range 20 {
 			damaged := bytes.Clone(value)
 			damaged[r.IntN(len(value))] = byte(r.Uint32())
 			checkFastDecoder(t, damaged)
 		}
+
 		if checkFastDecoder(t, value[:r.IntN(len(value))]) || checkFastDecoder(t, append(value, 0)) {
 			t.Fatalf("readRecordRow accepts %x truncated or with a trailing byte", value)
 		}

@@ -22,6 +22,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	fx.now += 1000
 	fx.mustUpdate(p, firstKey, p.record())
 	_, err := fx.submitOp(stale)
+
 	var e *registry.Error
 	if !errors.As(err, &e) || e.Kind != registry.Conflict || e.Head != p.head {
 		t.Errorf("stale operation: got %v, want a conflict that names the head %s", err, p.head)
@@ -44,6 +45,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	unknown.id = registry.NewID(testCountry, p.head)
 	unknown.head = p.head
 	fx.wantRefused(registry.NotFound, errorOf(fx.submitOp(fx.signOp(unknown, registry.Update, firstKey, noUndo, unknown.record()))))
+
 	_, err = fx.store.Record(unknown.id)
 	fx.wantRefused(registry.NotFound, err)
 	_, err = fx.store.Record("did:dcann:")
@@ -60,6 +62,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	for range 8 {
 		fx.mustUpdate(p, firstKey, p.record())
 	}
+
 	_, err = fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))
 	if !errors.As(err, &e) || e.Kind != registry.Quota || e.RetryAfter <= 0 || e.RetryAfter > time.Hour {
 		t.Errorf("over the quota: got %v, want a quota error with a wait of at most an hour", err)
@@ -75,6 +78,7 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	p := fx.createPassport()
 	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
+
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
 		c, known, err := fx.store.Check(op, fx.now)
@@ -84,6 +88,7 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 		}
 		commands = append(commands, c.Command())
 	}
+
 	got := fx.propose(commands...)
 	switch {
 	case got[0].Err != nil:
@@ -97,6 +102,7 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	case got[2].Position != got[0].Position:
 		t.Errorf("results of a, b and a again: got[2].Position = %v, want %v", got[2].Position, got[0].Position)
 	}
+
 	fx.checkIntegrity()
 }
 
@@ -110,6 +116,7 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	p := fx.createPassport(d)
 	prop, _, err := fx.store.Check(fx.signAcceptance(o, p.id, d.Digest, true), fx.now)
 	must(t, err)
+
 	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
 	if r := fx.propose(prop.Command())[0]; !r.Moved || r.Err == nil || r.Known {
 		t.Errorf("got %+v, want a refusal with Moved set", r)
@@ -117,6 +124,7 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	if fx.record(p.id).Strands[0].Acceptance != nil {
 		t.Error("the refused acceptance was stored")
 	}
+
 	a := fx.signAcceptance(o, p.id, d.Digest, true)
 	first := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
 	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
@@ -142,6 +150,7 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	must(t, err)
 	level, err := (&Batch{Time: fx.now, Commands: []Command{{Type: LevelCommand, Bytes: levelBytes(MaxLevel + 1)}}}).Encode()
 	must(t, err)
+
 	before := dump(t, fx.store)
 	for name, data := range map[string][]byte{"version": newer, "command": command, "level": level} {
 		_, err := fx.store.ApplyBatch([]Entry{
@@ -153,9 +162,11 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 			t.Errorf("unknown %s: got %v, want an *UnknownVersionError that asks for an upgrade", name, err)
 		}
 	}
+
 	if _, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Data: []byte{1, 0xff}}}); err == nil {
 		t.Error("a damaged entry was applied")
 	}
+
 	wantSameDump(t, "after entries that stop a node", dump(t, fx.store), before)
 	fx.propose(Command{Type: TickCommand}) // good entries can still be applied
 }
@@ -177,5 +188,6 @@ func TestAlreadyAppliedEntriesAreSkipped(t *testing.T) {
 	case results[len(fx.log)] != nil:
 		t.Errorf("applying the log again: results[len(log)] = %v, want nil", results[len(fx.log)])
 	}
+
 	wantSameDump(t, "entries applied twice", dump(t, fx.store), before)
 }

@@ -71,6 +71,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	case resolver.Unverifiable:
 		body = bytes.Replace(body, []byte(`"time":1`), []byte(`"time":2`), 1)
 	}
+
 	status := http.StatusOK
 	if err != nil {
 		body, _ = wire.Encode(wire.ProblemOf(err))
@@ -89,9 +90,11 @@ func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 		body, err = fx.store.Log().Tile(tile)
 		return wire.TypeTile, body, err
 	}
+
 	name := path.Base(path.Dir(r.URL.Path))
 	q := r.URL.Query()
 	from, _ := strconv.ParseUint(q.Get(wire.ParamFrom), 10, 64)
+
 	var b *proof.Bundle
 	if key, _ := hex.DecodeString(name); len(key) == 32 {
 		b, err = fx.store.Log().SubjectBundle(r.Context(), merkle.Key(key))
@@ -117,6 +120,7 @@ func (n *network) resolve(r *resolver.Resolver, p *person, want resolver.Kind) (
 	for _, fx := range n.all() {
 		fx.publish()
 	}
+
 	found, err := r.Resolve(n.t.Context(), string(p.id))
 	e, _ := errors.AsType[*resolver.Error](err)
 	got := noError
@@ -147,6 +151,7 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 			}
 		}
 	}
+
 	wantStrand(warm, "not-accepted", false)
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
 	endpoint := vault.url + d.Strand.Path + "/"
@@ -160,6 +165,7 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 		resolver.Unverifiable: "country-unverifiable",
 		resolver.Untrusted:    "provider-foreign",
 	}
+
 	for kind, want := range cases {
 		n.failing["xb"] = kind
 		wantStrand(n.newResolver(), want, false)
@@ -175,6 +181,7 @@ func TestResolverProvesForeignProviders(t *testing.T) {
 	vault.signKey = testkit.Key()
 	n.xb.mustUpdate(&vault.person, firstKey, vault.orgRecord())
 	wantStrand(warm, "not-accepted", false)
+
 	n.xb.mustSucceed(n.xb.submitStatus(vault.id, vault.head, registry.OrgSuspended, 1))
 	wantStrand(warm, "provider-suspended", false)
 	n.failing["xb"] = resolver.Unreachable
@@ -188,6 +195,7 @@ func TestResolverFollowsMoves(t *testing.T) {
 	alice := n.xa.createPassport()
 	warm := n.newResolver()
 	from := n.xa
+
 	for _, to := range []*fixture{n.xb, n.xa, n.xc, n.xb} {
 		n.transferAndClose(alice, from, to)
 		for _, r := range []*resolver.Resolver{warm, n.newResolver()} {
@@ -195,6 +203,7 @@ func TestResolverFollowsMoves(t *testing.T) {
 				t.Errorf("got %v, want it on its way to %s", e, to.country)
 			}
 		}
+
 		to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id)))
 		from.mustSucceed(n.reportArrival(alice, from, to))
 		for _, later := range []time.Duration{time.Second, 2 * keptAfterArrival} {
@@ -208,6 +217,7 @@ func TestResolverFollowsMoves(t *testing.T) {
 		}
 		from = to
 	}
+
 	if first, err := warm.Find(t.Context(), string(alice.id), resolver.Query{Version: alice.id.Create()}); err != nil ||
 		first.Version.Seq != 0 {
 		t.Errorf("first version: got %+v, %v, want seq 0", first, err)
@@ -237,9 +247,11 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n.resolve(r, alice, resolver.Moved)
 	n.xb.mustSucceed(n.xb.submitAllPages(ArrivalCommand, n.xa.arrivalOf(alice, alice.id)))
 	branch.now, n.xa = n.xa.now, branch
+
 	for range 5 {
 		branch.createPassport()
 	}
+
 	n.advance(time.Minute)
 	_, e := n.resolve(r, alice, resolver.Unverifiable)
 	if e.Lie == nil {
@@ -248,6 +260,7 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 	if lie, err := audit.Check(bytes.NewReader(e.Lie.Evidence.Line()), n.trust); lie == nil {
 		t.Errorf("the evidence does not hold: %v", err)
 	}
+
 	n.transferAndClose(&aliceOnFork, branch, n.xb)
 	if _, e := n.resolve(n.newResolver(), alice, resolver.Unverifiable); !strings.Contains(e.Detail, "differs from the one") {
 		t.Errorf("after the fork has closed the passport too: got %v, want an error about the differing closing", e)
@@ -274,11 +287,13 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 			alice := n.xc.createPassport()
 			r := n.newResolver()
 			from := n.xc
+
 			for _, to := range []*fixture{n.xb, n.xc, n.xa} {
 				n.move(alice, from, to)
 				from.mustSucceed(n.reportArrival(alice, from, to))
 				from = to
 			}
+
 			n.advance(later)
 			n.resolve(r, alice, noError)
 			n.transferAndClose(alice, n.xa, n.xb)
@@ -286,6 +301,7 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 			if _, e := n.resolve(r, alice, resolver.Moved); e.Result.To != "xb" {
 				t.Errorf("got %v, want it on its way to xb", e)
 			}
+
 			n.failing["xb"] = resolver.Unreachable
 			n.advance(2 * resolver.DefaultRefresh)
 			n.resolve(r, alice, resolver.Unreachable)
@@ -306,18 +322,21 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	n.transferAndClose(moving, n.xb, n.xc)
 	n.failing["xa"] = hasLeft
 	r := n.newResolver()
+
 	for _, p := range []*person{movedOut, far} {
 		if found, _ := n.resolve(r, p, noError); found.Head != p.head || found.Proof.Origin != n.xc.store.Log().Published().Origin {
 			t.Errorf("got %+v, want it in xc", found)
 		}
 	}
+
 	n.resolve(r, moving, resolver.Moved)
 	n.resolve(r, stayed, resolver.Suspended)
 	r.Close() // no question is under way any more
 
 	// The search through the remaining countries must not reveal identifiers to them.
 	for _, asked := range n.requests {
-		if strings.Contains(asked, string(stayed.id)) || strings.HasPrefix(asked, "xb") && strings.Contains(asked, string(movedOut.id)) {
+		if strings.Contains(asked, string(stayed.id)) ||
+			strings.HasPrefix(asked, "xb") && strings.Contains(asked, string(movedOut.id)) {
 			t.Errorf("%s: a country has learned an identifier that it never had", asked)
 		}
 	}
@@ -351,16 +370,19 @@ func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
 	back := n.xa.createPassport()
 	stayed := n.xa.createPassport()
 	r := n.newResolver()
+
 	for _, p := range []*person{back, stayed} {
 		n.move(p, n.xa, n.xb)
 		n.resolve(r, p, noError)
 	}
+
 	n.move(back, n.xb, n.xa)
 	n.advance(time.Hour)
 	n.failing["xb"] = hasLeft
 	if found, _ := n.resolve(r, back, noError); found.Head != back.head {
 		t.Errorf("got %+v, want its newest operation", found)
 	}
+
 	n.resolve(r, stayed, resolver.Suspended)
 	n.resolve(n.newResolver(), stayed, resolver.Suspended)
 }

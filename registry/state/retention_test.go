@@ -31,6 +31,7 @@ func (fx *fixture) wantStrands(p *person, want ...registry.Disclosure) {
 	if len(v.Strands) != len(want) {
 		fx.t.Fatalf("%d strands are disclosed, want %d", len(v.Strands), len(want))
 	}
+
 	for _, d := range want {
 		if s, ok := v.Disclosed(d.Digest); !ok || s.Text != d.Text {
 			fx.t.Fatalf("strand %s is not disclosed", d.Strand.ID)
@@ -50,6 +51,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 		{"at the end of the window", window, 1},
 		{"a moment later", window + 1, 0},
 	}
+
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -58,12 +60,14 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 			p := fx.createPassport(d)
 			fx.mustUpdate(p, secondKey, p.record())
 			fx.wantStrands(p)
+
 			taken := fx.record(p.id).Updated
 			fx.now = taken + c.wait
 			fx.propose(TickProposal().Command())
 			if got := fx.countRows(spaceDisclosure); got != c.want {
 				t.Errorf("%d disclosures are kept, want %d", got, c.want)
 			}
+
 			fx.mustUpdate(p, firstKey, p.record(d.Digest))
 			if c.want == 1 {
 				fx.wantStrands(p, d)
@@ -100,10 +104,12 @@ func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	p := fx.createPassport(d)
 	weak := fx.signOp(p, registry.Update, secondKey, noUndo, p.record(d.Digest))
 	fx.mustApply(p, weak)
+
 	fx.now += 1000
 	stolen := p.record(d.Digest)
 	stolen.Rotation[0], stolen.Rotation[1] = stolen.Rotation[1], stolen.Rotation[0]
 	fx.mustUpdate(p, secondKey, stolen) // the weaker key makes itself the first
+
 	fx.now += 1000
 	strong := p.record()
 	strong.Rotation = stolen.Rotation
@@ -111,6 +117,7 @@ func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	if n := fx.countRows(spaceDisclosure); n != 1 {
 		t.Fatalf("%d disclosures are kept, want 1", n)
 	}
+
 	fx.now += 1000
 	fx.mustRecover(p, firstKey, weak.Name, p.record(d.Digest))
 	fx.wantStrands(p, d)
@@ -127,23 +134,28 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	b := fx.newStrand("b", o.id)
 	c := fx.newStrand("c", o.id)
 	p := &person{grantKey: testkit.Key()}
+
 	for range 3 {
 		p.keys = append(p.keys, testkit.Key())
 	}
+
 	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(a.Digest), a))
 	fx.now += 1000
 	first := fx.signOp(p, registry.Update, thirdKey, noUndo, p.record(b.Digest), b)
 	fx.mustApply(p, first)
+
 	fx.now += 1000
 	fx.mustUpdate(p, thirdKey, p.record(c.Digest), c)
 	if n := fx.countRows(spaceDisclosure); n != 2 {
 		t.Fatalf("%d disclosures are kept, want a and b", n)
 	}
+
 	fx.now += window / 2
 	fx.mustRecover(p, secondKey, first.Name, p.record())
 	if n := fx.countRows(spaceDisclosure); n != 1 {
 		t.Fatalf("%d disclosures are kept, want a", n)
 	}
+
 	fx.checkIntegrity()
 	fx.now += window - 1000 // more than a window after the removal of a, less than one after the recovery
 	fx.mustRecover(p, firstKey, p.head, p.record(a.Digest, b.Digest))
@@ -159,20 +171,24 @@ func TestResentDisclosureContinuesStrandLog(t *testing.T) {
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
 	fx.mustAccept(o, p.id, d.Digest)
+
 	fx.now += 1000
 	fx.mustUpdate(p, firstKey, p.record())
 	if n := fx.countRows(spaceStrand); n != 1 {
 		t.Fatalf("%d dropped strands are remembered, want 1", n)
 	}
+
 	fx.wantRefused(registry.NotFound, errorOf(fx.submitAcceptance(o, p.id, d.Digest, false)))
 
 	// The digest alone does not bring the strand back. Its disclosure does.
 	fx.mustUpdate(p, firstKey, p.record(d.Digest))
 	fx.wantStrands(p)
+
 	fx.mustUpdate(p, firstKey, p.record(d.Digest), d)
 	if s := fx.record(p.id).Strands[0]; s.Acceptance == nil || !s.Acceptance.Accepted || s.Withheld != "" {
 		t.Errorf("got strand %+v, want it accepted and shown", s)
 	}
+
 	fx.now += 1000
 	if r := fx.mustSucceed(fx.submitAcceptance(o, p.id, d.Digest, false)); r.Seq != 1 {
 		t.Errorf("seq %d, want 1", r.Seq)
@@ -191,6 +207,7 @@ func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
 	fx.mustAccept(o, p.id, d.Digest)
+
 	fx.now += 1000
 	fx.mustUpdate(p, secondKey, p.record())
 	fx.mustUpdate(p, secondKey, p.record(d.Digest))
@@ -203,6 +220,7 @@ func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	if fx.store.DueTick(fx.now + 2*window) {
 		t.Error("DueTick = true with nothing retained, want false")
 	}
+
 	fx.checkIntegrity()
 }
 
@@ -216,10 +234,12 @@ func TestReplayedOperationStoresNothing(t *testing.T) {
 	fx.mustApply(p, hidden)
 	open, err := registry.ParseOperation(registry.AppendOperation(nil, hidden.Message(), []registry.Disclosure{d}))
 	must(t, err)
+
 	before := dump(t, fx.store)
 	if r := fx.propose(Command{Type: OperationCommand, Bytes: open.Bytes()})[0]; !r.Known {
 		t.Errorf("got %+v, want a known result", r)
 	}
+
 	after := dump(t, fx.store)
 	wantSameDump(t, "replay", after[:len(after)-1], before[:len(before)-1])
 	fx.wantStrands(p)
@@ -244,6 +264,7 @@ func TestSweepIsBounded(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
+
 	var people []*person
 	for range 6 {
 		var ds []registry.Disclosure
@@ -254,9 +275,11 @@ func TestSweepIsBounded(t *testing.T) {
 		fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands(digests(ds))...), ds...))
 		people = append(people, p)
 	}
+
 	for _, p := range people {
 		fx.mustUpdate(p, secondKey, p.record())
 	}
+
 	if fx.store.DueTick(fx.now) || fx.countRows(spaceDisclosure) != 360 {
 		t.Fatalf("%d disclosures are kept, want 360 and no tick due", fx.countRows(spaceDisclosure))
 	}
@@ -264,14 +287,17 @@ func TestSweepIsBounded(t *testing.T) {
 	if !fx.store.DueTick(fx.now) {
 		t.Fatal("DueTick = false after the recovery window, want true")
 	}
+
 	fx.propose(TickProposal().Command())
 	if n := fx.countRows(spaceDisclosure); n != 360-maxSweep || !fx.store.DueTick(fx.now) {
 		t.Errorf("%d disclosures are left after one tick, want %d and another tick due", n, 360-maxSweep)
 	}
+
 	fx.propose(TickProposal().Command())
 	if n := fx.countRows(spaceDisclosure); n != 0 || fx.store.DueTick(fx.now+window) {
 		t.Errorf("%d disclosures are left after two ticks, want 0 and no tick due", n)
 	}
+
 	fx.checkIntegrity()
 	fx.checkReplay()
 }
@@ -287,6 +313,7 @@ func TestUpdateByStrongestKeyEndsRetention(t *testing.T) {
 	if n := fx.countRows(spaceDisclosure); n != 1 {
 		t.Fatalf("%d disclosures are kept, want 1", n)
 	}
+
 	fx.mustUpdate(p, firstKey, p.record())
 	if n := fx.countRows(spaceDisclosure) + fx.countRows(spaceDue); n != 0 {
 		t.Errorf("%d rows are left, want 0", n)
@@ -317,6 +344,7 @@ func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
 	one, two := fx.newStrand("one", o.id), fx.newStrand("two", o.id)
 	p := fx.createPassport(one, two)
 	fx.mustUpdate(p, secondKey, p.record(two.Digest))
+
 	fx.now += 5000
 	fx.mustUpdate(p, secondKey, p.record())
 	fx.now = fx.record(p.id).Updated + window

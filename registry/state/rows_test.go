@@ -63,6 +63,7 @@ func TestRowsStoreEveryField(t *testing.T) {
 	fill(t, reflect.ValueOf(&l).Elem(), &n)
 	value, err := encodeRow(&recordRow{Lineage: lineageToRow(l)})
 	must(t, err)
+
 	var row recordRow
 	must(t, decodeRow(value, &row))
 	got, err := row.Lineage.lineage(l.ID)
@@ -70,11 +71,13 @@ func TestRowsStoreEveryField(t *testing.T) {
 	if !reflect.DeepEqual(*got, l) {
 		t.Errorf("lineage\n%+v, want\n%+v", *got, l)
 	}
+
 	var a registry.AcceptanceState
 	fill(t, reflect.ValueOf(&a).Elem(), &n)
 	if got := newAcceptedRow(a).state(); *got != a {
 		t.Errorf("acceptance %+v, want %+v", *got, a)
 	}
+
 	var acc registry.Accreditation
 	fill(t, reflect.ValueOf(&acc).Elem(), &n)
 	var st standingRow
@@ -82,6 +85,7 @@ func TestRowsStoreEveryField(t *testing.T) {
 	if got := st.accreditation(); got != acc {
 		t.Errorf("accreditation %+v, want %+v", got, acc)
 	}
+
 	var s registry.Strand
 	for i := range reflect.TypeFor[registry.Strand]().NumField() {
 		name := reflect.TypeOf(s).Field(i).Name
@@ -89,6 +93,7 @@ func TestRowsStoreEveryField(t *testing.T) {
 			t.Errorf("strandValue has no %s", name)
 		}
 	}
+
 	for i := range reflect.TypeFor[registry.Key]().NumField() {
 		if _, ok := reflect.TypeFor[keyRow]().FieldByName(reflect.TypeFor[registry.Key]().Field(i).Name); !ok {
 			t.Errorf("keyRow lacks field %d of registry.Key", i)
@@ -108,10 +113,12 @@ func FuzzDecodeBatch(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	f.Add(good)
 	f.Add([]byte{1, 0x83, 0x00, 0x9f, 0xff})
 	f.Add([]byte{2})
 	f.Add([]byte{1, 0x83, 0x1a, 0xff, 0xff, 0xff, 0xff, 0x9a, 0xff, 0xff, 0xff, 0xff})
+
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b, err := DecodeBatch(data)
 		if err != nil {
@@ -121,6 +128,7 @@ func FuzzDecodeBatch(f *testing.F) {
 		if err != nil {
 			t.Fatalf("what decodes does not encode: %v", err)
 		}
+
 		c, err := DecodeBatch(again)
 		if err != nil || !reflect.DeepEqual(b, c) && len(b.Commands) != len(c.Commands) {
 			t.Fatalf("round trip: got %+v, %v, want %+v", c, err, b)
@@ -138,6 +146,7 @@ func FuzzRows(f *testing.F) {
 	defer s.Close()
 	fx := fixtureOn(f, s)
 	fx.createPassport(fx.newStrand("purchases", fx.createProvider("Vault").id))
+
 	err := s.Scan(f.Context(), func(k, v []byte) error {
 		f.Add(k[0], bytes.Clone(v))
 		return nil
@@ -148,6 +157,7 @@ func FuzzRows(f *testing.F) {
 	f.Add(byte(spaceRecord), []byte{1, 0x80})
 	f.Add(byte(spaceJournal), bytes.Repeat([]byte{1}, 115))
 	f.Add(byte(spaceDue), bytes.Repeat([]byte{2}, 44))
+
 	f.Fuzz(func(t *testing.T, space byte, data []byte) {
 		switch space {
 		case spaceRecord:

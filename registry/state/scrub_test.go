@@ -59,6 +59,7 @@ func (s *scaledStore) open(fs vfs.FS) {
 	defer o.Cache.Unref()
 	s.scrub.events.listen(o.EventListener)
 	o.LBaseMaxBytes /= scale
+
 	for i := range o.Levels {
 		o.TargetFileSizes[i] /= scale
 		o.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
@@ -129,10 +130,12 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 			s.erase(secrets)
 			s.write(1000, "stays")
 			synctest.Wait()
+
 			reader.close()
 			if !s.filesHold("secret") {
 				t.Fatal("no file has the secret before the scrub")
 			}
+
 			stateBytes := s.db.Metrics().Total().TablesSize
 
 			// Scrub step by step, with writes in between and a crash after every tenth step.
@@ -141,6 +144,7 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 				written += s.ScrubStatus().CompactedBytes
 				largest = max(largest, s.ScrubStatus().LargestCompaction)
 			}
+
 			must(t, s.BeginScrub(t.Context(), 1))
 			for step := 1; s.ScrubStatus().Running; step++ {
 				must(t, s.ScrubStep(t.Context()))
@@ -152,6 +156,7 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 					s.open(fs)
 				}
 			}
+
 			count()
 
 			t.Logf("%d erasures in %d bytes: wrote %d, largest compaction %d", erased, stateBytes, written, largest)
@@ -164,6 +169,7 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 			if limit := min(3*uint64(stateBytes), uint64(erased)<<20); written > limit {
 				t.Errorf("%d erasures: the scrub wrote %d bytes, want at most %d", erased, written, limit)
 			}
+
 			for _, key := range kept {
 				if found, err := (committed{s.db}).view(key, func([]byte) error { return nil }); !found {
 					t.Fatalf("%d erasures: the row %x is lost: %v", erased, key, err)
@@ -184,6 +190,7 @@ func TestErasureDuringPassStaysQueued(t *testing.T) {
 	for s.ScrubStatus().Running {
 		must(t, s.ScrubStep(t.Context()))
 	}
+
 	must(t, s.DequeueErasures(t.Context(), s.ErasureIndex()))
 	if index, _, err := s.OldestErasure(); index != 2 {
 		t.Errorf("the oldest queued erasure is %d (%v), want 2", index, err)
@@ -200,6 +207,7 @@ func TestScrubFailsUntilOldTableIsDeleted(t *testing.T) {
 			}
 			return nil
 		})))
+
 		keys := s.write(1, "secret")
 		must(t, s.Flush())
 
@@ -249,6 +257,7 @@ func TestSlowCompactionStopsNoWrites(t *testing.T) {
 			}
 			return nil
 		})))
+
 		s.write(300, "stays")
 		must(t, s.Flush())
 		synctest.Wait()
@@ -261,6 +270,7 @@ func TestSlowCompactionStopsNoWrites(t *testing.T) {
 			s.write(10, "stays")
 			must(t, s.Flush())
 		}
+
 		if waited := time.Since(began); waited > 0 {
 			t.Errorf("writes waited %v for the compaction", waited)
 		}

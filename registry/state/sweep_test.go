@@ -35,14 +35,17 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 	if level > 1 {
 		b.raiseToMaxLevel()
 	}
+
 	b.provider = &org{person: *fixedPerson("provider"), signKey: fixedKey("sign"), name: "Vault", url: "https://vault.example/"}
 	b.mustApply(&b.provider.person, b.signOp(&b.provider.person, registry.Create, firstKey, noUndo, b.provider.orgRecord()))
 	b.mustSucceed(b.submitStatus(b.provider.id, b.provider.head, registry.OrgActive, 1))
+
 	var people []*person
 	for i := range maxSweep/64 + 1 {
 		name := fmt.Sprintf("crowd %d", i)
 		people = append(people, b.createFixedPassport(name, b.fixedStrands(name, 64)...))
 	}
+
 	b.strand = b.fixedStrands("holder", 1)[0]
 	b.holder = b.createFixedPassport("holder", b.strand)
 	for _, accepted := range []bool{true, false, true} {
@@ -54,6 +57,7 @@ func newBacklog(t *testing.T, level uint32) *backlog {
 	for _, p := range append(people, b.holder) {
 		b.mustUpdate(p, secondKey, p.record())
 	}
+
 	b.now += window + 1000
 	return b
 }
@@ -120,6 +124,7 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	if a := b.record(b.holder.id).Strands[0].Acceptance; a == nil || !a.Accepted {
 		t.Errorf("got acceptance %+v, want the strand still accepted", a)
 	}
+
 	b.now += 1000
 	if r := b.accept(false); r.Seq != 3 {
 		t.Errorf("the fourth statement has seq %d in the journal, want 3", r.Seq)
@@ -130,6 +135,7 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	if err := b.store.VerifyContent(t.Context()); err != nil {
 		t.Errorf("VerifyContent: %v", err)
 	}
+
 	b.sweepAll()
 	if n := b.countRows(spaceDisclosure) + b.countRows(spaceStrand); n != 0 {
 		t.Errorf("%d rows are left after the sweep, want 0", n)
@@ -149,9 +155,11 @@ func TestLevel1StateHashIsUnchanged(t *testing.T) {
 	b.mustUpdate(b.holder, secondKey, b.holder.record())
 	b.mustRecover(b.holder, firstKey, b.holder.head, b.holder.record(b.strand.Digest))
 	b.mustDeactivate(b.holder)
+
 	b.now += window + 1000
 	b.mustErase(b.holder)
 	b.sweepAll()
+
 	const want = "4309cbba9ef33c91e1f0d2635f36e42f9bc85618aa615ab8002fc9c445f57194"
 	if _, hash := b.store.StateHash(); hex.EncodeToString(hash[:]) != want {
 		t.Errorf("state hash %x, want %s", hash, want)
@@ -167,6 +175,7 @@ func TestCountLostAtLevel1IsFoundAgain(t *testing.T) {
 	if a := b.record(b.holder.id).Strands[0].Acceptance; a != nil {
 		t.Fatalf("got acceptance %+v, want it lost, as level 1 has always done", a)
 	}
+
 	b.sweepAll()
 	b.raiseToMaxLevel()
 	for want := uint64(3); want < 5; want++ {
@@ -190,6 +199,7 @@ func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 	last := fx.signAcceptance(o, p.id, d.Digest, false)
 	fx.mustSucceed(fx.submit(fx.store.Check(last, fx.now)))
 	fx.mustDeactivate(p)
+
 	fx.now += window + 1000
 	fx.mustErase(p)
 	if fx.countRows(spaceAcceptance) == 0 {
@@ -208,10 +218,12 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 			fx := newFixture(t)
 			fx.store.writer.sweeps = sweeps
 			o := fx.createProvider("Vault")
+
 			var ds []registry.Disclosure
 			for i := range 8 {
 				ds = append(ds, fx.newStrand(fmt.Sprintf("s%d", i), o.id))
 			}
+
 			p := newPerson(t)
 			p.keys = append(p.keys, testkit.Key())
 			fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(sortedDigests(ds)...), ds...))
@@ -220,6 +232,7 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 			longer.Version = 2
 			longer.RecoveryWindow = 2 * longer.RecoveryWindow
 			fx.mustSucceed(fx.submitPolicy(longer, fx.accreditationKey))
+
 			fx.now += window + 1000
 			fx.mustRecover(p, secondKey, p.head, p.record())
 			fx.sweepAll()
@@ -240,6 +253,7 @@ func TestJournalEndIsChecked(t *testing.T) {
 	fx.createPassport()
 	must(t, fx.store.db.Set(journalKey(fx.store.NextPosition()), []byte{}, pebble.NoSync))
 	must(t, fx.store.Close())
+
 	_, err := Open("state", Options{FS: fs})
 	if err == nil || !strings.Contains(err.Error(), "has 3 entries, but the state counts 2") {
 		t.Errorf("Open: got %v, want an error about 3 entries instead of 2", err)

@@ -30,6 +30,7 @@ func TestBufferedTableIsWrittenOrFailsAtEachSync(t *testing.T) {
 				}
 				return nil
 			}))
+
 			table, err := tableBufferFS{FS: disk}.Create(name, vfs.WriteCategoryUnspecified)
 			if err != nil {
 				t.Fatal(err)
@@ -41,6 +42,7 @@ func TestBufferedTableIsWrittenOrFailsAtEachSync(t *testing.T) {
 			if err := end(table); !errors.Is(err, diskErr) {
 				t.Errorf("%s returned %v, want %v", ending, err, diskErr)
 			}
+
 			info, err := disk.Stat(name)
 			if err != nil {
 				t.Fatal(err)

@@ -25,6 +25,7 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 	t.Parallel()
 	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
 	defer fx.store.Close()
+
 	var last registry.ZoneVersion
 	cases := []struct {
 		zone   registry.ZoneVersion
@@ -38,6 +39,7 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 		{zoneVersion(2, 7, "a"), true},
 		{zoneVersion(3, 8, "b"), true},
 	}
+
 	for _, c := range cases {
 		fx.publish()
 		p, refusal := fx.store.ZoneProposal(c.zone)
@@ -58,6 +60,7 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 			last = c.zone
 		}
 	}
+
 	fx.checkIntegrity()
 }
 
@@ -67,12 +70,14 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	t.Parallel()
 	var abroad registry.ID
 	known := registry.ProviderView{Reachable: true, Known: true, Status: registry.Active, Standing: registry.OrgSuspended}
+
 	home := func(id registry.ID) registry.Country {
 		if id == abroad {
 			return "de"
 		}
 		return id.Country()
 	}
+
 	foreign := func(registry.ID) registry.ProviderView { return known }
 	s, err := Open("state", Options{FS: vfs.NewMem(), Foreign: foreign, Home: home})
 	must(t, err)
@@ -92,15 +97,18 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	case !s.Current(v.Stamp):
 		t.Error("strand at a foreign provider: Current(Stamp) = false, want true")
 	}
+
 	s.ForeignChanged(vault.id)
 	if s.Current(v.Stamp) {
 		t.Error("the answer stays current when the provider changes")
 	}
+
 	abroad = alice.id
 	_, err = fx.submitOp(fx.signOp(alice, registry.Deactivate, firstKey, noUndo, nil))
 	if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Misdirected || e.Country != "de" {
 		t.Errorf("operation on a passport abroad: got %v, want misdirected to de", err)
 	}
+
 	replay := registry.NewReplay(s.Policy())
 	replay.SetHome(s.home)
 	if _, err := replay.Apply(fx.signOp(alice, registry.Deactivate, firstKey, noUndo, nil), fx.now); !errors.Is(err, registry.Misdirected) {

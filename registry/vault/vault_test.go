@@ -24,9 +24,11 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	key := testkit.Key()
 	token := func(s *vault.Session) error { _, err := s.Token(t.Context()); return err }
 	files := func(s *vault.Session) error { _, err := s.Files(t.Context(), "s/1"); return err }
+
 	tokenWithLocation := func(location string) string {
 		return `{"access_token":"a","authorization_details":[{"locations":["` + location + `"]}]}`
 	}
+
 	cases := []struct {
 		name, route string
 		status      int
@@ -93,6 +95,7 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 			want:   vault.Invalid,
 		},
 	}
+
 	for _, c := range cases {
 		var issuer string
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -109,6 +112,7 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 				fmt.Fprint(w, `{"access_token":"a","expires_in":300}`)
 			}
 		}))
+
 		issuer = server.URL + "/"
 		record := &registry.Record{Endpoints: []registry.Endpoint{{URL: issuer}}}
 		g, err := vault.Discover(t.Context(), provider, record, server.Client().Transport)
@@ -131,6 +135,7 @@ func FuzzCheckName(f *testing.F) {
 		if vault.CheckName(name) != nil {
 			return
 		}
+
 		name = vault.StoredName(name)
 		if vault.StoredName(vault.ShownName(name)) != name {
 			t.Errorf("%q is shown under the name of another file", name)

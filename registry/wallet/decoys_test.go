@@ -46,6 +46,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
 	list := mine.pad(nil)
 	strands := []registry.Digest{}
+
 	// Of nine strands, eight replace the decoys, and the ninth makes the list longer.
 	for n := range 9 {
 		strand := registry.NewDecoy()
@@ -54,6 +55,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 		if list, err = mine.place(list, strand); err != nil {
 			t.Fatal(err)
 		}
+
 		want := 8
 		if n == 8 {
 			want = 16
@@ -62,16 +64,19 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 			t.Fatalf("%d strands in a list of %d, want %d", n+1, len(list), want)
 		}
 	}
+
 	for _, s := range strands {
 		if !slices.Contains(list, s) {
 			t.Fatalf("strand %s is gone", s)
 		}
 	}
+
 	// Another key does not recognise these decoys, so it replaces none.
 	grown, err := other.place(list, registry.NewDecoy())
 	if err != nil || len(grown) != 32 {
 		t.Fatalf("%d digests, %v, want 32", len(grown), err)
 	}
+
 	for _, d := range list {
 		if !slices.Contains(grown, d) {
 			t.Fatalf("digest %s was taken away by a key that cannot tell what it is", d)
@@ -86,6 +91,7 @@ func TestPlaceFailsInFullList(t *testing.T) {
 	for i := range full {
 		full[i] = other.make()
 	}
+
 	if _, err := mine.place(full, registry.NewDecoy()); !errors.Is(err, registry.Invalid) {
 		t.Errorf("got %v, want invalid", err)
 	}
@@ -119,6 +125,7 @@ MC4CAQAwBQYDK2VwBCIEIP5JD5G3sB7BNJ3QWE4iJtRbDfFPWx9h6EtjK+UMjtwH
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	digest, err := registry.ParseDigest("Km0CzRpHD5f_sQ0NQ3QBGZpdxLHWFcObMaZfpbnDq-Q")
 	if err != nil {
 		t.Fatal(err)

@@ -23,6 +23,7 @@ func TestDefaultDir(t *testing.T) {
 		"/her/.local/share/dcann/wallet": {"HOME": "/her"},
 		"":                               {},
 	}
+
 	for want, env := range cases {
 		if got := DefaultDir(func(name string) string { return env[name] }); got != want {
 			t.Errorf("with %v: got %q, want %q", env, got, want)
@@ -36,20 +37,24 @@ func TestDirKeepsKeys(t *testing.T) {
 	if names, err := dir.Keys(); err != nil || len(names) > 0 {
 		t.Errorf("new wallet: Keys() = %v, %v, want none", names, err)
 	}
+
 	key := testkit.KeyOf(jws.ES256)
 	for _, name := range []string{"phone", "Safe-2"} {
 		if _, err := dir.CreateKey(name, key); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if _, err := dir.CreateKey("phone", key); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("second key of the same name: got %v, want ErrExist", err)
 	}
+
 	for _, name := range []string{"", "..", "a/b", ".hidden", "a b"} {
 		if _, err := dir.CreateKey(name, key); !errors.Is(err, registry.Invalid) {
 			t.Errorf("%q: got %v, want invalid", name, err)
 		}
 	}
+
 	if names, err := dir.Keys(); err != nil || !slices.Equal(names, []string{"Safe-2", "phone"}) {
 		t.Errorf("Keys() = %v, %v, want Safe-2 and phone", names, err)
 	}
@@ -75,6 +80,7 @@ func TestDirIsPrivate(t *testing.T) {
 	if _, err := dir.Outbox(); err != nil {
 		t.Fatal(err)
 	}
+
 	files := 0
 	err := filepath.WalkDir(string(dir), func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
@@ -89,11 +95,13 @@ func TestDirIsPrivate(t *testing.T) {
 			files++
 			want = 0o600
 		}
+
 		if info.Mode().Perm() != want {
 			t.Errorf("%s has mode %v, want %v", path, info.Mode().Perm(), want)
 		}
 		return nil
 	})
+
 	if err != nil || files != 2 {
 		t.Errorf("%d files, %v, want a key and a strand", files, err)
 	}
@@ -105,11 +113,13 @@ func TestDirKeepsStrands(t *testing.T) {
 	old := grantedStrand(t, "health", "s/1")
 	health := grantedStrand(t, "health", "s/2")
 	shop := grantedStrand(t, "shop", "s/3")
+
 	for _, d := range []registry.Disclosure{shop, old, health, health} {
 		if err := dir.KeepStrand(testID, d); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	// The first wallets named a strand's file by its id alone.
 	named, err := filepath.Glob(filepath.Join(string(dir), "strands", "*", "shop.*json"))
 	if err != nil || len(named) != 1 {
@@ -118,16 +128,20 @@ func TestDirKeepsStrands(t *testing.T) {
 	if err := os.Rename(named[0], filepath.Join(filepath.Dir(named[0]), "shop.json")); err != nil {
 		t.Fatal(err)
 	}
+
 	stored, err := dir.Strands(testID)
 	if err != nil || len(stored) != 3 {
 		t.Errorf("kept %v, %v, want three strands", stored, err)
 	}
+
 	for _, want := range []registry.Disclosure{old, health, shop} {
 		if !slices.ContainsFunc(stored, func(d registry.Disclosure) bool { return d.Text == want.Text }) {
 			t.Errorf("%s at %s is not kept", want.Strand.ID, want.Strand.Path)
 		}
 	}
-	if other, err := dir.Strands("did:dcann:xz:bciqaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"); err != nil || len(other) > 0 {
+
+	if other, err := dir.Strands("did:dcann:xz:bciqaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"); err != nil ||
+		len(other) > 0 {
 		t.Errorf("another passport: got %v, %v, want no strands", other, err)
 	}
 	if stored, err := Dir("").Strands(testID); err != nil || len(stored) > 0 {

@@ -25,6 +25,7 @@ func Example() {
 		Kind:     registry.Passport,
 		Rotation: []jws.Multikey{safe.Public().Multikey(), phone.Public().Multikey()},
 	}
+
 	draft := wallet.Create("xz", passport)
 	check(draft.Pad(phone))
 	history := registry.ReplayPast("xz", registry.DefaultPolicy("xz"))
@@ -37,6 +38,7 @@ func Example() {
 		Path:       "s/8f3c",
 		Visibility: registry.Granted,
 	})
+
 	check(err)
 	draft = wallet.Update(history)
 	check(draft.AddStrand(phone, strand))

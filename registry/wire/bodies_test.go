@@ -14,6 +14,7 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 	t.Parallel()
 	at := wire.Time(registry.MillisOf(time.Date(2026, 11, 21, 12, 0, 0, 7e6, time.UTC)))
 	seq, position, index := uint64(0), uint64(17), uint64(42)
+
 	cases := map[string]struct {
 		value any
 		text  string
@@ -90,15 +91,30 @@ func TestBodiesRoundTripAsJSON(t *testing.T) {
 			`{"status":201,"id":"did:x","op":"b1","seq":0,"position":17,"index":42}`,
 		},
 		"event": {
-			&wire.Event{Position: 17, Cursor: wire.CursorAt(9, 17), Type: registry.EntryUpdate.String(), Time: at, Subject: wire.Subject{0xab}, Seq: &seq},
+			&wire.Event{
+				Position: 17,
+				Cursor:   wire.CursorAt(9, 17),
+				Type:     registry.EntryUpdate.String(),
+				Time:     at,
+				Subject:  wire.Subject{0xab},
+				Seq:      &seq,
+			},
 			`{"position":17,"cursor":"9.17","type":"update","time":"2026-11-21T12:00:00.007Z","subject":"ab00000000000000000000000000000000000000000000000000000000000000","seq":0}`,
 		},
 		"seal": {
-			&wire.Event{Position: 17, Cursor: wire.CursorAt(9, 17), Type: registry.EntrySeal.String(), Time: at, Root: "ab", Epoch: 9},
+			&wire.Event{
+				Position: 17,
+				Cursor:   wire.CursorAt(9, 17),
+				Type:     registry.EntrySeal.String(),
+				Time:     at,
+				Root:     "ab",
+				Epoch:    9,
+			},
 			`{"position":17,"cursor":"9.17","type":"seal","time":"2026-11-21T12:00:00.007Z","root":"ab","epoch":9}`,
 		},
 		"organisation page": {&wire.OrganisationPage{Organisations: []wire.Record{}}, `{"organisations":[]}`},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -133,11 +149,13 @@ func TestTimes(t *testing.T) {
 		if got, want := string(wire.AppendSeconds(nil, m)), m.Time().Format(wire.SecondsLayout); got != want {
 			t.Errorf("%d is %s, want %s", m, got, want)
 		}
+
 		var back wire.Time
 		if err := back.UnmarshalText([]byte(wire.Time(m).String())); err != nil || back.Millis() != m {
 			t.Errorf("round trip of %d: got %d, %v", m, back, err)
 		}
 	}
+
 	var bad wire.Time
 	if err := bad.UnmarshalText([]byte("yesterday")); err == nil {
 		t.Error("UnmarshalText(yesterday) = nil, want an error")
@@ -159,6 +177,7 @@ func TestPaths(t *testing.T) {
 			Limit: 2,
 		}.Path(): "/v1/organisations?limit=2&name=A+%26+B&role=provider",
 	}
+
 	for got, want := range cases {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)

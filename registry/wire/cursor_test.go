@@ -18,6 +18,7 @@ func TestCursor(t *testing.T) {
 		"9223372036854775807":   {0, 1 << 63},
 		"1.9223372036854775807": {1, 1 << 63},
 	}
+
 	for text, want := range cases {
 		got, err := ParseCursor(text)
 		if err != nil || got != want || got.String() != text {
@@ -27,6 +28,7 @@ func TestCursor(t *testing.T) {
 			t.Errorf("%s: CursorAt with its incarnation and its number %d gives a different cursor", text, want.Number())
 		}
 	}
+
 	for _, text := range []string{"", ".", "1.", ".1", "0.1", "01", "1.01", "+1", "-1", "1.2.3", " 1", "1_0", "0x1", "Start",
 		"9223372036854775808", "18446744073709551616", strings.Repeat("9", 100)} {
 		if c, err := ParseCursor(text); err == nil {

@@ -47,10 +47,13 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 				Country:    "de",
 				RetryAfter: 1500 * time.Millisecond,
 			}
+
 			p := wire.ProblemOf(fmt.Errorf("outer: %w", in))
-			if p.Status != status || wire.StatusOf(kind) != status || p.Type != "https://dcann.org/problems/"+string(kind) || p.Title == "" {
+			if p.Status != status || wire.StatusOf(kind) != status ||
+				p.Type != "https://dcann.org/problems/"+string(kind) || p.Title == "" {
 				t.Fatalf("%s: problem %+v, want status %d", kind, p, status)
 			}
+
 			body, err := wire.Encode(p)
 			if err != nil {
 				t.Fatal(err)
@@ -65,6 +68,7 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 				}
 				return
 			}
+
 			switch {
 			case out.Detail != "outer: what, where, expected":
 				t.Errorf("after the round trip: out.Detail = %v, want outer: what, where, expected", out.Detail)
@@ -84,6 +88,7 @@ func TestProblemOfOtherErrors(t *testing.T) {
 	if p := wire.ProblemOf(errors.New("pebble: /var/lib is on fire")); p.Status != 500 || p.Detail != "" {
 		t.Errorf("unknown error: got %+v, want 500 without detail", p)
 	}
+
 	_, err := jws.ParseMultikey("x")
 	if p := wire.ProblemOf(err); p.Status != 400 || p.Detail == "" {
 		t.Errorf("parse error: got %+v, want 400 with detail", p)
@@ -177,6 +182,7 @@ func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 			retry:  0,
 		},
 	}
+
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

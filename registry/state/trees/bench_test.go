@@ -20,6 +20,7 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { db.Close() })
+
 	var t Trees
 	random := rand.NewChaCha8([32]byte{})
 	for left := subjects; left > 0; left = subjects - int(t.Log.Size()) {
@@ -29,6 +30,7 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 			_, _ = random.Read(subject[:])
 			leaves[i], _ = merkle.NewLeaf(merkle.TypeCreate, subject, 0, 1, subject)
 		}
+
 		batch := db.NewBatch()
 		t, err = t.Append(db, batch, leaves)
 		if err := errors.Join(err, batch.Commit(pebble.NoSync), batch.Close(), db.Flush()); err != nil {

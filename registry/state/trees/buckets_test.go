@@ -14,6 +14,7 @@ func TestLoadOfLargeMapReportsDamagedBuckets(t *testing.T) {
 	if _, err := Load(db); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, damage := range []struct{ name, hash, wantText string }{
 		{"\x00", strings.Repeat("h", 32), "impossible hash"},
 		{"\xff\xff\x80", "short", "has a hash of 5 bytes"},

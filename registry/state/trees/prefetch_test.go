@@ -30,6 +30,7 @@ func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 			leaves = append(leaves, leaf)
 		}
 	}
+
 	batch := db.NewBatch()
 	after, err := before.Append(db, batch, leaves)
 	if err := errors.Join(err, batch.Commit(pebble.NoSync), batch.Close()); err != nil {
