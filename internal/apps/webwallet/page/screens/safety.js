@@ -14,7 +14,6 @@ import { changeList, evidenceOf } from './changes.js'
 import { localhostWarning } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
-/** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
@@ -33,14 +32,16 @@ export default async function safetyScreen({ session, host, signal }) {
   }, signal)
 
   const isRemoved = session.state === 'removed'
+  const registry = host.countries.find(({ code }) => code === session.passport.country)?.registries.join() ?? 'URL'
+  const passportDetails = passportSection(session)
 
   return page(
     { title: t('tab.safety') },
     await statusNotice(session),
     !isRemoved && deviceList(session),
     !isRemoved && session.strands.length > 0 && backupSection(session),
-    recoverySection(session, host),
-    passportSection(session),
+    recoverySection(session, registry),
+    passportDetails,
     localhostWarning(host),
   )
 }
@@ -67,11 +68,9 @@ function statusNotice(session) {
 
 /**
  * @param {Session} session
- * @param {Host} host
+ * @param {string} registry the addresses of the passport's registry
  */
-function recoverySection(session, host) {
-  const country = host.countries.find(({ code }) => code === session.passport.country)
-  const registry = country?.registries.join() ?? 'URL'
+function recoverySection(session, registry) {
   return section(
     t('safety.wrong'),
     list(
