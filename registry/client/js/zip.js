@@ -69,7 +69,7 @@ export async function readZip(blob, { entries = 100_000, size = Infinity, ratio 
   }
 
   // The ratio is that of the whole, so that entries gain nothing by sharing their data.
-  const total = all.reduce((actualCRC, entry) => actualCRC + entry.size, 0)
+  const total = all.reduce((sum, entry) => sum + entry.size, 0)
   if (total > size) throw new Refusal('zip_size', `the ZIP unpacks to more than ${size / 2 ** 20} MiB: unpack it first`)
   if (total > 2 ** 20 + ratio * blob.size) {
     throw new Refusal(

@@ -227,8 +227,9 @@ export async function unfinishedImports(session, notes) {
  */
 async function writeNote(session, strand, { shape, source, months, had }, names) {
   // revertImport relies on the order of the notes, and the clocks of the holder's devices may differ.
+  const now = Math.floor(session.now() * 1000)
   const earlier = await notesIn(session, strand)
-  const time = Math.max(Math.floor(session.now() * 1000), ...earlier.map((note) => note.time + 1))
+  const time = Math.max(now, ...earlier.map((note) => note.time + 1))
   const added = new Map([...months].map(([month, records]) => [month, records.map(({ id }) => id)]))
   const name = `imports/${time}.${shape}.${source}.json`
 

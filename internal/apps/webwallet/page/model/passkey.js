@@ -135,7 +135,8 @@ export async function makePasskey(id, name) {
     }),
   )
 
-  if (!isUsable(secret)) return { id, credential: credential.rawId }
+  // The explicit undefined overwrites the key of an earlier passkey when this one replaces it.
+  if (!isUsable(secret)) return { id, credential: credential.rawId, expected: undefined }
 
   const keys = await deriveDeviceKeys(secret)
   const rotation = await fromCryptoKeys(keys.rotation)
