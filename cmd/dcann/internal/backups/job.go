@@ -88,6 +88,7 @@ func (j job) saveInDir(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	j.stored = true
 	j.announce(result)
 
 	own, others := earlier.split(result.History)

@@ -35,6 +35,7 @@ type Output struct {
 	keep                        int
 	minFree                     uint64
 	recipients, recipientsFiles []string
+	schedule
 }
 
 // defaultMinFree is twice the space below which a server on the same disk refuses writes.
@@ -48,7 +49,10 @@ on disk. With --to -, the exit code says whether it is whole.
 --dir chooses a dated name, and prints it. After a good backup, --keep removes older backups of
 the same store from that directory, and never those from before a restore or a lost disk. With
 --recipient, only encrypted bytes are written, and this machine needs no key that opens them. The
-packages have a timer: see the manual's backups.md.`
+packages have a timer: see the manual's backups.md.
+
+--every is for containers, which have no timer. The command then runs until it is stopped, and
+retries a failed backup. After a start, the interval counts from the newest backup in --dir.`
 
 // AddTo gives a command the flags and their help. The command must have its RunE, before which the flags are then checked.
 func (o *Output) AddTo(c *cobra.Command) {
@@ -60,6 +64,7 @@ func (o *Output) AddTo(c *cobra.Command) {
 	f.StringVar(&o.dir, "dir", "", "existing directory to write to, under a dated name")
 	f.IntVar(&o.keep, "keep", 0, "with --dir: how many good backups to keep; 0 keeps all")
 	f.Var(process.Size[uint64]{Bytes: &o.minFree}, "min-free", "with --dir: fail rather than leave less free disk than this")
+	f.DurationVar(&o.every, "every", 0, "with --dir: keep running, and make a backup at this `interval`, such as 24h")
 	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…); can be repeated")
 	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
 
@@ -85,7 +90,7 @@ func (o *Output) check(c *cobra.Command) error {
 	case o.keep < 0:
 		return cli.Usagef("--keep is %d: expected a number of backups, or 0 to keep all", o.keep)
 	}
-	return nil
+	return o.checkSchedule(c)
 }
 
 // Save makes one backup. If that fails, it leaves no new file, and removes no backup.

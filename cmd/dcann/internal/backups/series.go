@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
@@ -51,6 +52,7 @@ type series struct {
 
 type datedFile struct {
 	path      string
+	series    string
 	time      time.Time // when the backup began
 	modified  time.Time // read only if history is empty
 	history   string    // empty if an earlier release has made the backup
@@ -58,18 +60,25 @@ type datedFile struct {
 	condition Condition
 }
 
-// readSeries lists the regular files in dir that have exactly a dated name of this series.
+// readSeries lists the backups of one series in dir.
 func readSeries(dir, name string) (series, error) {
 	s := series{dir: dir, name: unsafeInName.ReplaceAllString(name, "_")}
 
-	entries, err := os.ReadDir(dir) // sorted by name, and so by time
+	all, err := readBackups(dir)
+	s.files = slices.DeleteFunc(all, func(f datedFile) bool { return f.series != s.name })
+	return s, err
+}
+
+// readBackups lists the regular files in dir that have exactly a dated name, the oldest first.
+func readBackups(dir string) (files []datedFile, _ error) {
+	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return s, fmt.Errorf("cannot list the earlier backups: %w", err)
+		return nil, fmt.Errorf("cannot list the earlier backups: %w", err)
 	}
 
 	for _, entry := range entries {
 		parts := datedName.FindStringSubmatch(entry.Name())
-		if parts == nil || parts[1] != s.name || !entry.Type().IsRegular() {
+		if parts == nil || !entry.Type().IsRegular() {
 			continue
 		}
 
@@ -78,16 +87,18 @@ func readSeries(dir, name string) (series, error) {
 			continue
 		}
 
-		f := datedFile{path: filepath.Join(dir, entry.Name()), time: made, history: parts[3], point: parts[4],
+		f := datedFile{path: filepath.Join(dir, entry.Name()), series: parts[1], time: made, history: parts[3], point: parts[4],
 			condition: Condition(parts[5])}
 		if f.history == "" {
 			if info, err := entry.Info(); err == nil {
 				f.modified = info.ModTime()
 			}
 		}
-		s.files = append(s.files, f)
+		files = append(files, f)
 	}
-	return s, nil
+
+	slices.SortStableFunc(files, func(a, b datedFile) int { return a.time.Compare(b.time) })
+	return files, nil
 }
 
 // next names a new backup. If another has the same second, it takes the next free one.

@@ -61,10 +61,11 @@ their data, and neither your sign key nor your settings.`,
   dcann connector backup --config connector.yaml --dir /var/backups/dcann-connector --keep 7 --recipient age1…`,
 		Args: cli.Exactly(),
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
-		return output.Save(ctx, a, backups.Source{
+		source := backups.Source{
 			Copy:   func(w io.Writer) (backups.Result, error) { return copyBackup(ctx, o, w) },
 			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
-		})
+		}
+		return output.Run(ctx, a, func() error { return output.Save(ctx, a, source) }, nil)
 	})
 
 	output.AddTo(c)

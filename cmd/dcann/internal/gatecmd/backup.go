@@ -36,11 +36,21 @@ deletions and blocks: a restore takes them from the gate's journal, the file of 
 	var output backups.Output
 	withoutFiles := c.Flags().Bool("without-files", false,
 		"leave out the content of files, for a bucket that has backups of its own")
-	atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
-		return runBackup(ctx, o, &output, *withoutFiles)
-	})
+	s := Kind.Share(a, c, "config", "data", "admin", "revocations")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		socket, err := s.Socket()
+		if err != nil {
+			return err
+		}
+
+		ctx := c.Context()
+		backUp := func() error { return runBackup(ctx, &operator{a, socket}, &output, *withoutFiles) }
+		copyJournal := func() error { return output.CopyJournal(ctx, a, s.Role.(*role).revocationsPath(s)) }
+		return output.Run(ctx, a, backUp, copyJournal)
+	}
 
 	output.AddTo(c)
+	output.AddIncrementalFlag(c, "journal-every", "with --every: also copy the journal to --dir at this `interval`, unencrypted")
 	return c
 }
 

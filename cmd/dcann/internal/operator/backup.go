@@ -58,15 +58,21 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 			return err
 		}
 
-		op := dial(a, address, long(a, c))
-		if changes {
-			return runBackupChanges(c.Context(), op, &output, stale)
+		ctx := c.Context()
+		backUp := func() error { return runBackup(ctx, dial(a, address, long(a, c)), &output, stale) }
+		backUpChanges := func() error { return runBackupChanges(ctx, dial(a, address, long(a, c)), &output, stale) }
+		if !changes {
+			return output.Run(ctx, a, backUp, backUpChanges)
 		}
-		return runBackup(c.Context(), op, &output, stale)
+		if c.Flags().Changed("every") {
+			return cli.Usagef("--changes runs once: with --every, give --changes-every 1m in its place")
+		}
+		return backUpChanges()
 	}
 
 	output.AddTo(c)
-	c.AddCommand(newBackupShowCommand(a, ofGate, ofConnector))
+	output.AddIncrementalFlag(c, "changes-every", "with --every: also back up the changes at this `interval`, such as 1m")
+	c.AddCommand(newBackupShowCommand(a, ofGate, ofConnector), newBackupListCommand(a))
 	return c
 }
 

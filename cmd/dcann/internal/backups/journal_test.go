@@ -1,0 +1,44 @@
+package backups
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+func TestJournalCopyOnlyGrows(t *testing.T) {
+	entries := strings.Repeat("entry\n", comparedBytes)
+	steps := []struct {
+		name       string
+		journal    string
+		wantCopies []string
+	}{
+		{"first copy", "A\n", []string{"A\n"}},
+		{"new entries", "A\n" + entries + "1\n", []string{"A\n" + entries + "1\n"}},
+		{"no change", "A\n" + entries + "1\n", []string{"A\n" + entries + "1\n"}},
+		{"rolled back and grown again", "A\n" + entries + "22\n", []string{"A\n" + entries + "1\n", "A\n" + entries + "22\n"}},
+		{"new journal", "B\n", []string{"A\n" + entries + "1\n", "A\n" + entries + "22\n", "B\n"}},
+	}
+
+	output := Output{dir: t.TempDir()}
+	for i, step := range steps {
+		session := &cli.Session{Now: func() time.Time { return time.Date(2026, 1, 5, 0, i, 0, 0, time.UTC) }}
+		check(t, output.CopyJournal(t.Context(), session, fileWith(t, step.journal)))
+
+		paths, err := journalCopies(output.dir)
+		check(t, err)
+		var copies []string
+		for _, path := range paths {
+			content, err := os.ReadFile(path)
+			check(t, err)
+			copies = append(copies, string(content))
+		}
+		if !slices.Equal(copies, step.wantCopies) {
+			t.Fatalf("%s: the copies are %q, want %q", step.name, copies, step.wantCopies)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+const day = 24 * time.Hour
+
+// runDaily runs a schedule with --every 24h for a span of virtual time. It returns when each backup began, counted from the start.
+// backUp gets a function that stores a backup.
+func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store func() error) error) (began []time.Duration) {
+	ctx, cancel := context.WithTimeout(t.Context(), span)
+	defer cancel()
+	session := &cli.Session{Stdout: io.Discard, Stderr: io.Discard, Now: time.Now}
+	output := Output{dir: dir, schedule: schedule{every: day}}
+	store := func() error { return output.Save(ctx, session, sourceOf([]byte("data"), Good, nil)) }
+
+	start := time.Now()
+	check(t, output.Run(ctx, session, func() error {
+		began = append(began, time.Since(start))
+		return backUp(store)
+	}, nil))
+	return began
+}
+
+func TestScheduleContinuesAfterRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		succeed := func(store func() error) error { return store() }
+
+		if got, want := runDaily(t, dir, 30*time.Hour, succeed), []time.Duration{0, day}; !slices.Equal(got, want) {
+			t.Errorf("in an empty directory, backups began after %v, want %v", got, want)
+		}
+		if got, want := runDaily(t, dir, day, succeed), []time.Duration{18 * time.Hour}; !slices.Equal(got, want) {
+			t.Errorf("six hours after the last backup, backups began after %v, want %v", got, want)
+		}
+	})
+}
+
+func TestScheduleRetriesOnlyIfNothingWasStored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		got := runDaily(t, t.TempDir(), time.Minute, func(func() error) error { return errors.New("the server is down") })
+		if want := []time.Duration{0, 5 * time.Second, 15 * time.Second, 35 * time.Second}; !slices.Equal(got, want) {
+			t.Errorf("with a server that is down, backups began after %v, want %v", got, want)
+		}
+
+		got = runDaily(t, t.TempDir(), time.Hour, func(store func() error) error {
+			return errors.Join(store(), errors.New("a file is damaged"))
+		})
+		if len(got) != 1 {
+			t.Errorf("with a damaged file, backups began after %v, want only one", got)
+		}
+	})
+}
+
+func TestIncrementalJobRunsDuringLongBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		output := Output{dir: t.TempDir(), schedule: schedule{every: day, incrementalEvery: time.Minute}}
+
+		endlessBackup := func() error {
+			<-ctx.Done()
+			return ctx.Err()
+		}
+		runs := 0
+		incremental := func() error {
+			runs++
+			return nil
+		}
+		check(t, output.Run(ctx, &cli.Session{Stderr: io.Discard, Now: time.Now}, endlessBackup, incremental))
+
+		if runs != 60 {
+			t.Errorf("the incremental job ran %d times in an hour, want 60", runs)
+		}
+	})
+}
