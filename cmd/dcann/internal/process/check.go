@@ -43,12 +43,18 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 		return result
 	}
 
+	// The variables count only if they are those of this file's server, as in its container.
+	env := map[string]string{cli.PassphraseVariable: a.Env[cli.PassphraseVariable]}
+	if sameFile(path, a.Env[cli.Variable("config")]) {
+		env = a.Env
+	}
+
 	var check func() []error
 	best := math.MinInt
 	for _, kind := range kinds {
-		// The file alone counts, and its settings must not reach the next file.
+		// The settings of this file must not reach the next file.
 		flags, own := kind.New(&cli.Session{Stdin: a.Stdin, Stdout: io.Discard, Stderr: a.Stderr, Now: a.Now, Output: a.Output,
-			PassphraseFile: a.PassphraseFile, Env: map[string]string{cli.PassphraseVariable: a.Env[cli.PassphraseVariable]}})
+			PassphraseFile: a.PassphraseFile, Env: env})
 		_ = flags.Set("config", path) // any text is valid
 		if fit := fitOf(kind, flags, values); fit > best {
 			best = fit
@@ -63,6 +69,12 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 		}
 	}
 	return result
+}
+
+func sameFile(a, b string) bool {
+	first, _ := os.Stat(a) // SameFile is false for nil
+	second, _ := os.Stat(b)
+	return os.SameFile(first, second)
 }
 
 // fitOf rates how well a file fits a kind. What counts most is how many of the settings it has, and then Kind.Needs.

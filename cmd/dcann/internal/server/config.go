@@ -47,28 +47,39 @@ func NewConfigCommand(a *cli.Session, kinds ...process.Kind) *cobra.Command {
 		names = append(names, k.Name)
 	}
 	c := &cobra.Command{
-		Use:   "check FILE…",
+		Use:   "check [FILE…]",
 		Short: "validate a server's configuration file and the files it refers to",
 		Long: `Reads each file as its server would at a start, and the keys, certificates, policy, trust file and
 root that it names. Run it on the server's machine and as its user, before a restart. The server may
 be running. The exit code is 2 if anything is wrong.
 
 It changes nothing and asks nobody, so it does not try addresses, the data, or a gate's database and
-bucket. DCANN_* variables do not count. The names of the settings tell whose file it is.`,
+bucket. The names of the settings tell whose file it is.
+
+The default is the file that DCANN_CONFIG names, as in a container. DCANN_* variables count for that
+file, and for no other.`,
 		Example: `  dcann config check D/*/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
-		Args: func(c *cobra.Command, files []string) error { return cli.AtLeast("FILE")(c, append(files, flagged...)) },
+		Args: cobra.ArbitraryArgs,
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a `file` to check, as its server takes it")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: the one that has the file's settings)")
 	cli.Choices(c, "server", names...)
-	c.RunE = func(_ *cobra.Command, files []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
+		files := append(args, flagged...)
+		if own := a.Env[cli.Variable("config")]; len(files) == 0 && own != "" {
+			files = []string{own}
+		}
+		if err := cli.AtLeast("FILE")(c, files); err != nil {
+			return err
+		}
+
 		if i := slices.Index(names, name); i >= 0 {
 			kinds = kinds[i : i+1]
 		} else if name != "" {
 			return cli.Usagef("--server %q: expected one of %s", name, strings.Join(names, ", "))
 		}
-		return checkFiles(a, kinds, append(files, flagged...))
+		return checkFiles(a, kinds, files)
 	}
 	return cli.Group("config", "validate the configuration files of servers", "", c)
 }
