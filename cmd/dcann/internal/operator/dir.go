@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/owner"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
@@ -367,7 +368,8 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 	return files.Rename(tmp, dir)
 }
 
-// replaceFile writes a file, completely or not at all. It replaces an existing one.
+// replaceFile writes a file, completely or not at all. If it replaces one, the new file gets that file's owner and group,
+// and stays readable by the group if that was so: root renews the files that a node's user reads.
 func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	tmp, err := os.MkdirTemp(filepath.Dir(path), "."+filepath.Base(path)+".new-*")
 	if err != nil {
@@ -379,5 +381,19 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	if err := writeNew(written, content, mode); err != nil {
 		return err
 	}
+	if old, err := os.Stat(path); err == nil {
+		if err := keepAccess(written, old, mode); err != nil {
+			return fmt.Errorf("cannot give the new %s to the owner of the old one: %w: run this as that user, or as root", path, err)
+		}
+	}
 	return files.Rename(written, path)
+}
+
+// keepAccess lets the readers of the file old read path. Other users get no more than mode gives them.
+func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
+	const groupRead = 0o040
+	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {
+		return err
+	}
+	return owner.Copy(path, old)
 }
