@@ -69,7 +69,7 @@ all nodes say; another is refused, since these win.`,
 		if replica {
 			return a.Did(question, "%s is a read replica", p.Name)
 		}
-		return a.Did(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint)
+		return a.Did(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint(node.file))
 	}
 	return c
 }
@@ -125,7 +125,7 @@ by itself after --remove-dead-after (dcann serve) if three that vote stay.`,
 				return err
 			}
 			return a.Did(map[string]string{"removed": args[0]},
-				"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint)
+				"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint(node.file))
 		},
 	}
 	node.add(c)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -23,8 +24,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// updateConfigHint ends the message of a command that changes the voters.
-const updateConfigHint = "run dcann cluster update-config --config FILE on every node's machine"
+// updateConfigHint ends the message of a command that changes the voters. file has the settings of the node that was asked.
+func updateConfigHint(file string) string {
+	if onReadOnlyMount(file) {
+		return "list all voters at the source of these read-only settings: " + updateAtSource("NAME=HOST:PORT,…")
+	}
+	return "run dcann cluster update-config --config FILE on every node's machine"
+}
+
+func updateAtSource(voters string) string {
+	return "dcann cluster update-config --node " + voters + " D/*/node.yaml"
+}
+
+// onReadOnlyMount is true for the settings in a container.
+func onReadOnlyMount(path string) bool {
+	const readOnly = 1 // ST_RDONLY on Linux, MNT_RDONLY on macOS
+	var mount syscall.Statfs_t
+	return syscall.Statfs(path, &mount) == nil && mount.Flags&readOnly != 0
+}
 
 // updateConfig holds the flags of dcann cluster update-config.
 type updateConfig struct {
@@ -77,6 +94,9 @@ func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) err
 		text, changed, err := withVoters(path, voters, cluster)
 		if err != nil {
 			return fmt.Errorf("%w; no file was changed", err)
+		}
+		if changed && onReadOnlyMount(path) {
+			return cli.Usagef("%s is mounted read-only: where it comes from, run %s", path, updateAtSource(peerList(voters)))
 		}
 		if changed {
 			texts[path] = text
