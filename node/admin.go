@@ -37,6 +37,7 @@ import (
 //	POST /level             raises the feature level (a number, DESIGN 8); all nodes must run a release that
 //	                        supports it
 //	GET  /cluster           wire.Overview: the leader's view of all nodes
+//	POST /cluster/found     founds the registry, if the nodes wait for that (Config.ManualFounding)
 //	POST /cluster/join      wire.Join: adds a member; unless it is a replica, it becomes a voter once it
 //	                        has caught up
 //	POST /cluster/remove    wire.Remove: removes a member
@@ -140,6 +141,10 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		addProfiles(&o, s.cluster.Profiles(r.Context(), o))
 		n.respond(w, r, o, err)
 	}))
+
+	mux.HandleFunc("POST "+wire.PathFound, func(w http.ResponseWriter, r *http.Request) {
+		n.respond(w, r, nil, n.found(r.Context()))
+	})
 
 	mux.Handle("POST "+wire.PathJoin, n.adminCall(func(s *session, r *http.Request) error {
 		var q wire.Join

@@ -62,6 +62,10 @@ type Config struct {
 	// has stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
 	Nodes []calls.Peer
 
+	// ManualFounding makes a node without data wait for dcann cluster found, unless it can join its registry. Set it
+	// wherever nodes can start by themselves on empty disks, as in containers: founding a registry twice forks its log.
+	ManualFounding bool
+
 	// NodeCert, NodeKey and NodeCA are PEM files: the certificate of this node with Name as its DNS name, its
 	// key, and the authorities that sign the certificates of all nodes. Changed files are loaded within 2 s.
 	NodeCert, NodeKey, NodeCA string

@@ -32,6 +32,7 @@ func (n *Node) maintain(ctx context.Context) {
 			return
 		case <-disk.C:
 			n.withSession(func(s *session) { watch.check(s.cluster.Status().Free, n.log) })
+			n.retryMarker()
 		case <-certificates.C:
 			n.followCertificates(&publicCertLog, &nodeCertLog)
 			peerWarnings = n.logPeerWarnings(peerWarnings)

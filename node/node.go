@@ -55,6 +55,9 @@ type Node struct {
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session
 
+	foundingRequests atomic.Int32 // calls of dcann cluster found that are under way
+	markerMissing    atomic.Bool  // the founding marker could not be written
+
 	lastBackup  *lastbackup.Record
 	lastChanges *lastbackup.Record
 
@@ -74,8 +77,8 @@ type Node struct {
 // Run. version is the version of the software. ctx limits only the opening. The caller must close the node,
 // also after Run.
 //
-// In a cluster, Open does not open the state and the Raft log. Run opens them, because it can answer health
-// probes while it waits for the other nodes.
+// In a cluster, and with Config.ManualFounding, Open does not open the state and the Raft log. Run opens them, because
+// it can answer health probes while it waits.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the
 // directory or an address, if the disk is nearly full, or if a certificate and its key do not belong
@@ -160,6 +163,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.config.clustered() {
 		n.mesh, err = openMesh(n)
 		return err
+	}
+	if n.config.ManualFounding {
+		return nil // it may have to wait for the operator's call, which only Run answers
 	}
 	return n.openSession(ctx)
 }

@@ -24,6 +24,10 @@ var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zon
 // profile implements cluster.Config.Profile.
 func (n *Node) profile() calls.Profile {
 	p := calls.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Warnings: n.listenerWarnings()}
+	p.Warnings = append(p.Warnings, n.markerWarnings()...)
+	if n.mesh != nil {
+		p.Certificate = new(wire.NodeCertificate(n.mesh.Certificate()))
+	}
 	printable := func(err error) string { return strings.ToValidUTF8(cause.ForOperator(err), "?") }
 
 	if n.config.ListedNodes != nil {
@@ -55,6 +59,7 @@ func (n *Node) sharedSettings() map[string]string {
 		"witnesses":           "",
 		"zone-root":           "",
 		"zone":                outbound.Redact(strings.Join(c.Zone, " ")),
+		"manual-founding":     fmt.Sprint(c.ManualFounding),
 		"election-timeout":    c.ElectionTimeout.String(),
 		"remove-dead-after":   c.RemoveDeadAfter.String(),
 		"scrub-every":         scrubEvery.String(),
@@ -89,12 +94,16 @@ func (n *Node) sharedSettings() map[string]string {
 
 // addProfiles adds what the members' profiles show to an overview.
 func addProfiles(o *wire.Overview, profiles map[string]calls.Profile) {
+	o.Certificates = map[string]wire.NodeCertificate{}
 	for _, member := range o.Nodes {
 		p, known := profiles[member.Name]
 		if !known && member.Healthy {
 			o.Notes = append(o.Notes, member.Name+": its settings are not checked: it runs an older release, or did not answer")
 		}
 
+		if p.Certificate != nil {
+			o.Certificates[member.Name] = *p.Certificate
+		}
 		for _, warning := range p.Warnings {
 			o.Warnings = append(o.Warnings, member.Name+": "+warning)
 		}
@@ -122,7 +131,8 @@ func addStaleLists(o *wire.Overview, profiles map[string]calls.Profile) {
 
 	for _, mistakes := range slices.Sorted(maps.Keys(byMistakes)) {
 		o.Warnings = append(o.Warnings, fmt.Sprintf("the setting node is stale on %s: %s. "+
-			"Run dcann cluster update-config --config FILE there", strings.Join(byMistakes[mistakes], ", "), mistakes))
+			"Run dcann cluster update-config --config FILE there, or with --node at the source of read-only settings",
+			strings.Join(byMistakes[mistakes], ", "), mistakes))
 	}
 }
 

@@ -191,7 +191,7 @@ func (n *Node) listenerWarnings() []string {
 
 // publicWarnings returns all warnings of /readyz, without the details for the operator.
 func (n *Node) publicWarnings(s *session) []string {
-	all := n.listenerWarnings()
+	all := append(n.listenerWarnings(), n.markerWarnings()...)
 	for _, warning := range n.warnings(s) {
 		all = append(all, cause.Public(warning))
 	}

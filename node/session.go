@@ -146,6 +146,9 @@ func (n *Node) clusterConfig() cluster.Config {
 		c.Founded = true
 		log = log.With("if_no_member_is_left", markers.advice())
 	}
+	if n.config.ManualFounding {
+		c.FoundingRequested = func() bool { return n.foundingRequests.Load() > 0 }
+	}
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
 		log.Info("waiting to begin", "for", what)
@@ -231,9 +234,9 @@ func (n *Node) runSessions(ctx context.Context) error {
 // announceReady writes the marker file which records that the registry was founded, and closes the channel of Ready. It
 // must run only once.
 func (n *Node) announceReady() {
-	if err := n.foundingMarkers().write(); err != nil {
-		n.log.Info("cannot write the marker file which records that this registry was founded. The node keeps running. "+
-			"Never start all founding nodes on empty disks: they would create a second registry", "reason", err)
+	if err := n.foundingMarkers().write(); err != nil && n.isFounder() && !n.config.ManualFounding {
+		n.markerMissing.Store(true)
+		n.log.Warn(markerWarning, "error", err)
 	}
 
 	n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())

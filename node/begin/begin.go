@@ -25,6 +25,8 @@ type Config struct {
 	Founded bool
 	Net     calls.Network
 
+	FoundingRequested func() bool
+
 	HeartbeatTimeout, FoundingWait time.Duration
 	Clock                          clock.Clocks
 
@@ -39,6 +41,8 @@ type startup struct {
 	data       *Data
 	others     *Others
 	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
+
+	foundingAtPeer bool // the last poll found a peer at which an operator requests the founding
 }
 
 // Ready is the result of Prepare: a node that may start Raft.

@@ -35,7 +35,7 @@ const Poll = 300 * time.Millisecond
 // (DESIGN 9, "bootstrap-expect"):
 //   - If all founding members answer, none has data, and no member of an existing cluster contacts them for
 //     Config.FoundingWait, they bootstrap a cluster. All of them write the same first entry. A node that knows of an
-//     earlier founding (Config.Founded) keeps waiting instead.
+//     earlier founding (Config.Founded) keeps waiting instead. With Config.FoundingRequested, they also wait for an operator.
 //   - If any node has data, a cluster exists. Its leader demotes this node to a non-voter before this node starts
 //     Raft. The leader promotes it again once it has caught up, like every new member.
 //   - Otherwise this node waits.
@@ -52,6 +52,11 @@ func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err erro
 	if b.cfg.Net == nil {
 		if err := b.data.startRestoredAlone(); err != nil {
 			return false, err
+		}
+		if empty {
+			if err := b.awaitOperator(ctx); err != nil {
+				return false, err
+			}
 		}
 		self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(b.cfg.Name), Address: raft.ServerAddress(b.cfg.Name)}
 		return true, bootstrap(b.data.Log, b.data.State, []raft.Server{self})
@@ -112,6 +117,8 @@ func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) string {
 		return "a node that has data: this node has an older copy, and the others have none"
 	case b.cfg.Founded:
 		return "a member of its registry: this node has run before and has no data now, so it founds no second registry"
+	case !b.mayFound():
+		return waitingForOperator
 	case quietFor < b.cfg.FoundingWait:
 		return "a few seconds, in case this registry exists already: if no node of it calls, this one founds it"
 	}
@@ -169,6 +176,8 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 	if i := slices.IndexFunc(replies, func(reply Answer) bool { return reply.admitted }); i >= 0 {
 		return "", false, b.storeAdmission(replies[i].admission)
 	}
+
+	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply Answer) bool { return reply.Hello.FoundingRequested })
 
 	var missing cause.List
 	var refusals []string // of the nodes that did not admit this one

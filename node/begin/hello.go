@@ -44,6 +44,8 @@ type HelloReply struct {
 	Founded  bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
 	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
 	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
+
+	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is asking the node to found the registry
 }
 
 // Introduce builds the reply to a hello from the node named from.
@@ -59,6 +61,7 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 		Level: o.data.State.Level(), MaxLevel: state.MaxLevel, Version: o.cfg.Version, Voters: o.learned.all(),
 		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
 	}
+	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()
 	if answer.Begun {
 		answer.Voters = o.voters()
 		_, answer.Changed = o.data.CommittedMembers()

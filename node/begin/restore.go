@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
 )
 
 // Restore installs the backup archive from r as the state under dir, with members as the voters, and creates an empty
@@ -30,6 +31,12 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 // RestoreWith is Restore with more options.
 func RestoreWith(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
+	if onlyWaited(cfg, dir) {
+		// The empty files count as an interrupted restore from here on, so a crash cannot leave half of them.
+		if err := files.Replace(filepath.Join(dir, restoringFile), nil, 0o600); err != nil {
+			return archive.Header{}, err
+		}
+	}
 	if err := clearInterrupted(cfg, dir); err != nil {
 		return archive.Header{}, err
 	}
@@ -68,6 +75,40 @@ func RestoreWith(ctx context.Context, cfg Config, dir string, r io.Reader, membe
 
 	err = errors.Join(err, os.Remove(filepath.Join(dir, restoringFile)))
 	return h, errors.Join(err, files.SyncDir(vfs.Default, dir))
+}
+
+// onlyWaited reports whether dir has the empty log and state of a node that has run, but was never a member of a cluster.
+// It is false if anything cannot be read.
+func onlyWaited(cfg Config, dir string) bool {
+	path := filepath.Join(cfg.Dir, raftlog.FileName)
+	if _, err := os.Stat(path); err != nil {
+		return false
+	}
+	log, err := cfg.OpenLog(path)
+	if err != nil {
+		return false
+	}
+	defer log.Close()
+
+	if last, err := log.LastIndex(); err != nil || last > 0 {
+		return false
+	}
+	if _, err := log.GetUint64(raftlog.KeyCurrentTerm); !notFound(err) {
+		return false
+	}
+
+	stateDir, err := fsm.OpenDir(vfs.Default, dir)
+	if err != nil {
+		return false
+	}
+	st, err := stateDir.Open(state.Options{})
+	if err != nil {
+		return false
+	}
+	defer st.Close()
+
+	applied, _ := st.Applied()
+	return applied == 0
 }
 
 // restoringFile exists while a restore is under way. If it exists at start, the restore failed or was

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // Peer is a node's name and the host:port where it is reached.
@@ -78,4 +80,6 @@ type Profile struct {
 	Settings map[string]string `cbor:"2,keyasint,omitempty"` // the settings in use that voters usually share, by name
 	Warnings []string          `cbor:"3,keyasint,omitempty"` // about its certificates, its listener and its settings file
 	Notes    []string          `cbor:"4,keyasint,omitempty"` // what need not be a fault of the cluster, such as the error of one witness
+
+	Certificate *wire.NodeCertificate `cbor:"5,keyasint,omitempty"` // what it has loaded
 }

@@ -138,6 +138,10 @@ type Config struct {
 	// admitted, and never founds a cluster.
 	Founded bool
 
+	// FoundingRequested reports whether an operator is asking this node to found the registry. If it is not nil, the node
+	// founds one only while that is true here, or at another founding member.
+	FoundingRequested func() bool
+
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
 	// a leader before it returns Unavailable. A dial that is in progress may take longer.
 	LeaderWait time.Duration
@@ -277,7 +281,8 @@ func (c Config) beginConfig() begin.Config {
 	return begin.Config{
 		Dir: c.Dir, Name: c.Name, Address: c.Address, Version: c.Version, Nodes: c.Nodes, Replica: c.Replica, Net: c.Net,
 		HeartbeatTimeout: c.HeartbeatTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
-		OnWait: c.OnWait, OpenLog: c.OpenLog,
+		FoundingRequested: c.FoundingRequested,
+		OnWait:            c.OnWait, OpenLog: c.OpenLog,
 	}
 }
 

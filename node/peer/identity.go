@@ -17,6 +17,7 @@ type identity struct {
 	ca   *x509.CertPool
 
 	firstToExpire *x509.Certificate // in the chain from pair to ca
+	summary       Certificate
 }
 
 // CheckFiles returns the error that Open would give for Cert, Key and CA. It needs only these and Name.
@@ -46,7 +47,7 @@ func (c *Config) load(now time.Time) (*identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &identity{pair: pair, ca: pool, firstToExpire: firstToExpire(chains)}, nil
+	return &identity{pair: pair, ca: pool, firstToExpire: firstToExpire(chains), summary: summarize(chains, caPEM)}, nil
 }
 
 // checkCertificate checks this node's own certificate: its name, its validity period, and its chain to an authority in pool.

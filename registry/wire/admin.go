@@ -10,6 +10,7 @@ const (
 	PathBackup   = "/backup"
 	PathChanges  = "/changes" // GET: the applied Raft entries after an index
 	PathCluster  = "/cluster" // GET: all members, as the leader knows them
+	PathFound    = "/cluster/found"
 	PathJoin     = "/cluster/join"
 	PathRemove   = "/cluster/remove"
 	PathTransfer = "/cluster/transfer"
@@ -70,6 +71,10 @@ type Overview struct {
 
 	// Notes are findings that may be intended, or that do no harm by themselves.
 	Notes []string `json:"notes,omitempty"`
+
+	// Certificates says what the members have loaded, by their names. It lacks members that do not answer, or that run an
+	// earlier release.
+	Certificates map[string]NodeCertificate `json:"certificates,omitempty"`
 
 	// Country is that of the registry. It is absent from the answer of an earlier release.
 	Country string `json:"country,omitempty"`
@@ -157,4 +162,13 @@ type ClockReport struct {
 	// (DESIGN 6, rule 5). Count is the number of all such entries.
 	Written []Event `json:"written,omitempty"`
 	Count   uint64  `json:"count,omitempty"`
+}
+
+// NodeCertificate describes the certificate with which a node identifies itself to the others, and the authorities that it
+// trusts. Each certificate is named by its SHA-256 fingerprint, in hex.
+type NodeCertificate struct {
+	Fingerprint string   `json:"fingerprint"`
+	Expires     string   `json:"expires"` // RFC 3339; of the first certificate in its chain to expire
+	Authority   string   `json:"authority"`
+	Trusted     []string `json:"trusted"` // sorted
 }

@@ -17,5 +17,5 @@ node hands them on to the one that leads. Only confirm-clock is about the node i
 		newClusterInitCommand(a), newClusterStatusCommand(a), newClusterJoinCommand(a), newClusterRemoveCommand(a),
 		newClusterTransferCommand(a), newClusterCheckCommand(a), newClusterConfirmClockCommand(a), newClusterPolicyCommand(a),
 		newClusterUpgradeCommand(a), newClusterRenewCommand(a), newClusterRecoverCommand(a), newClusterOverruleCommand(a),
-		newClusterUpdateConfigCommand(a))
+		newClusterUpdateConfigCommand(a), newClusterFoundCommand(a), newClusterCertificatesCommand(a))
 }

@@ -68,6 +68,7 @@ this node instead. --force does not ask.`,
 			"and send it to the registry's witnesses, its users and the board of its root zone")
 		return nil
 	}
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.FromEnv(c.Flags().Lookup("config")) }
 	cli.Required(c, "config")
 	return c
 }

@@ -18,6 +18,7 @@ func (s *serveFlags) addCluster(f *pflag.FlagSet) {
 	f.StringVar(&c.NodeListen, "node-listen", "", "host:port for the other nodes, mutual TLS; without it this node is alone")
 	f.StringVar(&c.NodeAddress, "node-address", "", "host:port where the others reach this node (default its own entry in --node, else --node-listen)")
 	f.StringSliceVar(&s.nodes, "node", nil, "a founding member, NAME=HOST:PORT; once for each, the same on all nodes; later, each present voter")
+	f.BoolVar(&c.ManualFounding, "manual-founding", false, "without data, wait for dcann cluster found rather than found a registry")
 	f.StringVar(&c.NodeCert, "node-cert", "", "PEM certificate for the other nodes, its DNS name the node's; reloaded when it changes")
 	f.StringVar(&c.NodeKey, "node-key", "", "PEM key of --node-cert, mode 0600")
 	f.StringVar(&c.NodeCA, "node-ca", "", "PEM certificates of the authority that all nodes' certificates are of; reloaded when they change")

@@ -1,0 +1,36 @@
+package node
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
+	t.Parallel()
+	markerDir := filepath.Join(t.TempDir(), "missing")
+	policy, _ := signedPolicy(t, "xa")
+	n := runNode(t, func(c *Config) {
+		c.Dev = false
+		c.Policy = policy
+		c.LogHost = "registry.example"
+		c.CheckpointSigner = testkit.Key() // there is no key file to put the marker beside
+		c.MarkDir = markerDir
+	})
+	warnings := func() []string { return n.publicWarnings(n.current.Load()) }
+
+	if got := warnings(); !slices.Contains(got, markerWarning) {
+		t.Fatalf("without a directory for the marker, /readyz warns of %q, want %q", got, markerWarning)
+	}
+
+	if err := os.Mkdir(markerDir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	testkit.Eventually(t, "the warning ends", func() bool { return !slices.Contains(warnings(), markerWarning) })
+	if got := n.foundingMarkers().existing(); len(got) != 1 {
+		t.Errorf("the markers are %q, want one", got)
+	}
+}
