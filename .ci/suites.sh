@@ -156,6 +156,10 @@ whole_runbook() { suite runbook; }
 short_deploy() { scenes deploy TestAlertsFire; }
 whole_deploy() { suite deploy; }
 
+# Both test the last commit.
+whole_containers() { suite containers; }
+whole_containers_all() { suite containers -all; }
+
 whole_dependencies() { suite dependencies; }
 
 whole_memory() { suite memory; }
@@ -244,7 +248,12 @@ whole_release() {
 
 # The inputs are counted, not timed: a busy machine makes the fuzzer miss its own deadline, and it calls that a failure.
 whole_fuzz() { fuzz 1000x; }
-whole_fuzz_long() { fuzz "${FUZZTIME:-100000x}"; }
+
+# A target that verifies signatures would need a quarter of an hour for these inputs, so an interrupt ends it earlier.
+whole_fuzz_long() {
+  [ -n "${FUZZTIME:-}" ] || local prefix=(timeout --foreground --preserve-status --signal INT 30)
+  fuzz "${FUZZTIME:-100000x}"
+}
 
 fuzzed_packages() { files '*_test.go' | xargs grep -l '^func Fuzz' | xargs -n1 dirname | sort -u; }
 
@@ -258,7 +267,7 @@ fuzz() {
   for package in $(fuzzed_packages); do
     go test -c -tags e2e "$instrumented" -o "$work/fuzz.test" "./$package"
     while read -r target; do
-      (cd "$package" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$1" \
+      (cd "$package" && "${prefix[@]}" "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$1" \
         -test.fuzzminimizetime 100x -test.fuzzcachedir "$work/corpus") </dev/null >"$work/fuzz.log" 2>&1 ||
         fail "$(cat "$work/fuzz.log")" "go test ./$package -run '^\$' -fuzz '^$target\$' has failed"
       grep -q 'baseline coverage' "$work/fuzz.log" || fail "$package is not instrumented, so the fuzzer has no guidance"

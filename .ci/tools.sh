@@ -8,6 +8,7 @@ node_version=22.22.3
 seaweedfs_version=4.18
 minio_version=2025.01.20.14.49.07
 kubernetes_version=1.34.3
+coredns_version=1.8.4
 compose_version=5.5.1
 oauth2_proxy_version=7.15.1
 allauth_version=65.15.0
@@ -95,6 +96,21 @@ need_stores() {
   need_conda weed "seaweedfs=$seaweedfs_version"
 }
 
+# Podman with Docker Compose, and the parts of a Kubernetes.
+need_engines() {
+  local command
+  need podman=podman /usr/lib/podman/netavark=netavark /usr/lib/podman/aardvark-dns=aardvark-dns runc=runc catatonit=catatonit \
+    containerd=containerd /usr/lib/cni/bridge=containernetworking-plugins iptables=iptables etcd=etcd-server umoci=umoci jq=jq age=age
+  need_networks
+  need_node
+  need_conda docker-compose "docker-compose=$compose_version"
+  need_conda coredns "coredns=$coredns_version"
+  need_conda kubectl "kubernetes-client=$kubernetes_version"
+  for command in kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet; do
+    need_conda "$command" "kubernetes-server=$kubernetes_version"
+  done
+}
+
 # tools_of NAME installs what a suite needs in the form $form.
 tools_of() {
   case $1 in
@@ -140,14 +156,8 @@ tools_of() {
       need haproxy=haproxy
       need_networks
       ;;
-    deploy)
-      need promtool=prometheus
-      [ "$form" = whole ] || return 0
-      need etcd=etcd-server
-      need_conda kubectl "kubernetes-client=$kubernetes_version"
-      need_conda kube-apiserver "kubernetes-server=$kubernetes_version"
-      need_conda docker-compose "docker-compose=$compose_version"
-      ;;
+    deploy) need promtool=prometheus ;;
+    containers | containers-all) need_engines ;;
     logins)
       need_modules internal/e2e/logins
       [ "$form" = whole ] || return 0

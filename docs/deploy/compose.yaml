@@ -1,4 +1,4 @@
-# A country, a resolver, a gate, a wallet's host and a connector, each under a profile of its name. See "Containers" in installing.md.
+# A country, a resolver, a gate, a wallet's host and a connector, each under a profile of its name. See containers.md.
 # All ports are on this machine's loopback: put a proxy with HTTPS in front of them.
 name: dcann
 
@@ -11,8 +11,7 @@ x-server: &server
   restart: unless-stopped
   stop_grace_period: 1m
   mem_limit: 2g
-  ulimits: {nofile: 65536}
-  logging: {driver: local} # rotates
+  logging: {driver: json-file, options: {max-size: 20m, max-file: "5"}}
 
 # A directory, not single files: a container would not see a file that is replaced, such as a renewed certificate.
 x-settings: &settings {type: bind, target: /etc/dcann, read_only: true, bind: {create_host_path: false}}
@@ -25,33 +24,73 @@ x-node: &node
   <<: *server
   profiles: [country]
   command: [serve]
-  environment:
+  environment: &node-environment
     <<: *proxy
     DCANN_CONFIG: /etc/dcann/node.yaml
+    DCANN_MANUAL_FOUNDING: "true" # nodes on empty volumes wait for an operator
   healthcheck: {<<: *health, test: [CMD, dcann, health, "http://127.0.0.1:7400"]}
+
+# Each backup service also runs the operator's commands, such as a restore.
+x-node-backup: &node-backup
+  <<: *server
+  profiles: [country]
+  command: [backup, --dir=/var/backups/dcann, --every=24h, --changes-every=1m, --keep=7, --recipients-file=/etc/recipients.txt]
+  environment: *node-environment
+
+x-recipients: &recipients {<<: *settings, source: ./country/recipients.txt, target: /etc/recipients.txt}
+
+# A directory of this machine, so that docker compose down --volumes leaves it alone.
+x-backups: &backups
+  type: bind
+  source: ${DCANN_BACKUPS:?name a directory on another disk}/country
+  target: /var/backups/dcann
+  bind: {create_host_path: false}
 
 services:
   node-0:
     <<: *node
     networks: {default: {aliases: [node-0.nodes]}}
     ports: ["127.0.0.1:7401:7400"]
-    volumes:
-      - {<<: *settings, source: ./country/D/node-0}
-      - node-0:/var/lib/dcann
+    volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann"]
+  node-0-backup:
+    <<: *node-backup
+    volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann", *backups, *recipients]
   node-1:
     <<: *node
     networks: {default: {aliases: [node-1.nodes]}}
     ports: ["127.0.0.1:7402:7400"]
-    volumes:
-      - {<<: *settings, source: ./country/D/node-1}
-      - node-1:/var/lib/dcann
+    volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann"]
+  node-1-backup:
+    <<: *node-backup
+    volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann", *backups, *recipients]
   node-2:
     <<: *node
     networks: {default: {aliases: [node-2.nodes]}}
     ports: ["127.0.0.1:7403:7400"]
-    volumes:
-      - {<<: *settings, source: ./country/D/node-2}
-      - node-2:/var/lib/dcann
+    volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann"]
+  node-2-backup:
+    <<: *node-backup
+    volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann", *backups, *recipients]
+  node-3:
+    <<: *node
+    profiles: [added]
+    networks: {default: {aliases: [node-3.nodes]}}
+    ports: ["127.0.0.1:7404:7400"]
+    volumes: [{<<: *settings, source: ./country/D/node-3}, "node-3:/var/lib/dcann"]
+  node-3-backup:
+    <<: *node-backup
+    profiles: [added]
+    volumes: [{<<: *settings, source: ./country/D/node-3}, "node-3:/var/lib/dcann", *backups, *recipients]
+  node-4:
+    <<: *node
+    profiles: [added]
+    networks: {default: {aliases: [node-4.nodes]}}
+    ports: ["127.0.0.1:7405:7400"]
+    volumes: [{<<: *settings, source: ./country/D/node-4}, "node-4:/var/lib/dcann"]
+  node-4-backup:
+    <<: *node-backup
+    profiles: [added]
+    volumes: [{<<: *settings, source: ./country/D/node-4}, "node-4:/var/lib/dcann", *backups, *recipients]
   resolver:
     <<: *server
     profiles: [resolver]
@@ -68,7 +107,7 @@ services:
     <<: *server
     profiles: [gate]
     command: [gate]
-    environment:
+    environment: &gate-environment
       <<: *proxy
       DCANN_CONFIG: /etc/dcann/gate.yaml
       TMPDIR: /var/lib/dcann/ # for a backup
@@ -78,7 +117,21 @@ services:
       - {<<: *settings, source: ./gate}
       - gate:/var/lib/dcann
       # It must outlive the gate's volume, so name a directory on another disk.
-      - {type: bind, source: "${DCANN_REVOCATIONS:-./revocations}", target: /var/lib/dcann-revocations, bind: {create_host_path: false}}
+      - &journal
+        type: bind
+        source: ${DCANN_REVOCATIONS:-./revocations}
+        target: /var/lib/dcann-revocations
+        bind: {create_host_path: false}
+  gate-backup:
+    <<: *server
+    profiles: [gate]
+    command: [gate, backup, --dir=/var/backups/dcann, --every=24h, --journal-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+    environment: *gate-environment
+    volumes:
+      - {<<: *settings, source: ./gate}
+      - gate:/var/lib/dcann
+      - *journal
+      - {<<: *backups, source: "${DCANN_BACKUPS}/gate"}
   wallet:
     <<: *server
     profiles: [wallet]
@@ -103,10 +156,19 @@ services:
     volumes:
       - {<<: *settings, source: ./connector}
       - connector:/var/lib/dcann
+  connector-backup:
+    <<: *server
+    profiles: [connector]
+    command: [connector, backup, --dir=/var/backups/dcann, --every=24h, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+    environment: {DCANN_CONFIG: /etc/dcann/connector.yaml}
+    volumes:
+      - {<<: *settings, source: ./connector}
+      - connector:/var/lib/dcann
+      - {<<: *backups, source: "${DCANN_BACKUPS}/connector"}
 
 networks:
   default:
     ipam:
       config: [{subnet: 172.28.74.0/24, gateway: 172.28.74.1}]
 
-volumes: {node-0: {}, node-1: {}, node-2: {}, resolver: {}, gate: {}, wallet: {}, connector: {}}
+volumes: {node-0: {}, node-1: {}, node-2: {}, node-3: {}, node-4: {}, resolver: {}, gate: {}, wallet: {}, connector: {}}

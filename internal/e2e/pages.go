@@ -12,8 +12,10 @@ import (
 const (
 	// FirstDay needs a release and systemd. scripts/release/check-first-day.sh types its commands.
 	FirstDay = "docs/first-day.md"
-	// Installing needs a release and root. scripts/release/check.sh types its commands, and the suite deploy those for containers.
+	// Installing needs a release and root. scripts/release/check.sh types its commands.
 	Installing = "docs/installing.md"
+	// Containers needs a release and a container engine. The suite containers types its commands.
+	Containers = "docs/containers.md"
 	// Runbook has the operator's procedures. Its commands name machines and need systemd, so the suite runbook types them.
 	Runbook = "docs/runbook.md"
 	// Disaster has further procedures, in the same form.

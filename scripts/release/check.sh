@@ -88,6 +88,6 @@ wait $packages
 echo '-- lintian'
 wait $lintian || { cat "$work/lintian" && false; }
 
-# Each block of the page was typed, up to Containers. The tests of internal/e2e/deploy type that section.
-[ "$(sort -u "$work/typed" | wc -l)" = "$(sed '/^## Containers$/,$d' "$work/other clone/docs/installing.md" | grep -c '^```sh$')" ]
+# Each block of the page was typed.
+[ "$(sort -u "$work/typed" | wc -l)" = "$(grep -c '^```sh$' "$work/other clone/docs/installing.md")" ]
 echo 'all ways to install work'

@@ -1,12 +1,4 @@
-# A country's registry of three nodes. See "Containers" in installing.md.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: dcann-country
-  labels:
-    pod-security.kubernetes.io/enforce: restricted
-    pod-security.kubernetes.io/warn: restricted
----
+# A country's registry of three nodes. See containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -15,7 +7,7 @@ spec:
   replicas: 3
   serviceName: nodes
   podManagementPolicy: Parallel # no node is ready before the others run
-  minReadySeconds: 10
+  minReadySeconds: 35 # DNS may give a restarted pod's old address for 30 s
   selector:
     matchLabels: {app.kubernetes.io/name: dcann-node}
   template:
@@ -42,11 +34,12 @@ spec:
         - name: dcann
           image: dcann
           args: [serve]
-          env:
+          env: &env
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: DCANN_CONFIG, value: "/etc/dcann/$(POD).yaml"}
             - {name: DCANN_NODE_CERT, value: "/etc/dcann/$(POD).crt"}
             - {name: DCANN_NODE_KEY, value: "/etc/dcann/$(POD).key"}
+            - {name: DCANN_MANUAL_FOUNDING, value: "true"} # nodes on empty volumes wait for an operator
             - {name: DCANN_SHUTDOWN_DELAY, value: 5s} # until the Service sends no new requests
             - {name: DCANN_TRUSTED_PROXIES, value: 10.0.0.0/8} # where the pods of your ingress controller are
           ports:
@@ -67,20 +60,30 @@ spec:
           resources: # no limit of processors: it would stall the server
             requests: {cpu: 1, memory: 2Gi}
             limits: {memory: 2Gi}
-          securityContext:
+          securityContext: &restricted
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: settings, mountPath: /etc/dcann, readOnly: true}
             - {name: data, mountPath: /var/lib/dcann}
+        - name: backup # also runs the operator's commands, such as a restore
+          image: dcann
+          args: [backup, --dir=/var/backups/dcann, --every=24h, --changes-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+          env: *env
+          resources:
+            requests: {cpu: 50m, memory: 128Mi}
+            limits: {memory: 2Gi}
+          securityContext: *restricted
+          volumeMounts:
+            - {name: settings, mountPath: /etc/dcann, readOnly: true}
+            - {name: data, mountPath: /var/lib/dcann}
+            - {name: backups, mountPath: /var/backups/dcann}
       volumes:
+        - name: backups
+          persistentVolumeClaim: {claimName: backups}
         - name: settings
-          projected:
-            defaultMode: 288 # 0440
-            sources:
-              - configMap: {name: settings}
-              - secret: {name: keys}
+          secret: {secretName: keys, defaultMode: 288} # 0440
   volumeClaimTemplates:
     - metadata: {name: data} # choose a class that syncs fast
       spec:

@@ -1,13 +1,5 @@
 # A gate that keeps its data on its own volume. More replicas need the settings store and bucket.
-# See "Containers" in installing.md.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: dcann-gate
-  labels:
-    pod-security.kubernetes.io/enforce: restricted
-    pod-security.kubernetes.io/warn: restricted
----
+# See containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -37,7 +29,7 @@ spec:
         - name: dcann
           image: dcann
           args: [gate]
-          env:
+          env: &env
             - {name: DCANN_CONFIG, value: /etc/dcann/gate.yaml}
             - {name: TMPDIR, value: /var/lib/dcann/} # for a backup
             - {name: DCANN_TRUSTED_PROXIES, value: 10.0.0.0/8} # where the pods of your ingress controller are
@@ -59,7 +51,7 @@ spec:
           resources: # no limit of processors: it would stall the server
             requests: {cpu: 500m, memory: 1Gi}
             limits: {memory: 1Gi}
-          securityContext:
+          securityContext: &restricted
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
@@ -67,7 +59,22 @@ spec:
             - {name: settings, mountPath: /etc/dcann, readOnly: true}
             - {name: data, mountPath: /var/lib/dcann}
             - {name: revocations, mountPath: /var/lib/dcann-revocations}
+        - name: backup # also runs the operator's commands, such as a restore
+          image: dcann
+          args: [gate, backup, --dir=/var/backups/dcann, --every=24h, --journal-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
+          env: *env
+          resources:
+            requests: {cpu: 50m, memory: 128Mi}
+            limits: {memory: 1Gi}
+          securityContext: *restricted
+          volumeMounts:
+            - {name: settings, mountPath: /etc/dcann, readOnly: true}
+            - {name: data, mountPath: /var/lib/dcann}
+            - {name: revocations, mountPath: /var/lib/dcann-revocations}
+            - {name: backups, mountPath: /var/backups/dcann}
       volumes:
+        - name: backups
+          persistentVolumeClaim: {claimName: backups}
         - name: settings
           projected:
             defaultMode: 288 # 0440

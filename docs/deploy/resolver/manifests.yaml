@@ -1,12 +1,4 @@
-# A resolver for the programs in this cluster. It has no Ingress, because they believe its answers. See "Containers" in installing.md.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: dcann-resolver
-  labels:
-    pod-security.kubernetes.io/enforce: restricted
-    pod-security.kubernetes.io/warn: restricted
----
+# A resolver for the programs in this cluster. It has no Ingress, because they believe its answers. See containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

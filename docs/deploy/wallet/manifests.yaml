@@ -1,12 +1,4 @@
-# The host of the wallet for browsers. See "Containers" in installing.md.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: dcann-wallet
-  labels:
-    pod-security.kubernetes.io/enforce: restricted
-    pod-security.kubernetes.io/warn: restricted
----
+# The host of the wallet for browsers. See containers.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -92,3 +92,11 @@ func until(t *testing.T, step func() error) {
 		return err
 	})
 }
+
+// shortTempDir returns a temporary directory whose path is short enough for a socket.
+func shortTempDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("", "dcann-")
+	check(t, err)
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}

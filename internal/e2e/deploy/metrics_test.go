@@ -26,7 +26,7 @@ type prometheus string
 // watchPrograms starts all programs, and a Prometheus with the rules that watches them.
 func watchPrograms(t *testing.T) prometheus {
 	check(t, build())
-	dir, host := openDir(t), testkit.Loopback()
+	dir, host := shortTempDir(t), testkit.Loopback()
 	script, err := filepath.Abs("testdata/programs.sh")
 	check(t, err)
 	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // nobody logs in

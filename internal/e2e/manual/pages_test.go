@@ -36,7 +36,7 @@ func TestPages(t *testing.T) {
 	t.Parallel()
 	typed := 0
 	for _, page := range e2e.Pages(t) {
-		if text := e2e.ReadFile(t, page); !slices.Contains([]string{e2e.Runbook, e2e.Disaster, e2e.Installing, e2e.FirstDay}, page) && e2e.ShellBlock.MatchString(text) {
+		if text := e2e.ReadFile(t, page); !slices.Contains([]string{e2e.Runbook, e2e.Disaster, e2e.Installing, e2e.Containers, e2e.FirstDay}, page) && e2e.ShellBlock.MatchString(text) {
 			typed++
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()

@@ -1,0 +1,8 @@
+# Deleting a namespace deletes its volumes, so this file is no part of the kustomization in ../wallet.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: dcann-wallet
+  labels:
+    pod-security.kubernetes.io/enforce: restricted
+    pod-security.kubernetes.io/warn: restricted

@@ -1,0 +1,19 @@
+# Starts Podman with the image in the file $1, for Docker Compose. start.sh reads this file.
+# shellcheck shell=bash
+
+# Podman leaves the timing of health checks to systemd, which does not run here. Compose needs only the first good result.
+health_checks() {
+  while sleep 3; do
+    podman ps --quiet --filter health=starting --filter health=unhealthy | xargs -rn 1 podman healthcheck run || true
+  done
+}
+
+cp /run/engine/containers.conf /etc/containers/
+export STORAGE_DRIVER=overlay DOCKER_HOST=unix:///run/podman.sock
+
+podman load --quiet --input "$1"
+podman tag "$(podman images --quiet)" docker.io/library/dcann:{VERSION,NEXT} # the manual's placeholders
+
+daemon podman system service --time 0 "$DOCKER_HOST"
+await docker compose ls
+daemon health_checks
