@@ -263,17 +263,21 @@ instrumented='-gcflags=github.com/dcann/dcann/...=-dwarf=false -d=libfuzzer'
 # fuzz TIME runs every target for a -fuzztime of go test.
 # One binary for each package: go test would link it again for every target.
 fuzz() {
-  local package target targets=0
+  local package target targets=0 failed=()
   for package in $(fuzzed_packages); do
     go test -c -tags e2e "$instrumented" -o "$work/fuzz.test" "./$package"
     while read -r target; do
-      (cd "$package" && "${prefix[@]}" "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$1" \
-        -test.fuzzminimizetime 100x -test.fuzzcachedir "$work/corpus") </dev/null >"$work/fuzz.log" 2>&1 ||
-        fail "$(cat "$work/fuzz.log")" "go test ./$package -run '^\$' -fuzz '^$target\$' has failed"
+      if ! (cd "$package" && "${prefix[@]}" "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$1" \
+        -test.fuzzminimizetime 100x -test.fuzzcachedir "$work/corpus") </dev/null >"$work/fuzz.log" 2>&1; then
+        cat "$work/fuzz.log"
+        failed+=("go test ./$package -run '^\$' -fuzz '^$target\$' has failed")
+        continue
+      fi
       grep -q 'baseline coverage' "$work/fuzz.log" || fail "$package is not instrumented, so the fuzzer has no guidance"
       echo "$package $target: $(grep '^fuzz:' "$work/fuzz.log" | tail -n 1)"
       targets=$((targets + 1))
     done < <(grep -hoP '^func \KFuzz\w+' "$package"/*_test.go)
   done
+  [ ${#failed[@]} = 0 ] || fail "${failed[@]}"
   [ "$targets" -gt 0 ] || fail 'no fuzz target was found'
 }

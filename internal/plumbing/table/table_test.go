@@ -140,7 +140,7 @@ func TestWriterEscapesFormulas(t *testing.T) {
 
 // FuzzTable checks that the rows of any table come in order, and that encoding/csv reads what is written of them.
 func FuzzTable(f *testing.F) {
-	for _, seed := range []string{"$A\n", "t;;\na;passport\n\"x\n\"\"y\";$A\n", "sep=|\n$A|\"a\" b", "1\t$A\r=2\t$B", "$A $D"} {
+	for _, seed := range []string{"$A\n", "t;;\na;passport\n\"x\n\"\"y\";$A\n", "sep=|\n$A|\"a\" b", "1\t$A\r=2\t$B", "$A $D", "0\n;+"} {
 		f.Add(filled(seed), "")
 	}
 	f.Add(filled("a,b\n$A,$B"), "b")
@@ -173,10 +173,24 @@ func FuzzTable(f *testing.F) {
 			}
 			back = slices.Delete(back, len(names), len(names)+1)
 			for i, cell := range row.Cells {
-				if back[i] != cell && back[i] != "'"+cell || strings.HasPrefix(back[i], "=") {
+				if !onlyAddsApostrophes(cell, back[i]) || strings.HasPrefix(back[i], "=") {
 					t.Fatalf("%q came back as %q", cell, back[i])
 				}
 			}
 		}
 	})
+}
+
+// onlyAddsApostrophes reports whether written is cell, except for an apostrophe wherever a spreadsheet may begin a cell.
+func onlyAddsApostrophes(cell, written string) bool {
+	mayAdd := true
+	for _, b := range []byte(written) {
+		if cell != "" && cell[0] == b {
+			cell = cell[1:]
+		} else if b != '\'' || !mayAdd {
+			return false
+		}
+		mayAdd = strings.IndexByte(",;\t\r\n", b) >= 0
+	}
+	return cell == ""
 }
