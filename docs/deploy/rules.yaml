@@ -142,7 +142,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.member }} is down, cut off, behind or sick."
+          summary: "{{ $labels.member }} is down, cut off, behind or unhealthy."
           runbook: runbook.md#losing-a-minority
       - alert: DcannVoterLost
         expr: dcann_raft_voters < max_over_time(dcann_raft_voters[1h])
