@@ -117,6 +117,11 @@ func askHealth(ctx context.Context, client *http.Client, u *url.URL) (string, er
 	}
 	body, err := io.ReadAll(io.LimitReader(answer.Body, 16<<10))
 	said := strings.TrimSpace(string(body))
+
+	var problem wire.Problem
+	if answer.StatusCode != http.StatusOK && wire.Decode(body, &problem) == nil && problem.Detail != "" {
+		return said, fmt.Errorf("%s answers %d: %.1000q", u.Redacted(), answer.StatusCode, problem.Detail)
+	}
 	if err == nil && (answer.StatusCode != http.StatusOK || !strings.HasPrefix(said, "ok")) { // a proxy's own page can have 200
 		err = fmt.Errorf("%s answers %d: %.300q", u.Redacted(), answer.StatusCode, said)
 	}
