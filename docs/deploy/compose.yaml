@@ -34,10 +34,8 @@ x-node: &node
 x-node-backup: &node-backup
   <<: *server
   profiles: [country]
-  command: [backup, --dir=/var/backups/dcann, --every=24h, --changes-every=1m, --keep=7, --recipients-file=/etc/recipients.txt]
+  command: [backup, --dir=/var/backups/dcann, --every=24h, --changes-every=1m, --keep=7, --recipients-file=/etc/dcann/recipients.txt]
   environment: *node-environment
-
-x-recipients: &recipients {<<: *settings, source: ./country/recipients.txt, target: /etc/recipients.txt}
 
 # A directory of this machine, so that docker compose down --volumes leaves it alone.
 x-backups: &backups
@@ -54,7 +52,7 @@ services:
     volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann"]
   node-0-backup:
     <<: *node-backup
-    volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann", *backups, *recipients]
+    volumes: [{<<: *settings, source: ./country/D/node-0}, "node-0:/var/lib/dcann", *backups]
   node-1:
     <<: *node
     networks: {default: {aliases: [node-1.nodes]}}
@@ -62,7 +60,7 @@ services:
     volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann"]
   node-1-backup:
     <<: *node-backup
-    volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann", *backups, *recipients]
+    volumes: [{<<: *settings, source: ./country/D/node-1}, "node-1:/var/lib/dcann", *backups]
   node-2:
     <<: *node
     networks: {default: {aliases: [node-2.nodes]}}
@@ -70,7 +68,7 @@ services:
     volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann"]
   node-2-backup:
     <<: *node-backup
-    volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann", *backups, *recipients]
+    volumes: [{<<: *settings, source: ./country/D/node-2}, "node-2:/var/lib/dcann", *backups]
   node-3:
     <<: *node
     profiles: [added]
@@ -80,7 +78,7 @@ services:
   node-3-backup:
     <<: *node-backup
     profiles: [added]
-    volumes: [{<<: *settings, source: ./country/D/node-3}, "node-3:/var/lib/dcann", *backups, *recipients]
+    volumes: [{<<: *settings, source: ./country/D/node-3}, "node-3:/var/lib/dcann", *backups]
   node-4:
     <<: *node
     profiles: [added]
@@ -90,7 +88,7 @@ services:
   node-4-backup:
     <<: *node-backup
     profiles: [added]
-    volumes: [{<<: *settings, source: ./country/D/node-4}, "node-4:/var/lib/dcann", *backups, *recipients]
+    volumes: [{<<: *settings, source: ./country/D/node-4}, "node-4:/var/lib/dcann", *backups]
   resolver:
     <<: *server
     profiles: [resolver]

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -23,7 +24,7 @@ func found(o *operator) {
 
 	o.follow("Found the registry")
 	o.createPassports(10)
-	o.wantProof("country/D/trust.txt")
+	o.wantProof()
 	o.wantOutput("a second founding", o.shell("! on node-1 cluster found 2>&1"), "founded already")
 }
 
@@ -31,9 +32,10 @@ func backUpAndRehearse(o *operator) {
 	o.follow("Backups")
 	o.wantOutput("the rehearsal", o.follow("Rehearse"), fmt.Sprintf("passports: %d;", len(o.passports)))
 
-	paths, _ := filepath.Glob("/srv/backups/country/*.age")
+	paths, _ := filepath.Glob("/srv/backups/country/*")
+	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path, ".dcann-partial-") })
 	if len(paths) == 0 {
-		o.t.Fatal("the backups' volume has no file *.age, want several")
+		o.t.Fatal("the backups' volume has no file, want several")
 	}
 	for _, path := range paths {
 		content, err := os.ReadFile(path)
@@ -49,7 +51,7 @@ func takeDown(o *operator) {
 
 	o.wantMembers(3, 0)
 	o.wantAllPassports()
-	o.wantProof("country/D/trust.txt")
+	o.wantProof()
 }
 
 func loseAllAndRestore(o *operator) {
@@ -66,9 +68,10 @@ func loseAllAndRestore(o *operator) {
 	o.wantNodesWaiting()
 
 	o.follow("Restore the voters")
+	o.wantMembers(3, 0)
 	o.wantAllPassports()
 	o.createPassports(1)
-	o.wantProof("trust.txt")
+	o.wantProof()
 }
 
 func loseVolume(o *operator) {
@@ -86,7 +89,7 @@ func loseMajority(o *operator) {
 	o.wantMembers(3, 0)
 	o.wantAllPassports()
 	o.createPassports(1)
-	o.wantProof("trust.txt")
+	o.wantProof()
 }
 
 // wantNodesWaiting checks that each node has found the others empty, names both ways to go on, and serves no signed checkpoint.

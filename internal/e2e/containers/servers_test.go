@@ -19,7 +19,6 @@ sed -i s/YOUR-IDENTIFIER/$provider/ gate/gate.yaml
 sed -i s/YOUR-IDENTIFIER/$company/ connector/connector.yaml
 for part in resolver gate wallet connector; do
   sed -i s,https://registry.example,$inner_registry, $part/$part.yaml
-  cp trust.txt $part/ # the registry was restored
 done
 `
 

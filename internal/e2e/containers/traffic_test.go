@@ -73,12 +73,12 @@ func (o *operator) wantAllPassports() {
 	}
 }
 
-// wantProof checks that a new client with this trust file gets a proof of the last passport.
-func (o *operator) wantProof(trustFile string) {
+// wantProof checks that a new client with the published trust file gets a proof of the last passport.
+func (o *operator) wantProof() {
 	o.t.Helper()
 	last := o.passports[len(o.passports)-1]
-	o.shell(fmt.Sprintf("until dcann resolve --wallet %q --registry $(%s) --trust %s %s; do sleep 1; done",
-		o.t.TempDir(), o.engine.registryURLs, trustFile, last))
+	o.shell(fmt.Sprintf("until dcann resolve --wallet %q --registry $(%s) --trust country/D/trust.txt %s; do sleep 1; done",
+		o.t.TempDir(), o.engine.registryURLs, last))
 }
 
 // startTraffic writes and looks up until stop is called. A request that fails in spite of its retries fails the test.

@@ -3,6 +3,7 @@ package backups
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -23,6 +24,9 @@ type schedule struct {
 	every            time.Duration
 	incrementalEvery time.Duration
 	incrementalFlag  string
+
+	// SeriesSuffix tells this server's backups from others in --dir, before the server has answered. It may be empty.
+	SeriesSuffix string
 
 	stored bool // the present run has stored its backup, even if it fails
 }
@@ -56,9 +60,6 @@ func (o *Output) Run(ctx context.Context, s *cli.Session, backUp, incremental fu
 	if o.every == 0 {
 		return backUp()
 	}
-	if _, err := readRecipients(o.recipients, o.recipientsFiles); err != nil {
-		return cli.Usage(err)
-	}
 
 	// Counting from the last backup keeps frequent restarts from displacing all older ones.
 	first := max(0, o.lastRegular(ctx, s).Add(o.every).Sub(s.Now()))
@@ -82,7 +83,7 @@ func (o *Output) Run(ctx context.Context, s *cli.Session, backUp, incremental fu
 	return nil
 }
 
-// lastRegular returns the time of the newest backup in --dir that was not made out of turn, or the zero time.
+// lastRegular returns the time of this server's newest backup in --dir that was not made out of turn, or the zero time.
 func (o *Output) lastRegular(ctx context.Context, s *cli.Session) time.Time {
 	var files []datedFile
 	destination := disk{name: o.dir}
@@ -95,7 +96,8 @@ func (o *Output) lastRegular(ctx context.Context, s *cli.Session) time.Time {
 	}
 
 	for _, f := range slices.Backward(files) {
-		if f.condition != Extra && !lastbackup.InFuture(f.time, s.Now()) {
+		own := strings.HasSuffix(f.series, o.SeriesSuffix)
+		if own && f.condition != Extra && !lastbackup.InFuture(f.time, s.Now()) {
 			return f.time
 		}
 	}

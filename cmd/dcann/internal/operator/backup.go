@@ -58,6 +58,7 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 			return err
 		}
 
+		output.SeriesSuffix = address.name
 		ctx := c.Context()
 		backUp := func() error { return runBackup(ctx, dial(a, address, long(a, c)), &output, stale) }
 		backUpChanges := func() error { return runBackupChanges(ctx, dial(a, address, long(a, c)), &output, stale) }

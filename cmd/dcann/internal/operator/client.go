@@ -41,6 +41,7 @@ func (o *nodeFlags) add(c *cobra.Command) {
 type nodeAddress struct {
 	where string // unix:PATH or host:port
 	token string // file with the token that the node requires on host:port; empty if unknown
+	name  string // of the node; empty if unknown
 }
 
 // address returns the operator's address that the flags or the environment name.
@@ -70,6 +71,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 		return at, err
 	}
 
+	at.name = config.Name
 	at.token = filepath.Join(config.Data, node.AdminTokenFile)
 	switch {
 	case at.where != "":
