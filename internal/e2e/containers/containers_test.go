@@ -45,7 +45,7 @@ func TestKubernetes(t *testing.T) {
 		resolverURL:   "kubectl -n dcann-resolver get service resolver -o jsonpath='http://{.spec.clusterIP}'",
 		innerRegistry: "http://registry.dcann-country",
 		deleteVolumes: "kubectl delete namespace dcann-country",
-		killTwoNodes:  "k delete pvc data-node-{0,1} --wait=false; k delete pod node-{0,1} --grace-period 1",
+		killTwoNodes:  "k delete pvc data-node-{0,1} --wait=false; replace_pods node-{0,1} --grace-period 1",
 		deleteJournal: "rm /var/lib/volumes/*/revocations*",
 		images:        "k get pods -o jsonpath='{.items[*].spec.containers[*].image}'",
 		diagnose: "kubectl get pods,pvc -A; kubectl events -A | tail -n 20; tail -n 5 /var/log/*.log; " +
