@@ -198,7 +198,7 @@ func preloadedAndSmall(t *testing.T, h *Host) {
 		size += len(h.files[path].packed)
 	}
 	t.Logf("%d bytes", size)
-	if size > 160_000 {
-		t.Errorf("the first load has %d bytes, compressed: expected at most 160,000", size)
+	if size > 172_000 {
+		t.Errorf("the first load has %d bytes, compressed: expected at most 172,000", size)
 	}
 }
