@@ -45,7 +45,7 @@ func TestImportsFollowPackageTable(t *testing.T) {
 	t.Parallel()
 	packages, table := readHouse(t, e2e.Root()), readPackageTable(t)
 	if len(packages) < 10 {
-		t.Fatalf("found %d packages: expected the whole house", len(packages))
+		t.Fatalf("found %d packages, want at least 10", len(packages))
 	}
 	table.check(t, packages)
 	for _, name := range slices.Sorted(maps.Keys(packages)) {

@@ -49,7 +49,8 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 		src, err := os.ReadFile(file)
 		for _, c := range citation.FindAllStringSubmatch(string(src), -1) {
 			cited++
-			if !has[c[1]] || c[2] != "" && !has[c[1]+"."+c[2]] {
+			section, rule := c[1], c[2]
+			if !has[section] || rule != "" && !has[section+"."+rule] {
 				t.Errorf("%s cites %q, which registry/DESIGN.md does not have", file, c[0])
 			}
 		}
@@ -59,6 +60,6 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(heads) < 16 || cited < 100 {
-		t.Fatalf("found %d sections and %d citations: expected 16 and hundreds", len(heads), cited)
+		t.Fatalf("found %d sections and %d citations, want 16 and hundreds", len(heads), cited)
 	}
 }

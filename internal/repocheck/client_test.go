@@ -14,11 +14,11 @@ func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 	foreign := regexp.MustCompile(`\b(Buffer|process|require|global|setImmediate)\b[.([]|([^'"]from|import\()\s*['"][^.'"]`)
 	files, err := filepath.Glob("../../registry/client/js/*.js")
 	if err != nil || len(files) < 5 {
-		t.Fatalf("the package has the files %v, %v", files, err)
+		t.Fatalf("the package has the files %v, %v, want at least 5", files, err)
 	}
 	importers, err := filepath.Glob("../../registry/client/js/import/*.js")
 	if err != nil || len(importers) == 0 {
-		t.Fatalf("the import has the files %v, %v", importers, err)
+		t.Fatalf("the import has the files %v, %v, want at least 1", importers, err)
 	}
 	for _, file := range append(files, importers...) {
 		text, err := os.ReadFile(file)
@@ -26,7 +26,7 @@ func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if found := foreign.Find(text); found != nil {
-			t.Errorf("%s: %q: expected only what browsers have, and no other package", file, found)
+			t.Errorf("%s: got %q, want only what browsers have, and no other package", file, found)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func TestMarkdownLinksResolve(t *testing.T) {
 		}
 	}
 	if links < 20 {
-		t.Fatalf("found %d links: expected those of registry/DESIGN.md and registry/FORMAT.md at least", links)
+		t.Fatalf("found %d links, want those of registry/DESIGN.md and registry/FORMAT.md at least", links)
 	}
 }
 

@@ -34,7 +34,7 @@ func TestFirstDayIsShort(t *testing.T) {
 		}
 	}
 	if size := len(e2e.ReadFile(t, e2e.FirstDay)); size > 8000 {
-		t.Errorf("%s has %d bytes: expected at most 8000", e2e.FirstDay, size)
+		t.Errorf("%s has %d bytes, want at most 8000", e2e.FirstDay, size)
 	}
 	if count != 20 {
 		t.Errorf("%s has %d commands: it promises twenty, and must not have more", e2e.FirstDay, count)
@@ -49,7 +49,7 @@ func TestPagesHideNoCommands(t *testing.T) {
 		for i, f := range fence.FindAllStringSubmatch(e2e.ReadFile(t, page), -1) {
 			indent, kind := f[1], f[2]
 			if opening := i%2 == 0; opening && !slices.Contains(kinds, kind) {
-				t.Errorf("%s: block %d is of kind %q: expected one of %v; sh is run", page, i/2+1, kind, kinds)
+				t.Errorf("%s: block %d is of kind %q, want one of %v; sh is run", page, i/2+1, kind, kinds)
 			}
 			if kind == "sh" && indent != "" {
 				t.Errorf("%s: shell block %d is indented, so no test types it", page, i/2+1)
@@ -80,7 +80,7 @@ func TestRoutesPageListsEveryPath(t *testing.T) {
 		}
 	}
 	if len(paths) < 20 {
-		t.Fatalf("found %d paths in openapi.yaml: expected at least 20", len(paths))
+		t.Fatalf("found %d paths in openapi.yaml, want at least 20", len(paths))
 	}
 }
 

@@ -16,11 +16,13 @@ func TestOnlyNodesImportRaft(t *testing.T) {
 		if packages[root] == nil {
 			t.Fatalf("there is no package %s", root)
 		}
+
+		// Search the package's transitive imports, breadth first.
 		seen := map[string]bool{root: true}
 		for next := []string{root}; len(next) > 0; next = next[1:] {
 			for _, imported := range packages[next[0]].imports {
 				if strings.HasPrefix(imported, "github.com/hashicorp/raft") || strings.HasPrefix(imported, "github.com/labstack/echo") {
-					t.Errorf("%s gets %s by way of %s", root, imported, next[0])
+					t.Errorf("%s imports %s through %s, want neither Raft nor Echo outside a node", root, imported, next[0])
 				}
 				if packages[imported] != nil && !seen[imported] {
 					seen[imported], next = true, append(next, imported)

@@ -17,10 +17,14 @@ func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 		for _, line := range lines {
 			first, _, _ := strings.Cut(line, " ")
 			if !slices.Contains(may, first) || strings.HasSuffix(line, `\`) {
-				t.Errorf("%s: %q: expected one line that begins with one of %v", title, line, may)
+				t.Errorf("%s: got %q, want one line that begins with one of %v", title, line, may)
 			}
-			if first == "systemctl" && !e2e.Systemctl.MatchString(e2e.OnMachine.ReplaceAllString(line, "")) || first == "systemctl" && !e2e.OnMachine.MatchString(line) {
-				t.Errorf("%s: %q: expected systemctl stop or restart dcann # on NAME, or start --no-block", title, line)
+			if first != "systemctl" {
+				continue
+			}
+			command := e2e.OnMachine.ReplaceAllString(line, "")
+			if !e2e.Systemctl.MatchString(command) || !e2e.OnMachine.MatchString(line) {
+				t.Errorf("%s: got %q, want systemctl stop or restart dcann # on NAME, or start --no-block", title, line)
 			}
 		}
 	}

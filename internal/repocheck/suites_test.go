@@ -104,7 +104,7 @@ func TestUnrunTestsAreFound(t *testing.T) {
 	unrun := unrunTests(t, tree, suites)
 	for _, f := range files {
 		if reason, found := unrun[f.name]; found == f.runs {
-			t.Errorf("%s: expected that it runs: %t; found %q", f.name, f.runs, reason)
+			t.Errorf("%s: got runs = %t (%q), want %t", f.name, !found, reason, f.runs)
 		}
 	}
 }

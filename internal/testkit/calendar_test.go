@@ -16,7 +16,7 @@ func TestAvoidMonthEndWaitsOnlyNearTheEnd(t *testing.T) {
 			time.Sleep(time.Until(c.from))
 			AvoidMonthEnd(time.Hour)
 			if !time.Now().Equal(c.want) {
-				t.Errorf("from %v it has waited until %v: expected %v", c.from, time.Now().UTC(), c.want)
+				t.Errorf("from %v it has waited until %v, want %v", c.from, time.Now().UTC(), c.want)
 			}
 		}
 	})

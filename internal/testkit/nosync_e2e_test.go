@@ -9,6 +9,6 @@ import (
 
 func TestFsyncIsRealWithE2ETag(t *testing.T) {
 	if syscall.Fsync(-1) == nil {
-		t.Error("fsync takes the descriptor -1, so it does not reach the system")
+		t.Error("Fsync(-1) succeeded, want the kernel's error for a bad descriptor")
 	}
 }

@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// A real sync refuses the descriptor -1.
+// The kernel refuses to sync the descriptor -1. So success shows that the seccomp filter has skipped the call.
 func TestFsyncIsSkippedWithoutE2ETag(t *testing.T) {
 	refusal := errors.Join(syscall.Fsync(-1), syscall.Fdatasync(-1))
 	if benchmarking() {
 		if refusal == nil {
-			t.Error("benchmarks skip syncs")
+			t.Error("syncing -1 succeeded, want an error: benchmarks must really sync")
 		}
 		return
 	}
@@ -21,9 +21,9 @@ func TestFsyncIsSkippedWithoutE2ETag(t *testing.T) {
 		t.Skipf("this system allows no seccomp filter: %v", err)
 	}
 	if refusal != nil {
-		t.Errorf("a sync has reached the system: %v", refusal)
+		t.Errorf("syncing -1: got %v, want the call to be skipped", refusal)
 	}
 	if syscall.Close(-1) == nil {
-		t.Error("another call is skipped too")
+		t.Error("Close(-1) succeeded, want an error: only syncs may be skipped")
 	}
 }

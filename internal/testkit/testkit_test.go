@@ -16,8 +16,9 @@ import (
 // The vector is test 1 of RFC 8032, section 7.1.
 func TestSeededKey(t *testing.T) {
 	key := SeededKey(must(hex.DecodeString("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60")))
-	if got := hex.EncodeToString(must(key.Sign(nil))[:16]); got != "e5564300c360ac729086e2cc806e828a" {
-		t.Errorf("the signature begins with %s", got)
+	const want = "e5564300c360ac729086e2cc806e828a"
+	if got := hex.EncodeToString(must(key.Sign(nil))[:16]); got != want {
+		t.Errorf("the signature begins with %s, want %s", got, want)
 	}
 }
 
@@ -26,16 +27,16 @@ func TestPoll(t *testing.T) {
 		due := time.Now().Add(time.Second)
 		Eventually(t, "a second has passed", func() bool { return time.Now().After(due) })
 		if late := time.Since(due); late < 0 || late > 20*time.Millisecond {
-			t.Errorf("Eventually returned %v after the condition came true", late)
+			t.Errorf("Eventually returned %v after the condition came true, want at most 20ms", late)
 		}
 		began, never := time.Now(), func() error { return io.EOF }
 		if err := Poll(t.Context(), time.Minute, never); !errors.Is(err, io.EOF) || time.Since(began).Round(time.Second) != time.Minute {
-			t.Errorf("after %v: %v; expected the last error after a minute", time.Since(began), err)
+			t.Errorf("after %v: got %v, want the last error after a minute", time.Since(began), err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := Poll(ctx, time.Minute, never); !errors.Is(err, io.EOF) || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("%v: expected the last error and the end of the context", err)
+			t.Errorf("got %v, want the last error and the end of the context", err)
 		}
 	})
 }

@@ -32,18 +32,18 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 		}
 		var r release
 		if err := r.identify(dir); (err != nil) != (step.want == "") {
-			t.Fatalf("after git %s: %v", step.git, err)
+			t.Fatalf("identify after git %s: got the error %v, want the version %q", step.git, err, step.want)
 		} else if err != nil {
 			continue
 		}
 		got := strings.ReplaceAll(r.version+" "+packageVersion(r.version), r.commit[:12], "COMMIT")
 		if want := step.want + " " + step.inPackage; got != want {
-			t.Errorf("after git %s: %s: expected %s", step.git, got, want)
+			t.Errorf("after git %s: got %s, want %s", step.git, got, want)
 		}
 	}
 	for _, version := range []string{"1.2.3", "v1.2", "v1.2.3+x", "v1.2.3 -X main.other=x"} {
 		if r := (release{version: version}); r.identify(dir) == nil {
-			t.Errorf("--version %q is taken", version)
+			t.Errorf("--version %q is accepted, want an error", version)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 	}
 	defer z.Close()
 	if program, err := fs.ReadFile(z, "dcann.exe"); string(program) != "MZ" || len(z.File) != 2 || z.File[1].Name != "docs/cli.md" {
-		t.Errorf("%d files, and dcann.exe is %q, %v: expected the program and one page", len(z.File), program, err)
+		t.Errorf("%d files, and dcann.exe is %q, %v, want the program and one page", len(z.File), program, err)
 	}
 }
 
@@ -84,7 +84,7 @@ func TestTarballGetsFixedModesAndOrder(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s %o", f.path, f.mode))
 	}
 	if want := []string{"package/bin/import.js 755", "package/index.js 644"}; !slices.Equal(got, want) {
-		t.Errorf("the files are %q: expected %q", got, want)
+		t.Errorf("the files are %q, want %q", got, want)
 	}
 }
 
@@ -104,7 +104,7 @@ func TestLinksOutsideManualPointToRepository(t *testing.T) {
 	const there = homepage + "/blob/abc/"
 	want := "[1](../README.md#x) [2](#y) [3](https://example.org) [4](" + there + "docs/deploy/rules.yaml) [5](" + there + "b/c.md#z)"
 	if got := string(files[1].content); got != want {
-		t.Errorf("%s: expected %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
@@ -118,13 +118,13 @@ func TestModuleWithoutLicenceIsRefused(t *testing.T) {
 	}
 	var own component
 	if err := own.readNotices([]string{"../.."}); err != nil || strings.Join(own.licences, " ") != licence {
-		t.Errorf("this project has the licences %v, %v: expected %s", own.licences, err, licence)
+		t.Errorf("this project has the licences %v, %v, want %s", own.licences, err, licence)
 	}
 }
 
 func TestRoffEscapesHelpText(t *testing.T) {
 	if got, want := roff(".so /etc/x\n'a' --b \\n…"), `\&.so /etc/x`+"\n"+`\(aqa\(aq \-\-b \en\[u2026]`; got != want {
-		t.Errorf("%s: expected %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
@@ -137,8 +137,12 @@ func TestUpgradeKeepsTheSharedUser(t *testing.T) {
 		cmd := exec.Command("sh", "-c", script)
 		cmd.Env = append(os.Environ(), "KNOWN="+users)
 		out, err := cmd.CombinedOutput()
-		if _, missing := os.Stat(filepath.Join(dir, "shared-user")); err != nil || (missing == nil) != want {
-			t.Errorf("with the users %q: %v, %s, %v: expected the list to exist: %t", users, err, out, missing, want)
+		if err != nil {
+			t.Errorf("with the users %q: the script failed: %v\n%s", users, err, out)
+		}
+		_, err = os.Stat(filepath.Join(dir, "shared-user"))
+		if exists := err == nil; exists != want {
+			t.Errorf("with the users %q: shared-user exists: %t, want %t", users, exists, want)
 		}
 	}
 }

@@ -41,29 +41,38 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	telecom := resolver.Party(s.Resolver().Find(t.Context(), string(s.telecom.ID), resolver.Query{RecordOnly: true}))
 	want := grant.Attested{Iss: s.telecom.ID, Sub: s.alice.ID, Kind: grant.LinkMobile, Assurance: grant.AssuranceHigh, Iat: a.Iat,
 		Exp: a.Iat + 30*86400, Claims: map[string]any{"phone_number": "+33612345678"}}
-	if err := a.Verify(telecom, s.alice.ID, s.Now()); err != nil || !reflect.DeepEqual(a.Attested, want) {
-		t.Errorf("%+v: %v", a.Attested, err)
+	if err := a.Verify(telecom, s.alice.ID, s.Now()); err != nil {
+		t.Errorf("the attestation does not verify: %v", err)
 	}
+	if !reflect.DeepEqual(a.Attested, want) {
+		t.Errorf("got the attestation %+v, want %+v", a.Attested, want)
+	}
+
+	// The wallet rejects a response with the wrong issuer or state.
 	l := s.client.Begin(s.alice.ID, grant.LinkMobile, wallet)
 	for _, name := range []string{"iss", "state"} {
 		answer := query(s.open(l.URL))
 		answer.Set(name, "https://other.example/")
 		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, registry.Forbidden) {
-			t.Errorf("the wallet takes an answer with another %s: %v", name, err)
+			t.Errorf("Finish with another %s: got %v, want Forbidden", name, err)
 		}
 	}
 	if _, err := attest.Discover(t.Context(), s.alice.ID, s.telecom.Domain, s.Transport); !errors.Is(err, registry.NotFound) {
-		t.Errorf("another has registered the attestor's domain: %v", err)
+		t.Errorf("Discover with another identifier at the attestor's domain: got %v, want NotFound", err)
 	}
+
+	// A suspended attestor starts no login.
 	s.telecom.Accredit(registry.OrgSuspended, 1)
 	s.server.Refresh(t.Context())
 	if back := s.open(l.URL); back != "" || s.server.NotReady() == nil {
-		t.Errorf("a suspended attestor sends her to %s", back)
+		t.Errorf("suspended attestor: got the redirect %q and NotReady() = %v, want no redirect and an error", back, s.server.NotReady())
 	}
 }
 
 func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 	s := newScene(t)
+
+	// Each key overrides query parameters. The value is a prefix of the redirect, or "" if there must be none.
 	for change, want := range map[string]string{
 		"redirect_uri=https://evil.example/":                           "",
 		"redirect_uri=https://wallet.example/x":                        "",
@@ -89,7 +98,7 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 		maps.Copy(q, rogue.Must(url.ParseQuery(change)))
 		got := s.open(s.origin + attest.PathAuthorize + "?" + q.Encode())
 		if !strings.HasPrefix(got, want) || want == "" && got != "" {
-			t.Errorf("%s: she is sent to %q, expected %q", change, got, want)
+			t.Errorf("%s: got the redirect %q, want %q", change, got, want)
 		}
 	}
 }
@@ -119,16 +128,16 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	} {
 		s.provider.set(c.claims, c.answer)
 		if got := query(s.open(begin())); got.Get("error") != c.want || got.Has("code") {
-			t.Errorf("%v %v: the wallet gets %v", c.claims, c.answer, got)
+			t.Errorf("claims %v, redirect parameters %v: the wallet got %v, want no code and the error %q", c.claims, c.answer, got, c.want)
 		}
 	}
 	s.provider.set(map[string]any{"phone_number": "+33639980123", "phone_number_verified": false}, nil)
 	if got := query(s.open(begin())); !got.Has("code") {
-		t.Errorf("another number is unverified, and the wallet gets %v", got)
+		t.Errorf("with an unverified number in another claim: the wallet got %v, want a code", got)
 	}
 	s.provider.set(nil, nil)
 
-	// Somebody logs in as far as the callback, and sends that link to another browser, or opens it too late.
+	// The callback works neither in another browser nor after the login has expired.
 	his := s.browser()
 	his.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
 		if strings.HasPrefix(r.URL.String(), s.provider.issuer) {
@@ -143,17 +152,19 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	}
 	callback := sentTo(begin())
 	if got := s.open(callback); got != "" || !strings.Contains(callback, attest.PathCallback) {
-		t.Errorf("%s sends another browser to %s", callback, got)
+		t.Errorf("%s sends another browser to %s, want no redirect", callback, got)
 	}
 	s.pass(16 * time.Minute)
 	if got := sentTo(callback); got != "" {
-		t.Errorf("an old login goes on to %s", got)
+		t.Errorf("expired login: got the redirect %q, want none", got)
 	}
+
+	// The provider signs with a key that it has not published.
 	s.provider.mu.Lock()
 	s.provider.key = newKey()
 	s.provider.mu.Unlock()
 	if got := query(s.open(begin())); got.Get("error") != "server_error" {
-		t.Errorf("after an ID token of another key, the wallet gets %v", got)
+		t.Errorf("after an ID token of another key, the wallet gets %v, want server_error", got)
 	}
 }
 
@@ -161,6 +172,8 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	s := newScene(t)
 	bob, verifier, issuer := s.Passport(), oauth2.GenerateVerifier(), s.origin+attest.PathIssuer
 	assertion := func(by grant.Signer, aud string) string { return rogue.Must(grant.Assert(by, aud, s.Now())) }
+
+	// login returns a valid token request with a new code.
 	login := func() url.Values {
 		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
 		q.Set("code_challenge", oauth2.S256ChallengeFromVerifier(verifier))
@@ -174,16 +187,18 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 		defer answer.Body.Close()
 		got := fmt.Sprint(answer.StatusCode, " ", string(rogue.Must(io.ReadAll(answer.Body))))
 		if !strings.Contains(got, want) || answer.Header.Get("Access-Control-Allow-Origin") != "*" {
-			t.Errorf("got %s, expected %s", got, want)
+			t.Errorf("token response: got %s with the headers %v, want %s and CORS for any origin", got, answer.Header, want)
 		}
 	}
 	const used = "the code is unknown, used or too old"
 	first := login()
 	expect(first, `200 {"attestation":"ey`)
 	expect(first, used)
+
+	// A request with one wrong parameter fails, and uses up the code.
 	forged := s.alice.Auth
 	forged.Key = bob.Auth.Key
-	for _, c := range [][3]string{
+	for _, c := range []struct{ parameter, value, want string }{
 		{"code_verifier", oauth2.GenerateVerifier(), "code_verifier is not"},
 		{"code_verifier", "", "code_verifier is not"},
 		{"redirect_uri", "http://127.0.0.1:1/", "redirect_uri is not"},
@@ -195,12 +210,14 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	} {
 		form := login()
 		wrong := maps.Clone(form)
-		wrong.Set(c[0], c[1])
-		expect(wrong, c[2])
+		wrong.Set(c.parameter, c.value)
+		expect(wrong, c.want)
 		expect(form, used)
 	}
 	expect(url.Values{"code": {strings.Repeat("x", 20_000)}}, "at most 16 KiB")
 	expect(url.Values{"code": {"x"}}, `400 {"error":"invalid_request"`)
+
+	// A newer login invalidates the earlier code, and a code expires.
 	earlier, late := login(), login()
 	expect(earlier, used)
 	s.pass(6 * time.Minute)
@@ -213,7 +230,7 @@ func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
 	answer := query(s.open(l.URL))
 	expect := func(when string, want error) {
 		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, want) {
-			t.Errorf("%s: got %v, expected %v", when, err, want)
+			t.Errorf("%s: got %v, want %v", when, err, want)
 		}
 	}
 	var once sync.Once
@@ -232,7 +249,7 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	expect := func(p gatetest.Passport, want error) {
 		t.Helper()
 		if a, err := s.link(p); !errors.Is(err, want) || (a == nil) == (want == nil) {
-			t.Fatalf("got %v, expected %v", err, want)
+			t.Fatalf("linking %s: got the error %v, want %v", p.ID, err, want)
 		}
 	}
 	second, third := s.Passport(), s.Passport()
@@ -243,6 +260,7 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	expect(second, nil)
 	s.provider.set(nil, nil)
 
+	// The link survives a restart. It holds until the passport is provably and finally deactivated.
 	s.server.Accounts.Close()
 	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
 	s.Fail(s.alice.ID, gatetest.Lying) // says without a proof that her passport is gone
@@ -253,21 +271,24 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	s.alice.Deactivate()
 	s.pass(registry.DefaultRecoveryWindow - time.Hour)
 	if _, err := s.link(second); !errors.Is(err, attest.AccountLinked) || !strings.Contains(err.Error(), "Log in again after") {
-		t.Fatalf("while a recover can undo the deactivation: %v", err)
+		t.Fatalf("link within the recovery window: got %v, want AccountLinked with the time to retry", err)
 	}
 	s.pass(2 * time.Hour)
 	expect(second, nil)
 
+	// The operator can release a link by account or by passport.
 	expect(third, attest.AccountLinked)
 	for who, want := range map[string]int{"customer-3": 0, "customer-1": 1} {
 		if links := rogue.Must(s.server.Accounts.Release(who)); len(links) != want {
-			t.Errorf("%s is released from %v", who, links)
+			t.Errorf("Release(%s) = %v, want %d links", who, links, want)
 		}
 	}
 	expect(third, nil)
 	if links := rogue.Must(s.server.Accounts.Release(string(second.ID))); len(links) != 1 {
-		t.Errorf("the passport is released from %v", links)
+		t.Errorf("Release by passport = %v, want 1 link", links)
 	}
+
+	// A link expires after 30 days.
 	s.pass(29 * 24 * time.Hour)
 	expect(second, attest.AccountLinked)
 	s.pass(25 * time.Hour)
@@ -285,7 +306,7 @@ func TestOpenAccountsRejectsNewerFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := attestor.OpenAccounts(path); !strings.Contains(fmt.Sprint(err), "newer release") {
-		t.Error(err)
+		t.Errorf("OpenAccounts of format 2: got %v, want an error about a newer release", err)
 	}
 }
 
@@ -293,6 +314,6 @@ func TestStoreFailureCountsAsServerError(t *testing.T) {
 	s := newScene(t)
 	s.server.Accounts.Close()
 	if _, err := s.link(s.alice); err == nil || s.result.Load() != "server_error" {
-		t.Errorf("%v, counted as %v: expected an error that counts as server_error", err, s.result.Load())
+		t.Errorf("%v, counted as %v, want an error that counts as server_error", err, s.result.Load())
 	}
 }

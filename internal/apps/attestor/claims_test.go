@@ -12,17 +12,24 @@ import (
 
 func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	type claims = map[string]any
-	const number, other, nothing, failed = "+33612345678", "+33639980123", "nothing to confirm", "could not verify"
+	const (
+		number  = "+33612345678" // what the provider's ID token has by default
+		other   = "+33639980123"
+		nothing = "nothing to confirm"
+		failed  = "could not verify"
+	)
 	var log strings.Builder // written before a login is answered
 	s := newScene(t, func(c *attestor.Config) {
 		c.Provider.RequireVerified, c.Log = true, slog.New(slog.NewTextHandler(&log, nil))
 	})
 	verified := claims{"msisdn_verified": true}
 	for _, c := range []struct {
-		name         string
-		token, info  claims
-		status       int
-		want, logged string
+		name   string
+		token  claims // overrides claims of the ID token
+		info   claims // returned by the userinfo endpoint
+		status int    // of the userinfo endpoint; 0 means 200
+		want   string // part of the attested claims, or of the error
+		logged string // part of the log
 	}{
 		{name: "verified", token: verified, want: number},
 		{name: "verified, as a string under our name", token: claims{"phone_number_verified": "true"}, want: number},
@@ -53,7 +60,7 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 			got = fmt.Sprint(link.Claims)
 		}
 		if !strings.Contains(got, c.want) || !strings.Contains(log.String(), c.logged) {
-			t.Errorf("%s: %s, and the log has %q: expected %s, and %q", c.name, got, &log, c.want, c.logged)
+			t.Errorf("%s: got %q and the log %q, want %q and %q", c.name, got, &log, c.want, c.logged)
 		}
 	}
 }
@@ -69,7 +76,7 @@ func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 		a := rogue.Must(attestor.New(c))
 		a.Refresh(t.Context())
 		if !strings.Contains(fmt.Sprint(a.NotReady()), want) {
-			t.Errorf("%v: expected %s", a.NotReady(), want)
+			t.Errorf("NotReady() = %v, want an error with %q", a.NotReady(), want)
 		}
 	}
 }

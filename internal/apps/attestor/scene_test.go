@@ -38,8 +38,8 @@ type provider struct {
 
 	mu     sync.Mutex
 	key    *ecdsa.PrivateKey
-	claims map[string]any // in place of those of an honest ID token
-	answer url.Values     // in place of those of an honest redirect
+	claims map[string]any // override those of a correct ID token
+	answer url.Values     // overrides parameters of a correct redirect
 	asked  url.Values
 
 	infoStatus int            // of userinfo, if it fails
@@ -48,10 +48,12 @@ type provider struct {
 
 func newKey() *ecdsa.PrivateKey { return rogue.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)) }
 
+// newProvider starts a provider on loopback. It signs in the account customer-1.
 func newProvider(t *testing.T, now func() time.Time) *provider {
 	p, mux := &provider{key: newKey()}, http.NewServeMux()
 	keys := &oidctest.Server{Algorithms: []string{oidc.ES256},
 		PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: "k", Algorithm: oidc.ES256}}}
+
 	mux.Handle("/", keys)
 	mux.HandleFunc("/.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
 		_ = json.MarshalWrite(w, map[string]any{"issuer": p.issuer, "authorization_endpoint": p.issuer + "/auth",
@@ -97,13 +99,14 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 	return p
 }
 
+// set replaces the overrides for the following logins.
 func (p *provider) set(claims map[string]any, answer url.Values) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.claims, p.answer = claims, answer
 }
 
-// scene is an attestor of mobile numbers before that provider.
+// scene is an attestor of mobile numbers, its login provider, and the holder alice.
 type scene struct {
 	*gatetest.World
 	t        *testing.T
@@ -122,9 +125,11 @@ func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 	t.Parallel()
 	s := &scene{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
 	s.provider = newProvider(t, s.Now)
+
 	site := httptest.NewUnstartedServer(nil)
 	domain := strings.Replace(site.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
 	s.telecom, s.alice, s.origin = s.Attestor(domain), s.Passport(), attest.Origin(domain)
+
 	s.server = rogue.Must(attestor.New(attestor.Config{Signer: s.telecom.Signer, Kinds: []grant.LinkKind{grant.LinkMobile},
 		Assurance: grant.AssuranceHigh, Life: 30, Wallets: []string{wallet}, Accounts: rogue.Must(attestor.OpenAccounts(s.file)),
 		Provider: attestor.Provider{Issuer: s.provider.issuer, ClientID: "client", Client: &http.Client{Transport: s.Transport},
@@ -140,11 +145,12 @@ func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 	})
 	site.Start()
 	t.Cleanup(site.Close)
+
 	s.pass(0)
 	return s
 }
 
-// pass lets time pass, and finds the attestor anew.
+// pass moves the clock forward, refreshes the attestor, and repeats the client's discovery.
 func (s *scene) pass(d time.Duration) {
 	s.Pass(d)
 	s.server.Refresh(s.t.Context())
@@ -171,6 +177,7 @@ func (s *scene) open(address string) string {
 
 func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
 
+// link runs a whole login for a passport, and returns the attestation.
 func (s *scene) link(p gatetest.Passport) (*grant.Attestation, error) {
 	l := s.client.Begin(p.ID, grant.LinkMobile, wallet)
 	return l.Finish(s.t.Context(), query(s.open(l.URL)), p.Auth)

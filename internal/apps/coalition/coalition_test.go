@@ -28,14 +28,18 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 		for _, bad := range []string{answer(2, 0), answer(0, -1), "", answer(0, 0) + strings.Repeat(" ", compare.MaxAnswer)} {
 			s.member(s.vault, bad)
 		}
+
+		// One passport answers twice: only the newer grant counts.
 		twice, _ := s.member(s.vault, answer(0, 0))
 		newer := s.yes(twice, s.vault, "second", answer(0, 1))
 		newer.Iat++
 		twice.Give(s.vault, newer)
+
 		other := s.world.Passport()
 		terms := s.yes(other, s.vault, "answer", answer(0, 0))
 		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // for other questions
 		other.Give(s.vault, terms)
+
 		gone, _ := s.member(s.vault, answer(0, 0))
 		gone.Deactivate()
 
@@ -45,11 +49,11 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 		}
 		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, Doubled: 1, WrongTerms: 1, Refused: 1})
 		if got := s.exact(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
-			t.Errorf("got the cells %v", got)
+			t.Errorf("got the cells %v, want [0 1 0 0 0 1]", got)
 		}
 		q := rogue.Must(compare.ParseQuestions(s.get(compare.PathQuestions).Body.Bytes()))
 		if table, err := q.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record); err != nil || table.Period != "2027-01" {
-			t.Errorf("got %+v, %v", table, err)
+			t.Errorf("VerifyTable = %+v, %v, want the table of 2027-01", table, err)
 		}
 		if stored := rogue.Must(os.ReadFile(s.file)); bytes.Contains(stored, []byte(twice.ID)) || bytes.Contains(stored, []byte(`"age"`)) {
 			t.Error("the store has a passport or an answer")
@@ -68,7 +72,7 @@ func TestEveryCellGetsNoise(t *testing.T) {
 			}
 		}
 		if slices.Contains(noisy, false) {
-			t.Errorf("of the empty cells, these had noise: %v", noisy)
+			t.Errorf("got noise in the cells %v, want it in all", noisy)
 		}
 	})
 }
@@ -91,12 +95,12 @@ func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 		}))
 		s.nextPeriod(map[Outcome]int{Ended: 1})
 		if gates := s.Status().Gates; len(gates) != 0 {
-			t.Errorf("there are still members: %v", gates)
+			t.Errorf("after both revocations: got the gates %v, want none", gates)
 		}
 		before := s.Status().Published
 		s.now = s.Status().Due
 		if err := s.PollNow(t.Context()); err != nil || !s.Status().Polled.Equal(s.now) || s.Status().Published != before {
-			t.Errorf("a poll alone gives %v, and %+v", err, s.Status())
+			t.Errorf("PollNow: got %v and the status %+v, want a poll at %v and no new table", err, s.Status(), s.now)
 		}
 	})
 }
@@ -105,29 +109,33 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		second, third := s.world.Vault(nil), s.world.Vault(nil)
+
+		// The coalition learns of the second vault from a member's move.
 		alice, old := s.member(s.vault, answer(0, 0))
 		moved := old.Successor(s.world.Now())
 		moved.Aud, moved.Paths = second.ID, s.yes(alice, second, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(second, moved)))
 
+		// It learns of the third vault from the redirect of a member who joins.
 		_, g := s.member(third, answer(1, 2))
 		link := s.request().Approved(g)
 		for address, want := range map[string]int{link: 200, link + "x": 400, pathJoined: 400, pathJoined + "?error=access_denied": 200} {
 			if got := s.get(address); got.Code != want {
-				t.Errorf("%s: got %d %s", address, got.Code, got.Body)
+				t.Errorf("GET %s: got %d %s, want %d", address, got.Code, got.Body, want)
 			}
 		}
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 		if got, gates := s.exact(), s.Status().Gates; !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) || gates[s.vault.ID].Members != 0 {
-			t.Errorf("got the cells %v and the gates %v", got, gates)
+			t.Errorf("got the cells %v and the gates %v, want [0 0 0 0 1 1] and no member at the first vault", got, gates)
 		}
 
-		renewed := alice.Give(second, moved) // and one that the receipts name beside the grant that it replaces
+		// After a renewal the receipts name both grants. The member still counts once.
+		renewed := alice.Give(second, moved)
 		rogue.Must(alice.At(second).Replace(t.Context(), renewed.Name, alice.Give(second, renewed.Successor(s.world.Now()))))
 		s.must(s.Step(t.Context()))
 		if got := s.exact(); !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) {
-			t.Errorf("after a renewal: got the cells %v", got)
+			t.Errorf("after a renewal: got the cells %v, want [0 0 0 0 1 1]", got)
 		}
 	})
 }
@@ -159,24 +167,28 @@ func TestPublishWaitsForUnreachableGate(t *testing.T) {
 		s.get(s.request().Approved(g))
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 
+		// expectDelayed takes the gate down at the end of a period, and checks that no table appears.
 		wait := func() {
 			t.Helper()
 			before := s.served()
 			away.Serve(http.HandlerFunc(gatetest.Down))
 			s.now = s.Status().Due
 			if err := s.Step(t.Context()); err == nil || s.served() != before || s.Status().Gates[away.ID].Problem == "" {
-				t.Fatalf("the table does not wait: %v, %+v", err, s.Status())
+				t.Fatalf("Step with a gate down: got %v and the status %+v, want an error, the gate's problem and no new table", err, s.Status())
 			}
 			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.served() != before {
-				t.Fatalf("the operator publishes without the gate: %v", err)
+				t.Fatalf("Publish with a gate down: got %v, want Unavailable and no new table", err)
 			}
 		}
+
+		// The gate returns in time.
 		wait()
 		away.Serve(away.Gate)
 		s.now = s.now.Add(recountAfter)
 		s.must(s.Step(t.Context()))
 		s.expect(map[Outcome]int{Counted: 2})
 
+		// The gate stays down for longer than the coalition waits.
 		wait()
 		s.now = s.now.Add(s.Wait)
 		s.must(s.Step(t.Context()))
@@ -207,7 +219,7 @@ func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 		s.self.Accredit(registry.OrgSuspended, 1)
 		s.now = s.now.AddDate(0, 1, 0)
 		if err := s.Step(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.served() != "" || s.Status().Problem == "" {
-			t.Errorf("got %v, %+v", err, s.Status())
+			t.Errorf("Step: got %v and the status %+v, want GranteeInactive, a problem and no table", err, s.Status())
 		}
 	})
 }
@@ -221,7 +233,7 @@ func TestPeriodHasOneTable(t *testing.T) {
 			s.now = at
 			s.must(s.restart(nil))
 			if _, err := s.Publish(t.Context(), true); !errors.Is(err, registry.Conflict) {
-				t.Fatalf("at %s: got %v", at, err)
+				t.Fatalf("second Publish at %s: got %v, want Conflict", at, err)
 			}
 		}
 		s.now = s.now.AddDate(0, 0, 15)
@@ -233,21 +245,21 @@ func TestPeriodHasOneTable(t *testing.T) {
 		s.must(s.Step(t.Context()))
 		s.must(s.Step(t.Context()))
 		if got := s.Status(); got.Published != "2027-04" || got.Next != "2027-05" {
-			t.Errorf("got %+v", got)
+			t.Errorf("after three months of downtime: got the status %+v, want 2027-04 published and 2027-05 next", got)
 		}
 		s.config.Questions.Every = "quarter" // which overlaps April
 		s.must(s.restart(nil))
 		if got := s.Status(); got.Next != "2027-Q3" || s.served() != "" {
-			t.Errorf("with other questions: got %+v, and the table %q", got, s.served())
+			t.Errorf("with other questions: got %+v, and the table %q, want 2027-Q3 next and no table", got, s.served())
 		}
 	})
 }
 
-// dying is a store whose process ends at one commit: before it, or when it is on disk. look is called at each commit.
+// dying simulates a crash just before or just after a commit. All later updates fail.
 type dying struct {
 	storage.Rows
-	left  *int // halves of commits
-	look  func()
+	left  *int   // crash points to pass first; each commit has two
+	look  func() // called at each crash point
 	ended bool
 }
 
@@ -272,7 +284,7 @@ func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return err
 }
 
-// TestCrashNeverShowsTwoTables ends the coalition on each side of each commit of a period, in a period of its own.
+// TestCrashNeverShowsTwoTables crashes the coalition on each side of each commit of a period, in a period of its own.
 func TestCrashNeverShowsTwoTables(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
@@ -294,10 +306,10 @@ func TestCrashNeverShowsTwoTables(t *testing.T) {
 			look()
 			delete(seen, before)
 			if len(seen) != 1 || s.Status().Published != period {
-				t.Fatalf("a crash at point %d: %d tables of %s were served; %+v", point, len(seen), period, s.Status())
+				t.Fatalf("crash at point %d: %d tables of %s were served, want 1; status: %+v", point, len(seen), period, s.Status())
 			}
 			if !died && point < 4 {
-				t.Fatalf("a period has only %d points to crash at", point)
+				t.Fatalf("a period has only %d points to crash at, want at least 4", point)
 			}
 			s.now = s.Status().Due.Add(-time.Hour)
 		}
@@ -312,7 +324,7 @@ func TestStatusReportsGateOverMemberLimit(t *testing.T) {
 		s.member(s.vault, answer(0, 0))
 		s.must(s.Step(t.Context()))
 		if got := s.Status().Gates[s.vault.ID]; got.Members != 1 || !strings.Contains(got.Problem, "--max-members") {
-			t.Errorf("got %+v", got)
+			t.Errorf("got the gate's status %+v, want 1 member and a problem that names --max-members", got)
 		}
 	})
 }
@@ -323,7 +335,7 @@ func TestForeignStoreIsRefused(t *testing.T) {
 		for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {
 			s.must(s.config.Rows.Update(t.Context(), func(tx storage.Tx) error { return put(tx, keyHead, h) }))
 			if err := s.restart(nil); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("got %v: expected %q", err, want)
+				t.Errorf("got %v, want %q", err, want)
 			}
 		}
 	})

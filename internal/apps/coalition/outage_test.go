@@ -34,9 +34,10 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 		restore()
 		s.must(s.Step(t.Context()))
 		if s.served() != "" || s.Status().Next != "2027-02" {
-			t.Fatalf("January has a second table: %+v", s.Status())
+			t.Fatalf("after the restore: got the status %+v, want no second table for January and 2027-02 next", s.Status())
 		}
 
+		// With both store and marker lost, only the operator may publish the period.
 		s.now = s.now.AddDate(0, 0, 10)
 		rogue.Must(s.Publish(t.Context(), false)) // February, early
 		s.must(os.Remove(s.Marker))
@@ -45,7 +46,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 		s.now = s.Status().Due
 		for range 2 {
 			if s.Step(t.Context()) == nil || s.served() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
-				t.Fatalf("an empty directory publishes February unasked: %+v", s.Status())
+				t.Fatalf("with an empty directory: got the status %+v, want no table and the advice to publish by hand", s.Status())
 			}
 			s.now = s.now.Add(s.Wait)
 			s.must(s.restart(nil))
@@ -62,11 +63,17 @@ func TestProxyFaultLeavesMemberUnread(t *testing.T) {
 		var proxy faultproxy.Proxy
 		s.vault.Serve(proxy.Handler(s.vault.Gate))
 		for _, fault := range faultproxy.Faults {
+			// Move the fault to each request in turn, until the read ends before it.
 			for at, hit := 0, true; hit; at++ {
 				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
 				got := s.read(t.Context(), &reading{at: member{g.Aud, g.Name}})
-				if _, hit = proxy.Clear(); hit && got != Unread || !hit && got != Counted {
-					t.Errorf("%s at request %d: the member is %s", fault.Name, at+1, got)
+				_, hit = proxy.Clear()
+				want := Counted
+				if hit {
+					want = Unread
+				}
+				if got != want {
+					t.Errorf("%s at request %d: got the outcome %s, want %s", fault.Name, at+1, got, want)
 				}
 			}
 		}
@@ -78,11 +85,11 @@ func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
 		s := newScene(t)
 		s.Marker += "/in no directory"
 		if _, err := s.Publish(t.Context(), false); err == nil || s.served() != "" {
-			t.Fatalf("got %v and the table %q", err, s.served())
+			t.Fatalf("Publish with an unwritable marker: got %v and the table %q, want an error and no table", err, s.served())
 		}
 		s.must(s.restart(nil))
 		if s.served() == "" || s.Status().Published != "2027-01" {
-			t.Errorf("got %+v", s.Status())
+			t.Errorf("after a restart: got the status %+v, want the table of 2027-01 to be served", s.Status())
 		}
 	})
 }
@@ -112,13 +119,15 @@ func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 		s.member(s.vault, answer(0, 0))
 		away := s.world.Vault(nil)
 		away.Serve(http.HandlerFunc(gatetest.Down))
-		for _, fault := range []func(){func() { s.list(nil, away.ID) }, func() { s.list(errors.New("no node answers")) }} {
+		gateDown := func() { s.list(nil, away.ID) }
+		registryDown := func() { s.list(errors.New("no node answers")) }
+		for _, fault := range []func(){gateDown, registryDown} {
 			fault()
 			reads := s.countReads()
 			s.now = s.Status().Due.Add(3 * s.Wait)
 			_, err := s.Publish(t.Context(), false)
 			if !errors.Is(err, registry.Unavailable) || s.Step(t.Context()) == nil || reads.Load() != 0 {
-				t.Fatalf("got %v after %d reads: %+v", err, reads.Load(), s.Status())
+				t.Fatalf("Publish: got %v after %d reads, want Unavailable, no read, and Step to fail too; status: %+v", err, reads.Load(), s.Status())
 			}
 			s.now = s.now.Add(s.Wait)
 			s.must(s.Step(t.Context()))
@@ -147,17 +156,19 @@ func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 		reads := s.countReads()
 		for range 3 {
 			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
-				t.Fatalf("got %v, and the other member was read %d times", err, reads.Load())
+				t.Fatalf("Publish: got %v after %d reads of the other member, want Unavailable and 1 read", err, reads.Load())
 			}
 		}
+
+		// A paused grant is a refusal, which delays nothing.
 		reason.Store(grant.Paused)
 		rogue.Must(s.Publish(t.Context(), false))
 		s.expect(map[Outcome]int{Counted: 1, Refused: 1})
 	})
 }
 
-// With room for one, Anna's answer keeps Ben's out. A table of the first to come would then differ in two counts from
-// the table without her.
+// With room for one member, the first keeps the second out. One person would then change two counts of the table,
+// which the noise is not made to hide.
 func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
@@ -168,7 +179,7 @@ func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 		counted := s.now
 		for range 3 {
 			if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise --max-members") || s.Status().Published != "" {
-				t.Fatalf("got %v, and the table %q: expected none", err, s.Status().Published)
+				t.Fatalf("got %v, and the table %q, want none", err, s.Status().Published)
 			}
 			s.now = s.now.Add(s.Wait)
 		}
@@ -191,7 +202,7 @@ func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 		s.member(s.vault, answer(0, 1))
 		s.member(other, answer(0, 2))
 		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) {
-			t.Fatalf("got %v: expected no table", err)
+			t.Fatalf("got %v, want no table", err)
 		}
 		rogue.Must(s.Publish(t.Context(), true))
 		s.expect(map[Outcome]int{Counted: 1, Unread: 1})
@@ -215,7 +226,7 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 		s.must(s.Step(t.Context()))
 		s.expect(map[Outcome]int{Counted: 1})
 		if got, gate := s.exact(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
-			t.Errorf("got the cells %v and %+v", got, gate)
+			t.Errorf("got the cells %v and the gate's status %+v, want 1 in cell 2 and no problem", got, gate)
 		}
 	})
 }
@@ -233,7 +244,7 @@ func TestMoveToFullGateKeepsMember(t *testing.T) {
 		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
 		for range 2 {
 			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exact(), []int64{1, 0, 0, 0, 1, 0}) {
-				t.Fatalf("got %v, and the cells %v: expected no table, and both members", err, s.exact())
+				t.Fatalf("got %v, and the cells %v, want no table, and both members", err, s.exact())
 			}
 		}
 	})
@@ -247,7 +258,7 @@ func TestWarnsIfPeriodIsLongerThanLinkLifetime(t *testing.T) {
 			s.config.Questions.Every, s.config.Log = every, slog.New(slog.NewTextHandler(&log, nil))
 			s.must(s.restart(nil))
 			if strings.Contains(log.String(), "identity link") != want {
-				t.Errorf("%s: got the log %q", every, &log)
+				t.Errorf("%s: got the log %q, want a warning: %t", every, &log, want)
 			}
 		}
 	})

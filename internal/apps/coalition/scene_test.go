@@ -37,11 +37,12 @@ type scene struct {
 	now    time.Time
 }
 
-// newScene is for a test in a bubble.
+// newScene starts a coalition on 1 January 2027, and advances to the 20th. Call it within gatetest.Bubble.
 func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
 	w := gatetest.Public(t)
 	s := &scene{T: t, world: w, vault: w.Vault(nil), self: w.Company(nil), file: filepath.Join(t.TempDir(), "rows"),
 		now: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}
+
 	r := w.Resolver()
 	s.config = Config{Signer: s.self.Signer, Company: company.New(s.self.Signer, r, company.Options{Transport: w.Transport}), Resolver: r,
 		Marker:    s.file + ".published",
@@ -52,6 +53,7 @@ func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
 		Poll:      time.Hour, Wait: 6 * time.Hour, MaxMembers: 100, Log: slog.New(slog.DiscardHandler),
 		Now: func() time.Time { return s.now }}
 	t.Cleanup(s.config.Company.Close)
+
 	s.must(s.restart(nil))
 	s.now = s.now.AddDate(0, 0, 19)
 	s.must(s.Step(t.Context()))
@@ -86,12 +88,15 @@ func (s *scene) get(target string) *httptest.ResponseRecorder {
 	return answer
 }
 
+// served returns the signed table that the coalition serves, or "".
 func (s *scene) served() string { return s.get(compare.PathTables).Body.String() }
 
+// request returns the request of the coalition's published offer.
 func (s *scene) request() *grant.Request {
 	return rogue.Must(grant.ParseOffer(string(bytes.TrimSpace(s.get(grant.PathOffers).Body.Bytes())))).Request()
 }
 
+// answer returns an answer file. age and value are indexes of ranges in the questions.
 func answer(age, value int) string {
 	served := rogue.Must(rogue.Must(compare.ParseQuestions([]byte(questions))).Canonical())
 	return string(rogue.Must(compare.ParseQuestions(served)).File(compare.Answer{"age": age, "value": value}))
@@ -106,6 +111,7 @@ func (s *scene) yes(p gatetest.Passport, v *gatetest.Vault, strand, text string)
 	return s.request().Approve(v.ID, []string{path}, 1, 0, s.world.Now())
 }
 
+// member creates a holder who has stored this answer at v, and granted it to the coalition.
 func (s *scene) member(v *gatetest.Vault, text string) (gatetest.Passport, *grant.Grant) {
 	p := s.world.Passport()
 	return p, p.Give(v, s.yes(p, v, "answer", text))
@@ -123,7 +129,7 @@ func (s *scene) expect(want map[Outcome]int) {
 	s.Helper()
 	status := s.Status()
 	if c := status.Count; c == nil || !c.Published || c.Period != status.Published || !maps.Equal(c.Outcomes, want) {
-		s.Fatalf("got the count %+v, and %s is published: expected %v", c, status.Published, want)
+		s.Fatalf("got the count %+v, and %s is published, want %v", c, status.Published, want)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
+// newRows returns a temporary store with these rows.
 func newRows(t *testing.T, content map[string]string) storage.Rows {
 	rows, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))
 	if err != nil {
@@ -30,6 +31,7 @@ func newRows(t *testing.T, content map[string]string) storage.Rows {
 	return rows
 }
 
+// contentOf returns all rows of a store, except for its history ID.
 func contentOf(t *testing.T, rows storage.Rows) map[string]string {
 	all := map[string]string{}
 	if err := rows.View(t.Context(), func(r storage.Reader) error {
@@ -59,14 +61,14 @@ func backupOf(t *testing.T, customers int) ([]byte, map[string]string) {
 func TestVerifyBackupDetectsTruncationAndBitFlips(t *testing.T) {
 	backup, content := backupOf(t, 2)
 	if got, err := VerifyBackup(bytes.NewReader(backup)); err != nil || got.Rows != len(content) || got.Customers != 2 {
-		t.Fatalf("%+v, %v: expected %d rows and 2 customers", got, err, len(content))
+		t.Fatalf("VerifyBackup = %+v, %v, want %d rows and 2 customers", got, err, len(content))
 	}
 	for i := range backup {
 		flipped := bytes.Clone(backup)
 		flipped[i] ^= 1
 		for _, damaged := range [][]byte{backup[:i], flipped} {
 			if _, err := VerifyBackup(bytes.NewReader(damaged)); err == nil {
-				t.Errorf("damage at byte %d passes", i)
+				t.Errorf("VerifyBackup accepts a backup that is damaged at byte %d, want an error", i)
 			}
 		}
 	}
@@ -76,19 +78,19 @@ func TestFailedRestoreCanBeRetried(t *testing.T) {
 	large, _ := backupOf(t, 2*batch+1)
 	to := newRows(t, nil)
 	if _, err := Restore(t.Context(), bytes.NewReader(large[:len(large)-1]), to); err == nil || len(contentOf(t, to)) <= batch {
-		t.Fatalf("%v: expected a failure after some rows", err)
+		t.Fatalf("Restore of a truncated backup: got %v, want an error after more than one batch of rows", err)
 	}
 	if _, err := Open(t.Context(), Config{Rows: to}); err == nil || !strings.Contains(err.Error(), "restore again") {
-		t.Fatalf("%v: expected that no connector opens the store", err)
+		t.Fatalf("Open of a half-restored store: got %v, want the advice to restore again", err)
 	}
 	backup, content := backupOf(t, batch+1)
 	if _, err := Restore(t.Context(), bytes.NewReader(backup), to); err != nil || !maps.Equal(contentOf(t, to), content) {
-		t.Fatalf("%v: expected the rows of the second backup alone", err)
+		t.Fatalf("second Restore: got %v, want success and only the rows of the second backup", err)
 	}
 	for _, used := range []storage.Rows{to, newRows(t, map[string]string{"gate": "x"})} {
 		before := contentOf(t, used)
 		if _, err := Restore(t.Context(), bytes.NewReader(large), used); err == nil || !maps.Equal(contentOf(t, used), before) {
-			t.Errorf("%v: expected a refusal that changes nothing", err)
+			t.Errorf("Restore into a store in use: got %v, want a refusal that changes nothing", err)
 		}
 	}
 }
@@ -117,6 +119,6 @@ func TestRestoredStoreGetsNewHistoryID(t *testing.T) {
 		t.Fatal(err)
 	}
 	if historyOf(original) != first || historyOf(restored) == first {
-		t.Errorf("the original has %s, and its copy %s: expected %s for the original alone", historyOf(original), historyOf(restored), first)
+		t.Errorf("the original has %s, and its copy %s, want %s for the original alone", historyOf(original), historyOf(restored), first)
 	}
 }

@@ -37,7 +37,7 @@ import (
 
 var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the moments at which TestKillsLoseNoCustomerAndNoEvent kills")
 
-// personal has each customer's record of a shape, and secrets has what no file of a connector may show of them.
+// personal has a customer's record for each shape. secrets are parts of them that no file of a connector may contain.
 var (
 	personal = map[string]string{
 		"name":    `{"id":"n","name":"Ada Quillfeather"}`,
@@ -59,6 +59,7 @@ func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
 	})
 }
 
+// crash signs customers in and revokes their grants while connectors are killed. It then checks that nothing was lost.
 func (s *scene) crash() {
 	first, survivor := s.connectors[0], s.connectors[len(s.connectors)-1]
 	var all []*holder
@@ -68,7 +69,7 @@ func (s *scene) crash() {
 			all = append(all, h)
 			s.logIn(h)
 			if len(all)%3 == 0 {
-				s.logIn(h) // she returns, which raises no event
+				s.logIn(h) // a second login raises no event
 			} else if len(all) > 1 {
 				s.revoke(h)
 			}
@@ -80,6 +81,7 @@ func (s *scene) crash() {
 	s.await(all)
 	s.append(all[0])
 
+	// Events queue up while the application is down.
 	s.victims = []*process{survivor}
 	s.webhookDown.Store(true)
 	come(4)
@@ -96,6 +98,7 @@ func (s *scene) crash() {
 	s.victims = s.connectors
 	come(6)
 
+	// The kills end. The surviving connector must deliver everything.
 	s.victims = nil
 	first.kill()
 	survivor.start(s.T)
@@ -122,6 +125,7 @@ type holder struct {
 	events []customers.EventType // that the application must get
 }
 
+// request builds a form request. header has names and values in turn.
 func request(method, address, path, body string, header ...string) *http.Request {
 	r := rogue.Must(http.NewRequest(method, "http://"+address+path, strings.NewReader(body)))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -154,8 +158,9 @@ func (s *scene) logIn(h *holder) {
 		Access string `json:"access_token"`
 	}
 	for again := false; tokens.Access == ""; again = true {
-		switch got, ok := s.send(begin, "token", nil, request("POST", begin.public, "/token", form.Encode())); {
-		case !ok:
+		got, ok := s.send(begin, "token", nil, request("POST", begin.public, "/token", form.Encode()))
+		switch {
+		case !ok: // killed: try again
 		case again && bytes.Contains(got.body, []byte("was used before")): // the kill came after the commit
 			return
 		case json.Unmarshal(got.body, &tokens) != nil || tokens.Access == "":
@@ -204,6 +209,7 @@ func (s *scene) code(h *holder, begin, end *process) string {
 	return code
 }
 
+// give stores the holder's records at the vault, and grants the request.
 func (s *scene) give(h *holder, asked *grant.Request) {
 	var paths []string
 	for _, name := range asked.Shapes {
@@ -242,10 +248,10 @@ func (s *scene) append(h *holder) {
 		got, _ := s.send(p, "append", nil, request("POST", p.api, path, record,
 			"Authorization", "Bearer "+secret, "Content-Type", "application/x-ndjson", "Idempotency-Key", "the-key-of-the-append"))
 		if replayed := got.Header.Get("Idempotent-Replayed") == "true"; got.StatusCode/100 != 2 || replayed != (i == 1) {
-			s.Fatalf("append %d: %s, replayed: %v: %s", i+1, got.Status, replayed, got.body)
+			s.Fatalf("append %d: %s, replayed: %v: %s, want success, replayed only the second time", i+1, got.Status, replayed, got.body)
 		}
 		if records := s.get(p, p.api, path, secret); bytes.Count(records, []byte("Tea")) != 1 {
-			s.Fatalf("expected her one purchase: %s", records)
+			s.Fatalf("got the records %s, want exactly one purchase", records)
 		}
 	}
 }
@@ -256,7 +262,7 @@ func (s *scene) get(p *process, address, path, token string) []byte {
 	for {
 		if got, ok := s.send(p, "get", nil, request("GET", address, path, "", "Authorization", "Bearer "+token)); ok {
 			if got.StatusCode != http.StatusOK {
-				s.Fatalf("%s: %s %s", path, got.Status, got.body)
+				s.Fatalf("GET %s: got %s %s, want 200", path, got.Status, got.body)
 			}
 			return got.body
 		}
@@ -288,7 +294,7 @@ func (s *scene) checkCustomers(p *process, all []*holder) {
 			want = customers.Revoked
 		}
 		if len(got.Permissions) != 1 || got.Permissions[0].State != want {
-			s.Errorf("customer %d has %+v: expected one permission that is %s", i, got.Permissions, want)
+			s.Errorf("customer %d has %+v, want one permission that is %s", i, got.Permissions, want)
 		}
 	}
 }
@@ -297,14 +303,16 @@ func (s *scene) checkCustomers(p *process, all []*holder) {
 func (s *scene) checkEvents(p *process, all []*holder) {
 	var list struct{ Events []customers.Event }
 	storagetest.Must(s.T, json.Unmarshal(s.get(p, p.api, "/v1/events?limit=100", secret), &list))
-	kinds, before, last := map[registry.ID][]customers.EventType{}, map[string]string{}, map[registry.ID]string{}
+	kinds := map[registry.ID][]customers.EventType{}
+	before := map[string]string{} // for each event, the same customer's previous one
+	last := map[registry.ID]string{}
 	for _, e := range list.Events {
 		who := e.Data.Customer
 		kinds[who], before[e.ID], last[who] = append(kinds[who], e.Type), last[who], e.ID
 	}
 	for i, h := range all {
 		if !slices.Equal(kinds[h.ID], h.events) {
-			s.Errorf("customer %d has the events %v: expected %v", i, kinds[h.ID], h.events)
+			s.Errorf("customer %d has the events %v, want %v", i, kinds[h.ID], h.events)
 		}
 	}
 	bodies, taken := map[string]string{}, map[string]bool{"": true}
@@ -313,7 +321,7 @@ func (s *scene) checkEvents(p *process, all []*holder) {
 		case !listed || a.header != a.ID:
 			s.Errorf("webhook %s is no event of the API: %s", a.header, a.body)
 		case !taken[previous]:
-			s.Errorf("%s came before her event %s was taken", a.body, previous)
+			s.Errorf("%s arrived before the customer's earlier event %s was accepted", a.body, previous)
 		case bodies[a.ID] != "" && bodies[a.ID] != a.body:
 			s.Errorf("%s was repeated as %s", bodies[a.ID], a.body)
 		}
@@ -321,7 +329,8 @@ func (s *scene) checkEvents(p *process, all []*holder) {
 	}
 }
 
-// checkFiles looks for her data, plain and in base64. It must find her passport in the store, so it can read that.
+// checkFiles searches store, backup and log for personal data, plain and in base64. The passport must be found in store and
+// backup, which shows that the search can read them.
 func (s *scene) checkFiles(p *process, h *holder) {
 	backup := filepath.Join(s.TempDir(), "backup")
 	proc.Output(s.T, exec.Command(p.binary, "connector", "backup", "--config", p.config, "--to", backup))
@@ -333,7 +342,7 @@ func (s *scene) checkFiles(p *process, h *holder) {
 	}
 	for file, content := range files {
 		if named := bytes.Contains(content, []byte(h.ID)); named == (file == log) {
-			s.Errorf("%s names her passport: %v", file, named)
+			s.Errorf("%s contains the passport: got %t, want %t", file, named, !named)
 		}
 		for _, text := range secrets {
 			forms := []string{text}

@@ -23,12 +23,12 @@ func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
 			request("GET", p.public, "/userinfo", "", "Authorization", "Bearer false"),
 		} {
 			if got, _ := s.send(p, "bad", nil, r); got.StatusCode/100 != 4 {
-				t.Fatalf("%s: %s: expected a refusal", r.URL, got.Status)
+				t.Fatalf("%s: got %s, want a refusal", r.URL, got.Status)
 			}
 		}
 	}
 	p.end(os.Interrupt)
 	if n := strings.Count(s.log(), "oidc_error.type"); n == 0 || n >= rounds/2 {
-		t.Errorf("the log has %d of %d refusals: expected a few", n, 3*rounds)
+		t.Errorf("the log has %d of %d refusals, want a few", n, 3*rounds)
 	}
 }

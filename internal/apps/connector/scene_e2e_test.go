@@ -71,14 +71,16 @@ type attempt struct {
 	taken        bool
 }
 
-// newScene starts no connector yet. store is empty for the embedded one.
+// newScene configures the connectors without starting them. store is a database URL, or "" for the embedded store.
 func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 	binary, dir, w := proc.Binary(t), t.TempDir(), gatetest.New(t)
 	s := &scene{T: t, World: w, vault: w.Vault(nil), random: rand.New(rand.NewPCG(seed, 0)),
 		took: map[string]time.Duration{}}
+
 	domain, webhook := httptest.NewUnstartedServer(http.HandlerFunc(s.notice)), httptest.NewServer(http.HandlerFunc(s.webhook))
 	t.Cleanup(domain.Close)
 	t.Cleanup(webhook.Close)
+
 	shop := w.CompanyAt(fmt.Sprint("localhost:", domain.Listener.Addr().(*net.TCPAddr).Port), nil)
 	for name := range personal {
 		sh, _ := shape.Find(name)
@@ -125,6 +127,7 @@ func (s *scene) notice(w http.ResponseWriter, r *http.Request) {
 	proxy.ServeHTTP(w, r)
 }
 
+// webhook is the application's endpoint. It records each attempt, and refuses or kills as the fixture's switches say.
 func (s *scene) webhook(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	a := attempt{header: r.Header.Get("Webhook-Id"), body: string(body), taken: !s.webhookDown.Load()}
@@ -160,8 +163,8 @@ type reply struct {
 	body []byte
 }
 
-// send starts the connector if it is down, and sends it a request. A victim is killed during every fourth request, at a
-// random moment of the time that the last one of its kind took. send returns false if that has cut the request off.
+// send starts the connector if it is down, and sends it a request. If the connector is among the victims, it is killed
+// during one request in four, at a random moment. ok is false if the kill has interrupted the request.
 func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Request) (_ reply, ok bool) {
 	s.Helper()
 	p.start(s.T)
@@ -181,7 +184,7 @@ func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Reques
 		}
 	}
 	if !killed {
-		s.Fatal(kind, err)
+		s.Fatalf("the %s request failed without a kill: %v", kind, err)
 	}
 	s.cut++
 	return reply{}, false
@@ -241,6 +244,7 @@ func (p *process) killAfter(d time.Duration) (wait func()) {
 	return func() { <-done }
 }
 
+// end stops the connector with a signal, if it is running.
 func (p *process) end(signal os.Signal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

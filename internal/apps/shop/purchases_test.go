@@ -20,6 +20,8 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	w := gatetest.New(t)
 	v, org, alice, r := w.Vault(nil), w.Company(nil), w.Passport(), w.Resolver()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
+
+	// Alice has one old purchase, and two that are always recent. One of those is in another currency.
 	for month, currency := range map[string]string{"2001-01": "EUR", "2098-01": "USD", "2099-01": "EUR"} {
 		line := `{"id":"1","orderDate":"` + month + `-01","seller":"Corner Shop","name":"<b>Tea","orderQuantity":1,"price":"20.00",` +
 			`"priceCurrency":"` + currency + `","PRICE":"1"}`
@@ -33,6 +35,8 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	site := (&Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c,
 		Resolver: r, Show: ShowHTML}).Handler()
 	var cookie string
+
+	// visit sends a request to the shop, and checks that the page has each wanted text.
 	visit := func(method, address string, want ...string) http.Header {
 		t.Helper()
 		request, answer := httptest.NewRequest(method, address, strings.NewReader("product="+url.QueryEscape("Olive oil"))),
@@ -46,6 +50,8 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 		}
 		return answer.Header()
 	}
+
+	// connect approves the shop's request at route, and checks the page to which Alice returns.
 	connect := func(route string, want ...string) {
 		t.Helper()
 		asked := visit("GET", route)
@@ -54,10 +60,12 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 		visit("GET", request.Approved(alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now()))), want...)
 	}
 
+	// A grant of records covers the last year.
 	connect("/ask-records", "€20.00, most of it on &lt;b&gt;Tea", "2 purchases since 20", "not in the sum: 1.")
 	visit("POST", "/buy")
 	visit("GET", "/", "€31.00", "3 purchases since", "Signed by us: 1.")
 
+	// A grant of files covers all purchases.
 	connect("/ask", "€51.00", "4 purchases.", "as purchases: 1.")
 	visit("POST", "/buy")
 	visit("GET", "/", "€62.00", "4 purchases.")
@@ -65,6 +73,6 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 
 func TestSinceCoversTwelveMonths(t *testing.T) {
 	if got := Since(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
-		t.Errorf("got %s", got)
+		t.Errorf("Since(31 March 2027) = %s, want 2026-04", got)
 	}
 }

@@ -35,7 +35,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 		}
 		site.ServeHTTP(answer, request)
 		if answer.Code != http.StatusForbidden || !strings.Contains(answer.Body.String(), messages[want]) {
-			t.Errorf("cookie %q: got %d %s, expected 403 %s", cookie, answer.Code, answer.Body, want)
+			t.Errorf("cookie %q: got %d %s, want 403 %s", cookie, answer.Code, answer.Body, want)
 		}
 	}
 }

@@ -82,16 +82,16 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	} {
 		answer := get(c.host, c.url)
 		if answer.Code != c.status {
-			t.Errorf("%s at %s: got %d, expected %d: %.200s", c.url, c.host.name, answer.Code, c.status, answer.Body)
+			t.Errorf("%s at %s: got %d, want %d: %.200s", c.url, c.host.name, answer.Code, c.status, answer.Body)
 		}
 		policy := answer.Header().Get("Content-Security-Policy")
 		if !strings.Contains(policy, "script-src 'self';") || strings.Contains(policy, " http:") != (c.host != public) {
-			t.Errorf("%s at %s has the policy %q", c.url, c.host.name, policy)
+			t.Errorf("%s at %s has the policy %q, want script-src 'self', and http: only with a test country", c.url, c.host.name, policy)
 		}
 	}
 	const countries = `"countries":[{"code":"fr","test":false,"registries":["https://fr.example"]},{"code":"xz","test":true,`
 	if facts := get(mixed, LocalName+pathFacts).Body.String(); !strings.Contains(facts, countries) {
-		t.Errorf("got the facts %s, expected %s", facts, countries)
+		t.Errorf("got the facts %s, want %s", facts, countries)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestStaticFiles(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
 	t.Run("are served as listed", func(t *testing.T) { servedAsListed(t, h) })
 	t.Run("have their types", func(t *testing.T) { haveTheirTypes(t, h) })
-	t.Run("are kept only under a digest", func(t *testing.T) { keptUnderDigest(t, h) })
+	t.Run("are cached only under a digest", func(t *testing.T) { keptUnderDigest(t, h) })
 	t.Run("of the first load are preloaded and small", func(t *testing.T) { preloadedAndSmall(t, h) })
 }
 
@@ -111,7 +111,7 @@ func servedAsListed(t *testing.T, h *Host) {
 			t.Errorf("%s has the SHA-256 %s, and is listed with %s", path, sum, f.SHA256)
 		}
 		if again := get(h, LocalName+path, "If-None-Match", plain.Header().Get("Etag")); again.Code != http.StatusNotModified {
-			t.Errorf("%s with its ETag: got %d", path, again.Code)
+			t.Errorf("%s with its ETag: got %d, want 304", path, again.Code)
 		}
 		if f.Size < 1000 {
 			continue
@@ -129,7 +129,7 @@ func servedAsListed(t *testing.T, h *Host) {
 func haveTheirTypes(t *testing.T, h *Host) {
 	for name, want := range map[string]string{"manifest.webmanifest": "application/manifest+json", "icon-512.png": "image/png"} {
 		if got := get(h, LocalName+pathPage+name).Header().Get("Content-Type"); got != want {
-			t.Errorf("%s has the type %q, expected %q", name, got, want)
+			t.Errorf("%s has the type %q, want %q", name, got, want)
 		}
 	}
 }
@@ -141,37 +141,38 @@ func TestStaticImports(t *testing.T) {
 		"/page/ui/a.js": []byte("export * from \"../b.js\";\nimport * as main from '../main.js';\n"),
 	}, "/page/main.js")
 	if want := []string{"/page/main.js", "/page/ui/a.js", "/c/c.js", "/page/b.js"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, expected %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
+// keptUnderDigest checks that only code is immutable, and that its path changes with its content.
 func keptUnderDigest(t *testing.T, h *Host) {
 	for path := range h.files {
 		cache := get(h, LocalName+path).Header().Get("Cache-Control")
 		if strings.Contains(cache, "immutable") != isCode(path) || isCode(path) != strings.HasPrefix(path, pathRelease) {
-			t.Errorf("%s has Cache-Control %q", path, cache)
+			t.Errorf("%s has Cache-Control %q, want immutable exactly for code, which must be below %s", path, cache, pathRelease)
 		}
 	}
 	for _, path := range []string{"/page/screens/help.js", "/registry/client/js/zip.js"} {
 		answer := get(h, LocalName+path, "Sec-Fetch-Site", "same-origin")
 		if !bytes.Equal(answer.Body.Bytes(), reloader.text) || answer.Header().Get("Cache-Control") != "no-cache" {
-			t.Errorf("a tab of an earlier release gets for %s: %v %.100s", path, answer.Header(), answer.Body)
+			t.Errorf("a tab of an earlier release gets for %s: %v %.100s, want the reloader with no-cache", path, answer.Header(), answer.Body)
 		}
 	}
 	if answer := get(h, LocalName+"/registry/client/js/zip.js"); !strings.Contains(answer.Body.String(), "function readZip") ||
 		answer.Header().Get("Cache-Control") != "no-cache" {
-		t.Errorf("a program gets for the client: %v %.100s", answer.Header(), answer.Body)
+		t.Errorf("a program gets for the client: %v %.100s, want the module with no-cache", answer.Header(), answer.Body)
 	}
 	dirs := map[string]bool{}
 	for _, texts := range []map[string][]byte{{"/a.js": {1}}, {"/a.js": {2}}, {"/b.js": {1}}, {"/a.js": {1}, "/a.css": {}}} {
 		dirs[releaseDir(texts)] = true
 	}
 	if len(dirs) != 4 {
-		t.Errorf("four sets of files have the directories %v", dirs)
+		t.Errorf("four sets of files have the directories %v, want 4 different ones", dirs)
 	}
 }
 
-// The first load is the page with all that it names outside its template.
+// preloadedAndSmall checks the first load: the page, and all files that it links outside its template.
 func preloadedAndSmall(t *testing.T, h *Host) {
 	texts := map[string][]byte{}
 	for path, f := range h.files {
@@ -199,6 +200,6 @@ func preloadedAndSmall(t *testing.T, h *Host) {
 	}
 	t.Logf("%d bytes", size)
 	if size > 172_000 {
-		t.Errorf("the first load has %d bytes, compressed: expected at most 172,000", size)
+		t.Errorf("the first load has %d bytes, compressed, want at most 172,000", size)
 	}
 }

@@ -17,18 +17,21 @@ import (
 func TestOfferListIsCacheableAndRejectsQueries(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
 	empty := get(h, LocalName+offers.Path)
-	if empty.Body.String() != `{"v":1,"companies":[]}` || get(h, LocalName+offers.Path+"?tag=bicycle").Code != 400 {
-		t.Errorf("got %s, or a query is answered", empty.Body)
+	if want := `{"v":1,"companies":[]}`; empty.Body.String() != want {
+		t.Errorf("empty list: got %s, want %s", empty.Body, want)
+	}
+	if got := get(h, LocalName+offers.Path+"?tag=bicycle").Code; got != 400 {
+		t.Errorf("with a query: got status %d, want 400", got)
 	}
 	company := offers.Company{Record: []byte("{}"), Offers: []string{strings.Repeat("x", 5000)}}
 	h.publishOffers(offers.List{V: 1, Companies: []offers.Company{company}})
 	packed := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", empty.Header().Get("Etag"))
 	if packed.Code != 200 || packed.Header().Get("Content-Encoding") != "gzip" || packed.Body.Len() > 1000 {
-		t.Errorf("a new list: got %d with %d bytes", packed.Code, packed.Body.Len())
+		t.Errorf("a new list: got %d with %d bytes, want 200 with at most 1000 bytes of gzip", packed.Code, packed.Body.Len())
 	}
 	again := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", packed.Header().Get("Etag"))
 	if again.Code != 304 {
-		t.Errorf("the same list: got %d", again.Code)
+		t.Errorf("the same list: got %d, want 304", again.Code)
 	}
 }
 
@@ -39,6 +42,7 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 	private.Config.ConnState = func(net.Conn, http.ConnState) { dialled.Add(1) }
 	private.Start()
 	defer private.Close()
+
 	address := private.Listener.Addr().String()
 	_, port, _ := net.SplitHostPort(address)
 	guarded := fetch.NewTransport(nil)
@@ -49,10 +53,10 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 	test, mixed := newHost(t, LocalName, "xz"), newHost(t, LocalName, "xz", "fr")
 	for _, err := range []error{fetchAt(test, address), fetchAt(mixed, address), fetchAt(mixed, "localhost:"+port)} {
 		if !errors.Is(err, registry.Unavailable) || dialled.Load() > 0 {
-			t.Fatalf("got %v, and the server was dialled: %v", err, dialled.Load() > 0)
+			t.Fatalf("got %v, and the server was dialled: %v, want Unavailable and no connection", err, dialled.Load() > 0)
 		}
 	}
 	if err := fetchAt(test, "localhost:"+port); !errors.Is(err, registry.NotFound) {
-		t.Errorf("a host of test countries does not reach localhost: %v", err)
+		t.Errorf("localhost from a host of test countries: got %v, want the server's NotFound", err)
 	}
 }

@@ -42,11 +42,11 @@ func TestSeededBug(t *testing.T) {
 			var out, told bytes.Buffer
 			args := append([]string{"-d", "4m", "-guards-off", guard, "-expect-violation", "-keep", t.TempDir()}, strings.Fields(tc.faults)...)
 			if code := run(t.Context(), args, &out, &told); code != 0 {
-				t.Fatalf("exit code %d\n%s\n%s", code, &out, &told)
+				t.Fatalf("got exit code %d, want 0\n%s\n%s", code, &out, &told)
 			}
 			named := func(what history.Fault) bool { return strings.Contains(out.String(), "VIOLATION: "+string(what)) }
 			if !slices.ContainsFunc(tc.found, named) {
-				t.Errorf("something else was found than one of %q:\n%s", tc.found, &out)
+				t.Errorf("got other violations, want one of %q:\n%s", tc.found, &out)
 			}
 		})
 	}
@@ -77,7 +77,7 @@ func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
 		o.stdout = io.Discard
 		err = (&trial{options: o}).verdict(tc.violations, tc.acknowledged, tc.subjects, tc.undecided, map[nemesis.Kind]int{nemesis.Transfer: tc.transfers})
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%+v: got %v", tc, err)
+			t.Errorf("verdict for %+v: got %v, want the error %q", tc, err, tc.want)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestUsage(t *testing.T) {
 	} {
 		var out, told bytes.Buffer
 		if code := run(t.Context(), strings.Fields(tc.args), &out, &told); code != tc.code || !strings.Contains(told.String(), tc.want) {
-			t.Errorf("%s: exit code %d: %s", tc.args, code, &told)
+			t.Errorf("%s: got exit code %d and %q, want %d and %q", tc.args, code, &told, tc.code, tc.want)
 		}
 	}
 }

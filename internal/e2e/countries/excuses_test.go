@@ -13,13 +13,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// These tests check the harness itself. An excuse is an injected fault or a planned change that makes certain failures acceptable
+// for a while. Any other failure must fail the run.
+
 const passport = "did:dcann:xa:one"
 
 var now = time.Unix(1_800_000_000, 0)
 
 func ago(seconds int) time.Time { return now.Add(-time.Duration(seconds) * time.Second) }
 
-// after returns the situation of a passport that has moved from xa to xb an hour ago.
+// after returns the situation of a passport that moved from xa to xb an hour ago, with these excuses in force.
 func after(e ...excuse) situation {
 	op := func(in, to registry.Country) signed {
 		o := new(registry.Operation)
@@ -60,7 +63,7 @@ func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 		{"a restart of the resolver", after(excuse{cause: resolverDown}), registry.Unavailable, 1, false},
 	} {
 		if got := c.is.excusesRefusal(&registry.Error{Kind: c.kind, Country: "xb"}, ago(c.proved)); got != c.want {
-			t.Errorf("%s: %s is excused: %t", c.name, c.kind, got)
+			t.Errorf("%s: %s is excused: %t, want %t", c.name, c.kind, got, c.want)
 		}
 	}
 }
@@ -84,7 +87,7 @@ func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 		withheld := answer{stale: true, record: wire.Record{Seq: 1, Strands: []wire.Strand{strand}, Proof: &wire.Proof{Origin: "h/xb"}}}
 		whole := answer{record: wire.Record{Proof: &wire.Proof{AsOf: wire.Time(ago(10).UnixMilli())}}}
 		if got := c.is.excusesWithholding(withheld, whole); got != c.want {
-			t.Errorf("%+v: %s is excused: %t", c.is.excuses, c.why, got)
+			t.Errorf("%+v: %s is excused: %t, want %t", c.is.excuses, c.why, got, c.want)
 		}
 	}
 }
@@ -106,7 +109,7 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 		"an arrival elsewhere":         {from("h/xa", 1, false), from("h/xc", 1, true), false},
 	} {
 		if got := after().excusesWithholding(c.got, c.whole); got != c.want {
-			t.Errorf("%s: excused: %t", name, got)
+			t.Errorf("%s: excused: %t, want %t", name, got, c.want)
 		}
 	}
 }
@@ -134,7 +137,7 @@ func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 		{after(excuse{cause: lied, country: "xb", until: ago(200)}), grant.CountryUnreachable, false},
 	} {
 		if got := c.is.excusesRead(grant.Errorf(c.reason, "refused")); got != c.want {
-			t.Errorf("%+v: %s is excused: %t", c.is.excuses, c.reason, got)
+			t.Errorf("%+v: %s is excused: %t, want %t", c.is.excuses, c.reason, got, c.want)
 		}
 	}
 	if after(excuse{cause: lied, country: "xb"}).excusesGate(grant.Errorf(grant.Unverifiable, "refused")) {
@@ -146,7 +149,7 @@ func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 	t.Parallel()
 	left := after(excuse{cause: suspended, country: "xb", from: ago(100)})
 	if err := errors.Join(judgeRead("a", "a", false), left.judgeCountry("xa")); err != nil {
-		t.Error(err)
+		t.Errorf("a correct read and an active country: got %v, want no error", err)
 	}
 	for name, err := range map[string]error{
 		"a read after the revocation":     judgeRead("a", "a", true),
@@ -154,7 +157,7 @@ func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 		"an answer of a departed country": left.judgeCountry("xb"),
 	} {
 		if err == nil {
-			t.Errorf("%s passes", name)
+			t.Errorf("%s: got no error, want one", name)
 		}
 	}
 }
@@ -167,6 +170,6 @@ func TestExcuseExpiresAfterFaultEnds(t *testing.T) {
 	during := later()
 	end()
 	if !during.excusesSilence() || later().excusesSilence() {
-		t.Errorf("excused while it lasts: %t; a minute later: %t", during.excusesSilence(), later().excusesSilence())
+		t.Errorf("excused while it lasts: %t; a minute later: %t, want true and false", during.excusesSilence(), later().excusesSilence())
 	}
 }

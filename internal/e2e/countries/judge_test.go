@@ -18,8 +18,10 @@ func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 	p, now := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()}), time.Now()
 	head := p.signed[0]
 	history := append(p.history(), signed{acknowledged: now})
-	var seen uint64
-	var cutOff time.Time
+	var seen uint64      // the highest sequence number shown so far
+	var cutOff time.Time // since when the country is unreachable
+
+	// Each case spoils a correct answer in one way. Its key is a part of the error that the harness must report.
 	for want, alter := range map[string]func(*answer){
 		"<nil>":          func(*answer) {},
 		"nobody":         func(a *answer) { a.record.Record = nil },
@@ -36,7 +38,7 @@ func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 				AsOf: wire.Time(now.UnixMilli())}}}
 		alter(&a)
 		if err := a.judge(history, p.endpoint(), seen, cutOff); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%v: expected %q", err, want)
+			t.Errorf("judge: got %v, want %q", err, want)
 		}
 	}
 }

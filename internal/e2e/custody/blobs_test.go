@@ -16,12 +16,15 @@ import (
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
+// This file corrupts stored files behind a gate's back, on disk or in a bucket.
+
 // blobs is where a gate keeps the content of files, as its disk or its bucket sees it.
 type blobs interface {
 	// each calls change with every blob. If that reports a change, the result replaces the blob, and nil removes it.
 	each(ctx context.Context, change func([]byte) (_ []byte, changed bool)) error
 }
 
+// directory holds blobs as files.
 type directory string
 
 func (d directory) each(_ context.Context, change func([]byte) ([]byte, bool)) error {
@@ -40,6 +43,7 @@ func (d directory) each(_ context.Context, change func([]byte) ([]byte, bool)) e
 	return err
 }
 
+// bucket holds blobs as S3 objects below a prefix.
 type bucket struct {
 	client *minio.Client
 	prefix string
@@ -84,7 +88,7 @@ var harms = []harm{
 	{"a missing blob", func([]byte) []byte { return nil }},
 }
 
-// damage harms the blob of a file.
+// damage corrupts the blob of a file.
 func (r *run) damage(s *strand, name string, how harm) {
 	w := s.files[name].last()
 	r.note("DAMAGE %s/%s at %s: %s", s.name, name, s.at.name, how.name)

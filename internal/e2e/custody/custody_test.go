@@ -23,19 +23,19 @@ var (
 	only   = flag.String("scene", "", "play only the scenes with this text in their names")
 )
 
-// mutant is the product with one function that does nothing. The scenes with this text in their names must fail on it,
-// for this reason.
+// mutant is the product with one function disabled. The harness must notice that.
 type mutant struct {
-	name, file, function string
-	scenes               string
-	reason               reason
+	name, file string
+	function   string // the first line of the function
+	scenes     string // part of the names of the scenes that must fail
+	reason     reason // why they must fail
 }
 
 var mutants = []mutant{
-	{"without the replay", "resolver/gate/replay.go",
-		"func (r *replay) run(ctx context.Context, journals ...io.Reader) error {", "goes back", readAfterLoss},
-	{"without the comparison", "internal/holder/move_files.go",
-		"func (c *copier) untilEqual(ctx context.Context) error {", "write during a move", lostInMove},
+	{name: "without the replay", file: "resolver/gate/replay.go",
+		function: "func (r *replay) run(ctx context.Context, journals ...io.Reader) error {", scenes: "goes back", reason: readAfterLoss},
+	{name: "without the comparison", file: "internal/holder/move_files.go",
+		function: "func (c *copier) untilEqual(ctx context.Context) error {", scenes: "write during a move", reason: lostInMove},
 }
 
 // overlay returns the flag with which go builds the mutant.
@@ -44,7 +44,7 @@ func (m mutant) overlay(t *testing.T) string {
 	storagetest.Must(t, err)
 	source, err := os.ReadFile(path)
 	if err != nil || bytes.Count(source, []byte(m.function)) != 1 {
-		t.Fatalf("the mutation %q no longer applies (%v): expected this line once in %s:\n%s", m.name, err, m.file, m.function)
+		t.Fatalf("the mutation %q no longer applies (%v), want this line once in %s:\n%s", m.name, err, m.file, m.function)
 	}
 	changed, list := filepath.Join(t.TempDir(), "mutant.go"), filepath.Join(t.TempDir(), "overlay.json")
 	storagetest.Must(t, os.WriteFile(changed, bytes.Replace(source, []byte(m.function), []byte(m.function+" return nil;"), 1), 0o600))
@@ -61,6 +61,7 @@ func announceSeed(t *testing.T) {
 	fmt.Printf("to play this run again: go test -tags e2e ./internal/e2e/custody -run %s -seed %d -rounds %d\n", t.Name(), *seed, *rounds)
 }
 
+// TestCustody checks that no acknowledged file or revocation is lost when processes die, stores roll back and blobs are corrupted.
 func TestCustody(t *testing.T) {
 	announceSeed(t)
 	program := os.Getenv("DCANN") // such as a release
@@ -100,7 +101,7 @@ func build(t *testing.T, flags ...string) (program string) {
 	return program
 }
 
-// TestMutationsApply notices with each change of the product that a mutant's function is gone.
+// TestMutationsApply fails as soon as a function that a mutant disables is renamed or removed.
 func TestMutationsApply(t *testing.T) {
 	for _, m := range mutants {
 		m.overlay(t)

@@ -13,14 +13,17 @@ import (
 	"time"
 )
 
-// strand is what the run knows of one of her strands.
+// This file has the operations on the holder's files. Each runs a command and records its outcome, so that audit can compare
+// the vault with what was acknowledged.
+
+// strand is what the run knows of one of the holder's strands.
 type strand struct {
 	name       string
 	at         *vault
 	moving     *vault // the destination of its unfinished move
 	finishWith string // a flag for that move
 	files      map[string]*file
-	sent       map[digest]bool // an append without an answer, and a move's conflict, have names that the run does not know
+	sent       map[digest]bool // all uploads; unanswered appends and conflict copies get unknown names
 }
 
 // names returns the files that the strand has, as far as the run knows.
@@ -31,6 +34,7 @@ func (s *strand) names() []string {
 	})
 }
 
+// add records an attempted write in the history of a file.
 func (s *strand) add(name string, content digest, res result) {
 	if s.files[name] == nil {
 		s.files[name] = new(file)
@@ -39,8 +43,8 @@ func (s *strand) add(name string, content digest, res result) {
 		acked: res.code == 0, inMove: s.moving != nil, doomed: s.at.doomed && s.at.blobs != nil})
 }
 
-// act runs the command of an act, and tells record of each attempt. With an ambush, or beside a move that may have frozen
-// the strand, it tries once. Otherwise the act must succeed.
+// act runs the command of an operation, and passes each attempt to record. It retries until the command succeeds, except at a
+// breakpoint or during a move, which may have frozen the strand.
 func (r *run) act(kind string, s *strand, record func(result), who, format string, args ...any) (res result) {
 	a := r.ambush
 	r.ambush = nil
@@ -52,7 +56,8 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 		record(res)
 		return res
 	}
-	if a != nil || s.moving != nil && r.onlyDevice == "" && kind != "move" {
+	mayBeFrozen := s.moving != nil && r.onlyDevice == "" && kind != "move"
+	if a != nil || mayBeFrozen {
 		res = attempt()
 	} else {
 		res = r.insist(attempt)
@@ -79,7 +84,11 @@ func (r *run) newContent(s *strand, size int) digest {
 	return sum
 }
 
-const small, large = 100, 300_000
+// File sizes, in bytes.
+const (
+	small = 100
+	large = 300_000
+)
 
 func (r *run) anySize() int { return pick(r, []int{small, small, 20_000, large}) }
 
@@ -103,6 +112,7 @@ func (r *run) putAs(s *strand, name string, size int) {
 	r.act("put", s, func(res result) { s.add(name, content, res) }, r.device(), "vault put %s/%s upload", s.name, name)
 }
 
+// append has a company add a file, if the strand has a live grant.
 func (r *run) append(s *strand) {
 	p := r.liveGrant(s)
 	if p == nil {
@@ -123,7 +133,7 @@ func (r *run) delete(s *strand) {
 }
 
 func (r *run) deleteFile(s *strand, name string) {
-	if s.at == s.moving { // otherwise the move asks whether she has deleted the file, or the new vault has lost it
+	if s.at == s.moving { // otherwise the move asks whether the holder has deleted the file, or the new vault has lost it
 		s.finishWith = "--keep-deleted"
 	}
 	r.act("delete", s, func(res result) { s.add(name, absent, res) }, r.device(), "vault rm --yes %s/%s", s.name, name)
@@ -160,7 +170,7 @@ func (r *run) elsewhere(s *strand) *vault {
 	return pick(r, slices.DeleteFunc(slices.Clone(r.vaults), func(v *vault) bool { return v == s.at || v.doomed }))
 }
 
-// locate asks her passport where a strand is.
+// locate asks the passport where a strand is.
 func (r *run) locate(s *strand) {
 	var listed []struct{ ID, Provider string }
 	r.must(json.Unmarshal([]byte(r.do(r.device(), "vault ls -o json")), &listed))
@@ -173,7 +183,7 @@ func (r *run) locate(s *strand) {
 
 var lostSpan = regexp.MustCompile(`^WARNING: (\w+) has gone back .* between (\S+) and (\S+) may be lost`)
 
-// hear keeps the lost spans of which a command has told her, and returns the lines that are news.
+// hear records the periods of lost writes that a command has warned of. It returns the lines without repeated warnings.
 func (r *run) hear(lines []string) (news []string) {
 	for _, line := range lines {
 		if m := lostSpan.FindStringSubmatch(line); m != nil {
@@ -197,7 +207,7 @@ func namedAsDamaged(res result, name string) bool {
 	})
 }
 
-// fetch gets all files of a strand as she would.
+// fetch gets all files of a strand with the holder's wallet, and returns their digests by name.
 func (r *run) fetch(s *strand) (found map[string]digest) {
 	who := r.device()
 	r.await(func() error {
@@ -226,7 +236,7 @@ func (r *run) fetch(s *strand) (found map[string]digest) {
 	return found
 }
 
-// audit judges each file of a strand.
+// audit fetches a strand, and checks each file against its history.
 func (r *run) audit(s *strand) {
 	found := r.fetch(s)
 	for name, content := range found {

@@ -13,17 +13,19 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// This file gives, uses and revokes grants, and checks that a revoked grant never reads again.
+
 // permission is a grant with its successors, which all have its nonce.
 type permission struct {
 	company     company
 	strand      *strand
 	file, nonce string // the company's file, and the nonce of its request
 
-	asked   bool   // she has tried to revoke it
-	revoked bool   // a vault has answered that
+	asked   bool   // the holder has tried to revoke it
+	revoked bool   // a vault has acknowledged the revocation
 	by      *gate  // the gate that has committed the revocation, if the run knows that
 	at      *vault // of that gate
-	token   token  // the company has read with it just before
+	token   token  // worked just before the revocation
 }
 
 type token struct {
@@ -31,7 +33,7 @@ type token struct {
 	Locations []string `json:"locations"`
 }
 
-// liveGrant returns a grant for the strand that she has not tried to revoke, or nil.
+// liveGrant returns a grant for the strand that the holder has not tried to revoke, or nil.
 func (r *run) liveGrant(s *strand) *permission {
 	live := slices.DeleteFunc(slices.Clone(r.grants), func(p *permission) bool { return p.strand != s || p.asked })
 	if len(live) == 0 {
@@ -40,7 +42,7 @@ func (r *run) liveGrant(s *strand) *permission {
 	return pick(r, live)
 }
 
-// grant has a company ask, and her say yes. It returns nil if the company gets no answer.
+// grant has a company request a grant, and the holder approve it. It returns nil if the company gets no answer.
 func (r *run) grant(s *strand) *permission {
 	c := r.companies[len(r.grants)%len(r.companies)]
 	link := r.do(c.name, "request --key %s.pem --purpose ServicePersonalisation --class %s --action read,append --life P30D "+
@@ -62,6 +64,7 @@ func (r *run) grant(s *strand) *permission {
 // listed is a line of dcann grant list.
 type listed struct{ Name, Status, Grant string }
 
+// has reports whether a listed grant belongs to the permission.
 func (p *permission) has(l listed) bool {
 	g, err := grant.Parse(l.Grant)
 	return err == nil && g.Nonce == p.nonce
@@ -88,7 +91,8 @@ func (r *run) revoke(p *permission) {
 		}
 	}
 	r.act("revoke", s, func(res result) {
-		if p.revoked = res.code == 0; p.revoked && !p.asked {
+		p.revoked = res.code == 0
+		if p.revoked && !p.asked {
 			p.by = s.at.serving.Load()
 		}
 		p.at, p.asked = s.at, true

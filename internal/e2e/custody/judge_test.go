@@ -10,6 +10,8 @@ import (
 	"time"
 )
 
+// This file decides whether the content found in a file is explained by the writes that the run has made.
+
 // reason is the kind of a failure.
 type reason string
 
@@ -36,7 +38,7 @@ type digest string
 
 const (
 	absent  digest = "no file"
-	damaged digest = "a damaged file" // by the word of her wallet, which has named it
+	damaged digest = "a damaged file" // the wallet has reported it as damaged
 )
 
 func digestOf(content []byte) digest { return digest(fmt.Sprintf("%x", sha256.Sum256(content))) }
@@ -49,22 +51,22 @@ type write struct {
 	when    span
 	acked   bool // the command has succeeded, or the file was seen with this content
 	inMove  bool // a move of the strand was under way
-	doomed  bool // the store that got it goes back to an earlier time
-	lost    bool // it is doomed, and she was told of a lost span that has it
+	doomed  bool // the store that got it is going to be rolled back
+	lost    bool // it was rolled back, within a period that the wallet has warned of
 	damaged bool // the run has damaged its blob
 }
 
 // file is the history of one name, oldest first.
 type file struct{ writes []*write }
 
-// judge checks what she has found under the name, and returns the write that explains it. That is the last
+// judge checks what was found under the name, and returns the write that explains it. That is the last
 // acknowledged write that was not reported as lost, or any write after it.
 func (f *file) judge(found digest) (*write, *failure) {
 	for i, w := range slices.Backward(f.writes) {
 		if w.content == found || found == damaged && w.damaged {
 			return w, nil
 		}
-		// A move keeps her last version if it cannot tell a deletion from a loss. The manual says so.
+		// A move keeps the last version if it cannot tell a deletion from a loss. The manual says so.
 		if !w.acked || w.lost || w.content == absent && w.inMove {
 			continue
 		}
@@ -88,13 +90,13 @@ func (f *file) judge(found digest) (*write, *failure) {
 	return &write{content: absent}, nil
 }
 
-// settle makes a write the last one, so that the file must stay as she has seen it.
+// settle makes a write the last one, so that the file must stay as it was seen.
 func (f *file) settle(w *write) {
 	f.writes = f.writes[:slices.Index(f.writes, w)+1]
 	w.acked = w.acked || w.content != absent // a delete without an answer may be in no journal
 }
 
-// excuse marks the doomed writes that lie in a reported span. It spares deletes, which the journal must repeat.
+// excuse marks rolled-back writes as lost if they lie in a reported span. Deletes are never excused: the journal must repeat them.
 func (f *file) excuse(reported []span) {
 	for _, w := range f.writes {
 		w.lost = w.doomed && w.content != absent && slices.ContainsFunc(reported, func(s span) bool {
@@ -136,7 +138,7 @@ func TestJudgeClassifiesFileContent(t *testing.T) {
 		f := &file{[]*write{{content: "old", acked: true}, &c.last}}
 		f.excuse([]span{at(10)})
 		if _, failed := f.judge(c.found); failed == nil && c.want != "" || failed != nil && failed.reason != c.want {
-			t.Errorf("%s: %v; expected %q", name, failed, c.want)
+			t.Errorf("%s: got the failure %v, want %q", name, failed, c.want)
 		}
 	}
 }
@@ -146,7 +148,7 @@ func TestJudgeAllowsOnlyLastVersionOfFileDeletedInMove(t *testing.T) {
 		{content: absent, acked: true, inMove: true}}}
 	for found, allowed := range map[digest]bool{absent: true, "new": true, "old": false} {
 		if _, failed := f.judge(found); (failed == nil) != allowed {
-			t.Errorf("she finds %s: the failure is %v", found, failed)
+			t.Errorf("found %s: got the failure %v, want allowed: %t", found, failed, allowed)
 		}
 	}
 }

@@ -21,6 +21,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+// This file has the proxy in front of each vault, which can pause a request so that a fault hits at an exact point.
+
 // moment is a point in the life of a request.
 type moment string
 
@@ -31,7 +33,7 @@ const (
 	answered moment = "before the answer arrives"
 )
 
-// ambush holds one request of a command at a moment, and strikes. The command's own progress sets it off, so no fault
+// ambush pauses one request of a command at a moment, and calls onHit. The command's own progress triggers it, so no fault
 // depends on the speed of the machine.
 type ambush struct {
 	wants  func(body []byte) bool // sees each request that changes something, until it returns true
@@ -42,7 +44,7 @@ type ambush struct {
 	reached chan func(*proc.Process)
 }
 
-// watch runs a command to its end, and strikes if the command reaches the ambush. It returns the command's log.
+// watch runs a command to its end, and calls onHit if it reaches the breakpoint. It returns the command's log.
 func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
 	var reached chan func(*proc.Process)
 	if a != nil {
@@ -65,12 +67,12 @@ func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
 	}
 }
 
-// hold has the run's goroutine strike, and reports whether the request goes on.
+// hold has the run's goroutine call onHit, and reports whether the request may proceed.
 func (a *ambush) hold(request *http.Request, at *gate) bool {
 	goOn := make(chan bool, 1)
 	select {
 	case a.reached <- func(client *proc.Process) {
-		defer close(goOn) // also if the run fails in the strike
+		defer close(goOn) // also if the run fails in onHit
 		goOn <- a.strike(client, at, request.Method+" "+request.URL.Path)
 	}:
 		return <-goOn
@@ -110,6 +112,7 @@ func (v *vault) RoundTrip(request *http.Request) (_ *http.Response, err error) {
 	return a.intercept(request, body, g)
 }
 
+// intercept forwards the request up to the breakpoint's moment, and pauses there.
 func (a *ambush) intercept(request *http.Request, body []byte, g *gate) (*http.Response, error) {
 	switch {
 	case a.moment == answered:
@@ -125,12 +128,13 @@ func (a *ambush) intercept(request *http.Request, body []byte, g *gate) (*http.R
 		}
 		return client.Transport.RoundTrip(request)
 	}
-	// The strike comes when the transport has written all that it gets.
+	// The breakpoint is hit when the transport has written all that it gets.
 	strike := sync.OnceFunc(func() { a.hold(request, g) })
 	traced := request.WithContext(httptrace.WithClientTrace(request.Context(),
 		&httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { go strike() }}))
 	if a.moment == halfway {
-		traced.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body[:len(body)/2]), readerFunc(strike), iotest.ErrReader(errCut)))
+		firstHalf := bytes.NewReader(body[:len(body)/2])
+		traced.Body = io.NopCloser(io.MultiReader(firstHalf, readerFunc(strike), iotest.ErrReader(errCut)))
 	}
 	if answer, err := client.Transport.RoundTrip(traced); err == nil {
 		_ = answer.Body.Close()

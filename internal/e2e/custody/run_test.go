@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// run is one play with one binary. One goroutine plays it, and a failure is a panic that play recovers.
+// run is the state of one test run with one binary. It belongs to one goroutine. A failure is a panic, which play recovers.
 type run struct {
 	t            *testing.T
 	program, dir string
@@ -28,7 +28,7 @@ type run struct {
 	env          []string
 	dice         *rand.Rand
 	history      []string
-	tally        map[string]int // what has struck
+	tally        map[string]int // how often each fault and operation has taken effect
 
 	own, database, webdav *vault
 	vaults                []*vault
@@ -36,7 +36,7 @@ type run struct {
 	strands               []*strand
 	grants                []*permission
 	ambush                *ambush // for the next act
-	onlyDevice            string  // set while the other one is busy
+	onlyDevice            string  // set while the holder's other device is busy
 }
 
 func (r *run) fail(why reason, format string, args ...any) {
@@ -58,9 +58,10 @@ func pick[T any](r *run, from []T) T { return from[r.dice.IntN(len(from))] }
 
 func (r *run) coin() bool { return r.dice.IntN(2) == 0 }
 
+// longName matches identifiers and tokens, which the history abbreviates.
 var longName = regexp.MustCompile(`(bciq\w{8})\w+|(eyJ\w{8})[\w.-]+`)
 
-// note adds a line to the history. Vaults stand there by their names.
+// note adds a line to the history. It replaces the vaults' identifiers by their names.
 func (r *run) note(format string, args ...any) {
 	line := strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "\n                   ")
 	for _, v := range r.vaults {
@@ -69,7 +70,7 @@ func (r *run) note(format string, args ...any) {
 	r.history = append(r.history, time.Now().UTC().Format("15:04:05.000  ")+longName.ReplaceAllString(line, "$1$2…"))
 }
 
-// struck notes a fault or an act that has taken effect.
+// struck tallies a fault or an operation that has taken effect.
 func (r *run) struck(kind string) { r.tally[kind]++ }
 
 // report returns the end of each gate's log, the history, and the failure.
@@ -121,7 +122,7 @@ func (res result) err() error {
 // try runs a command once. who names a wallet directory, and the arguments have no spaces.
 func (r *run) try(who, format string, args ...any) result { return r.tryIn(nil, who, format, args...) }
 
-// tryIn is try with an ambush, which may be nil.
+// tryIn is try with a breakpoint, which may be nil.
 func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
 	ctx, cancel := context.WithTimeout(r.t.Context(), 2*testkit.Patience)
 	defer cancel()
@@ -137,7 +138,8 @@ func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
 		r.fail(stuck, "dcann %s does not end: %s", line, res.said)
 	}
 	told := regexp.MustCompile(`(?m)^(WARNING|dcann).*\n`).FindAllString(res.said, -1)
-	if told = r.hear(told); res.code != 0 || told != nil {
+	told = r.hear(told)
+	if res.code != 0 || told != nil {
 		r.note("  %s: exit code %d\n%s", who, res.code, strings.Join(told, ""))
 	}
 	return res
@@ -149,6 +151,7 @@ func (r *run) do(who, format string, args ...any) string {
 	return strings.TrimSpace(r.insist(func() result { return r.try(who, format, args...) }).out)
 }
 
+// insist repeats attempt until it succeeds. A usage error fails the run at once.
 func (r *run) insist(attempt func() result) (res result) {
 	r.await(func() error {
 		if res = attempt(); res.code == 2 { // a mistake in the command
@@ -159,5 +162,5 @@ func (r *run) insist(attempt func() result) (res result) {
 	return res
 }
 
-// device returns one of her devices.
+// device returns one of the holder's two devices.
 func (r *run) device() string { return cmp.Or(r.onlyDevice, pick(r, []string{"laptop", "phone"})) }

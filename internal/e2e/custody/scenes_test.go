@@ -16,15 +16,16 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// scene is a part of the run. It ends with all gates up, and with no move unfinished.
+// scene is one fault scenario. It ends with all gates up, and with no move unfinished.
 type scene struct {
 	name    string
 	play    func()
-	strikes []string // what the tally must have afterwards
+	strikes []string // tally entries that must rise, which shows that the faults took effect
 }
 
 var acts = []string{"put", "append", "delete", "grant", "revoke", "move"}
 
+// scenes lists all scenarios. A "lost span" is a period whose writes a store loses in a rollback.
 func (r *run) scenes() []scene {
 	all := []scene{
 		{"her other device and a company write during a move", r.writeDuringMove, []string{"put", "append", "revoke", "move"}},
@@ -118,6 +119,7 @@ func (r *run) strandAt(v *vault) *strand {
 	return s
 }
 
+// strandAway returns a strand that is not at v, and moves one away if need be.
 func (r *run) strandAway(v *vault) *strand {
 	if i := slices.IndexFunc(r.strands, func(s *strand) bool { return s.at != v }); i >= 0 {
 		return r.strands[i]
@@ -137,7 +139,7 @@ func (r *run) furnish(s *strand) *strand {
 	return s
 }
 
-// perform does an act on a furnished strand.
+// perform runs an operation on a strand that has a file and a grant.
 func (r *run) perform(act string, s *strand) {
 	switch act {
 	case "put":
@@ -157,7 +159,7 @@ func (r *run) perform(act string, s *strand) {
 	}
 }
 
-// kill kills a client or a gate in the middle of an act. She then finishes what that has left.
+// kill kills a client or a gate in the middle of an operation. The holder then finishes the operation.
 func (r *run) kill(victim, act string) {
 	s := r.furnish(pick(r, r.strands))
 	for struck := false; !struck; {
@@ -216,6 +218,7 @@ func (r *run) mend(s *strand) {
 func (r *run) writeDuringMove() {
 	s := r.furnish(pick(r, r.strands))
 	overwritten, deleted, ended := r.putNew(s, small), r.putNew(s, small), r.grant(s)
+
 	r.onlyDevice = "laptop"
 	hold := &ambush{moment: arrived, wants: func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
 		strike: func(*proc.Process, *gate, string) bool {
@@ -243,7 +246,7 @@ func (r *run) writeDuringMove() {
 	r.refused(ended, readRevoked)
 }
 
-// goBack makes a span of time that a store loses: by a snapshot that is put back, or by a failover to a standby that lags.
+// goBack makes a vault's store lose recent writes: by restoring a snapshot, or by a failover to a lagging standby.
 func (r *run) goBack(v *vault) {
 	s := r.furnish(r.strandAt(v))
 	old, ended := r.putNew(s, small), r.grant(s)
@@ -273,7 +276,7 @@ func (r *run) goBack(v *vault) {
 	lose()
 	v.doomed = false
 
-	// The companies come first, because her wallet repeats a revocation that it finds lost. A sibling may serve the grant
+	// The companies come first, because the wallet repeats a revocation that it finds lost. A sibling may serve the grant
 	// until the gate that committed the revocation has compared; that is a stated gap. That gate itself never may.
 	if ended.by != nil {
 		v.serving.Store(ended.by)
@@ -311,8 +314,8 @@ func (r *run) moveAway(s *strand) {
 	}
 }
 
-// loseArrival moves a strand in a span that its new vault loses. Her files are older than that span, so they must come
-// back from the old vault. Grants would not, so she revokes them first.
+// loseArrival moves a strand in a span that its new vault loses. The files are older than that span, so they must come
+// back from the old vault. Grants would not, so the holder revokes them first.
 func (r *run) loseArrival() {
 	ends := []*vault{r.own, r.database}
 	r.dice.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })
@@ -357,7 +360,7 @@ func (r *run) snapshot(v *vault) (lose func()) {
 	}
 }
 
-// rot damages small and large files in each way. She learns their names, and stores them again or deletes them.
+// rot damages small and large files in each way. The holder learns their names, and stores them again or deletes them.
 func (r *run) rot(v *vault) {
 	s := r.strandAt(v)
 	var names []string
@@ -376,7 +379,7 @@ func (r *run) rot(v *vault) {
 	}
 }
 
-// moveDamaged moves a strand with a damaged file that nobody has read yet. The move must name it, and she gives it up.
+// moveDamaged moves a strand with a damaged file that nobody has read yet. The move must name it, and the holder abandons it.
 func (r *run) moveDamaged() {
 	s := r.furnish(r.strandAt(pick(r, []*vault{r.own, r.database})))
 	name := r.putNew(s, r.anySize())

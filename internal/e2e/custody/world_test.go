@@ -17,13 +17,15 @@ import (
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
+// This file starts the servers of a run: a registry, and three vaults with different kinds of storage.
+
 // vault is a provider with its gates. Clients reach them through a proxy, which is in proxy_test.go.
 type vault struct {
 	name, id string
 	gates    []*gate
 	blobs    blobs             // nil with an upstream
 	pair     *storagetest.Pair // nil unless the store is PostgreSQL
-	lost     []span            // that she was told of
+	lost     []span            // periods of lost writes that the wallet has warned of
 	doomed   bool              // its store is going to lose what it gets now
 
 	serving atomic.Pointer[gate]
@@ -128,6 +130,7 @@ func (r *run) stopGate(g *gate, how os.Signal) {
 // client keeps no connections, since their servers die.
 var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.Patience}
 
+// get returns an error unless the URL answers with 200.
 func get(url string) error {
 	status, body, err := ask(url, "")
 	if err == nil && status != http.StatusOK {
@@ -136,6 +139,7 @@ func get(url string) error {
 	return err
 }
 
+// ask sends a GET, with a bearer token unless that is empty.
 func ask(url, token string) (status int, body []byte, _ error) {
 	request, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {

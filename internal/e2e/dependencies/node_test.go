@@ -84,7 +84,7 @@ func expiredCertificate(t *testing.T) fault {
 	return f
 }
 
-// startTwoNodes starts a registry of n1 and n2, and returns the process of n2. The fault has works and health, as n1 answers.
+// startTwoNodes starts a registry of n1 and n2, and returns the process of n2. The fault's works and health ask n1.
 func (s *site) startTwoNodes() (fault, *proc.Process) {
 	s.registry = testkit.Address(s.t)
 	peer1 := testkit.Address(s.t)
@@ -112,7 +112,7 @@ func (s *site) createPassport(address string) error {
 	return proc.Run(s.t, s.command("passport create --registry http://%s --retry 0s --proof-wait 0 --rotation holder.pem", address)).Err()
 }
 
-// nodeHealth returns a line each for /readyz, a client's write and cluster status. It fails the test if strangers learn the
+// nodeHealth returns a line each for /readyz, a client's write and cluster status. It fails the test if public answers reveal the
 // node's directory, or one of the private texts.
 func (s *site) nodeHealth(address, statusFlags string, private ...string) string {
 	oneLine := func(v any) string { return strings.Join(strings.Fields(fmt.Sprint(v)), " ") }
@@ -120,7 +120,7 @@ func (s *site) nodeHealth(address, statusFlags string, private ...string) string
 	public := "readyz: " + oneLine(readyz(address)) + "\nclient: " + oneLine(s.createPassport(address))
 	for _, text := range append(private, s.path("registry")) {
 		if strings.Contains(public, text) {
-			s.t.Fatalf("strangers learn %q:\n%s", text, public)
+			s.t.Fatalf("a public answer reveals %q:\n%s", text, public)
 		}
 	}
 	return public + "\nstatus: " + oneLine(s.run("cluster status %s", statusFlags))

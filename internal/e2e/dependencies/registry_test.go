@@ -98,7 +98,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 	}
 }
 
-// startProxy passes requests on to the registry, or answers 503 while lost is set.
+// startProxy passes requests on to the registry, or answers 503 while backendDown is set.
 func (s *site) startProxy(address string, lost *atomic.Bool) {
 	listener, err := net.Listen("tcp", address)
 	storagetest.Must(s.t, err)

@@ -80,7 +80,7 @@ func (s *site) register(endpoint string) (id string) {
 	return id
 }
 
-// startGate starts a gate with one customer. The result has works and health.
+// startGate starts a gate with one customer. The caller adds inject, cause and repair to the returned fault.
 func (s *site) startGate(flags string) fault {
 	port := testkit.Port(s.t)
 	monitor := testkit.Address(s.t)
@@ -106,7 +106,7 @@ func (s *site) startGate(flags string) fault {
 		},
 		health: func() string {
 			if err := expect("(200 ok|503 not ready)\n$", readyz("127.0.0.1:"+port+"/dcann")); err != nil {
-				s.t.Fatalf("strangers learn a cause: %v", err)
+				s.t.Fatalf("the public /readyz reveals a cause: %v", err)
 			}
 			return readyz(monitor)
 		},

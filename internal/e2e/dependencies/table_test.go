@@ -53,6 +53,7 @@ func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
 	}
 }
 
+// check injects the fault and repairs it. The servers must name the cause, and then work again, each within the limit.
 func (f fault) check(t *testing.T) {
 	cause := regexp.MustCompile(f.cause)
 	healthy := func() error {

@@ -32,6 +32,8 @@ func TestInteropGate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
+	// Register a vault, a shop and an attestor.
 	for _, key := range []string{"owner.pem", "ed.pem", "es.pem --alg ES256", "gate.pem --alg ES256"} {
 		dcann("key new --out " + key)
 	}
@@ -48,6 +50,8 @@ func TestInteropGate(t *testing.T) {
 	}
 	save("trust.txt", dcann("trust")+"\n")
 	env = append(env, "DCANN_TRUST="+filepath.Join(dir, "trust.txt"))
+
+	// The holder stores a file at the gate.
 	dcann("wallet init --sheet sheet.txt")
 	e2e.Serve(t, dir, env, "gate", "--data", "gate", "--admin", "off", "--min-free", "1MiB", "--provider", vault, "--sign-key", "gate.pem",
 		"--http", address)
@@ -55,19 +59,20 @@ func TestInteropGate(t *testing.T) {
 	dcann("vault add likes --class Interest --provider", vault)
 	dcann("vault put likes likes.txt")
 
+	// curl reads it under a grant.
 	link := dcann("request --key es.pem --purpose Marketing --class Interest --life P1D --redirect-uri https://shop.example/",
 		shop)
 	save("grant", dcann("fetch grant --key es.pem", link, dcann("grant approve --yes", link)))
 	got := e2e.Run(t, dir, nil, "curl", "-sSf", "--oauth2-bearer", dcann("token --key es.pem grant"),
 		dcann("fetch ls --key es.pem grant"))
 	if got != "sailing" {
-		t.Errorf("curl reads %q", got)
+		t.Errorf("curl reads %q, want sailing", got)
 	}
 
 	key := filepath.Join(dir, "ed.pem")
 	t.Log(e2e.Run(t, modules, env, "node", "links.mjs", proc.Binary(t), node, bank, domain, key, shop, key))
 
-	// Debian's libraries are those of Debian's Python. It verifies its grants after oauth.mjs has had their key retired.
+	// The Python libraries are Debian's, so they need its interpreter. They verify their grants after oauth.mjs has retired the key.
 	python := func(args ...string) string {
 		return strings.TrimSpace(e2e.Run(t, "scripts/interop", nil, "/usr/bin/python3", append([]string{"oauth.py", node, shop}, args...)...))
 	}
@@ -80,7 +85,7 @@ func TestInteropGate(t *testing.T) {
 		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
 	for _, args := range answered {
 		if got := python(args...); got != "token_with_pyjwt sailing\ntoken_with_authlib sailing" {
-			t.Errorf("Python reads %q", got)
+			t.Errorf("Python reads %q, want sailing with both PyJWT and Authlib", got)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestInterop(t *testing.T) {
 		t.Fatalf("opmaker.mjs printed %q: %v", out, err)
 	}
 	if len(made.Passports) != 2 {
-		t.Fatalf("opmaker.mjs made %d passports: expected one per algorithm", len(made.Passports))
+		t.Fatalf("opmaker.mjs made %d passports, want one per algorithm", len(made.Passports))
 	}
 
 	// The registry shows the endpoint of an active provider only. The clients below need it to see services.
@@ -57,12 +57,14 @@ func TestTessera(t *testing.T) {
 	tessera, ids := filepath.Join(dir, "tessera"), filepath.Join(dir, "ids")
 	e2e.Run(t, "internal/e2e/interop/tessera", nil, "go", "build", "-o", tessera)
 	tesseraIsCosigned(t, tessera)
+
 	url, data := e2e.StartNode(t)
 	dcann := func(args ...string) string {
 		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
 	}
 	key := strings.Fields(dcann("trust"))[1]
 	first := e2e.Run(t, "", nil, tessera, url, key)
+
 	dcann("bench", "fill", "-n", "700", "--ids", ids, "--accreditation-key", filepath.Join(data, "accreditation.pem"))
 	made, err := os.ReadFile(ids)
 	if err != nil {
@@ -71,7 +73,7 @@ func TestTessera(t *testing.T) {
 	dcann("prove", strings.Fields(string(made))[0]) // waits until all is published
 	last := e2e.Run(t, "", nil, tessera, url, key, first)
 	if size, _ := strconv.Atoi(strings.Fields(last)[1]); size < 700 {
-		t.Errorf("tessera has checked this checkpoint, which lacks entries:\n%s", last)
+		t.Errorf("tessera has checked this checkpoint, want one with at least 700 entries:\n%s", last)
 	}
 }
 
@@ -98,7 +100,7 @@ var installedModules = sync.OnceValues(func() (string, error) {
 	return dir, err
 })
 
-// TestInteropShapes lets ajv judge the same vectors by the same schemas.
+// TestInteropShapes validates the shapes' test vectors against their schemas with ajv.
 func TestInteropShapes(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
@@ -109,7 +111,7 @@ func TestInteropShapes(t *testing.T) {
 	t.Log(e2e.Run(t, installModules(t), nil, "node", "shapes.mjs", shapes))
 }
 
-// TestInteropImport holds the import's readers against papaparse, saxes and zip.js, and its records against ajv.
+// TestInteropImport checks the import's readers against papaparse, saxes and zip.js, and its records against ajv.
 func TestInteropImport(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")

@@ -49,7 +49,7 @@ func TestJavaScriptClientInABrowser(t *testing.T) {
 	select {
 	case o := <-outcomes:
 		if o.Error != "" || len(o.Made.Passports) != 2 {
-			t.Errorf("the story made %d passports, expected 2, and ended with: %s", len(o.Made.Passports), o.Error)
+			t.Errorf("the story made %d passports, want 2, and ended with: %s", len(o.Made.Passports), o.Error)
 		}
 	case <-browser.Done():
 		t.Fatal("the browser ended before the story did")

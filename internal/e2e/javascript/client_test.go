@@ -70,6 +70,7 @@ func TestJavaScriptClient(t *testing.T) {
 	}
 	e2e.Run(t, "", nil, proc.Binary(t), "policy", "show", file)
 
+	// The example in the package's README runs too.
 	readme, err := os.ReadFile("registry/client/js/README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +78,7 @@ func TestJavaScriptClient(t *testing.T) {
 	_, after, _ := strings.Cut(string(readme), "```js\n")
 	example, _, found := strings.Cut(after, "```")
 	if !found || !strings.Contains(example, "http://127.0.0.1:7400") {
-		t.Fatalf("the package's README has the example %q: expected one with the address of a registry", example)
+		t.Fatalf("the package's README has the example %q, want one with the address of a registry", example)
 	}
 	example = strings.ReplaceAll(example, "http://127.0.0.1:7400", url)
 	e2e.Run(t, "registry/client/js", nil, "node", "--input-type=module", "--eval", example)

@@ -53,8 +53,8 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateScene(t, w, vault, ""), t.TempDir())
 }
 
-// TestJavaScriptClientBehindAProxy lets each request of each method meet each fault of a proxy, before a real gate and a
-// real node.
+// TestJavaScriptClientBehindAProxy injects each proxy fault into each request of each client method, in front of a real gate and a
+// real node. The script controls the faults through the routes below /proxy/.
 func TestJavaScriptClientBehindAProxy(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")

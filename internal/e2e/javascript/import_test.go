@@ -21,7 +21,7 @@ func TestJavaScriptClientImports(t *testing.T) {
 	}
 }
 
-// TestImportsOfRandomLayouts requires that no import is wrong in silence, and that a release's right results keep their ids.
+// TestImportsOfRandomLayouts requires that no import is silently wrong, and that records keep the IDs of an earlier release.
 func TestImportsOfRandomLayouts(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")

@@ -24,7 +24,7 @@ func TestWalletCustody(t *testing.T) {
 	} {
 		archive, err := zip.OpenReader(filepath.Join(dir, name))
 		if err != nil {
-			t.Fatal(name, err)
+			t.Fatalf("open %s: %v", name, err)
 		}
 		defer archive.Close()
 		var bytes uint64
@@ -32,8 +32,11 @@ func TestWalletCustody(t *testing.T) {
 			bytes += entry.UncompressedSize64
 		}
 		last, err := fs.ReadFile(archive, "last")
-		if uint64(len(archive.File)) != want.entries || bytes != want.bytes || string(last) != "last" {
-			t.Errorf("%s has %d entries with %d bytes, and the last is %q: %v", name, len(archive.File), bytes, last, err)
+		if string(last) != "last" {
+			t.Errorf("%s: the last entry has %q, %v, want %q", name, last, err, "last")
+		}
+		if uint64(len(archive.File)) != want.entries || bytes != want.bytes {
+			t.Errorf("%s: got %d entries with %d bytes, want %d with %d", name, len(archive.File), bytes, want.entries, want.bytes)
 		}
 	}
 }

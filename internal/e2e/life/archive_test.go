@@ -44,6 +44,7 @@ func newArchive(o *operator) *archive {
 	return a
 }
 
+// save writes an encrypted backup of a node into the archive.
 func (a *archive) save(n *fleet.Node, flags ...string) error {
 	args := []string{"backup", "--config", n.ConfigFile(), "--dir", copiesDir, "--recipient", a.recipient}
 	_, err := proc.Check(a.ctx, a.command(append(args, flags...)...))
@@ -69,7 +70,7 @@ func (a *archive) startTimer(n *fleet.Node) {
 	a.t.Cleanup(a.stopTimers[n])
 }
 
-// fullBackups returns their names, the oldest first.
+// fullBackups returns the names of the full backups, the oldest first.
 func (a *archive) fullBackups() []string {
 	entries, err := os.ReadDir(a.path(copiesDir))
 	a.must(err)
@@ -91,8 +92,8 @@ func (a *archive) fullBackups() []string {
 	return names
 }
 
-// breakOneChain puts a whole copy, a new leader and a scrub between two files of one voter. Its log then lacks the entries, so it
-// must make a full backup. The files of the other voters go on across all three events.
+// breakOneChain replaces a voter's disk, changes the leader and waits for a scrub, all between two of that voter's incremental
+// backups. Its log then lacks entries, so it must make a full backup. The other voters' incremental backups continue.
 func (a *archive) breakOneChain() {
 	n, err := a.pickFollower(newRandom("dead disk"))
 	a.must(err)

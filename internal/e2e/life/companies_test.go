@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file has the readers of a run: companies that resolve passports, and compare them with what was acknowledged.
+
 const (
 	lookupInterval = 200 * time.Millisecond
 
@@ -76,7 +78,7 @@ func prove(c *country, company *resolver.Resolver, holder *person) (age time.Dur
 	err = poll(c.ctx, proofLife, func() error {
 		result, err := company.Resolve(c.ctx, string(holder.id))
 		if errors.Is(err, resolver.Unverifiable) {
-			c.check(err) // no wait excuses that
+			c.check(err) // a wrong proof fails the run without a retry
 		}
 		if errors.Is(err, resolver.Gone) && holder.status == registry.Erased {
 			return nil

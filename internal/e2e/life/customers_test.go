@@ -48,7 +48,7 @@ func (u *customer) run(wallet string, args ...string) (out string) {
 
 func (u *customer) content() string { return fmt.Sprintf(`{"customer":%q}`, u.name) }
 
-// signUp makes her passport and stores her file.
+// signUp makes the customer's passport, and stores a file.
 func (u *customer) signUp(provider string) {
 	u.id = u.run("wallet", "wallet", "init", "--sheet", u.name+".sheet")
 	u.run("wallet", "vault", "add", "purchases", "--class", "PurchasesAndSpendingHabit", "--provider", provider)
@@ -59,7 +59,7 @@ func (u *customer) signUp(provider string) {
 	u.checkAccess()
 }
 
-// checkAccess has her read her file, and a company resolve her passport. Both remember what they have proved before.
+// checkAccess has the customer read the file, and a company resolve the passport. Both remember what they have proved before.
 func (u *customer) checkAccess() {
 	u.run("company", "resolve", u.id)
 	u.run("wallet", "passport", "check")

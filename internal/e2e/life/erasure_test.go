@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/e2e/chaos/load"
 )
 
+// This file checks that erased keys and strands leave the nodes' files in time. A scrub is the periodic job that removes them.
+
 const pendingMetric = "dcann_erasure_oldest_pending_seconds"
 
 // usualPeriods is how many periods of scrub-every erased data may stay once the join is over. A small registry needs two. The others

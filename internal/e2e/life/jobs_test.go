@@ -15,6 +15,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+// This file has the operator's routine jobs, which operator.work schedules. A "copy" is a snapshot of the whole state that a node
+// receives from the leader.
+
 func (o *operator) restartFollower(random *rand.Rand) error {
 	return o.outage(func() error {
 		follower, err := o.pickFollower(random)
@@ -37,6 +40,7 @@ func (o *operator) restartLeader(random *rand.Rand) error {
 	return o.outage(func() error { return o.restart(random, leader) })
 }
 
+// pickFollower returns a random voter that neither leads nor is sending the replica its copy.
 func (o *operator) pickFollower(random *rand.Rand) (*fleet.Node, error) {
 	leader, _, err := o.awaitLeader()
 	followers := slices.DeleteFunc(slices.Clone(o.VoterNodes()), func(n *fleet.Node) bool { return n == leader || n == o.sender.Load() })

@@ -13,7 +13,7 @@ import (
 // oldBytes is less than the old passports take, both in the state and in the Raft log.
 const oldBytes = oldPassports * 1000
 
-// joinSlowly joins the replica over a line so thin that the voters scrub during the copy.
+// joinSlowly joins the replica over a link so slow that the voters scrub while it copies their state.
 func (o *operator) joinSlowly() error {
 	if err := o.awaitTruncatedLogs(); err != nil {
 		return err
@@ -77,6 +77,7 @@ func (o *operator) disturbCopy() error {
 	return o.transferLeadership(newRandom("join"))
 }
 
+// awaitCarried waits until the link to the replica has carried more than so many bytes.
 func (o *operator) awaitCarried(bytes int64) error {
 	return o.await(testkit.Condition("the copy goes on", func() bool { return o.line.carried.Load() > bytes }))
 }

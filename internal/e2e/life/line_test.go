@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// line is a TCP proxy that stands for a long cable. It runs in this process, because not every kernel has netem.
+// line is a TCP proxy that simulates a slow, distant link. It runs in this process, because not every kernel has netem.
 type line struct {
 	delay time.Duration // in each direction
 
@@ -83,6 +83,7 @@ type packet struct {
 	arrival time.Time
 }
 
+// send reads from a connection at the line's rate, and stamps each packet with its time of arrival.
 func (l *line) send(ctx context.Context, from net.Conn, inFlight chan<- packet) {
 	defer close(inFlight)
 	buffer := make([]byte, 16<<10)
@@ -103,6 +104,7 @@ func (l *line) send(ctx context.Context, from net.Conn, inFlight chan<- packet) 
 	}
 }
 
+// deliver writes each packet when it is due, and the line is not stalled.
 func (l *line) deliver(ctx context.Context, inFlight <-chan packet, to net.Conn) {
 	for p := range inFlight {
 		pause(ctx, time.Until(p.arrival))

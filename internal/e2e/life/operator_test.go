@@ -138,6 +138,7 @@ func (o *operator) members() []*fleet.Node {
 	return o.VoterNodes()
 }
 
+// allowCopies sets how many snapshots of the whole state a node may have received.
 func (o *operator) allowCopies(n *fleet.Node, copies int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -169,7 +170,8 @@ func (o *operator) checkNodes() error {
 	return nil
 }
 
-// copiesOf counts in the node's log, because its metric begins anew at each start. joinSlowly fails if the message changes.
+// copiesOf counts the snapshots that a node has installed. It reads the log, because a restart resets the metric.
+// joinSlowly fails if the message changes.
 func copiesOf(n *fleet.Node) int {
 	log, _ := os.ReadFile(n.LogFile()) // a node that never ran has none
 	return strings.Count(string(log), "has installed a copy of another node's state")

@@ -53,7 +53,7 @@ func newPeople(c *country) *people {
 	return &people{country: c, provider: registry.ID(id), providerKey: key, secrets: newSecrets(), played: map[string]int{}}
 }
 
-// arrive lets people come one by one until ctx ends, and waits for the end of their stories.
+// arrive signs up new holders one by one until ctx ends, and waits for the end of their stories.
 func (p *people) arrive(ctx context.Context) {
 	var living sync.WaitGroup
 	defer living.Wait()
@@ -80,6 +80,7 @@ func (p *people) arrive(ctx context.Context) {
 	}
 }
 
+// finish records the end of a holder's story. An error fails the run.
 func (p *people) finish(holder *person, story string, err error) {
 	if err != nil {
 		p.country.check(fmt.Errorf("the story %q of %s: %w", story, holder.id, err))

@@ -29,8 +29,8 @@ var stories = map[string]func(*person) error{
 type person struct {
 	people *people
 	client *client.Client
-	safe   jws.PrivateKey // her stronger rotation key
-	phone  jws.PrivateKey
+	safe   jws.PrivateKey // the stronger rotation key
+	phone  jws.PrivateKey // the everyday rotation key
 	strand registry.Disclosure
 
 	// What the registry has acknowledged.
@@ -57,7 +57,7 @@ func newPerson(all *people, nodes []*fleet.Node) (*person, error) {
 	return &person{people: all, client: c, safe: testkit.Key(), phone: testkit.Key(), strand: strand}, err
 }
 
-// signUp creates her passport with one strand, which the provider accepts.
+// signUp creates the passport with one strand, which the provider accepts.
 func (p *person) signUp() error {
 	rotation := []jws.Multikey{p.safe.Public().Multikey(), p.phone.Public().Multikey()}
 	draft := wallet.Create(fleet.Country, &registry.Record{Kind: registry.Passport, Rotation: rotation})
@@ -102,7 +102,7 @@ func (p *person) removeStrand() error {
 	return nil
 }
 
-// recoverFromTheft lets a thief with her phone take the passport over. The key in her safe undoes that.
+// recoverFromTheft lets a thief take the passport over with the phone's key. The stronger key undoes that.
 func (p *person) recoverFromTheft() error {
 	stolen := time.Now()
 	err := p.update(func(d *wallet.Draft) error {
@@ -169,7 +169,7 @@ func (p *person) sendNext(draft func(*registry.Replay) *wallet.Draft) error {
 	return p.send(draft(history), p.phone)
 }
 
-// history fetches her operations, which must end with the last one that was acknowledged.
+// history fetches the passport's operations, which must end with the last one that was acknowledged.
 func (p *person) history() (*registry.Replay, error) {
 	history, entries, err := p.client.Replay(p.people.country.ctx, p.id)
 	if err != nil {

@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 
 const wallet = "https://wallet.example/" // never fetched: the command line answers its links
 
+// clients has an example shop for each OpenID Connect library.
 var clients = []struct {
 	name, program, source, callback string
 	steal                           bool // passport-openidconnect has a nonce alone, and Auth.js PKCE alone
@@ -46,6 +47,8 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	_, err := os.Stat("node_modules/better-auth")
 	testkit.Need(t, "the npm packages of internal/e2e/logins", err)
 	w := startDemo(t)
+
+	// Start a connector that allows each shop's callback.
 	issuer, shops := localURL(t), map[string]string{}
 	setUp := []string{"connector", "init", "--dir", "c", "--name", "Tea Shop", "--url", issuer}
 	for _, c := range clients {
@@ -58,6 +61,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	w.dcann(t, "org", "accredit", "--accreditation-key", w.vars["operator"], "--yes", company)
 	secret := strings.TrimSpace(read(filepath.Join(w.dir, "c/app.secret")))
 
+	// Create a holder with an email address. Each shop must show the passport and that address.
 	her := w.dcann(t, "wallet", "init", "--sheet", "sheet") + " ada@example.org"
 	w.dcann(t, "vault", "add", "email", "--class", "EmailAddress", "--provider", w.vars["vault"])
 	rogue.Must(0, os.WriteFile(filepath.Join(w.dir, "record"), []byte(`{"id":"1","email":"ada@example.org"}`), 0o600))
@@ -95,11 +99,13 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 			}
 			b := newBrowser(t)
 			if page := b.open(w.login(b, shop), nil); page.body != her {
-				t.Fatalf("%s shows %.2000s: expected %s", page.Request.URL, page.body, her)
+				t.Fatalf("%s shows %.2000s, want %s", page.Request.URL, page.body, her)
 			}
 			if !c.steal {
 				return
 			}
+
+			// A code from one browser's login must not work in another's.
 			thief := newBrowser(t)
 			stolen, own := rogue.Must(url.Parse(w.login(newBrowser(t), shop))), rogue.Must(url.Parse(w.login(thief, shop)))
 			query := own.Query()
@@ -166,7 +172,7 @@ func (w *world) await(t *testing.T, cmd *exec.Cmd, address string) {
 	}
 }
 
-// login begins at a shop, submits the first form of each page, and says yes in her wallet. It returns the shop's callback
+// login begins at a shop, submits the first form of each page, and approves in the wallet. It returns the shop's callback
 // with the code, which is not opened yet.
 func (w *world) login(b *browser, shop string) string {
 	b.Helper()
@@ -198,7 +204,7 @@ func attribute(tag, name string) string {
 	return html.UnescapeString(value)
 }
 
-// browser keeps cookies. It follows redirects, except to her wallet and to an address with a code.
+// browser keeps cookies. It follows redirects, except to the wallet and to an address with a code.
 type browser struct {
 	*testing.T
 	client *http.Client

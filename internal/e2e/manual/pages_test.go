@@ -36,7 +36,9 @@ func TestPages(t *testing.T) {
 	t.Parallel()
 	typed := 0
 	for _, page := range e2e.Pages(t) {
-		if text := e2e.ReadFile(t, page); !slices.Contains([]string{e2e.Runbook, e2e.Disaster, e2e.Installing, e2e.Containers, e2e.FirstDay}, page) && e2e.ShellBlock.MatchString(text) {
+		text := e2e.ReadFile(t, page)
+		hasOwnSuite := slices.Contains([]string{e2e.Runbook, e2e.Disaster, e2e.Installing, e2e.Containers, e2e.FirstDay}, page)
+		if !hasOwnSuite && e2e.ShellBlock.MatchString(text) {
 			typed++
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()
@@ -48,7 +50,7 @@ func TestPages(t *testing.T) {
 		}
 	}
 	if typed < 8 {
-		t.Errorf("%d pages have shell blocks: expected the README and all guides", typed)
+		t.Errorf("%d pages have shell blocks, want the README and all guides", typed)
 	}
 }
 
@@ -83,6 +85,7 @@ echo
 	typePage(t, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
 }
 
+// typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it.
 func typePage(t *testing.T, text string) {
 	t.Helper()
 	// The reader saves a source file where the page shows it.

@@ -86,7 +86,7 @@ func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 
 	answer, err := io.ReadAll(response.Body)
 	if lines := strings.Count(string(answer), "\n"); err != nil || lines != wire.MaxBatch {
-		t.Errorf("%s with %d lines, %v: expected a result for each of %d lines", response.Status, lines, err, wire.MaxBatch)
+		t.Errorf("%s with %d lines, %v, want a result for each of %d lines", response.Status, lines, err, wire.MaxBatch)
 	}
 }
 
@@ -137,7 +137,7 @@ func growRegistry(t *testing.T, dir string, minBytes int64) {
 		size += info.Size()
 	}
 	if size < minBytes {
-		t.Fatalf("the state has %d bytes: expected at least %d", size, minBytes)
+		t.Fatalf("the state has %d bytes, want at least %d", size, minBytes)
 	}
 
 	if err := cgroup.Evict(data); err != nil {
@@ -151,6 +151,7 @@ type server struct {
 	url string
 }
 
+// serve starts a single node with a memory limit in bytes.
 func serve(t *testing.T, dir string, limit int64, env []string, args ...string) *server {
 	t.Helper()
 	return start(t, dir, limit, env, append([]string{"serve", "--dev", "--data", "data"}, args...)...)
@@ -201,7 +202,7 @@ func (s *server) dcann(t *testing.T, args ...string) (r report) {
 		err = json.Unmarshal([]byte(out), &r)
 	}
 	if err != nil {
-		t.Error(err)
+		t.Errorf("dcann %s: %v", strings.Join(args, " "), err)
 	}
 	return r
 }
@@ -214,7 +215,7 @@ func (s *server) readUntil(t *testing.T, done *atomic.Bool, load []string) {
 		answered += r.Items
 		for kind, count := range r.Errors {
 			if !strings.HasPrefix(kind, "429") && !strings.HasPrefix(kind, "503") {
-				t.Errorf("bench %s: %d times %s", load[0], count, kind)
+				t.Errorf("bench %s: %d times %s, want only 429 or 503", load[0], count, kind)
 			}
 		}
 	}

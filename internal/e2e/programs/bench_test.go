@@ -37,19 +37,19 @@ func TestBenchmarkTools(t *testing.T) {
 			t.Fatalf("bench %s printed %q: %v", strings.Join(args, " "), out, err)
 		}
 		if len(r.Errors) > 0 {
-			t.Errorf("bench %s: %v", strings.Join(args, " "), r.Errors)
+			t.Errorf("bench %s: got the errors %v, want none", strings.Join(args, " "), r.Errors)
 		}
 		return r
 	}
 	key := filepath.Join(data, "accreditation.pem")
 	first := bench("fill", "-n", "120", "--batch", "50", "--ids", ids, "--accept", "5", "--accreditation-key", key)
 	if first.New != 120 || first.Accepted != 5 {
-		t.Errorf("fill made %d passports and %d acceptances: expected 120 and 5", first.New, first.Accepted)
+		t.Errorf("fill made %d passports and %d acceptances, want 120 and 5", first.New, first.Accepted)
 	}
 	// A second fill continues the first one, with the same provider.
 	again := bench("fill", "-n", "200", "--ids", ids, "--accreditation-key", key)
 	if again.New != 80 || again.Passports != 200 || again.Provider != first.Provider {
-		t.Errorf("fill went on with %d passports and provider %s: expected 80 and %s", again.New, again.Provider, first.Provider)
+		t.Errorf("fill went on with %d passports and provider %s, want 80 and %s", again.New, again.Provider, first.Provider)
 	}
 	lines, err := os.ReadFile(ids)
 	if err != nil {
@@ -57,7 +57,7 @@ func TestBenchmarkTools(t *testing.T) {
 	}
 	all := strings.Fields(string(lines))
 	if len(all) != 200 {
-		t.Fatalf("%d identifiers in the file: expected 200", len(all))
+		t.Fatalf("%d identifiers in the file, want 200", len(all))
 	}
 	if _, body := get(t, url+"/v1/records/"+all[3]); !strings.Contains(body, `"endpoint":"https://vault.example/`) {
 		t.Errorf("an accepted strand of an accredited provider shows no endpoint: %s", body)
@@ -74,10 +74,10 @@ func TestBenchmarkTools(t *testing.T) {
 	}
 	answered("resolve", "--dist", "zipf")
 	if r := answered("resolve", "--rate", "200"); r.Requests > 61 {
-		t.Errorf("resolve at 200 a second for 0.3 s: %d answers", r.Requests)
+		t.Errorf("resolve at 200 a second for 0.3 s: %d answers, want at most 61", r.Requests)
 	}
 	if r := answered("batch", "--size", "150"); r.Items != 150*r.Requests {
-		t.Errorf("batch: %d items in %d answers of 150", r.Items, r.Requests)
+		t.Errorf("batch: got %d items in %d answers, want 150 in each", r.Items, r.Requests)
 	}
 	if r := bench("write", "--presign", "70", "--duration", "10m", "--conns", "4"); r.Requests != 70 {
 		t.Errorf("write: %d of 70 operations were taken", r.Requests)
@@ -109,7 +109,7 @@ func checkReference(t *testing.T, url, id, sample string) {
 	}
 	defer answer.Body.Close()
 	if body, err := io.ReadAll(answer.Body); err != nil || answer.StatusCode != 201 || !strings.Contains(string(body), `"position":`) {
-		t.Errorf("the reference answers a write with %d %s %v: expected the node's 201", answer.StatusCode, body, err)
+		t.Errorf("the reference answers a write with %d %s %v, want the node's 201", answer.StatusCode, body, err)
 	}
 }
 
@@ -122,7 +122,7 @@ func get(t *testing.T, url string) (http.Header, string) {
 	defer answer.Body.Close()
 	body, err := io.ReadAll(answer.Body)
 	if err != nil || answer.StatusCode != 200 {
-		t.Fatalf("%s: %d %s %v", url, answer.StatusCode, body, err)
+		t.Fatalf("GET %s: got %d %s, %v, want 200", url, answer.StatusCode, body, err)
 	}
 	return answer.Header, string(body)
 }

@@ -27,6 +27,7 @@ type clusterRun struct {
 	pids map[string]int
 }
 
+// runCluster starts the script, and reads each node's URL and process ID from its output.
 func runCluster(t *testing.T, dir string, port int) clusterRun {
 	t.Helper()
 	ignored := []string{"DCANN_HTTP=127.0.0.1:1"} // must not apply to these nodes
@@ -56,11 +57,11 @@ func TestClusterScript(t *testing.T) {
 	r := runCluster(t, dir, port)
 	for name, url := range r.urls {
 		if status := statusOf(t, url+"/readyz"); status != http.StatusOK {
-			t.Errorf("node %s is not ready: %d", name, status)
+			t.Errorf("/readyz of %s: got %d, want 200", name, status)
 		}
 	}
 	if want := fmt.Sprintf("http://127.0.0.1:%d", port+1); r.urls["n1"] != want {
-		t.Errorf("n1 is at %s: expected %s", r.urls["n1"], want)
+		t.Errorf("n1 is at %s, want %s", r.urls["n1"], want)
 	}
 	key := filepath.Join(dir, "alice.pem")
 	e2e.Run(t, "", nil, dcann, "key", "new", "--out", key)
@@ -73,7 +74,7 @@ func TestClusterScript(t *testing.T) {
 		t.Errorf("no replica among the members:\n%s", status)
 	}
 	if code := r.Stop(os.Interrupt); code != 130 {
-		t.Errorf("exit code %d after Ctrl-C: expected 130", code)
+		t.Errorf("exit code %d after Ctrl-C, want 130", code)
 	}
 	for name, pid := range r.pids {
 		if err := syscall.Kill(pid, 0); !errors.Is(err, syscall.ESRCH) {
@@ -82,7 +83,7 @@ func TestClusterScript(t *testing.T) {
 	}
 	again := runCluster(t, dir, port)
 	if status := statusOf(t, again.urls["n3"]+"/v1/records/"+id); status != http.StatusOK {
-		t.Errorf("status %d for a passport of the run before: expected 200", status)
+		t.Errorf("status %d for a passport of the run before, want 200", status)
 	}
 }
 
@@ -91,7 +92,7 @@ func TestClusterScriptUsage(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"--port", "1"}, {"--base-port"}, {"--base-port", "x"}, {"--base-port", "65500"}, {"-d"}} {
 		if r := proc.Run(t, exec.Command("bash", append([]string{"scripts/cluster.sh"}, args...)...)); r.Code != 2 {
-			t.Errorf("cluster.sh %v: exit code %d, expected 2\n%s", args, r.Code, r.Stderr)
+			t.Errorf("cluster.sh %v: exit code %d, want 2\n%s", args, r.Code, r.Stderr)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (r recipe) cmd(text, passport string) *exec.Cmd {
 	return r.scene.command(r.command[0], slices.Concat(r.command[1:], []string{text, passport, r.scene.variables["shop"]})...)
 }
 
-// testGrants runs each program of docs/recipes on each token, and on those of a bad day.
+// testGrants runs each program of docs/recipes on each token, and with clock skew and a changed key.
 func (s *scene) testGrants(t *testing.T) {
 	shown := programBlock.FindStringSubmatch(e2e.ReadFile(t, "docs/resolving.md"))
 	if shown[1] != e2e.ReadFile(t, "docs/recipes/"+shown[2]) {
@@ -65,7 +65,7 @@ func (s *scene) testGrants(t *testing.T) {
 	var tokens []token
 	check(t, json.Unmarshal([]byte(s.shell(t, `node tokens.mjs "$DCANN_REGISTRY" "$shop" "$vault"`)), &tokens))
 
-	// The URL of her data is where the shop really finds her files.
+	// A recipe must print the URL at which the shop really finds the holder's files.
 	listed := s.shell(t, `echo "$grant" > demo.grant; dcann fetch ls --key "$shop_key" demo.grant`)
 	folder, _, _ := strings.Cut(listed, "purchase/")
 	endpoint := folder[:strings.Index(folder, "/s/")+1]
@@ -106,6 +106,8 @@ func (r recipe) testBadDay(t *testing.T, endpoint string) {
 
 	key, err := wallet.ReadKey(filepath.Join(h.wallet, "keys", "grant.pem"))
 	check(t, err)
+
+	// dated signs the grant again. iat and exp are seconds from now.
 	dated := func(iat, exp int64) string {
 		content := first.Content
 		content.Iat = time.Now().Unix() + iat
@@ -117,7 +119,7 @@ func (r recipe) testBadDay(t *testing.T, endpoint string) {
 	r.expectOutput(t, "her clock is 60 s ahead", dated(60, 86400), passport, url)
 	r.expectOutput(t, "the grant has just ended by the company's clock", dated(-86400, -1), passport, url)
 
-	// The resolver has cached her first key for a minute.
+	// The resolver has cached the holder's first key for a minute.
 	h.loseDevice(t)
 	h.approve(t)
 	r.expectOutput(t, "the first try with her new device", h.grant.Text(), passport, url)

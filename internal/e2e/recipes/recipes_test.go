@@ -69,7 +69,7 @@ func (s *scene) testGeneratedClient(t *testing.T) {
 
 	reads := readsIn(t, specification)
 	if len(reads) < 20 {
-		t.Fatalf("openapi.yaml has the reads %q: expected at least 20", reads)
+		t.Fatalf("openapi.yaml has the reads %q, want at least 20", reads)
 	}
 	for _, read := range reads {
 		if !slices.Contains(called, read) {

@@ -17,12 +17,12 @@ import (
 
 const (
 	suite           = "internal/e2e/recipes"
-	resolverAddress = "127.0.0.1:7506" // on the page
+	resolverAddress = "127.0.0.1:7506" // in docs/resolving.md
 )
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
-// scene is a company's project outside the checkout, and the servers that the page starts.
+// scene is a company's project outside the checkout, and the servers that docs/resolving.md starts.
 type scene struct {
 	dir       string            // has the programs of docs/recipes, those of testdata, and the installed client
 	compilers map[string]string // the paths of tsc, by a name for its version

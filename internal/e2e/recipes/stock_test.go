@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// library is a row of the page's table.
+// library is a row of the table of JWT libraries in docs/resolving.md.
 type library struct {
 	name         string
 	command      []string // takes the name, the URL of a JWK Set and a token; exits with 0 if the library accepts that
@@ -48,7 +48,7 @@ func stockLibraries(t *testing.T) []library {
 	return libraries
 }
 
-// TestStockLibraries checks all that the page's table says.
+// TestStockLibraries checks that each library accepts and rejects the grants that the table says.
 func TestStockLibraries(t *testing.T) {
 	t.Parallel()
 	libraries := stockLibraries(t)
@@ -84,7 +84,7 @@ func TestStockLibraries(t *testing.T) {
 	expect("a grant with another's signature", h.grant.Iss, strings.Join(parts, "."), none)
 }
 
-// grantWithEd25519 lists a second key, and signs her last grant with that.
+// grantWithEd25519 lists a second key, and signs the holder's last grant with that.
 func (h *holder) grantWithEd25519(t *testing.T) *grant.Grant {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "older.pem")

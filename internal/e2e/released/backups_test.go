@@ -41,7 +41,7 @@ func (s *site) nightly(b backedUp) (file, said string) {
 func (s *site) hasBackups(b backedUp, when string, want ...string) {
 	s.t.Helper()
 	if got, _ := filepath.Glob(s.path(b.dir() + "/*")); !slices.Equal(got, want) {
-		s.t.Fatalf("%s, %s has the backups %q: expected %q", when, b.name, got, want)
+		s.t.Fatalf("%s, %s has the backups %q, want %q", when, b.name, got, want)
 	}
 }
 
@@ -77,7 +77,7 @@ func (s *site) upgradeExpiresBackups(b backedUp) []string {
 		if night == 0 {
 			s.must(os.Remove(lost)) // it must still exist
 		} else if strings.Contains(said, "WARNING") {
-			s.t.Errorf("after the upgrade, the backup of %s says %q: expected no warning", b.name, said)
+			s.t.Errorf("after the upgrade, the backup of %s says %q, want no warning", b.name, said)
 		}
 
 		left = []string{previous, file}
@@ -91,6 +91,7 @@ func (s *site) upgradeExpiresBackups(b backedUp) []string {
 	return left
 }
 
+// restoreKeepsBackups restores a server. Its earlier backups must outlast --keep, until the operator runs the advised command.
 func (s *site) restoreKeepsBackups(b backedUp, earlier []string) {
 	s.prints("the rehearsal passed", "%s restore --config %s --rehearse %sscratch old.backup", b.command, b.settings, b.command)
 	line := s.end(b.name, syscall.SIGKILL)

@@ -19,6 +19,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+// In each test, a released program stores data and is killed. The current program must then serve the same data.
+
 // newCompany registers an organisation whose domain is the address and whose key is in sign.pem, and waits for its accreditation.
 func (s *site) newCompany(address, flags string) (id string) {
 	s.t.Helper()
@@ -63,10 +65,12 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 		s.run("org update --key shop.pem --use DeliveryOfGoods:TelephoneNumber %s", g.shop)
 		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", g.shop)
 		s.run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
+
 		s.start("login", "demo login --http %s", login)
 		s.start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
 			"--oidc-issuer http://%s --oidc-client-id dcann", attestor, address, login)
 		s.awaitText("http://"+address+"/readyz", "")
+
 		s.must(s.getLink("alice", attestor))
 		links := s.jsonValues(s.run("link list -o json"))
 		s.end("gate", syscall.SIGKILL)
@@ -78,6 +82,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 		s.awaitText(g.readyz, "")
 		s.awaitText("http://"+address+"/readyz", "")
 		s.keeps("links", links, s.jsonValues(s.run("link list -o json")))
+
 		ask := s.run("request --key shop-sign.pem --purpose DeliveryOfGoods --link mobile:phone_number --life P1D "+
 			"--redirect-uri https://shop.example/back %s", g.shop)
 		back := s.run("grant approve --yes %s", ask)
@@ -86,7 +91,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 		}
 		err := s.getLink("alice", fmt.Sprintf("--wallet bob --provider %s %s", g.vault, attestor))
 		if err == nil || !strings.Contains(err.Error(), "linked to another passport") {
-			t.Errorf("a second passport asks for her account: %v, expected a refusal", err)
+			t.Errorf("linking the same account to a second passport: got %v, want a refusal", err)
 		}
 	})
 }
@@ -108,6 +113,7 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 		})
 		s.run("wish add bicycle --until 2099-03")
 		offers, wishes := s.jsonValues(s.run("offer list -o json")), s.jsonValues(s.run("wish list -o json"))
+
 		s.env = append(s.env, "DCANN_WALLET_URL=http://"+localhost(host)+"/")
 		s.start("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
 		s.awaitText("http://"+localhost(host)+"/v1/offers", company)
@@ -162,6 +168,8 @@ func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
 			s.must(os.Remove(s.path("club/admin.sock")))
 			s.must(os.CopyFS(s.path(copyTo), os.DirFS(s.path("club"))))
 		}
+
+		// The release leaves three directories: before publishing, after it, and with the marker file alone.
 		serve("club")
 		s.run("compare answer --yes %s age=34 value=1200", club)
 		s.awaitMember()

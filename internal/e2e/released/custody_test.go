@@ -51,7 +51,7 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 	}, digestless, last)
 }
 
-// The store goes back, and the journal of the release does not. Today's gate must replay that journal.
+// The gate's store is rolled back, but the release's journal is not. The current gate must replay that journal.
 func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		g := s.startGate()
@@ -65,9 +65,12 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 		s.awaitText(g.readyz, "")
 		s.run("grant revoke %s", g.revocable)
 		s.run("vault rm purchases/late")
+
 		s.end("gate", syscall.SIGTERM)
 		s.must(os.RemoveAll(s.path("gate")))
 		s.must(os.Rename(s.path("snapshot"), s.path("gate")))
+
+		// Corrupt one stored file.
 		s.must(filepath.WalkDir(s.path("gate"), func(path string, _ os.DirEntry, err error) error {
 			if text, _ := os.ReadFile(path); string(text) == "the file damaged\n" {
 				return os.WriteFile(path, []byte("the file DAMAGED\n"), 0o600)
@@ -78,7 +81,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 		s.dcann = s.today
 		s.start("gate", "%s", g.gate)
 		s.awaitText(g.readyz, "")
-		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept") // before the wallet can repeat its ending
+		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept") // before the wallet can repeat the revocation
 		s.prints("the file a%20b", "vault get %s", "purchases/a%20b")
 		s.refuses("damaged: ", "vault get purchases/damaged")
 		if listed := s.run("vault ls purchases"); strings.Contains(listed, "late") {

@@ -32,6 +32,7 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 		s.awaitHealthy(urls)
 	}
 
+	// Erase a passport under the release, which leaves its key in the files until the next scrub.
 	key := regexp.MustCompile(`z6Mk(\w+)`).FindStringSubmatch(s.run("key new --out carol.pem"))[1]
 	carol := s.run("passport create --rotation carol.pem")
 	s.run("passport deactivate --key carol.pem %s", carol)

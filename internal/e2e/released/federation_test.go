@@ -16,7 +16,7 @@ type network struct {
 	cosigners        map[string]string // the witness of each country, and the auditor
 }
 
-// startNetwork directs all commands to xa.
+// startNetwork starts the servers of a network, and directs all commands to xa.
 func (s *site) startNetwork() network {
 	s.t.Helper()
 	n := network{xa: s.found("xa", 1)[0], xb: s.found("xb", 1)[0], cosigners: map[string]string{}}
@@ -69,6 +69,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		s.run("strand add --registry %s --key bob.pem --provider %s %s %s", n.xb, vault, publicStrand, bob)
 		s.run("strand accept --key vault-sign.pem --id purchases %s", bob)
 		s.run("passport move --registry %s --key bob.pem --to xa %s", n.xb, bob)
+
 		record := "/v1/records/" + bob
 		s.awaitText(n.resolver+record, `"origin":"xa.example/xa"`)
 		s.awaitText(n.resolver+record, "https://vault.example/s/1/")
@@ -77,9 +78,11 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 			s.awaitText(n.resolver+path, `"organisation":{"status":"active"`)
 		}
 		atHome := s.jsonValues(s.awaitText(n.xa+record, ""))
+
 		s.run("zone propose --dir zone --status xb=leaving --reason drill --decision 2 --out second.json")
 		s.run("zone sign --dir zone --zone-root zone/1.root.json --key anna.pem second.json")
 
+		// Stop the release's servers, and record what they last answered.
 		lines, cosigned := map[string]string{}, map[string]string{}
 		for _, name := range []string{"xa/n1", "xb/n1", "keeper"} {
 			lines[name] = s.end(name, syscall.SIGKILL)
@@ -105,6 +108,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 			s.keepsSizes(name, cosigned[name], s.awaitText(url, "cosigned up to size"))
 		}
 
+		// With everything running again, the zone and the passport can still be changed.
 		for _, name := range []string{"keeper", "xa/n1", "xb/n1"} {
 			s.start(name, "%s", lines[name])
 		}

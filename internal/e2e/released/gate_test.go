@@ -21,11 +21,13 @@ type grants struct {
 // localhost returns an address of 127.0.0.1 as the record of a test country may have it.
 func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
+// startGate starts a node and a gate with the program in use, and stores the files "kept" and "deleted" and two grants.
 func (s *site) startGate(flags ...string) (g grants) {
 	s.t.Helper()
 	s.oneNode()
 	s.save("trust.txt", s.run("trust"))
 	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
+
 	s.newKeys("vault", "vault-sign")
 	address := s.addressOn("127.0.0.1")
 	g.vault = s.run("org create --rotation vault.pem --sign-key vault-sign.pem --name Vault --role provider --endpoint http://%s/",
@@ -34,6 +36,7 @@ func (s *site) startGate(flags ...string) (g grants) {
 	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", g.vault)
 	g.shop = s.newShop()
 	s.run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
+
 	g.gate = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
 		g.vault, address)
 	for _, flag := range flags {
@@ -60,7 +63,7 @@ func (s *site) startGate(flags ...string) (g grants) {
 	return g
 }
 
-// goesOnGranting checks the files, that the first grant is revoked and the second lives, and that the chains go on.
+// goesOnGranting checks the files, that the first grant is revoked and the second lives, and that new receipts are written.
 func (s *site) goesOnGranting() {
 	s.t.Helper()
 	s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
@@ -105,7 +108,7 @@ func TestReleasedGateBackupRestores(t *testing.T) {
 		s.run("gate restore --data gate --revocations revocations gate.backup")
 		s.start("gate", "%s", g.gate)
 		s.awaitText(g.readyz, "")
-		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // assertions of the restore's second are refused
+		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // the gate refuses logins within the second of the restore
 		s.goesOnGranting()
 	})
 }

@@ -27,7 +27,7 @@ func nextRelease(t *testing.T) (program string) {
 	t.Helper()
 	dir := t.TempDir()
 	replace := map[string]string{}
-	for path, change := range map[string][2]string{
+	for path, change := range map[string]struct{ from, to string }{
 		"registry/payload.go": {"type recordJSON struct {\n", "type recordJSON struct {\n\tMotto, Forgotten *string\n"},
 		"registry/state/level.go": {"var additions = []addition{", `var additions = []addition{
 	{MaxLevel, "record.Motto", func(object any) bool {
@@ -44,9 +44,9 @@ func nextRelease(t *testing.T) (program string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		next := strings.Replace(string(text), change[0], change[1], 1)
+		next := strings.Replace(string(text), change.from, change.to, 1)
 		if next == string(text) {
-			t.Fatalf("%s has no %q: this test is to follow it", path, change[0])
+			t.Fatalf("%s no longer contains %q: update this test's patch", path, change.from)
 		}
 		next = strings.Replace(next, fmt.Sprintf("MaxLevel   = %d", state.MaxLevel), fmt.Sprintf("MaxLevel   = %d", state.MaxLevel+1), 1)
 		next = strings.Replace(next, "import (\n\t\"fmt\"\n", "import (\n\t\"fmt\"\n\t\"strings\"\n", 1)
@@ -119,6 +119,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	}
 	s.await(func() error { return s.lead("n1") })
 
+	// A field that is tied to the next level is refused by every node.
 	motto := newcomerWith(t, "Motto")
 	for i, says := range []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at level %d and the feature needs level %d",
@@ -132,6 +133,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	}
 	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
 
+	// A field that is not tied to it gets into the log. The old node must exit rather than diverge.
 	s.must(s.submit(urls[1], newcomerWith(t, "Forgotten")))
 	stops := func() {
 		t.Helper()
@@ -140,7 +142,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 		n3.Wait()
 		const why = "upgrade this node to their release"
 		if log := n3.Log(); !strings.Contains(log, why) || !strings.Contains(log, "/record/Forgotten: unknown member") || n3.Wait() <= 0 {
-			t.Fatalf("expected that n3 ends, and says what it cannot read, and %q", why)
+			t.Fatalf("n3 ended with code %d, want a failure that names the field and says %q; its log:\n%s", n3.Wait(), why, log)
 		}
 	}
 	stops()
@@ -150,6 +152,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	s.serve("xa/n3")
 	stops() // it cannot get past that entry
 
+	// After its upgrade, n3 catches up.
 	s.dcann = next
 	s.serve("xa/n3")
 	s.await(testkit.Condition("n1 hears that all know the next level", func() bool {

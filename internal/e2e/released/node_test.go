@@ -86,6 +86,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	}, first, last)
 }
 
+// overview returns the output of dcann cluster status at n1.
 func (s *site) overview() (o wire.Overview, err error) {
 	out, err := s.try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
 	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))

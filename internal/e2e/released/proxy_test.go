@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Today's commands must tell the last gate without a mark from the nginx in front of it.
+// An older gate does not mark its responses with a header. The current commands must still tell them from those of nginx.
+// This runs a test of cmd/dcann against the last such release.
 func TestClientDistinguishesReleasedGateFromNginx(t *testing.T) {
 	t.Parallel()
 	program, err := released.Release("895a4e1f1952f79a5cad9d76f064d2d49ef038ad").Binary(t.Context())
@@ -22,6 +23,6 @@ func TestClientDistinguishesReleasedGateFromNginx(t *testing.T) {
 	out, err := proc.Check(t.Context(), exec.Command("go", "test", "-tags", "e2e", "../../../cmd/dcann", "-v", "-timeout", "50m",
 		"-run", "^"+test+"$", "-gate-program", program))
 	if err != nil || !strings.Contains(out, "--- PASS: "+test) {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("the test against the released gate did not pass: %v\n%s", err, out)
 	}
 }

@@ -139,7 +139,7 @@ func (s *site) jsonValues(text string) (values []any) {
 		values = append(values, v)
 	}
 	if len(values) == 0 {
-		s.t.Fatalf("%q: expected JSON", text)
+		s.t.Fatalf("got %q, want JSON", text)
 	}
 	return values
 }
@@ -170,10 +170,10 @@ func (s *site) keeps(path string, before, after any) {
 			return
 		}
 	}
-	s.t.Errorf("%s is %v: it was %v", path, after, before)
+	s.t.Errorf("%s: got %v, want %v as before", path, after, before)
 }
 
-// goesOn checks that xa is sound, and that it builds on the records with the keys of before.
+// goesOn checks that xa is consistent, and that the existing keys can still change the records.
 func (s *site) goesOn(r records) {
 	s.t.Helper()
 	s.run("cluster check --full --admin unix:xa/n1/data/admin.sock")

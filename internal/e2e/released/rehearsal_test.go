@@ -51,7 +51,7 @@ func startProduction(t *testing.T) *production {
 	p.must(restored.Err())
 	for _, want := range []string{localhost(p.text("application")) + "; events that wait: 1", "call the vault " + p.vault} {
 		if !strings.Contains(restored.Stderr, want) {
-			t.Errorf("the connector's restore says %q: expected %q", restored.Stderr, want)
+			t.Errorf("the connector's restore says %q, want %q", restored.Stderr, want)
 		}
 	}
 	p.start("connector", "%s", line)
@@ -138,7 +138,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 	for _, b := range backedUpServers {
 		out, calls := p.traced("%s restore --config %s --rehearse %s last%s", b.command, b.settings, t.TempDir(), b.command)
 		if !strings.Contains(out, "the rehearsal passed, and took") || !strings.Contains(out, findings[b.name]) || len(calls) > 0 {
-			t.Errorf("the rehearsal of %s prints %q, and calls %q: expected %q, and no call", b.name, out, calls, findings[b.name])
+			t.Errorf("the rehearsal of %s prints %q, and calls %q, want %q, and no call", b.name, out, calls, findings[b.name])
 		}
 	}
 

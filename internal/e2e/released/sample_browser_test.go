@@ -10,6 +10,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+// This file has the browser wallet's part of the registry sample. Each store script runs with a release's JavaScript, and the
+// matching open script with the current one.
+
 // browser runs a script at the site, with the browser wallet that belongs to the program in use.
 func (s *site) browser(script string, args ...string) {
 	s.t.Helper()
@@ -36,7 +39,7 @@ const device = { decoys: keys.decoys };
 for (const use of ['rotation', 'grant', 'auth']) device[use] = await client.fromCryptoKeys(keys[use]);
 `
 
-// wishes keeps her vault in the site's directory. Only the passport and the vault are stand-ins, so the key, the format and
+// wishes is the start of the two scripts below. Its vault is the site's directory. Only the passport and the vault are stand-ins, so the key, the format and
 // the names of the strand and the file are the wallet's own. The passport has the strand that registry/FORMAT.md names.
 const wishes = `
 const vault = { async send(route, { method, body }) {
@@ -55,7 +58,7 @@ const (
 	openWishes  = wishes + `same(await readWishes(session), [{ text: 'a bicycle' }]);`
 )
 
-// storePasskey makes a passport without a sheet, in the steps of registry/FORMAT.md. She then has only the passkey's handle
+// storePasskey makes a passport without a sheet, in the steps of registry/FORMAT.md. The holder then has only the passkey's handle
 // and secret.
 const storePasskey = `
 const registry = new client.Registry(url);

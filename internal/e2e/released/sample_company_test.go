@@ -18,6 +18,9 @@ import (
 	"golang.org/x/oauth2"
 )
 
+// This file has the connector's and the accreditation desk's parts of the vault sample. A release runs the store functions once.
+// The open functions check the stored result with the current program.
+
 // visit sends a form, or GET without one. It follows no redirect, and returns the answer's body and location.
 func (s *site) visit(jar http.CookieJar, address string, form url.Values) (body, location string) {
 	s.t.Helper()
@@ -84,7 +87,7 @@ func (s *site) refuseWebhooks(address string) (next func() []any) {
 	}
 }
 
-// storeConnector signs her in at a connector, with a permission for her purchases.
+// storeConnector signs the holder in at a connector, with a permission for purchases.
 func (s *site) storeConnector() {
 	public, api, application := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
 	issuer, callback := "http://"+localhost(public), "http://"+localhost(application)+"/callback"
@@ -104,7 +107,7 @@ func (s *site) storeConnector() {
 	}.Encode(), nil)
 	_, link := s.visit(jar, issuer+"/wallet", url.Values{"login": {s.field(page, "login")}, "wallet": {"https://wallet.example/"}})
 	if _, back := s.visit(jar, s.run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
-		s.t.Fatalf("the login ends at %s: expected a code", back)
+		s.t.Fatalf("the login ends at %s, want a code", back)
 	}
 	s.notes.Shown["webhook"], s.notes.Shown["customers"] = webhook(), s.customers(api)
 	s.notes.Texts["connector"], s.notes.Texts["connector address"] = company, public
@@ -157,7 +160,7 @@ func (s *site) logsInAsBefore() {
 		tooLittle, enough = "", "&nonce=2"
 	}
 	if _, back := s.visit(nil, authorize+tooLittle, nil); !strings.Contains(back, "PKCE+is+required") {
-		s.t.Errorf("a login with too little leads to %q: expected its refusal", back)
+		s.t.Errorf("a login with too little leads to %q, want its refusal", back)
 	}
 	s.await(func() error { // the accreditation may not be proved yet
 		page, back := s.visit(nil, authorize+enough, nil)
@@ -168,7 +171,7 @@ func (s *site) logsInAsBefore() {
 	})
 }
 
-// storeDesk has the clerk ask one applicant for papers, and approve another. Her decisions are not signed yet.
+// storeDesk has the clerk ask one applicant for papers, and approve another. The decisions are not signed yet.
 func (s *site) storeDesk() {
 	s.notes.Texts["desk"] = s.addressOn("127.0.0.1")
 	s.start("desk", "org desk --data desk --http %s", s.text("desk"))
@@ -193,6 +196,7 @@ func (s *site) awaitDesk() string {
 	return s.read("desk/link.txt")
 }
 
+// openDesk checks that the clerk's notes are still there, and that the stored decisions can be submitted.
 func (s *site) openDesk() {
 	s.resume("desk")
 	for _, name := range []string{"Apples", "Pears"} {

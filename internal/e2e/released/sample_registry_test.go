@@ -16,8 +16,8 @@ func TestStoredRegistryOpens(t *testing.T) {
 	sample(t, "registry", "2bd6f12", storeRegistry, openRegistry)
 }
 
-// The restart flushes the first half of the entries into the state. The second half is only in the Raft log when the node
-// is killed.
+// storeRegistry has a release write a registry, wallets and backups, with each feature that the release has.
+// The restart flushes the first half of the entries into the state. The second half is only in the Raft log when the node is killed.
 func storeRegistry(s *site) {
 	url := s.oneNode()
 	r := s.fill(func() { s.restart(url, syscall.SIGTERM) })
@@ -67,6 +67,7 @@ func storeRegistry(s *site) {
 	}
 }
 
+// openRegistry checks that the current program gives the recorded answers: after a start, an upgrade and a restore.
 func openRegistry(s *site) {
 	r := records{s.text("vault"), s.text("shop"), s.text("alice"), s.text("deactivated"), s.text("erased")}
 	if tables, _ := filepath.Glob(s.path("xa/n1/data/state/*.sst")); len(tables) == 0 {
@@ -96,6 +97,7 @@ func openRegistry(s *site) {
 	s.goesOn(r)
 }
 
+// openWallets uses each key, proof, export and recovery sheet that the release has stored.
 func (s *site) openWallets() {
 	if !s.since("2f6334b") {
 		return
@@ -118,7 +120,7 @@ func (s *site) openWallets() {
 	if s.since("ff90e8a") {
 		text, err := os.ReadFile(s.path("sheet.txt"))
 		s.must(err)
-		// The browser saves a sheet with other notes: in her language, and with its address.
+		// The browser saves a sheet with other notes: in the holder's language, and with its address.
 		s.save("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
 			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))
 		for _, name := range []string{"sheet", "browser"} {

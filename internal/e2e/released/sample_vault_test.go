@@ -13,7 +13,8 @@ import (
 
 func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", "ff90e8a", storeVault, openVault) }
 
-// storeVault revokes a grant after the gate's backup, so only the journal has that for a restore.
+// storeVault has a release write a gate's data, with each feature that the release has. It revokes a grant after the backup,
+// so a restore must take that revocation from the journal.
 func storeVault(s *site) {
 	g := s.startGate()
 	s.notes.Texts["vault"], s.notes.Texts["shop"], s.notes.Texts["gate"] = g.vault, g.shop, strings.TrimSuffix(g.readyz, "/dcann/readyz")
@@ -34,6 +35,7 @@ func storeVault(s *site) {
 	}
 }
 
+// openVault checks the stored gate with the current program, and again after a restore from the stored backup.
 func openVault(s *site) {
 	s.env = append(s.env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
 	s.run("org update --key vault.pem --endpoint %s/ %s", localhost(s.text("gate")), s.text("vault"))
@@ -42,7 +44,7 @@ func openVault(s *site) {
 		s.awaitText(s.text("gate")+"/dcann/readyz", "")
 	}
 	serves := func() {
-		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // assertions of a restore's second are refused
+		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // the gate refuses logins within the second of a restore
 		s.prints("the file kept", "vault get purchases/kept")
 		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
 	}
@@ -74,7 +76,7 @@ func openVault(s *site) {
 	}
 }
 
-// storeBenefits has one company attest her number, make an offer, and publish a table with her answer.
+// storeBenefits stores an attested phone number, an offer, a wish, and a coalition's table with the holder's answer.
 func (s *site) storeBenefits() {
 	attestor, login, coalition := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
 	company := s.newCompany(attestor, "--role attestor")
@@ -126,7 +128,7 @@ func (s *site) openBenefits() {
 	s.awaitText("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
 }
 
-// grantRecords returns a grant of her purchases to the shop, as records.
+// grantRecords returns a grant of the holder's purchases to the shop, as records.
 func (s *site) grantRecords() string {
 	link := s.run("request --key shop-sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --shape purchase "+
 		"--since 2026-01 --action read,append --life P90D --redirect-uri https://shop.example/back %s", s.text("shop"))
@@ -134,7 +136,7 @@ func (s *site) grantRecords() string {
 }
 
 // storeRecords gives a grant with a shape, which raises the gate's store to version 2. The shop appends a signed record, and
-// she saves her copy.
+// the holder exports a copy of the vault.
 func (s *site) storeRecords() {
 	s.save("records.grant", s.grantRecords())
 	s.save("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
@@ -151,7 +153,7 @@ func (s *site) openRecords() {
 	s.stillShows(readRecords)
 }
 
-// openCopy leaves a dead vault with her copy.
+// openCopy kills the gate, and moves the strand to another vault from the exported copy.
 func (s *site) openCopy() {
 	s.end("gate", syscall.SIGKILL)
 	s.run("strand move purchases --wallet another --to %s --from-copy copy.zip --yes --retry 0", s.secondVault())

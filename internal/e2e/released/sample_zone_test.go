@@ -11,7 +11,7 @@ func TestStoredZoneOpens(t *testing.T) { sample(t, "zone", "2f6334b", storeZone,
 
 var cosigners = []string{"xa", "xb", "auditor"}
 
-// storeZone moves a passport between two countries, under the eyes of their witnesses, an auditor and a resolver.
+// storeZone moves a passport between two countries, watched by their witnesses, an auditor and a resolver.
 func storeZone(s *site) {
 	n := s.startNetwork()
 	shop := s.newShop()
@@ -20,6 +20,7 @@ func storeZone(s *site) {
 	s.run("passport move --registry %s --key bob.pem --to xa %s", n.xb, bob)
 	s.awaitText(n.resolver+"/v1/records/"+bob, `"origin":"xa.example/xa"`)
 	s.awaitText(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"active"`)
+
 	s.notes.Texts["bob"], s.notes.Texts["shop"] = bob, shop
 	s.notes.Shown["bob"] = s.jsonValues(s.awaitText(n.xa+"/v1/records/"+bob, ""))
 	for _, name := range cosigners {
@@ -28,7 +29,7 @@ func storeZone(s *site) {
 	s.notes.Texts["start resolver"] = s.end("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
 }
 
-// The board renews the zone, with the new addresses. The cosigners start while the registries are down, so their sizes come
+// openZone renews the stored zone with the new addresses. The cosigners start while the registries are down, so their sizes come
 // from the files of the release.
 func openZone(s *site) {
 	for _, c := range []string{"xa", "xb"} {
@@ -40,6 +41,7 @@ func openZone(s *site) {
 		s.run("zone sign --dir zone --zone-root zone/1.root.json --key %s.pem second.json", member)
 	}
 	s.run("zone publish --dir zone --key online.pem second.json")
+
 	s.resume("keeper")
 	s.awaitText(s.text("keeper")+"/zone/timestamp.json", "signed")
 	s.env = append(s.env, "DCANN_ZONE="+s.text("keeper")+"/zone", "DCANN_ZONE_ROOT=zone/1.root.json", "DCANN_ZONE_REFRESH=1s",
@@ -53,6 +55,7 @@ func openZone(s *site) {
 	bob := s.text("bob")
 	record := "/v1/records/" + bob
 	s.keeps("the passport that moved:", s.notes.Shown["bob"], s.jsonValues(s.awaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")))
+
 	s.raiseLevel()
 	head := s.run("passport rotate --key bob.pem --rotation next.pem %s", bob)
 	s.awaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor

@@ -12,6 +12,9 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
+// A sample is an archive of the files that a release has written, with the answers that it gave. The current program must open it
+// and give the same answers.
+
 var toStore = flag.String("store", "", "have these `releases`, with commas between, write their samples to testdata, and do not open them")
 
 // notes is what a sample says of itself, in its file notes.json.
@@ -30,7 +33,7 @@ func sample(t *testing.T, name, first string, store, open func(*site)) {
 	writers := strings.FieldsFunc(*toStore, func(c rune) bool { return c == ',' })
 	for _, name := range writers {
 		if position(name) < 0 {
-			t.Fatalf("-store %s: expected one of %s", name, released.All())
+			t.Fatalf("-store %s, want one of %s", name, released.All())
 		}
 	}
 	for _, r := range released.All()[position(first):] {

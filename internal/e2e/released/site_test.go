@@ -45,7 +45,7 @@ type site struct {
 var (
 	first      = released.All()[0]
 	digestless = released.All()[position("0c226d3")] // the last whose gate has no digests
-	last       = released.All()[position("895a4e1")] // the last without a gate's mark and a node's fitness
+	last       = released.All()[position("895a4e1")] // the last whose gate does not mark its responses, and whose nodes do not report health
 )
 
 // with runs test once for each of the releases, at a site of its own.
@@ -156,7 +156,7 @@ func (s *site) end(name string, signal syscall.Signal) (line string) {
 	p := s.running[name]
 	delete(s.running, name)
 	if code := p.Stop(signal); signal == syscall.SIGTERM && code != 0 {
-		s.t.Fatalf("%s ended with exit code %d: expected 0", name, code)
+		s.t.Fatalf("%s ended with exit code %d, want 0", name, code)
 	}
 	return p.line
 }
@@ -205,6 +205,7 @@ func get(url string) (status int, body string, err error) {
 
 func (s *site) address() string { return s.addressOn(testkit.Loopback()) }
 
+// addressOn reserves a free address, and notes it so that a later run of a sample can replace it.
 func (s *site) addressOn(host string) string {
 	address := testkit.AddressOn(s.t, host)
 	s.notes.Addresses = append(s.notes.Addresses, address)

@@ -14,7 +14,8 @@ import (
 	"testing"
 )
 
-// A wallet's proofs and its resolver's counts are there to notice a registry that takes something back.
+// The registry is rolled back to before a key rotation. A new wallet cannot notice that, but the proofs that the release's wallet
+// has stored must reveal it.
 func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		node := s.oneNode()
@@ -22,6 +23,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 		s.newKeys("first", "second")
 		s.save("trust.txt", s.run("trust"))
 		alice := s.run("passport create --rotation first.pem")
+
 		s.end("xa/n1", syscall.SIGTERM)
 		s.must(os.CopyFS(s.path("earlier"), os.DirFS(s.path("xa/n1/data"))))
 		s.serve("xa/n1")
@@ -53,6 +55,7 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 			forward.ServeHTTP(w, r)
 		}))
 		defer proxy.Close()
+
 		s.newKeys("alice")
 		s.refuses("outbox", "passport create --registry %s --retry 0 --rotation alice.pem", proxy.URL)
 
@@ -61,7 +64,7 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 		alice := s.run("passport create --registry %s --rotation alice.pem", proxy.URL)
 		s.run("resolve %s", alice)
 		if events := s.run("watch --until-now"); strings.Count(events, " create ") != 1 {
-			t.Errorf("expected one create:\n%s", events)
+			t.Errorf("got these events, want exactly one create:\n%s", events)
 		}
 	})
 }

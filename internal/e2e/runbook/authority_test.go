@@ -157,7 +157,7 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	}
 	d.awaitHealthy("D/n1", 3)
 	if out := d.statusWithLeader("dcann cluster status --config D/n2/node.yaml"); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
-		t.Errorf("expected a leader and two that vote:\n%s", out)
+		t.Errorf("got this status, want a leader and two other voters:\n%s", out)
 	}
 	if out := d.typed("dcann cluster check --config D/n3/node.yaml"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)

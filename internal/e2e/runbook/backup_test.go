@@ -12,6 +12,8 @@ import (
 	"filippo.io/age"
 )
 
+// procedureBackup backs up under writes, and restores to a single node and to a new cluster. Nodes are addressed by their ports in
+// the runbook: 7401 is n1.
 func procedureBackup(t *testing.T) {
 	d := grown(t)
 	w := d.write("7401", "7402", "7403")
@@ -20,7 +22,7 @@ func procedureBackup(t *testing.T) {
 	d.holds(before, "7402") // n2 makes the backup; after this read it has everything
 	g := d.open("Backup")
 	if out := g.run("dcann backup"); !strings.Contains(out, "verified") {
-		t.Errorf("backup says\n%s", out)
+		t.Errorf("backup printed %q, want \"verified\"", out)
 	}
 	g.all()
 	newest := d.backUpEncrypted("n2")

@@ -38,11 +38,12 @@ func (d *desk) thief(from, to, address string) (answers func() bool) {
 	}
 }
 
+// procedureCertificate renews a certificate and then replaces the authority, under writes and without a restart.
 func procedureCertificate(t *testing.T) {
 	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	reloads := map[string]int{}
-	// taken waits until nodes have taken up their changed files, and then for more writes.
+	// taken waits until nodes have reloaded their changed files, and then for more writes.
 	taken := func(names ...string) {
 		t.Helper()
 		for _, name := range names {
@@ -62,14 +63,15 @@ func procedureCertificate(t *testing.T) {
 	}
 	taken("n1")
 	if after := g.do(show); !strings.Contains(after, `{certificate="node"}`) || strings.Contains(after, strings.TrimSpace(before)) {
-		t.Errorf("the certificate in use has the end of the old one: %s", after)
+		t.Errorf("after the renewal: got the metric %q, want another expiry than %q", after, before)
 	}
 
+	// A stolen key works until the old authority is dropped.
 	answers := d.thief("n2", "n1", "127.0.0.1:7501")
 	heard := func() {
 		t.Helper()
 		if !answers() {
-			t.Error("the thief is not answered, though nothing says yet that the key was stolen: this test proves nothing")
+			t.Error("the stolen key is refused before its authority was dropped, want it to work until then")
 		}
 	}
 	heard()

@@ -33,10 +33,11 @@ func procedureClock(t *testing.T) {
 	d.holds(before, "7402")
 	until := time.Now().Add(time.Second).Format(time.RFC3339)
 
+	// The clocks jump ahead, and the operator confirms the wrong time.
 	set("540")
 	d.awaitUnready("it was set forward, by 9m0s", "7401", "7402", "7403")
 	if told, err := d.told("7401", "dcann_clock_doubted"); told != "1" {
-		t.Errorf("dcann_clock_doubted is %s, %v: expected 1", told, err)
+		t.Errorf("dcann_clock_doubted is %s, %v, want 1", told, err)
 	}
 	g := d.open("A wrong clock")
 	status := g.next("dcann cluster status")
@@ -49,6 +50,7 @@ func procedureClock(t *testing.T) {
 	d.awaitHealthy("D/n1", 3) // the others' clocks agree with the leader's, so they are trusted again
 	d.backUpChanges("n2")
 
+	// The clocks are corrected, so the registry's time is now ahead of them.
 	set("0")
 	d.awaitUnready("it was set back, by 9m0s", "7401", "7402", "7403")
 	g = d.open("Registry time that is ahead")
@@ -57,6 +59,8 @@ func procedureClock(t *testing.T) {
 	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(wrong) || !strings.Contains(out, "entries of the journal are dated later") {
 		t.Errorf("check ended with %d, and does not list %d entries that are dated too late:\n%s", r.Code, len(wrong), out)
 	}
+
+	// Restore to the moment before the jump.
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
 	}

@@ -26,7 +26,7 @@ import (
 // operatorsPatience limits each step of a procedure. It is long, since the machine may be busy.
 const operatorsPatience = 3 * time.Minute
 
-// desk is an operator's desk: a directory in which the commands of the guide are typed, and the nodes that
+// desk is a directory in which the commands of the guide are typed, and the nodes that
 // they start. The test plays systemctl: the nodes are its own child processes.
 type desk struct {
 	t       *testing.T
@@ -37,7 +37,7 @@ type desk struct {
 	env     []string                 // further variables for its processes
 }
 
-// newDesk makes a desk without nodes. tags are those of its program.
+// newDesk makes a workspace without nodes. tags are the build tags of its program.
 func newDesk(t *testing.T, tags ...string) *desk {
 	t.Helper()
 	testkit.Tool(t, "curl")
@@ -58,7 +58,7 @@ func newDesk(t *testing.T, tags ...string) *desk {
 	return d
 }
 
-// grown makes a desk with a registry that has a past: see grow.
+// grown makes a workspace with the running voters n1, n2 and n3: see grow.
 func grown(t *testing.T) *desk {
 	t.Helper()
 	d := newDesk(t)
@@ -79,6 +79,7 @@ func (d *desk) grow() {
 	d.awaitHealthy("D/n1", 3)
 }
 
+// growTo founds a registry on n0, and joins the nodes with these numbers.
 func (d *desk) growTo(numbers ...int) {
 	d.t.Helper()
 	d.typed("dcann cluster init --dir D --country xa --log-host registry.example --node n0=127.0.0.1:7500,127.0.0.1:7400")
@@ -117,7 +118,7 @@ func (d *desk) shell(line string) proc.Result {
 	return r
 }
 
-// command returns a command at the desk. If the registry cannot answer now, dcann retries for as long as an operator would.
+// command returns a command that runs in the workspace. If the registry cannot answer now, dcann retries for as long as an operator would.
 func (d *desk) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "DCANN_") })
@@ -144,7 +145,7 @@ func (d *desk) refused(line, because string) {
 	}
 }
 
-// start runs a node. settings is the path of its settings, relative to the desk.
+// start runs a node. settings is the path of its settings, relative to the workspace.
 func (d *desk) start(settings string) {
 	d.t.Helper()
 	d.nodes[settings] = proc.Start(d.t, d.command(d.dcann, "serve", "--config", settings))
@@ -154,7 +155,7 @@ func (d *desk) start(settings string) {
 func (d *desk) stop(settings string) {
 	d.t.Helper()
 	if code := d.nodes[settings].Stop(syscall.SIGTERM); code != 0 {
-		d.t.Fatalf("%s ended with exit code %d: expected 0", settings, code)
+		d.t.Fatalf("%s ended with exit code %d, want 0", settings, code)
 	}
 }
 

@@ -104,25 +104,27 @@ func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 		d.await("events at "+a, func() bool { return l.heard(live) })
 	}
 	d.await("events before a node is lost", func() bool { return moving.heard(live) })
+
 	d.kill("n2")
 	w.more(5)
 	ids := w.end()
 	for _, a := range []string{"7401", "7403", "7404"} {
 		d.await("all events at "+a, func() bool { return listeners[a].heard(ids) })
 	}
-	d.await("all events of who followed at n2", func() bool { return moving.heard(ids) })
+	d.await("all events at the client that began at n2", func() bool { return moving.heard(ids) })
+
 	told := listeners["7401"].all()
 	for a, l := range listeners {
 		for position, e := range l.all() {
 			if before, ok := told[position]; !ok || !reflect.DeepEqual(before, e) {
-				t.Errorf("position %d is %+v at %s: expected %+v", position, e, a, before)
+				t.Errorf("position %d is %+v at %s, want %+v", position, e, a, before)
 			}
 		}
 	}
 	if events := moving.all(); len(events) != len(told) {
-		t.Errorf("who went on at another node saw %d events: expected %d", len(events), len(told))
+		t.Errorf("the client that failed over saw %d events, want %d", len(events), len(told))
 	}
 	if len(moving.dropped) == 0 {
-		t.Error("who followed at n2 did not have to connect again: the test shows nothing")
+		t.Error("the client of n2 did not have to connect again: the test shows nothing")
 	}
 }

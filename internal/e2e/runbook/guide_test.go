@@ -15,7 +15,7 @@ import (
 type guide struct {
 	*desk
 	title string
-	left  []string
+	left  []string // the commands that were not run yet
 }
 
 // open opens the guide at a section.
@@ -67,7 +67,7 @@ var servesOn = regexp.MustCompile(`^dcann serve --config (\S+)$`)
 func (g *guide) next(prefix string) string {
 	g.t.Helper()
 	if len(g.left) == 0 || !strings.HasPrefix(g.left[0], prefix) {
-		g.t.Fatalf("%s: the guide goes on with %q: expected a command that begins with %q", g.title, g.left, prefix)
+		g.t.Fatalf("%s: the guide goes on with %q, want a command that begins with %q", g.title, g.left, prefix)
 	}
 	line := g.left[0]
 	g.left = g.left[1:]

@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file runs the runbook's procedures for lost nodes and disks. Nodes are addressed by their ports in the runbook: 7401 is n1.
+
 // lead makes a node the leader.
 func (d *desk) lead(name string) {
 	d.t.Helper()
@@ -43,6 +45,7 @@ func procedureMinority(t *testing.T) {
 	d := grown(t)
 	d.lead("n3")
 	w := d.write("7401", "7402", "7403")
+
 	g := d.open("Losing a minority")
 	d.kill("n3")
 	w.more(5)
@@ -86,7 +89,7 @@ func (d *desk) told(address, name string) (string, error) {
 			return value, nil
 		}
 	}
-	return "", notYet(name + " is not told")
+	return "", notYet(name + " is missing")
 }
 
 // counted returns the sum of a counter over several nodes.
@@ -106,6 +109,7 @@ func (d *desk) counted(name string, addresses ...string) (sum float64) {
 	return sum
 }
 
+// notYet is the error of a metric that is missing, or has another value.
 type notYet string
 
 func (n notYet) Error() string { return string(n) }
@@ -117,6 +121,7 @@ func procedureDeadDisk(t *testing.T) {
 	w := d.write("7401", "7402", "7403")
 	d.kill("n2")
 	w.more(5)
+
 	g := d.open("Replacing a dead disk")
 	g.run("rm -rf")
 	g.run("systemctl start")
@@ -125,7 +130,7 @@ func procedureDeadDisk(t *testing.T) {
 	}
 	g.end()
 	if said := d.nodes["D/n1/node.yaml"].Log() + d.nodes["D/n3/node.yaml"].Log(); !strings.Contains(said, "node n2 has lost its data") {
-		t.Error("nobody took the vote of a node that has lost its data")
+		t.Error("neither n1 nor n3 has logged that n2 lost its data")
 	}
 
 	d.kill("n3")
@@ -143,6 +148,7 @@ func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	for _, name := range []string{"n0", "n1", "n2"} {
 		d.kill(name)
 	}
+
 	g := d.open("Replacing a dead disk").with("n2", "n0", "7502", "7500")
 	g.upTo("systemctl start")
 	d.awaitUnready("founds no second registry", "7400")
@@ -157,6 +163,7 @@ func procedureNewName(t *testing.T) {
 	w := d.write("7401", "7402", "7403")
 	d.kill("n3")
 	w.more(5)
+
 	g := d.open("Replacing a machine by one with a new name")
 	g.run("dcann cluster init")
 	g.run("systemctl start")
@@ -181,6 +188,7 @@ func procedureTakingOut(t *testing.T) {
 	remove := g.next("dcann cluster remove")
 	d.kill("n2")
 	d.refused(remove, "expected a majority")
+
 	d.start("D/n2/node.yaml")
 	d.awaitHealthy("D/n1", 3)
 	d.lead("n3")
@@ -191,6 +199,7 @@ func procedureTakingOut(t *testing.T) {
 	g.run("systemctl stop")
 	g.end()
 	w.more(5)
+
 	d.typed("rm -rf D/n3/data")
 	d.start("D/n3/node.yaml")
 	d.typed("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7503")
@@ -206,6 +215,7 @@ func procedureMajority(t *testing.T) {
 	d.kill("n2")
 	d.await("n3 finds that nobody leads", func() bool { o, ok := d.overview("D/n3"); return ok && o.Leader == "" })
 
+	// Without a quorum, n3 serves only stale reads.
 	op, _, err := newcomer()
 	if err != nil {
 		t.Fatal(err)
@@ -216,12 +226,12 @@ func procedureMajority(t *testing.T) {
 	}
 	res.Body.Close()
 	if res.StatusCode != http.StatusServiceUnavailable || res.Header.Get("Retry-After") == "" {
-		t.Errorf("a write without a majority: %s, Retry-After %q: expected 503 with one", res.Status, res.Header.Get("Retry-After"))
+		t.Errorf("a write without a majority: %s, Retry-After %q, want 503 with one", res.Status, res.Header.Get("Retry-After"))
 	}
 	record := d.url("7403") + "/v1/records/" + string(ids[0])
 	d.await("bounded reads are refused", func() bool { return d.status(record) == http.StatusServiceUnavailable })
 	if status := d.status(record + "?consistency=stale"); status != http.StatusOK {
-		t.Errorf("a stale read: %d, expected 200", status)
+		t.Errorf("a stale read: got %d, want 200", status)
 	}
 
 	g := d.open("Losing the majority")

@@ -12,6 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// This file runs the runbook's procedures for planned work. Nodes are addressed by their ports in the runbook: 7401 is n1.
+
 func procedureFounding(t *testing.T) {
 	d := newDesk(t)
 	g := d.open("Founding a registry")
@@ -29,7 +31,7 @@ func procedureFounding(t *testing.T) {
 	g.run("until curl")
 	d.awaitHealthy("D/n2", 3)
 	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
-		t.Errorf("expected a leader and two that vote:\n%s", out)
+		t.Errorf("got this status, want a leader and two other voters:\n%s", out)
 	}
 	d.awaitStatus("n1", "survives the loss of any one machine: no: without the machine of n1 and n2 and n3,")
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
@@ -37,7 +39,7 @@ func procedureFounding(t *testing.T) {
 	}
 	g.end()
 	for _, address := range []string{"7401", "7402", "7403"} {
-		d.await("who does not lead counts what it forwards", func() bool {
+		d.await("a follower counts what it forwards", func() bool {
 			d.holds(nil, address)
 			return d.counted("dcann_raft_leader", address) == 1 || d.counted("dcann_forwards_total", address) > 0
 		})
@@ -47,6 +49,7 @@ func procedureFounding(t *testing.T) {
 func procedureReplica(t *testing.T) {
 	d := grown(t)
 	ids := d.write("7401", "7402", "7403").end()
+
 	g := d.open("Adding a read replica")
 	g.run("dcann cluster init")
 	g.run("systemctl start")
@@ -55,12 +58,12 @@ func procedureReplica(t *testing.T) {
 	g.run("until curl")
 	d.awaitHealthy("D/r1", 4)
 	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
-		t.Errorf("expected three that vote, and a replica:\n%s", out)
+		t.Errorf("got this status, want a leader, two other voters and a replica:\n%s", out)
 	}
 	g.end()
 	d.holds(ids, "7404")
 	if err := d.metric("7404", "dcann_raft_nonvoters", "1"); err != nil {
-		t.Error(err)
+		t.Errorf("non-voters at the replica: got %v, want 1", err)
 	}
 }
 
@@ -78,7 +81,7 @@ func procedurePromotion(t *testing.T) {
 	d.awaitStatus("n1", "r1 gets no vote")
 	g.upTo("dcann cluster join")
 	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
-		t.Errorf("expected a leader and three that vote:\n%s", out)
+		t.Errorf("got this status, want a leader and three other voters:\n%s", out)
 	}
 	g.end()
 	// The new vote counts. With it, one of the other nodes can be removed, and another one lost.
@@ -109,6 +112,7 @@ func (d *desk) awaitStatus(node, text string) {
 func procedurePolicy(t *testing.T) {
 	d := grown(t)
 	w := d.write("7401", "7402", "7403")
+
 	g := d.open("Changing the policy")
 	key := strings.Fields(g.run("dcann key new"))
 	made := key[len(key)-1]
@@ -151,6 +155,7 @@ func procedureCheckpointKey(t *testing.T) {
 func procedureRollingRestart(t *testing.T) {
 	d := grown(t)
 	w := d.write("7401", "7402", "7403")
+
 	g := d.open("Rolling restart")
 	g.onEach("until curl", "n1", "n2", "n3")
 	w.more(5)
@@ -176,16 +181,16 @@ func procedureRollingUpgrade(t *testing.T) {
 		o := d.awaitHealthy("D/n1", 3)
 		for _, n := range o.Nodes {
 			if upgraded := n.Version == release; upgraded != (n.Name <= name) {
-				t.Errorf("after the upgrade of %s, %s runs release %s", name, n.Name, n.Version)
+				t.Errorf("after the upgrade of %s, %s runs release %s, want %s on exactly the restarted nodes", name, n.Name, n.Version, release)
 			}
 		}
 	}
 	// Both releases know the same level. So there is nothing to raise, which is no error.
 	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the cluster version is") || !strings.Contains(out, "all members know no higher one") {
-		t.Errorf("upgrade says\n%s", out)
+		t.Errorf("cluster upgrade printed %q, want it to say that there is no higher version", out)
 	}
 	if o, _ := d.overview("D/n2"); o.Level != state.MaxLevel {
-		t.Errorf("the cluster version is %d: expected %d", o.Level, state.MaxLevel)
+		t.Errorf("the cluster version is %d, want %d", o.Level, state.MaxLevel)
 	}
 	g.end()
 	d.holds(w.end(), "7401", "7402", "7403")
@@ -208,7 +213,7 @@ func procedureMoving(t *testing.T) {
 		t.Helper()
 		for _, n := range d.awaitHealthy("D/n1", 4).Nodes {
 			if n.Name == name && n.Address != d.here(address) {
-				t.Errorf("%s is at %s: expected %s", name, n.Address, d.here(address))
+				t.Errorf("%s is at %s, want %s", name, n.Address, d.here(address))
 			}
 		}
 	}

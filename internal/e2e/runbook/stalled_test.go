@@ -172,17 +172,17 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	const unavailable = "exit status 3"
 	await(ctx, t, "the process is gone", func() bool { return len(stalled.Exits()) > 0 })
 	if exits := stalled.Exits(); exits[unavailable] != 1 || len(exits) != 1 {
-		t.Errorf("%s ended with %v: expected %s, once", stalled.Name, exits, unavailable)
+		t.Errorf("%s ended with %v, want %s, once", stalled.Name, exits, unavailable)
 	}
 	awaitReady(ctx, t, f.VoterNodes()...)
 	more(stalled)
 	for _, n := range f.VoterNodes() {
 		if err := holdsAll(ctx, n, ids); err != nil {
-			t.Error(err)
+			t.Errorf("read after the recovery: %v", err)
 		}
 	}
 	if _, err := f.NodeCommand(ctx, stalled, "check", "--full"); err != nil {
-		t.Error(err)
+		t.Errorf("cluster check after the recovery: %v", err)
 	}
 	for _, n := range others {
 		if exits := n.Exits(); len(exits) > 0 {

@@ -34,10 +34,14 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 			r := NewReader(iotest.HalfReader(strings.NewReader(file)))
 			got, err := r.ReadAll("f", 1<<20)
 			if string(got) != want || err != nil {
-				t.Errorf("%s, %q: %.40q, %v", name, end, got, err)
+				t.Errorf("%s with the line end %q: got %.40q, %v, want %.40q", name, end, got, err, want)
 			}
-			if guessed := map[bool]int{true: 3}[name == "Windows-1252"]; len(end) <= 2 && r.Guessed() != guessed {
-				t.Errorf("%s: guessed at line %d, expected %d", name, r.Guessed(), guessed)
+			guessed := 0
+			if name == "Windows-1252" {
+				guessed = 3 // the first line that is not ASCII
+			}
+			if len(end) <= 2 && r.Guessed() != guessed {
+				t.Errorf("%s: guessed at line %d, want %d", name, r.Guessed(), guessed)
 			}
 		}
 	}
@@ -45,14 +49,18 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 
 func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	t.Parallel()
+
+	// Each value is the decoded text, or the start of the error.
 	for saved, want := range map[string]string{
 		"": "", "a": "a", "\xef\xbb\xbf": "", "\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb", "a\xe9": "aé",
 		"PK\x03\x04…": "f: it is a workbook", "%PDF-1.7": "f: it is a PDF", `{\rtf1`: "f: it is rich text",
 		"a line of ordinary length\nb\x00\x00\x00\x00": "f: line 2 has a zero byte",
 	} {
 		got, err := Text([]byte(saved), "f")
-		if _, named := errors.AsType[NotText](err); string(got) != want && !(named && strings.HasPrefix(err.Error(), want)) {
-			t.Errorf("%q: %q, %v: expected %q", saved, got, err, want)
+		_, named := errors.AsType[NotText](err)
+		isWantedError := named && strings.HasPrefix(err.Error(), want)
+		if string(got) != want && !isWantedError {
+			t.Errorf("%q: got %q, %v, want %q", saved, got, err, want)
 		}
 	}
 }
@@ -67,7 +75,7 @@ func TestEndlessTextIsRefused(t *testing.T) {
 		}
 	}()
 	if _, err := NewReader(endless).ReadAll("f", 100); err == nil || err.Error() != "f is too long: expected at most 100 bytes" {
-		t.Error(err)
+		t.Errorf("ReadAll of endless input: got %v, want an error that names the limit of 100 bytes", err)
 	}
 }
 
@@ -78,7 +86,7 @@ func TestReaderReturnsPipedLineWithoutWaiting(t *testing.T) {
 	go io.WriteString(w, "a\r")
 	line := make([]byte, 10)
 	if n, err := NewReader(r).Read(line); string(line[:n]) != "a\n" || err != nil {
-		t.Errorf("%q, %v", line[:n], err)
+		t.Errorf("Read = %q, %v, want %q", line[:n], err, "a\n")
 	}
 }
 
@@ -90,10 +98,10 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 	}
 	var e entry
 	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
-		t.Errorf("%q, %v: expected a plain space, and the mark", e.Operator, err)
+		t.Errorf("got %q, %v, want a plain space, and the mark", e.Operator, err)
 	}
 	if signed, err := JSON([]byte("\u00a0\"a\u00a0b\"")); string(signed) != " \"a\u00a0b\"" {
-		t.Errorf("%q, %v: expected the string as it is", signed, err)
+		t.Errorf("got %q, %v, want the string as it is", signed, err)
 	}
 	for text, want := range map[string]string{
 		" ":                         "the input is empty",
@@ -105,7 +113,7 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		"{\n\"urls\": \"https:/\"}": `line 2: "urls": expected a list`,
 	} {
 		if err := Unmarshal([]byte(text), new(entry)); err == nil || !strings.HasPrefix(err.Error(), want) {
-			t.Errorf("%q: %v: expected %s", text, err, want)
+			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
 }
@@ -117,10 +125,10 @@ func FuzzText(f *testing.F) {
 	f.Fuzz(func(t *testing.T, saved []byte) {
 		text, err := Text(saved, "f")
 		if _, named := errors.AsType[NotText](err); err != nil && !named {
-			t.Fatal(err)
+			t.Fatalf("Text: got %v, want success or NotText", err)
 		}
 		if !utf8.Valid(text) || bytes.ContainsAny(text, "\r\x00") || bytes.Contains(text, []byte(" \n")) {
-			t.Fatalf("%q", text)
+			t.Fatalf("Text = %q, want valid UTF-8 without CR, NUL or trailing spaces", text)
 		}
 		_ = Unmarshal(text, new(struct{ A []int }))
 		_, _ = Certificates(saved, "f")

@@ -11,18 +11,23 @@ import (
 
 const alice = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 
-// expect compares what parse returns with each value of cases. One that begins with ! is a part of the error.
+// expect parses each key of cases, and compares the result with its value. A value that begins with ! is a part of the wanted error.
 func expect[T any](t *testing.T, parse func(string) (T, error), cases map[string]string) {
 	t.Helper()
 	for typed, want := range cases {
 		got, err := parse(typed)
 		part, refused := strings.CutPrefix(want, "!")
-		if refused != (err != nil) || refused && !strings.Contains(err.Error(), part) || !refused && fmt.Sprint(got) != want {
-			t.Errorf("%q: %v, %v: expected %s", typed, got, err, want)
+		if refused {
+			if err == nil || !strings.Contains(err.Error(), part) {
+				t.Errorf("%q: got %v, %v, want an error with %q", typed, got, err, part)
+			}
+		} else if err != nil || fmt.Sprint(got) != want {
+			t.Errorf("%q: got %v, %v, want %s", typed, got, err, want)
 		}
 	}
 }
 
+// always adapts a function without an error for expectParsed.
 func always(clean func(string) string) func(string) (string, error) {
 	return func(typed string) (string, error) { return clean(typed), nil }
 }
@@ -68,12 +73,13 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 	})
 	var assigned []registry.Country
 	for n := range 26 * 26 {
-		if c := registry.Country([]rune{rune('a' + n/26), rune('a' + n%26)}); Doubt(c) == "" && !c.UserAssigned() {
+		c := registry.Country([]rune{rune('a' + n/26), rune('a' + n%26)})
+		if Doubt(c) == "" && !c.UserAssigned() {
 			assigned = append(assigned, c)
 		}
 	}
 	if len(assigned) != 249+1 || !slices.Contains(assigned, "xk") { // Kosovo has no code but this
-		t.Errorf("%d countries, expected the 249 of ISO 3166-1 and xk: %v", len(assigned), assigned)
+		t.Errorf("%d countries, want the 249 of ISO 3166-1 and xk: %v", len(assigned), assigned)
 	}
 }
 
@@ -89,7 +95,7 @@ func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 	for _, v := range []Vocabulary{Classes, Purposes} {
 		for _, term := range v.Terms() {
 			if name, err := v.Term(Name(term.IRI)); name != Name(term.IRI) {
-				t.Errorf("%s is taken for %q: %v", term.IRI, name, err)
+				t.Errorf("Term(%s) = %q, %v, want its own name", term.IRI, name, err)
 			}
 		}
 	}
@@ -111,16 +117,16 @@ func FuzzValues(f *testing.F) {
 	f.Fuzz(func(t *testing.T, typed string) {
 		if id, err := ID(typed); err == nil {
 			if _, err := registry.ParseID(string(id)); err != nil {
-				t.Fatal(err)
+				t.Fatalf("ID(%q) = %q, which does not parse: %v", typed, id, err)
 			}
 		}
 		if d, err := Duration(typed); err == nil {
 			if again, err := Duration(d.String()); again != d {
-				t.Fatal(d, again, err)
+				t.Fatalf("Duration(%q) = %v, %v, want the same duration", d, again, err)
 			}
 		}
 		if n, err := Size(typed); n < 0 {
-			t.Fatal(n, err)
+			t.Fatalf("Size(%q) = %d, %v, want no negative size", typed, n, err)
 		}
 		if c, err := Country(typed); err == nil {
 			Doubt(c)

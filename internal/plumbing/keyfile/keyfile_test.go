@@ -36,6 +36,7 @@ func block(kind string, der []byte) string {
 
 func asJWK(key any) string { return string(must(json.Marshal(must(jwx.Import(key))))) }
 
+// newKeys returns an Ed25519 key and a P-256 key.
 func newKeys() []crypto.Signer {
 	_, ed, _ := ed25519.GenerateKey(rand.Reader)
 	return []crypto.Signer{ed, must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
@@ -77,7 +78,7 @@ func TestAllFormatsGiveTheSameKey(t *testing.T) {
 			for i, file := range saved {
 				got, err := Parse([]byte(file))
 				if err != nil || got.Public.Multikey() != want || (got.Private == nil) != strings.HasPrefix(name, "public") {
-					t.Errorf("%T, %s, %d: %v, %v: expected %s", key, name, i, got, err, want)
+					t.Errorf("%T as %s, variant %d: got %v, %v, want %s", key, name, i, got, err, want)
 				}
 			}
 		}
@@ -91,7 +92,7 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 	if err := errors.Join(json.Unmarshal([]byte(one["JWK"]), &mixed), json.Unmarshal([]byte(other["JWK"]), &public)); err != nil {
 		t.Fatal(err)
 	}
-	mixed["x"] = public["x"]
+	mixed["x"] = public["x"] // a JWK with the halves of two different keys
 	p384 := must(x509.MarshalPKCS8PrivateKey(must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))))
 	for file, want := range map[string]string{
 		"": "empty", "hello": "unknown key format: expected PEM", one["PKCS#8"][:60]: "cut short", one["PKCS#8"] + other["PKCS#8"]: "several",
@@ -100,12 +101,12 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 		string(must(json.Marshal(mixed))): "the same key", "PuTTY-User-Key-File-3": "PuTTY",
 	} {
 		if _, err := Parse([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%.40q: %v: expected %s", file, err, want)
+			t.Errorf("%.40q: got %v, want %s", file, err, want)
 		}
 	}
 }
 
-// sealedTo is what age itself writes.
+// sealedTo encrypts text with age, and returns both of its file formats.
 func sealedTo(r age.Recipient, text string) (binary, armored string) {
 	var file, ascii bytes.Buffer
 	w := must(age.Encrypt(&file, r))
@@ -127,13 +128,13 @@ func TestUnseal(t *testing.T) {
 	openSSH := string(pem.EncodeToMemory(must(ssh.MarshalPrivateKeyWithPassphrase(key, "", []byte("right ")))))
 	for i, file := range []string{binary, armored, resaved(armored), openSSH} {
 		if _, err := Parse([]byte(file)); !errors.Is(err, ErrSealed) {
-			t.Errorf("%d: %v: expected ErrSealed", i, err)
+			t.Errorf("Parse of file %d: got %v, want ErrSealed", i, err)
 		}
 		if got, err := Unseal([]byte(file), "right "); string(got) != plain {
-			t.Errorf("%d: %v: expected the key", i, err)
+			t.Errorf("Unseal of file %d: got the error %v, want the original key", i, err)
 		}
 		if _, err := Unseal([]byte(file), "right"); !errors.Is(err, ErrPassphrase) {
-			t.Errorf("%d: %v: expected ErrPassphrase", i, err)
+			t.Errorf("Unseal of file %d with a wrong passphrase: got %v, want ErrPassphrase", i, err)
 		}
 	}
 	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
@@ -142,7 +143,7 @@ func TestUnseal(t *testing.T) {
 		strings.Replace(binary, " 1\n", " 30\n", 1): "work factor",
 	} {
 		if _, err := Unseal([]byte(file), "right "); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: expected %s", err, want)
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestClientAddress(t *testing.T) {
 	}{
 		"direct":                   {"192.0.2.1:5", nil, nil, "192.0.2.1", false},
 		"loopback":                 {"127.0.0.1:5", nil, nil, "127.0.0.1", true},
-		"loopback of six":          {"[::1]:5", nil, nil, "::1", true},
+		"IPv6 loopback":            {"[::1]:5", nil, nil, "::1", true},
 		"mapped":                   {"[::ffff:192.0.2.1]:5", nil, nil, "192.0.2.1", false},
 		"untrusted header":         {"192.0.2.1:5", []string{"198.51.100.7"}, proxies, "192.0.2.1", false},
 		"no proxies at all":        {"10.0.0.1:5", []string{"198.51.100.7"}, nil, "10.0.0.1", false},
@@ -27,7 +27,7 @@ func TestClientAddress(t *testing.T) {
 		"two proxies":              {"10.0.0.1:5", []string{"1.1.1.1, 198.51.100.7,10.2.3.4"}, proxies, "198.51.100.7", false},
 		"two headers":              {"10.0.0.1:5", []string{"198.51.100.7", "10.2.3.4"}, proxies, "198.51.100.7", false},
 		"with port":                {"10.0.0.1:5", []string{"198.51.100.7:80"}, proxies, "198.51.100.7", false},
-		"six with port":            {"[fd00::1]:5", []string{"[2001:db8::1]:80"}, proxies, "2001:db8::1", false},
+		"IPv6 with port":           {"[fd00::1]:5", []string{"[2001:db8::1]:80"}, proxies, "2001:db8::1", false},
 		"all trusted":              {"10.0.0.1:5", []string{"10.1.1.1"}, proxies, "10.1.1.1", false},
 		"trusted, says nothing":    {"10.0.0.1:5", nil, proxies, "10.0.0.1", false},
 		"a proxy here":             {"127.0.0.1:5", []string{"127.0.0.9"}, proxies, "127.0.0.9", false},
@@ -38,14 +38,14 @@ func TestClientAddress(t *testing.T) {
 		r := &http.Request{RemoteAddr: c.remote, Host: "127.0.0.1:7400", Header: http.Header{"X-Forwarded-For": c.header}}
 		got, local := (&Clients{Proxies: c.proxies}).Address(r)
 		if got.String() != c.want || local != c.local {
-			t.Errorf("%s: %s %v, expected %s %v", name, got, local, c.want, c.local)
+			t.Errorf("%s: got %s, local %v, want %s, local %v", name, got, local, c.want, c.local)
 		}
 	}
-	for addr, want := range map[string][2]string{
+	for addr, want := range map[string]struct{ address, site string }{
 		"192.0.2.1": {"192.0.2.1/32", "invalid Prefix"}, "2001:db8:1:2::3": {"2001:db8:1:2::/64", "2001:db8:1::/48"},
 	} {
-		if s := SourceOf(netip.MustParseAddr(addr)); s.Address.String() != want[0] || s.Site.String() != want[1] {
-			t.Errorf("%s counts as %s and %s, expected %v", addr, s.Address, s.Site, want)
+		if s := SourceOf(netip.MustParseAddr(addr)); s.Address.String() != want.address || s.Site.String() != want.site {
+			t.Errorf("%s counts as %s and %s, want %v", addr, s.Address, s.Site, want)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 			r.Header.Set(c.header, "x")
 		}
 		if exempt := new(Clients).Source(r).Exempt; exempt != c.exempt {
-			t.Errorf("Host %q with header %q: exempt %v: expected %v", c.host, c.header, exempt, c.exempt)
+			t.Errorf("Host %q with header %q: exempt %v, want %v", c.host, c.header, exempt, c.exempt)
 		}
 	}
 }

@@ -14,6 +14,8 @@ import (
 func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 	t.Parallel()
 	const total = 1000
+
+	// fill takes all that one source can get.
 	fill := func(b *Budget, from Source) (got int64) {
 		for b.Take(from, 1) == nil {
 			got++
@@ -25,15 +27,16 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 		taken := map[Source]int64{}
 		for i := range 20 {
 			from := SourceOf(netip.MustParseAddr(fmt.Sprintf(addr, i+1)))
-			if taken[from] = fill(b, from); taken[from] == 0 {
-				t.Fatalf("%s: number %d gets nothing, with %d of %d in use", what, i+1, b.Used(), total)
+			taken[from] = fill(b, from)
+			if taken[from] == 0 {
+				t.Fatalf("%s: client %d gets nothing, with %d of %d in use", what, i+1, b.Used(), total)
 			}
 		}
 		for from, n := range taken {
 			b.Give(from, n)
 		}
 		if b.Used() != 0 || len(b.held) != 0 {
-			t.Errorf("%s: %d are in use by %v after all were given back", what, b.Used(), b.held)
+			t.Errorf("%s: %d are in use by %v after all were given back, want 0", what, b.Used(), b.held)
 		}
 	}
 
@@ -43,12 +46,12 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 		fill(b, SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))
 	}
 	if got := b.Used(); got != 10*wire.SiteShares {
-		t.Errorf("a /48 got %d, expected %d times the share of an address", got, wire.SiteShares)
+		t.Errorf("a /48 got %d, want %d times the share of an address", got, wire.SiteShares)
 	}
 	if got := fill(b, Source{Exempt: true}); got != total-10*wire.SiteShares {
-		t.Errorf("an exempt client got %d, expected all that is left", got)
+		t.Errorf("an exempt client got %d, want all that is left", got)
 	}
 	if err := b.Take(Source{Exempt: true}, 1); registry.KindOf(err) != registry.Unavailable {
-		t.Errorf("nothing is left: %v", err)
+		t.Errorf("Take from an exhausted budget: got %v, want Unavailable", err)
 	}
 }

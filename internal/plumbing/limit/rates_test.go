@@ -12,29 +12,29 @@ import (
 func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	b := NewBuckets[netip.Addr](10, 20)
+	b := NewBuckets[netip.Addr](10, 20) // 10 tokens a second, and a burst of 20
 	a := netip.MustParseAddr("192.0.2.1")
 	for i := range 20 {
 		if wait := b.Take(a, 1, now); wait != 0 {
-			t.Fatalf("take %d: wait %v", i, wait)
+			t.Fatalf("take %d within the burst: got the wait %v, want 0", i, wait)
 		}
 	}
 	if wait := b.Take(a, 1, now); wait != 100*time.Millisecond {
-		t.Errorf("over the burst: wait %v", wait)
+		t.Errorf("over the burst: got the wait %v, want 100ms", wait)
 	}
 	if wait := b.Take(netip.MustParseAddr("192.0.2.2"), 1, now); wait != 0 {
-		t.Errorf("another address: wait %v", wait)
+		t.Errorf("another address: got the wait %v, want 0", wait)
 	}
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 0 {
-		t.Errorf("after the wait: %v", wait)
+		t.Errorf("after waiting: got the wait %v, want 0", wait)
 	}
 	b.Give(a, 1, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 0 {
-		t.Errorf("given back: wait %v", wait)
+		t.Errorf("after a token was given back: got the wait %v, want 0", wait)
 	}
 	b.Give(a, -1000, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 2100*time.Millisecond {
-		t.Errorf("in debt: wait %v, expected no more than a burst of it", wait)
+		t.Errorf("in debt: got the wait %v, want 2.1s, since debt is capped at one burst", wait)
 	}
 	if wait := b.Take(a, 1, now); wait == 0 {
 		t.Error("a clock that goes back gives tokens")
@@ -72,7 +72,7 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 		total += len(b.shards[i].entries)
 	}
 	if total > bucketShards*bucketsInShard {
-		t.Errorf("%d addresses are remembered", total)
+		t.Errorf("%d addresses are remembered, want at most %d", total, bucketShards*bucketsInShard)
 	}
 	if wait := b.Take(bad, 1, now); wait == 0 {
 		t.Error("an address over its limit was forgotten")
@@ -89,17 +89,17 @@ func TestRatesLimitWholeIPv6Site(t *testing.T) {
 	}
 	for i := range 2 * wire.SiteShares {
 		if wait := r.Take(from(1, i), 1, now); wait != 0 {
-			t.Fatalf("network %d: wait %v", i, wait)
+			t.Fatalf("network %d: got the wait %v, want 0", i, wait)
 		}
 	}
 	fresh := from(1, 1000)
 	if wait := r.Take(fresh, 1, now); wait == 0 {
-		t.Error("one more network of a /48 beyond its limit gets its own")
+		t.Error("a new network in an exhausted /48: got no wait, want one")
 	}
 	if got := r.address.Take(fresh.Address.Addr(), 2, now); got != 0 {
-		t.Error("what the /48 was refused was counted for the address")
+		t.Errorf("got the wait %v, want 0: a refusal for the /48 must not cost the address a token", got)
 	}
 	if wait := r.Take(from(2, 1), 1, now); wait != 0 {
-		t.Errorf("another /48: wait %v", wait)
+		t.Errorf("another /48: got the wait %v, want 0", wait)
 	}
 }

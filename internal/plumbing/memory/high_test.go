@@ -35,7 +35,7 @@ func TestThrottleLimitIsLowestMemoryHigh(t *testing.T) {
 
 		got, err := throttleLimit(root)
 		if got != tc.want || (err != nil) != tc.fails {
-			t.Errorf("%s: got %d and the error %v: expected %d, and failure: %v", tc.name, got, err, tc.want, tc.fails)
+			t.Errorf("%s: got %d and the error %v, want %d, and failure: %v", tc.name, got, err, tc.want, tc.fails)
 		}
 	}
 }

@@ -93,7 +93,7 @@ func expectStatuses(t *testing.T, c *http.Client, statuses ...int) {
 			answer.Body.Close()
 		}
 		if got != want {
-			t.Errorf("request %d: %d, %v: expected %d", i, got, err, want)
+			t.Errorf("request %d: got %d, %v, want %d", i, got, err, want)
 		}
 	}
 }
@@ -114,15 +114,16 @@ func TestFailoverFindsTheReadyAddress(t *testing.T) {
 			all[1].unready.Store(true)
 			expectStatuses(t, c, 503, 503, 200, 200)
 			if text, err := io.ReadAll(stream.Body); string(text) != "the end" {
-				t.Errorf("the request under way got %q, %v", text, err)
+				t.Errorf("the request under way got %q, %v, want its whole body", text, err)
 			}
 
+			// While all addresses are unready, the client does not reconnect for each request.
 			all[2].unready.Store(true)
 			expectStatuses(t, c, 503, 503)
 			before := all[0].connections.Load()
 			expectStatuses(t, c, 503, 503, 503, 503)
-			if all[0].connections.Load() != before {
-				t.Error("each 503 makes a connection")
+			if got := all[0].connections.Load(); got != before {
+				t.Errorf("after four more 503s: got %d connections, want still %d", got, before)
 			}
 
 			all[1].unready.Store(false)
@@ -171,7 +172,7 @@ func TestDialAnyKeepsASlowAddressAndAlternatesFamilies(t *testing.T) {
 
 		want := []string{"127.0.0.1:4", "[::1]:2", "[::1]:3"}
 		if err != nil || !slices.Equal(tried, want) {
-			t.Errorf("got %v after trying %v: expected the slow connection, after %v", err, tried, want)
+			t.Errorf("got %v after trying %v, want the slow connection, after %v", err, tried, want)
 		}
 	})
 }

@@ -33,8 +33,10 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 		server := &httptest.Server{Listener: memnet.Listen(), Config: &http.Server{Handler: http.NotFoundHandler()}, EnableHTTP2: true}
 		server.StartTLS()
 		defer server.Close()
+
 		transport := New(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs, ServerName: "example.com"})
 		defer transport.CloseIdleConnections()
+
 		var lost atomic.Bool
 		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := memnet.Dial(ctx, network, address)
@@ -49,7 +51,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 				return err
 			}
 			if res.ProtoMajor != 2 {
-				t.Errorf("%s: expected HTTP/2", res.Proto)
+				t.Errorf("got %s, want HTTP/2", res.Proto)
 			}
 			return res.Body.Close()
 		}
@@ -62,7 +64,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 		}
 		time.Sleep(pingAfter + pingTimeout)
 		if err := get(); err != nil {
-			t.Errorf("after the ping's timeout: %v", err)
+			t.Errorf("request after the ping timeout: got %v, want success on a new connection", err)
 		}
 	})
 }
@@ -78,11 +80,11 @@ func TestCredentialsAreNotShown(t *testing.T) {
 		"/srv/anna@zone":                     "/srv/anna@zone",
 	} {
 		if got := Shown(address); got != want {
-			t.Errorf("%s is shown as %s: expected %s", address, got, want)
+			t.Errorf("%s is shown as %s, want %s", address, got, want)
 		}
 	}
 	const want = `http://a:1,https://xxxxx@b/@c of "ops@d"`
 	if got := Redact(`http://a:1,https://anna:s3@cr3t@b/@c of "ops@d"`); got != want {
-		t.Errorf("%s: expected %s", got, want)
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

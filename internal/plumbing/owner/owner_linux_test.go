@@ -19,6 +19,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// These tests run a command as root in a directory of the service's user. The service must still be able to work there afterwards.
+
 const nobody = 65534
 
 var quiet = slog.New(slog.DiscardHandler)
@@ -51,6 +53,7 @@ func asService(do func() error) error {
 	return <-result
 }
 
+// publish locks a zone directory and writes its timestamp file, as the zone's keeper does.
 func publish(dir, text string) error {
 	unlock, err := federation.Dir(dir).Lock(0o755)
 	if err != nil {
@@ -82,7 +85,7 @@ func TestUnreadableLockErrorSuggestsChown(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(dir, ".lock"), nil, 0o600))
 	err := asService(func() error { return publish(dir, "the keeper's") })
 	if !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "chown -R nobody: "+dir) {
-		t.Errorf("got %v", err)
+		t.Errorf("publish with root's unreadable lock: got %v, want a permission error that suggests chown", err)
 	}
 }
 
@@ -99,19 +102,22 @@ func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 	must(t, asService(start))
 	must(t, errors.Join(os.WriteFile(old, nil, 0o600), os.Chtimes(old, time.Time{}, time.Now().Add(-time.Hour))))
 
+	// Root locks the directory, and creates a file and two links to a file outside it.
 	lock, err := service.LockDir(dir, quiet)
 	must(t, err)
 	must(t, errors.Join(os.Mkdir(filepath.Dir(made), 0o700), os.WriteFile(made, nil, 0o600), os.WriteFile(elsewhere, nil, 0o600),
 		os.Symlink(elsewhere, filepath.Join(dir, "soft")), os.Link(elsewhere, filepath.Join(dir, "hard"))))
 	// The service finds the same if root's process is killed now.
 	if err := asService(start); err == nil || !strings.Contains(err.Error(), "chown -R nobody: "+dir) {
-		t.Errorf("while root has the directory: got %v", err)
+		t.Errorf("while root has the directory: got %v, want an error that suggests chown", err)
 	}
+
+	// Releasing the lock gives the new files to the service, but neither older files nor the targets of links.
 	must(t, lock.Release())
 	must(t, asService(func() error { return errors.Join(start(), os.WriteFile(made, nil, 0o600), os.Remove(made)) }))
 	for _, path := range []string{old, elsewhere} {
 		if info, err := os.Stat(path); err != nil || info.Sys().(*syscall.Stat_t).Uid != 0 {
-			t.Errorf("%s: %v: expected it to stay root's", path, err)
+			t.Errorf("%s: got %v, want it to stay root's", path, err)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	} {
 		tt.change()
 		if changed, err := s.Changed(file, link); changed != tt.want || err != nil {
-			t.Errorf("%s: %v, %v: expected %v", tt.name, changed, err, tt.want)
+			t.Errorf("%s: Changed = %v, %v, want %v", tt.name, changed, err, tt.want)
 		}
 	}
 }

@@ -36,16 +36,23 @@ func TestWatchedKeepsTheLastGoodValue(t *testing.T) {
 			text    string
 			value   int
 			warning string
-		}{{"2", 2, ""}, {"secret", 2, "invalid"}, {"secret", 2, "invalid"}, {"3", 3, ""}, {"", 3, "no such file"}, {"3", 3, ""}} {
+		}{
+			{text: "2", value: 2},
+			{text: "secret", value: 2, warning: "invalid"},
+			{text: "secret", value: 2, warning: "invalid"},
+			{text: "3", value: 3},
+			{text: "", value: 3, warning: "no such file"}, // the file is removed
+			{text: "3", value: 3},
+		} {
 			save(step.text)
 			time.Sleep(checkEvery)
 
 			said := strings.Join(w.Warnings("number"), "")
 			if w.Value() != step.value || !strings.Contains(said, step.warning) {
-				t.Errorf("%+v: got %d, %q", step, w.Value(), said)
+				t.Errorf("file %q: got %d and the warning %q, want %d and %q", step.text, w.Value(), said, step.value, step.warning)
 			}
 			if strings.Contains(said, "secret") || step.warning == "" && said != "" {
-				t.Errorf("%+v: the warning is %q", step, said)
+				t.Errorf("file %q: got the warning %q, want %q, without the file's name or content", step.text, said, step.warning)
 			}
 		}
 	})

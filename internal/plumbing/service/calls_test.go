@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/owner"
 )
 
+// operatorsHandler stands for an admin API. The query parameter act selects its outcome.
 func operatorsHandler(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Query().Get("act") {
 	case "note":
@@ -68,11 +69,18 @@ func TestCallsAreLogged(t *testing.T) {
 			defer func() { _ = recover() }()
 			s.Handler.ServeHTTP(httptest.NewRecorder(), r)
 		}()
-		switch line := lines.String(); {
-		case tt.want == "" && line == "":
-		case tt.want == "", strings.Count(line, "\n") != 1, len(line) > 300, strings.Contains(line, "secret"),
-			!strings.Contains(line, "level="+tt.level), !strings.Contains(line, tt.want):
-			t.Errorf("%s %.40s: the log has %q: expected %s %s", tt.method, tt.target, line, tt.level, tt.want)
+		line := lines.String()
+		if tt.want == "" {
+			if line != "" {
+				t.Errorf("%s %s: got the log %q, want none", tt.method, tt.target, line)
+			}
+			continue
+		}
+		if strings.Count(line, "\n") != 1 || len(line) > 300 || strings.Contains(line, "secret") {
+			t.Errorf("%s %.40s: got the log %q, want one short line without the secret", tt.method, tt.target, line)
+		}
+		if !strings.Contains(line, "level="+tt.level) || !strings.Contains(line, tt.want) {
+			t.Errorf("%s %.40s: got the log %q, want %s %s", tt.method, tt.target, line, tt.level, tt.want)
 		}
 	}
 }
@@ -108,7 +116,7 @@ func TestCallLogNamesTheCaller(t *testing.T) {
 			want = fmt.Sprintf("uid=%d user=%s pid=%d", os.Geteuid(), owner.Name(os.Geteuid()), os.Getpid())
 		}
 		if !strings.Contains(lines.String(), " "+want+" ") {
-			t.Errorf("%s: the log has %q: expected %s", address, lines, want)
+			t.Errorf("%s: the log has %q, want %s", address, lines, want)
 		}
 	}
 }
@@ -125,7 +133,7 @@ func TestUnauthenticatedCallsDoNotFloodTheLog(t *testing.T) {
 			}
 			for text, want := range map[string]int{"status=401": strangerLines, "not logged": 1, "status=404": 100} {
 				if got := strings.Count(lines.String(), text); got != want {
-					t.Errorf("%d lines have %q: expected %d", got, text, want)
+					t.Errorf("%d lines have %q, want %d", got, text, want)
 				}
 			}
 			time.Sleep(strangerPeriod)

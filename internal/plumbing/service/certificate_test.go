@@ -38,31 +38,31 @@ func TestCertificateReloadsChangedFiles(t *testing.T) {
 		return pair.Leaf.SerialNumber.Int64()
 	}
 	if changed, err := c.Reload(); changed || err != nil {
-		t.Errorf("nothing changed, but: %v, %v", changed, err)
+		t.Errorf("unchanged files: Reload = %v, %v, want false, nil", changed, err)
 	}
 	pemtest.WriteCertificate(t, certFile, keyFile, 2)
 	if changed, err := c.Reload(); !changed || err != nil || serial() != 2 {
-		t.Errorf("after a change: %v, %v, serial %d", changed, err, serial())
+		t.Errorf("new pair: Reload = %v, %v with serial %d, want true, nil and 2", changed, err, serial())
 	}
 	// The certificate is new already, and the key is not. The old pair stays in use until the two belong
 	// together.
 	otherKey := filepath.Join(t.TempDir(), "k.pem")
 	pemtest.WriteCertificate(t, certFile, otherKey, 3)
 	if _, err := c.Reload(); err == nil || serial() != 2 {
-		t.Errorf("a pair that does not fit: %v, serial %d: expected an error and the old pair", err, serial())
+		t.Errorf("a pair that does not fit: %v, serial %d, want an error and the old pair", err, serial())
 	}
 	if err := os.Rename(otherKey, keyFile); err != nil {
 		t.Fatal(err)
 	}
 	if changed, err := c.Reload(); !changed || err != nil || serial() != 3 {
-		t.Errorf("the other half: %v, %v, serial %d", changed, err, serial())
+		t.Errorf("once the key matches: Reload = %v, %v with serial %d, want true, nil and 3", changed, err, serial())
 	}
 }
 
 func TestOpenCertificateFailsForMissingFiles(t *testing.T) {
 	t.Parallel()
 	if _, err := OpenCertificate("none.pem", "none.key"); err == nil {
-		t.Error("expected an error")
+		t.Error("OpenCertificate of missing files succeeded, want an error")
 	}
 }
 
@@ -76,11 +76,11 @@ func TestOpenCertificateRejectsWorldReadableKey(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := OpenCertificate(certFile, keyFile); (err == nil) != want || err != nil && !errors.Is(err, registry.Invalid) {
-			t.Errorf("mode %04o: %v", mode, err)
+			t.Errorf("key with mode %04o: got %v, want success: %t, and otherwise Invalid", mode, err, want)
 		}
 	}
 	if _, err := OpenCertificate(certFile, filepath.Join(t.TempDir(), "none.pem")); !errors.Is(err, registry.Invalid) {
-		t.Errorf("a key that is not there: %v: expected invalid", err)
+		t.Errorf("a key that is not there: got %v, want invalid", err)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	}
 	l.Add(log, "certificate", true, nil, "file", "c.pem")
 	if got := strings.Count(text.String(), "not reloaded"); got != 3 || strings.Count(text.String(), "file=c.pem") != 1 {
-		t.Errorf("%d errors are logged: expected 3\n%s", got, &text)
+		t.Errorf("%d errors are logged, want 3\n%s", got, &text)
 	}
 }
 
@@ -114,13 +114,13 @@ func TestCertificateWarnings(t *testing.T) {
 		{time.Hour, keyFile, ""},
 	} {
 		pemtest.WriteCertificateUntil(t, certFile, step.keyFile, 2, time.Now().Add(step.left))
-		for range 2 { // a warning outlasts the look that has found it
+		for range 2 { // a warning must survive a second reload
 			_, _ = c.Reload()
 		}
 
 		got := strings.Join(c.Warnings(), "; ")
 		if (got == "") != (step.want == "") || !strings.Contains(got, step.want) || strings.Contains(got, certFile) {
-			t.Errorf("with %s left: %q: expected %q, and no path", step.left, got, step.want)
+			t.Errorf("with %s left: got %q, want %q, and no path", step.left, got, step.want)
 		}
 	}
 }

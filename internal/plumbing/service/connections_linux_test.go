@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The system takes only a little of an answer that nobody reads.
+// The kernel must buffer only a small part of a response that the client does not read.
 func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 	t.Parallel()
 	l, err := ListenHTTP(Config{HTTP: "127.0.0.1:0"}, 10)
@@ -44,7 +44,7 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 	}
 	t.Logf("%d KiB", taken>>10)
 	if most := 4 * MostUnsent; taken > most {
-		t.Errorf("the system has taken %d bytes: expected at most %d", taken, most)
+		t.Errorf("the system has taken %d bytes, want at most %d", taken, most)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		visit(t, c, "127.0.0.4", "/")
 	}
 	if open, gaveWay, refused := c.Counts(); open != 9 || gaveWay != 4 || refused != 1 {
-		t.Errorf("%d are open, %d gave way, %d were refused: expected 9, 4 and 1", open, gaveWay, refused)
+		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, gaveWay, refused)
 	}
 	if !other.ask(t, "/") {
 		t.Error("another address lost its connection")

@@ -28,7 +28,7 @@ func crowded(t *testing.T, places int, exempt bool) (c *Connections, gate chan s
 	return crowdedBy(t, places, exempt, func(l net.Listener) net.Listener { return l })
 }
 
-// crowdedBy is like crowded, but wrap can put a listener, such as one for TLS, between the server and its
+// crowdedBy is like startLimitedServer, but wrap can put a listener, such as one for TLS, between the server and its
 // connections.
 func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
 	t.Helper()
@@ -51,7 +51,7 @@ func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) ne
 	t.Cleanup(func() {
 		s.Close()
 		if err := <-ended; !errors.Is(err, http.ErrServerClosed) {
-			t.Error(err)
+			t.Errorf("Serve: got %v, want ErrServerClosed", err)
 		}
 	})
 	return c, gate
@@ -110,19 +110,19 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 		}
 	}
 	if open, gaveWay, refused := c.Counts(); open != 8 || gaveWay != 3*8-6 || refused != 0 {
-		t.Errorf("%d are open, %d gave way, %d were refused: expected 8, %d, 0", open, gaveWay, refused, 3*8-6)
+		t.Errorf("%d are open, %d gave way, %d were refused, want 8, %d, 0", open, gaveWay, refused, 3*8-6)
 	}
 	if half.ask(t, "/") {
-		t.Error("one that sent half a request kept its place")
+		t.Error("the connection with half a request is still open, want it evicted")
 	}
-	for range 7 { // all are being answered now
+	for range 7 { // makes all 8 connections busy
 		visit(t, c, "127.0.0.1", "/wait")
 	}
 	if visit(t, c, "127.0.0.1", "").ask(t, "/") {
-		t.Error("one more than can be was answered")
+		t.Error("a ninth connection was answered while 8 were busy, want it refused")
 	}
 	if _, _, refused := c.Counts(); refused != 1 {
-		t.Errorf("%d were refused: expected 1", refused)
+		t.Errorf("%d were refused, want 1", refused)
 	}
 	busy.Close()
 }
@@ -149,7 +149,7 @@ func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 		}
 		defer c.Close()
 		if got := c.exempt(netip.MustParseAddr(tt.addr)); got != tt.want {
-			t.Errorf("%s with proxies %v, limit-loopback %v: exempt is %v", tt.addr, proxies, tt.config.LimitLoopback, got)
+			t.Errorf("%s with proxies %v, limit-loopback %v: exempt is %v, want %v", tt.addr, proxies, tt.config.LimitLoopback, got, tt.want)
 		}
 	}
 }
@@ -183,10 +183,10 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // no event shows that the request waits
 	defer cancel()
 	if err := ask(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("one more request: %v: expected it to wait", err)
+		t.Errorf("one more request: got %v, want it to wait", err)
 	}
 	if open, _, _ := c.Counts(); open != 1 {
-		t.Errorf("%d connections: expected 1", open)
+		t.Errorf("%d connections, want 1", open)
 	}
 }
 
@@ -224,7 +224,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 		}
 	}
 	if longest != MaxFrame {
-		t.Errorf("the longest frame has %d bytes: expected %d", longest, MaxFrame)
+		t.Errorf("the longest frame has %d bytes, want %d", longest, MaxFrame)
 	}
 }
 
@@ -237,7 +237,7 @@ func TestCutClosesOnlyBusyConnections(t *testing.T) {
 	busy := visit(t, c, "127.0.0.1", "/wait")
 	c.Cut()
 	if _, err := io.Copy(io.Discard, busy); err != nil && !errors.Is(err, syscall.ECONNRESET) {
-		t.Error(err)
+		t.Errorf("reading the busy connection: got %v, want EOF or a reset", err)
 	}
 	if !idle.ask(t, "/") {
 		t.Error("a connection without a request was closed, too")
@@ -258,7 +258,7 @@ func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 			c.add(from("2001:db8:1:%x::1", places))
 		}
 		if places != share {
-			t.Errorf("of %d places a /48 gets %d: expected %d", most, places, share)
+			t.Errorf("of %d places a /48 gets %d, want %d", most, places, share)
 		}
 		for _, other := range []string{"2001:db8:2:%x::1", "192.0.2.%d"} {
 			if c.crowdFor(from(other, 1)) != nil {

@@ -52,7 +52,7 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 				time.Sleep(time.Hour)
 				synctest.Wait() // for the goroutine of the timer
 				if passed != c.passes {
-					t.Errorf("passed after %v, expected %v", passed, c.passes)
+					t.Errorf("the deadline expired after %v, want %v", passed, c.passes)
 				}
 			})
 		})
@@ -71,6 +71,6 @@ func TestPastDeadlineAppliesAtOnce(t *testing.T) {
 		}
 	}
 	if len(applied) != 2 || !applied[0].Equal(longAgo) || !applied[1].IsZero() {
-		t.Errorf("the connection got the deadlines %v, expected one long ago and none after it", applied)
+		t.Errorf("the connection got the deadlines %v, want one long ago and none after it", applied)
 	}
 }

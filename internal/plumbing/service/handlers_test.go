@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestEndWaitsForRunningHandlers checks that end waits for running handlers, and that no handler begins afterwards.
+// TestEndWaitsForRunningHandlers checks that End waits for running handlers, and that no handler begins afterwards.
 func TestEndWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
 	var h Handlers
@@ -15,13 +15,14 @@ func TestEndWaitsForRunningHandlers(t *testing.T) {
 		<-leave
 	})
 	<-entered
+
 	ended := make(chan struct{})
 	go func() { h.End(); close(ended) }()
 	for h.running.TryRLock() { // which fails once End waits
 		h.running.RUnlock()
 		select {
 		case <-ended:
-			t.Fatal("end did not wait for the handler")
+			t.Fatal("End did not wait for the handler")
 		default:
 			runtime.Gosched()
 		}
@@ -29,6 +30,6 @@ func TestEndWaitsForRunningHandlers(t *testing.T) {
 	close(leave)
 	<-ended
 	if h.Run(func() { t.Error("a handler ran after the end") }) {
-		t.Error("a late request was taken")
+		t.Error("Run after End = true, want false")
 	}
 }

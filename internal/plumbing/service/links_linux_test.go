@@ -29,13 +29,18 @@ func TestWritesDoNotFollowSymlinks(t *testing.T) {
 				if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
 					t.Fatal(err)
 				}
-				if err := write(dir); (err == nil) != (name == ".new") || err != nil && !strings.Contains(err.Error(), "remove the link") {
-					t.Errorf("got %v: expected a lock to be refused, and a temporary file to be replaced", err)
+				err := write(dir)
+				if name == ".new" {
+					if err != nil {
+						t.Errorf("link to %s: got %v, want the temporary file to replace it", target, err)
+					}
+				} else if err == nil || !strings.Contains(err.Error(), "remove the link") {
+					t.Errorf("link to %s: got %v, want the advice to remove the link", target, err)
 				}
 			}
 			files, _ := os.ReadDir(elsewhere)
 			if text, err := os.ReadFile(key); string(text) != "secret" || len(files) != 1 {
-				t.Errorf("the key has %q, %v, among %v: expected it alone and unchanged", text, err, files)
+				t.Errorf("the key has %q, %v, among %v, want it alone and unchanged", text, err, files)
 			}
 		})
 	}

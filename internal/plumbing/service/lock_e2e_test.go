@@ -51,7 +51,7 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 			l, err := LockDir(dir, slog.New(slog.NewTextHandler(&said, nil)))
 			switch {
 			case c.refused == "" && err != nil:
-				t.Errorf("%s: %v", c.what, err)
+				t.Errorf("%s: got %v, want success", c.what, err)
 			case c.refused != "" && (!errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), c.refused)):
 				t.Errorf("%s: got %v: expected to be told %q", c.what, err, c.refused)
 			}
@@ -60,7 +60,7 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 			}
 		})
 		if !strings.Contains(said.String(), c.warned) {
-			t.Errorf("%s: the log says %q: expected %q", c.what, said.String(), c.warned)
+			t.Errorf("%s: the log says %q, want %q", c.what, said.String(), c.warned)
 		}
 	}
 }

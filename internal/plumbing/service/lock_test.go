@@ -22,14 +22,14 @@ func TestLockDirIsExclusive(t *testing.T) {
 	}
 	_, err = LockDir(dir, slog.New(slog.DiscardHandler))
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), fmt.Sprintf("process %d", os.Getpid())) || !strings.Contains(err.Error(), dir) {
-		t.Errorf("got %v: expected to be told which process has which directory", err)
+		t.Errorf("second LockDir: got %v, want Unavailable with the process ID and the directory", err)
 	}
 	if err := first.Release(); err != nil {
 		t.Fatal(err)
 	}
 	again, err := LockDir(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
-		t.Fatalf("after release: %v", err)
+		t.Fatalf("LockDir after Release: %v", err)
 	}
 	if err := again.Release(); err != nil {
 		t.Fatal(err)
@@ -54,10 +54,10 @@ func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 			continue
 		}
 		if err := l.Release(); err != nil {
-			t.Error(err)
+			t.Errorf("Release: %v", err)
 		}
 		if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|want || !strings.Contains(said.String(), "level=WARN") {
-			t.Errorf("mode %v became %v, %v, and the log says %q: expected %v and a warning", mode, info.Mode(), err, said.String(), want)
+			t.Errorf("mode %v became %v, %v, and the log says %q, want %v and a warning", mode, info.Mode(), err, said.String(), want)
 		}
 	}
 }
@@ -75,10 +75,10 @@ func refusesShared(t *testing.T, dir string, mode os.FileMode) {
 		t.Fatal(err)
 	}
 	if _, err := LockDir(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "needs its own data directory") {
-		t.Errorf("mode %v: got %v", mode, err)
+		t.Errorf("mode %v: got %v, want Invalid with the advice to use a directory of its own", mode, err)
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|mode {
-		t.Errorf("mode %v became %v, %v", mode, info.Mode(), err)
+		t.Errorf("mode %v became %v, %v, want it unchanged", mode, info.Mode(), err)
 	}
 }
 
@@ -95,14 +95,14 @@ func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if l, err := ListenAdmin("unix:" + dir + "/s"); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "chmod o-w "+dir) {
-		t.Errorf("everybody's: got %v, %v: expected to be told the chmod", l, err)
+		t.Errorf("world-writable directory: got %v, %v, want Invalid with the chmod command", l, err)
 	}
 	if err := os.Chmod(dir, 0o775); err != nil {
 		t.Fatal(err)
 	}
 	l, err := ListenAdmin("unix:" + dir + "/s")
 	if err != nil {
-		t.Fatalf("a group's: %v", err)
+		t.Fatalf("group-writable directory: got %v, want success", err)
 	}
 	l.Close()
 }
@@ -122,13 +122,13 @@ func TestListenAdminReplacesOnlyStaleSocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := ListenAdmin(address); !errors.Is(err, ErrAddressInUse) || !strings.Contains(err.Error(), address) {
-		t.Errorf("while the first listens: %v", err)
+		t.Errorf("socket in use: got %v, want ErrAddressInUse with the address", err)
 	}
 	first.(*net.UnixListener).SetUnlinkOnClose(false) // as after a crash
 	first.Close()
 	second, err := ListenAdmin(address)
 	if err != nil {
-		t.Fatalf("after the first: %v", err)
+		t.Fatalf("stale socket: got %v, want success", err)
 	}
 	second.Close()
 }

@@ -13,7 +13,10 @@ import (
 
 func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 	t.Parallel()
-	const limit, step = 30 * time.Second, 5 * time.Minute // the server takes a step before each of two bytes
+	const (
+		limit = 30 * time.Second // how long the server may be unresponsive
+		step  = 5 * time.Minute  // how long it works before each of the response's two bytes
+	)
 	for _, freezes := range []time.Duration{0, step / 2, 3 * step / 2, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -35,8 +38,15 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 				res.Body.Close()
 			}
 			took := time.Since(began)
-			if freezes > 2*step && err != nil || freezes < 2*step && (!Is(err) || took > freezes+limit || took < freezes+limit/2) {
-				t.Errorf("frozen after %s: %v after %s", freezes, err, took)
+			if freezes > 2*step { // the response is complete by then
+				if err != nil {
+					t.Errorf("responsive server: got %v after %s, want success", err, took)
+				}
+				return
+			}
+			earliest, latest := freezes+limit/2, freezes+limit
+			if !Is(err) || took < earliest || took > latest {
+				t.Errorf("frozen after %s: got %v after %s, want a silence error after %s to %s", freezes, err, took, earliest, latest)
 			}
 		})
 	}
@@ -47,7 +57,7 @@ func TestHedgePropagatesPanicToCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		defer func() {
 			if p := recover(); p != "defect" {
-				t.Errorf("recovered %v", p)
+				t.Errorf("recovered %v, want the second attempt's panic", p)
 			}
 		}()
 		Hedge(t.Context(), 2, 0, func(ctx context.Context, node int, _ func()) bool {

@@ -10,6 +10,7 @@ import (
 	"time"
 )
 
+// rowsOf returns an iterator over rows of one cell each.
 func rowsOf(cells ...string) func() (Row, error) {
 	line := 0
 	return func() (Row, error) {
@@ -30,10 +31,11 @@ func must[T any](v T, err error) T {
 
 // interrupted leaves the result of the row "a" at path, and a part of the next.
 func interrupted(t *testing.T) (path string) {
-	path, next := filepath.Join(t.TempDir(), "out"), rowsOf("a", "b")
+	path = filepath.Join(t.TempDir(), "out")
+	next := rowsOf("a", "b")
 	o := must(Create(path, "task", time.Now(), next))
 	if _, err := Create(path, "task", time.Now(), next); err == nil || !strings.Contains(err.Error(), "another dcann") {
-		t.Errorf("a second run at once: %v", err)
+		t.Errorf("concurrent Create: got %v, want an error about another dcann", err)
 	}
 	fmt.Fprint(o, "A\n")
 	if err := o.Save([]Row{must(next())}, map[string]int{"failed": 1}); err != nil {
@@ -50,12 +52,17 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 	path, next := interrupted(t), rowsOf("a", "b")
 	o := must(Create(path, "task", time.Now(), next))
 	if row := must(next()); o.Rows != 1 || o.Counts["failed"] != 1 || row.Cell(0) != "b" {
-		t.Errorf("goes on after %+v with %v", o.Progress, row)
+		t.Errorf("resumed with the progress %+v at the row %v, want 1 row done, 1 failed, and the row b", o.Progress, row)
 	}
 	fmt.Fprint(o, "B\n")
-	err := o.Close(true)
-	if text, files := must(os.ReadFile(path)), must(filepath.Glob(path+"*")); string(text) != "A\nB\n" || len(files) != 1 || err != nil {
-		t.Errorf("%q in %v, %v", text, files, err)
+	if err := o.Close(true); err != nil {
+		t.Errorf("Close: %v", err)
+	}
+	if got, want := string(must(os.ReadFile(path))), "A\nB\n"; got != want {
+		t.Errorf("got the output %q, want %q", got, want)
+	}
+	if files := must(filepath.Glob(path + "*")); len(files) != 1 {
+		t.Errorf("got the files %v, want only the output", files)
 	}
 }
 
@@ -67,17 +74,19 @@ func TestOutputRefusesToResumeDifferentRun(t *testing.T) {
 		"a newer release": {"task", "a", `{"v":2}`, "newer release"},
 	} {
 		path := interrupted(t)
-		if tt.progress != "" && os.WriteFile(path+".resume", []byte(tt.progress), 0o600) != nil {
-			t.Fatal("cannot write")
+		if tt.progress != "" {
+			must(0, os.WriteFile(path+".resume", []byte(tt.progress), 0o600))
 		}
 		if _, err := Create(path, tt.task, time.Now(), rowsOf(tt.first)); err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: %v: expected %s", name, err, tt.want)
+			t.Errorf("%s: got %v, want %s", name, err, tt.want)
 		}
+
+		// Without the partial output, the run starts from the beginning.
 		if err := os.Remove(path + ".partial"); err != nil {
 			t.Fatal(err)
 		}
 		if o := must(Create(path, tt.task, time.Now(), rowsOf(tt.first))); o.Rows != 0 || o.Close(false) != nil {
-			t.Errorf("%s: does not begin anew: %+v", name, o.Progress)
+			t.Errorf("%s: got the progress %+v, want 0 rows and a clean Close", name, o.Progress)
 		}
 	}
 }

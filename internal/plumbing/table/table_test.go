@@ -19,7 +19,7 @@ var filled = strings.NewReplacer(
 	"$D", "-"+strings.Repeat("A", 42),
 ).Replace
 
-// keys returns the line and the key of each row, as "2:$A 3:$B".
+// keys returns the line and the key of each row, as "2:$A 3:$B". columnFlag is the value of --column.
 func keys(text, told string) (string, error) {
 	t, err := Open(strings.NewReader(filled(text)), Identifiers(told))
 	var all []string
@@ -44,7 +44,7 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 		"a list in quotes":            {"\"passport\"\n\"$A\"\n", "", "2:$A"},
 		"a list with wrong lines":     {"x\na, b\n$A\n$B y\n$B\n", "", "1:x 2:a, b 3:$A 4:$B y 5:$B"},
 		"a list with a header":        {"Our passports\n\nPassport\n$A\n", "", "4:$A"},
-		"a list with a told header":   {"Kunde\n$A\n", "kunde", "2:$A"},
+		"a list with a chosen header": {"Kunde\n$A\n", "kunde", "2:$A"},
 		"a cut identifier is a row":   {"did:dcann:xz:b\n$A\n", "", "1:did:dcann:xz:b 2:$A"},
 		"commas":                      {"n,name,passport\n1,\"Doe, J\",$A\n2,Roe,$B\n", "", "2:$A 3:$B"},
 		"semicolons, decimal commas":  {"sum;who\r\n1,5;$A\r\n2,5;$B\r\n", "", "2:$A 3:$B"},
@@ -63,15 +63,15 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 		"none, but a name":            {"n,Passport ID\n1,\n", "", "2:"},
 		"content before a name":       {"passport,key\nC01X00T47,$A\n", "", "2:$A"},
 		"two, one with a name":        {"provider,customerPassport\n$B,$A\n", "", "2:$A"},
-		"told by name":                {"List,\nbuyer,seller\n$A,$B\n", " Seller", "3:$B"},
-		"told by number":              {"buyer,seller\n$A,$B\n", "2", "2:$B"},
-		"told by letter":              {"$A,$B\n", "b", "1:$B"},
+		"chosen by name":              {"List,\nbuyer,seller\n$A,$B\n", " Seller", "3:$B"},
+		"chosen by number":            {"buyer,seller\n$A,$B\n", "2", "2:$B"},
+		"chosen by letter":            {"$A,$B\n", "b", "1:$B"},
 		"a row that names the column": {"name,who\nAnn,no passport\nBob,$A\n", "", "2:no passport 3:$A"},
 		"a damaged identifier":        {"did_" + strings.Repeat("b", 60) + "\n$A\n", "", "1:did_" + strings.Repeat("b", 60) + " 2:$A"},
 		"short and long rows":         {"a,passport\nx\ny,$A,z\n", "", "2: 3:$A"},
 	} {
 		if got, err := keys(tt.text, tt.told); got != filled(tt.want) || err != nil {
-			t.Errorf("%s: %s, %v: expected %s", name, got, err, tt.want)
+			t.Errorf("%s: got %s, %v, want %s", name, got, err, tt.want)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestBadTableErrorsNameTheCause(t *testing.T) {
 		"an endless line":  {"a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), "", "line 3 is too long"},
 	} {
 		if _, err := keys(tt.text, tt.told); err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: %v: expected %s", name, err, tt.want)
+			t.Errorf("%s: got %v, want %s", name, err, tt.want)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 	const rows = sampleBytes/4000 + 5
 	got, err := keys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
 	if strings.Count(got, filled("$A")) != rows || !strings.HasSuffix(got, filled(fmt.Sprintf(" %d:$A", 2*rows))) || err != nil {
-		t.Errorf("%s, %v: expected %d rows of two lines", got, err, rows)
+		t.Errorf("got %s, %v, want %d rows of two lines", got, err, rows)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestFindLocatesStrandColumn(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := table.Find(Strands(tt.told)); got != tt.want || err != nil {
-			t.Errorf("%q: column %d, %v: expected %d", tt.text, got, err, tt.want)
+			t.Errorf("%q: column %d, %v, want %d", tt.text, got, err, tt.want)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestWriterEscapesFormulas(t *testing.T) {
 	}
 	const want = "'=a;b;status\n'=1+1;' @x;'-new\n-1,5;;'-new\n'+49 30;'-2+3;'-new;\"a;b\"\n'\t'=x;'＝1;'-new\n"
 	if err := w.Flush(); out.String() != want || err != nil {
-		t.Errorf("wrote %q, %v: expected %q", &out, err, want)
+		t.Errorf("wrote %q, %v, want %q", &out, err, want)
 	}
 }
 
@@ -157,13 +157,16 @@ func FuzzTable(f *testing.F) {
 				return
 			}
 			if row.Line <= line {
-				t.Fatalf("line %d after %d", row.Line, line)
+				t.Fatalf("got line %d after line %d, want rising numbers", row.Line, line)
 			}
 			line = row.Line
 			var out bytes.Buffer
 			w := NewWriter(&out, table.Separator(), make([]string, len(names)), []string{"added"})
-			if err := w.Write(row.Cells, []string{"here"}); err != nil || w.Flush() != nil {
-				t.Fatal(err)
+			if err := w.Write(row.Cells, []string{"here"}); err != nil {
+				t.Fatalf("Write(%q): %v", row.Cells, err)
+			}
+			if err := w.Flush(); err != nil {
+				t.Fatalf("Flush: %v", err)
 			}
 			r := csv.NewReader(&out)
 			r.Comma = w.csv.Comma

@@ -17,8 +17,9 @@ func TestAsTextVectors(t *testing.T) {
 	}
 
 	for _, vector := range vectors {
-		if got := AsText(vector[0], ','); got != vector[1] {
-			t.Errorf("%q: got %q, want %q", vector[0], got, vector[1])
+		cell, want := vector[0], vector[1]
+		if got := AsText(cell, ','); got != want {
+			t.Errorf("%q: got %q, want %q", cell, got, want)
 		}
 	}
 }

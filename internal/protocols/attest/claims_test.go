@@ -39,7 +39,7 @@ func TestClaimsAreNormalised(t *testing.T) {
 		}
 		claims, err := attest.Claims(c.kind, known, now)
 		if got := attest.InWords(grant.Attested{Kind: c.kind, Claims: claims}); got != c.want || (err != nil) != c.wrong {
-			t.Errorf("%s: got %q, and %v", c.known, got, err)
+			t.Errorf("%s: got %q, %v, want %q, and an error: %t", c.known, got, err, c.want, c.wrong)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func TestInvalidClaimErrorsNameTheCause(t *testing.T) {
 	} {
 		claims, err := attest.Claims(c.kind, map[string]any{c.name: c.value}, time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC))
 		if len(claims) > 0 || err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: got %v, and %v", c.value, claims, err)
+			t.Errorf("%s: got %v, %v, want no claims and an error with %q", c.value, claims, err, c.says)
 		}
 	}
 }

@@ -37,6 +37,7 @@ type vectors struct {
 	} `json:"groups"`
 }
 
+// load returns the vectors, and the table with their questions and counts.
 func load(t testing.TB) (v vectors, _ *Table) {
 	if err := json.Unmarshal(rogue.Must(os.ReadFile("testdata/vectors.json")), &v); err != nil {
 		t.Fatal(err)
@@ -54,33 +55,35 @@ func TestVectors(t *testing.T) {
 		d := table.Distribution(g.Group)
 		g.Distribution.rows = d.rows
 		if !reflect.DeepEqual(d, g.Distribution) {
-			t.Errorf("%v: got %+v, expected %+v", g.Group, d, g.Distribution)
+			t.Errorf("%v: got %+v, want %+v", g.Group, d, g.Distribution)
 		}
 		for value, want := range g.Ranks {
 			if got := d.Rank(value); !reflect.DeepEqual(got, want) {
-				t.Errorf("%v, value %d: got %+v, expected %+v", g.Group, value, got, want)
+				t.Errorf("%v, value %d: got %+v, want %+v", g.Group, value, got, want)
 			}
 		}
 	}
 	for _, edit := range v.BadEdits {
 		if _, err := ParseQuestions([]byte(strings.ReplaceAll(v.Questions, edit[0], edit[1]))); !errors.Is(err, registry.Invalid) {
-			t.Errorf("questions with %s: got %v", edit[1], err)
+			t.Errorf("questions with %s: got %v, want Invalid", edit[1], err)
 		}
 	}
 	for _, text := range append(v.BadAnswers, `{"questions":"DIGEST","age":1,"age":2,"income":0,"value":0}`) {
 		text = strings.Replace(text, "DIGEST", string(table.Digest), 1)
 		if a, err := table.ParseAnswer([]byte(text)); err == nil {
-			t.Errorf("the answer %s is read as %v", text, a)
+			t.Errorf("the answer %s is read as %v, want an error", text, a)
 		}
 	}
 	answer := Answer{"age": 2, "income": 1, Value: 4}
-	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != (2*3+1)*5+4 {
-		t.Errorf("got %v in the cell %d: %v", got, table.Cell(got), err)
+	const wantCell = (2*3+1)*5 + 4 // of 3 ranges of income and 5 of the value
+	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != wantCell {
+		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.Cell(got), err, answer, wantCell)
 	}
 	other := *table.Questions
 	other.Edges = append(Edges{other.Edges[0] - 1}, other.Edges[1:]...)
-	if got, err := rogue.Must(ParseQuestions(rogue.Must(other.Canonical()))).ParseAnswer(table.File(answer)); err == nil {
-		t.Errorf("under other ranges, the answer is read as %v", got)
+	otherQuestions := rogue.Must(ParseQuestions(rogue.Must(other.Canonical())))
+	if got, err := otherQuestions.ParseAnswer(table.File(answer)); err == nil {
+		t.Errorf("under other ranges, the answer is read as %v, want an error", got)
 	}
 }
 
@@ -89,7 +92,7 @@ func TestPeriodAtUsesUTC(t *testing.T) {
 	for every, want := range map[string]string{"month": "2027-12 12-01", "quarter": "2027-Q4 10-01", "year": "2027 01-01"} {
 		p := (&Questions{Every: every}).PeriodAt(at)
 		if got := p.Name + p.Start.Format(" 01-02"); got != want || !p.End.Equal(at.Add(30*time.Minute)) {
-			t.Errorf("%s: got %s until %s, expected %s", every, got, p.End, want)
+			t.Errorf("%s: got %s until %s, want %s", every, got, p.End, want)
 		}
 	}
 }
@@ -100,23 +103,25 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 	record := &registry.Record{Keys: []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}}
 	text := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: key}))
 	if got, err := table.VerifyTable(text+"\n", id, record); err != nil || !reflect.DeepEqual(got, table) {
-		t.Fatalf("got %+v, %v", got, err)
+		t.Fatalf("VerifyTable = %+v, %v, want %+v", got, err, table)
 	}
+
+	// Each edit replaces one text of the payload, which is then signed correctly.
 	payload := string(rogue.Must(jws.Parse([]byte(text), MaxTable)).Payload())
 	for _, edit := range [][2]string{{`"v":1`, `"v":2`}, {"ln2", "ln3"}, {"2027-Q1", "<b>"}, {"[18,", "[17,"}, {"[[[", "[[[0,"},
 		{"[[[", "[[[9999999999"}, {`"questions":"`, `"questions":"A`}, {"dcann:xz", "dcann:xy"}} {
 		m := rogue.Must(jws.Sign(key, string(id)+"#sign-1", TypTable, []byte(strings.Replace(payload, edit[0], edit[1], 1))))
 		if _, err := table.VerifyTable(m.Compact(), id, record); !errors.Is(err, registry.Invalid) {
-			t.Errorf("a table with %s: got %v", edit[1], err)
+			t.Errorf("a table with %s: got %v, want Invalid", edit[1], err)
 		}
 	}
 	forged := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: testkit.Key()}))
 	if _, err := table.VerifyTable(forged, id, record); !errors.Is(err, registry.BadSignature) {
-		t.Errorf("a forged table: got %v", err)
+		t.Errorf("a forged table: got %v, want BadSignature", err)
 	}
 	record.Keys[0].Retired = new(table.Iat - 1)
 	if _, err := table.VerifyTable(text, id, record); !errors.Is(err, registry.BadSignature) {
-		t.Errorf("a table by a retired key: got %v", err)
+		t.Errorf("a table by a retired key: got %v, want BadSignature", err)
 	}
 }
 
@@ -161,8 +166,10 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 	}
 	same, normal := func(k int64) int64 { return k }, rand.New(rand.NewPCG(1, 2))
 	if got := draw(coins(1), same); got > limit {
-		t.Errorf("χ² is %.1f: expected at most %v", got, limit)
+		t.Errorf("χ² is %.1f, want at most %v", got, limit)
 	}
+
+	// The same statistic must reject distributions that are slightly wrong.
 	for name, got := range map[string]float64{
 		"a biased coin":        draw(biased{coins(1)}, same),
 		"a tail that is cut":   draw(coins(1), func(k int64) int64 { return min(max(k, -11), 11) }),
@@ -170,18 +177,19 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 		"rounded real Laplace": draw(coins(1), func(int64) int64 { return int64(math.Round((normal.ExpFloat64() - normal.ExpFloat64()) / math.Ln2)) }),
 	} {
 		if got <= limit {
-			t.Errorf("%s passes with χ² = %.1f", name, got)
+			t.Errorf("%s passes with χ² = %.1f, want more than %v", name, got, limit)
 		}
 	}
 }
 
+// Noise is the difference of two runs of zero bits. Here they are 802 and 1 bits long.
 func TestNoiseIsUnbounded(t *testing.T) {
 	counts := []int64{5}
 	if err := AddNoise(counts, bytes.NewReader(append(make([]byte, 100), 0b100, 0b10))); err != nil || counts[0] != 5+802-1 {
-		t.Errorf("got %d, %v", counts[0], err)
+		t.Errorf("AddNoise to 5: got %d, %v, want 806", counts[0], err)
 	}
 	if err := AddNoise(counts, bytes.NewReader([]byte{1, 0})); err == nil {
-		t.Error("noise was drawn without coins")
+		t.Error("AddNoise succeeded although its random bits ran out, want an error")
 	}
 }
 
@@ -195,12 +203,14 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 		if err := AddNoise(table.Counts, flips); err != nil {
 			t.Fatal(err)
 		}
+
+		// Of every 25 members, 8 are below range 2 and 10 are in it. So its true ranks are 32% to 72%.
 		if r := table.Distribution(nil).Rank(2); r == nil || r.Low > 32 || r.High < 72 {
 			misses++
 		}
 	}
 	if misses == 0 || misses > rounds/20 {
-		t.Errorf("%d of %d ranks miss the truth: expected some, and at most 5%%", misses, rounds)
+		t.Errorf("%d of %d ranks miss the truth, want some, and at most 5%%", misses, rounds)
 	}
 }
 
@@ -213,7 +223,7 @@ func FuzzQuestions(f *testing.F) {
 			return
 		}
 		if a, err := q.ParseAnswer(answer); err == nil && (q.Cell(a) < 0 || q.Cell(a) >= q.Cells()) {
-			t.Fatal(a, "is in no cell")
+			t.Fatalf("the answer %v is in cell %d, want one of the %d cells", a, q.Cell(a), q.Cells())
 		}
 	})
 }

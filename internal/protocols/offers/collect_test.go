@@ -51,6 +51,7 @@ func line(domain, id string, valid time.Duration) string {
 	return must(l.Sign(grant.Signer{ID: idOf(domain), KeyID: "sign-1", Key: key}, time.Now(), valid)).Text() + "\n"
 }
 
+// site answers the requests to one company's domain.
 type site func(*http.Request) (status int, body io.Reader)
 
 func serving(status int, text string) site {
@@ -68,7 +69,7 @@ type world struct {
 	sites     map[string]site
 	suspended string // a domain
 	down      bool   // the country does not answer
-	gone      bool   // the country is not believed
+	gone      bool   // the country is not trusted
 	list      List
 }
 
@@ -132,6 +133,7 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Body: io.NopCloser(body)}, r.Context().Err()
 }
 
+// collecting runs a collector. expect lets time pass, and then compares the sorted IDs of the listed offers.
 func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids string)) {
 	c := NewCollector(w, time.Minute, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
 	go c.Run(t.Context(), func(l List) { w.with(func() { w.list = l }) })
@@ -150,7 +152,7 @@ func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids st
 		})
 		slices.Sort(ids)
 		if strings.Join(ids, " ") != want {
-			t.Fatalf("the list has %q: expected %q", ids, want)
+			t.Fatalf("the list has %q, want %q", ids, want)
 		}
 	}
 }
@@ -181,6 +183,7 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 		forged := line("good.example", "forged", time.Hour)
 		forged = forged[:strings.LastIndex(forged, ".")+1] + strings.Split(line("good.example", "other", time.Hour), ".")[2]
 		w.set("good.example", serving(200, forged+line("good.example", "good", time.Hour)))
+
 		expect := collecting(t, w)
 		expect(3*time.Second, "good the-20th")
 		expect(50*time.Second, "good the-20th")
@@ -203,6 +206,7 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 		expect(time.Second, "a b short")
 		expect(30*time.Second, "a b") // between two rounds
 
+		// A domain that fails keeps its offers for a while. One that answers 404 loses them at once.
 		w.set("a.example", serving(503, ""))
 		w.set("b.example", serving(404, ""))
 		expect(round, "a")
@@ -214,15 +218,18 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 		w.set("a.example", serving(503, ""))
 		w.with(func() { w.suspended = "a.example" }) // although the country lists it
 		expect(round, "b")
+
 		w.with(func() { w.down = true })
 		expect(round, "b")
 		expect(outage, "")
 		w.with(func() { w.down = false })
 		expect(round, "b")
+
 		w.with(func() { w.gone = true })
 		expect(2*time.Second, "")
 		w.with(func() { w.gone = false })
 		expect(2*time.Second, "b")
+
 		w.with(func() { w.domains = w.domains[:1] })
 		expect(round, "")
 	})
@@ -234,7 +241,7 @@ func TestListLimitTrimsLargestCompanyFirst(t *testing.T) {
 		{ID: "one", Record: []byte("{}"), Offers: []string{offer}}}
 	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListed, 4000)} {
 		if size := len(must(json.Marshal(list))); len(list.Companies) != 2 || list.Omitted != 18 || size > 4000 {
-			t.Errorf("%d companies in %d bytes, and %d offers left out", len(list.Companies), size, list.Omitted)
+			t.Errorf("got %d companies in %d bytes with %d offers omitted, want 2 in at most 4000 with 18 omitted", len(list.Companies), size, list.Omitted)
 		}
 	}
 }

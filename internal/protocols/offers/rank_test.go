@@ -35,7 +35,7 @@ func TestMatchingVectors(t *testing.T) {
 	}
 	for text, want := range vectors.Words {
 		if got := Words(text); !slices.Equal(got, want) {
-			t.Errorf("%s has the words %q: expected %q", text, got, want)
+			t.Errorf("%s has the words %q, want %q", text, got, want)
 		}
 	}
 	var all []Listed
@@ -46,26 +46,27 @@ func TestMatchingVectors(t *testing.T) {
 	}
 	ranked := Rank(all, vectors.Rank.Tags, vectors.Rank.Wishes, must(time.Parse(time.DateOnly, vectors.Rank.Today)))
 	if len(ranked) < 10 {
-		t.Fatalf("%d offers", len(ranked))
+		t.Fatalf("Rank returned %d offers, want at least 10", len(ranked))
 	}
 	for i, want := range vectors.Rank.Offers {
 		if got := ranked[i]; got.ID != want.ID || !slices.Equal(got.Wishes, want.Wishes) || !slices.Equal(got.Tags, want.Hers) {
-			t.Errorf("place %d has %s for %q and %q: expected %v", i, got.ID, got.Wishes, got.Tags, want)
+			t.Errorf("place %d has %s for %q and %q, want %v", i, got.ID, got.Wishes, got.Tags, want)
 		}
 	}
 }
 
 func TestNewWishParsesTextAndDate(t *testing.T) {
 	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
-	for typed, want := range map[[2]string]string{
+	type input struct{ text, until string }
+	for typed, want := range map[input]string{
 		{" a  bicycle, until March", ""}: "2028-03-31", {"a bicycle", "nov"}: "2027-11-30", {"a bicycle", "2028-2"}: "2028-02-29",
 		{"a bicycle", "2027-11-20"}: "2027-11-20", {"a bicycle", "May 2030"}: "2030-05-31", {"a bicycle", ""}: "",
 		{"a bicycle", "2027-11-19"}: "refused", {"a bicycle", "soon"}: "refused", {"a new", ""}: "refused",
 		{"bicycle\x1b[2J", ""}: "refused", {strings.Repeat("x", 101), ""}: "refused",
 	} {
-		got, err := NewWish(typed[0], typed[1], today)
+		got, err := NewWish(typed.text, typed.until, today)
 		if (err != nil) != (want == "refused") || err == nil && got != (Wish{"a bicycle", want}) {
-			t.Errorf("%q: got %v, %v: expected %s", typed, got, err, want)
+			t.Errorf("%q: got %v, %v, want %s", typed, got, err, want)
 		}
 	}
 }

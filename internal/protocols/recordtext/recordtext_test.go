@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// posing has spreadsheet formulas, terminal control characters, and members that imitate the output's own metadata.
 const posing = `{"id":"1","orderDate":"2026-03-14","seller":"=1+1","name":"a;@b\u001b[2J` + "\u009b\u202e" + `\nÄ",` +
 	`"orderQuantity":1,"price":"-12.50","priceCurrency":"EUR","signer":"x","source":"x","dcann_signer":"x"}`
 
@@ -26,8 +27,11 @@ func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	var got, record map[string]any
 	_, _ = json.Unmarshal([]byte(out.String()), &got), json.Unmarshal([]byte(posing), &record)
 	want := map[string]any{"record": record, "source": "amazon", "file": posingFile.Name, "signature": "none"}
-	if !reflect.DeepEqual(got, want) || strings.ContainsAny(out.String(), "\x1b\u009b\u202e") {
-		t.Errorf("got %q", &out)
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if strings.ContainsAny(out.String(), "\x1b\u009b\u202e") {
+		t.Errorf("got %q, want all control characters escaped", &out)
 	}
 }
 
@@ -44,13 +48,13 @@ func TestCSVEscapesFormulasButNotAmounts(t *testing.T) {
 		{"1", "2026-03-14", "'=1+1", `a;'@b\u001b[2J\u009b\u202e\u000aÄ`, "1", "-12.50", "EUR", "", "", "amazon", "none", "", ""},
 	}
 	if err != nil || !reflect.DeepEqual(rows, want) {
-		t.Errorf("got %q, %v", rows, err)
+		t.Errorf("got the rows %q, %v, want %q", rows, err, want)
 	}
 
 	transaction, _ := shape.Find("transaction")
 	columns := columnsOf(transaction)
 	i := slices.Index(columns, "transactionAmount.amount")
 	if cells := cellsOf([]byte(`{"transactionAmount":{"amount":"-3.20"}}`), columns); i != 2 || cells[i] != "-3.20" {
-		t.Errorf("got %q in %q", cells, columns)
+		t.Errorf("nested amount: got the cells %q for the columns %q, want -3.20 in the third", cells, columns)
 	}
 }

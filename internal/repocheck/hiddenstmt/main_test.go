@@ -24,7 +24,7 @@ func TestHiddenStatements(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := len(hiddenStatements(file)); got != want {
-			t.Errorf("%s: found %d hidden statements, expected %d", statement, got, want)
+			t.Errorf("%s: found %d hidden statements, want %d", statement, got, want)
 		}
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The tests write a history as a list of calls, at whole milliseconds.
+// The tests write a history as a list of calls. Each helper takes the client's number, the times of call and return in
+// milliseconds, and the number of an operation: wrote(1, 0, 5, 2) is client 1 submitting operation 2 from 0 to 5 ms.
 
 func ms(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
@@ -28,12 +29,14 @@ func wrote(client, call, ret, n int) Event {
 		Outcome: OK, Seq: uint64(n - 1), Position: uint64(n), Index: uint64(10 * n)}
 }
 
+// lost is a submission of operation n that never returned, so its outcome is unknown.
 func lost(client, call, n int) Event {
 	e := wrote(client, call, 0, n)
 	e.Return, e.Outcome, e.Position, e.Index = Open, Unknown, 0, 0
 	return e
 }
 
+// refused is a submission of operation n on top of prev. The refusal named head as the newest operation.
 func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event {
 	return Event{Client: client, Node: "n2", Call: ms(call), Return: ms(ret), Action: Submit, Op: opID(n), Prev: opID(prev),
 		Outcome: Refused, Refusal: kind, Head: opID(head)}
@@ -50,12 +53,17 @@ func saw(client, call, ret, n int, level wire.Consistency) Event {
 	return e
 }
 
+// with returns a changed copy of an event.
 func with(e Event, change func(*Event)) Event {
 	change(&e)
 	return e
 }
 
-const lin, bounded, stale = wire.Linearizable, wire.Bounded, wire.Stale
+const (
+	lin     = wire.Linearizable
+	bounded = wire.Bounded
+	stale   = wire.Stale
+)
 
 func TestJudgeClassifiesHistories(t *testing.T) {
 	t.Parallel()
@@ -64,6 +72,7 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 		events []Event
 		want   []Fault
 	}{
+		// Correct histories.
 		{"one after the other", []Event{wrote(1, 0, 1, 1), saw(2, 2, 3, 1, lin), wrote(1, 4, 5, 2), saw(2, 6, 7, 2, lin)}, nil},
 		{"a read beside a write shows either", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 9, 2), saw(2, 3, 4, 1, lin), saw(3, 5, 6, 2, lin)}, nil},
 		{"a loser is told of the winner", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 5, 2), refused(2, 2, 6, 7, 1, registry.Conflict, 2)}, nil},
@@ -76,6 +85,7 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 		{"stale within what it says", []Event{wrote(1, 0, 1, 1), with(saw(2, 1500, 1501, 0, stale), func(e *Event) { e.Staleness = 2 * time.Second })}, nil},
 		{"stale on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 1500, 1501, 0, stale), func(e *Event) { e.Staleness = UnknownStaleness })}, nil},
 
+		// Violations of linearizability.
 		{"a lost write", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 7, 1, registry.Conflict, 1)}, []Fault{FalseRefusal}},
 		{"a lost write, seen by a read", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), saw(2, 4, 5, 1, lin)}, []Fault{StaleRead, Staler}},
 		{"two winners", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), with(wrote(2, 4, 5, 3), func(e *Event) { e.Prev = opID(1) })}, []Fault{NotLinearizable}},
@@ -90,6 +100,7 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 		{"a known operation refused", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 2, 1, registry.Conflict, 2)}, []Fault{FalseRefusal}},
 		{"a conflict with a head of the future", []Event{wrote(1, 0, 1, 1), refused(2, 2, 3, 7, 6, registry.Conflict, 2), wrote(1, 4, 5, 2)}, []Fault{FalseRefusal}},
 
+		// Violations of the weaker read levels.
 		{"own write vanished", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2),
 			with(saw(1, 4, 5, 1, stale), func(e *Event) { e.MinIndex, e.Staleness = 20, time.Minute })}, []Fault{OwnWriteGone}},
 		{"own record vanished", []Event{wrote(1, 0, 1, 1),
@@ -105,18 +116,18 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 			s := &Subject{ID: "did:dcann:xa:b", Events: tc.events}
 			v := Judge(s, time.Second)
 			if v.Undecided {
-				t.Fatal("undecided")
+				t.Fatal("Judge is undecided, want a result")
 			}
 			var got []Fault
 			for _, violation := range v.Violations {
 				got = append(got, violation.Kind)
 			}
 			if !slices.Equal(got, tc.want) {
-				t.Errorf("got %v: expected %v", v.Violations, tc.want)
+				t.Errorf("got %v, want %v", v.Violations, tc.want)
 			}
 			var page bytes.Buffer
 			if err := Draw(s, time.Second, &page); err != nil || !bytes.Contains(page.Bytes(), []byte("<html")) {
-				t.Errorf("drawing it: %v", err)
+				t.Errorf("Draw: got %v, want an HTML page", err)
 			}
 		})
 	}
@@ -153,7 +164,7 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 				got = append(got, violation.Kind)
 			}
 			if v.Undecided || !slices.Equal(got, tc.want) {
-				t.Errorf("got %+v: expected %v", v, tc.want)
+				t.Errorf("got %+v, want %v", v, tc.want)
 			}
 		})
 	}
@@ -178,10 +189,10 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 			t.Parallel()
 			var l Ledger
 			if found := l.Enter(one); len(found) > 0 {
-				t.Fatal(found)
+				t.Fatalf("first passport: got the violations %v, want none", found)
 			}
 			if found := l.Enter(&Subject{ID: "two", Events: []Event{tc.other}}); len(found) != tc.want {
-				t.Errorf("got %v: expected %d violations", found, tc.want)
+				t.Errorf("got %v, want %d violations", found, tc.want)
 			}
 		})
 	}
@@ -204,10 +215,10 @@ func TestTimelyBoundsRegistryTime(t *testing.T) {
 	for at, want := range map[int]bool{4_999: false, 5_000: true, 10_000: true, 13_000: true, 18_000: true, 18_001: false, 86_400_000: false} {
 		v, ok := s.Timely(opID(1), registry.MillisOf(start.Add(ms(at))), start)
 		if ok != want || !ok && v.Kind != WrongTime {
-			t.Errorf("registry time %v: got %v, %v: expected %v", ms(at), ok, v, want)
+			t.Errorf("registry time %v: got %v, %v, want %v", ms(at), ok, v, want)
 		}
 	}
 	if _, ok := s.Timely(opID(2), 0, start); !ok {
-		t.Error("an operation that nobody acknowledged is judged")
+		t.Error("Timely of an unacknowledged operation = false, want true")
 	}
 }

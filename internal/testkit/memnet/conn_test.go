@@ -22,14 +22,14 @@ func TestWriteToClosedPeerFailsAfterDelay(t *testing.T) {
 		server.Close()
 
 		if _, err := io.WriteString(client, "more"); err != nil {
-			t.Errorf("a write right after the close: %v", err)
+			t.Errorf("write right after the close: got %v, want success", err)
 		}
 		if answer, err := io.ReadAll(client); string(answer) != "answer" || err != nil {
-			t.Errorf("read %q, %v", answer, err)
+			t.Errorf("read after the close: got %q, %v, want \"answer\"", answer, err)
 		}
 		time.Sleep(resetDelay)
 		if _, err := io.WriteString(client, "more"); !errors.Is(err, syscall.EPIPE) {
-			t.Errorf("a later write: %v", err)
+			t.Errorf("write after the reset delay: got %v, want EPIPE", err)
 		}
 	})
 }
@@ -39,7 +39,7 @@ func TestWriteToClosedPeerFailsWhenBufferIsFull(t *testing.T) {
 		c := &conn{out: newPipe()}
 		c.out.close(&c.out.reader)
 		if _, err := c.Write(make([]byte, bufferBytes+1)); !errors.Is(err, syscall.EPIPE) {
-			t.Errorf("got %v: expected a broken pipe", err)
+			t.Errorf("got %v, want a broken pipe", err)
 		}
 	})
 }

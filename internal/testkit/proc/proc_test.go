@@ -61,6 +61,7 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 	}
 }
 
+// The test runs itself as a child, which registers a command and then kills itself.
 func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 	if file := os.Getenv("PROC_TEST_FILE"); file != "" {
 		cancel, err := AtExit("touch", file)
@@ -78,15 +79,18 @@ func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run", "^TestAtExitRunsAfterSIGKILL$")
 	cmd.Env = append(os.Environ(), "PROC_TEST_FILE="+file)
 	if r := Run(t, cmd); r.Code != -1 {
-		t.Fatalf("%+v: expected an end by a signal", r)
+		t.Fatalf("got %+v, want an end by a signal", r)
 	}
 	testkit.Until(t, func() error { return os.Remove(file) })
 }
 
 func TestRunKeepsStreamsAndExitCode(t *testing.T) {
 	r := Run(t, shell("sleep 1000 & echo out; echo err >&2; exit 3"))
-	if r.Stdout != "out\n" || r.Stderr != "err\n" || r.Code != 3 || !strings.HasSuffix(r.Err().Error(), "exit code 3\nout\nerr\n") {
-		t.Errorf("%+v", r)
+	if r.Stdout != "out\n" || r.Stderr != "err\n" || r.Code != 3 {
+		t.Fatalf("Run = %+v, want out, err and exit code 3", r)
+	}
+	if want := "exit code 3\nout\nerr\n"; !strings.HasSuffix(r.Err().Error(), want) {
+		t.Errorf("Err() = %q, want the suffix %q", r.Err(), want)
 	}
 }
 
@@ -94,7 +98,7 @@ func TestExecEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := Exec(ctx, shell("sleep 1000")); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v: expected the end of the context", err)
+		t.Errorf("got %v, want the end of the context", err)
 	}
 }
 
@@ -102,6 +106,6 @@ func TestAwaitShowsTheLogOfAProcessThatEnded(t *testing.T) {
 	p := Start(t, shell("printf 'no %s' port >&2; exit 4"))
 	err := p.Await(t.Context(), func() error { return io.EOF })
 	if !errors.Is(err, io.EOF) || !strings.Contains(err.Error(), "exit status 4") || !strings.HasSuffix(err.Error(), "no port") {
-		t.Errorf("%v: expected the last error, the exit status and the log", err)
+		t.Errorf("got %v, want the last error, the exit status and the log", err)
 	}
 }

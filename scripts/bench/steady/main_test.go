@@ -20,7 +20,7 @@ func TestUntilSteadyRepeatsWhileProcessorTimeRises(t *testing.T) {
 			return measure.Cost{Processor: costs[ran-1]}, nil
 		})
 		if err != nil || got.Processor != costs[len(costs)-1] {
-			t.Errorf("of the costs %d, %d counts, %v: expected the last", costs, got.Processor, err)
+			t.Errorf("costs %d: got %d, %v, want the last one", costs, got.Processor, err)
 		}
 	}
 }
@@ -33,6 +33,6 @@ func TestUntilSteadyRepeatsWhileWrittenBytesRise(t *testing.T) {
 		return measure.Cost{Processor: time.Second, TableBytes: written[ran-1]}, nil
 	})
 	if err != nil || got.TableBytes != 210 {
-		t.Errorf("the series with %d bytes counts, %v: expected 210", got.TableBytes, err)
+		t.Errorf("got the series with %d bytes, %v, want 210", got.TableBytes, err)
 	}
 }

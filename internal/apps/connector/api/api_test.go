@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestResponsesMatchOpenAPI gets every successful answer that the OpenAPI file has. The scene holds all answers against that file.
+// TestResponsesMatchOpenAPI provokes every successful response that openapi.yaml lists. The fixture validates each against it.
+// In the arguments of expect, a leading "!" marks a text that must be absent.
 func TestResponsesMatchOpenAPI(t *testing.T) {
 	s := newScene(t)
 	s.accreditForPhones()
@@ -24,14 +25,16 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	permission := s.admit(bob, "shop", "files", "phone")
 	s.admit(bob, "blog", "has-phone")
 
+	// Customers.
 	s.send("", "GET /v1/openapi.yaml", "").is(200, "openapi: 3.1.0")
 	next := s.get("/v1/customers?limit=1").is(200, string(min(alice.ID, bob.ID))).member("next")
 	s.get("/v1/customers?limit=1&after="+next).is(200, string(max(alice.ID, bob.ID)), `!"next"`)
 	s.get(bob.at).is(200, `"state":"active"`, `"links":["mobile"]`, "!+336")
 
+	// Records.
 	records := s.get(alice.at+"/records/purchase").is(200, `{"record":{"id":"a"`, `"id":"b"`, `"signature":"none"`)
 	if records.Trailer.Get(api.TrailerBadLines) != "1" {
-		t.Errorf("trailer %v", records.Trailer)
+		t.Errorf("got the trailer %v, want 1 bad line", records.Trailer)
 	}
 	s.get(alice.at+"/records/purchase?to=2020-01", "Accept", "text/csv").is(200, "id,orderDate", "\na,2020-01-01", "!\nb,")
 	s.get(alice.at+"/records/purchase?to=2019-01&format=csv").is(200, "id,orderDate", "!\na,")
@@ -40,6 +43,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 		is(201, "purchase/2021-01.")
 	s.get(alice.at+"/records/purchase?from=2021-01&to=2021-01").is(200, `"signature":"valid","signer":"`+string(s.shop.ID))
 
+	// Files.
 	s.put(bob, "x/100% ä?#%20.html", "<script>")
 	s.get(bob.at+"/files").is(200, `"a.txt"`, `"x/100% ä?#%20.html"`)
 	s.get(bob.at+"/files/x/100%25%20%C3%A4%3F%23%2520.html").is(200, "<script>")
@@ -49,12 +53,14 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	s.get(bob.at+"/files/a.txt", "If-None-Match", etag).is(304)
 	s.send("shop", "POST "+bob.at+"/files", "bill", "Idempotency-Key", "1").is(201)
 
+	// Identity links, before and after their attestor is deactivated.
 	s.get(bob.at+"/links").is(200, `"verified":true`, "+33612345678")
 	s.send("blog", "GET "+bob.at+"/links", "").is(200, `"verified":true`, "!+336")
 	attestor.Deactivate()
 	s.start()
 	s.get(bob.at+"/links").is(200, `"verified":false,"reason":"attestor-inactive"`, "!+336")
 
+	// Events and deletion.
 	next = s.get("/v1/events").is(200, "permission.granted").member("next")
 	s.send("shop", "DELETE "+bob.at+"/permissions/"+permission, "").is(204)
 	s.get("/v1/events?after="+next).is(200, "permission.revoked", "deleteBy", "!permission.granted")
@@ -65,6 +71,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	s.contract.CheckAllSeen()
 }
 
+// accreditForPhones allows the company to ask for telephone numbers.
 func (s *scene) accreditForPhones() {
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
 	s.shop.Update()
@@ -74,6 +81,8 @@ func (s *scene) accreditForPhones() {
 func TestBadRequestsAreRejected(t *testing.T) {
 	s := newScene(t)
 	h := s.buyer(s.vault)
+
+	// Another application does not see the customer, and a wrong secret sees nothing.
 	for _, request := range []string{"GET ", "DELETE ", "GET /records/purchase", "POST /records/purchase", "GET /files",
 		"POST /files", "GET /files/a.txt", "GET /links", "DELETE /permissions/" + s.admit(h, "shop")} {
 		request = strings.Replace(request, " ", " "+h.at, 1)
@@ -83,6 +92,8 @@ func TestBadRequestsAreRejected(t *testing.T) {
 	}
 	s.send("blog", "GET /v1/customers", "").is(200, `{"customers":[]}`)
 	s.send("blog", "GET /v1/events", "").is(200, `"events":[]`)
+
+	// Malformed parameters.
 	for _, path := range []string{"/v1/customers?limit=0", "/v1/customers?after=x", "/v1/events?after=x", "/v1/customers/alice",
 		h.at + "/records/purchases", h.at + "/records/purchase?since=2026-01", h.at + "/records/purchase?from=March",
 		h.at + "/records/purchase?format=xml", h.at + "/records/purchase?to=2020-01;x", h.at + "/files/a%2F..%2Fb"} {
@@ -106,6 +117,7 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	s.send("blog", "POST "+h.at+"/records/purchase", purchase("c", "2020-01"), "Idempotency-Key", "1").is(403, final("outside-grant"))
 	s.send("blog", "GET "+h.at, "").is(200, `"since"`)
 
+	// This holder's grant covers a second class of data, which needs its own scope.
 	wide := s.holder(s.vault, func(h *holder, c *grant.Content) {
 		other := h.AddStrand(s.vault, "interests", registry.Granted, gatetest.Interest).Strand.Path
 		s.put(&holder{Passport: h.Passport, vault: s.vault, path: other}, "interests.txt", "chess")
@@ -128,6 +140,8 @@ func TestReadsFollowMovedGrantUntilRevoked(t *testing.T) {
 	s := newScene(t)
 	h, to := s.buyer(s.vault), s.Vault(unlimited)
 	s.get(h.at+"/records/purchase").is(200, `"id":"a"`)
+
+	// The holder moves the strand to another vault.
 	h.vault, h.path = to, h.AddStrand(to, "moved", registry.Granted, gatetest.Purchases).Strand.Path
 	s.put(h, "purchase/2020-01.own.ndjson", purchase("moved", "2020-01"))
 	c := h.grant.Successor(s.Now())
@@ -136,6 +150,7 @@ func TestReadsFollowMovedGrantUntilRevoked(t *testing.T) {
 	rogue.Must(h.At(s.vault).Replace(s.Context(), h.grant.Name, next))
 	s.get(h.at+"/files/purchase/2020-01.own.ndjson").is(200, "moved")
 	s.get(h.at+"/records/purchase").is(200, "moved")
+
 	rogue.Must(h.At(to).Revoke(s.Context(), next.Name))
 	s.get(h.at+"/records/purchase").is(403, final("revoked"))
 	s.get(h.at+"/files/purchase/2020-01.own.ndjson").is(403, final("revoked"))
@@ -178,15 +193,17 @@ func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 		})
 		for _, format := range []string{"ndjson", "csv"} {
 			a := s.get(h.at + "/records/purchase?format=" + format)
-			if _, last, _ := strings.Cut(a.body, "\n"+api.ErrorLine); a.cut == nil || !strings.Contains(last, passing("unreachable")) {
-				t.Errorf("%s: got %q, %v", format, a.body, a.cut)
+			_, last, _ := strings.Cut(a.body, "\n"+api.ErrorLine)
+			if a.cut == nil || !strings.Contains(last, passing("unreachable")) {
+				t.Errorf("%s: got %q and the read error %v, want an error line and an aborted response", format, a.body, a.cut)
 			}
 			s.get(h.at+"/records/purchase?from="+lateMonth+"&format="+format).is(503, passing("unreachable"))
 		}
 		if a := s.get(h.at + "/files/purchase/" + lateMonth + ".own.ndjson"); a.cut == nil {
-			t.Errorf("a cut file came whole: %q", a.body)
+			t.Errorf("truncated file: got %q without a read error, want an aborted response", a.body)
 		}
 
+		// The gate hangs.
 		intercept(s.vault, "GET /"+h.path, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		s.get(h.at+"/records/purchase").is(503, `"temporary":true`)
 	})

@@ -43,7 +43,7 @@ func BenchmarkFile(b *testing.B) {
 		answer := rogue.Must(s.Transport.RoundTrip(r))
 		defer answer.Body.Close()
 		if n, err := io.Copy(io.Discard, answer.Body); err != nil || n != int64(*fileKiB<<10) {
-			b.Fatalf("%s: status %d, %d bytes, %v", address, answer.StatusCode, n, err)
+			b.Fatalf("%s: status %d, %d bytes, %v, want the whole file", address, answer.StatusCode, n, err)
 		}
 		return time.Since(began)
 	}
@@ -53,7 +53,8 @@ func BenchmarkFile(b *testing.B) {
 		connector += read(s.url+h.at+"/files/big", "shop")
 		plain += read(proxy.URL+"/"+h.path+"/big", rogue.Must(access.TokenSource(s.Context()).Token()).AccessToken)
 	}
-	b.ReportMetric(float64(b.N**fileKiB)/1024/connector.Seconds(), "MiB/s")
+	totalKiB := b.N * *fileKiB
+	b.ReportMetric(float64(totalKiB)/1024/connector.Seconds(), "MiB/s")
 	b.ReportMetric(plain.Seconds()/connector.Seconds(), "of-proxy")
 }
 
@@ -89,8 +90,10 @@ func BenchmarkExport(b *testing.B) {
 			began = time.Now()
 			r := rogue.Must(export.Run(s.Context(), s.exportTo("all.ndjson")))
 			exported += time.Since(began)
-			if !r.Finished || r.Records != *nCustomers / *nVaults * *nVaults * 36 {
-				b.Fatalf("got %.500s", fmt.Sprintf("%+v", r))
+			const recordsPerCustomer = 12 * 3
+			customersPerVault := *nCustomers / *nVaults
+			if want := customersPerVault * *nVaults * recordsPerCustomer; !r.Finished || r.Records != want {
+				b.Fatalf("got the report %.500s, want a finished export of %d records", fmt.Sprintf("%+v", r), want)
 			}
 		}))
 	}
@@ -99,6 +102,7 @@ func BenchmarkExport(b *testing.B) {
 	b.ReportMetric(float64(gained)/(1<<20), "MiB-gained")
 }
 
+// readStraight reads every holder's purchases from the gates, with as many workers as an export has.
 func (s *scene) readStraight(byVault map[*gatetest.Vault][]*holder) {
 	var workers sync.WaitGroup
 	for v, holders := range byVault {

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// exportTo returns the settings for exporting all purchases to a new temporary file.
 func (s *scene) exportTo(name string) export.Config {
 	sh, _ := shape.Find("purchase")
 	return export.Config{API: s.url, Secret: "shop", Transport: s.Transport, Shape: sh,
@@ -31,7 +32,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	other := s.Vault(unlimited)
 	alice, bob, revoked, late := s.buyer(s.vault), s.buyer(s.vault), s.buyer(s.vault), s.buyer(other)
 	rogue.Must(revoked.At(s.vault).Revoke(s.Context(), revoked.grant.Name))
-	var many strings.Builder // more than waits in memory
+	var many strings.Builder // more than the export buffers in memory
 	for i := range 600 {
 		many.WriteString(strings.Replace(purchase(fmt.Sprint("m", i), "2020-02"), "{", `{"more":"`+strings.Repeat("x", 900)+`",`, 1))
 	}
@@ -39,59 +40,70 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	for _, name := range []string{"all.ndjson", "all.csv"} {
 		config := s.exportTo(name)
 
-		// The other vault hangs in the midst of her records, until all else is done and the run is interrupted.
+		// First run: the other vault hangs halfway through its customer. The run is interrupted when all others are done.
 		ctx, interrupt := context.WithCancel(s.Context())
 		intercept(other, lateMonth+".own", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		config.Progress = func(done, _ int) {
 			if done == 3 {
 				if _, err := export.Run(ctx, config); err == nil || !strings.Contains(err.Error(), "another export is writing") {
-					t.Errorf("a second run at once: %v", err)
+					t.Errorf("concurrent export: got %v, want a refusal", err)
 				}
 				interrupt()
 			}
 		}
 		if r, err := export.Run(ctx, config); !errors.Is(err, context.Canceled) || r.Customers != 2 || r.Finished {
-			t.Fatalf("got %+v, %v", r, err)
+			t.Fatalf("interrupted run: got %+v, %v, want 2 customers, unfinished, and context.Canceled", r, err)
 		}
 		config.Progress = nil
-		for _, path := range []string{config.File, config.File + export.ProgressSuffix} { // as a crash leaves them
+		for _, path := range []string{config.File, config.File + export.ProgressSuffix} { // a crash leaves half a line
 			rogue.Must(0, os.WriteFile(path, append(rogue.Must(os.ReadFile(path)), "99 0 did:dca"...), 0o600))
 		}
 
+		// Second run: the other vault fails.
 		intercept(other, lateMonth+".own", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
 		r := rogue.Must(export.Run(s.Context(), config))
 		why := map[*holder]export.Unread{}
 		for _, u := range r.Unread {
-			why[map[bool]*holder{true: late, false: revoked}[u.Customer == late.ID]] = u
+			if u.Customer == late.ID {
+				why[late] = u
+			} else {
+				why[revoked] = u
+			}
 		}
-		if r.Finished || len(r.Unread) != 2 || why[late].Reason != vault.Unreachable || !why[late].Again ||
-			why[revoked].Reason != grant.Revoked || why[revoked].Again {
-			t.Errorf("got %+v", r)
+		if r.Finished || len(r.Unread) != 2 {
+			t.Errorf("%s, second run: got %+v, want it unfinished with 2 unread customers", name, r)
+		}
+		if got := why[late]; got.Reason != vault.Unreachable || !got.Again {
+			t.Errorf("%s, customer at the failing vault: got %+v, want unreachable and a retry", name, got)
+		}
+		if got := why[revoked]; got.Reason != grant.Revoked || got.Again {
+			t.Errorf("%s, customer who revoked: got %+v, want revoked and no retry", name, got)
 		}
 
+		// Third run: the other vault works again.
 		other.Serve(other.Gate)
 		if r = rogue.Must(export.Run(s.Context(), config)); !r.Finished || r.Customers != 3 || r.Records != 2 || r.BadLines != 1 {
-			t.Errorf("got %+v", r)
+			t.Errorf("third run: got %+v, want it finished with 3 customers, 2 new records and 1 bad line", r)
 		}
 		text := string(rogue.Must(os.ReadFile(config.File)))
 		for h, n := range map[*holder]int{alice: 2, bob: 602, late: 2, revoked: 0} {
 			if got := strings.Count(text, string(h.ID)); got != n {
-				t.Errorf("%s: %d records of a customer: expected %d", name, got, n)
+				t.Errorf("%s: %d records of a customer, want %d", name, got, n)
 			}
 		}
 		if config.CSV {
 			rows := rogue.Must(csv.NewReader(strings.NewReader(text)).ReadAll())
 			if len(rows) != 607 || rows[0][0] != "\ufeffdcann_customer" {
-				t.Errorf("%d rows below %q", len(rows), rows[0])
+				t.Errorf("got %d CSV rows with the header %q, want 607 and dcann_customer first", len(rows), rows[0])
 			}
 		}
 		for line := range strings.Lines(text) {
 			if !config.CSV && !jsontext.Value(line).IsValid() {
-				t.Fatalf("got the line %q", line)
+				t.Fatalf("got the line %q, want valid JSON", line)
 			}
 		}
 		if left := rogue.Must(os.ReadDir(filepath.Dir(config.File))); len(left) != 1 {
-			t.Errorf("the directory has %v", left)
+			t.Errorf("the directory has %v, want only the export", left)
 		}
 	}
 }
@@ -108,7 +120,7 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 		t.Helper()
 		before := string(rogue.Must(os.ReadFile(c.File)))
 		if _, err := export.Run(s.Context(), c); err == nil || !strings.Contains(err.Error(), part) {
-			t.Errorf("got %v: expected %q", err, part)
+			t.Errorf("got %v, want %q", err, part)
 		}
 		if string(rogue.Must(os.ReadFile(c.File))) != before {
 			t.Errorf("%s: the file has changed", part)
@@ -118,9 +130,11 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 	narrower.Months.From, stranger.Secret = "2026-01", "other"
 	refused(narrower, "another export")
 	refused(stranger, "secret")
+
 	edited := strings.Replace(string(rogue.Must(os.ReadFile(config.File))), "Green", "Black", 1)
 	rogue.Must(0, os.WriteFile(config.File, []byte(edited), 0o600))
 	refused(config, "was changed")
+
 	rogue.Must(0, os.Remove(config.File+export.ProgressSuffix))
 	refused(config, "exists")
 }
@@ -133,6 +147,6 @@ func TestExportStopsCallingDeadVault(t *testing.T) {
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	r := rogue.Must(export.Run(s.Context(), s.exportTo("all.csv")))
 	if len(r.Unread) != 2*export.Workers || r.Finished || !strings.Contains(fmt.Sprint(r.Unread), "not tried") {
-		t.Errorf("got %+v", r)
+		t.Errorf("got the report %+v, want all %d customers unread, some of them not tried", r, 2*export.Workers)
 	}
 }

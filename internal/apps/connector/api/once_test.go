@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// post sends a POST as the shop, with an Idempotency-Key.
 func (s *scene) post(path, key, body string) answer {
 	s.Helper()
 	return s.send("shop", "POST "+path, body, "Idempotency-Key", key)
@@ -20,7 +21,7 @@ func (s *scene) post(path, key, body string) answer {
 func (s *scene) hasFiles(h *holder, n int) {
 	s.Helper()
 	if files := rogue.Must(h.At(h.vault).Files(s.Context(), h.path)); len(files) != n {
-		s.Errorf("her strand has %v: expected %d files", files, n)
+		s.Errorf("the strand has %v, want %d files", files, n)
 	}
 }
 
@@ -33,6 +34,7 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s.post(to, "k", body+`{"id`).is(400, "record 3")
 	s.post(to, "k", "").is(400, "no records")
 	s.hasFiles(h, 3)
+
 	first := s.post(to, "k", body).is(201, "2021-01.", "2021-02.") // a refused request has left its key free
 	s.start()
 	if again := s.post(to, "k", body).is(201, first.body); again.Header.Get("Idempotent-Replayed") != "true" {
@@ -40,14 +42,18 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	}
 	s.post(to, "k", purchase("c", "2021-02")).is(422, final("key-reused"))
 	s.hasFiles(h, 5)
+
+	// The stored keys contain no personal data.
 	_ = s.rows.View(s.Context(), func(r storage.Reader) error {
 		return r.Scan("api/", "", func(key string, value []byte) bool {
 			if row := key + string(value); strings.Contains(row, "Green tea") || strings.Contains(row, string(h.ID)) {
-				t.Errorf("a row is about her: %s", row)
+				t.Errorf("got the row %s, want neither the record nor the passport in it", row)
 			}
 			return true
 		})
 	})
+
+	// A key expires after a day.
 	s.ahead.Store(int64(25 * time.Hour))
 	s.post(to, "k", "[\n"+purchase("f", "2021-03")+"]").is(201, "2021-03.")
 }
@@ -56,6 +62,8 @@ func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 	s := newScene(t)
 	h := s.holder(s.vault, nil)
 	s.admit(h, "shop", "files")
+
+	// The gate stores the first request's file, and then withholds its response.
 	stored, release, done := make(chan bool), make(chan bool), make(chan bool)
 	intercept(s.vault, "POST /"+h.path, func(_ http.ResponseWriter, r *http.Request) {
 		s.vault.Gate.ServeHTTP(httptest.NewRecorder(), r)
@@ -68,10 +76,13 @@ func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 		close(done)
 	}()
 	<-stored
+
+	// A second connector gets the same request.
 	s.start()
 	s.post(h.at+"/files", "k", "bill").is(409, passing("in-progress"))
 	s.ahead.Store(int64(2 * time.Minute)) // the first connector counts as dead
 	taken := s.post(h.at+"/files", "k", "bill").is(201)
+
 	close(release)
 	<-done
 	s.post(h.at+"/files", "k", "bill").is(201, taken.body)
@@ -84,6 +95,8 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 	blind := s.holder(s.vault, func(_ *holder, c *grant.Content) { c.Actions = []grant.Action{grant.Append} })
 	s.admit(files, "shop", "files")
 	s.admit(blind, "shop", "drop")
+
+	// The gate handles the first attempt, but its response is lost. The result is that of the retry.
 	lose := func(h *holder, route, body string) answer {
 		intercept(s.vault, "POST /"+h.path, func(_ http.ResponseWriter, r *http.Request) {
 			s.vault.Gate.ServeHTTP(httptest.NewRecorder(), r)
@@ -99,6 +112,6 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 	s.hasFiles(blind, 2)
 	lose(records, "/records/purchase", purchase("c", "2021-01")).is(201)
 	if a := s.get(records.at + "/records/purchase"); strings.Count(a.body, `"id":"c"`) != 1 {
-		t.Errorf("got %s", a.body)
+		t.Errorf("got the records %s, want the record c once", a.body)
 	}
 }

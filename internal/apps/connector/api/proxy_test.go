@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestProxyFaultsAreReportedAsTemporary lets each request of each route to the gate meet each fault of a proxy. A success must be
-// true, a failure temporary, and a repeat must end in what was meant. No permission is ever suspended.
+// TestProxyFaultsAreReportedAsTemporary injects each proxy fault into each request that a route sends to the gate.
+// The route must answer correctly, or fail temporarily and succeed on a retry. No permission may be suspended.
 func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 	for _, route := range api.Routes() {
 		t.Run(route, func(t *testing.T) {
@@ -28,7 +28,8 @@ func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 				p := &proxied{scene: sceneIn(gatetest.Public(t)), route: route}
 				p.vault.Serve(p.proxy.Handler(p.vault.Gate))
 				p.newCustomer()
-				for at := range p.try(faultproxy.Rule{}) {
+				requests := p.try(faultproxy.Rule{}) // without a fault
+				for at := range requests {
 					for _, fault := range faultproxy.Faults {
 						if seen := p.try(faultproxy.Rule{Fault: fault, Skip: at}); t.Failed() {
 							t.Fatalf("that was the fault %s at request %d of %q", fault.Name, at+1, seen)
@@ -51,6 +52,7 @@ type proxied struct {
 	truth      string // the answer without a fault
 }
 
+// newCustomer creates a customer with a permission that suits the route.
 func (p *proxied) newCustomer() {
 	p.accreditForPhones()
 	attestor := p.Attestor("attestor.example")
@@ -64,6 +66,7 @@ func (p *proxied) newCustomer() {
 	}
 }
 
+// give signs the customer in with an edited copy of the current grant.
 func (p *proxied) give(edit func(*grant.Content)) {
 	c := p.her.grant.Content
 	edit(&c)
@@ -82,16 +85,17 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 	}
 	request := strings.NewReplacer("{did}", string(p.her.ID), "{id}", p.permission, "{shape}", "purchase",
 		"{name...}", "a.txt").Replace(p.route)
+
 	p.start()
 	p.proxy.Set(rule)
 	a := p.send("shop", request, body, "Idempotency-Key", key)
 	seen, hit := p.proxy.Clear()
 	if hit != (rule.Fault.Name != "") {
-		p.Errorf("the fault has struck: %v", hit)
+		p.Errorf("fault injected: got %t, want %t", hit, !hit)
 	}
 	if hit && (a.StatusCode/100 != 2 || a.cut != nil) {
 		if !strings.Contains(a.body, passing("unreachable")) {
-			p.Errorf("got %d %s: expected an outage", a.StatusCode, a.body)
+			p.Errorf("got %d %s, want an outage", a.StatusCode, a.body)
 		}
 		a = p.send("shop", request, body, "Idempotency-Key", key)
 	}
@@ -102,7 +106,7 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 			p.truth = a.body
 		}
 		if a.is(200).body != p.truth {
-			p.Errorf("got %q: expected %q", a.body, p.truth)
+			p.Errorf("got %q, want %q", a.body, p.truth)
 		}
 	case "POST":
 		p.storedOnce(a.is(201), key, month)
@@ -122,13 +126,13 @@ func (p *proxied) storedOnce(a answer, id, month string) {
 	for _, f := range files {
 		named = named || strings.Contains(a.body, `"`+f.Name+`"`)
 	}
-	const before = 3
+	const before = 3 // files of a new customer
 	count := len(files) - before - (p.tries - 1)
 	if strings.Contains(p.route, "{shape}") {
 		count = strings.Count(p.get(p.her.at+"/records/purchase?from="+month+"&to="+month).body, id)
 	}
 	if !named || count != 1 {
-		p.Errorf("the answer is %s; the gate has that file: %v; it is stored %d times", a.body, named, count)
+		p.Errorf("response %s: the gate has the named file: %v, stored %d times, want true and once", a.body, named, count)
 	}
 }
 
@@ -141,7 +145,7 @@ func (p *proxied) endsAtGate() {
 	}
 	_, err := p.vault.Client().Token(p.Context(), p.shop.Signer, vault.ScopeOf(p.her.grant.Name))
 	if !errors.Is(err, grant.Revoked) {
-		p.Errorf("the grant is not revoked at the gate: %v", err)
+		p.Errorf("token request at the gate: got %v, want Revoked", err)
 	}
 }
 
@@ -158,12 +162,12 @@ func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
 				config := s.exportTo("all.ndjson")
 				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
 				if r, err := export.Run(s.Context(), config); !errors.Is(err, vault.Unreachable) {
-					t.Errorf("%s at request %d: got %+v, %v", fault.Name, at+1, r, err)
+					t.Errorf("%s at request %d: got %+v, %v, want Unreachable", fault.Name, at+1, r, err)
 				}
 				proxy.Clear()
 				rogue.Must(export.Run(s.Context(), config))
 				if text := string(rogue.Must(os.ReadFile(config.File))); strings.Count(text, "\n") != 2 {
-					t.Errorf("%s at request %d: the repeat has left %q", fault.Name, at+1, text)
+					t.Errorf("%s at request %d: the repeat has left %q, want 2 records", fault.Name, at+1, text)
 				}
 			}
 		}

@@ -57,9 +57,10 @@ type scene struct {
 	company  *company.Company
 	contract *contract.File
 	url      string
-	ahead    atomic.Int64 // of the connector's clock
+	ahead    atomic.Int64 // added to the connector's clock, in nanoseconds
 }
 
+// unlimited turns off a gate's rate limits.
 func unlimited(c *gate.Config) {
 	c.Limits = gate.DefaultLimits()
 	c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1
@@ -84,13 +85,15 @@ func sceneIn(w *gatetest.World) *scene {
 
 var parameters = regexp.MustCompile(`^(/v1/customers/)[^/]+(?:(/[a-z]+/).+|(/[a-z]+))?$`)
 
+// template maps a request's path to its path template in openapi.yaml.
 func template(path string) string {
 	m := parameters.FindStringSubmatch(path)
 	if m == nil {
 		return path
 	}
-	last := map[string]string{"/permissions/": "{id}", "/records/": "{shape}", "/files/": "{name}"}
-	return m[1] + "{did}" + m[2] + m[3] + last[m[2]]
+	prefix, collection, suffix := m[1], m[2], m[3]
+	placeholders := map[string]string{"/permissions/": "{id}", "/records/": "{shape}", "/files/": "{name}"}
+	return prefix + "{did}" + collection + suffix + placeholders[collection]
 }
 
 // start starts another connector on the same rows. It shares no memory with earlier ones.
@@ -105,15 +108,16 @@ func (s *scene) start() {
 	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Ask: scopes.Ask})).URL
 }
 
+// holder is a passport with one strand, and a grant for it.
 type holder struct {
 	gatetest.Passport
 	vault *gatetest.Vault
-	path  string
+	path  string // of the strand at the vault
 	grant *grant.Grant
-	at    string // her path in the API
+	at    string // /v1/customers/{did}
 }
 
-// holder has given a grant to read and append. edit may be nil.
+// holder creates a holder who has granted reading and appending. edit changes the grant, and may be nil.
 func (s *scene) holder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *holder {
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.path, h.at = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path, "/v1/customers/"+string(h.ID)
@@ -128,12 +132,13 @@ func (s *scene) holder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *h
 
 func withShapes(_ *holder, c *grant.Content) { c.Shapes = []string{"purchase"} }
 
+// admit signs the holder in at an application, and returns the permission's ID.
 func (s *scene) admit(h *holder, application string, scopes ...string) (permission string) {
 	return rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: application, Passport: h.ID,
 		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: scopes}))
 }
 
-// buyer is a customer of the shop with the purchases a in 2020-01 and b in lateMonth.
+// buyer creates a customer of the shop with the purchases a in 2020-01 and b in lateMonth.
 func (s *scene) buyer(v *gatetest.Vault) *holder {
 	h := s.holder(v, withShapes)
 	s.put(h, "purchase/2020-01.own.ndjson", purchase("a", "2020-01")+"not a record\n")
@@ -142,11 +147,13 @@ func (s *scene) buyer(v *gatetest.Vault) *holder {
 	return h
 }
 
+// purchase returns one record as a line of NDJSON.
 func purchase(id, month string) string {
 	return fmt.Sprintf(`{"id":%q,"orderDate":"%s-01","seller":"Shop","name":"Green tea","orderQuantity":1,"price":"4.50",`+
 		`"priceCurrency":"EUR"}`+"\n", id, month)
 }
 
+// put stores a file in the holder's strand.
 func (s *scene) put(h *holder, name, text string) {
 	s.Helper()
 	u := vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "text/html"}
@@ -166,11 +173,12 @@ func intercept(v *gatetest.Vault, part string, h http.HandlerFunc) {
 	}))
 }
 
+// answer is a response whose body has been read.
 type answer struct {
 	*http.Response
 	s    *scene
 	body string
-	cut  error
+	cut  error // set if the body was aborted
 }
 
 // send sends a request such as "GET /v1/events". headers are names and values.
@@ -206,12 +214,13 @@ func (a answer) is(status int, parts ...string) answer {
 		ok = ok && strings.Contains(a.body, part) != absent
 	}
 	if !ok {
-		a.s.Errorf("%s %s: got %d, %v, %.900s: expected %d with %q",
+		a.s.Errorf("%s %s: got %d, %v, %.900s, want %d with %q",
 			a.Request.Method, a.Request.URL, a.StatusCode, a.cut, a.body, status, parts)
 	}
 	return a
 }
 
+// member returns a string member of the JSON body.
 func (a answer) member(name string) string {
 	var members map[string]any
 	_ = json.Unmarshal([]byte(a.body), &members)
@@ -219,5 +228,6 @@ func (a answer) member(name string) string {
 	return text
 }
 
+// final and temporaryError return the part of an error body that gives its reason.
 func final(reason string) string   { return `"reason":"` + reason + `","temporary":false` }
 func passing(reason string) string { return `"reason":"` + reason + `","temporary":true` }

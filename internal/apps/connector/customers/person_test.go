@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// holder is one passport in a store with the applications shop and club. Her first vault is did(0).
+// holder is a store with the applications shop and club, and the customer did(1), whose first vault is did(0).
 type holder struct {
 	*testing.T
 	*customers.Store
@@ -23,6 +23,7 @@ func newHolder(t *testing.T) *holder {
 		customers.Options{Applications: []customers.Application{{ID: "shop"}, {ID: "club"}}}))}
 }
 
+// named returns an unsigned grant with the next free name.
 func (h *holder) named(c grant.Content) *grant.Grant {
 	h.grants++
 	return &grant.Grant{Name: grant.Name(fmt.Sprint(h.grants)), Content: c}
@@ -41,7 +42,7 @@ func (h *holder) move(g *grant.Grant) *grant.Grant {
 	return h.named(c)
 }
 
-// login passes the scope "news" as one with the action subscribe.
+// login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
 func (h *holder) login(application, scope string, g *grant.Grant) (string, error) {
 	return h.Admit(h.Context(), customers.Admission{Application: application, Passport: g.Iss, Key: "key", Grant: g,
 		Scopes: []string{scope}, Subscribe: scope == "news"})
@@ -61,6 +62,7 @@ func (h *holder) revoke(g *grant.Grant) {
 
 func (h *holder) change(g *grant.Grant) { h.tell(g, customers.News{Changed: []grant.Name{g.Name}}) }
 
+// expect compares the types of an application's events with want, a list with spaces between.
 func (h *holder) expect(application, want string) {
 	h.Helper()
 	var got []string
@@ -68,7 +70,7 @@ func (h *holder) expect(application, want string) {
 		got = append(got, strings.TrimPrefix(string(e.Type), "permission."))
 	}
 	if strings.Join(got, " ") != want {
-		h.Errorf("%s has the events %v: expected %s", application, got, want)
+		h.Errorf("%s has the events %v, want %s", application, got, want)
 	}
 }
 
@@ -80,6 +82,7 @@ func TestSuccessorGrantMayStartInLaterMonth(t *testing.T) {
 	h := newHolder(t)
 	g := h.give()
 	rogue.Must(h.login("shop", "purchases", g))
+
 	g = h.move(g)
 	g.Since = "2026-06"
 	rogue.Must(h.Jobs().Succeed(t.Context(), g))
@@ -91,6 +94,7 @@ func TestLoginWithSuccessorGrantUpdatesAllApplications(t *testing.T) {
 	h := newHolder(t)
 	g := h.give()
 	rogue.Must(h.login("shop", "purchases", g))
+
 	g = h.move(g)
 	rogue.Must(h.login("club", "purchases", g))
 	h.revoke(g)
@@ -104,6 +108,7 @@ func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
 	rogue.Must(h.login("shop", "news", g))
 	rogue.Must(h.login("shop", "purchases", g))
 	rogue.Must(h.login("club", "purchases", g))
+
 	h.change(g)
 	h.expect("shop", "granted changed")
 	h.expect("club", "granted")
@@ -116,11 +121,12 @@ func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
 	id := rogue.Must(h.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
 	rogue.Must(h.login("shop", "news", g))
 	rogue.Must(0, h.GiveUp(t.Context(), "shop", g.Iss, id))
+
 	rogue.Must(h.login("shop", "purchases", g))
 	h.change(g)
 	h.expect("shop", "granted revoked granted")
 	if p := h.permissions("shop")[0]; fmt.Sprint(p.Scopes) != "[purchases]" || p.Offer != "" {
-		t.Errorf("the permission has the scopes %v and the offer %q", p.Scopes, p.Offer)
+		t.Errorf("the permission has the scopes %v and the offer %q, want only the scope purchases", p.Scopes, p.Offer)
 	}
 }
 
@@ -132,12 +138,14 @@ func TestPermissionsPerPassportAreLimited(t *testing.T) {
 		rogue.Must(h.login("shop", "purchases", last))
 	}
 	if _, err := h.login("shop", "purchases", h.give()); err == nil || customers.Passing(err) {
-		t.Errorf("one more permission: %v", err)
+		t.Errorf("login for a 51st permission: got %v, want a permanent error", err)
 	}
+
+	// An existing permission still works, and a revoked one makes room.
 	rogue.Must(h.login("shop", "purchases", last))
 	h.revoke(last)
 	id := rogue.Must(h.login("shop", "purchases", h.give()))
 	if all := h.permissions("shop"); len(all) != 50 || all[49].ID != id || all[0].Grant != "1" {
-		t.Errorf("she has %d permissions: expected the new one in place of the revoked one", len(all))
+		t.Errorf("got %d permissions, want 50, with the new one in place of the revoked one", len(all))
 	}
 }

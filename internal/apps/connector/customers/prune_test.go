@@ -21,24 +21,31 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 			return rogue.Must(Open(ctx, rows, nil, Options{Applications: []Application{{ID: "shop", WebhookURL: "https://shop.example/"}}}))
 		}
 
+		// Raise more undelivered events than one run of Prune may skip, and let them all expire.
 		s := start()
 		customer := Customer{Passport: registry.ID("did:dcann:xz:" + strings.Repeat("0", 52))}
 		for range maxSkipped/page + 1 {
 			rogue.Must(0, s.db.update(ctx, func(t *tx) {
 				for range page {
-					(&account{customer, t, "shop"}).raise(EventSignedOut, nil)
+					shop := &account{customer, t, "shop"}
+					shop.raise(EventSignedOut, nil)
 				}
 			}))
 		}
 		raised := rogue.Must(s.Events(ctx, "shop", "", all))
 		time.Sleep(DefaultKeep)
 
-		// The first run stops before the last event. The second begins behind the first event, and the third begins anew.
-		for run, step := range []struct{ taken, removed int }{{len(raised) - 1, 0}, {0, 1}, {1, 3}} {
+		// Before each run, one event is delivered, so that it may be pruned.
+		steps := []struct{ taken, removed int }{
+			{taken: len(raised) - 1, removed: 0}, // the run stops before it reaches the last event
+			{taken: 0, removed: 1},               // it resumes, so it finds the last event and not the first
+			{taken: 1, removed: 3},               // it starts from the beginning again
+		}
+		for run, step := range steps {
 			rogue.Must(0, s.Outbox("shop").Taken(ctx, raised[step.taken].ID))
 			rogue.Must(0, start().Prune(ctx))
 			if got := len(raised) - rogue.Must(Verify(ctx, rows)).Events; got != step.removed {
-				t.Errorf("after run %d, %d events are removed: expected %d", run+1, got, step.removed)
+				t.Errorf("after run %d, %d events are removed, want %d", run+1, got, step.removed)
 			}
 		}
 	})

@@ -40,6 +40,7 @@ func newStore(t *testing.T) (*customers.Store, *time.Time) {
 }
 
 func TestOpenRefusesOtherStores(t *testing.T) {
+	// Each store has one row: a key and its value.
 	for says, row := range map[string][2]string{
 		"not a connector's": {"gate", "x"},
 		"upgrade dcann":     {"connector", `{"format":2,"more":true}`},
@@ -50,7 +51,7 @@ func TestOpenRefusesOtherStores(t *testing.T) {
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(row[0], []byte(row[1])) }))
 		_, err := customers.Open(t.Context(), rows, nil, customers.Options{Company: did(1)})
 		if !strings.Contains(fmt.Sprint(err), says) {
-			t.Errorf("got %v: expected %q", err, says)
+			t.Errorf("got %v, want %q", err, says)
 		}
 	}
 }
@@ -58,26 +59,32 @@ func TestOpenRefusesOtherStores(t *testing.T) {
 func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 	s, _ := newStore(t)
 	if got := rogue.Must(s.List(t.Context(), "shop", did(1), 1)); len(got) != 1 || got[0].Passport != did(2) {
-		t.Errorf("the second page is %v", got)
+		t.Errorf("the second page is %v, want only the second customer", got)
 	}
-	_, err := s.Customer(t.Context(), "shop-2", did(1))
-	seen := len(rogue.Must(s.List(t.Context(), "shop-2", "", 9))) + len(rogue.Must(s.Events(t.Context(), "shop-2", "", 9)))
-	forgot := s.Forget(t.Context(), "shop-2", did(1))
-	if seen > 0 || !errors.Is(err, customers.ErrNotFound) || !errors.Is(forgot, customers.ErrNotFound) {
-		t.Errorf("another application sees %d rows, and gets %v", seen, err)
+	if _, err := s.Customer(t.Context(), "shop-2", did(1)); !errors.Is(err, customers.ErrNotFound) {
+		t.Errorf("Customer of another application: got %v, want ErrNotFound", err)
+	}
+	if got := rogue.Must(s.List(t.Context(), "shop-2", "", 9)); len(got) > 0 {
+		t.Errorf("List of another application: got %v, want none", got)
+	}
+	if got := rogue.Must(s.Events(t.Context(), "shop-2", "", 9)); len(got) > 0 {
+		t.Errorf("Events of another application: got %v, want none", got)
+	}
+	if err := s.Forget(t.Context(), "shop-2", did(1)); !errors.Is(err, customers.ErrNotFound) {
+		t.Errorf("Forget by another application: got %v, want ErrNotFound", err)
 	}
 }
 
 func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	s, now := newStore(t)
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
-	*now = now.Add(customers.DefaultKeep - 90*time.Minute)
+	*now = now.Add(customers.DefaultKeep - 90*time.Minute) // the first two events have expired
 	rogue.Must(0, s.Prune(t.Context()))
 	for after, want := range map[string]error{"": nil, all[0].ID: customers.ErrOldCursor, all[1].ID: nil,
 		"7": customers.ErrBadCursor} {
 		got, err := s.Events(t.Context(), "shop", after, 9)
 		if err != want || err == nil && (len(got) != 1 || got[0].ID != all[2].ID) {
-			t.Errorf("after %q: got %v and %v", after, got, err)
+			t.Errorf("Events after %q = %v, %v, want the error %v, and without one only the third event", after, got, err, want)
 		}
 	}
 }
@@ -88,14 +95,18 @@ func TestNewsPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	page := customers.News{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
 	rogue.Must(0, s.Sources().Apply(t.Context(), did(9), page))
 	if got := rogue.Must(s.Events(t.Context(), "shop", "", 9)); len(got) != 3 {
-		t.Fatalf("another vault has raised %v", got[3:])
+		t.Fatalf("another vault has raised %v, want no event", got[3:])
 	}
 	rogue.Must(0, s.Sources().Apply(t.Context(), did(0), page))
-	again := s.Sources().Apply(t.Context(), did(0), page)
+	if err := s.Sources().Apply(t.Context(), did(0), page); err != customers.ErrOvertaken {
+		t.Errorf("applying the page again: got %v, want ErrOvertaken", err)
+	}
 	got := rogue.Must(s.Events(t.Context(), "shop", "", 9))[3:]
-	if again != customers.ErrOvertaken || len(got) != 2 || got[0].Data.DeleteBy.After(*now) ||
-		got[1].Type != customers.EventChanged {
-		t.Errorf("got %v and %+v", again, got)
+	if len(got) != 2 || got[1].Type != customers.EventChanged {
+		t.Fatalf("got the new events %+v, want a revocation and a change", got)
+	}
+	if deleteBy := got[0].Data.DeleteBy; deleteBy.After(*now) {
+		t.Errorf("receipt dated in the future: got DeleteBy %v, want at most %v", deleteBy, *now)
 	}
 }
 
@@ -108,10 +119,12 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 	newer := open(customers.Application{ID: "club", WebhookURL: "https://club.example/"})
 	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
 	rogue.Must(newer.Admit(t.Context(), customers.Admission{Application: "club", Passport: g.Iss, Grant: g}))
+
+	// The revocation reaches the connector whose settings lack the club.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
 	rogue.Must(0, older.Sources().Apply(t.Context(), did(0), customers.News{Next: "a", Receipts: []*grant.Receipt{revoked}}))
 	if got := rogue.Must(newer.Outbox("club").After(t.Context(), "")); len(got) != 2 {
-		t.Errorf("%d webhooks wait: expected granted and revoked", len(got))
+		t.Errorf("%d webhooks wait, want granted and revoked", len(got))
 	}
 }
 
@@ -124,7 +137,7 @@ func TestVerifyFindsUnreadableRows(t *testing.T) {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(test.key, []byte(test.value)) }))
 		if _, err := customers.Verify(t.Context(), rows); !strings.Contains(fmt.Sprint(err), test.says) {
-			t.Errorf("%s: got %v: expected %q", test.key, err, test.says)
+			t.Errorf("%s: got %v, want %q", test.key, err, test.says)
 		}
 	}
 }

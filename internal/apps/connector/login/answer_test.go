@@ -21,6 +21,8 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 	removed := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
 	s.alice.Update()
+
+	// edited returns Alice's approval of a request that was altered first.
 	edited := func(edit func(*grant.Request)) func(*grant.Request) string {
 		return func(r *grant.Request) string {
 			edit(r)
@@ -43,18 +45,19 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		{" email", "names no grant", func(r *grant.Request) string { return yes(s.alice, r, nil) }},
 		{" email address", "lacks", func(r *grant.Request) string { return yes(bob, r, bobs) }},
 	} {
-		s.turnedBack(b.send(c.answer(b.begin("openid"+c.scope)), nil), "access_denied", c.refusal)
+		request := b.begin("openid" + c.scope)
+		s.turnedBack(b.send(c.answer(request), nil), "access_denied", c.refusal)
 	}
 	s.Fail(s.alice.ID, gatetest.Down)
 	s.turnedBack(b.send(yes(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
 	if rows := append(s.rows("customer/"), s.rows("login/outcome/")...); len(rows) > 0 {
-		t.Error("a refused answer has left", rows)
+		t.Errorf("refused answers have left the rows %q, want none", rows)
 	}
 	if log := s.log.String(); strings.Contains(log, "did:") || !strings.Contains(log, "key-gone") {
-		t.Error("the log should give reasons, and name nobody:", log)
+		t.Errorf("got the log %q, want reasons and no identifier", log)
 	}
 	if got := s.provider.Stats(); got.Denied != 1 || got.Refused != 8 || got.Failed != 1 || got.SignedIn != 0 {
-		t.Errorf("%+v", got)
+		t.Errorf("got the stats %+v, want 1 denied, 8 refused, 1 failed and none signed in", got)
 	}
 }
 
@@ -63,15 +66,18 @@ func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 	const elsewhere = "began in another browser"
 	his, hers := s.browser(), s.browser()
 	own := hers.begin("openid")
+
+	// An answer that reaches the wrong browser invalidates its login, also across a restart.
 	answer := yes(s.alice, his.begin("openid"), nil)
 	s.says(hers.send(answer, nil), 400, elsewhere)
 	s.restart()
 	s.turnedBack(his.send(answer, nil), "access_denied", "has reached another browser")
 	s.says(hers.choose(his.authorize(), wallet), 400, elsewhere)
 	if len(s.rows("customer/")) > 0 {
-		t.Error("a burnt login has made a customer")
+		t.Error("an invalidated login has made a customer")
 	}
 
+	// An answer works once, even with a copy of the cookies.
 	second := hers.begin("openid") // in another tab
 	answer, twin := yes(s.alice, own, nil), hers.twin()
 	code := hers.code(answer)
@@ -80,20 +86,21 @@ func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 	s.says(s.redeem(code), 200, "id_token") // a reload has not ended her login
 	hers.code(yes(s.alice, second, nil))
 
+	// Unknown and expired logins fail.
 	s.says(hers.send(issuer+"/answer?state=x", nil), 400, elsewhere)
 	late := hers.begin("openid")
 	s.wait(time.Hour)
 	s.says(hers.send(yes(s.alice, late, nil), nil), 400, "has expired")
 }
 
-// signsNobodyIn changes the company's standing during a login.
+// signsNobodyIn changes the company's accreditation during a login. That login and a new one must both fail.
 func (s *scene) signsNobodyIn(status registry.OrgStatus, epoch uint64, refusal string) {
 	b := s.browser()
 	underWay := b.begin("openid")
 	s.shop.Accredit(status, epoch)
 	query := s.atApplication(b.send(yes(s.alice, underWay, nil), nil))
 	if query.Has("code") || !strings.Contains(query.Get("error_description"), refusal) {
-		s.Error(query)
+		s.Errorf("login in progress: the application got %v, want no code and the error %q", query, refusal)
 	}
 	s.turnedBack(b.authorize(), "unauthorized_client", refusal)
 }
@@ -123,8 +130,10 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		answers = append(answers, b.begin("openid").Denied())
 	}
 	if cookies := fmt.Sprint(b.client.Jar.Cookies(rogue.Must(url.Parse(issuer)))); len(cookies) > 4000 {
-		t.Errorf("the browser has %d bytes of cookies", len(cookies))
+		t.Errorf("the browser has %d bytes of cookies, want at most 4000", len(cookies))
 	}
+
+	// Each answer that arrives in the wrong browser may store a row to invalidate its login. want is the number of rows.
 	burn := func(address func(int) string, want int) {
 		t.Helper()
 		stranger := s.browser()
@@ -133,12 +142,14 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 			stranger.send(answer, nil)
 		}
 		if n := len(s.rows("login/outcome/")); n != want {
-			t.Errorf("there are %d rows: expected %d", n, want)
+			t.Errorf("there are %d rows, want %d", n, want)
 		}
 	}
 	if len(s.rows("login/outcome/")) > 0 {
 		t.Error("logins that nobody has answered have rows")
 	}
+
+	// One address can cause only a few rows, and is rate-limited.
 	burn(func(int) string { return "192.0.2.1:1" }, 10)
 	b.address = "192.0.2.1:1"
 	for i := 0; b.authorize().StatusCode != 429; i++ {
@@ -147,6 +158,8 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		}
 	}
 	burn(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390) // the first ten cost twice
+
+	// A login is still invalidated when the limits are used up.
 	his, hers := s.browser(), s.browser()
 	hers.address = "192.0.2.2:1"
 	answer := yes(s.alice, his.begin("openid"), nil)
@@ -156,12 +169,13 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	hers.send(answer, nil)
 	s.turnedBack(his.send(answer, nil), "access_denied", "has reached another browser")
 
+	// New logins remove the expired rows.
 	s.wait(3 * time.Hour)
 	for range 15 {
 		s.signIn()
 	}
 	if n := len(s.rows("login/outcome/")); n != 15 {
-		t.Errorf("there are %d rows: expected the old ones to be gone", n)
+		t.Errorf("there are %d rows, want the old ones to be gone", n)
 	}
 }
 
@@ -177,7 +191,7 @@ func TestLoginSubscribesOnlyWithSubscribeScope(t *testing.T) {
 		b.code(yes(s.alice, b.begin("openid "+name), g))
 		got := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID)).Permissions[0].Subscribed
 		if got != (name == "address") {
-			t.Errorf("after the scope %s, subscribed is %v", name, got)
+			t.Errorf("after the scope %s, subscribed is %v, want %v", name, got, !got)
 		}
 	}
 }

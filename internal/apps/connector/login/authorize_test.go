@@ -22,7 +22,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		s.says(b.authorize("redirect_uri", unlisted, "prompt", "none"), 400, "redirect_uri is not listed")
 	}
 	s.says(b.authorize("client_id", "nobody"), 400, "client_id is not")
-	for _, c := range [][4]string{
+	for _, c := range []struct{ parameter, value, wantError, wantText string }{
 		{"code_challenge", "", "invalid_request", "PKCE"},
 		{"code_challenge_method", "", "invalid_request", "PKCE"},
 		{"code_challenge_method", "plain", "invalid_request", "PKCE"},
@@ -37,14 +37,14 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		{"scope", "openid email kept", "invalid_scope", "email and kept differ"},
 		{"scope", "openid viewing", "unauthorized_client", "no accredited use"},
 	} {
-		s.turnedBack(b.authorize(c[0], c[1]), c[2], c[3])
+		s.turnedBack(b.authorize(c.parameter, c.value), c.wantError, c.wantText)
 	}
 	forum := b.authorize("client_id", "forum", "redirect_uri", "https://forum.shop.example/back", "scope", "openid email")
 	if r := rogue.Must(grant.ParseLink(b.choose(forum, wallet).Header.Get("Location"))); !r.SignInAlone() {
-		t.Error("an application may ask for another's scope:", r.Ask)
+		t.Errorf("with another application's scope: got the request %+v, want a sign-in alone", r.Ask)
 	}
 	if r := b.begin("openid"); !r.SignInAlone() || r.RedirectURI != issuer+"/answer" {
-		t.Errorf("%+v", r.Ask)
+		t.Errorf("with the scope openid: got the request %+v, want a sign-in alone that returns to /answer", r.Ask)
 	}
 }
 
@@ -53,11 +53,14 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 	b := s.browser()
 	page := b.authorize()
 	policy := page.Header.Get("Content-Security-Policy")
-	if !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") || strings.Contains(page.body, "<b>") {
-		t.Error(policy, page.body)
+	if !strings.HasPrefix(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
+		t.Errorf("got the policy %q, want default-src 'none' and nothing unsafe", policy)
+	}
+	if strings.Contains(page.body, "<b>") {
+		t.Errorf("got the page %s, want the wallet's name escaped", page.body)
 	}
 	if c := page.Cookies()[0]; !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || !c.HttpOnly {
-		t.Error(c)
+		t.Errorf("got the cookie %v, want __Host-, Secure and HttpOnly", c)
 	}
 	for _, wrong := range []string{"", "http://wallet.example", "javascript:alert(1)", "javascript://wallet.example/%0aalert(1)",
 		"data:text/html,x", "https://me@wallet.example", `https://wallet.example\.other.example`, "http://localhost.example",
@@ -65,23 +68,28 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 		again := b.choose(page, wrong)
 		s.says(again, 400, `role="alert"`)
 		if strings.Contains(again.body, "<b>") {
-			t.Error("typed text has become markup")
+			t.Errorf("typing %q: got the page %s, want the text escaped", wrong, again.body)
 		}
 	}
+
+	// A typed address is normalised, and offered first the next time.
 	first := regexp.MustCompile(`name="wallet" value="(.*?)"`)
 	for typed, want := range map[string]string{" Mine.Example ": "https://mine.example/", wallet + "#/data": wallet,
 		"http://wallet.localhost:8": "http://wallet.localhost:8/"} {
 		if to := b.choose(page, typed).Header.Get("Location"); !strings.HasPrefix(to, want+"#request=") {
-			t.Errorf("%q leads to %.60s", typed, to)
+			t.Errorf("%q leads to %.60s, want %s", typed, to, want)
 		}
 		if next := b.authorize().body; first.FindStringSubmatch(next)[1] != want || strings.Count(next, `value="`+want) != 1 {
 			t.Errorf("%s does not come first, and once: %s", want, next)
 		}
 	}
+
+	// ui_locales overrides the browser's language.
 	b.header.Set("Accept-Language", "fr, de-AT;q=0.8, en;q=0.5")
 	s.says(b.authorize(), 200, "Mit Ihrem Pass anmelden")
 	s.says(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your passport")
 
+	// Outside a test country, localhost is refused too.
 	s.config.ID = registry.ID(strings.Replace(string(s.shop.ID), ":"+string(rogue.Country)+":", ":fr:", 1))
 	s.restart()
 	s.says(b.choose(page, "http://localhost:8"), 400, `role="alert"`)
@@ -104,7 +112,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		s.config = good
 		edit(&s.config)
 		if _, err := login.New(s.config); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v: expected %q", err, want)
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }
@@ -130,16 +138,16 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 		Class: []string{"https://w3id.org/dpv/pd#EmailAddress", gatetest.Purchases}, Purpose: gatetest.Purpose,
 		Shapes: []string{"email", "purchase"}, Since: "2025-03"}}
 	if got, err := ask("openid mobile email month year"); !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v %v", got, err)
+		t.Errorf("merging four scopes: got %+v, %v, want %+v", got, err, want)
 	}
 	for names, since := range map[string]string{"month": "2026-02", "year ever": "", "email": ""} {
 		if got, err := ask(names); got.Since != since || err != nil {
-			t.Errorf("%s: %q %v", names, got.Since, err)
+			t.Errorf("scopes %s: got Since %q, %v, want %q", names, got.Since, err, since)
 		}
 	}
 	for _, names := range []string{"email files", "email rare", "email terms", "mobile number", "unknown"} {
 		if _, err := ask(names); err == nil {
-			t.Errorf("%s make one permission", names)
+			t.Errorf("the scopes %q were merged, want an error", names)
 		}
 	}
 }
@@ -151,15 +159,15 @@ func TestReturningCustomerSkipsChooser(t *testing.T) {
 	signIn()
 	to := b.authorize().Header.Get("Location")
 	if !strings.HasPrefix(to, wallet+"#request=") || !strings.HasSuffix(to, "&returning=1") {
-		t.Fatalf("her second login leads to %q", to)
+		t.Fatalf("the second login redirects to %q, want the wallet with returning=1", to)
 	}
 	if back := s.atApplication(b.send(yes(her, rogue.Must(grant.ParseLink(to)), nil), nil)); back.Get("code") == "" {
-		t.Fatal(back)
+		t.Fatalf("second login: the application got %v, want a code", back)
 	}
 	s.says(b.authorize("prompt", "select_account"), 200, "Used last time")
 
 	signIn()
-	b.authorize() // her wallet is gone, so this login never ends
+	b.authorize() // after an abandoned login, the chooser is shown again
 	s.says(b.authorize(), 200, "Used last time")
 }
 

@@ -12,14 +12,18 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// finish signs her in from the page of wallets, and returns what the browser gets for her wallet's answer.
+// finish picks a wallet on the chooser page, approves as Alice, and returns the connector's response to that.
 func (b *browser) finish(page reply) reply {
 	b.Helper()
-	return b.send(yes(b.alice, rogue.Must(grant.ParseLink(b.choose(page, wallet).Header.Get("Location"))), nil), nil)
+	link := b.choose(page, wallet).Header.Get("Location")
+	request := rogue.Must(grant.ParseLink(link))
+	return b.send(yes(b.alice, request, nil), nil)
 }
 
 func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 	s := newScene(t)
+
+	// Overrides for authorize: nonce removes PKCE, and state also removes the nonce.
 	nonce := []string{"code_challenge", "", "code_challenge_method", ""}
 	state := append([]string{"nonce", ""}, nonce...)
 	for _, c := range []struct {
@@ -46,22 +50,25 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 		s.says(s.redeem(s.signIn(), "code_verifier", ""), 400, "does not match")
 	}
 	if to := s.browser().authorize(append(state, "state", "")...).Header.Get("Location"); !strings.Contains(to, "no+state") {
-		t.Error("a login that sends nothing leads to", to)
+		t.Errorf("login without PKCE, nonce and state: got the redirect %q, want an error about the state", to)
 	}
 }
 
 func TestUnknownScopesAreIgnoredAndLogged(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
-	tokens := s.redeem(s.atApplication(b.finish(b.authorize("scope", "openid groups"))).Get("code")).json()
+	response := b.finish(b.authorize("scope", "openid groups"))
+	tokens := s.redeem(s.atApplication(response).Get("code")).json()
 	if tokens["scope"] != "openid" || !strings.Contains(s.log.String(), "scopes=groups") {
-		t.Error(tokens, s.log.String())
+		t.Errorf("got the tokens %v and the log %q, want the scope openid, and groups in the log", tokens, s.log.String())
 	}
 }
 
 func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 	s := newScene(t)
 	const state = `"><b>&`
+
+	// posted returns the fields of the form that the page submits to the application.
 	posted := func(page reply) url.Values {
 		s.says(page, 200, `<form method="post" action="`+callback+`">`)
 		s.says(page, 200, "<script>document.forms[0].submit()</script>")
@@ -70,14 +77,16 @@ func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 			form.Set(field[1], html.UnescapeString(field[2]))
 		}
 		if form.Get("state") != state || form.Get("iss") != issuer {
-			t.Error(form)
+			t.Errorf("got the form %v, want the state %q and the issuer %q", form, state, issuer)
 		}
 		return form
 	}
 	b := s.browser()
-	s.says(s.redeem(posted(b.finish(b.authorize("response_mode", "form_post", "state", state))).Get("code")), 200, "id_token")
+	page := b.finish(b.authorize("response_mode", "form_post", "state", state))
+	s.says(s.redeem(posted(page).Get("code")), 200, "id_token")
+
 	if form := posted(b.authorize("response_mode", "form_post", "state", state, "prompt", "none")); form.Get("error") != "login_required" {
-		t.Error(form)
+		t.Errorf("with prompt=none: got the form %v, want login_required", form)
 	}
 }
 
@@ -86,7 +95,7 @@ func TestClientSecretInURLWorksWithWarning(t *testing.T) {
 	s.says(s.browser().send(issuer+"/token?client_id=shop&client_secret="+url.QueryEscape(secret), url.Values{
 		"grant_type": {"authorization_code"}, "code": {s.signIn()}, "redirect_uri": {callback}, "code_verifier": {verifier}}), 200, "id_token")
 	if log := s.log.String(); !strings.Contains(log, "deprecated") || strings.Contains(log, "shop") {
-		t.Error(log)
+		t.Errorf("got the log %q, want a deprecation warning without the secret", log)
 	}
 }
 

@@ -16,32 +16,37 @@ import (
 func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
-	as := func(request [3]string) {
-		for i, name := range []string{"Sec-Fetch-Dest", "Sec-Fetch-Mode", "Sec-Purpose"} {
-			b.header.Set(name, request[i])
-		}
+	type fetchHeaders struct{ dest, mode, purpose string }
+	as := func(h fetchHeaders) {
+		b.header.Set("Sec-Fetch-Dest", h.dest)
+		b.header.Set("Sec-Fetch-Mode", h.mode)
+		b.header.Set("Sec-Purpose", h.purpose)
 	}
 	answer := yes(s.alice, b.begin("openid"), nil)
-	for _, request := range [][3]string{{"image", "no-cors"}, {"empty", "cors"}, {"iframe", "navigate"},
-		{"document", "navigate", "prefetch;prerender"}} {
+	for _, request := range []fetchHeaders{
+		{dest: "image", mode: "no-cors"},
+		{dest: "empty", mode: "cors"},
+		{dest: "iframe", mode: "navigate"},
+		{dest: "document", mode: "navigate", purpose: "prefetch;prerender"},
+	} {
 		as(request)
 		for _, r := range []reply{b.authorize(), b.send(answer, nil)} {
 			s.says(r, 403, "in the background")
 			if len(r.Cookies()) > 0 {
-				t.Errorf("%v sets %v", request, r.Cookies())
+				t.Errorf("request %+v: got the cookies %v, want none", request, r.Cookies())
 			}
 		}
 	}
-	as([3]string{}) // an older browser
+	as(fetchHeaders{}) // an older browser
 	b.header.Set("Accept", "image/webp,image/png,image/*;q=0.8,*/*;q=0.5")
 	if r := b.authorize(); r.StatusCode != 403 || len(r.Cookies()) > 0 {
-		t.Errorf("a picture gets %d and %v", r.StatusCode, r.Cookies())
+		t.Errorf("image request: got %d and the cookies %v, want 403 and none", r.StatusCode, r.Cookies())
 	}
 	b.header.Set("Accept", "text/html,image/webp,*/*;q=0.8")
-	as([3]string{"iframe", "navigate"})
+	as(fetchHeaders{dest: "iframe", mode: "navigate"})
 	s.turnedBack(b.authorize("prompt", "none"), "login_required", "")
-	// A tab, a service worker, and Node's fetch.
-	for _, request := range [][3]string{{"document", "navigate"}, {"empty", "navigate"}, {"", "cors"}} {
+	// A tab, a service worker and Node's fetch can all log in.
+	for _, request := range []fetchHeaders{{dest: "document", mode: "navigate"}, {dest: "empty", mode: "navigate"}, {mode: "cors"}} {
 		as(request)
 		b.code(yes(s.alice, b.begin("openid"), nil))
 	}
@@ -55,7 +60,7 @@ func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 	s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback, back}})
 	s.restart()
 	b := s.browser()
-	// next checks both directions, and returns where the reply leads.
+	// next checks the sizes of a response and of the request that follows it. It returns the redirect's target.
 	next := func(r reply) string {
 		t.Helper()
 		var header strings.Builder
@@ -66,22 +71,23 @@ func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 		}
 		cookies := fmt.Sprint(b.client.Jar.Cookies(rogue.Must(url.Parse(issuer))))
 		if header.Len() > 4000 || len(cookies) > 7000 || len(to) > 8000 {
-			t.Errorf("the header has %d bytes, the cookies have %d, and the address has %d", header.Len(), len(cookies), len(to))
+			t.Errorf("the header has %d bytes, the cookies have %d, and the address has %d, want at most 4000, 7000 and 8000", header.Len(), len(cookies), len(to))
 		}
 		return to
 	}
-	for _, size := range [][2]int{{1499, 1}, {1, 1499}, {750, 750}} {
-		state, nonce := strings.Repeat("/", size[0]), strings.Repeat("/", size[1])
+	for _, size := range []struct{ state, nonce int }{{1499, 1}, {1, 1499}, {750, 750}} {
+		state, nonce := strings.Repeat("/", size.state), strings.Repeat("/", size.nonce)
 		for _, address := range []string{hers, wallet} {
 			page := b.authorize("redirect_uri", back, "state", state, "nonce", nonce, "prompt", "select_account")
 			next(page)
 			request := rogue.Must(grant.ParseLink(next(b.choose(page, address))))
-			if to := rogue.Must(url.Parse(next(b.send(yes(s.alice, request, nil), nil)))); !to.Query().Has("code") ||
-				to.Query().Get("state") != state {
-				t.Fatal(to)
+			response := b.send(yes(s.alice, request, nil), nil)
+			to := rogue.Must(url.Parse(next(response)))
+			if !to.Query().Has("code") || to.Query().Get("state") != state {
+				t.Fatalf("sizes %+v: got the redirect %s, want a code and the state", size, to)
 			}
 		}
-		rogue.Must(grant.ParseLink(next(b.authorize("redirect_uri", back, "state", state, "nonce", nonce)))) // she returns
+		rogue.Must(grant.ParseLink(next(b.authorize("redirect_uri", back, "state", state, "nonce", nonce)))) // a returning customer
 		for range 10 {
 			next(b.authorize())
 		}

@@ -58,7 +58,7 @@ type scene struct {
 	provider *login.Provider
 	mux      *http.ServeMux
 	began    time.Time
-	ahead    atomic.Int64 // of began: the connector's clock, which only the test moves
+	ahead    atomic.Int64 // added to began, it gives the connector's clock, which only the test moves
 	log      bytes.Buffer
 }
 
@@ -71,7 +71,7 @@ var rsaKey = sync.OnceValue(func() []byte { return x509.MarshalPKCS1PrivateKey(r
 
 const keyPeriod = 30 * 24 * time.Hour
 
-// newScene has the keys of this period and of the next in its store.
+// newScene stores signing keys for this period and the next, so that the provider need not generate them.
 func newScene(t *testing.T) *scene {
 	s := sceneWithoutKeys(t)
 	row := rogue.Must(json.Marshal(map[string][]byte{"rsa": rsaKey(), "seal": testkit.Seed("seal")}))
@@ -92,6 +92,7 @@ func sceneWithoutKeys(t *testing.T) *scene {
 	}
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
+
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
 	kept := scope("purchase")
@@ -104,6 +105,7 @@ func sceneWithoutKeys(t *testing.T) *scene {
 	s.config.Company = company.New(s.shop.Signer, s.config.Resolver, company.Options{})
 	t.Cleanup(s.config.Resolver.Close)
 	t.Cleanup(s.config.Company.Close)
+
 	s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback},
 		Scopes: []string{"profile", "email", "address", "kept", "viewing"}},
 		customers.Application{ID: "forum", Secret: "another", RedirectURIs: []string{"https://forum.shop.example/back"}})
@@ -111,6 +113,7 @@ func sceneWithoutKeys(t *testing.T) *scene {
 	return s
 }
 
+// list reopens the store with these applications. They apply after restart.
 func (s *scene) list(applications ...customers.Application) {
 	s.config.Store = rogue.Must(customers.Open(s.Context(), s.config.Rows, s.config.Company, customers.Options{Company: s.shop.ID,
 		Applications: applications, Now: func() time.Time { return s.began.Add(time.Duration(s.ahead.Load())) }}))
@@ -124,6 +127,7 @@ func (s *scene) restart() {
 
 func (s *scene) wait(d time.Duration) { s.ahead.Add(int64(d)) }
 
+// reply is a response whose body has been read.
 type reply struct {
 	*http.Response
 	body string
@@ -146,6 +150,7 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
+// browser keeps cookies, and follows no redirect.
 type browser struct {
 	*scene
 	client  *http.Client
@@ -189,6 +194,7 @@ func with(values url.Values, changes []string) url.Values {
 	return values
 }
 
+// authorize sends a valid authorization request of the shop. changes override its parameters, as in with.
 func (b *browser) authorize(changes ...string) reply {
 	return b.send(issuer+"/authorize?"+with(url.Values{"client_id": {"shop"}, "redirect_uri": {callback}, "response_type": {"code"},
 		"scope": {"openid"}, "state": {"the state"}, "nonce": {"the nonce"}, "code_challenge_method": {"S256"},
@@ -197,6 +203,7 @@ func (b *browser) authorize(changes ...string) reply {
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
+// choose submits the chooser page with a wallet's address.
 func (b *browser) choose(page reply, address string) reply {
 	b.Helper()
 	id := loginField.FindStringSubmatch(page.body)
@@ -206,12 +213,15 @@ func (b *browser) choose(page reply, address string) reply {
 	return b.send(issuer+"/wallet", url.Values{"login": {id[1]}, "wallet": {address}})
 }
 
-// begin returns the request with which the browser comes to her wallet.
+// begin starts a login, and returns the request that reaches the wallet.
 func (b *browser) begin(scope string) *grant.Request {
 	b.Helper()
-	return rogue.Must(grant.ParseLink(b.choose(b.authorize("scope", scope, "prompt", "select_account"), wallet).Header.Get("Location")))
+	page := b.authorize("scope", scope, "prompt", "select_account")
+	link := b.choose(page, wallet).Header.Get("Location")
+	return rogue.Must(grant.ParseLink(link))
 }
 
+// yes returns the URL to which a wallet redirects after p has approved. g is nil for a sign-in without a grant.
 func yes(p gatetest.Passport, r *grant.Request, g *grant.Grant) string {
 	return rogue.Must(r.SignedIn(p.Grant, g, time.Now()))
 }
@@ -242,16 +252,17 @@ func (s *scene) atApplication(r reply) url.Values {
 	rest, ok := strings.CutPrefix(r.Header.Get("Location"), callback+"&")
 	query := rogue.Must(url.ParseQuery(rest))
 	if !ok || query.Get("iss") != issuer || !strings.HasPrefix(query.Get("state"), "the state") {
-		s.Fatalf("expected the application, with its state and the issuer: %d %s %s", r.StatusCode, r.Header.Get("Location"), r.body)
+		s.Fatalf("got %d %s %s, want a redirect to the application with its state and the issuer", r.StatusCode, r.Header.Get("Location"), r.body)
 	}
 	return query
 }
 
+// code opens the wallet's answer, and returns the authorization code that the application gets.
 func (b *browser) code(answer string) string {
 	b.Helper()
 	query := b.atApplication(b.send(answer, nil))
 	if !query.Has("code") {
-		b.Fatal("no code:", query)
+		b.Fatalf("the application got %v, want a code", query)
 	}
 	return query.Get("code")
 }
@@ -267,7 +278,7 @@ func (s *scene) signIn() string {
 func (s *scene) turnedBack(r reply, kind, text string) {
 	s.Helper()
 	if q := s.atApplication(r); q.Has("code") || q.Get("error") != kind || !strings.Contains(q.Get("error_description"), text) {
-		s.Errorf("got %v: expected %s with %q", q, kind, text)
+		s.Errorf("got %v, want %s with %q", q, kind, text)
 	}
 }
 
@@ -275,10 +286,11 @@ func (s *scene) turnedBack(r reply, kind, text string) {
 func (s *scene) says(r reply, status int, text string) {
 	s.Helper()
 	if r.StatusCode != status || !strings.Contains(r.body, text) || r.Header.Get("Location") != "" {
-		s.Errorf("got %d %s %s: expected %d with %q", r.StatusCode, r.Header.Get("Location"), r.body, status, text)
+		s.Errorf("got %d %s %s, want %d with %q", r.StatusCode, r.Header.Get("Location"), r.body, status, text)
 	}
 }
 
+// redeem sends the shop's token request. changes override its parameters, as in with.
 func (s *scene) redeem(code string, changes ...string) reply {
 	return s.browser().send(issuer+"/token", with(url.Values{"grant_type": {"authorization_code"}, "code": {code},
 		"redirect_uri": {callback}, "code_verifier": {verifier}, "client_id": {"shop"}, "client_secret": {secret}}, changes))

@@ -23,19 +23,27 @@ func (s *scene) equal(got map[string]any, want string) {
 	s.Helper()
 	var wanted map[string]any
 	if err := json.Unmarshal([]byte(want), &wanted); err != nil || !reflect.DeepEqual(got, wanted) {
-		s.Errorf("got %v: expected %s (%v)", got, want, err)
+		s.Errorf("got %v, want %s (%v)", got, want, err)
 	}
 }
 
-// idToken verifies the ID token with another library, and returns the claims about her.
+// idToken verifies the ID token with another library, and returns the claims about the holder.
 func (s *scene) idToken(tokens map[string]any) (claims map[string]any) {
 	s.Helper()
 	ctx := oidc.ClientContext(s.Context(), &http.Client{Transport: s})
 	verifier := rogue.Must(oidc.NewProvider(ctx, issuer)).VerifierContext(ctx, &oidc.Config{ClientID: "shop"})
 	id, err := verifier.Verify(ctx, fmt.Sprint(tokens["id_token"]))
-	if err != nil || id.Nonce != "the nonce" || id.VerifyAccessToken(tokens["access_token"].(string)) != nil ||
-		id.Claims(&claims) != nil {
-		s.Fatal(err, tokens)
+	if err != nil {
+		s.Fatalf("the ID token of %v does not verify: %v", tokens, err)
+	}
+	if id.Nonce != "the nonce" {
+		s.Fatalf("got the nonce %q, want %q", id.Nonce, "the nonce")
+	}
+	if err := id.VerifyAccessToken(tokens["access_token"].(string)); err != nil {
+		s.Fatalf("the access token does not match the ID token: %v", err)
+	}
+	if err := id.Claims(&claims); err != nil {
+		s.Fatalf("decode the claims: %v", err)
 	}
 	for _, name := range []string{"iss", "aud", "exp", "iat", "auth_time", "nonce", "at_hash"} {
 		delete(claims, name)
@@ -52,20 +60,25 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 		`{"id":"n","name":"Ada Byron","sub":"eve"}`)
 	code := b.code(yes(s.alice, request, g))
 
+	// The code survives an outage of the vault.
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	s.says(s.redeem(code), 503, "temporarily_unavailable")
 	s.vault.Serve(s.vault.Gate)
 	tokens := s.redeem(code).json()
+
 	customer := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID))
 	who := fmt.Sprintf(`{"sub":%q,"dcann_permission":%q`, s.alice.ID, customer.Permissions[0].ID)
 	const email = `,"email":"ada@example.org","email_verified":false`
 	s.equal(s.idToken(tokens), who+email+`,"name":"Ada Byron","address":{"locality":"Bonn"}}`)
+
+	// Userinfo reads the current records.
 	s.put(s.alice, g.Paths[0], "address", `{"id":"a","address":{"locality":"Leipzig"}}`)
 	s.equal(s.userinfo(tokens["access_token"]).json(), who+email+`,"name":"Ada Byron","address":{"locality":"Leipzig"}}`)
 
-	// She comes back on another device, and her grant covers more than this login asks for.
+	// A later login gets only the claims that it asks for, although the grant covers more.
 	b = s.browser()
-	s.equal(s.idToken(s.redeem(b.code(yes(s.alice, b.begin("openid email"), g))).json()), who+email+"}")
+	emailCode := b.code(yes(s.alice, b.begin("openid email"), g))
+	s.equal(s.idToken(s.redeem(emailCode).json()), who+email+"}")
 	s.equal(s.idToken(s.redeem(s.signIn()).json()), fmt.Sprintf(`{"sub":%q}`, s.alice.ID))
 
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
@@ -77,7 +90,7 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 		}
 	}
 	if own := strings.Join(s.rows("login/"), "\n") + s.log.String(); strings.Contains(own, string(s.alice.ID)) {
-		t.Error("the rows of logins or the log name her")
+		t.Error("the rows of logins or the log contain the passport")
 	}
 	if err := s.config.Store.Forget(t.Context(), "shop", s.alice.ID); err != nil {
 		t.Fatal(err)
@@ -93,6 +106,8 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	s.says(s.redeem(code, "client_secret", "another"), 401, "invalid_client")
 	s.says(s.redeem(code, "client_secret", ""), 401, "invalid_client")
 	s.says(s.redeem(code, "client_id", "nobody", "client_secret", ""), 401, "invalid_client")
+
+	// A second use of the code fails, and revokes the tokens of the first.
 	first := s.redeem(code)
 	tokens := first.json()
 	s.says(s.userinfo(tokens["access_token"]), 200, string(s.alice.ID))
@@ -101,15 +116,21 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	s.says(s.redeem(code), 400, "used before")
 	ended := s.userinfo(tokens["access_token"])
 	s.says(ended, 401, "invalid_token")
-	if first.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(ended.Header.Get("WWW-Authenticate"), "Bearer") {
-		t.Error(first.Header, ended.Header)
+	if got := first.Header.Get("Cache-Control"); got != "no-store" {
+		t.Errorf("token response: got Cache-Control %q, want no-store", got)
+	}
+	if got := ended.Header.Get("WWW-Authenticate"); !strings.HasPrefix(got, "Bearer") {
+		t.Errorf("revoked token: got WWW-Authenticate %q, want Bearer", got)
 	}
 
+	// A failed attempt uses up the code.
 	for _, wrong := range [][]string{{"code_verifier", verifier + "x"}, {"code_verifier", ""}, {"redirect_uri", callback + "x"}} {
 		code := s.signIn()
 		s.says(s.redeem(code, wrong...), 400, wrong[0])
 		s.says(s.redeem(code), 400, "used before")
 	}
+
+	// Basic authentication accepts the secret with and without URL encoding.
 	for _, sent := range []string{secret, url.QueryEscape(secret)} {
 		app := s.browser()
 		(&http.Request{Header: app.header}).SetBasicAuth("shop", sent)
@@ -117,6 +138,7 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 			"redirect_uri": {callback}, "code_verifier": {verifier}}), 200, "id_token")
 	}
 
+	// Of concurrent attempts, only one succeeds.
 	code = s.signIn()
 	var wg sync.WaitGroup
 	var redeemed atomic.Int32
@@ -129,9 +151,10 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	}
 	wg.Wait()
 	if redeemed.Load() != 1 {
-		t.Errorf("one code gave tokens %d times", redeemed.Load())
+		t.Errorf("one code gave tokens %d times, want once", redeemed.Load())
 	}
 
+	// A code lasts a minute, and an access token an hour.
 	code, tokens = s.signIn(), s.redeem(s.signIn()).json()
 	s.wait(62 * time.Second)
 	s.says(s.redeem(code), 400, "expired")
@@ -171,6 +194,8 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 		}
 		return ids
 	}
+
+	// Begin 20 minutes before a rotation.
 	s.wait(keyPeriod - time.Duration(s.began.UnixNano())%keyPeriod - 20*time.Minute)
 	first, b := published(), s.browser()
 	old, request := s.redeem(s.signIn()).json(), b.begin("openid")
@@ -178,12 +203,14 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 	s.wait(30 * time.Minute)
 	second := published()
 	if len(first) != 2 || len(second) != 3 || second[0] != first[1] || second[2] != first[0] {
-		t.Fatalf("the keys were %v, and are %v: expected the announced one to sign, and the old one to stay", first, second)
+		t.Fatalf("the keys were %v, and are %v, want the announced one to sign, and the old one to stay", first, second)
 	}
 	s.restart()
-	if !slices.Equal(published(), second) {
-		t.Error("another connector has other keys")
+	if got := published(); !slices.Equal(got, second) {
+		t.Errorf("after a restart: got the keys %v, want %v", got, second)
 	}
+
+	// Tokens and logins from before the rotation still work.
 	s.idToken(old)
 	s.says(s.userinfo(old["access_token"]), 200, "sub")
 	s.idToken(s.redeem(b.code(yes(s.alice, request, nil))).json())

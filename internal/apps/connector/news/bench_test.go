@@ -25,7 +25,7 @@ import (
 
 var nOthers = flag.Int("others", 100_000, "customers who revoke nothing in BenchmarkRevocation")
 
-// BenchmarkRevocation measures the time from the start of her request to the application's webhook, at 20 revocations a
+// BenchmarkRevocation measures the time from the start of a holder's request to the application's webhook, at 20 revocations a
 // second over ten real gates. It then counts the gates' requests while nothing happens.
 //
 // The b.N customers who revoke are real. The others are written into the connector's store alone: no gate or registry

@@ -29,19 +29,19 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 		long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
 		for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, long} {
 			if got := s.serve("POST", "/.well-known/dcann-notices", body).Code; got != http.StatusBadRequest {
-				t.Errorf("%.40q got %d", body, got)
+				t.Errorf("notice %.40q: got status %d, want 400", body, got)
 			}
 		}
 		suspended := s.Vault(nil)
 		suspended.Accredit(registry.OrgSuspended, 1)
 		for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, rogue.New().Alice} {
 			if got := s.notify(id); got != http.StatusAccepted || strings.Contains(s.dump(), "vault/") {
-				t.Errorf("%s got %d, and the store has:\n%s", id, got, s.dump())
+				t.Errorf("notice for %s: got status %d, want 202 and no stored vault; the store has:\n%s", id, got, s.dump())
 			}
 		}
 		s.World.Fail(s.vault.ID, gatetest.Down)
 		if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
-			t.Errorf("a notice that cannot be judged got %d, so the gate does not send it again", got)
+			t.Errorf("notice while the registry is down: got status %d, want 503 so that the gate retries", got)
 		}
 	})
 }
@@ -67,20 +67,22 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 		s := newScene(t)
 		h, stranger := s.customer(s.vault), s.Passport().ID
 		s.drain(s.vault)
-		time.Sleep(time.Minute) // the work on her is done, and the limits are full
+		time.Sleep(time.Minute) // pending jobs finish, and the rate limits refill
 		requests := count(s.vault)
 		const seconds = 2
 		for range 500 {
 			time.Sleep(seconds * time.Second / 500)
 			s.notify(stranger)
 			if got := s.notify(s.vault.ID); got != http.StatusAccepted {
-				t.Fatalf("the notice of a known vault got %d", got)
+				t.Fatalf("the notice of a known vault got %d, want 202", got)
 			}
 		}
 		asked, lookups := int(requests.Load()), s.Lookups(stranger)
 		if asked > 12+2*seconds || lookups > 10+seconds {
-			t.Errorf("in %d s the vault got %d requests, and the registry %d", seconds, asked, lookups)
+			t.Errorf("in %d s the vault got %d requests, and the registry %d, want at most %d and %d", seconds, asked, lookups, 12+2*seconds, 10+seconds)
 		}
+
+		// A real notice still gets through.
 		s.revoke(h)
 		s.notify(s.vault.ID)
 		s.expect(h, "granted", "revoked")
@@ -96,12 +98,13 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 		s.customer(s.vault)
 		s.revoke(h)
 		s.expect(h, "granted", "revoked")
+
 		requests, began, before := count(s.vault), time.Now(), s.news.Stats().Fetches
 		testkit.Eventually(t, "ten polls", func() bool { return s.news.Stats().Fetches >= before+10 })
 		s.stop()
 		fetches, intervals := int64(s.news.Stats().Fetches-before), int64(time.Since(began)/s.poll)
 		if requests.Load() > fetches+1 || fetches > intervals+2 {
-			t.Errorf("%d requests and %d fetches in %d intervals", requests.Load(), fetches, intervals)
+			t.Errorf("got %d requests and %d fetches in %d intervals, want about one of each per interval", requests.Load(), fetches, intervals)
 		}
 	})
 }
@@ -128,6 +131,7 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 		s.start()
 		s.notify(slow.ID)
 		testkit.Eventually(t, "the jobs and the fetch hang", func() bool { return hanging.Load() >= 9 })
+
 		s.revoke(revoked)
 		s.replace(moved, other)
 		s.notify(s.vault.ID)
@@ -149,23 +153,24 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 		s.revoke(revoked)
 		s.drain(s.vault)
 
+		// Restore the gate from the backup, into empty stores.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
 		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
 		s.vault.Serve(s.vault.Sibling())
 		s.notify(s.vault.ID)
 		if got := s.expect(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
-			t.Errorf("a grant in the backup is suspended as %q", got.Reason)
+			t.Errorf("a grant in the backup is suspended as %q, want %q", got.Reason, grant.Paused)
 		}
 		if got := s.expect(lost, "granted", "suspended"); got.Reason != vault.Unauthorised {
-			t.Errorf("a grant that the gate has lost is suspended as %q", got.Reason)
+			t.Errorf("a grant that the gate has lost is suspended as %q, want %q", got.Reason, vault.Unauthorised)
 		}
 		s.drain(s.vault)
 		s.expect(revoked, "granted", "revoked")
 	})
 }
 
-// dying is the rows of a process that is killed at its second write, after that has committed. The first is that of Open.
+// dying simulates a crash right after the second write has committed. The first write is that of Open.
 type dying struct {
 	storage.Rows
 	writes atomic.Int64
@@ -193,6 +198,7 @@ func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return err
 }
 
+// spyTx records whether a transaction has changed anything.
 type spyTx struct {
 	storage.Tx
 	wrote bool
@@ -209,6 +215,8 @@ func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 		s.revoke(revoked)
 		moved = s.replace(moved, s.Vault(nil))
 		accepted := s.accept(s.vault)
+
+		// Restart the connector after each commit, until all five events are stored and delivered.
 		crashes := 0
 		for finished := false; !finished; crashes++ {
 			if crashes == 100 {
@@ -223,7 +231,7 @@ func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 			c.stop()
 		}
 		if crashes < 6 {
-			t.Errorf("only %d crashes", crashes)
+			t.Errorf("got %d crashes, want at least 6", crashes)
 		}
 		s.expect(revoked, "granted", "revoked")
 		s.expect(moved, "granted", "replaced")

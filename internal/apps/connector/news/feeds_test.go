@@ -19,6 +19,8 @@ func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
 		gone, stays := s.customer(s.vault), s.customer(s.vault)
 		s.Pass(11 * time.Second) // past the checks that follow a sign-in
 		s.settle()
+
+		// A restored registry refuses the connector's cursor, so no event announces the deactivation.
 		gone.Deactivate()
 		s.feed <- func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Conflict) }
 		s.expect(gone, "granted", "signed-out", "suspended")
@@ -34,18 +36,21 @@ func TestDeactivationSetsDeleteByAndRecoveryClearsIt(t *testing.T) {
 		h := s.customer(s.vault)
 		s.Pass(11 * time.Second) // past the checks that follow a sign-in
 		s.settle()
+
 		kill(s.vault)
 		h.Deactivate()
 		s.announce(h.ID)
 		got := s.expect(h, "granted", "signed-out", "suspended")
 		if got.Reason != grant.PassportInactive || got.DeleteBy.Sub(s.Now()).Round(time.Hour) != 30*24*time.Hour {
-			t.Errorf("%+v", got)
+			t.Errorf("after the deactivation: got the event %+v, want PassportInactive and deletion in 30 days", got)
 		}
 		s.settle()
+
+		// Run the job with the active record, as after a recovery.
 		job := customers.Job{Subject: wire.Subject(h.ID.Subject()).String()}
 		rogue.Must(0, s.store.Jobs().SignOut(s.Context(), job, grant.Party{Record: &h.Record.Record}, s.Now()))
 		if got := s.expect(h, "granted", "signed-out", "suspended", "resumed"); !got.DeleteBy.IsZero() {
-			t.Errorf("%+v", got)
+			t.Errorf("after the recovery: got the event %+v, want no DeleteBy", got)
 		}
 	})
 }

@@ -23,18 +23,19 @@ func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 		s := newScene(t)
 		h := s.customer(s.vault)
 		s.reads(h)
+
 		s.revoke(h)
 		s.notify(s.vault.ID)
 		got := s.expect(h, "granted", "revoked")
 		if got.Permission != h.permission || got.DeleteBy.Sub(s.Now().Add(30*day)).Abs() > time.Hour {
-			t.Errorf("got %+v: expected the permission %s, and deletion in 30 days", got, h.permission)
+			t.Errorf("got %+v, want the permission %s, and deletion in 30 days", got, h.permission)
 		}
 		if _, err := s.access(h); !errors.Is(err, grant.Revoked) { // although its token is cached
-			t.Errorf("access: %v", err)
+			t.Errorf("Access after the revocation: got %v, want Revoked", err)
 		}
 		_, err := s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: h.ID, Grant: h.grant})
 		if !errors.Is(err, grant.Revoked) {
-			t.Errorf("a late login: %v", err)
+			t.Errorf("Admit after the revocation: got %v, want Revoked", err)
 		}
 	})
 }
@@ -61,10 +62,12 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 		receiptFirst, revoked, unasked := s.give(s.vault), s.give(s.vault), s.give(s.vault)
 		s.revoke(revoked)
 		s.drain(s.vault)
+
 		s.admit("shop", receiptFirst)
 		s.admit("shop", loginFirst) // on another device
 		s.admit("shop", revoked)    // the login verified it before the revocation, whose receipt was read and ignored
 		s.drain(s.vault)
+
 		s.expect(receiptFirst, "granted")
 		s.expect(loginFirst, "granted")
 		s.expect(revoked, "granted", "revoked")
@@ -82,9 +85,10 @@ func TestSuccessorGrantKeepsPermission(t *testing.T) {
 		s.notify(s.vault.ID)
 		s.notify(second.ID)
 		if got := s.expect(h, "granted", "replaced"); got.Permission != h.permission {
-			t.Errorf("the permission %s became %s", h.permission, got.Permission)
+			t.Errorf("the permission %s became %s, want it unchanged", h.permission, got.Permission)
 		}
 		s.reads(h)
+
 		s.stop()
 		h = s.replace(h, third)
 		s.revoke(h) // before the connector has seen it
@@ -94,26 +98,31 @@ func TestSuccessorGrantKeepsPermission(t *testing.T) {
 	})
 }
 
+// The old vault cannot name the successors, so the connector must match them itself. It must not accept one that widens the
+// grant, or one of a revoked grant.
 func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		dead, unknown := s.Vault(nil), s.Vault(nil)
 		plain, revoked, greedy, copied := s.customer(dead), s.customer(dead), s.customer(dead), s.customer(s.vault)
-		s.replace(copied, dead) // her copy has the grant before this one
+		s.replace(copied, dead) // this holder later moves from an outdated copy
 		s.revoke(revoked)
 		s.drain(s.vault)
 		s.drain(dead)
+
 		kill(dead)
 		greedy.grant = &grant.Grant{Name: greedy.grant.Name, Content: greedy.grant.Content}
 		greedy.grant.Retention = 300
 		s.move(greedy, unknown)
 		s.move(revoked, unknown)
 		plain, copied = s.move(plain, unknown), s.move(copied, unknown)
+
 		s.notify(unknown.ID)
 		s.expect(plain, "granted", "replaced")
 		s.expect(copied, "granted", "replaced", "replaced")
 		s.reads(plain)
 		s.reads(copied)
+
 		s.drain(unknown)
 		s.expect(revoked, "granted", "revoked")
 		s.expect(greedy, "granted")
@@ -126,24 +135,27 @@ func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 		dead, next := s.Vault(nil), s.Vault(nil)
 		plain, renewed, copied := s.customer(dead), s.customer(dead), s.customer(s.vault)
 		stays, other := s.customer(s.vault), s.customer(dead)
-		s.replace(copied, dead) // her copy has the grant before this one
+		s.replace(copied, dead) // this holder later moves from an outdated copy
 		s.drain(s.vault)
+
+		// While the connector is stopped, holders move their grants and revoke the successors.
 		s.stop()
 		kill(dead)
 		s.revoke(s.move(plain, next))
 		s.revoke(s.move(copied, next))
-		s.revoke(s.move(stays, next)) // a move that she has given up: her old vault honours the grant
+		s.revoke(s.move(stays, next)) // an abandoned move: the old vault honours the grant
 		moved := s.move(renewed, next)
 		renewal := moved.Give(next, moved.grant.Successor(s.Now()))
 		rogue.Must(moved.At(next).Replace(s.Context(), moved.grant.Name, renewal))
 		rogue.Must(moved.At(next).Revoke(s.Context(), renewal.Name))
 		s.revoke(s.give(next, func(c *grant.Content) { c.Replaces = other.grant.Name })) // by somebody else
 		revoked := s.Now()
+
 		s.Pass(2 * time.Hour)
 		s.start()
 		s.notify(next.ID)
 		if got := s.expect(plain, "granted", "revoked"); got.DeleteBy.Sub(revoked.Add(30*day)).Abs() > time.Hour {
-			t.Errorf("delete by %s: expected 30 days after %s", got.DeleteBy, revoked)
+			t.Errorf("delete by %s, want 30 days after %s", got.DeleteBy, revoked)
 		}
 		s.expect(renewed, "granted", "revoked")
 		s.expect(copied, "granted", "replaced", "revoked")
@@ -175,13 +187,13 @@ func TestAcceptedOfferCreatesPermissionOnlyOnItsTerms(t *testing.T) {
 		h := s.accept(s.vault)
 		answer := s.serve("GET", "/id/accepted/coffee?provider="+string(s.vault.ID)+"&grant="+string(h.grant.Name), "")
 		if to := answer.Header().Get("Location"); answer.Code != http.StatusSeeOther || to != coffee.RedirectURI {
-			t.Errorf("her browser got %d, to %s", answer.Code, to)
+			t.Errorf("got status %d and the redirect %q, want 303 and %q", answer.Code, to, coffee.RedirectURI)
 		}
 		got := s.expect(h, "granted")
 		h.permission = got.Permission
 		s.reads(h)
 		if c := rogue.Must(s.store.Customer(s.Context(), "shop", h.ID)); got.Offer != "coffee" || len(c.SignIns) > 0 {
-			t.Errorf("offer %q, sign-ins %v", got.Offer, c.SignIns)
+			t.Errorf("got the offer %q and the sign-ins %v, want coffee and none", got.Offer, c.SignIns)
 		}
 		s.drain(s.vault)
 		s.expect(cheat)
@@ -199,7 +211,7 @@ func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 		s.expect(h, "granted", "expiring")
 		s.Pass(7 * day)
 		if got := s.expect(h, "granted", "expiring", "expired"); got.DeleteBy.Unix() != h.grant.Exp+30*86400 {
-			t.Errorf("delete by %s", got.DeleteBy)
+			t.Errorf("got DeleteBy %s, want 30 days after the expiry", got.DeleteBy)
 		}
 		s.Pass(60 * day)
 		testkit.Eventually(t, "only the customers are left", func() bool {
@@ -218,8 +230,9 @@ func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 		s.announce(h.ID)
 		s.Pass(91 * time.Second)
 		if got := s.expect(h, "granted", "suspended"); got.Reason != grant.StrandGone {
-			t.Errorf("reason %q", got.Reason)
+			t.Errorf("got the reason %q, want %q", got.Reason, grant.StrandGone)
 		}
+
 		h.Swap("", h.strand.Digest)
 		s.stop()
 		s.Pass(61 * time.Minute) // the check comes without any event
@@ -236,11 +249,12 @@ func TestOwnershipChangeSuspendsPermissions(t *testing.T) {
 		s.start()
 		h := s.customer(s.vault)
 		testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
+
 		s.shop.Accredit(registry.OrgActive, 2)
 		testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
 		s.Pass(91 * time.Second)
 		if got := s.expect(h, "granted", "suspended"); got.Reason != grant.EpochChanged {
-			t.Errorf("reason %q", got.Reason)
+			t.Errorf("got the reason %q, want %q", got.Reason, grant.EpochChanged)
 		}
 	})
 }
@@ -251,7 +265,7 @@ func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 		h := s.admit("club", s.customer(s.vault))
 		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
 		if got := s.expect(h, "granted", "revoked"); got.Reason != customers.GivenUp {
-			t.Errorf("reason %q", got.Reason)
+			t.Errorf("got the reason %q, want %q", got.Reason, customers.GivenUp)
 		}
 		rogue.Must(s.store.Access(s.Context(), "club", h.ID, h.permission))
 		s.reads(s.admit("shop", h))
@@ -259,13 +273,14 @@ func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 		s.reads(h)
 		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
 		if err := s.token(h); !errors.Is(err, grant.Revoked) {
-			t.Errorf("after the last application has given up, the vault says: %v", err)
+			t.Errorf("token request after the last application gave up: got %v, want Revoked", err)
 		}
 		s.drain(s.vault)
 		s.expect(h, "granted", "revoked", "granted", "revoked")
 	})
 }
 
+// token asks the holder's vault for an access token, and returns its error.
 func (s *scene) token(h *holder) error {
 	_, err := h.vault.Client().Token(s.Context(), s.shop.Signer, vault.ScopeOf(h.grant.Name))
 	return err
@@ -276,10 +291,11 @@ func TestForgetDeletesCustomerAndRevokesAfterOutage(t *testing.T) {
 		s := newScene(t)
 		h := s.customer(s.vault)
 		s.expect(h, "granted")
+
 		kill(s.vault)
 		rogue.Must(0, s.store.Forget(s.Context(), "shop", h.ID))
 		if rows := s.dump(); strings.Contains(rows, string(h.ID)) || strings.Contains(rows, h.permission) {
-			t.Errorf("the store still has her:\n%s", rows)
+			t.Errorf("the store still has the customer:\n%s", rows)
 		}
 		s.vault.Serve(s.vault.Gate)
 		s.Pass(11 * time.Second)
@@ -294,6 +310,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		s.shop.Update()
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.start()
+
 		h := s.give(s.vault)
 		link := s.Attestor("telecom.example").Attest(h.Passport)
 		c := h.grant.Content
@@ -304,13 +321,16 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		s.notify(s.vault.ID)
 		s.expect(h, "granted", "replaced")
 		if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {
-			t.Errorf("the access shows %v", shown[0].Claims)
+			t.Errorf("the access shows %v, want the phone number", shown[0].Claims)
 		}
-		s.settle() // the connector follows her country only once it has proved her record
+		s.settle() // the connector follows a country only once it has proved a record there
+
+		// Make jobs fail, so that the log has errors about this customer.
 		s.World.Fail(h.ID, gatetest.Down)
 		s.announce(h.ID)
 		testkit.Eventually(t, "a job fails", func() bool { return s.news.Stats().JobFailures > 1 })
 		s.stop()
+
 		kept := s.dump() + s.log.String()
 		for _, secret := range []string{"33612345678", strings.Split(link.Text(), "~")[1], strings.Split(h.grant.Text(), ".")[1]} {
 			if strings.Contains(kept, secret) {
@@ -318,7 +338,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 			}
 		}
 		if strings.Contains(s.log.String(), string(h.ID)) {
-			t.Errorf("the log names her:\n%s", &s.log)
+			t.Errorf("the log contains the passport:\n%s", &s.log)
 		}
 	})
 }

@@ -53,6 +53,7 @@ type scene struct {
 	log     bytes.Buffer
 }
 
+// connector is one run of the news reader and the webhook sender.
 type connector struct {
 	store *customers.Store
 	news  *news.News
@@ -60,7 +61,7 @@ type connector struct {
 	stop  func()
 }
 
-// newScene and stoppedScene are for a test in a bubble.
+// newScene returns a fixture with a running connector. Call it, or stoppedScene, within gatetest.Bubble.
 func newScene(t *testing.T) *scene {
 	s := stoppedScene(t)
 	s.start()
@@ -79,6 +80,7 @@ func sceneIn(w *gatetest.World) *scene {
 	s.vault, s.shop = s.Vault(nil), s.Company(nil)
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
+
 	application := w.Server(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var e customers.Event
 		if json.UnmarshalRead(r.Body, &e) == nil {
@@ -105,6 +107,7 @@ func (s *scene) Write(line []byte) (int, error) {
 	return s.log.Write(line)
 }
 
+// coffee is the shop's only offer.
 var coffee = grant.Listing{ID: "coffee", Title: "Coffee for less", Tags: []string{"coffee"}, Ask: grant.Ask{
 	Life: 90, RedirectURI: "https://shop.example/thanks",
 	Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{gatetest.Purchases},
@@ -112,6 +115,7 @@ var coffee = grant.Listing{ID: "coffee", Title: "Coffee for less", Tags: []strin
 
 func (s *scene) start() { s.connector = s.startOn(s.rows) }
 
+// startOn starts a connector on these rows.
 func (s *scene) startOn(rows storage.Rows) *connector {
 	r, log := s.Resolver(), slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	shop := company.New(s.shop.Signer, r, company.Options{Transport: s.transport})
@@ -119,12 +123,14 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{Company: s.shop.ID, Now: s.Now,
 		Applications: []customers.Application{{ID: "shop", WebhookURL: s.webhook,
 			WebhookSecret: webhooks.NewSecret()}, {ID: "club"}}}))
+
 	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r,
 		Trust: s.Trust, Transport: s.transport, Poll: s.poll, Log: log,
 		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id"}))
 	c.news.Mount(c.mux)
 	s.public.Store(c.mux)
 	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Transport: s.transport, Log: log}))
+
 	ctx, cancel := context.WithCancel(s.Context())
 	var running sync.WaitGroup
 	running.Go(func() { c.news.Run(ctx) })
@@ -140,6 +146,7 @@ func (c *connector) serve(method, target, body string) *httptest.ResponseRecorde
 	return answer
 }
 
+// notify posts a gate's notice, and returns the status.
 func (c *connector) notify(provider registry.ID) int {
 	return c.serve("POST", "/.well-known/dcann-notices", fmt.Sprintf(`{"provider":%q}`, provider)).Code
 }
@@ -166,6 +173,7 @@ func (s *scene) give(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 	return h
 }
 
+// admit signs the holder in at an application.
 func (s *scene) admit(application string, h *holder) *holder {
 	h.permission = rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: application, Passport: h.ID,
 		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: []string{"purchases"},
@@ -173,7 +181,7 @@ func (s *scene) admit(application string, h *holder) *holder {
 	return h
 }
 
-// customer makes a customer of the shop, and waits until her checks are done.
+// customer makes a customer of the shop, and waits until the resulting jobs are done.
 func (s *scene) customer(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 	h := s.admit("shop", s.give(v, edits...))
 	s.settle()
@@ -201,6 +209,7 @@ func (s *scene) move(h *holder, to *gatetest.Vault) *holder {
 	return next
 }
 
+// replace is move, but the old vault learns of the successor.
 func (s *scene) replace(h *holder, to *gatetest.Vault) *holder {
 	next := s.move(h, to)
 	rogue.Must(h.At(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
@@ -229,7 +238,8 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 	about := func(all []customers.Event) (got []string) {
 		seen := map[string]bool{}
 		for _, e := range all {
-			if _, kind, _ := strings.Cut(string(e.Type), "."); e.Data.Customer == h.ID && !seen[e.ID] {
+			_, kind, _ := strings.Cut(string(e.Type), ".")
+			if e.Data.Customer == h.ID && !seen[e.ID] {
 				got, last, seen[e.ID] = append(got, kind), e.Data, true
 			}
 		}
@@ -241,12 +251,12 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 		if got := about(s.taken); len(got) < len(types) {
 			return fmt.Errorf("webhooks %v: expected %v\n%s", got, types, &s.log)
 		} else if !slices.Equal(got, types) {
-			s.Fatalf("webhooks %v: expected %v", got, types)
+			s.Fatalf("webhooks %v, want %v", got, types)
 		}
 		return nil
 	})
 	if got := about(rogue.Must(s.store.Events(s.Context(), "shop", "", 1000))); len(got) > len(types) {
-		s.Fatalf("events %v: expected %v", got, types)
+		s.Fatalf("events %v, want %v", got, types)
 	}
 	return last
 }
@@ -255,17 +265,18 @@ func (s *scene) access(h *holder) (*company.Access, error) {
 	return s.store.Access(s.Context(), "shop", h.ID, h.permission)
 }
 
-// reads fails unless the connector reads her file at her vault.
+// reads fails unless the connector reads the holder's file under the current grant.
 func (s *scene) reads(h *holder) {
 	s.Helper()
 	a := rogue.Must(s.access(h))
 	answer := rogue.Must(a.Client().Get(a.Locations()[0] + "a.txt"))
 	defer answer.Body.Close()
 	if text := rogue.Must(io.ReadAll(answer.Body)); string(text) != "hello" || a.Grant().Name != h.grant.Name {
-		s.Fatalf("read %q under %s: expected hello under %s", text, a.Grant().Name, h.grant.Name)
+		s.Fatalf("read %q under %s, want hello under %s", text, a.Grant().Name, h.grant.Name)
 	}
 }
 
+// position numbers the events of announce.
 var position atomic.Uint64
 
 // announce lets the registry's events name a passport, and waits until the connector asks for the next.

@@ -47,6 +47,8 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 		s.connector = both[i%2]
 		holders = append(holders, s.admit("shop", s.give(s.vault)))
 	}
+
+	// Both connectors get each notice at the same time.
 	for _, h := range holders {
 		s.revoke(h)
 		var notices sync.WaitGroup
@@ -73,6 +75,8 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 // The registry is a real node here, because the connector takes a position in its events from the size of a proof.
 func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	t.Parallel()
+
+	// Start a node, and a resolver that trusts it.
 	ctx, cancel := context.WithCancel(t.Context())
 	n := rogue.Must(node.Open(ctx, node.Config{Data: t.TempDir(), Dev: true, HTTP: "127.0.0.1:0", Admin: node.AdminOff}, "test",
 		slog.New(slog.DiscardHandler)))
@@ -89,6 +93,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	r := resolver.New(trust, resolver.Options{})
 	defer r.Close()
 
+	// Register a passport with two devices.
 	owner, phone, laptop := testkit.Key(), testkit.Key().Public().Multikey(), testkit.Key().Public().Multikey()
 	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{owner.Public().Multikey()}, Keys: []registry.Key{
 		{ID: "laptop", Key: laptop, Use: []registry.Use{registry.UseGrant}},
@@ -98,6 +103,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	rogue.Must(nodes.Submit(ctx, create.Bytes()))
 	testkit.Until(t, func() error { _, err := r.Find(ctx, string(create.ID), resolver.Query{Fresh: true}); return err })
 
+	// Sign in with both devices.
 	shop := company.New(grant.Signer{}, r, company.Options{})
 	ago := time.Minute // so that the checks which follow a sign-in are due at once
 	store := rogue.Must(customers.Open(ctx, rows, shop, customers.Options{Applications: []customers.Application{{ID: "shop"}},
@@ -108,10 +114,11 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	ago = 0
 	reader := rogue.Must(news.New(news.Config{Store: store, Company: shop, Resolver: r, Trust: trust}))
 	running.Go(func() { reader.Run(ctx) })
-	testkit.Eventually(t, "her first check is done", func() bool {
+	testkit.Eventually(t, "the first check is done", func() bool {
 		return len(rogue.Must(store.Sources().Feeds(ctx))) == 1 && len(rogue.Must(store.Jobs().Lanes(ctx))) == 0
 	})
 
+	// Remove the phone's key.
 	record.Keys = record.Keys[:1]
 	update := rogue.Must(registry.Content{Act: registry.Update, ID: create.ID, Seq: 1, Prev: create.ID.Create(),
 		Iat: time.Now().Unix(), Record: record}.Sign(owner))
@@ -122,7 +129,10 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 		return len(events) > 0
 	})
 	c := rogue.Must(store.Customer(ctx, "shop", create.ID))
-	if len(events) != 1 || events[0].Type != customers.EventSignedOut || c.SignedIn(phone) || !c.SignedIn(laptop) {
-		t.Errorf("events %v, sign-ins %v", events, c.SignIns)
+	if len(events) != 1 || events[0].Type != customers.EventSignedOut {
+		t.Errorf("got the events %v, want one sign-out", events)
+	}
+	if c.SignedIn(phone) || !c.SignedIn(laptop) {
+		t.Errorf("got the sign-ins %v, want only the laptop", c.SignIns)
 	}
 }

@@ -47,6 +47,7 @@ func open(t *testing.T, a customers.Application) *customers.Store {
 		customers.Options{Applications: []customers.Application{a}, Keep: time.Hour}))
 }
 
+// play runs test beside a running sender. status gives the application's response to each customer's webhooks.
 func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &scene{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
@@ -61,13 +62,14 @@ func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 	})
 }
 
+// RoundTrip plays the application.
 func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, e := rogue.Must(io.ReadAll(r.Body)), customers.Event{}
 	rogue.Must(0, json.Unmarshal(body, &e))
 	for _, secret := range s.secrets {
 		if err := rogue.Must(standardwebhooks.NewWebhook(secret)).Verify(body, r.Header); err != nil ||
 			r.Header.Get("webhook-id") != e.ID {
-			s.Errorf("the webhook %s with the id %s: %v", body, r.Header.Get("webhook-id"), err)
+			s.Errorf("webhook %s with the header id %s: got %v, want a valid signature and the event's ID", body, r.Header.Get("webhook-id"), err)
 		}
 	}
 	s.mu.Lock()
@@ -88,6 +90,7 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer.Result(), nil
 }
 
+// hang is the status of an application that never responds.
 const hang = 0
 
 func passport(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d", n)) }
@@ -100,7 +103,7 @@ func (s *scene) raise(customer int) {
 	rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
 }
 
-// after lets time pass, and returns what was taken until then.
+// after lets time pass, and returns the events delivered until then.
 func (s *scene) after(d time.Duration) []customers.Event {
 	time.Sleep(d)
 	synctest.Wait()
@@ -122,9 +125,12 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 		}
 		s.after(24 * time.Hour)
 		rogue.Must(0, s.store.Prune(s.Context()))
-		if got := s.sender.Stats()["shop"]; got.Pending != 20 || got.Oldest.Round(time.Hour) != 24*time.Hour || got.Failed > 4*300 ||
-			!got.Failing {
-			s.Errorf("%+v", got)
+		stats := s.sender.Stats()["shop"]
+		if stats.Pending != 20 || stats.Oldest.Round(time.Hour) != 24*time.Hour || !stats.Failing {
+			s.Errorf("after the outage: got %+v, want failing, with 20 events pending for a day", stats)
+		}
+		if stats.Failed > 4*300 {
+			s.Errorf("got %d failed attempts, want at most 300 for each of 4 customers", stats.Failed)
 		}
 		s.recover()
 		taken, last := s.after(5*time.Minute+time.Second), map[registry.ID]string{}
@@ -135,22 +141,28 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 			last[e.Data.Customer] = e.ID
 		}
 		if got := s.sender.Stats()["shop"]; len(taken) != 20 || got.Pending != 0 || got.Failing {
-			s.Errorf("%d were taken: %+v", len(taken), got)
+			s.Errorf("after the recovery: got %d events and %+v, want 20, none pending, and not failing", len(taken), got)
 		}
 	})
 }
 
 func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 	for _, failure := range []int{hang, http.StatusFound, http.StatusGone} {
-		status := func(id registry.ID) int { return map[bool]int{true: http.StatusOK, false: failure}[id == passport(0)] }
+		status := func(id registry.ID) int {
+			if id == passport(0) {
+				return http.StatusOK
+			}
+			return failure
+		}
 		play(t, status, func(s *scene) {
 			for i := range 100 {
 				s.raise(1 + i)
 			}
 			s.after(2 * time.Minute)
 			s.raise(0)
-			if taken := s.after(0); len(taken) != 1 || s.attempts > 100+16*121 {
-				s.Errorf("after status %d: %d were taken in %d attempts", failure, len(taken), s.attempts)
+			const maxAttempts = 100 + 16*121
+			if taken := s.after(0); len(taken) != 1 || s.attempts > maxAttempts {
+				s.Errorf("status %d: got %d deliveries in %d attempts, want 1 in at most %d", failure, len(taken), s.attempts, maxAttempts)
 			}
 		})
 	}
@@ -166,11 +178,11 @@ func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 			s.raise(0)
 			s.after(0)
 			if s.sender.Stats()["shop"].Failing {
-				s.Error("one failure counts as lasting")
+				s.Error("Failing is true after one failure, want false")
 			}
 			s.recover()
 			if early, late := len(s.after(want-time.Millisecond)), len(s.after(time.Second)); early != 0 || late != 1 {
-				s.Errorf("Retry-After %s: %d were taken before %v, and %d after", header, early, want, late)
+				s.Errorf("Retry-After %s: got %d deliveries before %v and %d after, want 0 and 1", header, early, want, late)
 			}
 		})
 	}
@@ -186,7 +198,7 @@ func TestNewRejectsBadURLOrSecret(t *testing.T) {
 		_, err := webhooks.New(open(t, customers.Application{ID: "shop", WebhookURL: c.url, WebhookSecret: c.secret}),
 			webhooks.Config{})
 		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "hidden") {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("URL %q, secret %q: got %v, want an error with %q and no secret", c.url, c.secret, err, c.says)
 		}
 	}
 }

@@ -53,11 +53,11 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text, err := os.ReadFile(filepath.Join(n.DataDir(), "raft/log")); err != nil || string(text) != "old" {
-		t.Errorf("the data hold %q, %v: expected what was kept", text, err)
+		t.Errorf("the data hold %q, %v, want what was kept", text, err)
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "*"))
 	if want := []string{filepath.Join(n.DataDir(), "raft/log")}; err != nil || !slices.Equal(files, want) {
-		t.Errorf("got %v, %v: expected %v alone", files, err, want)
+		t.Errorf("got %v, %v, want %v alone", files, err, want)
 	}
 	if err := n.RollBack(); err == nil {
 		t.Error("the same copy was put back twice")
@@ -69,9 +69,9 @@ func TestVerdictIsLastPrintedError(t *testing.T) {
 	t.Parallel()
 	const said = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
 	if got, want := (End{ExitUsage, said}).Verdict(), "dcann: usage: the data of node n1\nsecond line"; got != want {
-		t.Errorf("got %q: expected %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := (End{-1, said}).Verdict(); got != "" {
-		t.Errorf("killed: got %q", got)
+		t.Errorf("killed process: got the verdict %q, want none", got)
 	}
 }

@@ -89,6 +89,7 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 	testkit.Eventually(t, "a mended cable carries", func() bool { return arrives(a, b, "after") })
 }
 
+// testDisk mounts a new disk image until the test ends.
 func testDisk(t *testing.T) *disk {
 	t.Helper()
 	testkit.NeedRoot(t)
@@ -132,10 +133,10 @@ func TestPowerCutDropsUnsyncedData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if kept, err := os.ReadFile(filepath.Join(d.mount, "kept")); err != nil || len(kept) != 5000 {
-		t.Errorf("a synced file has %d bytes: %v", len(kept), err)
+		t.Errorf("synced file after the power cut: got %d bytes, %v, want 5000", len(kept), err)
 	}
 	if gone, err := os.ReadFile(filepath.Join(d.mount, "gone")); err == nil && len(gone) > 0 {
-		t.Errorf("a file that was not synced has %d bytes after a power cut", len(gone))
+		t.Errorf("a file that was not synced has %d bytes after a power cut, want none", len(gone))
 	}
 }
 
@@ -162,7 +163,7 @@ func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(d.mount, "new"), []byte("x"), 0o600); err != nil {
-		t.Errorf("after the power cut: %v", err)
+		t.Errorf("write after the power cut: got %v, want success", err)
 	}
 }
 
@@ -177,14 +178,14 @@ func TestFrozenDiskBlocksAndFullDiskFailsWrites(t *testing.T) {
 	go func() { written <- os.WriteFile(filepath.Join(d.mount, "late"), []byte("x"), 0o600) }()
 	select {
 	case err := <-written:
-		t.Fatalf("a frozen disk takes writes: %v", err)
+		t.Fatalf("a write to a frozen disk returned %v, want it to block", err)
 	case <-time.After(200 * time.Millisecond):
 	}
 	if err := d.thaw(); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-written; err != nil {
-		t.Errorf("a write that waited for a frozen disk: %v", err)
+		t.Errorf("blocked write after the thaw: got %v, want success", err)
 	}
 	if err := d.fill(0); err != nil {
 		t.Fatal(err)
@@ -196,12 +197,12 @@ func TestFrozenDiskBlocksAndFullDiskFailsWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(d.mount, "more"), make([]byte, 4<<20), 0o600); err != nil {
-		t.Errorf("after the ballast is gone: %v", err)
+		t.Errorf("write after freeing the disk: got %v, want success", err)
 	}
 	if err := d.powerCut(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(d.ballast()); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a power cut brought the ballast back: %v", err)
+		t.Errorf("ballast file after a power cut: got %v, want ErrNotExist", err)
 	}
 }

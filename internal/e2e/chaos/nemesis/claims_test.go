@@ -11,14 +11,16 @@ import (
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 )
 
-// TestAtMostOneVoterIsClaimed: however many lanes there are, at most one voter is claimed at a time, unless one lane has all
-// nodes. Replicas do not count.
+// A goroutine that injects faults first claims its nodes. So that a quorum survives, at most one voter may be claimed at a time,
+// unless one goroutine claims all nodes. Replicas do not count.
 func TestAtMostOneVoterIsClaimed(t *testing.T) {
 	t.Parallel()
 	nodes := []*fleet.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Replica: true}}
 	c := newClaims()
 	var mu sync.Mutex
 	down := map[*fleet.Node]int{}
+
+	// mark counts claims (+1) and releases (-1), and checks that rule.
 	mark := func(by int, struck ...*fleet.Node) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -32,7 +34,7 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 			}
 		}
 		if voters > 1 && len(struck) == 1 {
-			t.Errorf("%d voters are struck at a time", voters)
+			t.Errorf("%d voters are claimed at once, want at most 1", voters)
 		}
 	}
 	var lanes sync.WaitGroup
@@ -42,7 +44,7 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 			for range 300 {
 				if random.IntN(10) == 0 {
 					if !c.everyone(t.Context()) {
-						t.Error("everyone was not claimed")
+						t.Error("claiming all nodes failed")
 						return
 					}
 					mark(1, nodes...)
@@ -52,7 +54,7 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 				}
 				n := nodes[random.IntN(len(nodes))]
 				if !c.one(t.Context(), n) {
-					t.Error("no claim")
+					t.Errorf("claiming %s failed", n.Name)
 					return
 				}
 				mark(1, n)
@@ -63,11 +65,12 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 	}
 	lanes.Wait()
 	if c.voter() != nil || len(c.holds) != 0 {
-		t.Errorf("claims are left: %v", c.holds)
+		t.Errorf("after all releases: got the claims %v, want none", c.holds)
 	}
 
+	// While n1 is claimed, only n1 and the replica can be claimed.
 	if !c.one(t.Context(), nodes[0]) {
-		t.Fatal("no claim")
+		t.Fatal("claiming n1 failed")
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -75,6 +78,6 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 		t.Error("a second voter was claimed")
 	}
 	if !c.one(t.Context(), nodes[0]) || !c.one(t.Context(), nodes[3]) {
-		t.Error("the same voter, or a replica, may be claimed beside it")
+		t.Error("claiming n1 again, or the replica, failed: want both to succeed")
 	}
 }
