@@ -50,7 +50,8 @@ func (rows packageRows) check(t *testing.T, packages house) {
 	t.Helper()
 	used := map[int]bool{}
 	for _, name := range slices.Sorted(maps.Keys(packages)) {
-		at, lowest := rows.find(name), -1
+		at := rows.find(name)
+		lowest := -1
 		used[at] = true
 		for _, imported := range packages[name].imports {
 			if packages[imported] != nil {

@@ -43,7 +43,8 @@ type pkg struct {
 // imports go only to rows above.
 func TestImportsFollowPackageTable(t *testing.T) {
 	t.Parallel()
-	packages, table := readHouse(t, e2e.Root()), readPackageTable(t)
+	packages := readHouse(t, e2e.Root())
+	table := readPackageTable(t)
 	if len(packages) < 10 {
 		t.Fatalf("found %d packages, want at least 10", len(packages))
 	}

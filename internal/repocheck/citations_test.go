@@ -49,7 +49,8 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 		src, err := os.ReadFile(file)
 		for _, c := range citation.FindAllStringSubmatch(string(src), -1) {
 			cited++
-			section, rule := c[1], c[2]
+			section := c[1]
+			rule := c[2]
 			if !has[section] || rule != "" && !has[section+"."+rule] {
 				t.Errorf("%s cites %q, which registry/DESIGN.md does not have", file, c[0])
 			}

@@ -47,7 +47,8 @@ func TestPagesHideNoCommands(t *testing.T) {
 	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}
 	for _, page := range e2e.Pages(t) {
 		for i, f := range fence.FindAllStringSubmatch(e2e.ReadFile(t, page), -1) {
-			indent, kind := f[1], f[2]
+			indent := f[1]
+			kind := f[2]
 			if opening := i%2 == 0; opening && !slices.Contains(kinds, kind) {
 				t.Errorf("%s: block %d is of kind %q, want one of %v; sh is run", page, i/2+1, kind, kinds)
 			}

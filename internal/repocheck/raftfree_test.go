@@ -25,7 +25,8 @@ func TestOnlyNodesImportRaft(t *testing.T) {
 					t.Errorf("%s imports %s through %s, want neither Raft nor Echo outside a node", root, imported, next[0])
 				}
 				if packages[imported] != nil && !seen[imported] {
-					seen[imported], next = true, append(next, imported)
+					seen[imported] = true
+					next = append(next, imported)
 				}
 			}
 		}

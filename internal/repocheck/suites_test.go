@@ -41,14 +41,15 @@ func TestSuitesAreListed(t *testing.T) {
 	_, table, _ := strings.Cut(e2e.ReadFile(t, ".ci/README.md"), "\n## Suites\n")
 	table, _, _ = strings.Cut(table, "\n## ")
 
-	for what, tc := range map[string]struct {
+	tests := map[string]struct {
 		text, pattern string
 		want          []string
 	}{
 		"the functions whole_NAME":   {functions, `(?m)^whole_(\w+)\(\)`, all},
 		"the functions short_NAME":   {functions, `(?m)^short_(\w+)\(\)`, planned(t, checkPlan)},
 		"the table in .ci/README.md": {table, "(?m)^\\| `([a-z-]+)` \\|", all},
-	} {
+	}
+	for what, tc := range tests {
 		var names []string
 		for _, found := range regexp.MustCompile(tc.pattern).FindAllStringSubmatch(tc.text, -1) {
 			names = append(names, strings.ReplaceAll(found[1], "_", "-"))

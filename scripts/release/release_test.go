@@ -16,7 +16,7 @@ import (
 
 func TestVersionIsDerivedFromGitTags(t *testing.T) {
 	dir := t.TempDir()
-	for _, step := range []struct{ git, want, inPackage string }{
+	steps := []struct{ git, want, inPackage string }{
 		{"init", "", ""},
 		{"commit --allow-empty -m first", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},
 		{"tag nightly", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},
@@ -24,9 +24,11 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 		{"tag v1.10.0", "v1.10.0", "1.10.0"},
 		{"tag v1.9.0", "v1.10.0", "1.10.0"},
 		{"commit --allow-empty -m second", "v1.10.1-0.20260102030405-COMMIT", "1.10.1~0.20260102030405.COMMIT"},
-	} {
+	}
+	for _, step := range steps {
 		c := exec.Command("git", strings.Fields("-c user.name=test -c user.email=test@example.org "+step.git)...)
-		c.Dir, c.Env = dir, []string{"GIT_COMMITTER_DATE=2026-01-02T05:04:05+02:00"}
+		c.Dir = dir
+		c.Env = []string{"GIT_COMMITTER_DATE=2026-01-02T05:04:05+02:00"}
 		if _, err := output(c); err != nil {
 			t.Fatal(err)
 		}

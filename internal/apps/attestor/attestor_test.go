@@ -73,7 +73,7 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 	s := newScene(t)
 
 	// Each key overrides query parameters. The value is a prefix of the redirect, or "" if there must be none.
-	for change, want := range map[string]string{
+	tests := map[string]string{
 		"redirect_uri=https://evil.example/":                           "",
 		"redirect_uri=https://wallet.example/x":                        "",
 		"redirect_uri=https://wallet.example.evil.example/":            "",
@@ -93,7 +93,8 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 		"client_id=alice":                          wallet + "?error=invalid_request",
 		"scope=urn:dcann:link:bank":                wallet + "?error=invalid_scope",
 		"scope=urn:dcann:link:mobile&scope=openid": wallet + "?error=invalid_request",
-	} {
+	}
+	for change, want := range tests {
 		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
 		maps.Copy(q, rogue.Must(url.ParseQuery(change)))
 		got := s.open(s.origin + attest.PathAuthorize + "?" + q.Encode())
@@ -106,7 +107,7 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	s := newScene(t)
 	begin := func() string { return s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL }
-	for _, c := range []struct {
+	tests := []struct {
 		claims map[string]any
 		answer url.Values
 		want   string // the error, or "" for a page
@@ -125,7 +126,8 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 		{claims: map[string]any{"phone_number_verified": "false"}, want: "invalid_scope"},
 		{claims: map[string]any{"acr": "weak"}, want: "access_denied"},
 		{claims: map[string]any{"msisdn": "none"}, want: "invalid_scope"},
-	} {
+	}
+	for _, c := range tests {
 		s.provider.set(c.claims, c.answer)
 		if got := query(s.open(begin())); got.Get("error") != c.want || got.Has("code") {
 			t.Errorf("claims %v, redirect parameters %v: the wallet got %v, want no code and the error %q", c.claims, c.answer, got, c.want)
@@ -170,7 +172,9 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 
 func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	s := newScene(t)
-	bob, verifier, issuer := s.Passport(), oauth2.GenerateVerifier(), s.origin+attest.PathIssuer
+	bob := s.Passport()
+	verifier := oauth2.GenerateVerifier()
+	issuer := s.origin + attest.PathIssuer
 	assertion := func(by grant.Signer, aud string) string { return rogue.Must(grant.Assert(by, aud, s.Now())) }
 
 	// login returns a valid token request with a new code.
@@ -198,7 +202,7 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	// A request with one wrong parameter fails, and uses up the code.
 	forged := s.alice.Auth
 	forged.Key = bob.Auth.Key
-	for _, c := range []struct{ parameter, value, want string }{
+	tests := []struct{ parameter, value, want string }{
 		{"code_verifier", oauth2.GenerateVerifier(), "code_verifier is not"},
 		{"code_verifier", "", "code_verifier is not"},
 		{"redirect_uri", "http://127.0.0.1:1/", "redirect_uri is not"},
@@ -207,7 +211,8 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 		{"client_assertion", assertion(s.alice.Grant, issuer), "lists no auth key"},
 		{"client_assertion", assertion(s.alice.Auth, "https://vault.example/"), "expected the issuer"},
 		{"client_assertion", first.Get("client_assertion"), "used before"},
-	} {
+	}
+	for _, c := range tests {
 		form := login()
 		wrong := maps.Clone(form)
 		wrong.Set(c.parameter, c.value)

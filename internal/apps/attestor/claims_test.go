@@ -20,10 +20,11 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	)
 	var log strings.Builder // written before a login is answered
 	s := newScene(t, func(c *attestor.Config) {
-		c.Provider.RequireVerified, c.Log = true, slog.New(slog.NewTextHandler(&log, nil))
+		c.Provider.RequireVerified = true
+		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
 	verified := claims{"msisdn_verified": true}
-	for _, c := range []struct {
+	tests := []struct {
 		name   string
 		token  claims // overrides claims of the ID token
 		info   claims // returned by the userinfo endpoint
@@ -49,10 +50,13 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 		{name: "userinfo is down", token: verified, status: 503, want: failed, logged: "userinfo: 503"},
 		{name: "userinfo of another", token: verified, info: claims{"sub": "other"}, want: failed, logged: "a different account"},
 		{name: "no auth_time", token: claims{"auth_time": nil}, want: "(auth_time)", logged: `ERROR msg="this OpenID Connect provider cannot be used`},
-	} {
+	}
+	for _, c := range tests {
 		log.Reset()
 		s.provider.mu.Lock()
-		s.provider.claims, s.provider.info, s.provider.infoStatus = c.token, c.info, c.status
+		s.provider.claims = c.token
+		s.provider.info = c.info
+		s.provider.infoStatus = c.status
 		s.provider.mu.Unlock()
 		link, err := s.link(s.alice)
 		got := fmt.Sprint(err)
@@ -67,10 +71,11 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 
 func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 	s := newScene(t)
-	for want, change := range map[string]func(*attestor.Provider){
+	tests := map[string]func(*attestor.Provider){
 		"no pushed_authorization_request_endpoint":         func(p *attestor.Provider) { p.Push = true },
 		"ES256, but the login provider accepts only PS256": func(p *attestor.Provider) { p.Key = newKey() },
-	} {
+	}
+	for want, change := range tests {
 		c := s.server.Config
 		change(&c.Provider)
 		a := rogue.Must(attestor.New(c))

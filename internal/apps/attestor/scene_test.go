@@ -50,7 +50,8 @@ func newKey() *ecdsa.PrivateKey { return rogue.Must(ecdsa.GenerateKey(elliptic.P
 
 // newProvider starts a provider on loopback. It signs in the account customer-1.
 func newProvider(t *testing.T, now func() time.Time) *provider {
-	p, mux := &provider{key: newKey()}, http.NewServeMux()
+	p := &provider{key: newKey()}
+	mux := http.NewServeMux()
 	keys := &oidctest.Server{Algorithms: []string{oidc.ES256},
 		PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: "k", Algorithm: oidc.ES256}}}
 
@@ -103,7 +104,8 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 func (p *provider) set(claims map[string]any, answer url.Values) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.claims, p.answer = claims, answer
+	p.claims = claims
+	p.answer = answer
 }
 
 // scene is an attestor of mobile numbers, its login provider, and the holder alice.
@@ -128,7 +130,9 @@ func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 
 	site := httptest.NewUnstartedServer(nil)
 	domain := strings.Replace(site.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
-	s.telecom, s.alice, s.origin = s.Attestor(domain), s.Passport(), attest.Origin(domain)
+	s.telecom = s.Attestor(domain)
+	s.alice = s.Passport()
+	s.origin = attest.Origin(domain)
 
 	s.server = rogue.Must(attestor.New(attestor.Config{Signer: s.telecom.Signer, Kinds: []grant.LinkKind{grant.LinkMobile},
 		Assurance: grant.AssuranceHigh, Life: 30, Wallets: []string{wallet}, Accounts: rogue.Must(attestor.OpenAccounts(s.file)),

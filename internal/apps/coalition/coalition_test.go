@@ -113,7 +113,8 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 		// The coalition learns of the second vault from a member's move.
 		alice, old := s.member(s.vault, answer(0, 0))
 		moved := old.Successor(s.world.Now())
-		moved.Aud, moved.Paths = second.ID, s.yes(alice, second, "moved", answer(1, 1)).Paths
+		moved.Aud = second.ID
+		moved.Paths = s.yes(alice, second, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(second, moved)))
 
 		// It learns of the third vault from the redirect of a member who joins.
@@ -143,7 +144,8 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
-		good, suspended := s.world.Attestor("good.example"), s.world.Attestor("bad.example")
+		good := s.world.Attestor("good.example")
+		suspended := s.world.Attestor("bad.example")
 		for _, attestor := range []*gatetest.Organisation{&good, &suspended, nil} {
 			p := s.world.Passport()
 			c := s.yes(p, s.vault, "answer", answer(0, 0))
@@ -292,7 +294,9 @@ func TestCrashNeverShowsTwoTables(t *testing.T) {
 		for point, died := 0, true; died; point++ {
 			s.now = s.Status().Due
 			s.member(s.vault, "") // so that the polls commit too
-			before, seen, left := s.served(), map[string]bool{}, point
+			before := s.served()
+			seen := map[string]bool{}
+			left := point
 			look := func() { seen[s.served()] = true }
 			s.must(s.restart(func(rows storage.Rows) storage.Rows { return &dying{Rows: rows, left: &left, look: look} }))
 			period := s.Status().Next

@@ -139,7 +139,8 @@ func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
-		other, reason := s.world.Vault(nil), atomic.Value{}
+		other := s.world.Vault(nil)
+		reason := atomic.Value{}
 		s.list(nil, other.ID)
 		s.member(s.vault, answer(0, 0))
 		s.member(other, answer(0, 0))
@@ -240,7 +241,8 @@ func TestMoveToFullGateKeepsMember(t *testing.T) {
 		s.member(full, answer(0, 0))
 		alice, old := s.member(s.vault, answer(0, 1))
 		moved := old.Successor(s.world.Now())
-		moved.Aud, moved.Paths = full.ID, s.yes(alice, full, "moved", answer(1, 1)).Paths
+		moved.Aud = full.ID
+		moved.Paths = s.yes(alice, full, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
 		for range 2 {
 			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exact(), []int64{1, 0, 0, 0, 1, 0}) {
@@ -255,7 +257,8 @@ func TestWarnsIfPeriodIsLongerThanLinkLifetime(t *testing.T) {
 		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
 			var log bytes.Buffer
-			s.config.Questions.Every, s.config.Log = every, slog.New(slog.NewTextHandler(&log, nil))
+			s.config.Questions.Every = every
+			s.config.Log = slog.New(slog.NewTextHandler(&log, nil))
 			s.must(s.restart(nil))
 			if strings.Contains(log.String(), "identity link") != want {
 				t.Errorf("%s: got the log %q, want a warning: %t", every, &log, want)

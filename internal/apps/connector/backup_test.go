@@ -35,7 +35,10 @@ func newRows(t *testing.T, content map[string]string) storage.Rows {
 func contentOf(t *testing.T, rows storage.Rows) map[string]string {
 	all := map[string]string{}
 	if err := rows.View(t.Context(), func(r storage.Reader) error {
-		return r.Scan("", "", func(key string, value []byte) bool { all[key] = string(value); return true })
+		return r.Scan("", "", func(key string, value []byte) bool {
+			all[key] = string(value)
+			return true
+		})
 	}); err != nil {
 		t.Fatal(err)
 	}

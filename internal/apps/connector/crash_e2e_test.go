@@ -61,7 +61,8 @@ func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
 
 // crash signs customers in and revokes their grants while connectors are killed. It then checks that nothing was lost.
 func (s *scene) crash() {
-	first, survivor := s.connectors[0], s.connectors[len(s.connectors)-1]
+	first := s.connectors[0]
+	survivor := s.connectors[len(s.connectors)-1]
 	var all []*holder
 	come := func(n int) {
 		for range n {
@@ -143,7 +144,8 @@ var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 // hide the loss of a customer.
 func (s *scene) logIn(h *holder) {
 	s.Pass(0) // a new checkpoint
-	begin, end := s.connectors[0], s.connectors[len(s.connectors)-1]
+	begin := s.connectors[0]
+	end := s.connectors[len(s.connectors)-1]
 	if len(s.victims) > 0 && s.random.IntN(2) == 0 {
 		begin, end = end, begin
 	}
@@ -308,14 +310,17 @@ func (s *scene) checkEvents(p *process, all []*holder) {
 	last := map[registry.ID]string{}
 	for _, e := range list.Events {
 		who := e.Data.Customer
-		kinds[who], before[e.ID], last[who] = append(kinds[who], e.Type), last[who], e.ID
+		kinds[who] = append(kinds[who], e.Type)
+		before[e.ID] = last[who]
+		last[who] = e.ID
 	}
 	for i, h := range all {
 		if !slices.Equal(kinds[h.ID], h.events) {
 			s.Errorf("customer %d has the events %v, want %v", i, kinds[h.ID], h.events)
 		}
 	}
-	bodies, taken := map[string]string{}, map[string]bool{"": true}
+	bodies := map[string]string{}
+	taken := map[string]bool{"": true}
 	for _, a := range s.received() {
 		switch previous, listed := before[a.ID]; {
 		case !listed || a.header != a.ID:
@@ -325,7 +330,8 @@ func (s *scene) checkEvents(p *process, all []*holder) {
 		case bodies[a.ID] != "" && bodies[a.ID] != a.body:
 			s.Errorf("%s was repeated as %s", bodies[a.ID], a.body)
 		}
-		bodies[a.ID], taken[a.ID] = a.body, taken[a.ID] || a.taken
+		bodies[a.ID] = a.body
+		taken[a.ID] = taken[a.ID] || a.taken
 	}
 }
 

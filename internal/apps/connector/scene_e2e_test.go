@@ -73,11 +73,14 @@ type attempt struct {
 
 // newScene configures the connectors without starting them. store is a database URL, or "" for the embedded store.
 func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
-	binary, dir, w := proc.Binary(t), t.TempDir(), gatetest.New(t)
+	binary := proc.Binary(t)
+	dir := t.TempDir()
+	w := gatetest.New(t)
 	s := &scene{T: t, World: w, vault: w.Vault(nil), random: rand.New(rand.NewPCG(seed, 0)),
 		took: map[string]time.Duration{}}
 
-	domain, webhook := httptest.NewUnstartedServer(http.HandlerFunc(s.notice)), httptest.NewServer(http.HandlerFunc(s.webhook))
+	domain := httptest.NewUnstartedServer(http.HandlerFunc(s.notice))
+	webhook := httptest.NewServer(http.HandlerFunc(s.webhook))
 	t.Cleanup(domain.Close)
 	t.Cleanup(webhook.Close)
 
@@ -107,7 +110,9 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 	for i := range connectors {
 		p := &process{binary: binary, data: filepath.Join(dir, fmt.Sprint(i)),
 			public: testkit.AddressOn(t, "127.0.0.1"), api: testkit.AddressOn(t, "127.0.0.1")}
-		settings["http"], settings["api"], settings["data"] = p.public, p.api, p.data
+		settings["http"] = p.public
+		settings["api"] = p.api
+		settings["data"] = p.data
 		p.config = write(fmt.Sprint(i, ".yaml"), rogue.Must(json.Marshal(settings)))
 		s.connectors = append(s.connectors, p)
 	}
@@ -168,7 +173,8 @@ type reply struct {
 func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Request) (_ reply, ok bool) {
 	s.Helper()
 	p.start(s.T)
-	began, killed := time.Now(), slices.Contains(s.victims, p) && s.random.IntN(4) == 0
+	began := time.Now()
+	killed := slices.Contains(s.victims, p) && s.random.IntN(4) == 0
 	if killed {
 		defer p.killAfter(time.Duration(s.random.Float64() * float64(s.took[kind])))()
 	}
@@ -224,7 +230,8 @@ func (p *process) start(t *testing.T) {
 	cmd := exec.Command(p.binary, "connector", "--config", p.config)
 	cmd.Env = []string{}
 	run := proc.Start(t, cmd)
-	p.runs, p.up = append(p.runs, run), true
+	p.runs = append(p.runs, run)
+	p.up = true
 	storagetest.Must(t, run.Await(t.Context(), func() error {
 		answer, err := (&http.Client{Transport: transport}).Get("http://" + p.public + "/keys")
 		if err != nil {
@@ -240,7 +247,10 @@ func (p *process) kill() { p.end(os.Kill) }
 // killAfter returns a function that waits for the kill.
 func (p *process) killAfter(d time.Duration) (wait func()) {
 	done := make(chan struct{})
-	time.AfterFunc(d, func() { p.kill(); close(done) })
+	time.AfterFunc(d, func() {
+		p.kill()
+		close(done)
+	})
 	return func() { <-done }
 }
 

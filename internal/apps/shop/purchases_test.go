@@ -18,7 +18,10 @@ import (
 
 func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	w := gatetest.New(t)
-	v, org, alice, r := w.Vault(nil), w.Company(nil), w.Passport(), w.Resolver()
+	v := w.Vault(nil)
+	org := w.Company(nil)
+	alice := w.Passport()
+	r := w.Resolver()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 
 	// Alice has one old purchase, and two that are always recent. One of those is in another currency.
@@ -39,8 +42,8 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	// visit sends a request to the shop, and checks that the page has each wanted text.
 	visit := func(method, address string, want ...string) http.Header {
 		t.Helper()
-		request, answer := httptest.NewRequest(method, address, strings.NewReader("product="+url.QueryEscape("Olive oil"))),
-			httptest.NewRecorder()
+		request := httptest.NewRequest(method, address, strings.NewReader("product="+url.QueryEscape("Olive oil")))
+		answer := httptest.NewRecorder()
 		request.Header = http.Header{"Cookie": {cookie}, "Content-Type": {"application/x-www-form-urlencoded"}}
 		site.ServeHTTP(answer, request)
 		for _, text := range want {

@@ -29,7 +29,8 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 	for cookie, want := range map[string]grant.Reason{
 		"": company.WrongAnswer, "unknown": company.WrongAnswer, "bob": company.WrongAnswer, "alice": company.Denied,
 	} {
-		request, answer := httptest.NewRequest(http.MethodGet, "/back?state=hers&error=access_denied", nil), httptest.NewRecorder()
+		request := httptest.NewRequest(http.MethodGet, "/back?state=hers&error=access_denied", nil)
+		answer := httptest.NewRecorder()
 		if cookie != "" {
 			request.AddCookie(&http.Cookie{Name: cookieName, Value: cookie})
 		}

@@ -56,7 +56,8 @@ func newHost(t *testing.T, name string, countries ...string) *Host {
 
 // get asks the host. header has names and values in turn.
 func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
-	request, answer := httptest.NewRequest(http.MethodGet, "http://"+url, nil), httptest.NewRecorder()
+	request := httptest.NewRequest(http.MethodGet, "http://"+url, nil)
+	answer := httptest.NewRecorder()
 	for pair := range slices.Chunk(header, 2) {
 		request.Header.Set(pair[0], pair[1])
 	}
@@ -65,8 +66,10 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 }
 
 func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
-	test, mixed, public := newHost(t, LocalName, "xz"), newHost(t, LocalName, "xz", "fr"), newHost(t, "wallet.example", "fr")
-	for _, c := range []struct {
+	test := newHost(t, LocalName, "xz")
+	mixed := newHost(t, LocalName, "xz", "fr")
+	public := newHost(t, "wallet.example", "fr")
+	tests := []struct {
 		host   *Host
 		url    string
 		status int
@@ -79,7 +82,8 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 		{public, "wallet.example/page/package.json", 404}, {public, "wallet.example/page/../host.go", 404},
 		{public, "wallet.example/files/0123456789abcdef0123" + dirPage + "main.js", 404},
 		{public, "wallet.example/keyrings/nonsense", 400}, {public, "wallet.example/v1/records/nonsense", 400},
-	} {
+	}
+	for _, c := range tests {
 		answer := get(c.host, c.url)
 		if answer.Code != c.status {
 			t.Errorf("%s at %s: got %d, want %d: %.200s", c.url, c.host.name, answer.Code, c.status, answer.Body)
@@ -106,7 +110,8 @@ func TestStaticFiles(t *testing.T) {
 
 func servedAsListed(t *testing.T, h *Host) {
 	for path, f := range h.files {
-		plain, packed := get(h, LocalName+path, "Accept-Encoding", "gzip;q=0"), get(h, LocalName+path, "Accept-Encoding", "br, gzip")
+		plain := get(h, LocalName+path, "Accept-Encoding", "gzip;q=0")
+		packed := get(h, LocalName+path, "Accept-Encoding", "br, gzip")
 		if sum := fmt.Sprintf("%x", sha256.Sum256(plain.Body.Bytes())); sum != f.SHA256 {
 			t.Errorf("%s has the SHA-256 %s, and is listed with %s", path, sum, f.SHA256)
 		}

@@ -50,7 +50,8 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 		_, err := offers.Fetch(t.Context(), companies{h, guarded, fetch.WithLocalhost(guarded)}.Transport(t.Context()), domain)
 		return err
 	}
-	test, mixed := newHost(t, LocalName, "xz"), newHost(t, LocalName, "xz", "fr")
+	test := newHost(t, LocalName, "xz")
+	mixed := newHost(t, LocalName, "xz", "fr")
 	for _, err := range []error{fetchAt(test, address), fetchAt(mixed, address), fetchAt(mixed, "localhost:"+port)} {
 		if !errors.Is(err, registry.Unavailable) || dialled.Load() > 0 {
 			t.Fatalf("got %v, and the server was dialled: %v, want Unavailable and no connection", err, dialled.Load() > 0)

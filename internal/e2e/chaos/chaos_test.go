@@ -29,14 +29,15 @@ func TestSeededBug(t *testing.T) {
 	testkit.NeedRoot(t)
 	// Either of two checks can see an old answer.
 	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
-	for guard, tc := range map[string]struct {
+	tests := map[string]struct {
 		faults string
 		found  []history.Fault // at least one of these
 	}{
 		"confirm": {"-faults freeze-leader", append([]history.Fault{history.FalseRefusal}, oldAnswer...)},
 		"fsync": {"-faults power-cut -netns",
 			append([]history.Fault{history.NoRecovery, history.Lost, history.Differ, history.NotLinearizable}, oldAnswer...)},
-	} {
+	}
+	for guard, tc := range tests {
 		t.Run(guard, func(t *testing.T) {
 			t.Parallel()
 			var out, told bytes.Buffer
@@ -55,21 +56,22 @@ func TestSeededBug(t *testing.T) {
 // TestRunFailsOnViolationOrTooLittleWork: a run fails if it finds a violation, and also if it did too little to prove anything.
 func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
+	tests := []struct {
 		args                                          string
 		violations, acknowledged, subjects, undecided int
 		transfers                                     int
 		want                                          string // part of the error; empty for success
 	}{
-		{"", 0, 300, 100, 0, 1, ""},
-		{"", 0, 299, 100, 0, 1, "too little to tell: 299 operations"},
-		{"", 0, 300, 100, 0, 0, `too little to tell: 0 faults of kind "transfer"`},
-		{"-min-faults 300", 0, 300, 100, 0, 299, "too little to tell: 299 faults"},
-		{"", 0, 300, 100, 2, 1, "2 of 100 passports are not checked"},
-		{"", 1, 300, 100, 0, 1, "1 violations"},
-		{"-expect-violation", 1, 0, 0, 0, 0, ""},
-		{"-expect-violation", 0, 300, 100, 0, 1, "no violation was found"},
-	} {
+		{acknowledged: 300, subjects: 100, transfers: 1, want: ""},
+		{acknowledged: 299, subjects: 100, transfers: 1, want: "too little to tell: 299 operations"},
+		{acknowledged: 300, subjects: 100, want: `too little to tell: 0 faults of kind "transfer"`},
+		{args: "-min-faults 300", acknowledged: 300, subjects: 100, transfers: 299, want: "too little to tell: 299 faults"},
+		{acknowledged: 300, subjects: 100, undecided: 2, transfers: 1, want: "2 of 100 passports are not checked"},
+		{violations: 1, acknowledged: 300, subjects: 100, transfers: 1, want: "1 violations"},
+		{args: "-expect-violation", violations: 1, want: ""},
+		{args: "-expect-violation", acknowledged: 300, subjects: 100, transfers: 1, want: "no violation was found"},
+	}
+	for _, tc := range tests {
 		o, err := parse(append(strings.Fields(tc.args), "-d", "1m", "-faults", "transfer"), io.Discard)
 		if err != nil {
 			t.Fatal(err)
@@ -84,7 +86,7 @@ func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
 
 func TestUsage(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
+	tests := []struct {
 		args string
 		code int
 		want string
@@ -95,7 +97,8 @@ func TestUsage(t *testing.T) {
 		{"-netns -sick flu", 2, `"flu": expected all, busy, or some of low-disk`},
 		{"-sick frozen/leader", 2, "expected -netns"},
 		{"-no-such-flag", 2, "flag provided but not defined"},
-	} {
+	}
+	for _, tc := range tests {
 		var out, told bytes.Buffer
 		if code := run(t.Context(), strings.Fields(tc.args), &out, &told); code != tc.code || !strings.Contains(told.String(), tc.want) {
 			t.Errorf("%s: got exit code %d and %q, want %d and %q", tc.args, code, &told, tc.code, tc.want)

@@ -26,7 +26,8 @@ func ago(seconds int) time.Time { return now.Add(-time.Duration(seconds) * time.
 func after(e ...excuse) situation {
 	op := func(in, to registry.Country) signed {
 		o := new(registry.Operation)
-		o.ID, o.To = passport, to
+		o.ID = passport
+		o.To = to
 		return signed{Operation: o, in: in, acknowledged: ago(3600)}
 	}
 	return situation{e, []signed{op("xa", ""), op("xa", "xb")}, now}
@@ -34,34 +35,77 @@ func after(e ...excuse) situation {
 
 func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	tests := []struct {
 		name   string
 		is     situation
 		kind   registry.Kind
 		proved int // seconds ago
 		want   bool
 	}{
-		{"an outage", after(), registry.Unavailable, 40, false},
-		{"an outage, taken for a lie", after(), registry.Unverifiable, 40, false},
-		{"an old proof", after(), registry.Stale, 400, false},
-		{"a move long ago", after(), registry.InTransit, 1, false},
-		{"its move", after(excuse{cause: moving, passport: passport}), registry.InTransit, 1, true},
-		{"an outage in its move", after(excuse{cause: moving, passport: passport}), registry.Unavailable, 1, true},
-		{"its move, taken for a lie", after(excuse{cause: moving, passport: passport}), registry.Unverifiable, 1, false},
-		{"another's move", after(excuse{cause: moving, passport: "did:dcann:xa:two"}), registry.InTransit, 1, false},
-		{"a lie", after(excuse{cause: lied, country: "xb"}), registry.Unverifiable, 1, true},
-		{"a lie, taken for an absence", after(excuse{cause: lied, country: "xb"}), registry.NotFound, 1, false},
-		{"a lie of its old country", after(excuse{cause: lied, country: "xa"}), registry.Unverifiable, 1, false},
-		{"an outage after a lie", after(excuse{cause: lied, country: "xb", until: ago(100)}), registry.Unavailable, 110, true},
-		{"a lie before its last proof", after(excuse{cause: lied, country: "xb", until: ago(20)}), registry.Unavailable, 10, false},
-		{"a lie that is never forgiven", after(excuse{cause: lied, country: "xb", until: ago(100)}), registry.Unverifiable, 110, false},
-		{"its lost change", after(excuse{cause: lostChange, passport: passport}), registry.Unverifiable, 1, true},
-		{"another's lost change", after(excuse{cause: lostChange, passport: "did:dcann:xb:two"}), registry.Unverifiable, 1, false},
-		{"its country is suspended", after(excuse{cause: suspended, country: "xb"}), registry.Suspended, 1, true},
-		{"its old country has left", after(excuse{cause: suspended, country: "xa"}), registry.Suspended, 1, false},
-		{"its provider's new key", after(excuse{cause: providerChanged, country: "xb"}), registry.Unavailable, 1, false},
-		{"a restart of the resolver", after(excuse{cause: resolverDown}), registry.Unavailable, 1, false},
-	} {
+		{name: "an outage", is: after(), kind: registry.Unavailable, proved: 40, want: false},
+		{name: "an outage, taken for a lie", is: after(), kind: registry.Unverifiable, proved: 40, want: false},
+		{name: "an old proof", is: after(), kind: registry.Stale, proved: 400, want: false},
+		{name: "a move long ago", is: after(), kind: registry.InTransit, proved: 1, want: false},
+		{name: "its move", is: after(excuse{cause: moving, passport: passport}), kind: registry.InTransit, proved: 1, want: true},
+		{name: "an outage in its move", is: after(excuse{cause: moving, passport: passport}), kind: registry.Unavailable, proved: 1, want: true},
+		{
+			name:   "its move, taken for a lie",
+			is:     after(excuse{cause: moving, passport: passport}),
+			kind:   registry.Unverifiable,
+			proved: 1,
+			want:   false,
+		},
+		{
+			name:   "another's move",
+			is:     after(excuse{cause: moving, passport: "did:dcann:xa:two"}),
+			kind:   registry.InTransit,
+			proved: 1,
+			want:   false,
+		},
+		{name: "a lie", is: after(excuse{cause: lied, country: "xb"}), kind: registry.Unverifiable, proved: 1, want: true},
+		{name: "a lie, taken for an absence", is: after(excuse{cause: lied, country: "xb"}), kind: registry.NotFound, proved: 1, want: false},
+		{name: "a lie of its old country", is: after(excuse{cause: lied, country: "xa"}), kind: registry.Unverifiable, proved: 1, want: false},
+		{
+			name:   "an outage after a lie",
+			is:     after(excuse{cause: lied, country: "xb", until: ago(100)}),
+			kind:   registry.Unavailable,
+			proved: 110,
+			want:   true,
+		},
+		{
+			name:   "a lie before its last proof",
+			is:     after(excuse{cause: lied, country: "xb", until: ago(20)}),
+			kind:   registry.Unavailable,
+			proved: 10,
+			want:   false,
+		},
+		{
+			name:   "a lie that is never forgiven",
+			is:     after(excuse{cause: lied, country: "xb", until: ago(100)}),
+			kind:   registry.Unverifiable,
+			proved: 110,
+			want:   false,
+		},
+		{name: "its lost change", is: after(excuse{cause: lostChange, passport: passport}), kind: registry.Unverifiable, proved: 1, want: true},
+		{
+			name:   "another's lost change",
+			is:     after(excuse{cause: lostChange, passport: "did:dcann:xb:two"}),
+			kind:   registry.Unverifiable,
+			proved: 1,
+			want:   false,
+		},
+		{name: "its country is suspended", is: after(excuse{cause: suspended, country: "xb"}), kind: registry.Suspended, proved: 1, want: true},
+		{name: "its old country has left", is: after(excuse{cause: suspended, country: "xa"}), kind: registry.Suspended, proved: 1, want: false},
+		{
+			name:   "its provider's new key",
+			is:     after(excuse{cause: providerChanged, country: "xb"}),
+			kind:   registry.Unavailable,
+			proved: 1,
+			want:   false,
+		},
+		{name: "a restart of the resolver", is: after(excuse{cause: resolverDown}), kind: registry.Unavailable, proved: 1, want: false},
+	}
+	for _, c := range tests {
 		if got := c.is.excusesRefusal(&registry.Error{Kind: c.kind, Country: "xb"}, ago(c.proved)); got != c.want {
 			t.Errorf("%s: %s is excused: %t, want %t", c.name, c.kind, got, c.want)
 		}
@@ -70,7 +114,7 @@ func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 
 func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	tests := []struct {
 		is   situation
 		why  registry.Withheld
 		want bool
@@ -82,7 +126,8 @@ func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 		{after(excuse{cause: providerChanged, country: "xc"}), registry.CountryUnverifiable, false},
 		{after(excuse{cause: providerChanged, country: "xc", until: ago(20)}), registry.CountryUnreachable, false},
 		{after(excuse{cause: suspended, country: "xa"}), registry.CountrySuspended, false},
-	} {
+	}
+	for _, c := range tests {
 		strand := wire.Strand{Provider: registry.NewID("xc", registry.OpIDOf([32]byte{})), Withheld: c.why}
 		withheld := answer{stale: true, record: wire.Record{Seq: 1, Strands: []wire.Strand{strand}, Proof: &wire.Proof{Origin: "h/xb"}}}
 		whole := answer{record: wire.Record{Proof: &wire.Proof{AsOf: wire.Time(ago(10).UnixMilli())}}}
@@ -98,7 +143,7 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	from := func(origin string, seq uint64, stale bool) answer {
 		return answer{stale: stale, record: wire.Record{Seq: seq, Strands: strands, Proof: &wire.Proof{Origin: origin}}}
 	}
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		whole, got answer
 		want       bool
 	}{
@@ -107,7 +152,8 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 		"an arrival":                   {from("h/xa", 1, false), from("h/xb", 1, true), true},
 		"an arrival without an outage": {from("h/xa", 1, false), from("h/xb", 1, false), false},
 		"an arrival elsewhere":         {from("h/xa", 1, false), from("h/xc", 1, true), false},
-	} {
+	}
+	for name, c := range tests {
 		if got := after().excusesWithholding(c.got, c.whole); got != c.want {
 			t.Errorf("%s: excused: %t, want %t", name, got, c.want)
 		}
@@ -116,7 +162,7 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 
 func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	tests := []struct {
 		is     situation
 		reason grant.Reason
 		want   bool
@@ -135,7 +181,8 @@ func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 		{after(excuse{cause: lied, country: "xc"}), grant.Unverifiable, false},
 		{after(excuse{cause: lied, country: "xb", until: ago(40)}), grant.CountryUnreachable, true},
 		{after(excuse{cause: lied, country: "xb", until: ago(200)}), grant.CountryUnreachable, false},
-	} {
+	}
+	for _, c := range tests {
 		if got := c.is.excusesRead(grant.Errorf(c.reason, "refused")); got != c.want {
 			t.Errorf("%+v: %s is excused: %t, want %t", c.is.excuses, c.reason, got, c.want)
 		}
@@ -151,11 +198,12 @@ func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 	if err := errors.Join(judgeRead("a", "a", false), left.judgeCountry("xa")); err != nil {
 		t.Errorf("a correct read and an active country: got %v, want no error", err)
 	}
-	for name, err := range map[string]error{
+	tests := map[string]error{
 		"a read after the revocation":     judgeRead("a", "a", true),
 		"another's file":                  judgeRead("b", "a", false),
 		"an answer of a departed country": left.judgeCountry("xb"),
-	} {
+	}
+	for name, err := range tests {
 		if err == nil {
 			t.Errorf("%s: got no error, want one", name)
 		}

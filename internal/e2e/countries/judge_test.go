@@ -15,14 +15,15 @@ import (
 
 func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 	t.Parallel()
-	p, now := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()}), time.Now()
+	p := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()})
+	now := time.Now()
 	head := p.signed[0]
 	history := append(p.history(), signed{acknowledged: now})
 	var seen uint64      // the highest sequence number shown so far
 	var cutOff time.Time // since when the country is unreachable
 
 	// Each case spoils a correct answer in one way. Its key is a part of the error that the harness must report.
-	for want, alter := range map[string]func(*answer){
+	tests := map[string]func(*answer){
 		"<nil>":          func(*answer) {},
 		"nobody":         func(a *answer) { a.record.Record = nil },
 		"did not live":   func(a *answer) { a.record.Proof.Origin = "h/xb" },
@@ -31,8 +32,10 @@ func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 		"its strand":     func(a *answer) { a.record.Strands[0].Endpoint[0] += "x" },
 		"disagree":       func(a *answer) { a.stale = true },
 		"and not marked": func(*answer) { cutOff = now.Add(-time.Minute) },
-	} {
-		seen, cutOff = 0, time.Time{}
+	}
+	for want, alter := range tests {
+		seen = 0
+		cutOff = time.Time{}
 		a := answer{asked: now, record: wire.Record{ID: p.id, Head: head.Name, Record: head.RecordJSON(),
 			Strands: []wire.Strand{{Endpoint: []string{p.endpoint()}}}, Proof: &wire.Proof{Origin: "h/xa",
 				AsOf: wire.Time(now.UnixMilli())}}}

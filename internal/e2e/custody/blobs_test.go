@@ -83,7 +83,10 @@ type harm struct {
 }
 
 var harms = []harm{
-	{"a flipped bit", func(content []byte) []byte { content[len(content)/2] ^= 4; return content }},
+	{"a flipped bit", func(content []byte) []byte {
+		content[len(content)/2] ^= 4
+		return content
+	}},
 	{"a cut blob", func(content []byte) []byte { return content[:len(content)/2] }},
 	{"a missing blob", func([]byte) []byte { return nil }},
 }

@@ -46,7 +46,8 @@ func (m mutant) overlay(t *testing.T) string {
 	if err != nil || bytes.Count(source, []byte(m.function)) != 1 {
 		t.Fatalf("the mutation %q no longer applies (%v), want this line once in %s:\n%s", m.name, err, m.file, m.function)
 	}
-	changed, list := filepath.Join(t.TempDir(), "mutant.go"), filepath.Join(t.TempDir(), "overlay.json")
+	changed := filepath.Join(t.TempDir(), "mutant.go")
+	list := filepath.Join(t.TempDir(), "overlay.json")
 	storagetest.Must(t, os.WriteFile(changed, bytes.Replace(source, []byte(m.function), []byte(m.function+" return nil;"), 1), 0o600))
 	text, _ := json.Marshal(map[string]any{"Replace": map[string]string{path: changed}})
 	storagetest.Must(t, os.WriteFile(list, text, 0o600))

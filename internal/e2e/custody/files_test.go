@@ -156,7 +156,9 @@ func (r *run) move(s *strand, to *vault) {
 
 // arrive notes that a move has ended. No loss at the old vault excuses a file any more.
 func (r *run) arrive(s *strand) {
-	s.at, s.moving, s.finishWith = s.moving, nil, ""
+	s.at = s.moving
+	s.moving = nil
+	s.finishWith = ""
 	for _, f := range s.files {
 		for _, w := range f.writes {
 			w.doomed, w.lost = false, false

@@ -77,7 +77,8 @@ func (r *run) list(device, flags string) (all []listed) {
 
 // revoke ends a grant. Unless a move is under way, the company first shows that it can read.
 func (r *run) revoke(p *permission) {
-	who, s := r.device(), p.strand
+	who := r.device()
+	s := p.strand
 	if !p.asked && s.moving == nil {
 		r.must(json.Unmarshal([]byte(r.do(p.company.name, "token -o json --key %s.pem %s", p.company.name, p.file)), &p.token))
 		if !r.readsWithToken(p) {
@@ -95,7 +96,8 @@ func (r *run) revoke(p *permission) {
 		if p.revoked && !p.asked {
 			p.by = s.at.serving.Load()
 		}
-		p.at, p.asked = s.at, true
+		p.at = s.at
+		p.asked = true
 	}, who, "grant revoke %s", name)
 	if p.revoked {
 		r.refused(p, readRevoked)

@@ -114,7 +114,7 @@ func (f *file) last() *write {
 
 func TestJudgeClassifiesFileContent(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		last  write // follows an acknowledged "old"
 		found digest
 		want  reason
@@ -134,7 +134,8 @@ func TestJudgeClassifiesFileContent(t *testing.T) {
 		"lost before the snapshot": {write{content: "new", acked: true, when: at(10)}, "old", lostFile},
 		"deleted in the span":      {write{content: absent, acked: true, doomed: true, when: at(10)}, "old", undeleted},
 		"written in a move":        {write{content: "new", acked: true, inMove: true}, "old", lostInMove},
-	} {
+	}
+	for name, c := range tests {
 		f := &file{[]*write{{content: "old", acked: true}, &c.last}}
 		f.excuse([]span{at(10)})
 		if _, failed := f.judge(c.found); failed == nil && c.want != "" || failed != nil && failed.reason != c.want {

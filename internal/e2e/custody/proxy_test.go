@@ -94,8 +94,10 @@ var errCut = errors.New("the run has cut the request off")
 
 // RoundTrip passes a request on to the gate that serves.
 func (v *vault) RoundTrip(request *http.Request) (_ *http.Response, err error) {
-	g, a := v.serving.Load(), v.ambush.Load()
-	request.URL.Scheme, request.URL.Host = "http", g.address
+	g := v.serving.Load()
+	a := v.ambush.Load()
+	request.URL.Scheme = "http"
+	request.URL.Host = g.address
 	if a == nil || request.Method == http.MethodGet || strings.HasSuffix(request.URL.Path, "/dcann/token") {
 		return client.Transport.RoundTrip(request)
 	}

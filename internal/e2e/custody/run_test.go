@@ -88,7 +88,8 @@ func (r *run) report(failed *failure) string {
 
 func (r *run) command(ctx context.Context, who string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, r.program, args...)
-	cmd.Dir, cmd.Env = r.dir, append([]string{"DCANN_WALLET=" + r.path(who)}, r.env...)
+	cmd.Dir = r.dir
+	cmd.Env = append([]string{"DCANN_WALLET=" + r.path(who)}, r.env...)
 	return cmd
 }
 
@@ -133,7 +134,9 @@ func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
 	r.note("%s: dcann %s", who, line)
 	res := result{began: time.Now()}
 	res.said = r.watch(cmd, a)
-	res.out, res.code, res.ended = out.String(), cmd.ProcessState.ExitCode(), time.Now()
+	res.out = out.String()
+	res.code = cmd.ProcessState.ExitCode()
+	res.ended = time.Now()
 	if ctx.Err() != nil {
 		r.fail(stuck, "dcann %s does not end: %s", line, res.said)
 	}

@@ -217,7 +217,9 @@ func (r *run) mend(s *strand) {
 // writeDuringMove holds a move after it has copied the files, just before it freezes the old place.
 func (r *run) writeDuringMove() {
 	s := r.furnish(pick(r, r.strands))
-	overwritten, deleted, ended := r.putNew(s, small), r.putNew(s, small), r.grant(s)
+	overwritten := r.putNew(s, small)
+	deleted := r.putNew(s, small)
+	ended := r.grant(s)
 
 	r.onlyDevice = "laptop"
 	hold := &ambush{moment: arrived, wants: func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
@@ -249,7 +251,8 @@ func (r *run) writeDuringMove() {
 // goBack makes a vault's store lose recent writes: by restoring a snapshot, or by a failover to a lagging standby.
 func (r *run) goBack(v *vault) {
 	s := r.furnish(r.strandAt(v))
-	old, ended := r.putNew(s, small), r.grant(s)
+	old := r.putNew(s, small)
+	ended := r.grant(s)
 	leaving := pick(r, slices.DeleteFunc(slices.Clone(r.strands), func(o *strand) bool { return o == s }))
 	if leaving.at != v {
 		r.move(leaving, v)
@@ -268,7 +271,10 @@ func (r *run) goBack(v *vault) {
 		func() { r.moveAway(leaving) },
 	}
 	if r.coin() {
-		steps = append(steps, func() { r.stopGate(pick(r, v.gates), os.Kill); r.startGates(v) })
+		steps = append(steps, func() {
+			r.stopGate(pick(r, v.gates), os.Kill)
+			r.startGates(v)
+		})
 	}
 	for _, i := range r.dice.Perm(len(steps)) {
 		steps[i]()
@@ -329,7 +335,8 @@ func (r *run) loseArrival() {
 	lose()
 	r.startGates(ends[1])
 	r.do("laptop", "vault undelete %s", s.name)
-	s.at, r.onlyDevice = ends[0], ""
+	s.at = ends[0]
+	r.onlyDevice = ""
 	r.audit(s)
 	r.put(s)
 	r.struck("a strand back at its old place")

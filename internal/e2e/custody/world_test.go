@@ -70,9 +70,11 @@ func (r *run) open() {
 	}
 	r.own = r.newVault("own", 1, "")
 	r.own.blobs = directory(r.path("own-1", "files"))
-	pair, prefix := storagetest.PostgresPair(r.t), storagetest.Name()
+	pair := storagetest.PostgresPair(r.t)
+	prefix := storagetest.Name()
 	r.database = r.newVault("database", 2, "--store "+pair.URL+" --bucket s3://vault/"+prefix)
-	r.database.pair, r.database.blobs = pair, r.bucket(prefix)
+	r.database.pair = pair
+	r.database.blobs = r.bucket(prefix)
 	server := pick(r, []func(testing.TB) string{storagetest.Nginx, storagetest.Apache, storagetest.Rclone})
 	r.webdav = r.newVault("webdav", 1, "--upstream "+server(r.t))
 

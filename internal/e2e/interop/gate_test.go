@@ -18,7 +18,8 @@ import (
 func TestInteropGate(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
-	modules, dir := installModules(t), t.TempDir()
+	modules := installModules(t)
+	dir := t.TempDir()
 	node, data := e2e.StartNode(t)
 	env := []string{"DCANN_REGISTRY=" + node, "DCANN_WALLET=" + filepath.Join(dir, "wallet"),
 		"DCANN_PROOF_WAIT=2m", "DCANN_RETRY=2m"}

@@ -54,7 +54,8 @@ func TestInterop(t *testing.T) {
 func TestTessera(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	tessera, ids := filepath.Join(dir, "tessera"), filepath.Join(dir, "ids")
+	tessera := filepath.Join(dir, "tessera")
+	ids := filepath.Join(dir, "ids")
 	e2e.Run(t, "internal/e2e/interop/tessera", nil, "go", "build", "-o", tessera)
 	tesseraIsCosigned(t, tessera)
 

@@ -31,7 +31,8 @@ func tesseraIsCosigned(t *testing.T, tessera string) {
 			witness := proc.Start(t, e2e.Command(dir, nil, proc.Binary(t), "witness", "--http", "127.0.0.1:0",
 				"--trust", "logs.txt", "--data", "w", "--key", "w.pem", "--name", "witness.example"))
 			ready := e2e.AwaitLog(t, witness, `msg=ready http=(\S+) key="?([^"\s]+)`)
-			url, key := ready[1], ready[2]
+			url := ready[1]
+			key := ready[2]
 			last := e2e.Run(t, dir, nil, tessera, "append", "log", private, "witness ours "+key+" "+url+"\nquorum ours\n")
 			if !strings.Contains(last, "\n"+size+"\n") || !strings.Contains(last, "— witness.example ") {
 				t.Errorf("got the checkpoint %q, want size %s and the witness's cosignature", last, size)

@@ -22,7 +22,7 @@ func TestJavaScript(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	const client, wallet = "registry/client/js/test/", "internal/apps/webwallet/test/"
-	for file, args := range map[string][]string{
+	tests := map[string][]string{
 		client + "batch.mjs":                 nil,
 		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
 		client + "grants.mjs":                nil,
@@ -42,7 +42,8 @@ func TestJavaScript(t *testing.T) {
 		wallet + "screens.mjs":               nil,
 		wallet + "texts.mjs":                 nil,
 		"scripts/interop/merkle/vectors.mjs": {"../../../registry/merkle/testdata/vectors.json"},
-	} {
+	}
+	for file, args := range tests {
 		dir, name := filepath.Split(file)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -84,7 +84,8 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 
 // gateScene makes a holder with a place at the vault, and a company's request. It describes them in JSON.
 func gateScene(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
-	shop, alice := w.Company(nil), w.Passport()
+	shop := w.Company(nil)
+	alice := w.Passport()
 	alice.AddStrand(vault, "purchases", registry.Granted, gatetest.Purchases)
 	ask := grant.Ask{Life: 30, RedirectURI: "https://shop.example/", State: "s", Nonce: "n", Permission: grant.Permission{
 		Actions: []grant.Action{grant.Read, grant.Append}, Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}

@@ -48,7 +48,8 @@ func TestJavaScriptClientHoldsAPassport(t *testing.T) {
 // qrCodes returns the rows of the shortest and the longest code of each version, by their texts.
 func qrCodes(t *testing.T) map[string][]string {
 	codes := map[string][]string{}
-	all, shortest := strings.Repeat("the quick brown fox, 42; ", 15), 1
+	all := strings.Repeat("the quick brown fox, 42; ", 15)
+	shortest := 1
 
 	// The numbers are the capacities of the QR versions 1 to 14 at level M, in bytes.
 	for _, longest := range []int{14, 26, 42, 62, 84, 106, 122, 152, 180, 213, 251, 287, 331, 362} {

@@ -18,10 +18,11 @@ func TestWalletCustody(t *testing.T) {
 	testkit.Tool(t, "node")
 	dir := t.TempDir()
 	e2e.Run(t, "internal/apps/webwallet/test", nil, "node", "custody.mjs", dir)
-	for name, want := range map[string]struct{ entries, bytes uint64 }{
+	tests := map[string]struct{ entries, bytes uint64 }{
 		"large.zip": {3, 1<<32 + 13},
 		"many.zip":  {1 << 16, 4},
-	} {
+	}
+	for name, want := range tests {
 		archive, err := zip.OpenReader(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatalf("open %s: %v", name, err)

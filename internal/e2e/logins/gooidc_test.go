@@ -21,7 +21,9 @@ func serveGoOIDC(t *testing.T, issuer, secret, shop string) {
 	provider := rogue.Must(oidc.NewProvider(t.Context(), issuer))
 	config := oauth2.Config{ClientID: "app", ClientSecret: secret, Endpoint: provider.Endpoint(), RedirectURL: shop + "/callback",
 		Scopes: []string{oidc.ScopeOpenID, "profile", "email"}}
-	state, nonce, mux := rand.Text(), rand.Text(), http.NewServeMux()
+	state := rand.Text()
+	nonce := rand.Text()
+	mux := http.NewServeMux()
 	mux.Handle("/login", http.RedirectHandler(config.AuthCodeURL(state, oidc.Nonce(nonce)), http.StatusFound))
 	mux.HandleFunc("/callback", func(w http.ResponseWriter, r *http.Request) {
 		tokens, err := config.Exchange(r.Context(), r.FormValue("code"))

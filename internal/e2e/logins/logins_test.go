@@ -34,13 +34,13 @@ var clients = []struct {
 	name, program, source, callback string
 	steal                           bool // passport-openidconnect has a nonce alone, and Auth.js PKCE alone
 }{
-	{"passport-openidconnect", "node", "shop.mjs", "/callback", true},
-	{"Auth.js", "node", "shop.mjs", "/auth/callback/dcann", true},
-	{"better-auth", "node", "shop.mjs", "/api/auth/callback/dcann", false},
-	{"express-openid-connect", "node", "shop.mjs", "/callback", false},
-	{"go-oidc", "", "gooidc_test.go", "/callback", false},
-	{"OmniAuth", "ruby", "shop.rb", "/auth/openid_connect/callback", false},
-	{"django-allauth", "django-admin", "shop.py", "/accounts/oidc/dcann/login/callback/", false},
+	{name: "passport-openidconnect", program: "node", source: "shop.mjs", callback: "/callback", steal: true},
+	{name: "Auth.js", program: "node", source: "shop.mjs", callback: "/auth/callback/dcann", steal: true},
+	{name: "better-auth", program: "node", source: "shop.mjs", callback: "/api/auth/callback/dcann"},
+	{name: "express-openid-connect", program: "node", source: "shop.mjs", callback: "/callback"},
+	{name: "go-oidc", source: "gooidc_test.go", callback: "/callback"},
+	{name: "OmniAuth", program: "ruby", source: "shop.rb", callback: "/auth/openid_connect/callback"},
+	{name: "django-allauth", program: "django-admin", source: "shop.py", callback: "/accounts/oidc/dcann/login/callback/"},
 }
 
 func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
@@ -49,7 +49,8 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	w := startDemo(t)
 
 	// Start a connector that allows each shop's callback.
-	issuer, shops := localURL(t), map[string]string{}
+	issuer := localURL(t)
+	shops := map[string]string{}
 	setUp := []string{"connector", "init", "--dir", "c", "--name", "Tea Shop", "--url", issuer}
 	for _, c := range clients {
 		shops[c.name] = localURL(t)
@@ -107,7 +108,8 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 
 			// A code from one browser's login must not work in another's.
 			thief := newBrowser(t)
-			stolen, own := rogue.Must(url.Parse(w.login(newBrowser(t), shop))), rogue.Must(url.Parse(w.login(thief, shop)))
+			stolen := rogue.Must(url.Parse(w.login(newBrowser(t), shop)))
+			own := rogue.Must(url.Parse(w.login(thief, shop)))
 			query := own.Query()
 			query.Set("code", stolen.Query().Get("code"))
 			own.RawQuery = query.Encode()
@@ -134,7 +136,10 @@ func startDemo(t *testing.T) *world {
 	w := &world{proc.Binary(t), t.TempDir(), map[string]string{}}
 	env := filepath.Join(w.dir, "demo", "env")
 	demo := proc.Start(t, w.command("demo", "--no-story", "--data", filepath.Dir(env), "--http", "127.0.0.1:0"))
-	if err := demo.Await(t.Context(), func() error { _, err := os.Stat(env); return err }); err != nil {
+	if err := demo.Await(t.Context(), func() error {
+		_, err := os.Stat(env)
+		return err
+	}); err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range regexp.MustCompile(`(\w+)='(.*)'`).FindAllStringSubmatch(read(env), -1) {
@@ -145,7 +150,8 @@ func startDemo(t *testing.T) *world {
 
 func (w *world) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(w.binary, args...)
-	cmd.Dir, cmd.Env = w.dir, []string{"HOME=" + w.dir}
+	cmd.Dir = w.dir
+	cmd.Env = []string{"HOME=" + w.dir}
 	for name, value := range w.vars {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}

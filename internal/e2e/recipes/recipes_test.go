@@ -19,13 +19,14 @@ import (
 func TestRecipes(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	for name, test := range map[string]func(*testing.T){
+	tests := map[string]func(*testing.T){
 		"grants":           s.testGrants,
 		"earlier recipes":  s.testEarlierRecipes,
 		"did-resolver":     s.testDIDResolver,
 		"types":            s.testTypes,
 		"generated client": s.testGeneratedClient,
-	} {
+	}
+	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t)

@@ -103,7 +103,8 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 			http.ServeFile(w, r, s.path("dcann-offers"))
 		}))
 		defer domain.Close()
-		address, host := domain.Listener.Addr().String(), s.addressOn("127.0.0.1")
+		address := domain.Listener.Addr().String()
+		host := s.addressOn("127.0.0.1")
 		company := s.newCompany(address, "--role recipient --use ServicePersonalisation:PurchasesAndSpendingHabit")
 		s.await(func() error {
 			_, err := s.try("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
@@ -112,7 +113,8 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 			return err
 		})
 		s.run("wish add bicycle --until 2099-03")
-		offers, wishes := s.jsonValues(s.run("offer list -o json")), s.jsonValues(s.run("wish list -o json"))
+		offers := s.jsonValues(s.run("offer list -o json"))
+		wishes := s.jsonValues(s.run("wish list -o json"))
 
 		s.env = append(s.env, "DCANN_WALLET_URL=http://"+localhost(host)+"/")
 		s.start("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)

@@ -24,10 +24,12 @@ func (s *site) startNetwork() network {
 	entries, lines := map[string]string{}, map[string]string{}
 	for name, command := range map[string]string{"xa": "witness", "xb": "witness", "auditor": "audit"} {
 		s.newKeys(name)
-		identity, address := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", name), s.address()
+		identity := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", name)
+		address := s.address()
 		n.cosigners[name] = "http://" + address
 		entries[name] = s.run("witness key %s", identity) + "@" + n.cosigners[name]
-		s.notes.Texts[name+" cosigner"], s.notes.Texts[name+" page"] = entries[name], n.cosigners[name]
+		s.notes.Texts[name+" cosigner"] = entries[name]
+		s.notes.Texts[name+" page"] = n.cosigners[name]
 		lines[name] = fmt.Sprintf("%s --data %s-cosigner --http %s %s", command, name, address, identity)
 	}
 	for _, c := range []string{"xa", "xb"} {
@@ -50,7 +52,8 @@ func (s *site) startNetwork() network {
 	}
 	s.start("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", resolver)
 	n.resolver = "http://" + resolver
-	s.notes.Texts["keeper"], s.notes.Texts["resolver"] = "http://"+keeper, n.resolver
+	s.notes.Texts["keeper"] = "http://" + keeper
+	s.notes.Texts["resolver"] = n.resolver
 	s.serve("xa/n1")
 	s.serve("xb/n1")
 	s.awaitText(n.xa+"/checkpoint", "auditor.example")
@@ -63,7 +66,8 @@ func (s *site) startNetwork() network {
 func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		n := s.startNetwork()
-		vault, shop := s.newVault(), s.newShop()
+		vault := s.newVault()
+		shop := s.newShop()
 		s.newKeys("bob", "next")
 		bob := s.run("passport create --registry %s --rotation bob.pem", n.xb)
 		s.run("strand add --registry %s --key bob.pem --provider %s %s %s", n.xb, vault, publicStrand, bob)

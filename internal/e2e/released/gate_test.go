@@ -79,7 +79,8 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	withLast(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
-		receipts, listed := s.jsonValues(s.run("receipts -o json")), s.jsonValues(s.run("grant list --all -o json"))
+		receipts := s.jsonValues(s.run("receipts -o json"))
+		listed := s.jsonValues(s.run("grant list --all -o json"))
 		s.end("gate", syscall.SIGKILL)
 
 		s.dcann = s.today
@@ -108,7 +109,10 @@ func TestReleasedGateBackupRestores(t *testing.T) {
 		s.run("gate restore --data gate --revocations revocations gate.backup")
 		s.start("gate", "%s", g.gate)
 		s.awaitText(g.readyz, "")
-		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // the gate refuses logins within the second of the restore
+		s.await(func() error {
+			_, err := s.try("vault ls purchases")
+			return err
+		}) // the gate refuses logins within the second of the restore
 		s.goesOnGranting()
 	})
 }

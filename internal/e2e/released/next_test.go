@@ -121,12 +121,13 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 
 	// A field that is tied to the next level is refused by every node.
 	motto := newcomerWith(t, "Motto")
-	for i, says := range []string{
+	tests := []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at level %d and the feature needs level %d",
 			state.MaxLevel, state.MaxLevel+1),
 		"record.Motto", // n2 forwards it to n1
 		"unknown member",
-	} {
+	}
+	for i, says := range tests {
 		if err := s.submit(urls[i], motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), says) {
 			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, says)
 		}

@@ -44,7 +44,8 @@ func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	with(t, func(t *testing.T, s *site) {
-		urls, nodes := s.found("xa", 3), []string{"xa/n1", "xa/n2", "xa/n3"}
+		urls := s.found("xa", 3)
+		nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
 		s.env = append(s.env, "DCANN_REGISTRY="+urls[0])
 		for _, node := range nodes {
 			s.serve(node)
@@ -142,7 +143,8 @@ func (s *site) startWriter(urls []string) *writer {
 		s.t.Cleanup(c.Close)
 		clients = append(clients, c)
 	}
-	w, stop := &writer{s: s}, make(chan struct{})
+	w := &writer{s: s}
+	stop := make(chan struct{})
 	var ids []string
 	var done sync.WaitGroup
 	done.Go(func() {
@@ -163,7 +165,11 @@ func (s *site) startWriter(urls []string) *writer {
 			}
 		}
 	})
-	w.stop = sync.OnceValue(func() []string { close(stop); done.Wait(); return ids })
+	w.stop = sync.OnceValue(func() []string {
+		close(stop)
+		done.Wait()
+		return ids
+	})
 	s.t.Cleanup(func() { w.stop() })
 	return w
 }

@@ -80,7 +80,8 @@ func (s *site) unpack(file string) {
 		content := make([]byte, header.Size)
 		_, err = io.ReadFull(r, content)
 		s.must(err)
-		name, ext := header.Name, filepath.Ext(header.Name)
+		name := header.Name
+		ext := filepath.Ext(header.Name)
 		if ext == ".json" || ext == ".yaml" {
 			content = bytes.ReplaceAll(content, []byte(siteMark), []byte(s.dir))
 		}

@@ -91,8 +91,12 @@ func (s *site) fill(halfway func()) (r records) {
 	s.run("key new --alg ES256 --out phone.pem")
 	r.erased = s.run("passport create --rotation carol.pem")
 	s.run("passport deactivate --key carol.pem %s", r.erased)
-	r.vault, r.shop = s.newVault(), s.newShop()
-	s.await(func() error { _, err := s.try("passport erase --key carol.pem %s", r.erased); return err })
+	r.vault = s.newVault()
+	r.shop = s.newShop()
+	s.await(func() error {
+		_, err := s.try("passport erase --key carol.pem %s", r.erased)
+		return err
+	})
 	s.run("policy next --key xa/accreditation.pem --recovery-window 72h --out policy-2.jwt")
 	s.run("cluster policy --admin unix:xa/n1/data/admin.sock policy-2.jwt")
 	r.alice = s.run("passport create --rotation safe.pem,phone.pem --key phone.pem --grant-key grants.pem")

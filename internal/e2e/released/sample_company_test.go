@@ -89,8 +89,11 @@ func (s *site) refuseWebhooks(address string) (next func() []any) {
 
 // storeConnector signs the holder in at a connector, with a permission for purchases.
 func (s *site) storeConnector() {
-	public, api, application := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
-	issuer, callback := "http://"+localhost(public), "http://"+localhost(application)+"/callback"
+	public := s.addressOn("127.0.0.1")
+	api := s.addressOn("127.0.0.1")
+	application := s.addressOn("127.0.0.1")
+	issuer := "http://" + localhost(public)
+	callback := "http://" + localhost(application) + "/callback"
 	s.run("connector init --dir connector --name Tea --url %s --scope purchases --redirect-uri %s --webhook http://%s/webhook",
 		issuer, callback, localhost(application))
 	company := didPattern.FindString(s.read("connector/connector.yaml"))
@@ -109,9 +112,12 @@ func (s *site) storeConnector() {
 	if _, back := s.visit(jar, s.run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
 		s.t.Fatalf("the login ends at %s, want a code", back)
 	}
-	s.notes.Shown["webhook"], s.notes.Shown["customers"] = webhook(), s.customers(api)
-	s.notes.Texts["connector"], s.notes.Texts["connector address"] = company, public
-	s.notes.Texts["api"], s.notes.Texts["application"] = api, application
+	s.notes.Shown["webhook"] = webhook()
+	s.notes.Shown["customers"] = s.customers(api)
+	s.notes.Texts["connector"] = company
+	s.notes.Texts["connector address"] = public
+	s.notes.Texts["api"] = api
+	s.notes.Texts["application"] = application
 	s.run("connector backup --config connector/connector.yaml --to connector.backup")
 }
 
@@ -137,7 +143,8 @@ func (s *site) openConnector() {
 	for _, flags := range []string{"", " --data restored"} {
 		s.start("connector", "%s", s.text("start connector")+flags)
 		s.keeps("the webhook"+flags, s.notes.Shown["webhook"], webhook())
-		was, is := without(s.notes.Shown["customers"], "state"), s.customers(s.text("api"))
+		was := without(s.notes.Shown["customers"], "state")
+		is := s.customers(s.text("api"))
 		if time.Now().Year() > 2027 && !strings.Contains(fmt.Sprint(is), "prm_") { // an ended permission leaves the list
 			without(was, "permissions")
 		}
@@ -157,7 +164,8 @@ func (s *site) logsInAsBefore() {
 	tooLittle := "&nonce=2"
 	enough := "&nonce=2&code_challenge_method=S256&code_challenge=" + oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())
 	if s.since("c7dd9ab") { // its init writes "require: nonce"
-		tooLittle, enough = "", "&nonce=2"
+		tooLittle = ""
+		enough = "&nonce=2"
 	}
 	if _, back := s.visit(nil, authorize+tooLittle, nil); !strings.Contains(back, "PKCE+is+required") {
 		s.t.Errorf("a login with too little leads to %q, want its refusal", back)
@@ -192,7 +200,10 @@ func (s *site) storeDesk() {
 
 // awaitDesk returns the link of the clerk's page.
 func (s *site) awaitDesk() string {
-	s.await(func() error { _, err := os.Stat(s.path("desk/link.txt")); return err })
+	s.await(func() error {
+		_, err := os.Stat(s.path("desk/link.txt"))
+		return err
+	})
 	return s.read("desk/link.txt")
 }
 

@@ -21,8 +21,11 @@ func TestStoredRegistryOpens(t *testing.T) {
 func storeRegistry(s *site) {
 	url := s.oneNode()
 	r := s.fill(func() { s.restart(url, syscall.SIGTERM) })
-	s.notes.Texts["vault"], s.notes.Texts["shop"], s.notes.Texts["alice"] = r.vault, r.shop, r.alice
-	s.notes.Texts["deactivated"], s.notes.Texts["erased"] = r.deactivated, r.erased
+	s.notes.Texts["vault"] = r.vault
+	s.notes.Texts["shop"] = r.shop
+	s.notes.Texts["alice"] = r.alice
+	s.notes.Texts["deactivated"] = r.deactivated
+	s.notes.Texts["erased"] = r.erased
 	if s.since("2f6334b") {
 		s.save("trust.txt", s.run("trust"))
 		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
@@ -104,7 +107,10 @@ func (s *site) openWallets() {
 	}
 	s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String(), "DCANN_PASSPHRASE=a few words")
 	s.run("verify --trust trust.txt --at seal alice.json")
-	s.await(func() error { _, err := s.try("resolve --trust trust.txt %s", s.text("alice")); return err })
+	s.await(func() error {
+		_, err := s.try("resolve --trust trust.txt %s", s.text("alice"))
+		return err
+	})
 	s.stillShows("key list")
 	s.run("passport check %s", s.text("dora"))
 	s.run("strand remove --key daily --id health %s", s.text("dora")) // only the wallet knows a granted strand by its id

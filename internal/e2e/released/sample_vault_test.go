@@ -17,7 +17,9 @@ func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", "ff90e8a", storeVau
 // so a restore must take that revocation from the journal.
 func storeVault(s *site) {
 	g := s.startGate()
-	s.notes.Texts["vault"], s.notes.Texts["shop"], s.notes.Texts["gate"] = g.vault, g.shop, strings.TrimSuffix(g.readyz, "/dcann/readyz")
+	s.notes.Texts["vault"] = g.vault
+	s.notes.Texts["shop"] = g.shop
+	s.notes.Texts["gate"] = strings.TrimSuffix(g.readyz, "/dcann/readyz")
 	if s.since("6aaaf98") {
 		s.storeBenefits()
 	}
@@ -44,7 +46,10 @@ func openVault(s *site) {
 		s.awaitText(s.text("gate")+"/dcann/readyz", "")
 	}
 	serves := func() {
-		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // the gate refuses logins within the second of a restore
+		s.await(func() error {
+			_, err := s.try("vault ls purchases")
+			return err
+		}) // the gate refuses logins within the second of a restore
 		s.prints("the file kept", "vault get purchases/kept")
 		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
 	}
@@ -78,13 +83,17 @@ func openVault(s *site) {
 
 // storeBenefits stores an attested phone number, an offer, a wish, and a coalition's table with the holder's answer.
 func (s *site) storeBenefits() {
-	attestor, login, coalition := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
+	attestor := s.addressOn("127.0.0.1")
+	login := s.addressOn("127.0.0.1")
+	coalition := s.addressOn("127.0.0.1")
 	company := s.newCompany(attestor, "--role attestor")
 	club := s.run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
 		"--use NonCommercialResearch:AgeRange+FinancialStatus", localhost(coalition))
 	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
 	s.run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
-	s.notes.Texts["attestor"], s.notes.Texts["attestor address"], s.notes.Texts["coalition address"] = company, attestor, coalition
+	s.notes.Texts["attestor"] = company
+	s.notes.Texts["attestor address"] = attestor
+	s.notes.Texts["coalition address"] = coalition
 	s.notes.Texts["club"] = club
 
 	s.start("login", "demo login --http %s", login)

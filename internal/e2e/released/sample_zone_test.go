@@ -21,7 +21,8 @@ func storeZone(s *site) {
 	s.awaitText(n.resolver+"/v1/records/"+bob, `"origin":"xa.example/xa"`)
 	s.awaitText(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"active"`)
 
-	s.notes.Texts["bob"], s.notes.Texts["shop"] = bob, shop
+	s.notes.Texts["bob"] = bob
+	s.notes.Texts["shop"] = shop
 	s.notes.Shown["bob"] = s.jsonValues(s.awaitText(n.xa+"/v1/records/"+bob, ""))
 	for _, name := range cosigners {
 		s.notes.Texts[name+" cosigned"] = s.awaitText(n.cosigners[name], "cosigned up to size")

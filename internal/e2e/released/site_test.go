@@ -68,14 +68,17 @@ func siteOf(t *testing.T, r released.Release) *site {
 	var err error
 	s.old, err = r.Binary(t.Context())
 	s.must(err)
-	s.release, s.dcann = r, s.old
+	s.release = r
+	s.dcann = s.old
 	return s
 }
 
 // newSite makes an empty site, at which today's program is in use.
 func newSite(t *testing.T) *site {
 	s := &site{t: t, today: proc.Binary(t), running: map[string]*process{}}
-	s.dcann, s.release, s.notes = s.today, last, notes{Texts: map[string]string{}, Shown: map[string]any{}}
+	s.dcann = s.today
+	s.release = last
+	s.notes = notes{Texts: map[string]string{}, Shown: map[string]any{}}
 	var err error
 	s.dir, err = os.MkdirTemp("", "site-")
 	s.must(err)
@@ -101,7 +104,8 @@ func (s *site) save(name, text string) {
 // command splits line at spaces. The command sees none of the user's own settings.
 func (s *site) command(line string) *exec.Cmd {
 	cmd := exec.Command(s.dcann, strings.Fields(line)...)
-	cmd.Dir, cmd.Env = s.dir, slices.Clone(s.env)
+	cmd.Dir = s.dir
+	cmd.Env = slices.Clone(s.env)
 	return cmd
 }
 

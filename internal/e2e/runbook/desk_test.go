@@ -123,7 +123,8 @@ func (d *desk) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "DCANN_") })
 	env = append(env, "DCANN_RETRY="+operatorsPatience.String(), "PATH="+filepath.Dir(d.dcann)+":"+os.Getenv("PATH"))
-	cmd.Dir, cmd.Env = d.dir, append(env, d.env...)
+	cmd.Dir = d.dir
+	cmd.Env = append(env, d.env...)
 	return cmd
 }
 

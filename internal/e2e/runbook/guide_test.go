@@ -83,9 +83,11 @@ func (g *guide) run(prefix string) string {
 // do types one command of the guide.
 func (g *guide) do(line string) string {
 	g.t.Helper()
-	command, machine := line, ""
+	command := line
+	machine := ""
 	if m := e2e.OnMachine.FindStringSubmatch(line); m != nil {
-		command, machine = strings.TrimSuffix(line, m[0]), m[1]
+		command = strings.TrimSuffix(line, m[0])
+		machine = m[1]
 	}
 	if m := e2e.Systemctl.FindStringSubmatch(command); m != nil {
 		settings := "D/" + machine + "/node.yaml"

@@ -70,7 +70,11 @@ func (d *desk) write(addresses ...string) *writer {
 			}
 		}
 	}()
-	d.t.Cleanup(func() { w.stop(); abandon(); <-w.done })
+	d.t.Cleanup(func() {
+		w.stop()
+		abandon()
+		<-w.done
+	})
 	w.more(3)
 	return w
 }

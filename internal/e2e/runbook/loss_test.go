@@ -213,7 +213,10 @@ func procedureMajority(t *testing.T) {
 	d.holds(ids, "7403") // n3 has everything
 	d.kill("n1")
 	d.kill("n2")
-	d.await("n3 finds that nobody leads", func() bool { o, ok := d.overview("D/n3"); return ok && o.Leader == "" })
+	d.await("n3 finds that nobody leads", func() bool {
+		o, ok := d.overview("D/n3")
+		return ok && o.Leader == ""
+	})
 
 	// Without a quorum, n3 serves only stale reads.
 	op, _, err := newcomer()

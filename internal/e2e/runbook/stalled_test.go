@@ -138,7 +138,10 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	}
 	more(f.VoterNodes()...)
 	var stalled *fleet.Node
-	await(ctx, t, "a leader", func() bool { stalled, _ = f.Leader(ctx); return stalled != nil })
+	await(ctx, t, "a leader", func() bool {
+		stalled, _ = f.Leader(ctx)
+		return stalled != nil
+	})
 	var others []*fleet.Node
 	for _, n := range f.VoterNodes() {
 		if n != stalled {

@@ -44,7 +44,8 @@ func newKeys() []crypto.Signer {
 
 // formats returns a key as other libraries write it.
 func formats(key crypto.Signer) map[string]string {
-	pkcs8, spki := must(x509.MarshalPKCS8PrivateKey(key)), must(x509.MarshalPKIXPublicKey(key.Public()))
+	pkcs8 := must(x509.MarshalPKCS8PrivateKey(key))
+	spki := must(x509.MarshalPKIXPublicKey(key.Public()))
 	files := map[string]string{
 		"PKCS#8": block("PRIVATE KEY", pkcs8), "DER": string(pkcs8), "JWK": asJWK(key), "JWK set": `{"keys":[` + asJWK(key) + "]}",
 		"beside a certificate": "Bag Attributes\n" + block("CERTIFICATE", nil) + block("PRIVATE KEY", pkcs8),
@@ -55,7 +56,8 @@ func formats(key crypto.Signer) map[string]string {
 	}
 	if ec, ok := key.(*ecdsa.PrivateKey); ok {
 		sec1 := must(x509.MarshalECPrivateKey(ec))
-		files["SEC1"], files["SEC1 DER"] = block("EC PARAMETERS", nil)+block("EC PRIVATE KEY", sec1), string(sec1)
+		files["SEC1"] = block("EC PARAMETERS", nil) + block("EC PRIVATE KEY", sec1)
+		files["SEC1 DER"] = string(sec1)
 	}
 	return files
 }
@@ -94,12 +96,13 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 	}
 	mixed["x"] = public["x"] // a JWK with the halves of two different keys
 	p384 := must(x509.MarshalPKCS8PrivateKey(must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))))
-	for file, want := range map[string]string{
+	tests := map[string]string{
 		"": "empty", "hello": "unknown key format: expected PEM", one["PKCS#8"][:60]: "cut short", one["PKCS#8"] + other["PKCS#8"]: "several",
 		one["public OpenSSH"] + other["public OpenSSH"]: "several", block("CERTIFICATE", nil): `"CERTIFICATE"`,
 		block("ENCRYPTED PRIVATE KEY", nil): "openssl pkey", `{"kty":"RSA"}`: "RSA", string(p384): "P-256",
 		string(must(json.Marshal(mixed))): "the same key", "PuTTY-User-Key-File-3": "PuTTY",
-	} {
+	}
+	for file, want := range tests {
 		if _, err := Parse([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: got %v, want %s", file, err, want)
 		}
@@ -138,10 +141,11 @@ func TestUnseal(t *testing.T) {
 		}
 	}
 	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
-	for file, want := range map[string]string{
+	tests := map[string]string{
 		binary[:len(binary)-1]: "damaged", strings.Replace(binary, "/v1", "/v2", 1): "newer", toKey: "an age key",
 		strings.Replace(binary, " 1\n", " 30\n", 1): "work factor",
-	} {
+	}
+	for file, want := range tests {
 		if _, err := Unseal([]byte(file), "right "); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}

@@ -9,32 +9,33 @@ import (
 func TestClientAddress(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8"), netip.MustParsePrefix("127.0.0.0/8")}
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		remote  string
 		header  []string
 		proxies []netip.Prefix
 		want    string
 		local   bool
 	}{
-		"direct":                   {"192.0.2.1:5", nil, nil, "192.0.2.1", false},
-		"loopback":                 {"127.0.0.1:5", nil, nil, "127.0.0.1", true},
-		"IPv6 loopback":            {"[::1]:5", nil, nil, "::1", true},
-		"mapped":                   {"[::ffff:192.0.2.1]:5", nil, nil, "192.0.2.1", false},
-		"untrusted header":         {"192.0.2.1:5", []string{"198.51.100.7"}, proxies, "192.0.2.1", false},
-		"no proxies at all":        {"10.0.0.1:5", []string{"198.51.100.7"}, nil, "10.0.0.1", false},
-		"one proxy":                {"10.0.0.1:5", []string{"198.51.100.7"}, proxies, "198.51.100.7", false},
-		"forged on the left":       {"10.0.0.1:5", []string{"1.1.1.1, 198.51.100.7"}, proxies, "198.51.100.7", false},
-		"two proxies":              {"10.0.0.1:5", []string{"1.1.1.1, 198.51.100.7,10.2.3.4"}, proxies, "198.51.100.7", false},
-		"two headers":              {"10.0.0.1:5", []string{"198.51.100.7", "10.2.3.4"}, proxies, "198.51.100.7", false},
-		"with port":                {"10.0.0.1:5", []string{"198.51.100.7:80"}, proxies, "198.51.100.7", false},
-		"IPv6 with port":           {"[fd00::1]:5", []string{"[2001:db8::1]:80"}, proxies, "2001:db8::1", false},
-		"all trusted":              {"10.0.0.1:5", []string{"10.1.1.1"}, proxies, "10.1.1.1", false},
-		"trusted, says nothing":    {"10.0.0.1:5", nil, proxies, "10.0.0.1", false},
-		"a proxy here":             {"127.0.0.1:5", []string{"127.0.0.9"}, proxies, "127.0.0.9", false},
-		"nonsense from a proxy":    {"10.0.0.1:5", []string{"hello"}, proxies, "invalid IP", false},
-		"nonsense behind a client": {"10.0.0.1:5", []string{"hello, 198.51.100.7"}, proxies, "198.51.100.7", false},
-		"a unix socket":            {"@", nil, nil, "invalid IP", true},
-	} {
+		"direct":                   {remote: "192.0.2.1:5", want: "192.0.2.1"},
+		"loopback":                 {remote: "127.0.0.1:5", want: "127.0.0.1", local: true},
+		"IPv6 loopback":            {remote: "[::1]:5", want: "::1", local: true},
+		"mapped":                   {remote: "[::ffff:192.0.2.1]:5", want: "192.0.2.1"},
+		"untrusted header":         {remote: "192.0.2.1:5", header: []string{"198.51.100.7"}, proxies: proxies, want: "192.0.2.1"},
+		"no proxies at all":        {remote: "10.0.0.1:5", header: []string{"198.51.100.7"}, want: "10.0.0.1"},
+		"one proxy":                {remote: "10.0.0.1:5", header: []string{"198.51.100.7"}, proxies: proxies, want: "198.51.100.7"},
+		"forged on the left":       {remote: "10.0.0.1:5", header: []string{"1.1.1.1, 198.51.100.7"}, proxies: proxies, want: "198.51.100.7"},
+		"two proxies":              {remote: "10.0.0.1:5", header: []string{"1.1.1.1, 198.51.100.7,10.2.3.4"}, proxies: proxies, want: "198.51.100.7"},
+		"two headers":              {remote: "10.0.0.1:5", header: []string{"198.51.100.7", "10.2.3.4"}, proxies: proxies, want: "198.51.100.7"},
+		"with port":                {remote: "10.0.0.1:5", header: []string{"198.51.100.7:80"}, proxies: proxies, want: "198.51.100.7"},
+		"IPv6 with port":           {remote: "[fd00::1]:5", header: []string{"[2001:db8::1]:80"}, proxies: proxies, want: "2001:db8::1"},
+		"all trusted":              {remote: "10.0.0.1:5", header: []string{"10.1.1.1"}, proxies: proxies, want: "10.1.1.1"},
+		"trusted, says nothing":    {remote: "10.0.0.1:5", proxies: proxies, want: "10.0.0.1"},
+		"a proxy here":             {remote: "127.0.0.1:5", header: []string{"127.0.0.9"}, proxies: proxies, want: "127.0.0.9"},
+		"nonsense from a proxy":    {remote: "10.0.0.1:5", header: []string{"hello"}, proxies: proxies, want: "invalid IP"},
+		"nonsense behind a client": {remote: "10.0.0.1:5", header: []string{"hello, 198.51.100.7"}, proxies: proxies, want: "198.51.100.7"},
+		"a unix socket":            {remote: "@", want: "invalid IP", local: true},
+	}
+	for name, c := range tests {
 		r := &http.Request{RemoteAddr: c.remote, Host: "127.0.0.1:7400", Header: http.Header{"X-Forwarded-For": c.header}}
 		got, local := (&Clients{Proxies: c.proxies}).Address(r)
 		if got.String() != c.want || local != c.local {
@@ -54,7 +55,7 @@ func TestClientAddress(t *testing.T) {
 // machine, and to clients behind a proxy that trusted-proxies does not name.
 func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
+	tests := []struct {
 		host, header string
 		exempt       bool
 	}{
@@ -62,7 +63,8 @@ func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 		{"127.0.0.1:7400", "Origin", false}, {"127.0.0.1:7400", "Sec-Fetch-Site", false},
 		{"127.0.0.1:7400", "X-Forwarded-For", false}, {"127.0.0.1:7400", "Forwarded", false},
 		{"page.example:7400", "", false}, {"127.0.0.1.page.example", "", false}, {"localhost.page.example", "", false}, {"", "", false},
-	} {
+	}
+	for _, c := range tests {
 		r := &http.Request{RemoteAddr: "127.0.0.1:5", Host: c.host, Header: http.Header{}}
 		if c.header != "" {
 			r.Header.Set(c.header, "x")

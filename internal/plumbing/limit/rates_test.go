@@ -44,7 +44,8 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 // Former bug: if less than a nanosecond's tokens were lacking, the wait was rounded to 0 and nothing was taken.
 func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
-	now, b := time.Unix(1e9, 0), NewBuckets[int](3, 1)
+	now := time.Unix(1e9, 0)
+	b := NewBuckets[int](3, 1)
 	b.Take(0, 1, now)
 	now = now.Add(b.Take(0, 1, now))
 	if first, second := b.Take(0, 1, now), b.Take(0, 1, now); first == 0 && second == 0 {
@@ -83,7 +84,8 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 // /48 has 65,536 networks of the size that counts as one address.
 func TestRatesLimitWholeIPv6Site(t *testing.T) {
 	t.Parallel()
-	r, now := NewRates(1, 2), time.Unix(1e9, 0)
+	r := NewRates(1, 2)
+	now := time.Unix(1e9, 0)
 	from := func(site, network int) Source {
 		return SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:%x:%x::1", site, network)))
 	}

@@ -8,7 +8,7 @@ import (
 
 func TestThrottleLimitIsLowestMemoryHigh(t *testing.T) {
 	const unit = "/system.slice/dcann.service"
-	for _, tc := range []struct {
+	tests := []struct {
 		name   string
 		groups string            // the content of /proc/self/cgroup
 		high   map[string]string // by cgroup
@@ -24,7 +24,8 @@ func TestThrottleLimitIsLowestMemoryHigh(t *testing.T) {
 		{name: "container without a namespace", groups: "0::/docker/1", high: map[string]string{"/": "4096"}, want: 4096},
 		{name: "outside the namespace", groups: "0::/../other", high: map[string]string{"/": "4096"}},
 		{name: "no number", groups: "0::/", high: map[string]string{"/": "much"}, fails: true},
-	} {
+	}
+	for _, tc := range tests {
 		root := fstest.MapFS{}
 		if tc.groups != "" {
 			root["proc/self/cgroup"] = &fstest.MapFile{Data: []byte(tc.groups + "\n")}

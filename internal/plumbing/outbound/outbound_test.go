@@ -71,14 +71,15 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 
 func TestCredentialsAreNotShown(t *testing.T) {
 	t.Parallel()
-	for address, want := range map[string]string{
+	tests := map[string]string{
 		"https://anna:s3cr3t@zone.example/z": "https://xxxxx@zone.example/z",
 		"https://s3cr3t@zone.example":        "https://xxxxx@zone.example",
 		"https://anna:s3/cr@3t@zone.example": "https://xxxxx@zone.example",
 		"anna:s3cr3t@zone.example":           "xxxxx@zone.example",
 		"https://zone.example/@anna":         "https://zone.example/@anna",
 		"/srv/anna@zone":                     "/srv/anna@zone",
-	} {
+	}
+	for address, want := range tests {
 		if got := Shown(address); got != want {
 			t.Errorf("%s is shown as %s, want %s", address, got, want)
 		}

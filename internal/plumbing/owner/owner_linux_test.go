@@ -90,8 +90,10 @@ func TestUnreadableLockErrorSuggestsChown(t *testing.T) {
 }
 
 func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
-	dir, elsewhere := serviceDir(t), filepath.Join(t.TempDir(), "secret")
-	old, made := filepath.Join(dir, "old.pem"), filepath.Join(dir, "state", "file")
+	dir := serviceDir(t)
+	elsewhere := filepath.Join(t.TempDir(), "secret")
+	old := filepath.Join(dir, "old.pem")
+	made := filepath.Join(dir, "state", "file")
 	start := func() error {
 		lock, err := service.LockDir(dir, quiet)
 		if err == nil {

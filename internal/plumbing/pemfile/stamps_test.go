@@ -23,7 +23,8 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 		}
 		return path
 	}
-	file, link := put("file", "old"), filepath.Join(dir, "link")
+	file := put("file", "old")
+	link := filepath.Join(dir, "link")
 	point := func(to string) {
 		if err := os.Symlink(to, link+".new"); err != nil {
 			t.Fatal(err)
@@ -34,7 +35,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	}
 	point(put("a", "aaa"))
 	var s Stamps
-	for _, tt := range []struct {
+	tests := []struct {
 		name   string
 		change func()
 		want   bool
@@ -43,9 +44,13 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 		{"nothing", func() {}, false},
 		{"other contents of the same time and size", func() { put("file", "new") }, true},
 		{"a link to a file of the same time and size", func() { point(put("b", "bbb")) }, true},
-		{"the same contents, written anew", func() { _ = os.Remove(file); put("file", "new") }, false},
+		{"the same contents, written anew", func() {
+			_ = os.Remove(file)
+			put("file", "new")
+		}, false},
 		{"another mode", func() { _ = os.Chmod(file, 0o640) }, true},
-	} {
+	}
+	for _, tt := range tests {
 		tt.change()
 		if changed, err := s.Changed(file, link); changed != tt.want || err != nil {
 			t.Errorf("%s: Changed = %v, %v, want %v", tt.name, changed, err, tt.want)

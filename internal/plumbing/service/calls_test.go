@@ -43,25 +43,27 @@ func operatorsHandler(w http.ResponseWriter, r *http.Request) {
 
 // loggedCalls returns a server whose log is in lines.
 func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
-	s, lines = &http.Server{Handler: http.HandlerFunc(operatorsHandler)}, new(bytes.Buffer)
+	s = &http.Server{Handler: http.HandlerFunc(operatorsHandler)}
+	lines = new(bytes.Buffer)
 	LogCalls(s, slog.New(slog.NewTextHandler(lines, nil)))
 	return s, lines
 }
 
 func TestCallsAreLogged(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct{ method, target, level, want string }{
-		{"POST", "/remove?act=note", "INFO", `call="POST /remove" member=n3 outcome=done status=204 took=`},
-		{"GET", "/backup?token=secret", "INFO", `call="GET /backup" outcome=done status=200`},
-		{"POST", "/remove?act=refuse", "WARN", `error="no such member"`},
-		{"GET", "/backup?act=fail+late", "ERROR", `outcome=failed status=200`},
-		{"GET", "/backup?act=cut", "ERROR", `outcome=failed`},
-		{"GET", "/metrics?act=stranger", "WARN", `call="GET /metrics" outcome=refused status=401`},
-		{"POST", "/metrics", "INFO", `call="POST /metrics"`},
-		{"GET", "/a%0Atime=forged", "INFO", `call="GET /a\ntime=forged"`},
-		{"GET", "/" + strings.Repeat("a", 5000), "INFO", `aaa" outcome=done`},
-		{"GET", "/metrics", "", ""}, {"GET", "/livez", "", ""}, {"GET", "/readyz?act=refuse", "", ""},
-	} {
+	tests := []struct{ method, target, level, want string }{
+		{method: "POST", target: "/remove?act=note", level: "INFO", want: `call="POST /remove" member=n3 outcome=done status=204 took=`},
+		{method: "GET", target: "/backup?token=secret", level: "INFO", want: `call="GET /backup" outcome=done status=200`},
+		{method: "POST", target: "/remove?act=refuse", level: "WARN", want: `error="no such member"`},
+		{method: "GET", target: "/backup?act=fail+late", level: "ERROR", want: `outcome=failed status=200`},
+		{method: "GET", target: "/backup?act=cut", level: "ERROR", want: `outcome=failed`},
+		{method: "GET", target: "/metrics?act=stranger", level: "WARN", want: `call="GET /metrics" outcome=refused status=401`},
+		{method: "POST", target: "/metrics", level: "INFO", want: `call="POST /metrics"`},
+		{method: "GET", target: "/a%0Atime=forged", level: "INFO", want: `call="GET /a\ntime=forged"`},
+		{method: "GET", target: "/" + strings.Repeat("a", 5000), level: "INFO", want: `aaa" outcome=done`},
+		{method: "GET", target: "/metrics", want: ""}, {method: "GET", target: "/livez", want: ""}, {method: "GET", target: "/readyz?act=refuse", want: ""},
+	}
+	for _, tt := range tests {
 		s, lines := loggedCalls()
 		r := httptest.NewRequest(tt.method, tt.target, strings.NewReader("secret"))
 		r.Header.Set("Authorization", "Bearer secret")

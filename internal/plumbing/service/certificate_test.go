@@ -18,7 +18,8 @@ import (
 func selfSigned(t *testing.T) (c *Certificate, certFile, keyFile string) {
 	t.Helper()
 	dir := t.TempDir()
-	certFile, keyFile = filepath.Join(dir, "c.pem"), filepath.Join(dir, "k.pem")
+	certFile = filepath.Join(dir, "c.pem")
+	keyFile = filepath.Join(dir, "k.pem")
 	pemtest.WriteCertificate(t, certFile, keyFile, 1)
 	c, err := OpenCertificate(certFile, keyFile)
 	if err != nil {
@@ -90,7 +91,8 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	var text bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&text, nil))
 	var l ReloadLog
-	gone, other := errors.New("no such file"), errors.New("permission denied")
+	gone := errors.New("no such file")
+	other := errors.New("permission denied")
 	for _, err := range []error{gone, gone, other, other, nil, gone} {
 		l.Add(log, "certificate", false, err)
 	}
@@ -103,7 +105,7 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 func TestCertificateWarnings(t *testing.T) {
 	t.Parallel()
 	c, certFile, keyFile := selfSigned(t)
-	for _, step := range []struct {
+	steps := []struct {
 		left          time.Duration
 		keyFile, want string
 	}{
@@ -112,7 +114,8 @@ func TestCertificateWarnings(t *testing.T) {
 		{3 * time.Hour, keyFile, "certificate is valid only from"},
 		{time.Hour, keyFile + ".elsewhere", "cannot be loaded"},
 		{time.Hour, keyFile, ""},
-	} {
+	}
+	for _, step := range steps {
 		pemtest.WriteCertificateUntil(t, certFile, step.keyFile, 2, time.Now().Add(step.left))
 		for range 2 { // a warning must survive a second reload
 			_, _ = c.Reload()

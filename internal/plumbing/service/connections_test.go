@@ -132,7 +132,7 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
-	for _, tt := range []struct {
+	tests := []struct {
 		config Config
 		addr   string
 		want   bool
@@ -141,7 +141,8 @@ func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 		{Config{TrustedProxies: proxies}, "10.1.2.3", true},
 		{Config{TrustedProxies: proxies}, "192.0.2.1", false},
 		{Config{LimitLoopback: true}, "127.0.0.1", false},
-	} {
+	}
+	for _, tt := range tests {
 		tt.config.HTTP = "127.0.0.1:0"
 		c, err := ListenHTTP(tt.config, 8)
 		if err != nil {

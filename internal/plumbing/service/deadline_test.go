@@ -11,7 +11,7 @@ import (
 func TestLastDeadlineSetApplies(t *testing.T) {
 	t.Parallel()
 	const never = time.Duration(0)
-	for name, c := range map[string]struct {
+	tests := map[string]struct {
 		after  []time.Duration // deadlines, each from the moment when it is set
 		passes time.Duration   // from the first of them
 	}{
@@ -23,7 +23,8 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 		"after one passed":    {[]time.Duration{time.Second / 2, 5 * time.Second}, 6 * time.Second},
 		"in the past":         {[]time.Duration{5 * time.Second, -time.Second}, time.Second},
 		"after one long past": {[]time.Duration{5 * time.Second, -1 << 62, 5 * time.Second}, 7 * time.Second},
-	} {
+	}
+	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
@@ -63,7 +64,10 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 func TestPastDeadlineAppliesAtOnce(t *testing.T) {
 	t.Parallel()
 	var applied []time.Time
-	d := &deadline{apply: func(at time.Time) error { applied = append(applied, at); return nil }}
+	d := &deadline{apply: func(at time.Time) error {
+		applied = append(applied, at)
+		return nil
+	}}
 	defer d.stop()
 	for _, at := range []time.Time{time.Now().Add(time.Hour), longAgo, {}, time.Now().Add(time.Hour), {}} {
 		if err := d.set(at); err != nil {

@@ -12,12 +12,13 @@ import (
 // systemd restarts a server that ends as unavailable, and never one whose configuration is invalid.
 func TestTemporaryListenErrorIsUnavailableNotInvalid(t *testing.T) {
 	t.Parallel()
-	for cause, want := range map[error]error{
+	tests := map[error]error{
 		syscall.EADDRNOTAVAIL:            registry.Unavailable,
 		&net.DNSError{IsTemporary: true}: registry.Unavailable,
 		&net.DNSError{IsNotFound: true}:  registry.Invalid,
 		syscall.EACCES:                   registry.Invalid,
-	} {
+	}
+	for cause, want := range tests {
 		if err := Unopened("http", &net.OpError{Op: "listen", Err: cause}); !errors.Is(err, want) {
 			t.Errorf("cause %#v: got %v, want the kind %v", cause, err, want)
 		}

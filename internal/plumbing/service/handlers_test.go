@@ -17,7 +17,10 @@ func TestEndWaitsForRunningHandlers(t *testing.T) {
 	<-entered
 
 	ended := make(chan struct{})
-	go func() { h.End(); close(ended) }()
+	go func() {
+		h.End()
+		close(ended)
+	}()
 	for h.running.TryRLock() { // which fails once End waits
 		h.running.RUnlock()
 		select {

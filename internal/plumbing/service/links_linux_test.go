@@ -13,11 +13,18 @@ import (
 
 // The owner of a directory can put a link in the place of any file that root is about to write there.
 func TestWritesDoNotFollowSymlinks(t *testing.T) {
-	for name, write := range map[string]func(dir string) error{
-		"LOCK":  func(dir string) error { _, err := LockDir(dir, slog.New(slog.DiscardHandler)); return err },
-		".lock": func(dir string) error { _, err := federation.Dir(dir).Lock(0o755); return err },
-		".new":  func(dir string) error { return durable.WriteFile(filepath.Join(dir, "file"), []byte("root's"), 0o644) },
-	} {
+	tests := map[string]func(dir string) error{
+		"LOCK": func(dir string) error {
+			_, err := LockDir(dir, slog.New(slog.DiscardHandler))
+			return err
+		},
+		".lock": func(dir string) error {
+			_, err := federation.Dir(dir).Lock(0o755)
+			return err
+		},
+		".new": func(dir string) error { return durable.WriteFile(filepath.Join(dir, "file"), []byte("root's"), 0o644) },
+	}
+	for name, write := range tests {
 		t.Run(name, func(t *testing.T) {
 			elsewhere := t.TempDir()
 			key := filepath.Join(elsewhere, "key")

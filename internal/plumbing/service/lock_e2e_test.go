@@ -24,18 +24,19 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	const node, other = 54321, 54322
-	for _, c := range []struct {
+	tests := []struct {
 		what        string
 		owner, user int
 		mode        os.FileMode
 		refused     string // what the error says; empty: the node starts
 		warned      string
 	}{
-		{"a volume for a group", 0, node, os.ModeSetgid | 0o775, "", "the group of the data directory"},
-		{"root's, for everybody", 0, node, 0o777, "chmod go-w", ""},
-		{"another user's", other, node, 0o755, "belongs to user 54322", ""},
-		{"a user's, and the node is root", other, 0, 0o755, "", "belongs to another user"},
-	} {
+		{what: "a volume for a group", owner: 0, user: node, mode: os.ModeSetgid | 0o775, warned: "the group of the data directory"},
+		{what: "root's, for everybody", owner: 0, user: node, mode: 0o777, refused: "chmod go-w"},
+		{what: "another user's", owner: other, user: node, mode: 0o755, refused: "belongs to user 54322"},
+		{what: "a user's, and the node is root", owner: other, user: 0, mode: 0o755, warned: "belongs to another user"},
+	}
+	for _, c := range tests {
 		parent, err := os.MkdirTemp("", "dcann") // t.TempDir lies in a directory that only this user can enter
 		if err != nil {
 			t.Fatal(err)

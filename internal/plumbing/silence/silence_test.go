@@ -44,7 +44,8 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 				}
 				return
 			}
-			earliest, latest := freezes+limit/2, freezes+limit
+			earliest := freezes + limit/2
+			latest := freezes + limit
 			if !Is(err) || took < earliest || took > latest {
 				t.Errorf("frozen after %s: got %v after %s, want a silence error after %s to %s", freezes, err, took, earliest, latest)
 			}

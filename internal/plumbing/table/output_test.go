@@ -49,7 +49,8 @@ func interrupted(t *testing.T) (path string) {
 }
 
 func TestOutputResumesAfterInterruption(t *testing.T) {
-	path, next := interrupted(t), rowsOf("a", "b")
+	path := interrupted(t)
+	next := rowsOf("a", "b")
 	o := must(Create(path, "task", time.Now(), next))
 	if row := must(next()); o.Rows != 1 || o.Counts["failed"] != 1 || row.Cell(0) != "b" {
 		t.Errorf("resumed with the progress %+v at the row %v, want 1 row done, 1 failed, and the row b", o.Progress, row)
@@ -67,12 +68,13 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 }
 
 func TestOutputRefusesToResumeDifferentRun(t *testing.T) {
-	for name, tt := range map[string]struct{ task, first, progress, want string }{
-		"another list":    {"task", "x", "", "another list"},
-		"other flags":     {"other", "a", "", "other flags"},
-		"damaged":         {"task", "a", "{", "delete both"},
-		"a newer release": {"task", "a", `{"v":2}`, "newer release"},
-	} {
+	tests := map[string]struct{ task, first, progress, want string }{
+		"another list":    {task: "task", first: "x", want: "another list"},
+		"other flags":     {task: "other", first: "a", want: "other flags"},
+		"damaged":         {task: "task", first: "a", progress: "{", want: "delete both"},
+		"a newer release": {task: "task", first: "a", progress: `{"v":2}`, want: "newer release"},
+	}
+	for name, tt := range tests {
 		path := interrupted(t)
 		if tt.progress != "" {
 			must(0, os.WriteFile(path+".resume", []byte(tt.progress), 0o600))

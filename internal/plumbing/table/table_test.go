@@ -36,40 +36,41 @@ func keys(text, told string) (string, error) {
 }
 
 func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
-	for name, tt := range map[string]struct{ text, told, want string }{
-		"empty":                       {"", "", ""},
-		"blank":                       {"\ufeff\r\n \r\n", "", ""},
-		"only a header":               {"customer,passport\n", "", ""},
-		"a list":                      {"$A\n\n$B", "", "1:$A 3:$B"},
-		"a list in quotes":            {"\"passport\"\n\"$A\"\n", "", "2:$A"},
-		"a list with wrong lines":     {"x\na, b\n$A\n$B y\n$B\n", "", "1:x 2:a, b 3:$A 4:$B y 5:$B"},
-		"a list with a header":        {"Our passports\n\nPassport\n$A\n", "", "4:$A"},
-		"a list with a chosen header": {"Kunde\n$A\n", "kunde", "2:$A"},
-		"a cut identifier is a row":   {"did:dcann:xz:b\n$A\n", "", "1:did:dcann:xz:b 2:$A"},
-		"commas":                      {"n,name,passport\n1,\"Doe, J\",$A\n2,Roe,$B\n", "", "2:$A 3:$B"},
-		"semicolons, decimal commas":  {"sum;who\r\n1,5;$A\r\n2,5;$B\r\n", "", "2:$A 3:$B"},
-		"tabs, and CR":                {"name\tdid\rDoe, J\t$A\r", "", "2:$A"},
-		"bars":                        {"a|b\n$A|x\n", "", "2:$A"},
-		"spaces":                      {"$A   $D\n$B $D\n", "", "1:$A 2:$B"},
-		"the hint for Excel":          {"sep=^\r\na^b\r\nx^$A\r\n", "", "3:$A"},
-		"all in quotes":               {`"a";"b"` + "\n" + `"x ""y"";z"; "$A" `, "", "2:$A"},
-		"quotes in a cell":            {"a,b\n\"Big\" Joe,$A\n5\" disk,$B\n", "", "2:$A 3:$B"},
-		"lines in a cell":             {"a,b\n\"x\n\ny\",$A\nz,$B\n", "", "2:$A 5:$B"},
-		"a title":                     {"Passport list;;\nmade;today;\n;;\nwho;name;city\n$A;x;y\n;;\n", "", "5:$A"},
-		"a title and no header":       {"Customers,\n1,$A\n", "", "2:$A"},
-		"an identifier in the title":  {"Vault,$B,\nn,name,passport\n1,x,$A\n", "", "3:$A"},
-		"first rows without one":      {",name,who\n1,x,\n2,y,no passport\n3,z,$A\n", "", "2: 3:no passport 4:$A"},
-		"the same without a header":   {"1,x,n/a\n2,y,$A\n", "", "1:n/a 2:$A"},
-		"none, but a name":            {"n,Passport ID\n1,\n", "", "2:"},
-		"content before a name":       {"passport,key\nC01X00T47,$A\n", "", "2:$A"},
-		"two, one with a name":        {"provider,customerPassport\n$B,$A\n", "", "2:$A"},
-		"chosen by name":              {"List,\nbuyer,seller\n$A,$B\n", " Seller", "3:$B"},
-		"chosen by number":            {"buyer,seller\n$A,$B\n", "2", "2:$B"},
-		"chosen by letter":            {"$A,$B\n", "b", "1:$B"},
-		"a row that names the column": {"name,who\nAnn,no passport\nBob,$A\n", "", "2:no passport 3:$A"},
-		"a damaged identifier":        {"did_" + strings.Repeat("b", 60) + "\n$A\n", "", "1:did_" + strings.Repeat("b", 60) + " 2:$A"},
-		"short and long rows":         {"a,passport\nx\ny,$A,z\n", "", "2: 3:$A"},
-	} {
+	tests := map[string]struct{ text, told, want string }{
+		"empty":                       {text: "", want: ""},
+		"blank":                       {text: "\ufeff\r\n \r\n", want: ""},
+		"only a header":               {text: "customer,passport\n", want: ""},
+		"a list":                      {text: "$A\n\n$B", want: "1:$A 3:$B"},
+		"a list in quotes":            {text: "\"passport\"\n\"$A\"\n", want: "2:$A"},
+		"a list with wrong lines":     {text: "x\na, b\n$A\n$B y\n$B\n", want: "1:x 2:a, b 3:$A 4:$B y 5:$B"},
+		"a list with a header":        {text: "Our passports\n\nPassport\n$A\n", want: "4:$A"},
+		"a list with a chosen header": {text: "Kunde\n$A\n", told: "kunde", want: "2:$A"},
+		"a cut identifier is a row":   {text: "did:dcann:xz:b\n$A\n", want: "1:did:dcann:xz:b 2:$A"},
+		"commas":                      {text: "n,name,passport\n1,\"Doe, J\",$A\n2,Roe,$B\n", want: "2:$A 3:$B"},
+		"semicolons, decimal commas":  {text: "sum;who\r\n1,5;$A\r\n2,5;$B\r\n", want: "2:$A 3:$B"},
+		"tabs, and CR":                {text: "name\tdid\rDoe, J\t$A\r", want: "2:$A"},
+		"bars":                        {text: "a|b\n$A|x\n", want: "2:$A"},
+		"spaces":                      {text: "$A   $D\n$B $D\n", want: "1:$A 2:$B"},
+		"the hint for Excel":          {text: "sep=^\r\na^b\r\nx^$A\r\n", want: "3:$A"},
+		"all in quotes":               {text: `"a";"b"` + "\n" + `"x ""y"";z"; "$A" `, want: "2:$A"},
+		"quotes in a cell":            {text: "a,b\n\"Big\" Joe,$A\n5\" disk,$B\n", want: "2:$A 3:$B"},
+		"lines in a cell":             {text: "a,b\n\"x\n\ny\",$A\nz,$B\n", want: "2:$A 5:$B"},
+		"a title":                     {text: "Passport list;;\nmade;today;\n;;\nwho;name;city\n$A;x;y\n;;\n", want: "5:$A"},
+		"a title and no header":       {text: "Customers,\n1,$A\n", want: "2:$A"},
+		"an identifier in the title":  {text: "Vault,$B,\nn,name,passport\n1,x,$A\n", want: "3:$A"},
+		"first rows without one":      {text: ",name,who\n1,x,\n2,y,no passport\n3,z,$A\n", want: "2: 3:no passport 4:$A"},
+		"the same without a header":   {text: "1,x,n/a\n2,y,$A\n", want: "1:n/a 2:$A"},
+		"none, but a name":            {text: "n,Passport ID\n1,\n", want: "2:"},
+		"content before a name":       {text: "passport,key\nC01X00T47,$A\n", want: "2:$A"},
+		"two, one with a name":        {text: "provider,customerPassport\n$B,$A\n", want: "2:$A"},
+		"chosen by name":              {text: "List,\nbuyer,seller\n$A,$B\n", told: " Seller", want: "3:$B"},
+		"chosen by number":            {text: "buyer,seller\n$A,$B\n", told: "2", want: "2:$B"},
+		"chosen by letter":            {text: "$A,$B\n", told: "b", want: "1:$B"},
+		"a row that names the column": {text: "name,who\nAnn,no passport\nBob,$A\n", want: "2:no passport 3:$A"},
+		"a damaged identifier":        {text: "did_" + strings.Repeat("b", 60) + "\n$A\n", want: "1:did_" + strings.Repeat("b", 60) + " 2:$A"},
+		"short and long rows":         {text: "a,passport\nx\ny,$A,z\n", want: "2: 3:$A"},
+	}
+	for name, tt := range tests {
 		if got, err := keys(tt.text, tt.told); got != filled(tt.want) || err != nil {
 			t.Errorf("%s: got %s, %v, want %s", name, got, err, tt.want)
 		}
@@ -77,19 +78,20 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 }
 
 func TestBadTableErrorsNameTheCause(t *testing.T) {
-	for name, tt := range map[string]struct{ text, told, want string }{
-		"a workbook":       {"PK\x03\x04\x14\x00", "", "it is a workbook"},
-		"two columns":      {"buyer,seller\n$A,$B\n", "", "the candidates are 1 (buyer), 2 (seller). Choose one with --column"},
-		"no column":        {"a,b\n1,2\n", "", "no column has identifiers up to line 2"},
-		"an unknown name":  {"a,who\n1,$A\n", "whom", "expected one of 1 (a), 2 (who)"},
-		"too far right":    {"a,who\n1,$A\n", "3", "there is no such column"},
-		"a name twice":     {"who,who\n$A,$B\n", "who", "several columns have this name"},
-		"an open quote":    {"a,b\n1,$A\n\"x,$B\n3,$A\n", "", `line 3: a cell begins with a quote (") that is not closed`},
-		"in the first row": {"a,b\n\"x,$B\n3,$A\n", "", "line 2: a cell begins with a quote"},
-		"two stray quotes": {"a,b\n1,$A\n\"x,$B\n\"y,$A\n", "", "line 3: a cell begins with a quote"},
-		"an endless cell":  {"a,b\n1,$A\n\"" + strings.Repeat(strings.Repeat("x", 999)+"\n", 1100) + "\",$B\n", "", "line 3: a cell"},
-		"an endless line":  {"a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), "", "line 3 is too long"},
-	} {
+	tests := map[string]struct{ text, told, want string }{
+		"a workbook":       {text: "PK\x03\x04\x14\x00", want: "it is a workbook"},
+		"two columns":      {text: "buyer,seller\n$A,$B\n", want: "the candidates are 1 (buyer), 2 (seller). Choose one with --column"},
+		"no column":        {text: "a,b\n1,2\n", want: "no column has identifiers up to line 2"},
+		"an unknown name":  {text: "a,who\n1,$A\n", told: "whom", want: "expected one of 1 (a), 2 (who)"},
+		"too far right":    {text: "a,who\n1,$A\n", told: "3", want: "there is no such column"},
+		"a name twice":     {text: "who,who\n$A,$B\n", told: "who", want: "several columns have this name"},
+		"an open quote":    {text: "a,b\n1,$A\n\"x,$B\n3,$A\n", want: `line 3: a cell begins with a quote (") that is not closed`},
+		"in the first row": {text: "a,b\n\"x,$B\n3,$A\n", want: "line 2: a cell begins with a quote"},
+		"two stray quotes": {text: "a,b\n1,$A\n\"x,$B\n\"y,$A\n", want: "line 3: a cell begins with a quote"},
+		"an endless cell":  {text: "a,b\n1,$A\n\"" + strings.Repeat(strings.Repeat("x", 999)+"\n", 1100) + "\",$B\n", want: "line 3: a cell"},
+		"an endless line":  {text: "a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), want: "line 3 is too long"},
+	}
+	for name, tt := range tests {
 		if _, err := keys(tt.text, tt.told); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: got %v, want %s", name, err, tt.want)
 		}
@@ -105,16 +107,17 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 }
 
 func TestFindLocatesStrandColumn(t *testing.T) {
-	for _, tt := range []struct {
+	tests := []struct {
 		text, told string
 		want       int
 	}{
-		{"$A,$D\n", "", 1},
-		{"strand,did,x\npurchases,$A,'$D\n", "", 2},
-		{"did,Strand name\n$A,purchases\n", "", 1},
-		{"did,name,what\n$A,Ann,purchases\n", "what", 2},
-		{"did,name\n$A,Ann\n", "", -1},
-	} {
+		{text: "$A,$D\n", want: 1},
+		{text: "strand,did,x\npurchases,$A,'$D\n", want: 2},
+		{text: "did,Strand name\n$A,purchases\n", want: 1},
+		{text: "did,name,what\n$A,Ann,purchases\n", told: "what", want: 2},
+		{text: "did,name\n$A,Ann\n", want: -1},
+	}
+	for _, tt := range tests {
 		table, err := Open(strings.NewReader(filled(tt.text)), Identifiers(""))
 		if err != nil {
 			t.Fatal(err)

@@ -17,7 +17,8 @@ func TestAsTextVectors(t *testing.T) {
 	}
 
 	for _, vector := range vectors {
-		cell, want := vector[0], vector[1]
+		cell := vector[0]
+		want := vector[1]
 		if got := AsText(cell, ','); got != want {
 			t.Errorf("%q: got %q, want %q", cell, got, want)
 		}

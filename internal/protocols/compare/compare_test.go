@@ -99,7 +99,8 @@ func TestPeriodAtUsesUTC(t *testing.T) {
 
 func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 	_, table := load(t)
-	key, id := testkit.Key(), registry.NewID("xz", registry.OpIDOf([32]byte{1}))
+	key := testkit.Key()
+	id := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
 	record := &registry.Record{Keys: []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}}
 	text := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: key}))
 	if got, err := table.VerifyTable(text+"\n", id, record); err != nil || !reflect.DeepEqual(got, table) {
@@ -148,7 +149,10 @@ type biased struct{ io.ByteReader }
 
 func (b biased) ReadByte() (byte, error) {
 	next := func() byte { return rogue.Must(b.ByteReader.ReadByte()) }
-	fair, one, two, three := next(), next(), next(), next()
+	fair := next()
+	one := next()
+	two := next()
+	three := next()
 	return fair | one&two&three, nil
 }
 
@@ -164,18 +168,20 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 		}
 		return chiSquare(counts)
 	}
-	same, normal := func(k int64) int64 { return k }, rand.New(rand.NewPCG(1, 2))
+	same := func(k int64) int64 { return k }
+	normal := rand.New(rand.NewPCG(1, 2))
 	if got := draw(coins(1), same); got > limit {
 		t.Errorf("χ² is %.1f, want at most %v", got, limit)
 	}
 
 	// The same statistic must reject distributions that are slightly wrong.
-	for name, got := range map[string]float64{
+	tests := map[string]float64{
 		"a biased coin":        draw(biased{coins(1)}, same),
 		"a tail that is cut":   draw(coins(1), func(k int64) int64 { return min(max(k, -11), 11) }),
 		"no negative counts":   draw(coins(1), func(k int64) int64 { return max(k, 0) }),
 		"rounded real Laplace": draw(coins(1), func(int64) int64 { return int64(math.Round((normal.ExpFloat64() - normal.ExpFloat64()) / math.Ln2)) }),
-	} {
+	}
+	for name, got := range tests {
 		if got <= limit {
 			t.Errorf("%s passes with χ² = %.1f, want more than %v", name, got, limit)
 		}
@@ -196,7 +202,8 @@ func TestNoiseIsUnbounded(t *testing.T) {
 // TestRankIntervalContainsTrueRank checks the promise of Low and High: they hold for all of a range, 19 times in 20.
 func TestRankIntervalContainsTrueRank(t *testing.T) {
 	_, table := load(t)
-	flips, misses := coins(2), 0
+	flips := coins(2)
+	misses := 0
 	const rounds = 4000
 	for range rounds {
 		table.Counts = slices.Repeat([]int64{2, 6, 10, 5, 2}, 12)

@@ -161,7 +161,10 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{sites: map[string]site{}}
 		for i := range 100 {
-			w.set(fmt.Sprintf("hangs%d.example", i), func(r *http.Request) (int, io.Reader) { <-r.Context().Done(); return 0, nil })
+			w.set(fmt.Sprintf("hangs%d.example", i), func(r *http.Request) (int, io.Reader) {
+				<-r.Context().Done()
+				return 0, nil
+			})
 		}
 		var dripped time.Duration
 		w.set("drips.example", func(r *http.Request) (int, io.Reader) {
@@ -199,7 +202,8 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const day, round = 24 * time.Hour, time.Minute + time.Second
 		w := &world{sites: map[string]site{}}
-		a, b := serving(200, line("a.example", "a", day)), serving(200, line("b.example", "b", day))
+		a := serving(200, line("a.example", "a", day))
+		b := serving(200, line("b.example", "b", day))
 		w.set("a.example", serving(200, line("a.example", "a", day)+line("a.example", "short", 30*time.Second)))
 		w.set("b.example", b)
 		expect := collecting(t, w)

@@ -41,7 +41,8 @@ func TestMatchingVectors(t *testing.T) {
 	var all []Listed
 	for _, v := range slices.Backward(vectors.Rank.Offers) {
 		o := &grant.Offer{Listing: grant.Listing{ID: v.ID, Title: v.Title, Tags: v.Tags}}
-		o.Life, o.Consideration = v.Life, v.Gives
+		o.Life = v.Life
+		o.Consideration = v.Gives
 		all = append(all, Listed{Offer: o})
 	}
 	ranked := Rank(all, vectors.Rank.Tags, vectors.Rank.Wishes, must(time.Parse(time.DateOnly, vectors.Rank.Today)))
@@ -58,12 +59,13 @@ func TestMatchingVectors(t *testing.T) {
 func TestNewWishParsesTextAndDate(t *testing.T) {
 	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
 	type input struct{ text, until string }
-	for typed, want := range map[input]string{
+	tests := map[input]string{
 		{" a  bicycle, until March", ""}: "2028-03-31", {"a bicycle", "nov"}: "2027-11-30", {"a bicycle", "2028-2"}: "2028-02-29",
 		{"a bicycle", "2027-11-20"}: "2027-11-20", {"a bicycle", "May 2030"}: "2030-05-31", {"a bicycle", ""}: "",
 		{"a bicycle", "2027-11-19"}: "refused", {"a bicycle", "soon"}: "refused", {"a new", ""}: "refused",
 		{"bicycle\x1b[2J", ""}: "refused", {strings.Repeat("x", 101), ""}: "refused",
-	} {
+	}
+	for typed, want := range tests {
 		got, err := NewWish(typed.text, typed.until, today)
 		if (err != nil) != (want == "refused") || err == nil && got != (Wish{"a bicycle", want}) {
 			t.Errorf("%q: got %v, %v, want %s", typed, got, err, want)

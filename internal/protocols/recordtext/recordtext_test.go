@@ -25,7 +25,8 @@ func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got, record map[string]any
-	_, _ = json.Unmarshal([]byte(out.String()), &got), json.Unmarshal([]byte(posing), &record)
+	_ = json.Unmarshal([]byte(out.String()), &got)
+	_ = json.Unmarshal([]byte(posing), &record)
 	want := map[string]any{"record": record, "source": "amazon", "file": posingFile.Name, "signature": "none"}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)

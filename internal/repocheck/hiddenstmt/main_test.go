@@ -7,7 +7,7 @@ import (
 )
 
 func TestHiddenStatements(t *testing.T) {
-	for statement, want := range map[string]int{
+	tests := map[string]int{
 		"if ok {}":                           0,
 		"if err := f(); err != nil {}":       0,
 		"if n, err = f(); err != nil {}":     0,
@@ -18,7 +18,8 @@ func TestHiddenStatements(t *testing.T) {
 		"if ok {} else if f(); ok {}":        1,
 		"go func() { if c <- 1; ok {} }()":   1,
 		"if f(); ok { if a = 1; b > 0 {} } ": 2,
-	} {
+	}
+	for statement, want := range tests {
 		file, err := parser.ParseFile(token.NewFileSet(), "p.go", "package p; func _() {"+statement+"}", 0)
 		if err != nil {
 			t.Fatal(err)

@@ -32,7 +32,10 @@ func wrote(client, call, ret, n int) Event {
 // lost is a submission of operation n that never returned, so its outcome is unknown.
 func lost(client, call, n int) Event {
 	e := wrote(client, call, 0, n)
-	e.Return, e.Outcome, e.Position, e.Index = Open, Unknown, 0, 0
+	e.Return = Open
+	e.Outcome = Unknown
+	e.Position = 0
+	e.Index = 0
 	return e
 }
 
@@ -46,10 +49,12 @@ func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event
 func saw(client, call, ret, n int, level wire.Consistency) Event {
 	e := Event{Client: client, Node: "n3", Call: ms(call), Return: ms(ret), Action: Read, Level: level, Outcome: OK, Head: opID(n)}
 	if n == 0 {
-		e.Outcome, e.Refusal = Refused, registry.NotFound
+		e.Outcome = Refused
+		e.Refusal = registry.NotFound
 		return e
 	}
-	e.Seq, e.Position = uint64(n-1), uint64(n)
+	e.Seq = uint64(n - 1)
+	e.Position = uint64(n)
 	return e
 }
 
@@ -67,7 +72,7 @@ const (
 
 func TestJudgeClassifiesHistories(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
+	tests := []struct {
 		name   string
 		events []Event
 		want   []Fault
@@ -102,15 +107,22 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 
 		// Violations of the weaker read levels.
 		{"own write vanished", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2),
-			with(saw(1, 4, 5, 1, stale), func(e *Event) { e.MinIndex, e.Staleness = 20, time.Minute })}, []Fault{OwnWriteGone}},
+			with(saw(1, 4, 5, 1, stale), func(e *Event) {
+				e.MinIndex = 20
+				e.Staleness = time.Minute
+			})}, []Fault{OwnWriteGone}},
 		{"own record vanished", []Event{wrote(1, 0, 1, 1),
-			with(saw(1, 4, 5, 0, bounded), func(e *Event) { e.MinIndex, e.Staleness = 10, time.Second })}, []Fault{OwnWriteGone}},
+			with(saw(1, 4, 5, 0, bounded), func(e *Event) {
+				e.MinIndex = 10
+				e.Staleness = time.Second
+			})}, []Fault{OwnWriteGone}},
 		{"staler than it says", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2),
 			with(saw(2, 2500, 2501, 1, bounded), func(e *Event) { e.Staleness = 2 * time.Second })}, []Fault{Staler}},
 		{"bounded and too old", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = 6 * time.Second })}, []Fault{TooStale}},
 		{"bounded on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = UnknownStaleness })}, []Fault{TooStale}},
 		{"not a word of staleness", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, stale), func(e *Event) { e.Staleness = NoStaleness })}, []Fault{TooStale}},
-	} {
+	}
+	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			s := &Subject{ID: "did:dcann:xa:b", Events: tc.events}
@@ -137,7 +149,7 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 // would not end.
 func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
+	tests := []struct {
 		name string
 		last int
 		want []Fault
@@ -145,7 +157,8 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 		{"one of them took effect", 102, nil},
 		{"none did", 1, nil},
 		{"one that was never sent", 200, []Fault{StaleRead}},
-	} {
+	}
+	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			events := []Event{wrote(1, 0, 1, 1)}
@@ -158,7 +171,10 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 			if tc.last > 1 {
 				read.Seq = 1
 			}
-			v := Judge(&Subject{Events: append(events, read, with(read, func(e *Event) { e.Call, e.Return = ms(902), ms(903) }))}, 5*time.Second)
+			v := Judge(&Subject{Events: append(events, read, with(read, func(e *Event) {
+				e.Call = ms(902)
+				e.Return = ms(903)
+			}))}, 5*time.Second)
 			var got []Fault
 			for _, violation := range v.Violations {
 				got = append(got, violation.Kind)
@@ -175,7 +191,7 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	t.Parallel()
 	one := &Subject{ID: "one", Events: []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
-	for _, tc := range []struct {
+	tests := []struct {
 		name  string
 		other Event
 		want  int
@@ -184,7 +200,8 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 		{"the same at the same place", wrote(2, 9, 10, 1), 0},
 		{"the same elsewhere", with(wrote(2, 9, 10, 1), func(e *Event) { e.Position = 5 }), 1},
 		{"another at the same place", with(saw(2, 9, 10, 4, stale), func(e *Event) { e.Position = 1 }), 1},
-	} {
+	}
+	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			var l Ledger
@@ -207,7 +224,8 @@ func TestTimelyBoundsRegistryTime(t *testing.T) {
 		wrote(2, 19_000, 20_000, 1), lost(1, 10_000, 1), wrote(1, 12_000, 13_000, 1), lost(3, 1_000, 2),
 	}}
 	for i := range s.Events { // the clock of the clients' machine was put forward
-		s.Events[i].Call, s.Events[i].Skew = s.Events[i].Call-ms(500), ms(500)
+		s.Events[i].Call = s.Events[i].Call - ms(500)
+		s.Events[i].Skew = ms(500)
 		if s.Events[i].Return != Open {
 			s.Events[i].Return -= ms(500)
 		}

@@ -39,7 +39,8 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 			}
 			defer r.Close()
 			cmd := exec.Command(os.Args[0], "-test.run", "^TestDescendantsEndWithTheTest$")
-			cmd.Env, cmd.ExtraFiles = append(os.Environ(), "PROC_TEST_END="+how), []*os.File{w}
+			cmd.Env = append(os.Environ(), "PROC_TEST_END="+how)
+			cmd.ExtraFiles = []*os.File{w}
 			stdin, err := cmd.StdinPipe()
 			if err != nil {
 				t.Fatal(err)

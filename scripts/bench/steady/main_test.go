@@ -8,12 +8,13 @@ import (
 )
 
 func TestUntilSteadyRepeatsWhileProcessorTimeRises(t *testing.T) {
-	for _, costs := range [][]time.Duration{
+	tests := [][]time.Duration{
 		{100, 105},
 		{100, 90},
 		{100, 150, 200, 210},
 		{100, 200, 300, 400, 500}, // never steady
-	} {
+	}
+	for _, costs := range tests {
 		ran := 0
 		got, err := untilSteady(func() (measure.Cost, error) {
 			ran++

@@ -20,7 +20,8 @@ import (
 func TestResponsesMatchOpenAPI(t *testing.T) {
 	s := newScene(t)
 	s.accreditForPhones()
-	alice, attestor := s.buyer(s.vault), s.Attestor("telecom.example")
+	alice := s.buyer(s.vault)
+	attestor := s.Attestor("telecom.example")
 	bob := s.holder(s.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.Attest(h.Passport).Text()} })
 	permission := s.admit(bob, "shop", "files", "phone")
 	s.admit(bob, "blog", "has-phone")
@@ -121,7 +122,8 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	wide := s.holder(s.vault, func(h *holder, c *grant.Content) {
 		other := h.AddStrand(s.vault, "interests", registry.Granted, gatetest.Interest).Strand.Path
 		s.put(&holder{Passport: h.Passport, vault: s.vault, path: other}, "interests.txt", "chess")
-		c.Class, c.Paths = append(c.Class, gatetest.Interest), append(c.Paths, other)
+		c.Class = append(c.Class, gatetest.Interest)
+		c.Paths = append(c.Paths, other)
 	})
 	s.admit(wide, "shop", "files")
 	s.get(wide.at+"/files").is(200, "a.txt", "!interests")
@@ -138,14 +140,17 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 
 func TestReadsFollowMovedGrantUntilRevoked(t *testing.T) {
 	s := newScene(t)
-	h, to := s.buyer(s.vault), s.Vault(unlimited)
+	h := s.buyer(s.vault)
+	to := s.Vault(unlimited)
 	s.get(h.at+"/records/purchase").is(200, `"id":"a"`)
 
 	// The holder moves the strand to another vault.
-	h.vault, h.path = to, h.AddStrand(to, "moved", registry.Granted, gatetest.Purchases).Strand.Path
+	h.vault = to
+	h.path = h.AddStrand(to, "moved", registry.Granted, gatetest.Purchases).Strand.Path
 	s.put(h, "purchase/2020-01.own.ndjson", purchase("moved", "2020-01"))
 	c := h.grant.Successor(s.Now())
-	c.Aud, c.Paths = to.ID, []string{h.path}
+	c.Aud = to.ID
+	c.Paths = []string{h.path}
 	next := h.Give(to, c)
 	rogue.Must(h.At(s.vault).Replace(s.Context(), h.grant.Name, next))
 	s.get(h.at+"/files/purchase/2020-01.own.ndjson").is(200, "moved")

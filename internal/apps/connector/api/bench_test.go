@@ -38,7 +38,8 @@ func BenchmarkFile(b *testing.B) {
 		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(rogue.Must(url.Parse(s.vault.URL))) }})
 	defer proxy.Close()
 	read := func(address, secret string) time.Duration {
-		began, r := time.Now(), rogue.Must(http.NewRequest(http.MethodGet, address, nil))
+		began := time.Now()
+		r := rogue.Must(http.NewRequest(http.MethodGet, address, nil))
 		r.Header.Set("Authorization", "Bearer "+secret)
 		answer := rogue.Must(s.Transport.RoundTrip(r))
 		defer answer.Body.Close()
@@ -106,7 +107,8 @@ func BenchmarkExport(b *testing.B) {
 func (s *scene) readStraight(byVault map[*gatetest.Vault][]*holder) {
 	var workers sync.WaitGroup
 	for v, holders := range byVault {
-		gate, next := v.Client(), new(atomic.Int64)
+		gate := v.Client()
+		next := new(atomic.Int64)
 		for range export.Workers {
 			workers.Go(func() {
 				for i := next.Add(1); i <= int64(len(holders)); i = next.Add(1) {
@@ -132,7 +134,8 @@ func memoryGained(work func()) (most uint64) {
 		return samples[0].Value.Uint64() + samples[1].Value.Uint64()
 	}
 	runtime.GC()
-	before, stop := used(), make(chan bool)
+	before := used()
+	stop := make(chan bool)
 	defer func() { stop <- true }()
 	var peak atomic.Uint64
 	go func() {

@@ -30,7 +30,10 @@ func (s *scene) exportTo(name string) export.Config {
 func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	s := newScene(t)
 	other := s.Vault(unlimited)
-	alice, bob, revoked, late := s.buyer(s.vault), s.buyer(s.vault), s.buyer(s.vault), s.buyer(other)
+	alice := s.buyer(s.vault)
+	bob := s.buyer(s.vault)
+	revoked := s.buyer(s.vault)
+	late := s.buyer(other)
 	rogue.Must(revoked.At(s.vault).Revoke(s.Context(), revoked.grant.Name))
 	var many strings.Builder // more than the export buffers in memory
 	for i := range 600 {
@@ -127,7 +130,8 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 		}
 	}
 	narrower, stranger := config, config
-	narrower.Months.From, stranger.Secret = "2026-01", "other"
+	narrower.Months.From = "2026-01"
+	stranger.Secret = "other"
 	refused(narrower, "another export")
 	refused(stranger, "secret")
 

@@ -28,7 +28,8 @@ func (s *scene) hasFiles(h *holder, n int) {
 func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s := newScene(t)
 	h := s.buyer(s.vault)
-	to, body := h.at+"/records/purchase", "\ufeff"+purchase("c", "2021-02")+"\r\n"+purchase("d", "2021-01")
+	to := h.at + "/records/purchase"
+	body := "\ufeff" + purchase("c", "2021-02") + "\r\n" + purchase("d", "2021-01")
 	s.post(to, "", body).is(400, "Idempotency-Key")
 	s.post(to, "k", body+`{"id":"e"}`).is(400, "record 3")
 	s.post(to, "k", body+`{"id`).is(400, "record 3")
@@ -64,7 +65,9 @@ func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 	s.admit(h, "shop", "files")
 
 	// The gate stores the first request's file, and then withholds its response.
-	stored, release, done := make(chan bool), make(chan bool), make(chan bool)
+	stored := make(chan bool)
+	release := make(chan bool)
+	done := make(chan bool)
 	intercept(s.vault, "POST /"+h.path, func(_ http.ResponseWriter, r *http.Request) {
 		s.vault.Gate.ServeHTTP(httptest.NewRecorder(), r)
 		close(stored)
@@ -91,7 +94,8 @@ func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 
 func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 	s := newScene(t)
-	files, records := s.holder(s.vault, nil), s.buyer(s.vault)
+	files := s.holder(s.vault, nil)
+	records := s.buyer(s.vault)
 	blind := s.holder(s.vault, func(_ *holder, c *grant.Content) { c.Actions = []grant.Action{grant.Append} })
 	s.admit(files, "shop", "files")
 	s.admit(blind, "shop", "drop")

@@ -79,7 +79,8 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 	p.tries++
 	key := fmt.Sprint("try-", p.tries)
 	method, _, _ := strings.Cut(p.route, " ")
-	month, body := fmt.Sprintf("%d-01", 1900+p.tries), ""
+	month := fmt.Sprintf("%d-01", 1900+p.tries)
+	body := ""
 	if method == "POST" {
 		body = purchase(key, month)
 	}
@@ -122,7 +123,8 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 
 // storedOnce asks the gate for the file that an answer names. A repeated record may be in two files, and counts once.
 func (p *proxied) storedOnce(a answer, id, month string) {
-	files, named := rogue.Must(p.her.At(p.vault).Files(p.Context(), p.her.path)), false
+	files := rogue.Must(p.her.At(p.vault).Files(p.Context(), p.her.path))
+	named := false
 	for _, f := range files {
 		named = named || strings.Contains(a.body, `"`+f.Name+`"`)
 	}

@@ -76,7 +76,8 @@ func newScene(t testing.TB) *scene {
 func sceneIn(w *gatetest.World) *scene {
 	t := w.T
 	s := &scene{TB: t, World: w, contract: contract.Read(t, "openapi.yaml", template)}
-	s.vault, s.shop = s.Vault(unlimited), s.Company(nil)
+	s.vault = s.Vault(unlimited)
+	s.shop = s.Company(nil)
 	s.rows = rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { s.rows.Close() })
 	s.start()
@@ -91,7 +92,9 @@ func template(path string) string {
 	if m == nil {
 		return path
 	}
-	prefix, collection, suffix := m[1], m[2], m[3]
+	prefix := m[1]
+	collection := m[2]
+	suffix := m[3]
 	placeholders := map[string]string{"/permissions/": "{id}", "/records/": "{shape}", "/files/": "{name}"}
 	return prefix + "{did}" + collection + suffix + placeholders[collection]
 }
@@ -120,7 +123,8 @@ type holder struct {
 // holder creates a holder who has granted reading and appending. edit changes the grant, and may be nil.
 func (s *scene) holder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *holder {
 	h := &holder{Passport: s.Passport(), vault: v}
-	h.path, h.at = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path, "/v1/customers/"+string(h.ID)
+	h.path = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
+	h.at = "/v1/customers/" + string(h.ID)
 	c := s.Draft(v, s.shop, h.path)
 	c.Actions = both
 	if edit != nil {
@@ -193,7 +197,9 @@ func (s *scene) send(secret, request, body string, headers ...string) answer {
 	a := answer{Response: rogue.Must(s.Transport.RoundTrip(r)), s: s}
 	text, cut := io.ReadAll(a.Body)
 	a.Body.Close()
-	a.body, a.cut, a.Body = string(text), cut, io.NopCloser(strings.NewReader(string(text)))
+	a.body = string(text)
+	a.cut = cut
+	a.Body = io.NopCloser(strings.NewReader(string(text)))
 	if a.StatusCode != http.StatusMethodNotAllowed && !strings.Contains(a.body, "no such path") {
 		s.contract.Check(r, a.Response)
 	}

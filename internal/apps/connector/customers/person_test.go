@@ -51,7 +51,8 @@ func (h *holder) login(application, scope string, g *grant.Grant) (string, error
 // tell applies a page from the vault of g.
 func (h *holder) tell(g *grant.Grant, n customers.News) {
 	v, _, _ := h.Sources().Vault(h.Context(), g.Aud)
-	n.After, n.Next = v.Cursor, v.Cursor+"+"
+	n.After = v.Cursor
+	n.Next = v.Cursor + "+"
 	rogue.Must(0, h.Sources().Apply(h.Context(), g.Aud, n))
 }
 

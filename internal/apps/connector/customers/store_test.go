@@ -41,12 +41,13 @@ func newStore(t *testing.T) (*customers.Store, *time.Time) {
 
 func TestOpenRefusesOtherStores(t *testing.T) {
 	// Each store has one row: a key and its value.
-	for says, row := range map[string][2]string{
+	tests := map[string][2]string{
 		"not a connector's": {"gate", "x"},
 		"upgrade dcann":     {"connector", `{"format":2,"more":true}`},
 		"belongs to":        {"connector", `{"format":1,"company":"` + string(did(2)) + `"}`},
 		"damaged":           {"connector", `{"format`},
-	} {
+	}
+	for says, row := range tests {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(row[0], []byte(row[1])) }))
 		_, err := customers.Open(t.Context(), rows, nil, customers.Options{Company: did(1)})
@@ -129,11 +130,12 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 }
 
 func TestVerifyFindsUnreadableRows(t *testing.T) {
-	for _, test := range []struct{ key, value, says string }{
+	tests := []struct{ key, value, says string }{
 		{"connector", `{"format":2}`, "upgrade dcann"},
 		{"customer/shop/a", `{"permissions":7}`, `"customer" is damaged`},
 		{"job/local/a", `{"kind`, `"job" is damaged`},
-	} {
+	}
+	for _, test := range tests {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(test.key, []byte(test.value)) }))
 		if _, err := customers.Verify(t.Context(), rows); !strings.Contains(fmt.Sprint(err), test.says) {

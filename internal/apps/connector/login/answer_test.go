@@ -16,7 +16,8 @@ import (
 
 func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 	s := newScene(t)
-	b, bob := s.browser(), s.Passport()
+	b := s.browser()
+	bob := s.Passport()
 	bobs := s.give(bob, b.begin("openid email"))
 	removed := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
@@ -29,7 +30,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 			return yes(s.alice, r, nil)
 		}
 	}
-	for _, c := range []struct {
+	tests := []struct {
 		scope, refusal string
 		answer         func(*grant.Request) string
 	}{
@@ -44,7 +45,8 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		{" email", "no sign-in", func(r *grant.Request) string { return r.Approved(bobs) }},
 		{" email", "names no grant", func(r *grant.Request) string { return yes(s.alice, r, nil) }},
 		{" email address", "lacks", func(r *grant.Request) string { return yes(bob, r, bobs) }},
-	} {
+	}
+	for _, c := range tests {
 		request := b.begin("openid" + c.scope)
 		s.turnedBack(b.send(c.answer(request), nil), "access_denied", c.refusal)
 	}
@@ -79,7 +81,8 @@ func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 
 	// An answer works once, even with a copy of the cookies.
 	second := hers.begin("openid") // in another tab
-	answer, twin := yes(s.alice, own, nil), hers.twin()
+	answer = yes(s.alice, own, nil)
+	twin := hers.twin()
 	code := hers.code(answer)
 	s.says(hers.send(answer, nil), 400, "is finished")
 	s.turnedBack(twin.send(answer, nil), "access_denied", "used before")
@@ -183,7 +186,8 @@ func TestLoginSubscribesOnlyWithSubscribeScope(t *testing.T) {
 	s := newScene(t)
 	told := scope()
 	told.Actions = []grant.Action{grant.Read, grant.Subscribe}
-	s.config.Scopes["address"], s.config.Scopes["kept"] = told, scope("address")
+	s.config.Scopes["address"] = told
+	s.config.Scopes["kept"] = scope("address")
 	s.restart()
 	b := s.browser()
 	g := s.give(s.alice, b.begin("openid address"))

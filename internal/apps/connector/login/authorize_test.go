@@ -22,21 +22,22 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		s.says(b.authorize("redirect_uri", unlisted, "prompt", "none"), 400, "redirect_uri is not listed")
 	}
 	s.says(b.authorize("client_id", "nobody"), 400, "client_id is not")
-	for _, c := range []struct{ parameter, value, wantError, wantText string }{
-		{"code_challenge", "", "invalid_request", "PKCE"},
-		{"code_challenge_method", "", "invalid_request", "PKCE"},
-		{"code_challenge_method", "plain", "invalid_request", "PKCE"},
-		{"response_type", "id_token token", "unsupported_response_type", "code"},
-		{"response_mode", "fragment", "invalid_request", "query"},
-		{"request", "a.b.c", "request_not_supported", ""},
-		{"request_uri", "https://app.shop.example/request", "request_uri_not_supported", ""},
-		{"prompt", "none", "login_required", ""},
-		{"state", "the state" + strings.Repeat("x", 3000), "invalid_request", "too long"},
-		{"nonce", "\xff", "invalid_request", "ASCII"},
-		{"scope", "email", "invalid_scope", "must have openid"},
-		{"scope", "openid email kept", "invalid_scope", "email and kept differ"},
-		{"scope", "openid viewing", "unauthorized_client", "no accredited use"},
-	} {
+	tests := []struct{ parameter, value, wantError, wantText string }{
+		{parameter: "code_challenge", value: "", wantError: "invalid_request", wantText: "PKCE"},
+		{parameter: "code_challenge_method", value: "", wantError: "invalid_request", wantText: "PKCE"},
+		{parameter: "code_challenge_method", value: "plain", wantError: "invalid_request", wantText: "PKCE"},
+		{parameter: "response_type", value: "id_token token", wantError: "unsupported_response_type", wantText: "code"},
+		{parameter: "response_mode", value: "fragment", wantError: "invalid_request", wantText: "query"},
+		{parameter: "request", value: "a.b.c", wantError: "request_not_supported"},
+		{parameter: "request_uri", value: "https://app.shop.example/request", wantError: "request_uri_not_supported"},
+		{parameter: "prompt", value: "none", wantError: "login_required"},
+		{parameter: "state", value: "the state" + strings.Repeat("x", 3000), wantError: "invalid_request", wantText: "too long"},
+		{parameter: "nonce", value: "\xff", wantError: "invalid_request", wantText: "ASCII"},
+		{parameter: "scope", value: "email", wantError: "invalid_scope", wantText: "must have openid"},
+		{parameter: "scope", value: "openid email kept", wantError: "invalid_scope", wantText: "email and kept differ"},
+		{parameter: "scope", value: "openid viewing", wantError: "unauthorized_client", wantText: "no accredited use"},
+	}
+	for _, c := range tests {
 		s.turnedBack(b.authorize(c.parameter, c.value), c.wantError, c.wantText)
 	}
 	forum := b.authorize("client_id", "forum", "redirect_uri", "https://forum.shop.example/back", "scope", "openid email")
@@ -98,7 +99,7 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 func TestNewRejectsInvalidConfig(t *testing.T) {
 	s := newScene(t)
 	good := s.config
-	for want, edit := range map[string]func(*login.Config){
+	tests := map[string]func(*login.Config){
 		"url":                             func(c *login.Config) { c.Issuer = "http://shop.example" },
 		"wallet":                          func(c *login.Config) { c.Wallets = []login.Wallet{{Name: "Plain", URL: "http://wallet.example"}} },
 		"which is not defined":            func(c *login.Config) { c.Scopes = nil },
@@ -108,7 +109,8 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		"redirect URI": func(*login.Config) {
 			s.list(customers.Application{ID: "shop", RedirectURIs: []string{"http://shop.example/back"}})
 		},
-	} {
+	}
+	for want, edit := range tests {
 		s.config = good
 		edit(&s.config)
 		if _, err := login.New(s.config); err == nil || !strings.Contains(err.Error(), want) {
@@ -124,8 +126,14 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 	}
 	mobile := []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	scopes := login.Scopes{"email": scope(), "ever": scope("listening"),
-		"year":   with(scope("purchase"), func(s *login.Scope) { s.Months, s.Life = 12, 30 }),
-		"month":  with(scope("purchase"), func(s *login.Scope) { s.Months, s.Actions = 1, []grant.Action{grant.Append} }),
+		"year": with(scope("purchase"), func(s *login.Scope) {
+			s.Months = 12
+			s.Life = 30
+		}),
+		"month": with(scope("purchase"), func(s *login.Scope) {
+			s.Months = 1
+			s.Actions = []grant.Action{grant.Append}
+		}),
 		"mobile": with(scope(), func(s *login.Scope) { s.Links = mobile }),
 		"number": with(scope(), func(s *login.Scope) { s.Links = []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"x"}}} }),
 		"files":  with(scope(), func(s *login.Scope) { s.Class = []string{gatetest.Interest} }),
@@ -154,7 +162,8 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 
 func TestReturningCustomerSkipsChooser(t *testing.T) {
 	s := newScene(t)
-	b, her := s.browser(), s.Passport()
+	b := s.browser()
+	her := s.Passport()
 	signIn := func() { s.atApplication(b.send(yes(her, b.begin("openid"), nil), nil)) }
 	signIn()
 	to := b.authorize().Header.Get("Location")
@@ -178,10 +187,11 @@ func TestChooserNamesEachWalletInWords(t *testing.T) {
 
 	b := s.browser()
 	b.choose(b.authorize(), "typed.example")
-	for language, names := range map[string][]string{
+	tests := map[string][]string{
 		"en": {"First", "Wallet that this site suggests", "Your own wallet"},
 		"de": {"First", "Von dieser Website empfohlene Wallet", "Ihre eigene Wallet"},
-	} {
+	}
+	for language, names := range tests {
 		page := b.authorize("ui_locales", language)
 		for _, name := range names {
 			s.says(page, 200, "<strong>"+name+"</strong>")

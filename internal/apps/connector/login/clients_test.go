@@ -26,7 +26,7 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 	// Overrides for authorize: nonce removes PKCE, and state also removes the nonce.
 	nonce := []string{"code_challenge", "", "code_challenge_method", ""}
 	state := append([]string{"nonce", ""}, nonce...)
-	for _, c := range []struct {
+	tests := []struct {
 		require customers.Binding
 		sends   []string
 		refusal string
@@ -34,7 +34,8 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 		{"", nonce, "'require: nonce'"}, {"pkce", state, "'require: state'"}, {"nonce", state, "'require: state'"},
 		{"nonce", nonce, ""}, {"state", nonce, ""}, {"state", state, ""},
 		{"state", []string{"code_challenge_method", "plain"}, "S256"}, {"state", []string{"code_challenge", ""}, "S256"},
-	} {
+	}
+	for _, c := range tests {
 		s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback}, Require: c.require})
 		s.restart()
 		if c.refusal != "" {

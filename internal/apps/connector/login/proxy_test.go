@@ -23,12 +23,13 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 		b.header.Set("Sec-Purpose", h.purpose)
 	}
 	answer := yes(s.alice, b.begin("openid"), nil)
-	for _, request := range []fetchHeaders{
+	tests := []fetchHeaders{
 		{dest: "image", mode: "no-cors"},
 		{dest: "empty", mode: "cors"},
 		{dest: "iframe", mode: "navigate"},
 		{dest: "document", mode: "navigate", purpose: "prefetch;prerender"},
-	} {
+	}
+	for _, request := range tests {
 		as(request)
 		for _, r := range []reply{b.authorize(), b.send(answer, nil)} {
 			s.says(r, 403, "in the background")
@@ -56,7 +57,8 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 	s := newScene(t)
 	long := func(url string) string { return url + strings.Repeat("/", grant.MaxURL-len(url)) }
-	back, hers := long("https://shop.example/back"), long(wallet)
+	back := long("https://shop.example/back")
+	hers := long(wallet)
 	s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback, back}})
 	s.restart()
 	b := s.browser()
@@ -76,7 +78,8 @@ func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 		return to
 	}
 	for _, size := range []struct{ state, nonce int }{{1499, 1}, {1, 1499}, {750, 750}} {
-		state, nonce := strings.Repeat("/", size.state), strings.Repeat("/", size.nonce)
+		state := strings.Repeat("/", size.state)
+		nonce := strings.Repeat("/", size.nonce)
 		for _, address := range []string{hers, wallet} {
 			page := b.authorize("redirect_uri", back, "state", state, "nonce", nonce, "prompt", "select_account")
 			next(page)

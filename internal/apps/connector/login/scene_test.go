@@ -121,7 +121,8 @@ func (s *scene) list(applications ...customers.Application) {
 
 // restart goes on with another provider on the same store.
 func (s *scene) restart() {
-	s.provider, s.mux = rogue.Must(login.New(s.config)), http.NewServeMux()
+	s.provider = rogue.Must(login.New(s.config))
+	s.mux = http.NewServeMux()
 	s.provider.Mount(s.mux)
 }
 
@@ -141,7 +142,9 @@ func (r reply) json() (v map[string]any) {
 // RoundTrip lets a client reach the provider, from this machine unless the request says otherwise.
 func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	in := httptest.NewRequest(r.Method, r.URL.String(), r.Body)
-	in.Header, in.Host, in.RemoteAddr = r.Header, "localhost", "127.0.0.1:1"
+	in.Header = r.Header
+	in.Host = "localhost"
+	in.RemoteAddr = "127.0.0.1:1"
 	if r.RemoteAddr != "" {
 		in.RemoteAddr = r.RemoteAddr
 	}
@@ -166,7 +169,8 @@ func (s *scene) browser() *browser {
 // send posts the form, or gets the address if that is nil.
 func (b *browser) send(address string, form url.Values) reply {
 	r := rogue.Must(http.NewRequest("GET", address, strings.NewReader(form.Encode())))
-	r.Header, r.RemoteAddr = b.header.Clone(), b.address
+	r.Header = b.header.Clone()
+	r.RemoteAddr = b.address
 	if form != nil {
 		r.Method = "POST"
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -178,7 +182,8 @@ func (b *browser) send(address string, form url.Values) reply {
 
 // twin returns a browser with the cookies that this one has now.
 func (b *browser) twin() *browser {
-	twin, site := b.browser(), rogue.Must(url.Parse("https://shop.example/"))
+	twin := b.browser()
+	site := rogue.Must(url.Parse("https://shop.example/"))
 	twin.client.Jar.SetCookies(site, b.client.Jar.Cookies(site))
 	return twin
 }

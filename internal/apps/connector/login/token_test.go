@@ -155,7 +155,8 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	}
 
 	// A code lasts a minute, and an access token an hour.
-	code, tokens = s.signIn(), s.redeem(s.signIn()).json()
+	code = s.signIn()
+	tokens = s.redeem(s.signIn()).json()
 	s.wait(62 * time.Second)
 	s.says(s.redeem(code), 400, "expired")
 	s.says(s.userinfo(tokens["access_token"]), 200, "sub")
@@ -197,8 +198,10 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 
 	// Begin 20 minutes before a rotation.
 	s.wait(keyPeriod - time.Duration(s.began.UnixNano())%keyPeriod - 20*time.Minute)
-	first, b := published(), s.browser()
-	old, request := s.redeem(s.signIn()).json(), b.begin("openid")
+	first := published()
+	b := s.browser()
+	old := s.redeem(s.signIn()).json()
+	request := b.begin("openid")
 
 	s.wait(30 * time.Minute)
 	second := published()

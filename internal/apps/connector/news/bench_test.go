@@ -46,7 +46,8 @@ func revocations(b *testing.B, others int) {
 	s.fill(others, vaults)
 	s.Refresh()
 	s.start()
-	holders, sessions := make([]*holder, b.N), make([]*vault.Session, b.N)
+	holders := make([]*holder, b.N)
+	sessions := make([]*vault.Session, b.N)
 	for i := range holders {
 		holders[i] = s.admit("shop", s.give(vaults[i%len(vaults)]))
 	}
@@ -57,7 +58,8 @@ func revocations(b *testing.B, others int) {
 	s.Pass(11 * time.Second)
 	s.settle()
 
-	began, pace := map[registry.ID]time.Time{}, time.NewTicker(time.Second/20)
+	began := map[registry.ID]time.Time{}
+	pace := time.NewTicker(time.Second / 20)
 	defer pace.Stop()
 	var revoking sync.WaitGroup
 	for i, h := range holders {
@@ -96,7 +98,8 @@ func (s *scene) fill(n int, vaults []*gatetest.Vault) {
 		writers.Go(func() {
 			for i := first; i < n; i += width {
 				g := model
-				g.Iss, g.Aud = registry.ID(fmt.Sprintf("did:dcann:xz:%056d", i)), vaults[i%len(vaults)].ID
+				g.Iss = registry.ID(fmt.Sprintf("did:dcann:xz:%056d", i))
+				g.Aud = vaults[i%len(vaults)].ID
 				g.Name = grant.Name(fmt.Sprintf("%056d", i))
 				rogue.Must(store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: &g}))
 			}

@@ -65,7 +65,8 @@ func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
 func TestNoticeFloodIsRateLimited(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
-		h, stranger := s.customer(s.vault), s.Passport().ID
+		h := s.customer(s.vault)
+		stranger := s.Passport().ID
 		s.drain(s.vault)
 		time.Sleep(time.Minute) // pending jobs finish, and the rate limits refill
 		requests := count(s.vault)
@@ -77,7 +78,8 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 				t.Fatalf("the notice of a known vault got %d, want 202", got)
 			}
 		}
-		asked, lookups := int(requests.Load()), s.Lookups(stranger)
+		asked := int(requests.Load())
+		lookups := s.Lookups(stranger)
 		if asked > 12+2*seconds || lookups > 10+seconds {
 			t.Errorf("in %d s the vault got %d requests, and the registry %d, want at most %d and %d", seconds, asked, lookups, 12+2*seconds, 10+seconds)
 		}
@@ -99,10 +101,13 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 		s.revoke(h)
 		s.expect(h, "granted", "revoked")
 
-		requests, began, before := count(s.vault), time.Now(), s.news.Stats().Fetches
+		requests := count(s.vault)
+		began := time.Now()
+		before := s.news.Stats().Fetches
 		testkit.Eventually(t, "ten polls", func() bool { return s.news.Stats().Fetches >= before+10 })
 		s.stop()
-		fetches, intervals := int64(s.news.Stats().Fetches-before), int64(time.Since(began)/s.poll)
+		fetches := int64(s.news.Stats().Fetches - before)
+		intervals := int64(time.Since(began) / s.poll)
 		if requests.Load() > fetches+1 || fetches > intervals+2 {
 			t.Errorf("got %d requests and %d fetches in %d intervals, want about one of each per interval", requests.Load(), fetches, intervals)
 		}
@@ -146,7 +151,8 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
-		paused, revoked := s.customer(s.vault, subscribe), s.customer(s.vault)
+		paused := s.customer(s.vault, subscribe)
+		revoked := s.customer(s.vault)
 		var backup bytes.Buffer
 		rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
 		lost := s.customer(s.vault)
@@ -204,8 +210,14 @@ type spyTx struct {
 	wrote bool
 }
 
-func (s *spyTx) Put(key string, value []byte) error { s.wrote = true; return s.Tx.Put(key, value) }
-func (s *spyTx) Delete(key string) error            { s.wrote = true; return s.Tx.Delete(key) }
+func (s *spyTx) Put(key string, value []byte) error {
+	s.wrote = true
+	return s.Tx.Put(key, value)
+}
+func (s *spyTx) Delete(key string) error {
+	s.wrote = true
+	return s.Tx.Delete(key)
+}
 
 func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {

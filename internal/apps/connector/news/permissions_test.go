@@ -59,7 +59,9 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		loginFirst := s.admit("shop", s.give(s.vault))
-		receiptFirst, revoked, unasked := s.give(s.vault), s.give(s.vault), s.give(s.vault)
+		receiptFirst := s.give(s.vault)
+		revoked := s.give(s.vault)
+		unasked := s.give(s.vault)
 		s.revoke(revoked)
 		s.drain(s.vault)
 
@@ -104,7 +106,10 @@ func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		dead, unknown := s.Vault(nil), s.Vault(nil)
-		plain, revoked, greedy, copied := s.customer(dead), s.customer(dead), s.customer(dead), s.customer(s.vault)
+		plain := s.customer(dead)
+		revoked := s.customer(dead)
+		greedy := s.customer(dead)
+		copied := s.customer(s.vault)
 		s.replace(copied, dead) // this holder later moves from an outdated copy
 		s.revoke(revoked)
 		s.drain(s.vault)
@@ -115,7 +120,8 @@ func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 		greedy.grant.Retention = 300
 		s.move(greedy, unknown)
 		s.move(revoked, unknown)
-		plain, copied = s.move(plain, unknown), s.move(copied, unknown)
+		plain = s.move(plain, unknown)
+		copied = s.move(copied, unknown)
 
 		s.notify(unknown.ID)
 		s.expect(plain, "granted", "replaced")
@@ -133,8 +139,11 @@ func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		dead, next := s.Vault(nil), s.Vault(nil)
-		plain, renewed, copied := s.customer(dead), s.customer(dead), s.customer(s.vault)
-		stays, other := s.customer(s.vault), s.customer(dead)
+		plain := s.customer(dead)
+		renewed := s.customer(dead)
+		copied := s.customer(s.vault)
+		stays := s.customer(s.vault)
+		other := s.customer(dead)
 		s.replace(copied, dead) // this holder later moves from an outdated copy
 		s.drain(s.vault)
 
@@ -203,7 +212,8 @@ func TestAcceptedOfferCreatesPermissionOnlyOnItsTerms(t *testing.T) {
 func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
-		h, short := s.customer(s.vault), s.customer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
+		h := s.customer(s.vault)
+		short := s.customer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
 		s.expect(short, "granted")
 		s.Pass(25 * time.Hour)
 		s.expect(short, "granted", "expiring")
@@ -314,7 +324,8 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		h := s.give(s.vault)
 		link := s.Attestor("telecom.example").Attest(h.Passport)
 		c := h.grant.Content
-		c.Jti, c.Links = "", []string{link.Text()}
+		c.Jti = ""
+		c.Links = []string{link.Text()}
 		h.grant = h.Give(s.vault, c)
 		s.admit("shop", h)
 		h = s.replace(h, s.Vault(nil))

@@ -77,7 +77,8 @@ func stoppedScene(t *testing.T) *scene {
 func sceneIn(w *gatetest.World) *scene {
 	t := w.T
 	s := &scene{TB: t, World: w, poll: time.Hour, feed: make(chan http.HandlerFunc)}
-	s.vault, s.shop = s.Vault(nil), s.Company(nil)
+	s.vault = s.Vault(nil)
+	s.shop = s.Company(nil)
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
 
@@ -86,10 +87,12 @@ func sceneIn(w *gatetest.World) *scene {
 		if json.UnmarshalRead(r.Body, &e) == nil {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			s.taken, s.takenAt = append(s.taken, e), append(s.takenAt, time.Now())
+			s.taken = append(s.taken, e)
+			s.takenAt = append(s.takenAt, time.Now())
 		}
 	}))
-	s.rows, s.webhook = rows, application.URL
+	s.rows = rows
+	s.webhook = application.URL
 	s.World.Fail(gatetest.Events, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case answer := <-s.feed:
@@ -117,7 +120,8 @@ func (s *scene) start() { s.connector = s.startOn(s.rows) }
 
 // startOn starts a connector on these rows.
 func (s *scene) startOn(rows storage.Rows) *connector {
-	r, log := s.Resolver(), slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	r := s.Resolver()
+	log := slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	shop := company.New(s.shop.Signer, r, company.Options{Transport: s.transport})
 	c := &connector{mux: http.NewServeMux()}
 	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{Company: s.shop.ID, Now: s.Now,
@@ -135,7 +139,11 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	var running sync.WaitGroup
 	running.Go(func() { c.news.Run(ctx) })
 	running.Go(func() { sender.Run(ctx) })
-	c.stop = func() { cancel(); running.Wait(); shop.Close() }
+	c.stop = func() {
+		cancel()
+		running.Wait()
+		shop.Close()
+	}
 	s.Cleanup(c.stop)
 	return c
 }
@@ -204,7 +212,8 @@ func (s *scene) move(h *holder, to *gatetest.Vault) *holder {
 	next := &holder{Passport: h.Passport, vault: to, permission: h.permission}
 	next.strand = h.AddStrand(to, "purchases", registry.Granted, gatetest.Purchases)
 	c := h.grant.Successor(s.Now())
-	c.Aud, c.Paths = to.ID, []string{next.strand.Strand.Path}
+	c.Aud = to.ID
+	c.Paths = []string{next.strand.Strand.Path}
 	next.grant = h.Give(to, c)
 	return next
 }
@@ -240,7 +249,9 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 		for _, e := range all {
 			_, kind, _ := strings.Cut(string(e.Type), ".")
 			if e.Data.Customer == h.ID && !seen[e.ID] {
-				got, last, seen[e.ID] = append(got, kind), e.Data, true
+				got = append(got, kind)
+				last = e.Data
+				seen[e.ID] = true
 			}
 		}
 		return got
@@ -293,7 +304,10 @@ func (s *scene) announce(id registry.ID) {
 func (s *scene) dump() string {
 	var all strings.Builder
 	rogue.Must(0, s.rows.View(s.Context(), func(r storage.Reader) error {
-		return r.Scan("", "", func(key string, value []byte) bool { fmt.Fprintf(&all, "%s %s\n", key, value); return true })
+		return r.Scan("", "", func(key string, value []byte) bool {
+			fmt.Fprintf(&all, "%s %s\n", key, value)
+			return true
+		})
 	}))
 	return all.String()
 }
@@ -301,7 +315,10 @@ func (s *scene) dump() string {
 // count counts a vault's requests from now on.
 func count(v *gatetest.Vault) *atomic.Int64 {
 	n := new(atomic.Int64)
-	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { n.Add(1); v.Gate.ServeHTTP(w, r) }))
+	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		n.Add(1)
+		v.Gate.ServeHTTP(w, r)
+	}))
 	return n
 }
 

@@ -82,26 +82,38 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 		slog.New(slog.DiscardHandler)))
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	var running sync.WaitGroup
-	defer func() { cancel(); running.Wait(); rogue.Must(0, errors.Join(n.Close(), rows.Close())) }()
+	defer func() {
+		cancel()
+		running.Wait()
+		rogue.Must(0, errors.Join(n.Close(), rows.Close()))
+	}()
 	running.Go(func() { _ = n.Run(ctx) })
 	<-n.Ready()
 	nodes := rogue.Must(client.New(n.URL(), client.Options{Retry: time.Minute}))
 	defer nodes.Close()
 	var logKey string
-	testkit.Until(t, func() (err error) { logKey, err = nodes.CheckpointKey(ctx); return err })
+	testkit.Until(t, func() (err error) {
+		logKey, err = nodes.CheckpointKey(ctx)
+		return err
+	})
 	trust := rogue.Must(resolver.Pinned(fmt.Appendf(nil, "log %s\nquorum none\n", logKey), n.URL()))
 	r := resolver.New(trust, resolver.Options{})
 	defer r.Close()
 
 	// Register a passport with two devices.
-	owner, phone, laptop := testkit.Key(), testkit.Key().Public().Multikey(), testkit.Key().Public().Multikey()
+	owner := testkit.Key()
+	phone := testkit.Key().Public().Multikey()
+	laptop := testkit.Key().Public().Multikey()
 	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{owner.Public().Multikey()}, Keys: []registry.Key{
 		{ID: "laptop", Key: laptop, Use: []registry.Use{registry.UseGrant}},
 		{ID: "phone", Key: phone, Use: []registry.Use{registry.UseGrant}}}}
 	create := rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(),
 		Record: record}.Sign(owner))
 	rogue.Must(nodes.Submit(ctx, create.Bytes()))
-	testkit.Until(t, func() error { _, err := r.Find(ctx, string(create.ID), resolver.Query{Fresh: true}); return err })
+	testkit.Until(t, func() error {
+		_, err := r.Find(ctx, string(create.ID), resolver.Query{Fresh: true})
+		return err
+	})
 
 	// Sign in with both devices.
 	shop := company.New(grant.Signer{}, r, company.Options{})

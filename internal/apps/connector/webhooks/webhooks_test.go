@@ -56,7 +56,10 @@ func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 		s.sender = rogue.Must(webhooks.New(s.store, webhooks.Config{Transport: s}))
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
-		defer func() { cancel(); running.Wait() }()
+		defer func() {
+			cancel()
+			running.Wait()
+		}()
 		running.Go(func() { s.sender.Run(ctx) })
 		test(s)
 	})
@@ -64,7 +67,8 @@ func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 
 // RoundTrip plays the application.
 func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
-	body, e := rogue.Must(io.ReadAll(r.Body)), customers.Event{}
+	body := rogue.Must(io.ReadAll(r.Body))
+	e := customers.Event{}
 	rogue.Must(0, json.Unmarshal(body, &e))
 	for _, secret := range s.secrets {
 		if err := rogue.Must(standardwebhooks.NewWebhook(secret)).Verify(body, r.Header); err != nil ||
@@ -74,7 +78,8 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	s.mu.Lock()
 	s.attempts++
-	status, retryAfter := s.status(e.Data.Customer), s.retryAfter
+	status := s.status(e.Data.Customer)
+	retryAfter := s.retryAfter
 	if status/100 == 2 {
 		s.taken = append(s.taken, e)
 	}
@@ -133,7 +138,8 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 			s.Errorf("got %d failed attempts, want at most 300 for each of 4 customers", stats.Failed)
 		}
 		s.recover()
-		taken, last := s.after(5*time.Minute+time.Second), map[registry.ID]string{}
+		taken := s.after(5*time.Minute + time.Second)
+		last := map[registry.ID]string{}
 		for _, e := range taken {
 			if e.ID <= last[e.Data.Customer] {
 				s.Errorf("%s came after %s", e.ID, last[e.Data.Customer])
@@ -189,12 +195,13 @@ func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 }
 
 func TestNewRejectsBadURLOrSecret(t *testing.T) {
-	for _, c := range []struct{ url, secret, says string }{
+	tests := []struct{ url, secret, says string }{
 		{"application.test/hook?key=hidden", webhooks.NewSecret(), "must begin with"},
 		{"http://application.test/", "", "whsec_"},
 		{"http://application.test/", "whsec_c2hvcnQ=", "24 random bytes"},
 		{"http://application.test/", "my hidden password, which is no base64", "base64"},
-	} {
+	}
+	for _, c := range tests {
 		_, err := webhooks.New(open(t, customers.Application{ID: "shop", WebhookURL: c.url, WebhookSecret: c.secret}),
 			webhooks.Config{})
 		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "hidden") {

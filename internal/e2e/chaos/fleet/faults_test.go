@@ -64,7 +64,8 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	a, b := listenIn(t, n, 0), listenIn(t, n, 1)
+	a := listenIn(t, n, 0)
+	b := listenIn(t, n, 1)
 	// UDP needs no answer, so each direction is seen by itself.
 	arrives := func(from, to net.PacketConn, word string) bool {
 		_, _ = from.WriteTo([]byte(word), to.LocalAddr())
