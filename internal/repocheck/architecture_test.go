@@ -58,6 +58,7 @@ func (rows packageRows) check(t *testing.T, packages house) {
 				lowest = max(lowest, rows.find(imported))
 			}
 		}
+
 		switch {
 		case at < 0 && lowest < 0:
 			t.Errorf("%s: add the row | `%s` | its job | above the packages that import it", architecture, name)
@@ -67,6 +68,7 @@ func (rows packageRows) check(t *testing.T, packages house) {
 			t.Errorf("%s: %s imports %s, whose row is below its own. Remove the import, or move a row", architecture, name, rows[lowest])
 		}
 	}
+
 	for at, row := range rows {
 		if !used[at] {
 			t.Errorf("%s: the row of %s covers no package. Remove it", architecture, row)
@@ -82,12 +84,14 @@ func TestDependencyTableMatchesGoMod(t *testing.T) {
 	for _, line := range regexp.MustCompile(`(?m)^\t(\S+) v\S+$`).FindAllStringSubmatch(e2e.ReadFile(t, "go.mod"), -1) {
 		required = append(required, line[1]) // indirect ones have a comment, and do not match
 	}
+
 	listed := tableNames(t, "Dependencies")
 	for _, m := range required {
 		if !slices.Contains(listed, m) {
 			t.Errorf("%s: go.mod requires %s, and the table of dependencies has no row that says what for", architecture, m)
 		}
 	}
+
 	for _, m := range listed {
 		if !slices.Contains(required, m) {
 			t.Errorf("%s: %s is in the table of dependencies, and go.mod does not require it directly", architecture, m)

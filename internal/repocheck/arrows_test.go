@@ -48,6 +48,7 @@ func TestImportsFollowPackageTable(t *testing.T) {
 	if len(packages) < 10 {
 		t.Fatalf("found %d packages, want at least 10", len(packages))
 	}
+
 	table.check(t, packages)
 	for _, name := range slices.Sorted(maps.Keys(packages)) {
 		for part := range strings.SplitSeq(name, "/") {
@@ -56,6 +57,7 @@ func TestImportsFollowPackageTable(t *testing.T) {
 			}
 		}
 	}
+
 	for _, name := range light {
 		packages.checkLight(t, name, name, map[string]bool{})
 	}
@@ -69,6 +71,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 	isHarness := func(name string) bool {
 		return below(name, "scripts") || below(name, "internal/e2e") || name == "internal/repocheck"
 	}
+
 	for name, p := range readPackages(t, e2e.Root(), func(string) bool { return true }) {
 		for _, imported := range p.imports {
 			if isHarness(imported) && !isHarness(name) {
@@ -76,6 +79,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 			}
 		}
 	}
+
 	for name, p := range readHouse(t, e2e.Root()) {
 		for _, imported := range p.imports {
 			if below(imported, kit) && !below(name, kit) && !isHarness(name) {
@@ -91,6 +95,7 @@ func (h house) checkLight(t *testing.T, root, name string, seen map[string]bool)
 	if h[name] == nil || seen[name] {
 		return
 	}
+
 	seen[name] = true
 	for _, imported := range h[name].imports {
 		for _, prefix := range heavy {
@@ -125,6 +130,7 @@ func readPackages(t *testing.T, root string, wanted func(file string) bool) hous
 		} else if !strings.HasSuffix(name, ".go") || !wanted(name) {
 			return nil
 		}
+
 		dir, err := filepath.Rel(root, filepath.Dir(file))
 		if err != nil {
 			return err
@@ -135,6 +141,7 @@ func readPackages(t *testing.T, root string, wanted func(file string) bool) hous
 		}
 		return h[name].add(file)
 	})
+
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,6 +158,7 @@ func (p *pkg) add(file string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, spec := range parsed.Imports {
 		imported, err := strconv.Unquote(spec.Path.Value)
 		if err != nil {

@@ -34,6 +34,7 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 	if len(rows) != len(released)+1 {
 		t.Fatalf("the table of CHANGELOG.md has %d rows, want %d: one for each release, and one for the next", len(rows), len(released)+1)
 	}
+
 	entries := firstGroups(`(?m)^## ([0-9.]+)$`, changelog)
 	if !slices.Equal(entries, rows) {
 		t.Errorf("CHANGELOG.md has the entries %v, want those of its table: %v", entries, rows)

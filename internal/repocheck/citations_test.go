@@ -27,6 +27,7 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 	}
 	has := map[string]bool{} // "6", and "6.3" for its rule 3
 	heads := designSection.FindAllStringSubmatchIndex(string(text), -1)
+
 	for i, head := range heads {
 		end := len(text)
 		if i+1 < len(heads) {
@@ -38,6 +39,7 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 			has[section+"."+rule[1]] = true
 		}
 	}
+
 	cited := 0
 	err = filepath.WalkDir(e2e.Root(), func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || entry.Name() == ".git") {
@@ -46,6 +48,7 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 		if err != nil || entry.IsDir() || !strings.HasSuffix(file, ".go") {
 			return err
 		}
+
 		src, err := os.ReadFile(file)
 		for _, c := range citation.FindAllStringSubmatch(string(src), -1) {
 			cited++
@@ -57,6 +60,7 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 		}
 		return err
 	})
+
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,10 +16,12 @@ func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 	if err != nil || len(files) < 5 {
 		t.Fatalf("the package has the files %v, %v, want at least 5", files, err)
 	}
+
 	importers, err := filepath.Glob("../../registry/client/js/import/*.js")
 	if err != nil || len(importers) == 0 {
 		t.Fatalf("the import has the files %v, %v, want at least 1", importers, err)
 	}
+
 	for _, file := range append(files, importers...) {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -34,6 +34,7 @@ func TestMarkdownLinksResolve(t *testing.T) {
 		documents[file] = parseDocument(string(text))
 		return err
 	})
+
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,6 +57,7 @@ func TestMarkdownLinksResolve(t *testing.T) {
 			}
 		}
 	}
+
 	if links < 20 {
 		t.Fatalf("found %d links, want those of registry/DESIGN.md and registry/FORMAT.md at least", links)
 	}

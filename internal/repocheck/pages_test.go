@@ -20,6 +20,7 @@ func TestFirstDayIsShort(t *testing.T) {
 		loop     = regexp.MustCompile(`^(for (n|member) in [\w ]+; do|done)$`)
 		single   = regexp.MustCompile("^(ssh \\S+ )?(dcann|apt-get|scp|tar|tee|systemctl|promtool) [^;&|`(]*$")
 	)
+
 	count := 0
 	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(e2e.ReadFile(t, e2e.FirstDay), -1) {
 		for line := range strings.Lines(strings.ReplaceAll(block[1], "\\\n", "")) {
@@ -33,6 +34,7 @@ func TestFirstDayIsShort(t *testing.T) {
 			}
 		}
 	}
+
 	if size := len(e2e.ReadFile(t, e2e.FirstDay)); size > 8000 {
 		t.Errorf("%s has %d bytes, want at most 8000", e2e.FirstDay, size)
 	}
@@ -103,6 +105,7 @@ func TestPagesNameNoCommits(t *testing.T) {
 	if len(releases) == 0 {
 		t.Fatal("scripts/released/commits lists no release")
 	}
+
 	for _, page := range e2e.Pages(t) {
 		if page == "docs/performance.md" {
 			continue

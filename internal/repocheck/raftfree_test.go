@@ -11,8 +11,12 @@ import (
 func TestOnlyNodesImportRaft(t *testing.T) {
 	t.Parallel()
 	packages := readHouse(t, e2e.Root())
-	for _, root := range []string{"internal/plumbing/service", "cmd/dcann/internal/watchers", "cmd/dcann/internal/zone",
-		"cmd/dcann/internal/gatecmd"} {
+	for _, root := range []string{
+		"internal/plumbing/service",
+		"cmd/dcann/internal/watchers",
+		"cmd/dcann/internal/zone",
+		"cmd/dcann/internal/gatecmd",
+	} {
 		if packages[root] == nil {
 			t.Fatalf("there is no package %s", root)
 		}

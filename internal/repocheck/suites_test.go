@@ -49,6 +49,7 @@ func TestSuitesAreListed(t *testing.T) {
 		"the functions short_NAME":   {functions, `(?m)^short_(\w+)\(\)`, planned(t, checkPlan)},
 		"the table in .ci/README.md": {table, "(?m)^\\| `([a-z-]+)` \\|", all},
 	}
+
 	for what, tc := range tests {
 		var names []string
 		for _, found := range regexp.MustCompile(tc.pattern).FindAllStringSubmatch(tc.text, -1) {
@@ -97,6 +98,7 @@ func TestUnrunTestsAreFound(t *testing.T) {
 		{"js/stray.test.mjs", "", false},
 		{"internal/e2e/browser/test/new.test.mjs", "", true},
 	}
+
 	tree := fstest.MapFS{}
 	for _, f := range files {
 		tree[f.name] = &fstest.MapFile{Data: []byte(f.text)}
@@ -150,6 +152,7 @@ func readTestFiles(t *testing.T, tree fs.FS) map[string]string {
 		tests[file] = string(text)
 		return err
 	})
+
 	if err != nil {
 		t.Fatal(err)
 	}

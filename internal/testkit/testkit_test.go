@@ -29,11 +29,13 @@ func TestPoll(t *testing.T) {
 		if late := time.Since(due); late < 0 || late > 20*time.Millisecond {
 			t.Errorf("Eventually returned %v after the condition came true, want at most 20ms", late)
 		}
+
 		began := time.Now()
 		never := func() error { return io.EOF }
 		if err := Poll(t.Context(), time.Minute, never); !errors.Is(err, io.EOF) || time.Since(began).Round(time.Second) != time.Minute {
 			t.Errorf("after %v: got %v, want the last error after a minute", time.Since(began), err)
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := Poll(ctx, time.Minute, never); !errors.Is(err, io.EOF) || !errors.Is(err, context.DeadlineExceeded) {

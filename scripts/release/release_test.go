@@ -25,6 +25,7 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 		{"tag v1.9.0", "v1.10.0", "1.10.0"},
 		{"commit --allow-empty -m second", "v1.10.1-0.20260102030405-COMMIT", "1.10.1~0.20260102030405.COMMIT"},
 	}
+
 	for _, step := range steps {
 		c := exec.Command("git", strings.Fields("-c user.name=test -c user.email=test@example.org "+step.git)...)
 		c.Dir = dir
@@ -38,11 +39,13 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 		} else if err != nil {
 			continue
 		}
+
 		got := strings.ReplaceAll(r.version+" "+packageVersion(r.version), r.commit[:12], "COMMIT")
 		if want := step.want + " " + step.inPackage; got != want {
 			t.Errorf("after git %s: got %s, want %s", step.git, got, want)
 		}
 	}
+
 	for _, version := range []string{"1.2.3", "v1.2", "v1.2.3+x", "v1.2.3 -X main.other=x"} {
 		if r := (release{version: version}); r.identify(dir) == nil {
 			t.Errorf("--version %q is accepted, want an error", version)
@@ -61,6 +64,7 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer z.Close()
+
 	if program, err := fs.ReadFile(z, "dcann.exe"); string(program) != "MZ" || len(z.File) != 2 || z.File[1].Name != "docs/cli.md" {
 		t.Errorf("%d files, and dcann.exe is %q, %v, want the program and one page", len(z.File), program, err)
 	}
@@ -85,6 +89,7 @@ func TestTarballGetsFixedModesAndOrder(t *testing.T) {
 	for _, f := range files {
 		got = append(got, fmt.Sprintf("%s %o", f.path, f.mode))
 	}
+
 	if want := []string{"package/bin/import.js 755", "package/index.js 644"}; !slices.Equal(got, want) {
 		t.Errorf("the files are %q, want %q", got, want)
 	}
@@ -99,6 +104,7 @@ func TestLinksOutsideManualPointToRepository(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	files, err := r.documents()
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +138,12 @@ func TestRoffEscapesHelpText(t *testing.T) {
 
 // The script runs with shell functions in place of the commands for users, and with its files in a temporary directory.
 func TestUpgradeKeepsTheSharedUser(t *testing.T) {
-	for users, want := range map[string]bool{"": false, "dcann": true, "dcann dcann-wallet": true, "dcann dcann-connector": false} {
+	for users, want := range map[string]bool{
+		"":                      false,
+		"dcann":                 true,
+		"dcann dcann-wallet":    true,
+		"dcann dcann-connector": false,
+	} {
 		dir := t.TempDir()
 		script := `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }; groupadd() { :; }; useradd() { :; }` + "\n" +
 			strings.NewReplacer("@USERS@", "dcann-gate dcann", "@DIRECTORIES@", "", "/etc/dcann", dir, "/run", dir).Replace(afterInstall)
@@ -142,6 +153,7 @@ func TestUpgradeKeepsTheSharedUser(t *testing.T) {
 		if err != nil {
 			t.Errorf("with the users %q: the script failed: %v\n%s", users, err, out)
 		}
+
 		_, err = os.Stat(filepath.Join(dir, "shared-user"))
 		if exists := err == nil; exists != want {
 			t.Errorf("with the users %q: shared-user exists: %t, want %t", users, exists, want)

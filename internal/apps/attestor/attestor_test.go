@@ -38,9 +38,18 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	telecom := resolver.Party(s.Resolver().Find(t.Context(), string(s.telecom.ID), resolver.Query{RecordOnly: true}))
-	want := grant.Attested{Iss: s.telecom.ID, Sub: s.alice.ID, Kind: grant.LinkMobile, Assurance: grant.AssuranceHigh, Iat: a.Iat,
-		Exp: a.Iat + 30*86400, Claims: map[string]any{"phone_number": "+33612345678"}}
+	want := grant.Attested{
+		Iss:       s.telecom.ID,
+		Sub:       s.alice.ID,
+		Kind:      grant.LinkMobile,
+		Assurance: grant.AssuranceHigh,
+		Iat:       a.Iat,
+		Exp:       a.Iat + 30*86400,
+		Claims:    map[string]any{"phone_number": "+33612345678"},
+	}
+
 	if err := a.Verify(telecom, s.alice.ID, s.Now()); err != nil {
 		t.Errorf("the attestation does not verify: %v", err)
 	}
@@ -57,6 +66,7 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 			t.Errorf("Finish with another %s: got %v, want Forbidden", name, err)
 		}
 	}
+
 	if _, err := attest.Discover(t.Context(), s.alice.ID, s.telecom.Domain, s.Transport); !errors.Is(err, registry.NotFound) {
 		t.Errorf("Discover with another identifier at the attestor's domain: got %v, want NotFound", err)
 	}
@@ -94,6 +104,7 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 		"scope=urn:dcann:link:bank":                wallet + "?error=invalid_scope",
 		"scope=urn:dcann:link:mobile&scope=openid": wallet + "?error=invalid_request",
 	}
+
 	for change, want := range tests {
 		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
 		maps.Copy(q, rogue.Must(url.ParseQuery(change)))
@@ -127,12 +138,14 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 		{claims: map[string]any{"acr": "weak"}, want: "access_denied"},
 		{claims: map[string]any{"msisdn": "none"}, want: "invalid_scope"},
 	}
+
 	for _, c := range tests {
 		s.provider.set(c.claims, c.answer)
 		if got := query(s.open(begin())); got.Get("error") != c.want || got.Has("code") {
 			t.Errorf("claims %v, redirect parameters %v: the wallet got %v, want no code and the error %q", c.claims, c.answer, got, c.want)
 		}
 	}
+
 	s.provider.set(map[string]any{"phone_number": "+33639980123", "phone_number_verified": false}, nil)
 	if got := query(s.open(begin())); !got.Has("code") {
 		t.Errorf("with an unverified number in another claim: the wallet got %v, want a code", got)
@@ -147,15 +160,18 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 		}
 		return http.ErrUseLastResponse
 	}
+
 	sentTo := func(address string) string {
 		answer := rogue.Must(his.Get(address))
 		answer.Body.Close()
 		return answer.Header.Get("Location")
 	}
+
 	callback := sentTo(begin())
 	if got := s.open(callback); got != "" || !strings.Contains(callback, attest.PathCallback) {
 		t.Errorf("%s sends another browser to %s, want no redirect", callback, got)
 	}
+
 	s.pass(16 * time.Minute)
 	if got := sentTo(callback); got != "" {
 		t.Errorf("expired login: got the redirect %q, want none", got)
@@ -181,10 +197,16 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	login := func() url.Values {
 		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
 		q.Set("code_challenge", oauth2.S256ChallengeFromVerifier(verifier))
-		return url.Values{"code": query(s.open(s.origin + attest.PathAuthorize + "?" + q.Encode()))["code"],
-			"grant_type": {"authorization_code"}, "redirect_uri": {wallet}, "code_verifier": {verifier},
-			"client_assertion_type": {vault.AssertionType}, "client_assertion": {assertion(s.alice.Auth, issuer)}}
+		return url.Values{
+			"code":                  query(s.open(s.origin + attest.PathAuthorize + "?" + q.Encode()))["code"],
+			"grant_type":            {"authorization_code"},
+			"redirect_uri":          {wallet},
+			"code_verifier":         {verifier},
+			"client_assertion_type": {vault.AssertionType},
+			"client_assertion":      {assertion(s.alice.Auth, issuer)},
+		}
 	}
+
 	expect := func(form url.Values, want string) {
 		t.Helper()
 		answer := rogue.Must(s.browser().PostForm(s.origin+attest.PathToken, form))
@@ -194,6 +216,7 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 			t.Errorf("token response: got %s with the headers %v, want %s and CORS for any origin", got, answer.Header, want)
 		}
 	}
+
 	const used = "the code is unknown, used or too old"
 	first := login()
 	expect(first, `200 {"attestation":"ey`)
@@ -212,6 +235,7 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 		{"client_assertion", assertion(s.alice.Auth, "https://vault.example/"), "expected the issuer"},
 		{"client_assertion", first.Get("client_assertion"), "used before"},
 	}
+
 	for _, c := range tests {
 		form := login()
 		wrong := maps.Clone(form)
@@ -219,6 +243,7 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 		expect(wrong, c.want)
 		expect(form, used)
 	}
+
 	expect(url.Values{"code": {strings.Repeat("x", 20_000)}}, "at most 16 KiB")
 	expect(url.Values{"code": {"x"}}, `400 {"error":"invalid_request"`)
 
@@ -238,11 +263,13 @@ func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", when, err, want)
 		}
 	}
+
 	var once sync.Once
 	s.Fail(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
 		once.Do(func() { expect("during another call", registry.Forbidden) })
 		gatetest.Down(w, r)
 	})
+
 	expect("in the outage", registry.Unavailable)
 	s.Fail(s.alice.ID, nil)
 	expect("after the outage", nil)
@@ -257,6 +284,7 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 			t.Fatalf("linking %s: got the error %v, want %v", p.ID, err, want)
 		}
 	}
+
 	second, third := s.Passport(), s.Passport()
 	expect(s.alice, nil)
 	expect(s.alice, nil)
@@ -278,6 +306,7 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	if _, err := s.link(second); !errors.Is(err, attest.AccountLinked) || !strings.Contains(err.Error(), "Log in again after") {
 		t.Fatalf("link within the recovery window: got %v, want AccountLinked with the time to retry", err)
 	}
+
 	s.pass(2 * time.Hour)
 	expect(second, nil)
 
@@ -288,6 +317,7 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 			t.Errorf("Release(%s) = %v, want %d links", who, links, want)
 		}
 	}
+
 	expect(third, nil)
 	if links := rogue.Must(s.server.Accounts.Release(string(second.ID))); len(links) != 1 {
 		t.Errorf("Release by passport = %v, want 1 link", links)

@@ -18,11 +18,13 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 		nothing = "nothing to confirm"
 		failed  = "could not verify"
 	)
+
 	var log strings.Builder // written before a login is answered
 	s := newScene(t, func(c *attestor.Config) {
 		c.Provider.RequireVerified = true
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
+
 	verified := claims{"msisdn_verified": true}
 	tests := []struct {
 		name   string
@@ -39,18 +41,32 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 		{name: "a null flag", token: claims{"msisdn_verified": nil}, want: nothing, logged: "NAME_verified"},
 		{name: "another claim's flag", token: claims{"phone_number": other, "phone_number_verified": true}, want: nothing},
 		{name: "userinfo has another number", token: verified, info: claims{"msisdn": other}, want: nothing},
-		{name: "userinfo has another number than the flag under our name", token: claims{"phone_number_verified": true},
-			info: claims{"msisdn": other}, want: nothing},
-		{name: "userinfo verifies another number", token: verified, info: claims{"msisdn": other, "msisdn_verified": true},
-			want: other},
+		{
+			name:  "userinfo has another number than the flag under our name",
+			token: claims{"phone_number_verified": true},
+			info:  claims{"msisdn": other},
+			want:  nothing,
+		},
+		{
+			name:  "userinfo verifies another number",
+			token: verified,
+			info:  claims{"msisdn": other, "msisdn_verified": true},
+			want:  other,
+		},
 		{name: "userinfo endpoint refuses", token: verified, status: 401, want: number, logged: "only from the ID token"},
 		{name: "userinfo forbids", token: verified, status: 403, info: claims{"msisdn": other}, want: number},
-		{name: "userinfo endpoint refuses, and had the number", token: claims{"msisdn": nil}, status: 401, want: failed,
-			logged: "status 401"},
+		{
+			name:   "userinfo endpoint refuses, and had the number",
+			token:  claims{"msisdn": nil},
+			status: 401,
+			want:   failed,
+			logged: "status 401",
+		},
 		{name: "userinfo is down", token: verified, status: 503, want: failed, logged: "userinfo: 503"},
 		{name: "userinfo of another", token: verified, info: claims{"sub": "other"}, want: failed, logged: "a different account"},
 		{name: "no auth_time", token: claims{"auth_time": nil}, want: "(auth_time)", logged: `ERROR msg="this OpenID Connect provider cannot be used`},
 	}
+
 	for _, c := range tests {
 		log.Reset()
 		s.provider.mu.Lock()
@@ -75,6 +91,7 @@ func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 		"no pushed_authorization_request_endpoint":         func(p *attestor.Provider) { p.Push = true },
 		"ES256, but the login provider accepts only PS256": func(p *attestor.Provider) { p.Key = newKey() },
 	}
+
 	for want, change := range tests {
 		c := s.server.Config
 		change(&c.Provider)

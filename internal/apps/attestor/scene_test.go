@@ -52,16 +52,24 @@ func newKey() *ecdsa.PrivateKey { return rogue.Must(ecdsa.GenerateKey(elliptic.P
 func newProvider(t *testing.T, now func() time.Time) *provider {
 	p := &provider{key: newKey()}
 	mux := http.NewServeMux()
-	keys := &oidctest.Server{Algorithms: []string{oidc.ES256},
-		PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: "k", Algorithm: oidc.ES256}}}
+	keys := &oidctest.Server{
+		Algorithms: []string{oidc.ES256},
+		PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: "k", Algorithm: oidc.ES256}},
+	}
 
 	mux.Handle("/", keys)
 	mux.HandleFunc("/.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		_ = json.MarshalWrite(w, map[string]any{"issuer": p.issuer, "authorization_endpoint": p.issuer + "/auth",
-			"token_endpoint": p.issuer + "/token", "userinfo_endpoint": p.issuer + "/userinfo", "jwks_uri": p.issuer + "/keys",
-			"id_token_signing_alg_values_supported":            []string{oidc.ES256},
-			"token_endpoint_auth_signing_alg_values_supported": []string{"PS256"}})
+		_ = json.MarshalWrite(w, map[string]any{
+			"issuer":                                p.issuer,
+			"authorization_endpoint":                p.issuer + "/auth",
+			"token_endpoint":                        p.issuer + "/token",
+			"userinfo_endpoint":                     p.issuer + "/userinfo",
+			"jwks_uri":                              p.issuer + "/keys",
+			"id_token_signing_alg_values_supported": []string{oidc.ES256},
+			"token_endpoint_auth_signing_alg_values_supported": []string{"PS256"},
+		})
 	})
+
 	mux.HandleFunc("/userinfo", func(w http.ResponseWriter, _ *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -70,6 +78,7 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 		w.WriteHeader(cmp.Or(p.infoStatus, http.StatusOK))
 		_ = json.MarshalWrite(w, info)
 	})
+
 	mux.HandleFunc("/auth", func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -78,22 +87,37 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 		maps.Copy(answer, p.answer)
 		http.Redirect(w, r, p.asked.Get("redirect_uri")+"?"+answer.Encode(), http.StatusSeeOther)
 	})
+
 	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) != p.asked.Get("code_challenge") {
 			t.Error("the attestor has sent a wrong verifier")
 		}
-		claims := map[string]any{"iss": p.issuer, "aud": "client", "sub": "customer-1", "nonce": p.asked.Get("nonce"),
-			"exp": 1 << 33, "acr": "strong", "msisdn": "+33 6 12 34 56 78", "given_name": "Alice", "email": "a@example.org"}
+
+		claims := map[string]any{
+			"iss":        p.issuer,
+			"aud":        "client",
+			"sub":        "customer-1",
+			"nonce":      p.asked.Get("nonce"),
+			"exp":        1 << 33,
+			"acr":        "strong",
+			"msisdn":     "+33 6 12 34 56 78",
+			"given_name": "Alice",
+			"email":      "a@example.org",
+		}
+
 		if p.asked.Get("max_age") == "0" && p.asked.Get("prompt") == "login" {
 			claims["auth_time"] = now().Unix() - 20 // its clock is behind
 		}
 		maps.Copy(claims, p.claims)
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.MarshalWrite(w, map[string]string{"access_token": "t",
-			"id_token": oidctest.SignIDToken(p.key, "k", oidc.ES256, string(rogue.Must(json.Marshal(claims))))})
+		_ = json.MarshalWrite(w, map[string]string{
+			"access_token": "t",
+			"id_token":     oidctest.SignIDToken(p.key, "k", oidc.ES256, string(rogue.Must(json.Marshal(claims)))),
+		})
 	})
+
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
 	p.issuer = server.URL
@@ -134,11 +158,26 @@ func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 	s.alice = s.Passport()
 	s.origin = attest.Origin(domain)
 
-	s.server = rogue.Must(attestor.New(attestor.Config{Signer: s.telecom.Signer, Kinds: []grant.LinkKind{grant.LinkMobile},
-		Assurance: grant.AssuranceHigh, Life: 30, Wallets: []string{wallet}, Accounts: rogue.Must(attestor.OpenAccounts(s.file)),
-		Provider: attestor.Provider{Issuer: s.provider.issuer, ClientID: "client", Client: &http.Client{Transport: s.Transport},
-			Levels: []string{"strong"}, Names: map[string]string{"phone_number": "msisdn"}},
-		Resolver: s.Resolver(), Log: slog.New(slog.DiscardHandler), Now: s.Now, OnLogin: func(result string) { s.result.Store(result) }}))
+	s.server = rogue.Must(attestor.New(attestor.Config{
+		Signer:    s.telecom.Signer,
+		Kinds:     []grant.LinkKind{grant.LinkMobile},
+		Assurance: grant.AssuranceHigh,
+		Life:      30,
+		Wallets:   []string{wallet},
+		Accounts:  rogue.Must(attestor.OpenAccounts(s.file)),
+		Provider: attestor.Provider{
+			Issuer:   s.provider.issuer,
+			ClientID: "client",
+			Client:   &http.Client{Transport: s.Transport},
+			Levels:   []string{"strong"},
+			Names:    map[string]string{"phone_number": "msisdn"},
+		},
+		Resolver: s.Resolver(),
+		Log:      slog.New(slog.DiscardHandler),
+		Now:      s.Now,
+		OnLogin:  func(result string) { s.result.Store(result) },
+	}))
+
 	for _, change := range changes {
 		change(&s.server.Config)
 	}
@@ -147,6 +186,7 @@ func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 		w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat))
 		s.server.ServeHTTP(w, r)
 	})
+
 	site.Start()
 	t.Cleanup(site.Close)
 
@@ -163,13 +203,16 @@ func (s *scene) pass(d time.Duration) {
 
 // browser follows redirects to the attestor and its provider, and to nowhere else.
 func (s *scene) browser() *http.Client {
-	return &http.Client{Transport: s.Transport, Jar: rogue.Must(cookiejar.New(nil)),
+	return &http.Client{
+		Transport: s.Transport,
+		Jar:       rogue.Must(cookiejar.New(nil)),
 		CheckRedirect: func(r *http.Request, _ []*http.Request) error {
 			if at := "http://" + r.URL.Host; at != s.origin && at != s.provider.issuer {
 				return http.ErrUseLastResponse
 			}
 			return nil
-		}}
+		},
+	}
 }
 
 // open returns where a new browser is sent in the end, or "" if it is shown a page.

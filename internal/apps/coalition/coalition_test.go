@@ -47,10 +47,12 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 		if s.served() != "" {
 			t.Fatal("there is a table before the end of the period")
 		}
+
 		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, Doubled: 1, WrongTerms: 1, Refused: 1})
 		if got := s.exact(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
 			t.Errorf("got the cells %v, want [0 1 0 0 0 1]", got)
 		}
+
 		q := rogue.Must(compare.ParseQuestions(s.get(compare.PathQuestions).Body.Bytes()))
 		if table, err := q.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record); err != nil || table.Period != "2027-01" {
 			t.Errorf("VerifyTable = %+v, %v, want the table of 2027-01", table, err)
@@ -93,10 +95,12 @@ func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 				once.Do(func() { rogue.Must(bob.At(s.vault).Revoke(t.Context(), second.Name)) })
 			}
 		}))
+
 		s.nextPeriod(map[Outcome]int{Ended: 1})
 		if gates := s.Status().Gates; len(gates) != 0 {
 			t.Errorf("after both revocations: got the gates %v, want none", gates)
 		}
+
 		before := s.Status().Published
 		s.now = s.Status().Due
 		if err := s.PollNow(t.Context()); err != nil || !s.Status().Polled.Equal(s.now) || s.Status().Published != before {
@@ -120,11 +124,17 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 		// It learns of the third vault from the redirect of a member who joins.
 		_, g := s.member(third, answer(1, 2))
 		link := s.request().Approved(g)
-		for address, want := range map[string]int{link: 200, link + "x": 400, pathJoined: 400, pathJoined + "?error=access_denied": 200} {
+		for address, want := range map[string]int{
+			link:                                200,
+			link + "x":                          400,
+			pathJoined:                          400,
+			pathJoined + "?error=access_denied": 200,
+		} {
 			if got := s.get(address); got.Code != want {
 				t.Errorf("GET %s: got %d %s, want %d", address, got.Code, got.Body, want)
 			}
 		}
+
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 		if got, gates := s.exact(), s.Status().Gates; !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) || gates[s.vault.ID].Members != 0 {
@@ -155,6 +165,7 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 			}
 			p.Give(s.vault, c)
 		}
+
 		suspended.Accredit(registry.OrgSuspended, 1)
 		s.nextPeriod(map[Outcome]int{Counted: 1, WrongTerms: 1, Refused: 1})
 	})
@@ -238,17 +249,20 @@ func TestPeriodHasOneTable(t *testing.T) {
 				t.Fatalf("second Publish at %s: got %v, want Conflict", at, err)
 			}
 		}
+
 		s.now = s.now.AddDate(0, 0, 15)
 		s.must(s.Step(t.Context()))
 		if s.served() != first {
 			t.Error("the end of a period that was published early has a table of its own")
 		}
+
 		s.now = s.now.AddDate(0, 3, 0) // the server was off
 		s.must(s.Step(t.Context()))
 		s.must(s.Step(t.Context()))
 		if got := s.Status(); got.Published != "2027-04" || got.Next != "2027-05" {
 			t.Errorf("after three months of downtime: got the status %+v, want 2027-04 published and 2027-05 next", got)
 		}
+
 		s.config.Questions.Every = "quarter" // which overlaps April
 		s.must(s.restart(nil))
 		if got := s.Status(); got.Next != "2027-Q3" || s.served() != "" {
@@ -274,12 +288,14 @@ func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
 		d.ended = d.ended || *d.left < 0
 		return d.ended
 	}
+
 	err := d.Rows.Update(ctx, func(t storage.Tx) error {
 		if err := fn(t); err != nil || !dies() {
 			return err
 		}
 		return errDied
 	})
+
 	if err == nil && dies() {
 		return errDied
 	}
@@ -301,12 +317,14 @@ func TestCrashNeverShowsTwoTables(t *testing.T) {
 			s.must(s.restart(func(rows storage.Rows) storage.Rows { return &dying{Rows: rows, left: &left, look: look} }))
 			period := s.Status().Next
 			died = errors.Is(s.Step(t.Context()), errDied)
+
 			for range 2 {
 				look()
 				s.must(s.restart(nil))
 				look()
 				s.must(s.Step(t.Context()))
 			}
+
 			look()
 			delete(seen, before)
 			if len(seen) != 1 || s.Status().Published != period {

@@ -30,6 +30,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 			s.must(os.WriteFile(s.file, backup, 0o600))
 			s.must(s.restart(nil))
 		}
+
 		s.nextPeriod(nil)
 		restore()
 		s.must(s.Step(t.Context()))
@@ -44,6 +45,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 		backup = nil
 		restore()
 		s.now = s.Status().Due
+
 		for range 2 {
 			if s.Step(t.Context()) == nil || s.served() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
 				t.Fatalf("with an empty directory: got the status %+v, want no table and the advice to publish by hand", s.Status())
@@ -51,6 +53,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 			s.now = s.now.Add(s.Wait)
 			s.must(s.restart(nil))
 		}
+
 		rogue.Must(s.Publish(t.Context(), false))
 		s.nextPeriod(nil)
 	})
@@ -121,6 +124,7 @@ func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 		away.Serve(http.HandlerFunc(gatetest.Down))
 		gateDown := func() { s.list(nil, away.ID) }
 		registryDown := func() { s.list(errors.New("no node answers")) }
+
 		for _, fault := range []func(){gateDown, registryDown} {
 			fault()
 			reads := s.countReads()
@@ -153,6 +157,7 @@ func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			_, _ = w.Write([]byte(`{"reason":"` + reason.Load().(grant.Reason) + `"}`))
 		}))
+
 		reason.Store(grant.CountryUnreachable)
 		reads := s.countReads()
 		for range 3 {
@@ -178,12 +183,14 @@ func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 		s.member(s.vault, answer(0, 1))
 		s.now = s.Status().Due
 		counted := s.now
+
 		for range 3 {
 			if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise --max-members") || s.Status().Published != "" {
 				t.Fatalf("got %v, and the table %q, want none", err, s.Status().Published)
 			}
 			s.now = s.now.Add(s.Wait)
 		}
+
 		if got := s.Status().Count.Ended; !got.Equal(counted) {
 			t.Errorf("the members were read again at %s, though no table could come of it", got)
 		}
@@ -223,6 +230,7 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 		if err := s.Step(t.Context()); err == nil { // this count forgets the wrong grant
 			t.Fatal("a table was published while a member had no room")
 		}
+
 		s.now = s.now.Add(recountAfter)
 		s.must(s.Step(t.Context()))
 		s.expect(map[Outcome]int{Counted: 1})

@@ -40,18 +40,37 @@ type scene struct {
 // newScene starts a coalition on 1 January 2027, and advances to the 20th. Call it within gatetest.Bubble.
 func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
 	w := gatetest.Public(t)
-	s := &scene{T: t, world: w, vault: w.Vault(nil), self: w.Company(nil), file: filepath.Join(t.TempDir(), "rows"),
-		now: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}
+	s := &scene{
+		T:     t,
+		world: w,
+		vault: w.Vault(nil),
+		self:  w.Company(nil),
+		file:  filepath.Join(t.TempDir(), "rows"),
+		now:   time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
+	}
 
 	r := w.Resolver()
-	s.config = Config{Signer: s.self.Signer, Company: company.New(s.self.Signer, r, company.Options{Transport: w.Transport}), Resolver: r,
+	s.config = Config{
+		Signer:    s.self.Signer,
+		Company:   company.New(s.self.Signer, r, company.Options{Transport: w.Transport}),
+		Resolver:  r,
 		Marker:    s.file + ".published",
 		Questions: rogue.Must(compare.ParseQuestions([]byte(questions))),
-		Listing: grant.Listing{Tags: []string{"compare"}, Ask: grant.Ask{Life: 90, Links: links,
-			Permission: grant.Permission{Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}},
-		Providers: func(context.Context) ([]registry.ID, error) { return []registry.ID{s.vault.ID}, nil },
-		Poll:      time.Hour, Wait: 6 * time.Hour, MaxMembers: 100, Log: slog.New(slog.DiscardHandler),
-		Now: func() time.Time { return s.now }}
+		Listing: grant.Listing{
+			Tags: []string{"compare"},
+			Ask: grant.Ask{
+				Life:       90,
+				Links:      links,
+				Permission: grant.Permission{Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose},
+			},
+		},
+		Providers:  func(context.Context) ([]registry.ID, error) { return []registry.ID{s.vault.ID}, nil },
+		Poll:       time.Hour,
+		Wait:       6 * time.Hour,
+		MaxMembers: 100,
+		Log:        slog.New(slog.DiscardHandler),
+		Now:        func() time.Time { return s.now },
+	}
 	t.Cleanup(s.config.Company.Close)
 
 	s.must(s.restart(nil))

@@ -20,6 +20,7 @@ func newRows(t *testing.T, content map[string]string) storage.Rows {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { rows.Close() })
+
 	if err := rows.Update(t.Context(), func(tx storage.Tx) (err error) {
 		for key, value := range content {
 			err = errors.Join(err, tx.Put(key, []byte(value)))
@@ -66,6 +67,7 @@ func TestVerifyBackupDetectsTruncationAndBitFlips(t *testing.T) {
 	if got, err := VerifyBackup(bytes.NewReader(backup)); err != nil || got.Rows != len(content) || got.Customers != 2 {
 		t.Fatalf("VerifyBackup = %+v, %v, want %d rows and 2 customers", got, err, len(content))
 	}
+
 	for i := range backup {
 		flipped := bytes.Clone(backup)
 		flipped[i] ^= 1
@@ -86,10 +88,12 @@ func TestFailedRestoreCanBeRetried(t *testing.T) {
 	if _, err := Open(t.Context(), Config{Rows: to}); err == nil || !strings.Contains(err.Error(), "restore again") {
 		t.Fatalf("Open of a half-restored store: got %v, want the advice to restore again", err)
 	}
+
 	backup, content := backupOf(t, batch+1)
 	if _, err := Restore(t.Context(), bytes.NewReader(backup), to); err != nil || !maps.Equal(contentOf(t, to), content) {
 		t.Fatalf("second Restore: got %v, want success and only the rows of the second backup", err)
 	}
+
 	for _, used := range []storage.Rows{to, newRows(t, map[string]string{"gate": "x"})} {
 		before := contentOf(t, used)
 		if _, err := Restore(t.Context(), bytes.NewReader(large), used); err == nil || !maps.Equal(contentOf(t, used), before) {

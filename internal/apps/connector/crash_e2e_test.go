@@ -64,6 +64,7 @@ func (s *scene) crash() {
 	first := s.connectors[0]
 	survivor := s.connectors[len(s.connectors)-1]
 	var all []*holder
+
 	come := func(n int) {
 		for range n {
 			h := &holder{Passport: s.Passport()}
@@ -95,6 +96,7 @@ func (s *scene) crash() {
 	testkit.Within(s.T, 5*time.Minute+testkit.Patience, testkit.Condition("a webhook after the outage", func() bool {
 		return !s.killAtWebhook.Load()
 	}))
+
 	seen := len(s.received())
 	s.victims = s.connectors
 	come(6)
@@ -107,6 +109,7 @@ func (s *scene) crash() {
 	testkit.Eventually(s.T, "the repetition of "+s.unanswered, func() bool {
 		return slices.ContainsFunc(s.received()[seen:], func(a attempt) bool { return a.ID == s.unanswered })
 	})
+
 	s.loseNotices.Store(true) // only a connector that has taken over the news polls
 	s.revoke(all[0])
 	s.await(all)
@@ -149,13 +152,22 @@ func (s *scene) logIn(h *holder) {
 	if len(s.victims) > 0 && s.random.IntN(2) == 0 {
 		begin, end = end, begin
 	}
+
 	code := ""
 	for code == "" {
 		code = s.code(h, begin, end)
 	}
+
 	h.events = []customers.EventType{customers.EventGranted}
-	form := url.Values{"grant_type": {"authorization_code"}, "code": {code}, "redirect_uri": {callback}, "code_verifier": {verifier},
-		"client_id": {"app"}, "client_secret": {secret}}
+	form := url.Values{
+		"grant_type":    {"authorization_code"},
+		"code":          {code},
+		"redirect_uri":  {callback},
+		"code_verifier": {verifier},
+		"client_id":     {"app"},
+		"client_secret": {secret},
+	}
+
 	var tokens struct {
 		Access string `json:"access_token"`
 	}
@@ -169,6 +181,7 @@ func (s *scene) logIn(h *holder) {
 			s.Fatalf("the code brings no token: %s %s", got.Status, got.body)
 		}
 	}
+
 	claims := s.get(end, end.public, "/userinfo", tokens.Access)
 	for _, text := range append(secrets, string(h.ID)) {
 		if !bytes.Contains(claims, []byte(text)) {
@@ -180,30 +193,41 @@ func (s *scene) logIn(h *holder) {
 // code returns the code of a login, or "" if a kill has cut that off.
 func (s *scene) code(h *holder, begin, end *process) string {
 	jar := rogue.Must(cookiejar.New(nil))
-	query := url.Values{"client_id": {"app"}, "redirect_uri": {callback}, "response_type": {"code"},
+	query := url.Values{
+		"client_id":             {"app"},
+		"redirect_uri":          {callback},
+		"response_type":         {"code"},
 		"scope":                 {"openid profile email address purchases"},
-		"code_challenge_method": {"S256"}, "code_challenge": {oauth2.S256ChallengeFromVerifier(verifier)}}
+		"code_challenge_method": {"S256"},
+		"code_challenge":        {oauth2.S256ChallengeFromVerifier(verifier)},
+	}
+
 	got, ok := s.send(begin, "authorize", jar, request("GET", begin.public, "/authorize?"+query.Encode(), ""))
 	if !ok {
 		return ""
 	}
+
 	id := loginField.FindSubmatch(got.body)
 	if id == nil {
 		s.Fatalf("the page offers no wallet: %s %s", got.Header.Get("Location"), got.body)
 	}
+
 	form := url.Values{"login": {string(id[1])}, "wallet": {"https://wallet.example/"}}
 	if got, ok = s.send(begin, "wallet", jar, request("POST", begin.public, "/wallet", form.Encode())); !ok {
 		return ""
 	}
+
 	asked, err := grant.ParseLink(got.Header.Get("Location"))
 	storagetest.Must(s.T, err)
 	if h.grant == nil {
 		s.give(h, asked)
 	}
+
 	answer := rogue.Must(url.Parse(rogue.Must(asked.SignedIn(h.Grant, h.grant, time.Now()))))
 	if got, ok = s.send(end, "answer", jar, request("GET", end.public, answer.RequestURI(), "")); !ok {
 		return ""
 	}
+
 	code := rogue.Must(url.Parse(got.Header.Get("Location"))).Query().Get("code")
 	if code == "" {
 		s.Fatalf("the answer brings no code: %s %s %s", got.Status, got.Header.Get("Location"), got.body)
@@ -314,11 +338,13 @@ func (s *scene) checkEvents(p *process, all []*holder) {
 		before[e.ID] = last[who]
 		last[who] = e.ID
 	}
+
 	for i, h := range all {
 		if !slices.Equal(kinds[h.ID], h.events) {
 			s.Errorf("customer %d has the events %v, want %v", i, kinds[h.ID], h.events)
 		}
 	}
+
 	bodies := map[string]string{}
 	taken := map[string]bool{"": true}
 	for _, a := range s.received() {
@@ -346,6 +372,7 @@ func (s *scene) checkFiles(p *process, h *holder) {
 	for _, file := range append(rogue.Must(filepath.Glob(filepath.Join(p.data, "*.db"))), backup) {
 		files[file] = rogue.Must(os.ReadFile(file))
 	}
+
 	for file, content := range files {
 		if named := bytes.Contains(content, []byte(h.ID)); named == (file == log) {
 			s.Errorf("%s contains the passport: got %t, want %t", file, named, !named)

@@ -27,6 +27,7 @@ func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
 			}
 		}
 	}
+
 	p.end(os.Interrupt)
 	if n := strings.Count(s.log(), "oidc_error.type"); n == 0 || n >= rounds/2 {
 		t.Errorf("the log has %d of %d refusals, want a few", n, 3*rounds)

@@ -76,8 +76,14 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 	binary := proc.Binary(t)
 	dir := t.TempDir()
 	w := gatetest.New(t)
-	s := &scene{T: t, World: w, vault: w.Vault(nil), random: rand.New(rand.NewPCG(seed, 0)),
-		took: map[string]time.Duration{}}
+
+	s := &scene{
+		T:      t,
+		World:  w,
+		vault:  w.Vault(nil),
+		random: rand.New(rand.NewPCG(seed, 0)),
+		took:   map[string]time.Duration{},
+	}
 
 	domain := httptest.NewUnstartedServer(http.HandlerFunc(s.notice))
 	webhook := httptest.NewServer(http.HandlerFunc(s.webhook))
@@ -89,6 +95,7 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 		sh, _ := shape.Find(name)
 		shop.Uses[0].Class = append(shop.Uses[0].Class, sh.Class)
 	}
+
 	shop.Update()
 	shop.Accredit(registry.OrgActive, 1)
 
@@ -96,26 +103,49 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 		storagetest.Must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 		return filepath.Join(dir, name)
 	}
+
 	type m = map[string]any
-	settings := m{"company": shop.ID, "sign-key": write("sign.pem", rogue.Must(shop.Signer.Key.(jws.PrivateKey).PEM())),
-		"url": "http://" + shop.Domain, "trust": write("trust.txt", []byte(w.TrustFile)), "registry": w.Node, "poll": "1s",
-		"log-level": "debug", "scope-defaults": m{"purpose": gatetest.Purpose, "life": "P90D"},
-		"scopes": m{"profile": m{}, "email": m{}, "address": m{},
-			"purchases": m{"shape": "purchase", "action": []string{"read", "append"}}},
-		"applications": m{"app": m{"secret": secret, "redirect-uris": callback, "scopes": "profile email address purchases",
-			"webhook": webhook.URL, "webhook-secret": webhooks.NewSecret()}}}
+	settings := m{
+		"company":        shop.ID,
+		"sign-key":       write("sign.pem", rogue.Must(shop.Signer.Key.(jws.PrivateKey).PEM())),
+		"url":            "http://" + shop.Domain,
+		"trust":          write("trust.txt", []byte(w.TrustFile)),
+		"registry":       w.Node,
+		"poll":           "1s",
+		"log-level":      "debug",
+		"scope-defaults": m{"purpose": gatetest.Purpose, "life": "P90D"},
+		"scopes": m{
+			"profile":   m{},
+			"email":     m{},
+			"address":   m{},
+			"purchases": m{"shape": "purchase", "action": []string{"read", "append"}},
+		},
+		"applications": m{"app": m{
+			"secret":         secret,
+			"redirect-uris":  callback,
+			"scopes":         "profile email address purchases",
+			"webhook":        webhook.URL,
+			"webhook-secret": webhooks.NewSecret(),
+		}},
+	}
+
 	if store != "" {
 		settings["store"] = store
 	}
 	for i := range connectors {
-		p := &process{binary: binary, data: filepath.Join(dir, fmt.Sprint(i)),
-			public: testkit.AddressOn(t, "127.0.0.1"), api: testkit.AddressOn(t, "127.0.0.1")}
+		p := &process{
+			binary: binary,
+			data:   filepath.Join(dir, fmt.Sprint(i)),
+			public: testkit.AddressOn(t, "127.0.0.1"),
+			api:    testkit.AddressOn(t, "127.0.0.1"),
+		}
 		settings["http"] = p.public
 		settings["api"] = p.api
 		settings["data"] = p.data
 		p.config = write(fmt.Sprint(i, ".yaml"), rogue.Must(json.Marshal(settings)))
 		s.connectors = append(s.connectors, p)
 	}
+
 	domain.Start()
 	return s
 }
@@ -127,8 +157,11 @@ func (s *scene) notice(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	to := &url.URL{Scheme: "http", Host: s.connectors[len(s.connectors)-1].public}
-	proxy := httputil.ReverseProxy{Transport: transport, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) },
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }}
+	proxy := httputil.ReverseProxy{
+		Transport:    transport,
+		Rewrite:      func(r *httputil.ProxyRequest) { r.SetURL(to) },
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
+	}
 	proxy.ServeHTTP(w, r)
 }
 
@@ -142,6 +175,7 @@ func (s *scene) webhook(w http.ResponseWriter, r *http.Request) {
 	if err != nil { // the sender was killed
 		return
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.attempts = append(s.attempts, a)
@@ -178,8 +212,14 @@ func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Reques
 	if killed {
 		defer p.killAfter(time.Duration(s.random.Float64() * float64(s.took[kind])))()
 	}
-	client := http.Client{Transport: transport, Jar: jar, Timeout: testkit.Patience,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+
+	client := http.Client{
+		Transport:     transport,
+		Jar:           jar,
+		Timeout:       testkit.Patience,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+
 	answer, err := client.Do(r)
 	if err == nil {
 		defer answer.Body.Close()
@@ -192,6 +232,7 @@ func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Reques
 	if !killed {
 		s.Fatalf("the %s request failed without a kill: %v", kind, err)
 	}
+
 	s.cut++
 	return reply{}, false
 }
@@ -227,6 +268,7 @@ func (p *process) start(t *testing.T) {
 	if p.up {
 		return
 	}
+
 	cmd := exec.Command(p.binary, "connector", "--config", p.config)
 	cmd.Env = []string{}
 	run := proc.Start(t, cmd)

@@ -33,10 +33,16 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	c := company.New(org.Signer, r, company.Options{})
 	defer c.Close()
-	site := (&Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c,
-		Resolver: r, Show: ShowHTML}).Handler()
+	site := (&Shop{
+		URL:      "https://shop.example",
+		Wallet:   "https://wallet.example/",
+		Company:  c,
+		Resolver: r,
+		Show:     ShowHTML,
+	}).Handler()
 	var cookie string
 
 	// visit sends a request to the shop, and checks that the page has each wanted text.

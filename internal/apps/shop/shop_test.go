@@ -26,8 +26,12 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 		"alice": {request: &grant.Request{Ask: grant.Ask{State: "hers"}}},
 		"bob":   {request: &grant.Request{Ask: grant.Ask{State: "his"}}},
 	}
+
 	for cookie, want := range map[string]grant.Reason{
-		"": company.WrongAnswer, "unknown": company.WrongAnswer, "bob": company.WrongAnswer, "alice": company.Denied,
+		"":        company.WrongAnswer,
+		"unknown": company.WrongAnswer,
+		"bob":     company.WrongAnswer,
+		"alice":   company.Denied,
 	} {
 		request := httptest.NewRequest(http.MethodGet, "/back?state=hers&error=access_denied", nil)
 		answer := httptest.NewRecorder()
@@ -43,9 +47,15 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 
 func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
-	ShowHTML(answer, nil, Page{Vault: "<i>Vault", Files: []File{
-		{"a", []byte(`{"<script>tea":2.5,"shoes":38}`)}, {"b", []byte("\ufeff{\"shoes\":2}\r\n")}, {"c", []byte("no JSON")},
-	}})
+	ShowHTML(answer, nil, Page{
+		Vault: "<i>Vault",
+		Files: []File{
+			{"a", []byte(`{"<script>tea":2.5,"shoes":38}`)},
+			{"b", []byte("\ufeff{\"shoes\":2}\r\n")},
+			{"c", []byte("no JSON")},
+		},
+	})
+
 	page := answer.Body.String()
 	for _, want := range []string{"€42.50, most of it on shoes", "&lt;script&gt;tea", "&lt;i&gt;Vault", "as purchases: 1."} {
 		if !strings.Contains(page, want) {
@@ -66,6 +76,7 @@ func TestReadmeSnippetsMatchSource(t *testing.T) {
 	if len(blocks) == 0 {
 		t.Fatal("the manual shows no code of the shop")
 	}
+
 	for _, block := range blocks {
 		if code, _, _ := strings.Cut(block, "```"); !strings.Contains(string(source), code) {
 			t.Errorf("the manual shows code that shop.go does not have:\n%s", code)

@@ -32,6 +32,7 @@ func newHost(t *testing.T, name string, countries ...string) *Host {
 		}
 		text = fmt.Appendf(text, "log %s https://%s.example\n", key, c)
 	}
+
 	text = append(text, "quorum none\n"...)
 	trust, err := proof.ParseTrust(text)
 	if err != nil {
@@ -41,12 +42,14 @@ func newHost(t *testing.T, name string, countries ...string) *Host {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server, err := resolving.Open(resolving.Config{Data: t.TempDir(), Trust: trust, Pinned: pinned, MinFree: 1},
 		slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
+
 	h, err := New(name, server)
 	if err != nil {
 		t.Fatal(err)
@@ -69,20 +72,33 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	test := newHost(t, LocalName, "xz")
 	mixed := newHost(t, LocalName, "xz", "fr")
 	public := newHost(t, "wallet.example", "fr")
+
 	tests := []struct {
 		host   *Host
 		url    string
 		status int
 	}{
-		{test, "dcann-wallet.localhost:7440/", 200}, {test, "localhost:7440/", 200}, {test, "127.0.0.1:7440/", 421},
-		{test, "rebound.example:7440/wallet.json", 421}, {mixed, "DCANN-Wallet.localhost/", 200}, {mixed, "localhost:7440/", 421},
-		{public, "wallet.example/", 200}, {public, "localhost/", 421}, {public, "dcann-wallet.localhost/", 421},
-		{public, "10.0.0.1/readyz", 200}, {public, "10.0.0.1/metrics", 200},
-		{public, "wallet.example/ns", 404}, {public, "wallet.example/explorer/", 404}, {public, "wallet.example/page/", 404},
-		{public, "wallet.example/page/package.json", 404}, {public, "wallet.example/page/../host.go", 404},
+		{test, "dcann-wallet.localhost:7440/", 200},
+		{test, "localhost:7440/", 200},
+		{test, "127.0.0.1:7440/", 421},
+		{test, "rebound.example:7440/wallet.json", 421},
+		{mixed, "DCANN-Wallet.localhost/", 200},
+		{mixed, "localhost:7440/", 421},
+		{public, "wallet.example/", 200},
+		{public, "localhost/", 421},
+		{public, "dcann-wallet.localhost/", 421},
+		{public, "10.0.0.1/readyz", 200},
+		{public, "10.0.0.1/metrics", 200},
+		{public, "wallet.example/ns", 404},
+		{public, "wallet.example/explorer/", 404},
+		{public, "wallet.example/page/", 404},
+		{public, "wallet.example/page/package.json", 404},
+		{public, "wallet.example/page/../host.go", 404},
 		{public, "wallet.example/files/0123456789abcdef0123" + dirPage + "main.js", 404},
-		{public, "wallet.example/keyrings/nonsense", 400}, {public, "wallet.example/v1/records/nonsense", 400},
+		{public, "wallet.example/keyrings/nonsense", 400},
+		{public, "wallet.example/v1/records/nonsense", 400},
 	}
+
 	for _, c := range tests {
 		answer := get(c.host, c.url)
 		if answer.Code != c.status {
@@ -93,6 +109,7 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 			t.Errorf("%s at %s has the policy %q, want script-src 'self', and http: only with a test country", c.url, c.host.name, policy)
 		}
 	}
+
 	const countries = `"countries":[{"code":"fr","test":false,"registries":["https://fr.example"]},{"code":"xz","test":true,`
 	if facts := get(mixed, LocalName+pathFacts).Body.String(); !strings.Contains(facts, countries) {
 		t.Errorf("got the facts %s, want %s", facts, countries)
@@ -121,6 +138,7 @@ func servedAsListed(t *testing.T, h *Host) {
 		if f.Size < 1000 {
 			continue
 		}
+
 		unpacker, err := gzip.NewReader(packed.Body)
 		if err != nil || packed.Header().Get("Content-Encoding") != "gzip" {
 			t.Fatalf("%s is not compressed: %v", path, err)
@@ -158,20 +176,24 @@ func keptUnderDigest(t *testing.T, h *Host) {
 			t.Errorf("%s has Cache-Control %q, want immutable exactly for code, which must be below %s", path, cache, pathRelease)
 		}
 	}
+
 	for _, path := range []string{"/page/screens/help.js", "/registry/client/js/zip.js"} {
 		answer := get(h, LocalName+path, "Sec-Fetch-Site", "same-origin")
 		if !bytes.Equal(answer.Body.Bytes(), reloader.text) || answer.Header().Get("Cache-Control") != "no-cache" {
 			t.Errorf("a tab of an earlier release gets for %s: %v %.100s, want the reloader with no-cache", path, answer.Header(), answer.Body)
 		}
 	}
+
 	if answer := get(h, LocalName+"/registry/client/js/zip.js"); !strings.Contains(answer.Body.String(), "function readZip") ||
 		answer.Header().Get("Cache-Control") != "no-cache" {
 		t.Errorf("a program gets for the client: %v %.100s, want the module with no-cache", answer.Header(), answer.Body)
 	}
+
 	dirs := map[string]bool{}
 	for _, texts := range []map[string][]byte{{"/a.js": {1}}, {"/a.js": {2}}, {"/b.js": {1}}, {"/a.js": {1}, "/a.css": {}}} {
 		dirs[releaseDir(texts)] = true
 	}
+
 	if len(dirs) != 4 {
 		t.Errorf("four sets of files have the directories %v, want 4 different ones", dirs)
 	}
@@ -183,12 +205,14 @@ func preloadedAndSmall(t *testing.T, h *Host) {
 	for path, f := range h.files {
 		texts[path] = f.text
 	}
+
 	named := func(html []byte) (paths []string) {
 		for _, match := range regexp.MustCompile(`href="(/files/[^"]+)"`).FindAllSubmatch(html, -1) {
 			paths = append(paths, string(match[1]))
 		}
 		return paths
 	}
+
 	always, _, _ := bytes.Cut(texts["/"], []byte("<template>"))
 	dir := strings.TrimSuffix(named(always)[0], "style.css")
 	for screen, html := range map[string][]byte{"welcome": always, "request-locked": texts["/"]} {
@@ -199,10 +223,12 @@ func preloadedAndSmall(t *testing.T, h *Host) {
 			}
 		}
 	}
+
 	size := len(h.files["/"].packed)
 	for _, path := range named(always) {
 		size += len(h.files[path].packed)
 	}
+
 	t.Logf("%d bytes", size)
 	if size > 172_000 {
 		t.Errorf("the first load has %d bytes, compressed, want at most 172,000", size)

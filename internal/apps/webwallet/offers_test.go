@@ -23,12 +23,14 @@ func TestOfferListIsCacheableAndRejectsQueries(t *testing.T) {
 	if got := get(h, LocalName+offers.Path+"?tag=bicycle").Code; got != 400 {
 		t.Errorf("with a query: got status %d, want 400", got)
 	}
+
 	company := offers.Company{Record: []byte("{}"), Offers: []string{strings.Repeat("x", 5000)}}
 	h.publishOffers(offers.List{V: 1, Companies: []offers.Company{company}})
 	packed := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", empty.Header().Get("Etag"))
 	if packed.Code != 200 || packed.Header().Get("Content-Encoding") != "gzip" || packed.Body.Len() > 1000 {
 		t.Errorf("a new list: got %d with %d bytes, want 200 with at most 1000 bytes of gzip", packed.Code, packed.Body.Len())
 	}
+
 	again := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", packed.Header().Get("Etag"))
 	if again.Code != 304 {
 		t.Errorf("the same list: got %d, want 304", again.Code)
@@ -50,6 +52,7 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 		_, err := offers.Fetch(t.Context(), companies{h, guarded, fetch.WithLocalhost(guarded)}.Transport(t.Context()), domain)
 		return err
 	}
+
 	test := newHost(t, LocalName, "xz")
 	mixed := newHost(t, LocalName, "xz", "fr")
 	for _, err := range []error{fetchAt(test, address), fetchAt(mixed, address), fetchAt(mixed, "localhost:"+port)} {
@@ -57,6 +60,7 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 			t.Fatalf("got %v, and the server was dialled: %v, want Unavailable and no connection", err, dialled.Load() > 0)
 		}
 	}
+
 	if err := fetchAt(test, "localhost:"+port); !errors.Is(err, registry.NotFound) {
 		t.Errorf("localhost from a host of test countries: got %v, want the server's NotFound", err)
 	}

@@ -29,6 +29,7 @@ func TestSeededBug(t *testing.T) {
 	testkit.NeedRoot(t)
 	// Either of two checks can see an old answer.
 	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
+
 	tests := map[string]struct {
 		faults string
 		found  []history.Fault // at least one of these
@@ -37,6 +38,7 @@ func TestSeededBug(t *testing.T) {
 		"fsync": {"-faults power-cut -netns",
 			append([]history.Fault{history.NoRecovery, history.Lost, history.Differ, history.NotLinearizable}, oldAnswer...)},
 	}
+
 	for guard, tc := range tests {
 		t.Run(guard, func(t *testing.T) {
 			t.Parallel()
@@ -71,6 +73,7 @@ func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
 		{args: "-expect-violation", violations: 1, want: ""},
 		{args: "-expect-violation", acknowledged: 300, subjects: 100, transfers: 1, want: "no violation was found"},
 	}
+
 	for _, tc := range tests {
 		o, err := parse(append(strings.Fields(tc.args), "-d", "1m", "-faults", "transfer"), io.Discard)
 		if err != nil {
@@ -98,6 +101,7 @@ func TestUsage(t *testing.T) {
 		{"-sick frozen/leader", 2, "expected -netns"},
 		{"-no-such-flag", 2, "flag provided but not defined"},
 	}
+
 	for _, tc := range tests {
 		var out, told bytes.Buffer
 		if code := run(t.Context(), strings.Fields(tc.args), &out, &told); code != tc.code || !strings.Contains(told.String(), tc.want) {

@@ -105,6 +105,7 @@ func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 		},
 		{name: "a restart of the resolver", is: after(excuse{cause: resolverDown}), kind: registry.Unavailable, proved: 1, want: false},
 	}
+
 	for _, c := range tests {
 		if got := c.is.excusesRefusal(&registry.Error{Kind: c.kind, Country: "xb"}, ago(c.proved)); got != c.want {
 			t.Errorf("%s: %s is excused: %t, want %t", c.name, c.kind, got, c.want)
@@ -127,6 +128,7 @@ func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 		{after(excuse{cause: providerChanged, country: "xc", until: ago(20)}), registry.CountryUnreachable, false},
 		{after(excuse{cause: suspended, country: "xa"}), registry.CountrySuspended, false},
 	}
+
 	for _, c := range tests {
 		strand := wire.Strand{Provider: registry.NewID("xc", registry.OpIDOf([32]byte{})), Withheld: c.why}
 		withheld := answer{stale: true, record: wire.Record{Seq: 1, Strands: []wire.Strand{strand}, Proof: &wire.Proof{Origin: "h/xb"}}}
@@ -143,6 +145,7 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	from := func(origin string, seq uint64, stale bool) answer {
 		return answer{stale: stale, record: wire.Record{Seq: seq, Strands: strands, Proof: &wire.Proof{Origin: origin}}}
 	}
+
 	tests := map[string]struct {
 		whole, got answer
 		want       bool
@@ -153,6 +156,7 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 		"an arrival without an outage": {from("h/xa", 1, false), from("h/xb", 1, false), false},
 		"an arrival elsewhere":         {from("h/xa", 1, false), from("h/xc", 1, true), false},
 	}
+
 	for name, c := range tests {
 		if got := after().excusesWithholding(c.got, c.whole); got != c.want {
 			t.Errorf("%s: excused: %t, want %t", name, got, c.want)
@@ -182,11 +186,13 @@ func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 		{after(excuse{cause: lied, country: "xb", until: ago(40)}), grant.CountryUnreachable, true},
 		{after(excuse{cause: lied, country: "xb", until: ago(200)}), grant.CountryUnreachable, false},
 	}
+
 	for _, c := range tests {
 		if got := c.is.excusesRead(grant.Errorf(c.reason, "refused")); got != c.want {
 			t.Errorf("%+v: %s is excused: %t, want %t", c.is.excuses, c.reason, got, c.want)
 		}
 	}
+
 	if after(excuse{cause: lied, country: "xb"}).excusesGate(grant.Errorf(grant.Unverifiable, "refused")) {
 		t.Error("a lie excuses a refused revocation")
 	}
@@ -198,11 +204,13 @@ func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 	if err := errors.Join(judgeRead("a", "a", false), left.judgeCountry("xa")); err != nil {
 		t.Errorf("a correct read and an active country: got %v, want no error", err)
 	}
+
 	tests := map[string]error{
 		"a read after the revocation":     judgeRead("a", "a", true),
 		"another's file":                  judgeRead("b", "a", false),
 		"an answer of a departed country": left.judgeCountry("xb"),
 	}
+
 	for name, err := range tests {
 		if err == nil {
 			t.Errorf("%s: got no error, want one", name)

@@ -33,12 +33,24 @@ func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 		"disagree":       func(a *answer) { a.stale = true },
 		"and not marked": func(*answer) { cutOff = now.Add(-time.Minute) },
 	}
+
 	for want, alter := range tests {
 		seen = 0
 		cutOff = time.Time{}
-		a := answer{asked: now, record: wire.Record{ID: p.id, Head: head.Name, Record: head.RecordJSON(),
-			Strands: []wire.Strand{{Endpoint: []string{p.endpoint()}}}, Proof: &wire.Proof{Origin: "h/xa",
-				AsOf: wire.Time(now.UnixMilli())}}}
+		a := answer{
+			asked: now,
+			record: wire.Record{
+				ID:      p.id,
+				Head:    head.Name,
+				Record:  head.RecordJSON(),
+				Strands: []wire.Strand{{Endpoint: []string{p.endpoint()}}},
+				Proof: &wire.Proof{
+					Origin: "h/xa",
+					AsOf:   wire.Time(now.UnixMilli()),
+				},
+			},
+		}
+
 		alter(&a)
 		if err := a.judge(history, p.endpoint(), seen, cutOff); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("judge: got %v, want %q", err, want)

@@ -102,6 +102,7 @@ func (r *run) damage(s *strand, name string, how harm) {
 		w.damaged = true
 		return how.apply(content), true
 	}))
+
 	if !w.damaged {
 		r.fail(lostFile, "%s has no blob of %s/%s", s.at.name, s.name, name)
 	}

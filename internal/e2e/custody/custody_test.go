@@ -32,10 +32,20 @@ type mutant struct {
 }
 
 var mutants = []mutant{
-	{name: "without the replay", file: "resolver/gate/replay.go",
-		function: "func (r *replay) run(ctx context.Context, journals ...io.Reader) error {", scenes: "goes back", reason: readAfterLoss},
-	{name: "without the comparison", file: "internal/holder/move_files.go",
-		function: "func (c *copier) untilEqual(ctx context.Context) error {", scenes: "write during a move", reason: lostInMove},
+	{
+		name:     "without the replay",
+		file:     "resolver/gate/replay.go",
+		function: "func (r *replay) run(ctx context.Context, journals ...io.Reader) error {",
+		scenes:   "goes back",
+		reason:   readAfterLoss,
+	},
+	{
+		name:     "without the comparison",
+		file:     "internal/holder/move_files.go",
+		function: "func (c *copier) untilEqual(ctx context.Context) error {",
+		scenes:   "write during a move",
+		reason:   lostInMove,
+	},
 }
 
 // overlay returns the flag with which go builds the mutant.

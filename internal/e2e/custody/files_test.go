@@ -39,8 +39,13 @@ func (s *strand) add(name string, content digest, res result) {
 	if s.files[name] == nil {
 		s.files[name] = new(file)
 	}
-	s.files[name].writes = append(s.files[name].writes, &write{content: content, when: span{res.began, res.ended},
-		acked: res.code == 0, inMove: s.moving != nil, doomed: s.at.doomed && s.at.blobs != nil})
+	s.files[name].writes = append(s.files[name].writes, &write{
+		content: content,
+		when:    span{res.began, res.ended},
+		acked:   res.code == 0,
+		inMove:  s.moving != nil,
+		doomed:  s.at.doomed && s.at.blobs != nil,
+	})
 }
 
 // act runs the command of an operation, and passes each attempt to record. It retries until the command succeeds, except at a
@@ -56,6 +61,7 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 		record(res)
 		return res
 	}
+
 	mayBeFrozen := s.moving != nil && r.onlyDevice == "" && kind != "move"
 	if a != nil || mayBeFrozen {
 		res = attempt()
@@ -221,6 +227,7 @@ func (r *run) fetch(s *strand) (found map[string]digest) {
 				found[name] = damaged
 			}
 		}
+
 		if len(found) > 0 && res.code == 0 {
 			r.fail(wrongContent, "the exit code is 0 for a strand with a damaged file")
 		}
@@ -229,6 +236,7 @@ func (r *run) fetch(s *strand) (found map[string]digest) {
 		}
 		return res.err()
 	})
+
 	entries, _ := os.ReadDir(r.path("fetched")) // an empty strand may make no directory
 	for _, e := range entries {
 		content, err := os.ReadFile(r.path("fetched", e.Name()))
@@ -246,6 +254,7 @@ func (r *run) audit(s *strand) {
 			r.fail(wrongContent, "%s/%s at %s: found %.16s", s.name, name, s.at.name, content)
 		}
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		f := s.files[name]
 		f.excuse(s.at.lost)
@@ -253,6 +262,7 @@ func (r *run) audit(s *strand) {
 		if !there {
 			content = absent
 		}
+
 		w, failed := f.judge(content)
 		if failed != nil {
 			r.fail(failed.reason, "%s/%s at %s: %s", s.name, name, s.at.name, failed.detail)

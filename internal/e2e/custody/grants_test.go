@@ -51,6 +51,7 @@ func (r *run) grant(s *strand) *permission {
 	if res.code != 0 {
 		return nil
 	}
+
 	text := r.do(c.name, "fetch grant --key %s.pem %s %s", c.name, link, res.out)
 	g, err := grant.Parse(text)
 	r.must(err)
@@ -85,12 +86,14 @@ func (r *run) revoke(p *permission) {
 			r.fail(stuck, "the live grant of %s does not read", p.file)
 		}
 	}
+
 	var name string
 	for _, l := range r.list(who, "--all") {
 		if p.has(l) && (name == "" || l.Status != "replaced") {
 			name = l.Name
 		}
 	}
+
 	r.act("revoke", s, func(res result) {
 		p.revoked = res.code == 0
 		if p.revoked && !p.asked {
@@ -99,6 +102,7 @@ func (r *run) revoke(p *permission) {
 		p.at = s.at
 		p.asked = true
 	}, who, "grant revoke %s", name)
+
 	if p.revoked {
 		r.refused(p, readRevoked)
 	}

@@ -66,12 +66,17 @@ func (f *file) judge(found digest) (*write, *failure) {
 		if w.content == found || found == damaged && w.damaged {
 			return w, nil
 		}
+
 		// A move keeps the last version if it cannot tell a deletion from a loss. The manual says so.
 		if !w.acked || w.lost || w.content == absent && w.inMove {
 			continue
 		}
-		failed := &failure{lostFile, fmt.Sprintf("found %.16s, and expected %.16s of %s", found, w.content,
-			w.when.from.UTC().Format("15:04:05.000"))}
+		failed := &failure{
+			lostFile,
+			fmt.Sprintf("found %.16s, and expected %.16s of %s", found, w.content,
+				w.when.from.UTC().Format("15:04:05.000")),
+		}
+
 		switch older := slices.ContainsFunc(f.writes[:i], func(w *write) bool { return w.content == found }); {
 		case found == damaged:
 			failed.reason = falseDamage
@@ -84,6 +89,7 @@ func (f *file) judge(found digest) (*write, *failure) {
 		}
 		return nil, failed
 	}
+
 	if found != absent {
 		return nil, &failure{wrongContent, fmt.Sprintf("found %.16s", found)}
 	}
@@ -135,6 +141,7 @@ func TestJudgeClassifiesFileContent(t *testing.T) {
 		"deleted in the span":      {write{content: absent, acked: true, doomed: true, when: at(10)}, "old", undeleted},
 		"written in a move":        {write{content: "new", acked: true, inMove: true}, "old", lostInMove},
 	}
+
 	for name, c := range tests {
 		f := &file{[]*write{{content: "old", acked: true}, &c.last}}
 		f.excuse([]span{at(10)})
@@ -145,8 +152,11 @@ func TestJudgeClassifiesFileContent(t *testing.T) {
 }
 
 func TestJudgeAllowsOnlyLastVersionOfFileDeletedInMove(t *testing.T) {
-	f := &file{[]*write{{content: "old", acked: true}, {content: "new", acked: true, inMove: true},
-		{content: absent, acked: true, inMove: true}}}
+	f := &file{[]*write{
+		{content: "old", acked: true},
+		{content: "new", acked: true, inMove: true},
+		{content: absent, acked: true, inMove: true},
+	}}
 	for found, allowed := range map[digest]bool{absent: true, "new": true, "old": false} {
 		if _, failed := f.judge(found); (failed == nil) != allowed {
 			t.Errorf("found %s: got the failure %v, want allowed: %t", found, failed, allowed)

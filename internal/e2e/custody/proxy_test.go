@@ -51,12 +51,14 @@ func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
 		reached = make(chan func(*proc.Process))
 		a.reached = reached
 	}
+
 	for _, v := range r.vaults {
 		v.ambush.Store(a)
 	}
 	p, err := proc.Launch(cmd)
 	r.must(err)
 	defer p.Close()
+
 	for {
 		select {
 		case strike := <-reached:
@@ -83,8 +85,12 @@ func (a *ambush) hold(request *http.Request, at *gate) bool {
 
 // listen starts the vault's proxy, and returns its URL.
 func (v *vault) listen(t *testing.T) string {
-	proxy := &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: v, ErrorLog: log.New(io.Discard, "", 0),
-		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }}
+	proxy := &httputil.ReverseProxy{
+		Rewrite:      func(*httputil.ProxyRequest) {},
+		Transport:    v,
+		ErrorLog:     log.New(io.Discard, "", 0),
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) },
+	}
 	server := httptest.NewServer(proxy)
 	t.Cleanup(server.Close)
 	return strings.Replace(server.URL, "127.0.0.1", "localhost", 1) + "/"
@@ -101,6 +107,7 @@ func (v *vault) RoundTrip(request *http.Request) (_ *http.Response, err error) {
 	if a == nil || request.Method == http.MethodGet || strings.HasSuffix(request.URL.Path, "/dcann/token") {
 		return client.Transport.RoundTrip(request)
 	}
+
 	var body []byte
 	if request.Body != nil {
 		if body, err = io.ReadAll(request.Body); err != nil {
@@ -130,6 +137,7 @@ func (a *ambush) intercept(request *http.Request, body []byte, g *gate) (*http.R
 		}
 		return client.Transport.RoundTrip(request)
 	}
+
 	// The breakpoint is hit when the transport has written all that it gets.
 	strike := sync.OnceFunc(func() { a.hold(request, g) })
 	traced := request.WithContext(httptrace.WithClientTrace(request.Context(),
@@ -141,6 +149,7 @@ func (a *ambush) intercept(request *http.Request, body []byte, g *gate) (*http.R
 	if answer, err := client.Transport.RoundTrip(traced); err == nil {
 		_ = answer.Body.Close()
 	}
+
 	strike()
 	return nil, errCut
 }

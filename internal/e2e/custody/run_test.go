@@ -140,6 +140,7 @@ func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
 	if ctx.Err() != nil {
 		r.fail(stuck, "dcann %s does not end: %s", line, res.said)
 	}
+
 	told := regexp.MustCompile(`(?m)^(WARNING|dcann).*\n`).FindAllString(res.said, -1)
 	told = r.hear(told)
 	if res.code != 0 || told != nil {

@@ -32,17 +32,33 @@ func (r *run) scenes() []scene {
 		{"a move meets a damaged file", r.moveDamaged, []string{"a move that names a damaged file"}},
 		{"a store loses the place that a strand has moved to", r.loseArrival, []string{"a strand back at its old place"}},
 	}
+
 	for _, v := range r.vaults {
-		lose := scene{"the store of " + v.name + " goes back", func() { r.goBack(v) }, []string{"a read refused after its revocation",
-			"put in a lost span", "append in a lost span", "delete in a lost span", "grant in a lost span", "revoke in a lost span",
-			"a grant of one device that the other replaces in a lost span"}}
+		lose := scene{
+			"the store of " + v.name + " goes back",
+			func() { r.goBack(v) },
+			[]string{
+				"a read refused after its revocation",
+				"put in a lost span",
+				"append in a lost span",
+				"delete in a lost span",
+				"grant in a lost span",
+				"revoke in a lost span",
+				"a grant of one device that the other replaces in a lost span",
+			},
+		}
+
 		if v.blobs != nil {
 			lose.strikes = append(lose.strikes, "a file lost in a reported span at "+v.name)
-			all = append(all, scene{"blobs rot at " + v.name, func() { r.rot(v) },
-				[]string{"a flipped bit", "a cut blob", "a missing blob", "a file reported as damaged at " + v.name}})
+			all = append(all, scene{
+				"blobs rot at " + v.name,
+				func() { r.rot(v) },
+				[]string{"a flipped bit", "a cut blob", "a missing blob", "a file reported as damaged at " + v.name},
+			})
 		}
 		all = append(all, lose)
 	}
+
 	for _, act := range acts {
 		for _, victim := range []string{"client", "gate"} {
 			name := "a " + victim + " dies in a " + act
@@ -63,12 +79,14 @@ func (r *run) play(only string) (failed *failure) {
 			panic(p)
 		}
 	}()
+
 	r.open()
 	for range *rounds {
 		all := slices.DeleteFunc(r.scenes(), func(sc scene) bool { return !strings.Contains(sc.name, only) })
 		if len(all) == 0 {
 			r.fail(stuck, "no scene has %q in its name", only)
 		}
+
 		r.dice.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		for _, sc := range all {
 			r.note("==== %s", sc.name)
@@ -81,6 +99,7 @@ func (r *run) play(only string) (failed *failure) {
 			}
 		}
 	}
+
 	r.finish()
 	return nil
 }
@@ -97,6 +116,7 @@ func (r *run) finish() {
 			r.move(r.strandAway(v), v)
 		}
 	}
+
 	for _, s := range r.strands {
 		r.audit(s)
 	}
@@ -167,10 +187,12 @@ func (r *run) kill(victim, act string) {
 		if act == "move" { // it stores each file and replaces each grant, and has about seven more steps
 			skip.Store(r.dice.Int32N(int32(len(s.names()) + 9)))
 		}
+
 		a := &ambush{wants: func([]byte) bool { return skip.Add(-1) < 0 }, moment: pick(r, []moment{halfway, answered, answered})}
 		if victim == "gate" && r.coin() {
 			a.moment = sent
 		}
+
 		a.strike = func(client *proc.Process, at *gate, request string) bool {
 			r.note("KILL the %s %s: %s", victim, a.moment, request)
 			struck = true
@@ -181,6 +203,7 @@ func (r *run) kill(victim, act string) {
 			}
 			return false
 		}
+
 		r.ambush = a
 		r.perform(act, s)
 		r.mend(s)
@@ -206,6 +229,7 @@ func (r *run) mend(s *strand) {
 			r.move(s, s.moving)
 		}
 	}
+
 	for _, p := range r.grants {
 		if p.asked && !p.revoked {
 			r.revoke(p)
@@ -222,7 +246,9 @@ func (r *run) writeDuringMove() {
 	ended := r.grant(s)
 
 	r.onlyDevice = "laptop"
-	hold := &ambush{moment: arrived, wants: func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
+	hold := &ambush{
+		moment: arrived,
+		wants:  func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
 		strike: func(*proc.Process, *gate, string) bool {
 			r.note("HOLD the move")
 			r.onlyDevice = "phone"
@@ -234,13 +260,16 @@ func (r *run) writeDuringMove() {
 			r.append(s)
 			r.note("RELEASE the move")
 			return true
-		}}
+		},
+	}
+
 	to := r.elsewhere(s)
 	r.await(testkit.Condition("a move that freezes the old place", func() bool {
 		r.ambush = hold
 		r.move(s, to)
 		return hold.sprung.Load()
 	}))
+
 	r.onlyDevice = ""
 	if s.moving != nil {
 		r.move(s, to)
@@ -257,6 +286,7 @@ func (r *run) goBack(v *vault) {
 	if leaving.at != v {
 		r.move(leaving, v)
 	}
+
 	lose := r.snapshot(v)
 	v.doomed = true
 	steps := []func(){
@@ -270,12 +300,14 @@ func (r *run) goBack(v *vault) {
 		},
 		func() { r.moveAway(leaving) },
 	}
+
 	if r.coin() {
 		steps = append(steps, func() {
 			r.stopGate(pick(r, v.gates), os.Kill)
 			r.startGates(v)
 		})
 	}
+
 	for _, i := range r.dice.Perm(len(steps)) {
 		steps[i]()
 	}
@@ -288,6 +320,7 @@ func (r *run) goBack(v *vault) {
 		v.serving.Store(ended.by)
 		r.refused(ended, readAfterLoss)
 	}
+
 	r.startGates(v)
 	for _, g := range v.gates {
 		v.serving.Store(g)
@@ -297,6 +330,7 @@ func (r *run) goBack(v *vault) {
 			}
 		}
 	}
+
 	r.confirm()
 	for _, s := range r.strands {
 		r.audit(s)
@@ -329,6 +363,7 @@ func (r *run) loseArrival() {
 	for p := r.liveGrant(s); p != nil; p = r.liveGrant(s) {
 		r.revoke(p)
 	}
+
 	lose := r.snapshot(ends[1])
 	r.onlyDevice = "laptop" // only a device that has seen the old place knows it
 	r.move(s, ends[1])
@@ -353,6 +388,7 @@ func (r *run) snapshot(v *vault) (lose func()) {
 			v.pair.Failover(r.t)
 		}
 	}
+
 	g := v.gates[0]
 	r.stopGate(g, os.Kill)
 	r.note("SNAPSHOT of %s", g.name)
@@ -379,6 +415,7 @@ func (r *run) rot(v *vault) {
 		names = append(names, r.putNew(s, size))
 		r.damage(s, names[i], how)
 	}
+
 	r.audit(s)
 	r.putAs(s, names[0], small)
 	for _, name := range names[1:] {
@@ -401,6 +438,7 @@ func (r *run) moveDamaged() {
 		}
 		return res.err()
 	})
+
 	r.struck("a move that names a damaged file")
 	r.do(r.device(), "strand move %s --to %s --yes --abandon", s.name, s.moving.id)
 	s.files[name].writes = append(s.files[name].writes, &write{content: absent, acked: true})

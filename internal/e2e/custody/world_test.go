@@ -48,8 +48,13 @@ func newRun(t *testing.T, program, bucket string) *run {
 	storagetest.Must(t, err)
 	t.Cleanup(func() { storagetest.Must(t, os.RemoveAll(dir)) })
 	r := &run{t: t, program: program, dir: dir, s3: bucket, dice: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
-	r.env = []string{"HOME=" + dir, "DCANN_ALLOW_PRIVATE=true", "AWS_ENDPOINT_URL=" + bucket, "AWS_ACCESS_KEY_ID=gate",
-		"AWS_SECRET_ACCESS_KEY=" + storagetest.Password}
+	r.env = []string{
+		"HOME=" + dir,
+		"DCANN_ALLOW_PRIVATE=true",
+		"AWS_ENDPOINT_URL=" + bucket,
+		"AWS_ACCESS_KEY_ID=gate",
+		"AWS_SECRET_ACCESS_KEY=" + storagetest.Password,
+	}
 	return r
 }
 
@@ -65,9 +70,13 @@ func (r *run) open() {
 	r.do("operator", "policy submit --admin unix:registry/admin.sock policy.jwt")
 
 	for _, name := range []string{"shop", "bank"} {
-		r.companies = append(r.companies, company{name, r.register(name,
-			"--role recipient --domain "+name+".example --use ServicePersonalisation:"+class)})
+		r.companies = append(r.companies, company{
+			name,
+			r.register(name,
+				"--role recipient --domain "+name+".example --use ServicePersonalisation:"+class),
+		})
 	}
+
 	r.own = r.newVault("own", 1, "")
 	r.own.blobs = directory(r.path("own-1", "files"))
 	pair := storagetest.PostgresPair(r.t)
@@ -150,11 +159,13 @@ func ask(url, token string) (status int, body []byte, _ error) {
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
+
 	answer, err := client.Do(request)
 	if err != nil {
 		return 0, nil, err
 	}
 	defer answer.Body.Close()
+
 	body, err = io.ReadAll(answer.Body)
 	return answer.StatusCode, body, err
 }

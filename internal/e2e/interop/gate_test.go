@@ -21,12 +21,19 @@ func TestInteropGate(t *testing.T) {
 	modules := installModules(t)
 	dir := t.TempDir()
 	node, data := e2e.StartNode(t)
-	env := []string{"DCANN_REGISTRY=" + node, "DCANN_WALLET=" + filepath.Join(dir, "wallet"),
-		"DCANN_PROOF_WAIT=2m", "DCANN_RETRY=2m"}
+
+	env := []string{
+		"DCANN_REGISTRY=" + node,
+		"DCANN_WALLET=" + filepath.Join(dir, "wallet"),
+		"DCANN_PROOF_WAIT=2m",
+		"DCANN_RETRY=2m",
+	}
+
 	dcann := func(words string, more ...string) string {
 		t.Helper()
 		return strings.TrimSpace(e2e.Run(t, dir, env, proc.Binary(t), append(strings.Fields(words), more...)...))
 	}
+
 	save := func(name, text string) {
 		t.Helper()
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -39,6 +46,7 @@ func TestInteropGate(t *testing.T) {
 		dcann("key new --out " + key)
 	}
 	address := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+
 	// The issuer has a path, which moves the metadata (RFC 8414, section 3.1).
 	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint",
 		"http://"+address+"/v1/")
@@ -49,6 +57,7 @@ func TestInteropGate(t *testing.T) {
 	for _, id := range []string{vault, shop, bank} {
 		dcann("org status --status active --accreditation-key", filepath.Join(data, "accreditation.pem"), id)
 	}
+
 	save("trust.txt", dcann("trust")+"\n")
 	env = append(env, "DCANN_TRUST="+filepath.Join(dir, "trust.txt"))
 
@@ -82,6 +91,7 @@ func TestInteropGate(t *testing.T) {
 		request := python(signer)
 		answered = append(answered, []string{signer, request, dcann("grant approve --yes", request)})
 	}
+
 	t.Log(e2e.Run(t, modules, env, "node", "oauth.mjs", proc.Binary(t), node, shop,
 		"ed=Ed25519="+filepath.Join(dir, "ed.pem"), "es=ES256="+filepath.Join(dir, "es.pem")))
 	for _, args := range answered {

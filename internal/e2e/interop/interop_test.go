@@ -31,6 +31,7 @@ func TestInterop(t *testing.T) {
 		Provider  string
 		Passports []struct{ ID, Alg, VersionID string }
 	}
+
 	out := e2e.Run(t, "scripts/interop", nil, "node", "opmaker.mjs", url)
 	if err := json.Unmarshal([]byte(out), &made); err != nil {
 		t.Fatalf("opmaker.mjs printed %q: %v", out, err)
@@ -63,6 +64,7 @@ func TestTessera(t *testing.T) {
 	dcann := func(args ...string) string {
 		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
 	}
+
 	key := strings.Fields(dcann("trust"))[1]
 	first := e2e.Run(t, "", nil, tessera, url, key)
 

@@ -25,6 +25,7 @@ func tesseraIsCosigned(t *testing.T, tessera string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	e2e.Run(t, dir, nil, proc.Binary(t), "key", "new", "--out", "w.pem")
 	for _, size := range []string{"300", "600"} {
 		t.Run(size, func(t *testing.T) {

@@ -29,12 +29,14 @@ func TestJavaScriptClientInABrowser(t *testing.T) {
 		Error string
 		Made  struct{ Passports []string }
 	}
+
 	outcomes := make(chan outcome, 1)
 	pages := http.NewServeMux()
 	pages.Handle("GET /", http.FileServerFS(os.DirFS("registry/client/js")))
 	pages.HandleFunc("GET /test/setting.json", func(w http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(w).Encode(map[string]string{"address": url, "accreditation": string(key)})
 	})
+
 	pages.HandleFunc("POST /test/result", func(_ http.ResponseWriter, r *http.Request) {
 		var o outcome
 		if err := json.NewDecoder(r.Body).Decode(&o); err != nil {
@@ -42,6 +44,7 @@ func TestJavaScriptClientInABrowser(t *testing.T) {
 		}
 		outcomes <- o
 	})
+
 	server := httptest.NewServer(pages)
 	t.Cleanup(server.Close)
 

@@ -22,6 +22,7 @@ func TestJavaScript(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	const client, wallet = "registry/client/js/test/", "internal/apps/webwallet/test/"
+
 	tests := map[string][]string{
 		client + "batch.mjs":                 nil,
 		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
@@ -43,6 +44,7 @@ func TestJavaScript(t *testing.T) {
 		wallet + "texts.mjs":                 nil,
 		"scripts/interop/merkle/vectors.mjs": {"../../../registry/merkle/testdata/vectors.json"},
 	}
+
 	for file, args := range tests {
 		dir, name := filepath.Split(file)
 		t.Run(name, func(t *testing.T) {
@@ -61,10 +63,12 @@ func TestJavaScriptClient(t *testing.T) {
 	var made struct {
 		Policy struct{ Text string }
 	}
+
 	out := e2e.Run(t, "registry/client/js/test", nil, "node", "story.mjs", url, filepath.Join(data, "accreditation.pem"))
 	if err := json.Unmarshal([]byte(out), &made); err != nil {
 		t.Fatalf("story.mjs printed %q: %v", out, err)
 	}
+
 	file := filepath.Join(t.TempDir(), "policy.jwt")
 	if err := os.WriteFile(file, []byte(made.Policy.Text), 0o600); err != nil {
 		t.Fatal(err)
@@ -81,6 +85,7 @@ func TestJavaScriptClient(t *testing.T) {
 	if !found || !strings.Contains(example, "http://127.0.0.1:7400") {
 		t.Fatalf("the package's README has the example %q, want one with the address of a registry", example)
 	}
+
 	example = strings.ReplaceAll(example, "http://127.0.0.1:7400", url)
 	e2e.Run(t, "registry/client/js", nil, "node", "--input-type=module", "--eval", example)
 }

@@ -63,6 +63,7 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 		c.Limits = gate.DefaultLimits()
 		c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1
 	})
+
 	var proxy faultproxy.Proxy
 	vault.Serve(proxy.Handler(vault.Gate))
 	node, _ := e2e.StartNode(t)
@@ -73,10 +74,12 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 		proxy.Set(faultproxy.Rule{Fault: faultproxy.Named(r.PathValue("fault")), Skip: rogue.Must(strconv.Atoi(r.PathValue("skip")))})
 		_ = json.MarshalWrite(to, true)
 	})
+
 	front.HandleFunc("/proxy/clear", func(to http.ResponseWriter, _ *http.Request) {
 		_, hit := proxy.Clear()
 		_ = json.MarshalWrite(to, hit)
 	})
+
 	server := httptest.NewServer(front)
 	defer server.Close()
 	t.Log(e2e.Run(t, "registry/client/js/test", nil, "node", "proxy.mjs", gateScene(t, w, vault, server.URL)))
@@ -87,17 +90,34 @@ func gateScene(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty st
 	shop := w.Company(nil)
 	alice := w.Passport()
 	alice.AddStrand(vault, "purchases", registry.Granted, gatetest.Purchases)
-	ask := grant.Ask{Life: 30, RedirectURI: "https://shop.example/", State: "s", Nonce: "n", Permission: grant.Permission{
-		Actions: []grant.Action{grant.Read, grant.Append}, Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}
+
+	ask := grant.Ask{
+		Life:        30,
+		RedirectURI: "https://shop.example/",
+		State:       "s",
+		Nonce:       "n",
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read, grant.Append},
+			Class:   []string{gatetest.Purchases},
+			Purpose: gatetest.Purpose,
+		},
+	}
+
 	var signers []map[string]any
 	for _, s := range []grant.Signer{alice.Auth, alice.Grant, shop.Signer} {
-		signers = append(signers, map[string]any{"id": s.ID, "keyId": s.KeyID, "key": string(rogue.Must(s.Key.(jws.PrivateKey).PEM()))})
+		signers = append(signers, map[string]any{
+			"id":    s.ID,
+			"keyId": s.KeyID,
+			"key":   string(rogue.Must(s.Key.(jws.PrivateKey).PEM())),
+		})
 	}
+
 	scene := rogue.Must(json.Marshal(map[string]any{
 		"vault":   rogue.Must(w.Resolver().Resolve(t.Context(), string(vault.ID))),
 		"shop":    rogue.Must(w.Resolver().Resolve(t.Context(), string(shop.ID))),
 		"link":    rogue.Must(ask.Sign(shop.Signer, w.Now(), time.Hour)).Link("https://wallet.example/"),
-		"signers": signers, "faulty": faulty,
+		"signers": signers,
+		"faulty":  faulty,
 	}))
 	return string(scene)
 }

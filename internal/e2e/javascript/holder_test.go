@@ -36,8 +36,14 @@ func TestJavaScriptClientHoldsAPassport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	made, _ := json.Marshal(map[string]any{
-		"list": bip39.GetWordList(), "sheet": string(sheet), "codes": qrCodes(t), "vector": passkeyVector(t)})
+		"list":   bip39.GetWordList(),
+		"sheet":  string(sheet),
+		"codes":  qrCodes(t),
+		"vector": passkeyVector(t),
+	})
+
 	file := filepath.Join(dir, "made.json")
 	if err := os.WriteFile(file, made, 0o600); err != nil {
 		t.Fatal(err)
@@ -80,10 +86,12 @@ func passkeyVector(t *testing.T) map[string]string {
 		"id":     string(registry.NewID("xz", registry.OpIDOf(hash))),
 		"handle": hex.EncodeToString(slices.Concat([]byte("\x01xz"), hash[:], bytes.Repeat([]byte{0xee}, 16))),
 	}
+
 	for _, use := range []string{"rotation", "grant", "auth"} {
 		seed, _ := hkdf.Key(sha256.New, bytes.Repeat([]byte{7}, 32), []byte("dcann-wallet-v1"), use, ed25519.SeedSize)
 		vector[use] = string(testkit.SeededKey(seed).Public().Multikey())
 	}
+
 	format, err := os.ReadFile("registry/FORMAT.md")
 	if err != nil {
 		t.Fatal(err)

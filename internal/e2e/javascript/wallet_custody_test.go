@@ -22,16 +22,19 @@ func TestWalletCustody(t *testing.T) {
 		"large.zip": {3, 1<<32 + 13},
 		"many.zip":  {1 << 16, 4},
 	}
+
 	for name, want := range tests {
 		archive, err := zip.OpenReader(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatalf("open %s: %v", name, err)
 		}
 		defer archive.Close()
+
 		var bytes uint64
 		for _, entry := range archive.File {
 			bytes += entry.UncompressedSize64
 		}
+
 		last, err := fs.ReadFile(archive, "last")
 		if string(last) != "last" {
 			t.Errorf("%s: the last entry has %q, %v, want %q", name, last, err, "last")

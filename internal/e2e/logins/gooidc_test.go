@@ -19,8 +19,14 @@ import (
 // serveGoOIDC runs a shop for one login, with a state and a nonce and without PKCE.
 func serveGoOIDC(t *testing.T, issuer, secret, shop string) {
 	provider := rogue.Must(oidc.NewProvider(t.Context(), issuer))
-	config := oauth2.Config{ClientID: "app", ClientSecret: secret, Endpoint: provider.Endpoint(), RedirectURL: shop + "/callback",
-		Scopes: []string{oidc.ScopeOpenID, "profile", "email"}}
+	config := oauth2.Config{
+		ClientID:     "app",
+		ClientSecret: secret,
+		Endpoint:     provider.Endpoint(),
+		RedirectURL:  shop + "/callback",
+		Scopes:       []string{oidc.ScopeOpenID, "profile", "email"},
+	}
+
 	state := rand.Text()
 	nonce := rand.Text()
 	mux := http.NewServeMux()
@@ -39,6 +45,7 @@ func serveGoOIDC(t *testing.T, issuer, secret, shop string) {
 		}
 		fmt.Fprint(w, id.Subject, " ", claims.Email)
 	})
+
 	server := &http.Server{Handler: mux}
 	t.Cleanup(func() { server.Close() })
 	go server.Serve(rogue.Must(net.Listen("tcp", strings.Replace(shop, "http://localhost", "127.0.0.1", 1))))

@@ -56,6 +56,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 		shops[c.name] = localURL(t)
 		setUp = append(setUp, "--redirect-uri", shops[c.name]+c.callback)
 	}
+
 	w.dcann(t, setUp...)
 	w.await(t, w.command("connector", "--config", "c/connector.yaml", "--api", "127.0.0.1:0"), issuer)
 	company := regexp.MustCompile(`did:\S+`).FindString(read(filepath.Join(w.dir, "c/connector.yaml")))
@@ -86,6 +87,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 			if row == nil || !strings.Contains(read(c.source), row[1]) {
 				t.Fatalf("%s lacks the line of the manual's table: %q", c.source, row)
 			}
+
 			shop := shops[c.name]
 			if c.program == "" {
 				serveGoOIDC(t, issuer, secret, shop)
@@ -98,6 +100,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 				cmd.Env = append(os.Environ(), "ISSUER="+issuer, "SECRET="+secret, "SHOP="+shop)
 				w.await(t, cmd, shop)
 			}
+
 			b := newBrowser(t)
 			if page := b.open(w.login(b, shop), nil); page.body != her {
 				t.Fatalf("%s shows %.2000s, want %s", page.Request.URL, page.body, her)
@@ -142,6 +145,7 @@ func startDemo(t *testing.T) *world {
 	}); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, line := range regexp.MustCompile(`(\w+)='(.*)'`).FindAllStringSubmatch(read(env), -1) {
 		w.vars[line[1]] = line[2]
 	}
@@ -190,16 +194,19 @@ func (w *world) login(b *browser, shop string) string {
 		} else if to != "" {
 			return to
 		}
+
 		form := regexp.MustCompile(`(?s)<form([^>]*)>(.*?)</form>`).FindStringSubmatch(p.body)
 		if form == nil {
 			break
 		}
+
 		fields := url.Values{"wallet": {wallet}}
 		for _, input := range regexp.MustCompile(`<input[^>]*>`).FindAllString(form[2], -1) {
 			fields.Add(attribute(input, "name"), attribute(input, "value"))
 		}
 		p = b.open(rogue.Must(p.Request.URL.Parse(attribute(form[1], "action"))).String(), fields)
 	}
+
 	b.Fatalf("the login stops at %s with status %d: %.2000s", p.Request.URL, p.StatusCode, p.body)
 	return ""
 }
@@ -217,12 +224,18 @@ type browser struct {
 }
 
 func newBrowser(t *testing.T) *browser {
-	return &browser{t, &http.Client{Jar: rogue.Must(cookiejar.New(nil)), CheckRedirect: func(r *http.Request, via []*http.Request) error {
-		if r.URL.Hostname() != "localhost" || r.URL.Query().Has("code") || len(via) > 10 {
-			return http.ErrUseLastResponse
-		}
-		return nil
-	}}}
+	return &browser{
+		t,
+		&http.Client{
+			Jar: rogue.Must(cookiejar.New(nil)),
+			CheckRedirect: func(r *http.Request, via []*http.Request) error {
+				if r.URL.Hostname() != "localhost" || r.URL.Query().Has("code") || len(via) > 10 {
+					return http.ErrUseLastResponse
+				}
+				return nil
+			},
+		},
+	}
 }
 
 type page struct {

@@ -49,6 +49,7 @@ func TestPages(t *testing.T) {
 			})
 		}
 	}
+
 	if typed < 8 {
 		t.Errorf("%d pages have shell blocks, want the README and all guides", typed)
 	}
@@ -79,6 +80,7 @@ echo '$' $lookup
 $lookup
 echo
 `
+
 	sample := strings.ReplaceAll(shown[1], "\n ", "") // the answer is one line
 	sample = strings.ReplaceAll(sample, "127.0.0.1:…", "127.0.0.1:1")
 	sample = strings.ReplaceAll(sample, "localhost:…", "localhost:1")
@@ -96,10 +98,12 @@ func typePage(t *testing.T, text string) {
 	if strings.Contains(text, "run `npm install jose`") {
 		commands.WriteString(`cd "$(mktemp -d)"; ln -s "$OLDPWD/internal/e2e/recipes/node_modules" .` + "\n")
 	}
+
 	for _, b := range blocks {
 		commands.WriteString("export DCANN_REGISTRY=${DCANN_REGISTRY:-http://" + defaultAddress + "}\n")
 		commands.WriteString(b[1] + "echo '" + endOfBlock + "'\n")
 	}
+
 	installed := t.TempDir() // go install must not replace the program that other tests are running
 	printed := e2e.Run(t, "", []string{
 		"PATH=" + installed + ":" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
@@ -109,6 +113,7 @@ func typePage(t *testing.T, text string) {
 		"DCANN_PROOF_WAIT=2m",
 		"DCANN_REGISTRY=",
 	}, "bash", "-c", strings.ReplaceAll(withQuietAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
+
 	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
 		checkSample(t, blocks[i][2], output, printed)
 	}
@@ -123,6 +128,7 @@ func withQuietAddresses(t *testing.T, commands string) string {
 		}
 		return strings.Replace(line, "--dev", "--dev --http "+defaultAddress, 1)
 	})
+
 	quiet := map[string]string{}
 	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
 		host, port, _ := strings.Cut(address, ":")
@@ -172,6 +178,7 @@ func checkSample(t *testing.T, sample, output, printed string) {
 			}
 			continue
 		}
+
 		at := want.FindStringIndex(rest)
 		if at == nil {
 			t.Errorf("the commands do not print this line of their sample, or not in this order:\n%sThey print:\n%s", line, output)

@@ -36,6 +36,7 @@ func TestNodeFitsItsLimit(t *testing.T) {
 		limit   = 384 << 20
 		creates = 40_000
 	)
+
 	dir := t.TempDir()
 	growRegistry(t, dir, limit)
 	node := serve(t, dir, limit, nil)
@@ -47,6 +48,7 @@ func TestNodeFitsItsLimit(t *testing.T) {
 	for _, load := range [][]string{{"resolve", "--conns", "32"}, {"batch", "--conns", "4", "--size", "200"}} {
 		readers.Go(func() { node.readUntil(t, &done, load) })
 	}
+
 	jobs.Go(func() {
 		node.dcann(t, "bench", "fill", "-n", strconv.Itoa(creates), "--seed", "load", "--ids", "created", "--conns", "8")
 	})
@@ -136,6 +138,7 @@ func growRegistry(t *testing.T, dir string, minBytes int64) {
 		}
 		size += info.Size()
 	}
+
 	if size < minBytes {
 		t.Fatalf("the state has %d bytes, want at least %d", size, minBytes)
 	}

@@ -30,6 +30,7 @@ func TestBenchmarkTools(t *testing.T) {
 	t.Parallel()
 	url, data := e2e.StartNode(t)
 	ids := filepath.Join(t.TempDir(), "ids")
+
 	bench := func(args ...string) (r loadReport) {
 		t.Helper()
 		out := e2e.Run(t, "", nil, proc.Binary(t), append([]string{"--registry", url, "-o", "json", "bench"}, args...)...)
@@ -41,16 +42,19 @@ func TestBenchmarkTools(t *testing.T) {
 		}
 		return r
 	}
+
 	key := filepath.Join(data, "accreditation.pem")
 	first := bench("fill", "-n", "120", "--batch", "50", "--ids", ids, "--accept", "5", "--accreditation-key", key)
 	if first.New != 120 || first.Accepted != 5 {
 		t.Errorf("fill made %d passports and %d acceptances, want 120 and 5", first.New, first.Accepted)
 	}
+
 	// A second fill continues the first one, with the same provider.
 	again := bench("fill", "-n", "200", "--ids", ids, "--accreditation-key", key)
 	if again.New != 80 || again.Passports != 200 || again.Provider != first.Provider {
 		t.Errorf("fill went on with %d passports and provider %s, want 80 and %s", again.New, again.Provider, first.Provider)
 	}
+
 	lines, err := os.ReadFile(ids)
 	if err != nil {
 		t.Fatal(err)
@@ -72,6 +76,7 @@ func TestBenchmarkTools(t *testing.T) {
 		})
 		return r
 	}
+
 	answered("resolve", "--dist", "zipf")
 	if r := answered("resolve", "--rate", "200"); r.Requests > 61 {
 		t.Errorf("resolve at 200 a second for 0.3 s: %d answers, want at most 61", r.Requests)
@@ -82,6 +87,7 @@ func TestBenchmarkTools(t *testing.T) {
 	if r := bench("write", "--presign", "70", "--duration", "10m", "--conns", "4"); r.Requests != 70 {
 		t.Errorf("write: %d of 70 operations were taken", r.Requests)
 	}
+
 	sample := filepath.Join(t.TempDir(), "created.http")
 	e2e.Run(t, "", nil, proc.Binary(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
 	checkReference(t, url, all[0], sample)
@@ -98,16 +104,19 @@ func checkReference(t *testing.T, url, id, sample string) {
 	if got != want {
 		t.Errorf("the reference answers\n%s\nand the node\n%s", got, want)
 	}
+
 	for name := range wantHeader {
 		if gotHeader.Get(name) == "" {
 			t.Errorf("the reference lacks the node's header %s", name)
 		}
 	}
+
 	answer, err := http.Post(reference+"/v1/operations", "application/sd-jwt", strings.NewReader("anything~"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
+
 	if body, err := io.ReadAll(answer.Body); err != nil || answer.StatusCode != 201 || !strings.Contains(string(body), `"position":`) {
 		t.Errorf("the reference answers a write with %d %s %v, want the node's 201", answer.StatusCode, body, err)
 	}

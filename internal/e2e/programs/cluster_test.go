@@ -51,6 +51,7 @@ func TestClusterScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
+
 	dcann := filepath.Join(dir, "bin", "dcann")
 	e2e.Run(t, "", nil, "go", "build", "-o", dcann, "./cmd/dcann") // so the script's own build has nothing to do
 	port := testkit.BasePort(t, 1, 2, 3, 4, 101, 102, 103, 104)
@@ -60,6 +61,7 @@ func TestClusterScript(t *testing.T) {
 			t.Errorf("/readyz of %s: got %d, want 200", name, status)
 		}
 	}
+
 	if want := fmt.Sprintf("http://127.0.0.1:%d", port+1); r.urls["n1"] != want {
 		t.Errorf("n1 is at %s, want %s", r.urls["n1"], want)
 	}
@@ -69,6 +71,7 @@ func TestClusterScript(t *testing.T) {
 	testkit.Eventually(t, "the replica has what was written", func() bool {
 		return statusOf(t, r.urls["r1"]+"/v1/records/"+id) == http.StatusOK
 	})
+
 	status := e2e.Run(t, "", nil, dcann, "cluster", "status", "--config", filepath.Join(dir, "cluster", "n3", "node.yaml"))
 	if !regexp.MustCompile(`(?m)^r1 .* replica `).MatchString(status) {
 		t.Errorf("no replica among the members:\n%s", status)
@@ -76,11 +79,13 @@ func TestClusterScript(t *testing.T) {
 	if code := r.Stop(os.Interrupt); code != 130 {
 		t.Errorf("exit code %d after Ctrl-C, want 130", code)
 	}
+
 	for name, pid := range r.pids {
 		if err := syscall.Kill(pid, 0); !errors.Is(err, syscall.ESRCH) {
 			t.Errorf("node %s, process %d, still runs after the script has ended", name, pid)
 		}
 	}
+
 	again := runCluster(t, dir, port)
 	if status := statusOf(t, again.urls["n3"]+"/v1/records/"+id); status != http.StatusOK {
 		t.Errorf("status %d for a passport of the run before, want 200", status)

@@ -41,6 +41,7 @@ func (s *site) getLink(account, flags string) error {
 		}
 		return nil
 	}))
+
 	jar, _ := cookiejar.New(nil)
 	browser := &http.Client{Jar: jar, Timeout: patience}
 	login, err := browser.Get(address)
@@ -89,6 +90,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 		for _, s.dcann = range []string{s.old, s.today} {
 			s.prints(`"phone_number"`, "fetch grant -o json --key shop-sign.pem %s %s", ask, back)
 		}
+
 		err := s.getLink("alice", fmt.Sprintf("--wallet bob --provider %s %s", g.vault, attestor))
 		if err == nil || !strings.Contains(err.Error(), "linked to another passport") {
 			t.Errorf("linking the same account to a second passport: got %v, want a refusal", err)
@@ -103,6 +105,7 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 			http.ServeFile(w, r, s.path("dcann-offers"))
 		}))
 		defer domain.Close()
+
 		address := domain.Listener.Addr().String()
 		host := s.addressOn("127.0.0.1")
 		company := s.newCompany(address, "--role recipient --use ServicePersonalisation:PurchasesAndSpendingHabit")
@@ -112,6 +115,7 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 				localhost(address), company)
 			return err
 		})
+
 		s.run("wish add bicycle --until 2099-03")
 		offers := s.jsonValues(s.run("offer list -o json"))
 		wishes := s.jsonValues(s.run("wish list -o json"))
@@ -165,6 +169,7 @@ func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
 			s.start("coalition", "%s", line+data)
 			s.awaitText("http://"+address+"/readyz", "")
 		}
+
 		kill := func(copyTo string) {
 			s.end("coalition", syscall.SIGKILL)
 			s.must(os.Remove(s.path("club/admin.sock")))

@@ -59,6 +59,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 			s.save(name, "the file "+name)
 			s.run("vault put purchases %s", name)
 		}
+
 		s.end("gate", syscall.SIGTERM)
 		s.must(os.CopyFS(s.path("snapshot"), os.DirFS(s.path("gate"))))
 		s.start("gate", "%s", g.gate)
@@ -110,6 +111,7 @@ func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
 			}
 			return err
 		})
+
 		s.run("strand move --wallet phone purchases --to %s --yes", next)
 		s.end("gate", syscall.SIGTERM)
 		s.prints("the file kept", "vault get --wallet phone purchases/kept")
@@ -124,6 +126,7 @@ func (s *site) withoutWrites() string {
 			node, _ = url.Parse(address)
 		}
 	}
+
 	forward := httputil.NewSingleHostReverseProxy(node)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, wire.PathOperations) {

@@ -25,6 +25,7 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 	for _, node := range nodes {
 		s.serve(node)
 	}
+
 	s.awaitHealthy(urls)
 	restart := func(node string) {
 		s.end(node, syscall.SIGTERM)
@@ -39,10 +40,12 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 	for _, node := range nodes {
 		restart(node) // flushes the record into a table
 	}
+
 	s.await(func() error {
 		_, err := s.try("passport erase --key carol.pem %s", carol)
 		return err
 	})
+
 	for _, part := range []string{"xa/n1/data/raft", "xa/n1/data/state"} {
 		if len(s.filesWith(part, key)) == 0 {
 			t.Fatalf("%s does not have the erased key before the upgrade", part)
@@ -55,6 +58,7 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 		restart(node)
 		s.run("cluster check --admin unix:xa/n1/data/admin.sock")
 	}
+
 	for i, node := range nodes {
 		s.awaitText(urls[i]+"/metrics", "dcann_erasure_oldest_pending_seconds 0\n")
 		if found := s.filesWith(node, key); len(found) > 0 {

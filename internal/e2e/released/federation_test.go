@@ -32,12 +32,14 @@ func (s *site) startNetwork() network {
 		s.notes.Texts[name+" page"] = n.cosigners[name]
 		lines[name] = fmt.Sprintf("%s --data %s-cosigner --http %s %s", command, name, address, identity)
 	}
+
 	for _, c := range []string{"xa", "xb"} {
 		s.save(c+".json", s.run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s", c, entries[c]))
 	}
 	s.run("zone init --test --member anna=anna.pem --member ben=ben.pem --threshold 2 --online-key online.pem "+
 		"--need-witnesses 1 --need-auditors 1 --country xa.json --country xb.json --auditor %s "+
 		"--reason founders --decision 1 --out first.json", entries["auditor"])
+
 	s.run("zone sign --key anna.pem first.json")
 	s.run("zone sign --key ben.pem first.json")
 	s.run("zone publish --dir zone --key online.pem first.json")
@@ -50,6 +52,7 @@ func (s *site) startNetwork() network {
 	for name, line := range lines {
 		s.start(name, "%s", line)
 	}
+
 	s.start("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", resolver)
 	n.resolver = "http://" + resolver
 	s.notes.Texts["keeper"] = "http://" + keeper
@@ -91,10 +94,12 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		for _, name := range []string{"xa/n1", "xb/n1", "keeper"} {
 			lines[name] = s.end(name, syscall.SIGKILL)
 		}
+
 		for name, url := range n.cosigners {
 			cosigned[name] = s.awaitText(url, "cosigned up to size")
 			lines[name] = s.end(name, syscall.SIGKILL)
 		}
+
 		resolved := map[string]any{}
 		for _, path := range cached {
 			resolved[path] = s.jsonValues(s.awaitText(n.resolver+path, `"stale":true`))
@@ -106,6 +111,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		for path, before := range resolved {
 			s.keeps("the resolver: "+path, before, s.jsonValues(s.awaitText(n.resolver+path, "")))
 		}
+
 		s.awaitText(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
 		for name, url := range n.cosigners {
 			s.start(name, "%s", lines[name])

@@ -42,6 +42,7 @@ func (s *site) startGate(flags ...string) (g grants) {
 	for _, flag := range flags {
 		g.gate += " " + flag
 	}
+
 	g.readyz = "http://" + address + "/dcann/readyz"
 	s.start("gate", "%s", g.gate)
 	s.awaitText(g.readyz, "")
@@ -51,6 +52,7 @@ func (s *site) startGate(flags ...string) (g grants) {
 		s.save(name, "the file "+name)
 		s.run("vault put purchases %s", name)
 	}
+
 	s.run("vault rm purchases/deleted")
 	for _, file := range []string{"second.grant", "first.grant"} {
 		link := s.run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, g.shop)
@@ -91,6 +93,7 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 			s.keeps("grants", listed, s.jsonValues(s.run("grant list --all -o json")))
 			s.prints("the file kept", "fetch get --key shop-sign.pem second.grant kept")
 		}
+
 		s.goesOnGranting()
 		s.run("wallet recover --wallet another --yes sheet.txt")
 		s.prints("the file kept", "vault get --wallet another purchases/kept")

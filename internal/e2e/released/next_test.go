@@ -44,10 +44,12 @@ func nextRelease(t *testing.T) (program string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		next := strings.Replace(string(text), change.from, change.to, 1)
 		if next == string(text) {
 			t.Fatalf("%s no longer contains %q: update this test's patch", path, change.from)
 		}
+
 		next = strings.Replace(next, fmt.Sprintf("MaxLevel   = %d", state.MaxLevel), fmt.Sprintf("MaxLevel   = %d", state.MaxLevel+1), 1)
 		next = strings.Replace(next, "import (\n\t\"fmt\"\n", "import (\n\t\"fmt\"\n\t\"strings\"\n", 1)
 		replace[path] = filepath.Join(dir, strings.ReplaceAll(filepath.Base(path), ".go", ".next"))
@@ -55,6 +57,7 @@ func nextRelease(t *testing.T) (program string) {
 			t.Fatal(err)
 		}
 	}
+
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
 		t.Fatal(err)
@@ -63,6 +66,7 @@ func nextRelease(t *testing.T) (program string) {
 	if err := os.WriteFile(list, overlay, 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	program = filepath.Join(dir, "dcann")
 	// The change is in package registry, so everything above it is compiled again. Without optimisation that
 	// takes two thirds of the time.
@@ -110,6 +114,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
 		s.serve(node) // founders of one release begin at its level
 	}
+
 	s.awaitHealthy(urls)
 	s.dcann = next
 	for _, node := range []string{"xa/n1", "xa/n2"} {
@@ -127,6 +132,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 		"record.Motto", // n2 forwards it to n1
 		"unknown member",
 	}
+
 	for i, says := range tests {
 		if err := s.submit(urls[i], motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), says) {
 			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, says)
@@ -146,6 +152,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 			t.Fatalf("n3 ended with code %d, want a failure that names the field and says %q; its log:\n%s", n3.Wait(), why, log)
 		}
 	}
+
 	stops()
 	w := s.startWriter(urls[:2])
 	w.more()
@@ -160,6 +167,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 		o, _ := s.overview()
 		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxLevel != state.MaxLevel+1 })
 	}))
+
 	s.run("cluster upgrade --admin unix:xa/n1/data/admin.sock")
 	s.must(s.submit(urls[2], motto))
 	ids := w.stop()

@@ -50,6 +50,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 		for _, node := range nodes {
 			s.serve(node)
 		}
+
 		s.awaitHealthy(urls)
 		r := s.fill(func() {})
 		answers := s.answers(urls[0], r)
@@ -68,6 +69,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 			}
 			s.run("cluster check --admin unix:xa/n1/data/admin.sock")
 		}
+
 		for _, program := range []string{s.old, s.today} { // until the level rises, a node can go back
 			s.dcann = program
 			s.end("xa/n3", syscall.SIGTERM)
@@ -76,6 +78,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 			s.awaitHealthy(urls)
 			w.more()
 		}
+
 		s.raiseLevel()
 		w.more()
 		ids := w.stop()
@@ -143,6 +146,7 @@ func (s *site) startWriter(urls []string) *writer {
 		s.t.Cleanup(c.Close)
 		clients = append(clients, c)
 	}
+
 	w := &writer{s: s}
 	stop := make(chan struct{})
 	var ids []string
@@ -156,6 +160,7 @@ func (s *site) startWriter(urls []string) *writer {
 				}
 				return
 			}
+
 			ids = append(ids, string(id))
 			w.acknowledged.Add(1)
 			select {
@@ -165,6 +170,7 @@ func (s *site) startWriter(urls []string) *writer {
 			}
 		}
 	})
+
 	w.stop = sync.OnceValue(func() []string {
 		close(stop)
 		done.Wait()

@@ -28,6 +28,7 @@ func (s *site) pack(file string) {
 	z, err := zstd.NewWriter(&packed, zstd.WithEncoderLevel(zstd.SpeedBetterCompression))
 	s.must(err)
 	w := tar.NewWriter(z)
+
 	add := func(name string, content []byte) {
 		if ext := filepath.Ext(name); ext == ".json" || ext == ".yaml" {
 			content = bytes.ReplaceAll(content, []byte(s.dir), []byte(siteMark))
@@ -38,6 +39,7 @@ func (s *site) pack(file string) {
 		_, err := w.Write(content)
 		s.must(err)
 	}
+
 	text, err := json.Marshal(s.notes)
 	s.must(err)
 	add("notes.json", text)
@@ -53,6 +55,7 @@ func (s *site) pack(file string) {
 		}
 		return nil
 	}))
+
 	s.must(w.Close())
 	s.must(z.Close())
 	if !s.t.Failed() {
@@ -67,6 +70,7 @@ func (s *site) unpack(file string) {
 	if err != nil {
 		s.t.Fatalf(`%v: see scripts/release/README.md`, err)
 	}
+
 	z, err := zstd.NewReader(bytes.NewReader(packed), zstd.WithDecoderConcurrency(1))
 	s.must(err)
 	defer z.Close()
@@ -76,6 +80,7 @@ func (s *site) unpack(file string) {
 		if err == io.EOF {
 			return
 		}
+
 		s.must(err)
 		content := make([]byte, header.Size)
 		_, err = io.ReadFull(r, content)
@@ -85,6 +90,7 @@ func (s *site) unpack(file string) {
 		if ext == ".json" || ext == ".yaml" {
 			content = bytes.ReplaceAll(content, []byte(siteMark), []byte(s.dir))
 		}
+
 		switch {
 		case header.Typeflag == tar.TypeDir:
 			s.must(os.MkdirAll(s.path(name), 0o700))
@@ -111,6 +117,7 @@ func (s *site) moveAddresses() *strings.Replacer {
 			pairs = append(pairs, was, s.address())
 		}
 	}
+
 	moved := strings.NewReplacer(pairs...)
 	for name, text := range s.notes.Texts {
 		s.notes.Texts[name] = moved.Replace(text)

@@ -19,11 +19,13 @@ func (s *site) found(country string, nodes int) (urls []string) {
 	if s.since("2f6334b") {
 		line += " --log-host " + country + ".example"
 	}
+
 	for i := range nodes {
 		public := s.address()
 		line += fmt.Sprintf(" --node n%d=%s,%s", i+1, s.address(), public)
 		urls = append(urls, "http://"+public)
 	}
+
 	s.run("%s", line)
 	s.notes.Texts[country] = urls[0]
 	return urls
@@ -97,6 +99,7 @@ func (s *site) fill(halfway func()) (r records) {
 		_, err := s.try("passport erase --key carol.pem %s", r.erased)
 		return err
 	})
+
 	s.run("policy next --key xa/accreditation.pem --recovery-window 72h --out policy-2.jwt")
 	s.run("cluster policy --admin unix:xa/n1/data/admin.sock policy-2.jwt")
 	r.alice = s.run("passport create --rotation safe.pem,phone.pem --key phone.pem --grant-key grants.pem")
@@ -125,6 +128,7 @@ func (s *site) answers(url string, r records) map[string]any {
 	for _, id := range []string{r.vault, r.shop, r.alice, r.deactivated, r.erased} {
 		paths = append(paths, "/v1/records/"+id, "/v1/records/"+id+"/operations", "/1.0/identifiers/"+id)
 	}
+
 	all := map[string]any{}
 	for _, path := range paths {
 		status, body, err := get(url + path)

@@ -54,6 +54,7 @@ func startProduction(t *testing.T) *production {
 			t.Errorf("the connector's restore says %q, want %q", restored.Stderr, want)
 		}
 	}
+
 	p.start("connector", "%s", line)
 	return p
 }
@@ -134,7 +135,12 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 	p.run("grant revoke %s", p.revocable)
 
 	before := p.pause()
-	findings := map[string]string{"connector": "customers: 1; permissions: 1", "gate": p.vault, "xa/n1": "passports: 2; organisations: 3"}
+	findings := map[string]string{
+		"connector": "customers: 1; permissions: 1",
+		"gate":      p.vault,
+		"xa/n1":     "passports: 2; organisations: 3",
+	}
+
 	for _, b := range backedUpServers {
 		out, calls := p.traced("%s restore --config %s --rehearse %s last%s", b.command, b.settings, t.TempDir(), b.command)
 		if !strings.Contains(out, "the rehearsal passed, and took") || !strings.Contains(out, findings[b.name]) || len(calls) > 0 {
@@ -149,6 +155,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 		}
 		delete(after, name)
 	}
+
 	for name := range after {
 		t.Errorf("the rehearsals have created %s", name)
 	}

@@ -32,6 +32,7 @@ func (s *site) visit(jar http.CookieJar, address string, form url.Values) (body,
 	} else {
 		res, err = c.PostForm(address, form)
 	}
+
 	s.must(err)
 	defer res.Body.Close()
 	text, err := io.ReadAll(res.Body)
@@ -65,6 +66,7 @@ func (s *site) refuseWebhooks(address string) (next func() []any) {
 	l, err := net.Listen("tcp", address)
 	s.must(err)
 	bodies := make(chan string)
+
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if body, err := io.ReadAll(r.Body); err == nil {
 			select {
@@ -74,6 +76,7 @@ func (s *site) refuseWebhooks(address string) (next func() []any) {
 		}
 		w.WriteHeader(http.StatusServiceUnavailable)
 	})}
+
 	go server.Serve(l)
 	s.t.Cleanup(func() { server.Close() })
 	return func() []any {
@@ -105,13 +108,19 @@ func (s *site) storeConnector() {
 
 	jar, _ := cookiejar.New(nil)
 	page, _ := s.visit(jar, issuer+"/authorize?"+url.Values{
-		"client_id": {"app"}, "redirect_uri": {callback}, "response_type": {"code"}, "scope": {"openid purchases"},
-		"code_challenge_method": {"S256"}, "code_challenge": {oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())},
+		"client_id":             {"app"},
+		"redirect_uri":          {callback},
+		"response_type":         {"code"},
+		"scope":                 {"openid purchases"},
+		"code_challenge_method": {"S256"},
+		"code_challenge":        {oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())},
 	}.Encode(), nil)
+
 	_, link := s.visit(jar, issuer+"/wallet", url.Values{"login": {s.field(page, "login")}, "wallet": {"https://wallet.example/"}})
 	if _, back := s.visit(jar, s.run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
 		s.t.Fatalf("the login ends at %s, want a code", back)
 	}
+
 	s.notes.Shown["webhook"] = webhook()
 	s.notes.Shown["customers"] = s.customers(api)
 	s.notes.Texts["connector"] = company
@@ -158,9 +167,13 @@ func (s *site) openConnector() {
 func (s *site) logsInAsBefore() {
 	s.t.Helper()
 	authorize := "http://" + localhost(s.text("connector address")) + "/authorize?" + url.Values{
-		"client_id": {"app"}, "redirect_uri": {"http://" + localhost(s.text("application")) + "/callback"},
-		"response_type": {"code"}, "scope": {"openid purchases"}, "state": {"1"},
+		"client_id":     {"app"},
+		"redirect_uri":  {"http://" + localhost(s.text("application")) + "/callback"},
+		"response_type": {"code"},
+		"scope":         {"openid purchases"},
+		"state":         {"1"},
 	}.Encode()
+
 	tooLittle := "&nonce=2"
 	enough := "&nonce=2&code_challenge_method=S256&code_challenge=" + oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())
 	if s.since("c7dd9ab") { // its init writes "require: nonce"
@@ -170,6 +183,7 @@ func (s *site) logsInAsBefore() {
 	if _, back := s.visit(nil, authorize+tooLittle, nil); !strings.Contains(back, "PKCE+is+required") {
 		s.t.Errorf("a login with too little leads to %q, want its refusal", back)
 	}
+
 	s.await(func() error { // the accreditation may not be proved yet
 		page, back := s.visit(nil, authorize+enough, nil)
 		if !strings.Contains(page, `name="login"`) {
@@ -194,6 +208,7 @@ func (s *site) storeDesk() {
 		s.visit(nil, desk+"application", form)
 		s.notes.Texts[name] = id
 	}
+
 	s.save("decisions.json", s.awaitText(desk+"decisions.json", "Apples"))
 	s.notes.Texts["desk link"] = desk
 }

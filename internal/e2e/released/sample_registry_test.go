@@ -58,6 +58,7 @@ func storeRegistry(s *site) {
 	if s.since("2f6334b") {
 		s.note("key list")
 	}
+
 	s.notes.Shown["answers"] = s.answers(url, r)
 	s.note("watch --until-now")
 	s.run("backup --admin unix:xa/n1/data/admin.sock --to xa.backup")
@@ -76,6 +77,7 @@ func openRegistry(s *site) {
 	if tables, _ := filepath.Glob(s.path("xa/n1/data/state/*.sst")); len(tables) == 0 {
 		s.t.Fatal("the sample has no state files, so the node would rebuild its state from the Raft log")
 	}
+
 	url := s.resumeNode("xa")
 	s.env = append(s.env, "DCANN_REGISTRY="+url)
 	answers := s.notes.Shown["answers"]
@@ -93,6 +95,7 @@ func openRegistry(s *site) {
 	if s.since("a74ec59") {
 		backup = "--identity backup-key.txt xa.backup.age"
 	}
+
 	s.run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
 	s.keeps("after the restore:", answers, s.answers(url, r))
@@ -111,6 +114,7 @@ func (s *site) openWallets() {
 		_, err := s.try("resolve --trust trust.txt %s", s.text("alice"))
 		return err
 	})
+
 	s.stillShows("key list")
 	s.run("passport check %s", s.text("dora"))
 	s.run("strand remove --key daily --id health %s", s.text("dora")) // only the wallet knows a granted strand by its id

@@ -28,6 +28,7 @@ func storeVault(s *site) {
 		s.storeConnector()
 		s.storeDesk()
 	}
+
 	s.run("gate backup --data gate --to gate.backup")
 	s.run("grant revoke %s", g.revocable)
 	s.note("receipts")
@@ -45,6 +46,7 @@ func openVault(s *site) {
 		s.resume("gate")
 		s.awaitText(s.text("gate")+"/dcann/readyz", "")
 	}
+
 	serves := func() {
 		s.await(func() error {
 			_, err := s.try("vault ls purchases")
@@ -53,10 +55,12 @@ func openVault(s *site) {
 		s.prints("the file kept", "vault get purchases/kept")
 		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
 	}
+
 	start()
 	if s.since("895a4e1") {
 		s.openCustomers()
 	}
+
 	s.stillShows("receipts")
 	s.stillShows("grant list --all", "status")
 	serves()
@@ -129,10 +133,12 @@ func (s *site) openBenefits() {
 		s.run("org update --key company.pem --domain %s %s", localhost(s.text(name+" address")), id)
 		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
+
 	s.run("wallet init --wallet carol --sheet carol.txt") // it waits for its proof, so the accreditations are proved too
 	for _, name := range []string{"login", "attestor", "coalition"} {
 		s.resume(name)
 	}
+
 	s.awaitText("http://"+s.text("attestor address")+"/readyz", "")
 	s.awaitText("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
 }

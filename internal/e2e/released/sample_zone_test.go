@@ -51,6 +51,7 @@ func openZone(s *site) {
 		s.resume(name)
 		s.keepsSizes(name, s.text(name+" cosigned"), s.awaitText(s.text(name+" page"), "cosigned up to size"))
 	}
+
 	s.resume("resolver")
 	s.resumeNode("xb")
 	bob := s.text("bob")

@@ -36,6 +36,7 @@ func sample(t *testing.T, name, first string, store, open func(*site)) {
 			t.Fatalf("-store %s, want one of %s", name, released.All())
 		}
 	}
+
 	for _, r := range released.All()[position(first):] {
 		if r.String() == "6aaaf98" { // 0c226d3 has the same program
 			continue
@@ -43,6 +44,7 @@ func sample(t *testing.T, name, first string, store, open func(*site)) {
 		if *toStore != "" && !slices.Contains(writers, r.String()) {
 			continue
 		}
+
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join("testdata", r.String(), name+".tar.zst")

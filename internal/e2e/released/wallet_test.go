@@ -47,6 +47,7 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 		s.must(err)
 		var answering atomic.Bool
 		forward := httputil.NewSingleHostReverseProxy(node)
+
 		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPost && !answering.Load() {
 				forward.ServeHTTP(httptest.NewRecorder(), r)

@@ -44,8 +44,12 @@ func (s *signer) below(name string) *signer {
 
 func authorityFor(name string) *x509.Certificate {
 	return &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
-		KeyUsage: x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true,
+		Subject:               pkix.Name{CommonName: name},
+		NotBefore:             time.Now().Add(-time.Hour),
+		NotAfter:              time.Now().Add(24 * time.Hour),
+		KeyUsage:              x509.KeyUsageCertSign,
+		IsCA:                  true,
+		BasicConstraintsValid: true,
 	}
 }
 
@@ -56,6 +60,7 @@ func (s *signer) sign(template *x509.Certificate, key crypto.Signer) *x509.Certi
 	if parent == nil {
 		parent = template
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), s.key)
 	if err != nil {
 		s.t.Fatal(err)
@@ -73,10 +78,14 @@ func (s *signer) equip(dir, name, algorithm string) {
 	s.t.Helper()
 	key := keyOf(s.t, algorithm)
 	cert := s.sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: "A machine of the ministry"}, DNSNames: []string{name, name + ".registry.example"},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(12 * time.Hour), KeyUsage: x509.KeyUsageDigitalSignature,
+		Subject:     pkix.Name{CommonName: "A machine of the ministry"},
+		DNSNames:    []string{name, name + ".registry.example"},
+		NotBefore:   time.Now().Add(-time.Hour),
+		NotAfter:    time.Now().Add(12 * time.Hour),
+		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}, key)
+
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		s.t.Fatal(err)
@@ -106,6 +115,7 @@ func keyOf(t *testing.T, algorithm string) (key crypto.Signer) {
 	default:
 		err = fmt.Errorf("key of %s", algorithm)
 	}
+
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,6 +158,7 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	write(t, filepath.Join(d.dir, "D", "root.pem"), certificates(root.cert))
 	d.typed("dcann key new --out accreditation.pem")
 	d.typed("dcann policy new --country xa --key accreditation.pem --out D/policy.jwt")
+
 	for i, algorithm := range []string{"ECDSA", "RSA", "Ed25519"} {
 		name := fmt.Sprintf("n%d", i+1)
 		dir := filepath.Join(d.dir, "D", name)
@@ -155,6 +166,7 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 		write(t, filepath.Join(dir, "node.yaml"), d.here(fmt.Sprintf(byHand, name, i+1)))
 		d.start("D/" + name + "/node.yaml")
 	}
+
 	d.awaitHealthy("D/n1", 3)
 	if out := d.statusWithLeader("dcann cluster status --config D/n2/node.yaml"); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("got this status, want a leader and two other voters:\n%s", out)
@@ -162,6 +174,7 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	if out := d.typed("dcann cluster check --config D/n3/node.yaml"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
+
 	w := d.write("7401", "7402", "7403")
 	// The next certificate comes from another authority below the root. The node takes it up without a
 	// restart.
@@ -169,6 +182,7 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	d.await("n1 takes up its files", func() bool {
 		return strings.Contains(d.nodes["D/n1/node.yaml"].Log(), "node certificate reloaded")
 	})
+
 	d.stop("D/n2/node.yaml")
 	d.start("D/n2/node.yaml")
 	d.awaitHealthy("D/n2", 3)

@@ -24,6 +24,7 @@ func procedureBackup(t *testing.T) {
 	if out := g.run("dcann backup"); !strings.Contains(out, "verified") {
 		t.Errorf("backup printed %q, want \"verified\"", out)
 	}
+
 	g.all()
 	newest := d.backUpEncrypted("n2")
 	w.more(5)
@@ -51,6 +52,7 @@ func procedureBackup(t *testing.T) {
 		d.refused(line, "expected no data")
 		d.start(node + "/node.yaml")
 	}
+
 	d.awaitHealthy("E/n1", 3)
 	if out := d.typed("dcann cluster check --config E/n1/node.yaml --full"); !strings.Contains(out, "equal: hashes and all rows of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
@@ -133,12 +135,18 @@ func (d *desk) damaged(settings, data string) {
 		d.t.Fatal(err)
 	}
 	bad := map[string][]byte{"empty": nil, "longer": append(whole[:len(whole):len(whole)], 'x')}
-	for name, at := range map[string]int{"in the middle": len(whole) / 2, "near the end": len(whole) - 2, "in the header": 40} {
+
+	for name, at := range map[string]int{
+		"in the middle": len(whole) / 2,
+		"near the end":  len(whole) - 2,
+		"in the header": 40,
+	} {
 		bad["cut "+name] = whole[:at]
 		altered := append([]byte(nil), whole...)
 		altered[at] ^= 1
 		bad["altered "+name] = altered
 	}
+
 	for name, content := range bad {
 		if err := os.WriteFile(filepath.Join(d.dir, "bad.backup"), content, 0o600); err != nil {
 			d.t.Fatal(err)
@@ -146,6 +154,7 @@ func (d *desk) damaged(settings, data string) {
 		if r := d.shell("dcann restore --config " + settings + " bad.backup"); r.Code == 0 {
 			d.t.Fatalf("an archive that is %s was restored:\n%s", name, r.Stdout)
 		}
+
 		left, err := filepath.Glob(filepath.Join(d.dir, data, "*"))
 		if err != nil {
 			d.t.Fatal(err)

@@ -56,6 +56,7 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 	defer clients.Wait()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
+
 	for _, port := range []string{"7400", "7400", "7410", "7410", "7410"} {
 		address := d.here("127.0.0.1:" + port)
 		clients.Go(func() {

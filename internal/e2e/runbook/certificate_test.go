@@ -18,10 +18,15 @@ func (d *desk) thief(from, to, address string) (answers func() bool) {
 	d.t.Helper()
 	loot := filepath.Join(d.dir, "loot")
 	d.typed("mkdir loot && cp -p D/" + from + "/*.pem loot")
+
 	m, err := peer.Open(peer.Config{
-		Name: from, Listen: "127.0.0.1:0",
-		Cert: filepath.Join(loot, "cert.pem"), Key: filepath.Join(loot, "key.pem"), CA: filepath.Join(loot, "ca.pem"),
+		Name:   from,
+		Listen: "127.0.0.1:0",
+		Cert:   filepath.Join(loot, "cert.pem"),
+		Key:    filepath.Join(loot, "key.pem"),
+		CA:     filepath.Join(loot, "ca.pem"),
 	})
+
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -43,6 +48,7 @@ func procedureCertificate(t *testing.T) {
 	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	reloads := map[string]int{}
+
 	// taken waits until nodes have reloaded their changed files, and then for more writes.
 	taken := func(names ...string) {
 		t.Helper()
@@ -54,6 +60,7 @@ func procedureCertificate(t *testing.T) {
 		}
 		w.more(5)
 	}
+
 	before := d.typed(`curl -sf http://127.0.0.1:7401/metrics | grep '^dcann_certificate_expiry'`)
 	g := d.open("Renewing a node's certificate")
 	show := g.left[len(g.left)-1]
@@ -61,6 +68,7 @@ func procedureCertificate(t *testing.T) {
 	for len(g.left) > 0 {
 		g.run("")
 	}
+
 	taken("n1")
 	if after := g.do(show); !strings.Contains(after, `{certificate="node"}`) || strings.Contains(after, strings.TrimSpace(before)) {
 		t.Errorf("after the renewal: got the metric %q, want another expiry than %q", after, before)
@@ -74,6 +82,7 @@ func procedureCertificate(t *testing.T) {
 			t.Error("the stolen key is refused before its authority was dropped, want it to work until then")
 		}
 	}
+
 	heard()
 	g = d.open("A new authority")
 	all := []string{"n1", "n2", "n3"}
@@ -91,6 +100,7 @@ func procedureCertificate(t *testing.T) {
 		t.Error("a connection that was made with a stolen key is still answered")
 	}
 	g.end()
+
 	// No node was restarted until here. A restarted node has to find the others with the new certificates
 	// alone.
 	d.stop("D/n3/node.yaml")

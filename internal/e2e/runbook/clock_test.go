@@ -20,12 +20,14 @@ func procedureClock(t *testing.T) {
 	d := newDesk(t, "chaos")
 	file := filepath.Join(d.dir, "clock")
 	d.env = []string{"DCANN_CHAOS_CLOCK=" + file}
+
 	set := func(seconds string) {
 		t.Helper()
 		if err := os.WriteFile(file, []byte(seconds), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	d.grow()
 	newest := d.backUpEncrypted("n2")
 	w := d.write("7401", "7402", "7403")
@@ -39,6 +41,7 @@ func procedureClock(t *testing.T) {
 	if told, err := d.told("7401", "dcann_clock_doubted"); told != "1" {
 		t.Errorf("dcann_clock_doubted is %s, %v, want 1", told, err)
 	}
+
 	g := d.open("A wrong clock")
 	status := g.next("dcann cluster status")
 	d.await("status says that three clocks are doubted", func() bool { return strings.Count(g.do(status), "it was set forward") == 3 })
@@ -54,6 +57,7 @@ func procedureClock(t *testing.T) {
 	set("0")
 	d.awaitUnready("it was set back, by 9m0s", "7401", "7402", "7403")
 	g = d.open("Registry time that is ahead")
+
 	// No retries: the check cannot be complete before the clocks are confirmed.
 	r := d.shell(g.next("dcann cluster check") + " --retry 0s")
 	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(wrong) || !strings.Contains(out, "entries of the journal are dated later") {

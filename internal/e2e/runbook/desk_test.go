@@ -50,6 +50,7 @@ func newDesk(t *testing.T, tags ...string) *desk {
 			t.Error(err)
 		}
 	})
+
 	d := &desk{t: t, dir: dir, dcann: filepath.Join(dir, "bin", "dcann"), address: map[string]string{}, nodes: map[string]*proc.Process{}}
 	// An upgrade replaces only the link: install removes its destination first.
 	if err := cmp.Or(os.Mkdir(filepath.Dir(d.dcann), 0o700), os.Symlink(proc.Binary(t, tags...), d.dcann)); err != nil {

@@ -35,6 +35,7 @@ func (d *desk) listen(addresses ...string) *listener {
 	for _, a := range addresses {
 		urls = append(urls, d.url(a))
 	}
+
 	c, err := client.New(strings.Join(urls, ","), client.Options{})
 	if err != nil {
 		d.t.Fatal(err)
@@ -93,10 +94,12 @@ func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	for range 4 {
 		replica.run("")
 	}
+
 	listeners := map[string]*listener{}
 	for _, a := range []string{"7401", "7402", "7403", "7404"} {
 		listeners[a] = d.listen(a)
 	}
+
 	moving := d.listen("7402", "7404")
 	w := d.write("7401", "7403")
 	live := w.acknowledged()
@@ -121,6 +124,7 @@ func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 			}
 		}
 	}
+
 	if events := moving.all(); len(events) != len(told) {
 		t.Errorf("the client that failed over saw %d events, want %d", len(events), len(told))
 	}

@@ -151,6 +151,7 @@ func TestProcedures(t *testing.T) {
 			t.Errorf("no test runs the section %q of %s", title, e2e.Runbook)
 		}
 	}
+
 	for title, test := range procedures {
 		if test != nil {
 			t.Run(strings.ReplaceAll(title, " ", "-"), func(t *testing.T) {

@@ -21,8 +21,10 @@ import (
 func newcomer() (op *registry.Operation, key jws.PrivateKey, err error) {
 	key = testkit.Key()
 	op, err = registry.Content{
-		Act: registry.Create, Country: "xa", Iat: time.Now().Unix(),
-		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)},
+		Act:     registry.Create,
+		Country: "xa",
+		Iat:     time.Now().Unix(),
+		Record:  &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)},
 	}.Sign(key)
 	return op, key, err
 }
@@ -45,6 +47,7 @@ func (d *desk) write(addresses ...string) *writer {
 	for _, a := range addresses {
 		urls = append(urls, d.url(a))
 	}
+
 	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: operatorsPatience})
 	if err != nil {
 		d.t.Fatal(err)
@@ -75,6 +78,7 @@ func (d *desk) write(addresses ...string) *writer {
 		abandon()
 		<-w.done
 	})
+
 	w.more(3)
 	return w
 }
@@ -137,6 +141,7 @@ func (d *desk) askFor(ids []registry.ID, url string) error {
 		return err
 	}
 	defer c.Close()
+
 	var missing []error
 	if err := c.Resolve(d.t.Context(), ids, func(l wire.ResolveLine) error {
 		if l.Record == nil {

@@ -80,6 +80,7 @@ func (d *desk) told(address, name string) (string, error) {
 		return "", err
 	}
 	defer res.Body.Close()
+
 	text, err := io.ReadAll(res.Body)
 	if err != nil {
 		return "", err
@@ -176,6 +177,7 @@ func procedureNewName(t *testing.T) {
 			t.Error("n3 is still a member")
 		}
 	}
+
 	// The new node counts. With it, the registry can lose one of the others.
 	d.kill("n2")
 	w.more(5)
@@ -227,10 +229,12 @@ func procedureMajority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	res.Body.Close()
 	if res.StatusCode != http.StatusServiceUnavailable || res.Header.Get("Retry-After") == "" {
 		t.Errorf("a write without a majority: %s, Retry-After %q, want 503 with one", res.Status, res.Header.Get("Retry-After"))
 	}
+
 	record := d.url("7403") + "/v1/records/" + string(ids[0])
 	d.await("bounded reads are refused", func() bool { return d.status(record) == http.StatusServiceUnavailable })
 	if status := d.status(record + "?consistency=stale"); status != http.StatusOK {
@@ -241,6 +245,7 @@ func procedureMajority(t *testing.T) {
 	if out := g.run("dcann cluster status"); !regexp.MustCompile(`(?m)^NAME +ADDRESS +ROLE +LAST .*(\n.*)*\nn3 +\S+ +voter +[1-9][0-9]*/[1-9][0-9]* `).MatchString(out) {
 		t.Errorf("status does not tell how far n3 is:\n%s", out)
 	}
+
 	g.run("systemctl stop")
 	g.run("dcann cluster recover")
 	g.run("systemctl start")

@@ -20,12 +20,14 @@ func procedureFounding(t *testing.T) {
 	if out := g.run("dcann cluster init"); !strings.Contains(out, "accreditation.pem") {
 		t.Errorf("init does not say which keys to keep away from the nodes:\n%s", out)
 	}
+
 	starts := []string{g.next("systemctl start"), g.next("systemctl start"), g.next("systemctl start")}
 	g.do(starts[2]) // in any order
 	d.await("n3, alone, answers that it is not ready", func() bool { return d.status(d.url("7403")+"/readyz") == http.StatusServiceUnavailable })
 	d.await("n3 says in its log what it waits for", func() bool {
 		return strings.Contains(d.nodes["D/n3/node.yaml"].Log(), "the other nodes")
 	})
+
 	g.do(starts[0])
 	g.do(starts[1])
 	g.run("until curl")
@@ -33,6 +35,7 @@ func procedureFounding(t *testing.T) {
 	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("got this status, want a leader and two other voters:\n%s", out)
 	}
+
 	d.awaitStatus("n1", "survives the loss of any one machine: no: without the machine of n1 and n2 and n3,")
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
@@ -73,6 +76,7 @@ func procedurePromotion(t *testing.T) {
 	for range 4 {
 		join.run("")
 	}
+
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Making a read replica vote")
 	g.run("sed -i")
@@ -84,6 +88,7 @@ func procedurePromotion(t *testing.T) {
 		t.Errorf("got this status, want a leader and three other voters:\n%s", out)
 	}
 	g.end()
+
 	// The new vote counts. With it, one of the other nodes can be removed, and another one lost.
 	d.typed("dcann cluster remove --config D/n1/node.yaml n3")
 	d.kill("n2")
@@ -120,10 +125,12 @@ func procedurePolicy(t *testing.T) {
 	if out := g.run("dcann policy show"); !strings.Contains(out, made) {
 		t.Errorf("the next policy does not name the key %s:\n%s", made, out)
 	}
+
 	g.run("dcann policy submit")
 	says := g.next("curl")
 	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.do(says), made) })
 	g.end()
+
 	// The settings of n3 still name the first policy. It comes back with the next one. An operator who has
 	// lost the first key can also go on.
 	d.stop("D/n3/node.yaml")
@@ -175,6 +182,7 @@ func procedureRollingUpgrade(t *testing.T) {
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Rolling upgrade")
 	g.run("install") // the nodes share one file
+
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.open("Rolling restart").onEach("until curl", name)
 		w.more(5)
@@ -185,6 +193,7 @@ func procedureRollingUpgrade(t *testing.T) {
 			}
 		}
 	}
+
 	// Both releases know the same level. So there is nothing to raise, which is no error.
 	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the cluster version is") || !strings.Contains(out, "all members know no higher one") {
 		t.Errorf("cluster upgrade printed %q, want it to say that there is no higher version", out)
@@ -204,11 +213,13 @@ func procedureMoving(t *testing.T) {
 	for range 3 {
 		join.run("")
 	}
+
 	d.awaitHealthy("D/n1", 4)
 	w := d.write("7401", "7402", "7403", "7405")
 	g := d.open("Moving a node to another address")
 	g.upTo("dcann cluster join")
 	w.more(5)
+
 	at := func(name, address string) {
 		t.Helper()
 		for _, n := range d.awaitHealthy("D/n1", 4).Nodes {
@@ -217,6 +228,7 @@ func procedureMoving(t *testing.T) {
 			}
 		}
 	}
+
 	at("n4", "127.0.0.1:7506")
 	d.refused("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change its address in the setting 'node' on all nodes")
 	g.all()
@@ -232,6 +244,7 @@ func procedureListing(t *testing.T) {
 	d := grown(t)
 	ids := d.write("7401", "7402", "7403").end()
 	d.awaitStatus("n1", "it lists only n0")
+
 	restartAll := func() {
 		for _, step := range []func(string){d.stop, d.start} {
 			for _, name := range []string{"n1", "n2", "n3"} {
@@ -239,6 +252,7 @@ func procedureListing(t *testing.T) {
 			}
 		}
 	}
+
 	for _, i := range []string{"1", "2", "3"} {
 		d.typed("sed -i s/127.0.0.1:750" + i + "/127.0.0.1:752" + i + "/ D/*/node.yaml")
 	}

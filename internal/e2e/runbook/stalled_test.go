@@ -52,6 +52,7 @@ func realNodes(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 			t.Error(err)
 		}
 	})
+
 	f, err := fleet.New(ctx, fleet.Config{Binary: proc.Binary(t), Dir: dir, Disks: true, Env: env, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
@@ -66,11 +67,13 @@ func realNodes(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 			}
 		}
 	})
+
 	for _, n := range f.VoterNodes() {
 		if err := n.Start(); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	awaitReady(ctx, t, f.VoterNodes()...)
 	return f
 }
@@ -92,11 +95,13 @@ func createAt(ctx context.Context, nodes ...*fleet.Node) (registry.ID, error) {
 	for _, n := range nodes {
 		urls = append(urls, n.URL())
 	}
+
 	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: operatorsPatience, Timeout: 5 * time.Second})
 	if err != nil {
 		return "", err
 	}
 	defer c.Close()
+
 	_, err = c.Submit(ctx, op.Bytes())
 	return op.ID, err
 }
@@ -126,6 +131,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	ctx := inTime(t)
 	f := realNodes(ctx, t, "DCANN_SHUTDOWN_GRACE=1s")
 	var ids []registry.ID
+
 	more := func(nodes ...*fleet.Node) {
 		t.Helper()
 		for range 5 {
@@ -136,12 +142,14 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 			ids = append(ids, id)
 		}
 	}
+
 	more(f.VoterNodes()...)
 	var stalled *fleet.Node
 	await(ctx, t, "a leader", func() bool {
 		stalled, _ = f.Leader(ctx)
 		return stalled != nil
 	})
+
 	var others []*fleet.Node
 	for _, n := range f.VoterNodes() {
 		if n != stalled {
@@ -157,15 +165,18 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	asking.Go(func() { _, _ = createAt(request, stalled) })
 	defer asking.Wait()
 	defer giveUp()
+
 	await(ctx, t, "the node whose disk hangs is not ready", func() bool { return !stalled.Ready(ctx) })
 	more(others...)
 	if stalled.Ready(ctx) {
 		t.Errorf("%s calls itself ready, while its disk hangs and others lead", stalled.Name)
 	}
+
 	await(ctx, t, "the process is ended", func() bool {
 		text, err := os.ReadFile(stalled.LogFile())
 		return err == nil && bytes.Contains(text, []byte("its disk hangs: the process is ended"))
 	})
+
 	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.Dying() || len(stalled.Exits()) > 0 })
 	more(others...)
 
@@ -177,6 +188,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	if exits := stalled.Exits(); exits[unavailable] != 1 || len(exits) != 1 {
 		t.Errorf("%s ended with %v, want %s, once", stalled.Name, exits, unavailable)
 	}
+
 	awaitReady(ctx, t, f.VoterNodes()...)
 	more(stalled)
 	for _, n := range f.VoterNodes() {
@@ -184,6 +196,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 			t.Errorf("read after the recovery: %v", err)
 		}
 	}
+
 	if _, err := f.NodeCommand(ctx, stalled, "check", "--full"); err != nil {
 		t.Errorf("cluster check after the recovery: %v", err)
 	}

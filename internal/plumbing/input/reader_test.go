@@ -19,13 +19,16 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	t.Parallel()
 	want := strings.Repeat("name;price\n\nRené’s café;3 €\n", 300) // longer than the buffers
 	tests := map[string]encoding.Encoding{
-		"UTF-8": unicode.UTF8, "UTF-8 with mark": unicode.UTF8BOM, "Windows-1252": charmap.Windows1252,
+		"UTF-8":              unicode.UTF8,
+		"UTF-8 with mark":    unicode.UTF8BOM,
+		"Windows-1252":       charmap.Windows1252,
 		"UTF-16LE with mark": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
 		"UTF-16BE with mark": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
 		"UTF-16LE":           unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
 		"UTF-16BE":           unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
 		"UTF-32LE with mark": utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
 	}
+
 	for name, saved := range tests {
 		for _, end := range []string{"\n", "\r\n", "\r", " \t\u00a0\r\n"} {
 			file, err := saved.NewEncoder().String(strings.ReplaceAll(want, "\n", end))
@@ -37,6 +40,7 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 			if string(got) != want || err != nil {
 				t.Errorf("%s with the line end %q: got %.40q, %v, want %.40q", name, end, got, err, want)
 			}
+
 			guessed := 0
 			if name == "Windows-1252" {
 				guessed = 3 // the first line that is not ASCII
@@ -53,10 +57,17 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 
 	// Each value is the decoded text, or the start of the error.
 	tests := map[string]string{
-		"": "", "a": "a", "\xef\xbb\xbf": "", "\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb", "a\xe9": "aé",
-		"PK\x03\x04…": "f: it is a workbook", "%PDF-1.7": "f: it is a PDF", `{\rtf1`: "f: it is rich text",
+		"":                               "",
+		"a":                              "a",
+		"\xef\xbb\xbf":                   "",
+		"\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb",
+		"a\xe9":                          "aé",
+		"PK\x03\x04…":                    "f: it is a workbook",
+		"%PDF-1.7":                       "f: it is a PDF",
+		`{\rtf1`:                         "f: it is rich text",
 		"a line of ordinary length\nb\x00\x00\x00\x00": "f: line 2 has a zero byte",
 	}
+
 	for saved, want := range tests {
 		got, err := Text([]byte(saved), "f")
 		_, named := errors.AsType[NotText](err)
@@ -98,6 +109,7 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		Operator string   `json:"operator"`
 		URLs     []string `json:"urls"`
 	}
+
 	var e entry
 	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
 		t.Errorf("got %q, %v, want a plain space, and the mark", e.Operator, err)
@@ -105,6 +117,7 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 	if signed, err := JSON([]byte("\u00a0\"a\u00a0b\"")); string(signed) != " \"a\u00a0b\"" {
 		t.Errorf("got %q, %v, want the string as it is", signed, err)
 	}
+
 	tests := map[string]string{
 		" ":                         "the input is empty",
 		"{\n“operator”: 1}":         "line 2: expected JSON: the typographic quote “ (U+201C)",
@@ -114,6 +127,7 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		"{\n\"Operator\": \"a\"}":   `line 2: unknown member "Operator": did you mean operator?`,
 		"{\n\"urls\": \"https:/\"}": `line 2: "urls": expected a list`,
 	}
+
 	for text, want := range tests {
 		if err := Unmarshal([]byte(text), new(entry)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", text, err, want)

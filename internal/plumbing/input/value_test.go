@@ -35,7 +35,10 @@ func always(clean func(string) string) func(string) (string, error) {
 func TestIDCleansPastedIdentifiers(t *testing.T) {
 	t.Parallel()
 	expect(t, ID, map[string]string{
-		" " + alice + "\u00a0": alice, "“" + alice + "”.": alice, "(<" + alice + ">),": alice, strings.ToUpper(alice): alice,
+		" " + alice + "\u00a0":                              alice,
+		"“" + alice + "”.":                                  alice,
+		"(<" + alice + ">),":                                alice,
+		strings.ToUpper(alice):                              alice,
 		"\u200e" + alice[:40] + "\u00ad\r\n  " + alice[40:]: alice,
 		strings.Replace(alice, "c", "с", 1):                 `!"с" (U+0441) as character 6`,
 		strings.Replace(alice, "k", "\u212a", 1):            "!(U+212A)",
@@ -48,29 +51,77 @@ func TestIDCleansPastedIdentifiers(t *testing.T) {
 func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 	t.Parallel()
 	expect(t, Duration, map[string]string{
-		"0": "0s", "-1s": "-1s", "3d": "72h0m0s", "1d12h": "36h0m0s", "1.5 Days": "36h0m0s", "2w": "336h0m0s", " 5\u00a0min ": "5m0s",
-		"1H 30m": "1h30m0s", "5": "!no unit", "1M": "!minutes or months", "1y": "!such as 3d", "1,5h": "!expected",
-		"1.500d": "!expected", "99999999d": "!290 years", "": "!expected",
+		"0":            "0s",
+		"-1s":          "-1s",
+		"3d":           "72h0m0s",
+		"1d12h":        "36h0m0s",
+		"1.5 Days":     "36h0m0s",
+		"2w":           "336h0m0s",
+		" 5\u00a0min ": "5m0s",
+		"1H 30m":       "1h30m0s",
+		"5":            "!no unit",
+		"1M":           "!minutes or months",
+		"1y":           "!such as 3d",
+		"1,5h":         "!expected",
+		"1.500d":       "!expected",
+		"99999999d":    "!290 years",
+		"":             "!expected",
 	})
+
 	expect(t, Size, map[string]string{
-		"1GB": "1000000000", "1 gib": "1073741824", "1.5kB": "1500", "2Mi": "2097152", "010": "10", "0.125KiB": "128",
-		"1g": "!1GB or 1GiB", "1.500MB": "!expected", "1,5GB": "!expected", "1.5": "!expected", "9000000000TiB": "!expected",
+		"1GB":           "1000000000",
+		"1 gib":         "1073741824",
+		"1.5kB":         "1500",
+		"2Mi":           "2097152",
+		"010":           "10",
+		"0.125KiB":      "128",
+		"1g":            "!1GB or 1GiB",
+		"1.500MB":       "!expected",
+		"1,5GB":         "!expected",
+		"1.5":           "!expected",
+		"9000000000TiB": "!expected",
 	})
-	expect(t, always(Whole), map[string]string{"030": "30", "0": "0", " 1,000": "1000", "1.000.000": "1000000", "1,5": "1,5"})
+
+	expect(t, always(Whole), map[string]string{
+		"030":       "30",
+		"0":         "0",
+		" 1,000":    "1000",
+		"1.000.000": "1000000",
+		"1,5":       "1,5",
+	})
+
 	expect(t, always(Amount), map[string]string{"2,50": "2.50", "2.50": "2.50", "1,500": "1,500"})
-	expect(t, always(Days), map[string]string{"90d": "P90D", "p90d": "P90D", "90": "P90D", "2 weeks": "P14D", "P3M": "P3M", "d": "d"})
+	expect(t, always(Days), map[string]string{
+		"90d":     "P90D",
+		"p90d":    "P90D",
+		"90":      "P90D",
+		"2 weeks": "P14D",
+		"P3M":     "P3M",
+		"d":       "d",
+	})
+
 	expect(t, always(Frequency), map[string]string{"4/30d": "4/P30D", "1 / week": "1/P7D", "4": "4"})
 	expect(t, Bool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
 }
 
 func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 	t.Parallel()
-	expect(t, Country, map[string]string{"DE": "de", " deu.": "de", "uk": "uk", "Germany": "!two", "276": "!two", "xxx": "!two"})
+	expect(t, Country, map[string]string{
+		"DE":      "de",
+		" deu.":   "de",
+		"uk":      "uk",
+		"Germany": "!two",
+		"276":     "!two",
+		"xxx":     "!two",
+	})
+
 	expect(t, always(func(code string) string { return Doubt(registry.Country(code)) }), map[string]string{
 		"uk": "uk is not the code of a country in ISO 3166-1: did you mean gb?",
 		"el": "el is not the code of a country in ISO 3166-1: did you mean gr?",
-		"en": "en is not the code of a country in ISO 3166-1 (xa to xj are for tests)", "xz": "",
+		"en": "en is not the code of a country in ISO 3166-1 (xa to xj are for tests)",
+		"xz": "",
 	})
+
 	var assigned []registry.Country
 	for n := range 26 * 26 {
 		c := registry.Country([]rune{rune('a' + n/26), rune('a' + n%26)})
@@ -78,6 +129,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 			assigned = append(assigned, c)
 		}
 	}
+
 	if len(assigned) != 249+1 || !slices.Contains(assigned, "xk") { // Kosovo has no code but this
 		t.Errorf("%d countries, want the 249 of ISO 3166-1 and xk: %v", len(assigned), assigned)
 	}
@@ -86,12 +138,20 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 	t.Parallel()
 	expect(t, Classes.Term, map[string]string{
-		"health": "Health", "pd:Health": "Health", "age range": "AgeRange", "helth": "!did you mean Health?",
-		"purchases": "!did you mean Purchase", "Marketing": "!is a purpose", "https://w3id.org/dpv/pd#Age": "https://w3id.org/dpv/pd#Age",
+		"health":                      "Health",
+		"pd:Health":                   "Health",
+		"age range":                   "AgeRange",
+		"helth":                       "!did you mean Health?",
+		"purchases":                   "!did you mean Purchase",
+		"Marketing":                   "!is a purpose",
+		"https://w3id.org/dpv/pd#Age": "https://w3id.org/dpv/pd#Age",
 	})
+
 	expect(t, Purposes.Term, map[string]string{
-		"service-personalisation": "ServicePersonalisation", "ServicePersonalization": "!did you mean ServicePersonalisation?",
+		"service-personalisation": "ServicePersonalisation",
+		"ServicePersonalization":  "!did you mean ServicePersonalisation?",
 	})
+
 	for _, v := range []Vocabulary{Classes, Purposes} {
 		for _, term := range v.Terms() {
 			if name, err := v.Term(Name(term.IRI)); name != Name(term.IRI) {
@@ -105,8 +165,14 @@ func TestNearestSuggestsSimilarNames(t *testing.T) {
 	t.Parallel()
 	valid := []string{"resolve", "resolver", "restore", "log-level", "ca", "key", "sign-key"}
 	expect(t, always(func(typed string) string { return strings.Join(Nearest(typed, valid), " ") }), map[string]string{
-		"reslove": "resolve", "res": "resolve restore resolver", "LOG_LEVEL": "log-level", "level": "log-level", "keys": "key",
-		"x": "", "nonsense": "", "": "",
+		"reslove":   "resolve",
+		"res":       "resolve restore resolver",
+		"LOG_LEVEL": "log-level",
+		"level":     "log-level",
+		"keys":      "key",
+		"x":         "",
+		"nonsense":  "",
+		"":          "",
 	})
 }
 

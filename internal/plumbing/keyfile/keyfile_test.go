@@ -47,13 +47,19 @@ func formats(key crypto.Signer) map[string]string {
 	pkcs8 := must(x509.MarshalPKCS8PrivateKey(key))
 	spki := must(x509.MarshalPKIXPublicKey(key.Public()))
 	files := map[string]string{
-		"PKCS#8": block("PRIVATE KEY", pkcs8), "DER": string(pkcs8), "JWK": asJWK(key), "JWK set": `{"keys":[` + asJWK(key) + "]}",
+		"PKCS#8":               block("PRIVATE KEY", pkcs8),
+		"DER":                  string(pkcs8),
+		"JWK":                  asJWK(key),
+		"JWK set":              `{"keys":[` + asJWK(key) + "]}",
 		"beside a certificate": "Bag Attributes\n" + block("CERTIFICATE", nil) + block("PRIVATE KEY", pkcs8),
 		"OpenSSH":              string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(key, "a comment")))),
-		"public PEM":           block("PUBLIC KEY", spki), "public DER": string(spki), "public JWK": asJWK(key.Public()),
-		"public OpenSSH":  string(ssh.MarshalAuthorizedKey(must(ssh.NewPublicKey(key.Public())))),
-		"public Multikey": "did:key:" + string(must(jws.NewPublicKey(key.Public())).Multikey()) + "\n",
+		"public PEM":           block("PUBLIC KEY", spki),
+		"public DER":           string(spki),
+		"public JWK":           asJWK(key.Public()),
+		"public OpenSSH":       string(ssh.MarshalAuthorizedKey(must(ssh.NewPublicKey(key.Public())))),
+		"public Multikey":      "did:key:" + string(must(jws.NewPublicKey(key.Public())).Multikey()) + "\n",
 	}
+
 	if ec, ok := key.(*ecdsa.PrivateKey); ok {
 		sec1 := must(x509.MarshalECPrivateKey(ec))
 		files["SEC1"] = block("EC PARAMETERS", nil) + block("EC PRIVATE KEY", sec1)
@@ -96,12 +102,21 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 	}
 	mixed["x"] = public["x"] // a JWK with the halves of two different keys
 	p384 := must(x509.MarshalPKCS8PrivateKey(must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))))
+
 	tests := map[string]string{
-		"": "empty", "hello": "unknown key format: expected PEM", one["PKCS#8"][:60]: "cut short", one["PKCS#8"] + other["PKCS#8"]: "several",
-		one["public OpenSSH"] + other["public OpenSSH"]: "several", block("CERTIFICATE", nil): `"CERTIFICATE"`,
-		block("ENCRYPTED PRIVATE KEY", nil): "openssl pkey", `{"kty":"RSA"}`: "RSA", string(p384): "P-256",
-		string(must(json.Marshal(mixed))): "the same key", "PuTTY-User-Key-File-3": "PuTTY",
+		"":                              "empty",
+		"hello":                         "unknown key format: expected PEM",
+		one["PKCS#8"][:60]:              "cut short",
+		one["PKCS#8"] + other["PKCS#8"]: "several",
+		one["public OpenSSH"] + other["public OpenSSH"]: "several",
+		block("CERTIFICATE", nil):                       `"CERTIFICATE"`,
+		block("ENCRYPTED PRIVATE KEY", nil):             "openssl pkey",
+		`{"kty":"RSA"}`:                                 "RSA",
+		string(p384):                                    "P-256",
+		string(must(json.Marshal(mixed))):               "the same key",
+		"PuTTY-User-Key-File-3":                         "PuTTY",
 	}
+
 	for file, want := range tests {
 		if _, err := Parse([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: got %v, want %s", file, err, want)
@@ -129,6 +144,7 @@ func TestUnseal(t *testing.T) {
 	quick.SetWorkFactor(1)
 	binary, armored := sealedTo(quick, plain)
 	openSSH := string(pem.EncodeToMemory(must(ssh.MarshalPrivateKeyWithPassphrase(key, "", []byte("right ")))))
+
 	for i, file := range []string{binary, armored, resaved(armored), openSSH} {
 		if _, err := Parse([]byte(file)); !errors.Is(err, ErrSealed) {
 			t.Errorf("Parse of file %d: got %v, want ErrSealed", i, err)
@@ -140,11 +156,15 @@ func TestUnseal(t *testing.T) {
 			t.Errorf("Unseal of file %d with a wrong passphrase: got %v, want ErrPassphrase", i, err)
 		}
 	}
+
 	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
 	tests := map[string]string{
-		binary[:len(binary)-1]: "damaged", strings.Replace(binary, "/v1", "/v2", 1): "newer", toKey: "an age key",
+		binary[:len(binary)-1]:                   "damaged",
+		strings.Replace(binary, "/v1", "/v2", 1): "newer",
+		toKey:                                    "an age key",
 		strings.Replace(binary, " 1\n", " 30\n", 1): "work factor",
 	}
+
 	for file, want := range tests {
 		if _, err := Unseal([]byte(file), "right "); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

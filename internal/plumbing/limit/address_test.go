@@ -35,6 +35,7 @@ func TestClientAddress(t *testing.T) {
 		"nonsense behind a client": {remote: "10.0.0.1:5", header: []string{"hello, 198.51.100.7"}, proxies: proxies, want: "198.51.100.7"},
 		"a unix socket":            {remote: "@", want: "invalid IP", local: true},
 	}
+
 	for name, c := range tests {
 		r := &http.Request{RemoteAddr: c.remote, Host: "127.0.0.1:7400", Header: http.Header{"X-Forwarded-For": c.header}}
 		got, local := (&Clients{Proxies: c.proxies}).Address(r)
@@ -42,8 +43,10 @@ func TestClientAddress(t *testing.T) {
 			t.Errorf("%s: got %s, local %v, want %s, local %v", name, got, local, c.want, c.local)
 		}
 	}
+
 	for addr, want := range map[string]struct{ address, site string }{
-		"192.0.2.1": {"192.0.2.1/32", "invalid Prefix"}, "2001:db8:1:2::3": {"2001:db8:1:2::/64", "2001:db8:1::/48"},
+		"192.0.2.1":       {"192.0.2.1/32", "invalid Prefix"},
+		"2001:db8:1:2::3": {"2001:db8:1:2::/64", "2001:db8:1::/48"},
 	} {
 		if s := SourceOf(netip.MustParseAddr(addr)); s.Address.String() != want.address || s.Site.String() != want.site {
 			t.Errorf("%s counts as %s and %s, want %v", addr, s.Address, s.Site, want)
@@ -59,11 +62,21 @@ func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 		host, header string
 		exempt       bool
 	}{
-		{"127.0.0.1:7400", "", true}, {"localhost:7400", "", true}, {"[::1]:7400", "", true}, {"[::1]", "", true}, {"LOCALHOST", "", true},
-		{"127.0.0.1:7400", "Origin", false}, {"127.0.0.1:7400", "Sec-Fetch-Site", false},
-		{"127.0.0.1:7400", "X-Forwarded-For", false}, {"127.0.0.1:7400", "Forwarded", false},
-		{"page.example:7400", "", false}, {"127.0.0.1.page.example", "", false}, {"localhost.page.example", "", false}, {"", "", false},
+		{"127.0.0.1:7400", "", true},
+		{"localhost:7400", "", true},
+		{"[::1]:7400", "", true},
+		{"[::1]", "", true},
+		{"LOCALHOST", "", true},
+		{"127.0.0.1:7400", "Origin", false},
+		{"127.0.0.1:7400", "Sec-Fetch-Site", false},
+		{"127.0.0.1:7400", "X-Forwarded-For", false},
+		{"127.0.0.1:7400", "Forwarded", false},
+		{"page.example:7400", "", false},
+		{"127.0.0.1.page.example", "", false},
+		{"localhost.page.example", "", false},
+		{"", "", false},
 	}
+
 	for _, c := range tests {
 		r := &http.Request{RemoteAddr: "127.0.0.1:5", Host: c.host, Header: http.Header{}}
 		if c.header != "" {

@@ -22,6 +22,7 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 		}
 		return got
 	}
+
 	for what, addr := range map[string]string{"addresses": "192.0.2.%d", "a /48 each": "2001:db8:%x::1"} {
 		b := &Budget{Total: total, Share: total, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
 		taken := map[Source]int64{}
@@ -32,6 +33,7 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 				t.Fatalf("%s: client %d gets nothing, with %d of %d in use", what, i+1, b.Used(), total)
 			}
 		}
+
 		for from, n := range taken {
 			b.Give(from, n)
 		}
@@ -45,6 +47,7 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 	for i := range 200 {
 		fill(b, SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))
 	}
+
 	if got := b.Used(); got != 10*wire.SiteShares {
 		t.Errorf("a /48 got %d, want %d times the share of an address", got, wire.SiteShares)
 	}

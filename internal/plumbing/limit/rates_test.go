@@ -19,6 +19,7 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 			t.Fatalf("take %d within the burst: got the wait %v, want 0", i, wait)
 		}
 	}
+
 	if wait := b.Take(a, 1, now); wait != 100*time.Millisecond {
 		t.Errorf("over the burst: got the wait %v, want 100ms", wait)
 	}
@@ -28,10 +29,12 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 0 {
 		t.Errorf("after waiting: got the wait %v, want 0", wait)
 	}
+
 	b.Give(a, 1, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 0 {
 		t.Errorf("after a token was given back: got the wait %v, want 0", wait)
 	}
+
 	b.Give(a, -1000, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 2100*time.Millisecond {
 		t.Errorf("in debt: got the wait %v, want 2.1s, since debt is capped at one burst", wait)
@@ -63,15 +66,18 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 	for range 3 {
 		b.Take(bad, 1, now)
 	}
+
 	addr := netip.MustParseAddr("10.0.0.0")
 	for range 3 * bucketShards * bucketsInShard {
 		addr = addr.Next()
 		b.Take(addr, 1, now)
 	}
+
 	total := 0
 	for i := range b.shards {
 		total += len(b.shards[i].entries)
 	}
+
 	if total > bucketShards*bucketsInShard {
 		t.Errorf("%d addresses are remembered, want at most %d", total, bucketShards*bucketsInShard)
 	}
@@ -89,11 +95,13 @@ func TestRatesLimitWholeIPv6Site(t *testing.T) {
 	from := func(site, network int) Source {
 		return SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:%x:%x::1", site, network)))
 	}
+
 	for i := range 2 * wire.SiteShares {
 		if wait := r.Take(from(1, i), 1, now); wait != 0 {
 			t.Fatalf("network %d: got the wait %v, want 0", i, wait)
 		}
 	}
+
 	fresh := from(1, 1000)
 	if wait := r.Take(fresh, 1, now); wait == 0 {
 		t.Error("a new network in an exhausted /48: got no wait, want one")

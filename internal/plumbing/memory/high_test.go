@@ -25,6 +25,7 @@ func TestThrottleLimitIsLowestMemoryHigh(t *testing.T) {
 		{name: "outside the namespace", groups: "0::/../other", high: map[string]string{"/": "4096"}},
 		{name: "no number", groups: "0::/", high: map[string]string{"/": "much"}, fails: true},
 	}
+
 	for _, tc := range tests {
 		root := fstest.MapFS{}
 		if tc.groups != "" {

@@ -46,6 +46,7 @@ func startReplicas(t *testing.T, http2 bool) (all []*replica, config *tls.Config
 		Dial = originalDial
 		Lookup = originalLookup
 	})
+
 	Lookup = func(context.Context, *net.Resolver, string, string) ([]string, error) { return addresses, nil }
 	Dial = func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
 		if d.Control != nil && d.Control(network, address, nil) != nil {
@@ -187,6 +188,7 @@ func TestFailoverKeepsTheDialersGuard(t *testing.T) {
 			}
 			return nil
 		}})
+
 		c := &http.Client{Transport: Failover(transport)}
 		defer c.CloseIdleConnections()
 

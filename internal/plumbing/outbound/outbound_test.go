@@ -45,6 +45,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 			}
 			return forgotten{c, &lost}, nil
 		}
+
 		get := func() error {
 			res, err := (&http.Client{Transport: transport, Timeout: time.Second}).Get(server.URL)
 			if err != nil {
@@ -55,6 +56,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 			}
 			return res.Body.Close()
 		}
+
 		if err := get(); err != nil {
 			t.Fatal(err)
 		}
@@ -62,6 +64,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 		if get() == nil {
 			t.Fatal("a request has passed the firewall")
 		}
+
 		time.Sleep(pingAfter + pingTimeout)
 		if err := get(); err != nil {
 			t.Errorf("request after the ping timeout: got %v, want success on a new connection", err)
@@ -79,11 +82,13 @@ func TestCredentialsAreNotShown(t *testing.T) {
 		"https://zone.example/@anna":         "https://zone.example/@anna",
 		"/srv/anna@zone":                     "/srv/anna@zone",
 	}
+
 	for address, want := range tests {
 		if got := Shown(address); got != want {
 			t.Errorf("%s is shown as %s, want %s", address, got, want)
 		}
 	}
+
 	const want = `http://a:1,https://xxxxx@b/@c of "ops@d"`
 	if got := Redact(`http://a:1,https://anna:s3@cr3t@b/@c of "ops@d"`); got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -64,7 +64,11 @@ func publish(dir, text string) error {
 }
 
 func TestServiceUserCanPublishZoneAfterRoot(t *testing.T) {
-	for name, left := range map[string]string{"publish": "", "the lock of an earlier release": ".lock", "a crash": ".new"} {
+	for name, left := range map[string]string{
+		"publish":                        "",
+		"the lock of an earlier release": ".lock",
+		"a crash":                        ".new",
+	} {
 		t.Run(name, func(t *testing.T) {
 			dir := serviceDir(t)
 			if left != "" {
@@ -94,6 +98,7 @@ func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 	elsewhere := filepath.Join(t.TempDir(), "secret")
 	old := filepath.Join(dir, "old.pem")
 	made := filepath.Join(dir, "state", "file")
+
 	start := func() error {
 		lock, err := service.LockDir(dir, quiet)
 		if err == nil {
@@ -101,6 +106,7 @@ func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 		}
 		return err
 	}
+
 	must(t, asService(start))
 	must(t, errors.Join(os.WriteFile(old, nil, 0o600), os.Chtimes(old, time.Time{}, time.Now().Add(-time.Hour))))
 
@@ -109,6 +115,7 @@ func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 	must(t, err)
 	must(t, errors.Join(os.Mkdir(filepath.Dir(made), 0o700), os.WriteFile(made, nil, 0o600), os.WriteFile(elsewhere, nil, 0o600),
 		os.Symlink(elsewhere, filepath.Join(dir, "soft")), os.Link(elsewhere, filepath.Join(dir, "hard"))))
+
 	// The service finds the same if root's process is killed now.
 	if err := asService(start); err == nil || !strings.Contains(err.Error(), "chown -R nobody: "+dir) {
 		t.Errorf("while root has the directory: got %v, want an error that suggests chown", err)

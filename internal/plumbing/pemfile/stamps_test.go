@@ -13,6 +13,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	at := time.Unix(1_700_000_000, 0)
+
 	put := func(name, text string) string {
 		path := filepath.Join(dir, name)
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -23,6 +24,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 		}
 		return path
 	}
+
 	file := put("file", "old")
 	link := filepath.Join(dir, "link")
 	point := func(to string) {
@@ -33,6 +35,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	point(put("a", "aaa"))
 	var s Stamps
 	tests := []struct {
@@ -50,6 +53,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 		}, false},
 		{"another mode", func() { _ = os.Chmod(file, 0o640) }, true},
 	}
+
 	for _, tt := range tests {
 		tt.change()
 		if changed, err := s.Changed(file, link); changed != tt.want || err != nil {

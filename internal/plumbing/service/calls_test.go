@@ -61,8 +61,11 @@ func TestCallsAreLogged(t *testing.T) {
 		{method: "POST", target: "/metrics", level: "INFO", want: `call="POST /metrics"`},
 		{method: "GET", target: "/a%0Atime=forged", level: "INFO", want: `call="GET /a\ntime=forged"`},
 		{method: "GET", target: "/" + strings.Repeat("a", 5000), level: "INFO", want: `aaa" outcome=done`},
-		{method: "GET", target: "/metrics", want: ""}, {method: "GET", target: "/livez", want: ""}, {method: "GET", target: "/readyz?act=refuse", want: ""},
+		{method: "GET", target: "/metrics", want: ""},
+		{method: "GET", target: "/livez", want: ""},
+		{method: "GET", target: "/readyz?act=refuse", want: ""},
 	}
+
 	for _, tt := range tests {
 		s, lines := loggedCalls()
 		r := httptest.NewRequest(tt.method, tt.target, strings.NewReader("secret"))
@@ -71,6 +74,7 @@ func TestCallsAreLogged(t *testing.T) {
 			defer func() { _ = recover() }()
 			s.Handler.ServeHTTP(httptest.NewRecorder(), r)
 		}()
+
 		line := lines.String()
 		if tt.want == "" {
 			if line != "" {
@@ -94,6 +98,7 @@ func TestCallLogNamesTheCaller(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(short)
+
 	for _, address := range []string{"unix:" + filepath.Join(short, "s"), "127.0.0.1:0"} {
 		l, err := ListenAdmin(address)
 		if err != nil {
@@ -106,6 +111,7 @@ func TestCallLogNamesTheCaller(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		fmt.Fprint(conn, "GET /cluster HTTP/1.0\r\n\r\n")
 		_, err = io.ReadAll(conn)
 		if err := errors.Join(err, conn.Close(), s.Shutdown(context.Background()), <-served); err != nil {

@@ -38,6 +38,7 @@ func TestCertificateReloadsChangedFiles(t *testing.T) {
 		}
 		return pair.Leaf.SerialNumber.Int64()
 	}
+
 	if changed, err := c.Reload(); changed || err != nil {
 		t.Errorf("unchanged files: Reload = %v, %v, want false, nil", changed, err)
 	}
@@ -45,6 +46,7 @@ func TestCertificateReloadsChangedFiles(t *testing.T) {
 	if changed, err := c.Reload(); !changed || err != nil || serial() != 2 {
 		t.Errorf("new pair: Reload = %v, %v with serial %d, want true, nil and 2", changed, err, serial())
 	}
+
 	// The certificate is new already, and the key is not. The old pair stays in use until the two belong
 	// together.
 	otherKey := filepath.Join(t.TempDir(), "k.pem")
@@ -80,6 +82,7 @@ func TestOpenCertificateRejectsWorldReadableKey(t *testing.T) {
 			t.Errorf("key with mode %04o: got %v, want success: %t, and otherwise Invalid", mode, err, want)
 		}
 	}
+
 	if _, err := OpenCertificate(certFile, filepath.Join(t.TempDir(), "none.pem")); !errors.Is(err, registry.Invalid) {
 		t.Errorf("a key that is not there: got %v, want invalid", err)
 	}
@@ -96,6 +99,7 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	for _, err := range []error{gone, gone, other, other, nil, gone} {
 		l.Add(log, "certificate", false, err)
 	}
+
 	l.Add(log, "certificate", true, nil, "file", "c.pem")
 	if got := strings.Count(text.String(), "not reloaded"); got != 3 || strings.Count(text.String(), "file=c.pem") != 1 {
 		t.Errorf("%d errors are logged, want 3\n%s", got, &text)
@@ -115,6 +119,7 @@ func TestCertificateWarnings(t *testing.T) {
 		{time.Hour, keyFile + ".elsewhere", "cannot be loaded"},
 		{time.Hour, keyFile, ""},
 	}
+
 	for _, step := range steps {
 		pemtest.WriteCertificateUntil(t, certFile, step.keyFile, 2, time.Now().Add(step.left))
 		for range 2 { // a warning must survive a second reload

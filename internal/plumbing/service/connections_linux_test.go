@@ -16,11 +16,13 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
+
 	reader, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer reader.Close()
+
 	if err := reader.(*net.TCPConn).SetReadBuffer(4096); err != nil {
 		t.Fatal(err)
 	}
@@ -29,6 +31,7 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	taken := 0
 	for piece := make([]byte, 16<<10); taken < 8<<20; {
 		if err := conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)); err != nil {
@@ -42,6 +45,7 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	t.Logf("%d KiB", taken>>10)
 	if most := 4 * MostUnsent; taken > most {
 		t.Errorf("the system has taken %d bytes, want at most %d", taken, most)
@@ -58,12 +62,14 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	for range 4 {
 		visit(t, c, "127.0.0.3", "/wait")
 	}
+
 	if visit(t, c, "127.0.0.3", "").ask(t, "/") {
 		t.Error("an address got more than its share")
 	}
 	for range 8 {
 		visit(t, c, "127.0.0.4", "/")
 	}
+
 	if open, gaveWay, refused := c.Counts(); open != 9 || gaveWay != 4 || refused != 1 {
 		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, gaveWay, refused)
 	}

@@ -38,6 +38,7 @@ func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) ne
 	}
 	gate = make(chan struct{})
 	c = limitConnections(l, places, func(netip.Addr) bool { return exempt })
+
 	s := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/wait" {
 			w.WriteHeader(http.StatusOK)
@@ -45,6 +46,7 @@ func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) ne
 			<-gate
 		}
 	})}
+
 	c.Serves(s)
 	ended := make(chan error, 1)
 	go func() { ended <- s.Serve(wrap(c)) }()
@@ -104,17 +106,20 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	if _, err := io.WriteString(half, "GET / HTTP/1.1\r\nX: "); err != nil {
 		t.Fatal(err)
 	}
+
 	for i := range 3 * 8 {
 		if !visit(t, c, "127.0.0.1", "").ask(t, "/") {
 			t.Fatalf("client %d is not answered", i)
 		}
 	}
+
 	if open, gaveWay, refused := c.Counts(); open != 8 || gaveWay != 3*8-6 || refused != 0 {
 		t.Errorf("%d are open, %d gave way, %d were refused, want 8, %d, 0", open, gaveWay, refused, 3*8-6)
 	}
 	if half.ask(t, "/") {
 		t.Error("the connection with half a request is still open, want it evicted")
 	}
+
 	for range 7 { // makes all 8 connections busy
 		visit(t, c, "127.0.0.1", "/wait")
 	}
@@ -142,6 +147,7 @@ func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 		{Config{TrustedProxies: proxies}, "192.0.2.1", false},
 		{Config{LimitLoopback: true}, "127.0.0.1", false},
 	}
+
 	for _, tt := range tests {
 		tt.config.HTTP = "127.0.0.1:0"
 		c, err := ListenHTTP(tt.config, 8)
@@ -162,9 +168,11 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
 	defer close(gate)
 	client := http.Client{Transport: &http.Transport{
-		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{StrictMaxConcurrentRequests: true},
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+		ForceAttemptHTTP2: true,
+		HTTP2:             &http.HTTP2Config{StrictMaxConcurrentRequests: true},
+		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
 	}}
+
 	ask := func(ctx context.Context) error {
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+c.Addr().String()+"/wait", nil)
 		if err != nil {
@@ -176,11 +184,13 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 		}
 		return err
 	}
+
 	for range MaxStreamsConnection {
 		if err := ask(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond) // no event shows that the request waits
 	defer cancel()
 	if err := ask(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -203,6 +213,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
 		t.Fatal(err)
 	}
@@ -210,6 +221,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	if _, err := io.WriteString(conn, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"+emptySettings); err != nil {
 		t.Fatal(err)
 	}
+
 	head := make([]byte, len(emptySettings))
 	if _, err := io.ReadFull(conn, head); err != nil {
 		t.Fatal(err)
@@ -218,6 +230,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	if _, err := io.ReadFull(conn, settings); err != nil {
 		t.Fatal(err)
 	}
+
 	longest := uint32(16 << 10) // RFC 9113, section 6.5.2: unless the server announces another
 	for ; len(settings) >= 6; settings = settings[6:] {
 		if binary.BigEndian.Uint16(settings) == 5 { // SETTINGS_MAX_FRAME_SIZE
@@ -254,6 +267,7 @@ func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 		from := func(format string, i int) *connection {
 			return &connection{of: c, from: origins(netip.MustParseAddr(fmt.Sprintf(format, i)))}
 		}
+
 		places := 0
 		for ; c.crowdFor(from("2001:db8:1:%x::1", places)) == nil; places++ {
 			c.add(from("2001:db8:1:%x::1", places))
@@ -261,11 +275,13 @@ func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 		if places != share {
 			t.Errorf("of %d places a /48 gets %d, want %d", most, places, share)
 		}
+
 		for _, other := range []string{"2001:db8:2:%x::1", "192.0.2.%d"} {
 			if c.crowdFor(from(other, 1)) != nil {
 				t.Errorf("of %d places none is left for %s", most, other)
 			}
 		}
+
 		for n := range c.open {
 			c.remove(n)
 		}

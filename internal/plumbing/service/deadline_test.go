@@ -24,6 +24,7 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 		"in the past":         {[]time.Duration{5 * time.Second, -time.Second}, time.Second},
 		"after one long past": {[]time.Duration{5 * time.Second, -1 << 62, 5 * time.Second}, 7 * time.Second},
 	}
+
 	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -38,6 +39,7 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 					return nil
 				}}
 				defer d.stop()
+
 				for i, after := range c.after {
 					if i > 0 {
 						time.Sleep(time.Second)
@@ -50,6 +52,7 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
+
 				time.Sleep(time.Hour)
 				synctest.Wait() // for the goroutine of the timer
 				if passed != c.passes {
@@ -69,11 +72,13 @@ func TestPastDeadlineAppliesAtOnce(t *testing.T) {
 		return nil
 	}}
 	defer d.stop()
+
 	for _, at := range []time.Time{time.Now().Add(time.Hour), longAgo, {}, time.Now().Add(time.Hour), {}} {
 		if err := d.set(at); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if len(applied) != 2 || !applied[0].Equal(longAgo) || !applied[1].IsZero() {
 		t.Errorf("the connection got the deadlines %v, want one long ago and none after it", applied)
 	}

@@ -21,6 +21,7 @@ func TestEndWaitsForRunningHandlers(t *testing.T) {
 		h.End()
 		close(ended)
 	}()
+
 	for h.running.TryRLock() { // which fails once End waits
 		h.running.RUnlock()
 		select {
@@ -30,6 +31,7 @@ func TestEndWaitsForRunningHandlers(t *testing.T) {
 			runtime.Gosched()
 		}
 	}
+
 	close(leave)
 	<-ended
 	if h.Run(func() { t.Error("a handler ran after the end") }) {

@@ -45,6 +45,7 @@ func TestWritesDoNotFollowSymlinks(t *testing.T) {
 					t.Errorf("link to %s: got %v, want the advice to remove the link", target, err)
 				}
 			}
+
 			files, _ := os.ReadDir(elsewhere)
 			if text, err := os.ReadFile(key); string(text) != "secret" || len(files) != 1 {
 				t.Errorf("the key has %q, %v, among %v, want it alone and unchanged", text, err, files)

@@ -24,6 +24,7 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	const node, other = 54321, 54322
+
 	tests := []struct {
 		what        string
 		owner, user int
@@ -36,12 +37,14 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 		{what: "another user's", owner: other, user: node, mode: 0o755, refused: "belongs to user 54322"},
 		{what: "a user's, and the node is root", owner: other, user: 0, mode: 0o755, warned: "belongs to another user"},
 	}
+
 	for _, c := range tests {
 		parent, err := os.MkdirTemp("", "dcann") // t.TempDir lies in a directory that only this user can enter
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { os.RemoveAll(parent) })
+
 		dir := parent + "/data"
 		err = errors.Join(os.Chmod(parent, 0o755), os.Mkdir(dir, 0o700), os.Chown(dir, c.owner, node), os.Chmod(dir, c.mode))
 		if err != nil {
@@ -60,6 +63,7 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 				_ = l.Release()
 			}
 		})
+
 		if !strings.Contains(said.String(), c.warned) {
 			t.Errorf("%s: the log says %q, want %q", c.what, said.String(), c.warned)
 		}

@@ -27,6 +27,7 @@ func TestLockDirIsExclusive(t *testing.T) {
 	if err := first.Release(); err != nil {
 		t.Fatal(err)
 	}
+
 	again, err := LockDir(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatalf("LockDir after Release: %v", err)
@@ -42,7 +43,10 @@ func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for mode, want := range map[os.FileMode]os.FileMode{
-		0o775: 0o755, 0o777: 0o755, 0o722: 0o700, os.ModeSetgid | 0o770: os.ModeSetgid | 0o750,
+		0o775:                 0o755,
+		0o777:                 0o755,
+		0o722:                 0o700,
+		os.ModeSetgid | 0o770: os.ModeSetgid | 0o750,
 	} {
 		if err := os.Chmod(dir, mode); err != nil {
 			t.Fatal(err)
@@ -91,6 +95,7 @@ func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
+
 	if err := os.Chmod(dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
@@ -100,6 +105,7 @@ func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 	if err := os.Chmod(dir, 0o775); err != nil {
 		t.Fatal(err)
 	}
+
 	l, err := ListenAdmin("unix:" + dir + "/s")
 	if err != nil {
 		t.Fatalf("group-writable directory: got %v, want success", err)
@@ -116,6 +122,7 @@ func TestListenAdminReplacesOnlyStaleSocket(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
+
 	address := "unix:" + dir + "/s"
 	first, err := ListenAdmin(address)
 	if err != nil {
@@ -124,6 +131,7 @@ func TestListenAdminReplacesOnlyStaleSocket(t *testing.T) {
 	if _, err := ListenAdmin(address); !errors.Is(err, ErrAddressInUse) || !strings.Contains(err.Error(), address) {
 		t.Errorf("socket in use: got %v, want ErrAddressInUse with the address", err)
 	}
+
 	first.(*net.UnixListener).SetUnlinkOnClose(false) // as after a crash
 	first.Close()
 	second, err := ListenAdmin(address)

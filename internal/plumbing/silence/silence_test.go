@@ -17,6 +17,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 		limit = 30 * time.Second // how long the server may be unresponsive
 		step  = 5 * time.Minute  // how long it works before each of the response's two bytes
 	)
+
 	for _, freezes := range []time.Duration{0, step / 2, 3 * step / 2, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -32,11 +33,13 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 					w.(http.Flusher).Flush()
 				}
 			}))
+
 			res, err := (&http.Client{Transport: Transport{memnet.Transport(), limit}}).Get(server.URL + "/long")
 			if err == nil {
 				_, err = io.ReadAll(res.Body)
 				res.Body.Close()
 			}
+
 			took := time.Since(began)
 			if freezes > 2*step { // the response is complete by then
 				if err != nil {
@@ -44,6 +47,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 				}
 				return
 			}
+
 			earliest := freezes + limit/2
 			latest := freezes + limit
 			if !Is(err) || took < earliest || took > latest {

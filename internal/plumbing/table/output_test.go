@@ -37,6 +37,7 @@ func interrupted(t *testing.T) (path string) {
 	if _, err := Create(path, "task", time.Now(), next); err == nil || !strings.Contains(err.Error(), "another dcann") {
 		t.Errorf("concurrent Create: got %v, want an error about another dcann", err)
 	}
+
 	fmt.Fprint(o, "A\n")
 	if err := o.Save([]Row{must(next())}, map[string]int{"failed": 1}); err != nil {
 		t.Fatal(err)
@@ -55,6 +56,7 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 	if row := must(next()); o.Rows != 1 || o.Counts["failed"] != 1 || row.Cell(0) != "b" {
 		t.Errorf("resumed with the progress %+v at the row %v, want 1 row done, 1 failed, and the row b", o.Progress, row)
 	}
+
 	fmt.Fprint(o, "B\n")
 	if err := o.Close(true); err != nil {
 		t.Errorf("Close: %v", err)

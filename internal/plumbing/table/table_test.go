@@ -152,6 +152,7 @@ func FuzzTable(f *testing.F) {
 		if err != nil {
 			return
 		}
+
 		_, _ = table.Find(Strands(told))
 		names := table.Names("passport")
 		for line := 0; ; {
@@ -162,6 +163,7 @@ func FuzzTable(f *testing.F) {
 			if row.Line <= line {
 				t.Fatalf("got line %d after line %d, want rising numbers", row.Line, line)
 			}
+
 			line = row.Line
 			var out bytes.Buffer
 			w := NewWriter(&out, table.Separator(), make([]string, len(names)), []string{"added"})
@@ -171,12 +173,14 @@ func FuzzTable(f *testing.F) {
 			if err := w.Flush(); err != nil {
 				t.Fatalf("Flush: %v", err)
 			}
+
 			r := csv.NewReader(&out)
 			r.Comma = w.csv.Comma
 			back, err := r.Read()
 			if err != nil || back[len(names)] != "here" {
 				t.Fatalf("%q came back as %q, %v", row.Cells, back, err)
 			}
+
 			back = slices.Delete(back, len(names), len(names)+1)
 			for i, cell := range row.Cells {
 				if !onlyAddsApostrophes(cell, back[i]) || strings.HasPrefix(back[i], "=") {

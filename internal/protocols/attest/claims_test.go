@@ -39,6 +39,7 @@ func TestClaimsAreNormalised(t *testing.T) {
 		},
 		{kind: grant.LinkBroadband, known: `{"address":"Lyon","name":"\u001b[2J"}`, want: "address=Lyon", wrong: true},
 	}
+
 	for _, c := range tests {
 		var known map[string]any
 		if err := json.Unmarshal([]byte(c.known), &known); err != nil {

@@ -63,22 +63,26 @@ func TestVectors(t *testing.T) {
 			}
 		}
 	}
+
 	for _, edit := range v.BadEdits {
 		if _, err := ParseQuestions([]byte(strings.ReplaceAll(v.Questions, edit[0], edit[1]))); !errors.Is(err, registry.Invalid) {
 			t.Errorf("questions with %s: got %v, want Invalid", edit[1], err)
 		}
 	}
+
 	for _, text := range append(v.BadAnswers, `{"questions":"DIGEST","age":1,"age":2,"income":0,"value":0}`) {
 		text = strings.Replace(text, "DIGEST", string(table.Digest), 1)
 		if a, err := table.ParseAnswer([]byte(text)); err == nil {
 			t.Errorf("the answer %s is read as %v, want an error", text, a)
 		}
 	}
+
 	answer := Answer{"age": 2, "income": 1, Value: 4}
 	const wantCell = (2*3+1)*5 + 4 // of 3 ranges of income and 5 of the value
 	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != wantCell {
 		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.Cell(got), err, answer, wantCell)
 	}
+
 	other := *table.Questions
 	other.Edges = append(Edges{other.Edges[0] - 1}, other.Edges[1:]...)
 	otherQuestions := rogue.Must(ParseQuestions(rogue.Must(other.Canonical())))
@@ -89,7 +93,11 @@ func TestVectors(t *testing.T) {
 
 func TestPeriodAtUsesUTC(t *testing.T) {
 	at := time.Date(2028, 1, 1, 0, 30, 0, 0, time.FixedZone("", 3600)) // still December in UTC
-	for every, want := range map[string]string{"month": "2027-12 12-01", "quarter": "2027-Q4 10-01", "year": "2027 01-01"} {
+	for every, want := range map[string]string{
+		"month":   "2027-12 12-01",
+		"quarter": "2027-Q4 10-01",
+		"year":    "2027 01-01",
+	} {
 		p := (&Questions{Every: every}).PeriodAt(at)
 		if got := p.Name + p.Start.Format(" 01-02"); got != want || !p.End.Equal(at.Add(30*time.Minute)) {
 			t.Errorf("%s: got %s until %s, want %s", every, got, p.End, want)
@@ -109,17 +117,27 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 
 	// Each edit replaces one text of the payload, which is then signed correctly.
 	payload := string(rogue.Must(jws.Parse([]byte(text), MaxTable)).Payload())
-	for _, edit := range [][2]string{{`"v":1`, `"v":2`}, {"ln2", "ln3"}, {"2027-Q1", "<b>"}, {"[18,", "[17,"}, {"[[[", "[[[0,"},
-		{"[[[", "[[[9999999999"}, {`"questions":"`, `"questions":"A`}, {"dcann:xz", "dcann:xy"}} {
+	for _, edit := range [][2]string{
+		{`"v":1`, `"v":2`},
+		{"ln2", "ln3"},
+		{"2027-Q1", "<b>"},
+		{"[18,", "[17,"},
+		{"[[[", "[[[0,"},
+		{"[[[", "[[[9999999999"},
+		{`"questions":"`, `"questions":"A`},
+		{"dcann:xz", "dcann:xy"},
+	} {
 		m := rogue.Must(jws.Sign(key, string(id)+"#sign-1", TypTable, []byte(strings.Replace(payload, edit[0], edit[1], 1))))
 		if _, err := table.VerifyTable(m.Compact(), id, record); !errors.Is(err, registry.Invalid) {
 			t.Errorf("a table with %s: got %v, want Invalid", edit[1], err)
 		}
 	}
+
 	forged := rogue.Must(table.Sign(grant.Signer{ID: id, KeyID: "sign-1", Key: testkit.Key()}))
 	if _, err := table.VerifyTable(forged, id, record); !errors.Is(err, registry.BadSignature) {
 		t.Errorf("a forged table: got %v, want BadSignature", err)
 	}
+
 	record.Keys[0].Retired = new(table.Iat - 1)
 	if _, err := table.VerifyTable(text, id, record); !errors.Is(err, registry.BadSignature) {
 		t.Errorf("a table by a retired key: got %v, want BadSignature", err)
@@ -168,6 +186,7 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 		}
 		return chiSquare(counts)
 	}
+
 	same := func(k int64) int64 { return k }
 	normal := rand.New(rand.NewPCG(1, 2))
 	if got := draw(coins(1), same); got > limit {
@@ -181,6 +200,7 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 		"no negative counts":   draw(coins(1), func(k int64) int64 { return max(k, 0) }),
 		"rounded real Laplace": draw(coins(1), func(int64) int64 { return int64(math.Round((normal.ExpFloat64() - normal.ExpFloat64()) / math.Ln2)) }),
 	}
+
 	for name, got := range tests {
 		if got <= limit {
 			t.Errorf("%s passes with χ² = %.1f, want more than %v", name, got, limit)
@@ -216,6 +236,7 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 			misses++
 		}
 	}
+
 	if misses == 0 || misses > rounds/20 {
 		t.Errorf("%d of %d ranks miss the truth, want some, and at most 5%%", misses, rounds)
 	}

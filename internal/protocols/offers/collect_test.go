@@ -45,9 +45,16 @@ func idOf(name string) registry.ID {
 
 // line returns an offer of the company with this domain.
 func line(domain, id string, valid time.Duration) string {
-	l := grant.Listing{ID: id, Title: "Coffee", Tags: []string{"coffee"}, Ask: grant.Ask{Life: 30,
-		RedirectURI: "https://" + domain + "/",
-		Permission:  grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose}}}
+	l := grant.Listing{
+		ID:    id,
+		Title: "Coffee",
+		Tags:  []string{"coffee"},
+		Ask: grant.Ask{
+			Life:        30,
+			RedirectURI: "https://" + domain + "/",
+			Permission:  grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{purchases}, Purpose: purpose},
+		},
+	}
 	return must(l.Sign(grant.Signer{ID: idOf(domain), KeyID: "sign-1", Key: key}, time.Now(), valid)).Text() + "\n"
 }
 
@@ -117,11 +124,16 @@ func (w *world) Prove(_ context.Context, id registry.ID) (*resolver.Result, erro
 	if domain == w.suspended {
 		standing = registry.OrgSuspended
 	}
+
 	record := fmt.Sprintf(`{"kind":"organisation","name":"Shop","jurisdiction":"xz","domain":%q,"roles":["recipient"],`+
 		`"rotation":[%q],"keys":[{"id":"sign-1","key":%[2]q,"use":["sign"]}]}`, domain, key.Public().Multikey())
-	return &resolver.Result{ID: id, Status: registry.Active, Record: []byte(record),
+	return &resolver.Result{
+		ID:             id,
+		Status:         registry.Active,
+		Record:         []byte(record),
 		Organisation:   &wire.Standing{Status: standing, Epoch: 1},
-		AccreditedUses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}}}}, nil
+		AccreditedUses: []registry.Purpose{{Purpose: []string{purpose}, Class: []string{purchases}}},
+	}, nil
 }
 
 func (w *world) Transport(context.Context) http.RoundTripper { return w }
@@ -150,6 +162,7 @@ func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids st
 				}
 			}
 		})
+
 		slices.Sort(ids)
 		if strings.Join(ids, " ") != want {
 			t.Fatalf("the list has %q, want %q", ids, want)
@@ -166,6 +179,7 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 				return 0, nil
 			})
 		}
+
 		var dripped time.Duration
 		w.set("drips.example", func(r *http.Request) (int, io.Reader) {
 			return 200, readFunc(func(p []byte) (int, error) {
@@ -174,10 +188,12 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 				return copy(p, "\n"), r.Context().Err()
 			})
 		})
+
 		w.set("endless.example", func(*http.Request) (int, io.Reader) {
 			return 200, io.MultiReader(strings.NewReader(line("endless.example", "endless", time.Hour)),
 				readFunc(func(p []byte) (int, error) { return copy(p, strings.Repeat("\n", len(p))), nil }))
 		})
+
 		w.set("redirects.example", serving(302, line("redirects.example", "redirected", time.Hour)))
 		w.set("html.example", serving(200, "<!doctype html>\n<script>alert(1)</script>"))
 		w.set("copies.example", serving(200, line("good.example", "copied", time.Hour)))
@@ -241,8 +257,10 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 
 func TestListLimitTrimsLargestCompanyFirst(t *testing.T) {
 	offer := strings.Repeat("x", 1000)
-	all := []Company{{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},
-		{ID: "one", Record: []byte("{}"), Offers: []string{offer}}}
+	all := []Company{
+		{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},
+		{ID: "one", Record: []byte("{}"), Offers: []string{offer}},
+	}
 	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListed, 4000)} {
 		if size := len(must(json.Marshal(list))); len(list.Companies) != 2 || list.Omitted != 18 || size > 4000 {
 			t.Errorf("got %d companies in %d bytes with %d offers omitted, want 2 in at most 4000 with 18 omitted", len(list.Companies), size, list.Omitted)

@@ -29,6 +29,7 @@ func TestMatchingVectors(t *testing.T) {
 			}
 		}
 	}
+
 	text := must(os.ReadFile("testdata/vectors.json"))
 	if err := json.Unmarshal(text, &vectors, json.MatchCaseInsensitiveNames(true)); err != nil {
 		t.Fatal(err)
@@ -38,6 +39,7 @@ func TestMatchingVectors(t *testing.T) {
 			t.Errorf("%s has the words %q, want %q", text, got, want)
 		}
 	}
+
 	var all []Listed
 	for _, v := range slices.Backward(vectors.Rank.Offers) {
 		o := &grant.Offer{Listing: grant.Listing{ID: v.ID, Title: v.Title, Tags: v.Tags}}
@@ -45,10 +47,12 @@ func TestMatchingVectors(t *testing.T) {
 		o.Consideration = v.Gives
 		all = append(all, Listed{Offer: o})
 	}
+
 	ranked := Rank(all, vectors.Rank.Tags, vectors.Rank.Wishes, must(time.Parse(time.DateOnly, vectors.Rank.Today)))
 	if len(ranked) < 10 {
 		t.Fatalf("Rank returned %d offers, want at least 10", len(ranked))
 	}
+
 	for i, want := range vectors.Rank.Offers {
 		if got := ranked[i]; got.ID != want.ID || !slices.Equal(got.Wishes, want.Wishes) || !slices.Equal(got.Tags, want.Hers) {
 			t.Errorf("place %d has %s for %q and %q, want %v", i, got.ID, got.Wishes, got.Tags, want)
@@ -60,11 +64,19 @@ func TestNewWishParsesTextAndDate(t *testing.T) {
 	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
 	type input struct{ text, until string }
 	tests := map[input]string{
-		{" a  bicycle, until March", ""}: "2028-03-31", {"a bicycle", "nov"}: "2027-11-30", {"a bicycle", "2028-2"}: "2028-02-29",
-		{"a bicycle", "2027-11-20"}: "2027-11-20", {"a bicycle", "May 2030"}: "2030-05-31", {"a bicycle", ""}: "",
-		{"a bicycle", "2027-11-19"}: "refused", {"a bicycle", "soon"}: "refused", {"a new", ""}: "refused",
-		{"bicycle\x1b[2J", ""}: "refused", {strings.Repeat("x", 101), ""}: "refused",
+		{" a  bicycle, until March", ""}: "2028-03-31",
+		{"a bicycle", "nov"}:             "2027-11-30",
+		{"a bicycle", "2028-2"}:          "2028-02-29",
+		{"a bicycle", "2027-11-20"}:      "2027-11-20",
+		{"a bicycle", "May 2030"}:        "2030-05-31",
+		{"a bicycle", ""}:                "",
+		{"a bicycle", "2027-11-19"}:      "refused",
+		{"a bicycle", "soon"}:            "refused",
+		{"a new", ""}:                    "refused",
+		{"bicycle\x1b[2J", ""}:           "refused",
+		{strings.Repeat("x", 101), ""}:   "refused",
 	}
+
 	for typed, want := range tests {
 		got, err := NewWish(typed.text, typed.until, today)
 		if (err != nil) != (want == "refused") || err == nil && got != (Wish{"a bicycle", want}) {

@@ -25,8 +25,19 @@ func opID(n int) registry.OpID {
 
 // wrote is a submission of operation n, which builds on n-1. It was acknowledged with index 10n.
 func wrote(client, call, ret, n int) Event {
-	return Event{Client: client, Node: "n1", Call: ms(call), Return: ms(ret), Action: Submit, Op: opID(n), Prev: opID(n - 1),
-		Outcome: OK, Seq: uint64(n - 1), Position: uint64(n), Index: uint64(10 * n)}
+	return Event{
+		Client:   client,
+		Node:     "n1",
+		Call:     ms(call),
+		Return:   ms(ret),
+		Action:   Submit,
+		Op:       opID(n),
+		Prev:     opID(n - 1),
+		Outcome:  OK,
+		Seq:      uint64(n - 1),
+		Position: uint64(n),
+		Index:    uint64(10 * n),
+	}
 }
 
 // lost is a submission of operation n that never returned, so its outcome is unknown.
@@ -41,8 +52,18 @@ func lost(client, call, n int) Event {
 
 // refused is a submission of operation n on top of prev. The refusal named head as the newest operation.
 func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event {
-	return Event{Client: client, Node: "n2", Call: ms(call), Return: ms(ret), Action: Submit, Op: opID(n), Prev: opID(prev),
-		Outcome: Refused, Refusal: kind, Head: opID(head)}
+	return Event{
+		Client:  client,
+		Node:    "n2",
+		Call:    ms(call),
+		Return:  ms(ret),
+		Action:  Submit,
+		Op:      opID(n),
+		Prev:    opID(prev),
+		Outcome: Refused,
+		Refusal: kind,
+		Head:    opID(head),
+	}
 }
 
 // saw is a read that showed operation n, or "not found" if n is 0.
@@ -106,22 +127,31 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 		{"a conflict with a head of the future", []Event{wrote(1, 0, 1, 1), refused(2, 2, 3, 7, 6, registry.Conflict, 2), wrote(1, 4, 5, 2)}, []Fault{FalseRefusal}},
 
 		// Violations of the weaker read levels.
-		{"own write vanished", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2),
+		{"own write vanished", []Event{
+			wrote(1, 0, 1, 1),
+			wrote(1, 2, 3, 2),
 			with(saw(1, 4, 5, 1, stale), func(e *Event) {
 				e.MinIndex = 20
 				e.Staleness = time.Minute
-			})}, []Fault{OwnWriteGone}},
-		{"own record vanished", []Event{wrote(1, 0, 1, 1),
+			}),
+		}, []Fault{OwnWriteGone}},
+		{"own record vanished", []Event{
+			wrote(1, 0, 1, 1),
 			with(saw(1, 4, 5, 0, bounded), func(e *Event) {
 				e.MinIndex = 10
 				e.Staleness = time.Second
-			})}, []Fault{OwnWriteGone}},
-		{"staler than it says", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2),
-			with(saw(2, 2500, 2501, 1, bounded), func(e *Event) { e.Staleness = 2 * time.Second })}, []Fault{Staler}},
+			}),
+		}, []Fault{OwnWriteGone}},
+		{"staler than it says", []Event{
+			wrote(1, 0, 1, 1),
+			wrote(1, 2, 3, 2),
+			with(saw(2, 2500, 2501, 1, bounded), func(e *Event) { e.Staleness = 2 * time.Second }),
+		}, []Fault{Staler}},
 		{"bounded and too old", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = 6 * time.Second })}, []Fault{TooStale}},
 		{"bounded on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = UnknownStaleness })}, []Fault{TooStale}},
 		{"not a word of staleness", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, stale), func(e *Event) { e.Staleness = NoStaleness })}, []Fault{TooStale}},
 	}
+
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -130,10 +160,12 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 			if v.Undecided {
 				t.Fatal("Judge is undecided, want a result")
 			}
+
 			var got []Fault
 			for _, violation := range v.Violations {
 				got = append(got, violation.Kind)
 			}
+
 			if !slices.Equal(got, tc.want) {
 				t.Errorf("got %v, want %v", v.Violations, tc.want)
 			}
@@ -158,6 +190,7 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 		{"none did", 1, nil},
 		{"one that was never sent", 200, []Fault{StaleRead}},
 	}
+
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -167,18 +200,22 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 				e.Prev = opID(1)
 				events = append(events, e)
 			}
+
 			read := saw(2, 900, 901, tc.last, lin)
 			if tc.last > 1 {
 				read.Seq = 1
 			}
+
 			v := Judge(&Subject{Events: append(events, read, with(read, func(e *Event) {
 				e.Call = ms(902)
 				e.Return = ms(903)
 			}))}, 5*time.Second)
+
 			var got []Fault
 			for _, violation := range v.Violations {
 				got = append(got, violation.Kind)
 			}
+
 			if v.Undecided || !slices.Equal(got, tc.want) {
 				t.Errorf("got %+v, want %v", v, tc.want)
 			}
@@ -201,6 +238,7 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 		{"the same elsewhere", with(wrote(2, 9, 10, 1), func(e *Event) { e.Position = 5 }), 1},
 		{"another at the same place", with(saw(2, 9, 10, 4, stale), func(e *Event) { e.Position = 1 }), 1},
 	}
+
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -220,9 +258,13 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 func TestTimelyBoundsRegistryTime(t *testing.T) {
 	t.Parallel()
 	start := time.UnixMilli(1_800_000_000_000)
-	s := &Subject{ID: "did:dcann:xa:b", Events: []Event{
-		wrote(2, 19_000, 20_000, 1), lost(1, 10_000, 1), wrote(1, 12_000, 13_000, 1), lost(3, 1_000, 2),
-	}}
+	s := &Subject{
+		ID: "did:dcann:xa:b",
+		Events: []Event{
+			wrote(2, 19_000, 20_000, 1), lost(1, 10_000, 1), wrote(1, 12_000, 13_000, 1), lost(3, 1_000, 2),
+		},
+	}
+
 	for i := range s.Events { // the clock of the clients' machine was put forward
 		s.Events[i].Call = s.Events[i].Call - ms(500)
 		s.Events[i].Skew = ms(500)
@@ -230,12 +272,22 @@ func TestTimelyBoundsRegistryTime(t *testing.T) {
 			s.Events[i].Return -= ms(500)
 		}
 	}
-	for at, want := range map[int]bool{4_999: false, 5_000: true, 10_000: true, 13_000: true, 18_000: true, 18_001: false, 86_400_000: false} {
+
+	for at, want := range map[int]bool{
+		4_999:      false,
+		5_000:      true,
+		10_000:     true,
+		13_000:     true,
+		18_000:     true,
+		18_001:     false,
+		86_400_000: false,
+	} {
 		v, ok := s.Timely(opID(1), registry.MillisOf(start.Add(ms(at))), start)
 		if ok != want || !ok && v.Kind != WrongTime {
 			t.Errorf("registry time %v: got %v, %v, want %v", ms(at), ok, v, want)
 		}
 	}
+
 	if _, ok := s.Timely(opID(2), 0, start); !ok {
 		t.Error("Timely of an unacknowledged operation = false, want true")
 	}

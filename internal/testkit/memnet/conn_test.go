@@ -27,6 +27,7 @@ func TestWriteToClosedPeerFailsAfterDelay(t *testing.T) {
 		if answer, err := io.ReadAll(client); string(answer) != "answer" || err != nil {
 			t.Errorf("read after the close: got %q, %v, want \"answer\"", answer, err)
 		}
+
 		time.Sleep(resetDelay)
 		if _, err := io.WriteString(client, "more"); !errors.Is(err, syscall.EPIPE) {
 			t.Errorf("write after the reset delay: got %v, want EPIPE", err)

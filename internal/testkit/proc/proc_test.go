@@ -38,6 +38,7 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer r.Close()
+
 			cmd := exec.Command(os.Args[0], "-test.run", "^TestDescendantsEndWithTheTest$")
 			cmd.Env = append(os.Environ(), "PROC_TEST_END="+how)
 			cmd.ExtraFiles = []*os.File{w}
@@ -45,6 +46,7 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			parent := Start(t, cmd)
 			w.Close()
 			lines := bufio.NewReader(r)
@@ -54,6 +56,7 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 			if how == "SIGKILL" {
 				parent.Stop(syscall.SIGKILL)
 			}
+
 			stdin.Close()
 			if _, err := io.Copy(io.Discard, lines); err != nil {
 				t.Fatal(err)
@@ -76,6 +79,7 @@ func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 		_ = syscall.Kill(0, syscall.SIGKILL) // the group that Run has made
 		select {}
 	}
+
 	file := t.TempDir() + "/ran"
 	cmd := exec.Command(os.Args[0], "-test.run", "^TestAtExitRunsAfterSIGKILL$")
 	cmd.Env = append(os.Environ(), "PROC_TEST_FILE="+file)

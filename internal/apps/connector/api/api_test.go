@@ -37,6 +37,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	if records.Trailer.Get(api.TrailerBadLines) != "1" {
 		t.Errorf("got the trailer %v, want 1 bad line", records.Trailer)
 	}
+
 	s.get(alice.at+"/records/purchase?to=2020-01", "Accept", "text/csv").is(200, "id,orderDate", "\na,2020-01-01", "!\nb,")
 	s.get(alice.at+"/records/purchase?to=2019-01&format=csv").is(200, "id,orderDate", "!\na,")
 	s.get(alice.at+"/records/purchase?to=2019-01").is(200, "!{")
@@ -84,22 +85,42 @@ func TestBadRequestsAreRejected(t *testing.T) {
 	h := s.buyer(s.vault)
 
 	// Another application does not see the customer, and a wrong secret sees nothing.
-	for _, request := range []string{"GET ", "DELETE ", "GET /records/purchase", "POST /records/purchase", "GET /files",
-		"POST /files", "GET /files/a.txt", "GET /links", "DELETE /permissions/" + s.admit(h, "shop")} {
+	for _, request := range []string{
+		"GET ",
+		"DELETE ",
+		"GET /records/purchase",
+		"POST /records/purchase",
+		"GET /files",
+		"POST /files",
+		"GET /files/a.txt",
+		"GET /links",
+		"DELETE /permissions/" + s.admit(h, "shop"),
+	} {
 		request = strings.Replace(request, " ", " "+h.at, 1)
 		s.send("blog", request, "", "Idempotency-Key", "1").is(404, final("no-customer"))
 		s.send("", request, "").is(401, final("wrong-secret"))
 		s.send("shop2", request, "").is(401)
 	}
+
 	s.send("blog", "GET /v1/customers", "").is(200, `{"customers":[]}`)
 	s.send("blog", "GET /v1/events", "").is(200, `"events":[]`)
 
 	// Malformed parameters.
-	for _, path := range []string{"/v1/customers?limit=0", "/v1/customers?after=x", "/v1/events?after=x", "/v1/customers/alice",
-		h.at + "/records/purchases", h.at + "/records/purchase?since=2026-01", h.at + "/records/purchase?from=March",
-		h.at + "/records/purchase?format=xml", h.at + "/records/purchase?to=2020-01;x", h.at + "/files/a%2F..%2Fb"} {
+	for _, path := range []string{
+		"/v1/customers?limit=0",
+		"/v1/customers?after=x",
+		"/v1/events?after=x",
+		"/v1/customers/alice",
+		h.at + "/records/purchases",
+		h.at + "/records/purchase?since=2026-01",
+		h.at + "/records/purchase?from=March",
+		h.at + "/records/purchase?format=xml",
+		h.at + "/records/purchase?to=2020-01;x",
+		h.at + "/files/a%2F..%2Fb",
+	} {
 		s.get(path).is(400, final("invalid"))
 	}
+
 	s.get("/v1/people").is(404, final("not-found"))
 	s.send("shop", "PUT "+h.at, "").is(405, "GET or DELETE")
 	s.send("shop", "DELETE "+h.at+"/permissions/x", "").is(404, final("not-found"))
@@ -125,6 +146,7 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 		c.Class = append(c.Class, gatetest.Interest)
 		c.Paths = append(c.Paths, other)
 	})
+
 	s.admit(wide, "shop", "files")
 	s.get(wide.at+"/files").is(200, "a.txt", "!interests")
 	s.get(wide.at + "/files/interests.txt").is(404)
@@ -175,6 +197,7 @@ func TestShortRetryAfterIsAwaitedAndLongOnePassedOn(t *testing.T) {
 			w.Header().Set("Retry-After", wait.Load().(string))
 			w.WriteHeader(http.StatusTooManyRequests)
 		})
+
 		for _, path := range []string{"/records/purchase", "/files", "/files/purchase/2020-01.own.ndjson"} {
 			refusals.Store(2)
 			wait.Store("0")
@@ -196,6 +219,7 @@ func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 			_ = http.NewResponseController(w).Flush()
 			panic(http.ErrAbortHandler)
 		})
+
 		for _, format := range []string{"ndjson", "csv"} {
 			a := s.get(h.at + "/records/purchase?format=" + format)
 			_, last, _ := strings.Cut(a.body, "\n"+api.ErrorLine)
@@ -204,6 +228,7 @@ func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 			}
 			s.get(h.at+"/records/purchase?from="+lateMonth+"&format="+format).is(503, passing("unreachable"))
 		}
+
 		if a := s.get(h.at + "/files/purchase/" + lateMonth + ".own.ndjson"); a.cut == nil {
 			t.Errorf("truncated file: got %q without a read error, want an aborted response", a.body)
 		}

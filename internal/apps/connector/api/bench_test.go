@@ -34,9 +34,12 @@ func BenchmarkFile(b *testing.B) {
 	h := s.holder(s.vault, nil)
 	s.put(h, "big", strings.Repeat("x", *fileKiB<<10))
 	access := rogue.Must(s.store.Access(s.Context(), "shop", h.ID, s.admit(h, "shop", "files")))
-	proxy := httptest.NewServer(&httputil.ReverseProxy{Transport: s.Transport,
-		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(rogue.Must(url.Parse(s.vault.URL))) }})
+	proxy := httptest.NewServer(&httputil.ReverseProxy{
+		Transport: s.Transport,
+		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(rogue.Must(url.Parse(s.vault.URL))) },
+	})
 	defer proxy.Close()
+
 	read := func(address, secret string) time.Duration {
 		began := time.Now()
 		r := rogue.Must(http.NewRequest(http.MethodGet, address, nil))
@@ -48,12 +51,14 @@ func BenchmarkFile(b *testing.B) {
 		}
 		return time.Since(began)
 	}
+
 	read(s.url+h.at+"/files/big", "shop") // the first read writes a receipt
 	var connector, plain time.Duration
 	for b.Loop() {
 		connector += read(s.url+h.at+"/files/big", "shop")
 		plain += read(proxy.URL+"/"+h.path+"/big", rogue.Must(access.TokenSource(s.Context()).Token()).AccessToken)
 	}
+
 	totalKiB := b.N * *fileKiB
 	b.ReportMetric(float64(totalKiB)/1024/connector.Seconds(), "MiB/s")
 	b.ReportMetric(plain.Seconds()/connector.Seconds(), "of-proxy")
@@ -79,6 +84,7 @@ func BenchmarkExport(b *testing.B) {
 			byVault[v] = append(byVault[v], h)
 		}
 	}
+
 	s.readStraight(byVault) // the first reads write receipts
 	var exported, straight time.Duration
 	var gained uint64
@@ -87,6 +93,7 @@ func BenchmarkExport(b *testing.B) {
 		began := time.Now()
 		s.readStraight(byVault)
 		straight += time.Since(began)
+
 		gained = max(gained, memoryGained(func() {
 			began = time.Now()
 			r := rogue.Must(export.Run(s.Context(), s.exportTo("all.ndjson")))
@@ -98,6 +105,7 @@ func BenchmarkExport(b *testing.B) {
 			}
 		}))
 	}
+
 	b.ReportMetric(exported.Seconds()/float64(b.N), "export-s")
 	b.ReportMetric(exported.Seconds()/straight.Seconds(), "x-straight")
 	b.ReportMetric(float64(gained)/(1<<20), "MiB-gained")
@@ -133,6 +141,7 @@ func memoryGained(work func()) (most uint64) {
 		metrics.Read(samples)
 		return samples[0].Value.Uint64() + samples[1].Value.Uint64()
 	}
+
 	runtime.GC()
 	before := used()
 	stop := make(chan bool)
@@ -148,6 +157,7 @@ func memoryGained(work func()) (most uint64) {
 			}
 		}
 	}()
+
 	work()
 	return max(peak.Load(), before) - before
 }

@@ -23,8 +23,14 @@ import (
 // exportTo returns the settings for exporting all purchases to a new temporary file.
 func (s *scene) exportTo(name string) export.Config {
 	sh, _ := shape.Find("purchase")
-	return export.Config{API: s.url, Secret: "shop", Transport: s.Transport, Shape: sh,
-		File: filepath.Join(s.TempDir(), name), CSV: strings.HasSuffix(name, ".csv")}
+	return export.Config{
+		API:       s.url,
+		Secret:    "shop",
+		Transport: s.Transport,
+		Shape:     sh,
+		File:      filepath.Join(s.TempDir(), name),
+		CSV:       strings.HasSuffix(name, ".csv"),
+	}
 }
 
 func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
@@ -39,6 +45,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	for i := range 600 {
 		many.WriteString(strings.Replace(purchase(fmt.Sprint("m", i), "2020-02"), "{", `{"more":"`+strings.Repeat("x", 900)+`",`, 1))
 	}
+
 	s.put(bob, "purchase/2020-02.own.ndjson", many.String())
 	for _, name := range []string{"all.ndjson", "all.csv"} {
 		config := s.exportTo(name)
@@ -54,6 +61,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 				interrupt()
 			}
 		}
+
 		if r, err := export.Run(ctx, config); !errors.Is(err, context.Canceled) || r.Customers != 2 || r.Finished {
 			t.Fatalf("interrupted run: got %+v, %v, want 2 customers, unfinished, and context.Canceled", r, err)
 		}
@@ -73,6 +81,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 				why[revoked] = u
 			}
 		}
+
 		if r.Finished || len(r.Unread) != 2 {
 			t.Errorf("%s, second run: got %+v, want it unfinished with 2 unread customers", name, r)
 		}
@@ -88,23 +97,27 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 		if r = rogue.Must(export.Run(s.Context(), config)); !r.Finished || r.Customers != 3 || r.Records != 2 || r.BadLines != 1 {
 			t.Errorf("third run: got %+v, want it finished with 3 customers, 2 new records and 1 bad line", r)
 		}
+
 		text := string(rogue.Must(os.ReadFile(config.File)))
 		for h, n := range map[*holder]int{alice: 2, bob: 602, late: 2, revoked: 0} {
 			if got := strings.Count(text, string(h.ID)); got != n {
 				t.Errorf("%s: %d records of a customer, want %d", name, got, n)
 			}
 		}
+
 		if config.CSV {
 			rows := rogue.Must(csv.NewReader(strings.NewReader(text)).ReadAll())
 			if len(rows) != 607 || rows[0][0] != "\ufeffdcann_customer" {
 				t.Errorf("got %d CSV rows with the header %q, want 607 and dcann_customer first", len(rows), rows[0])
 			}
 		}
+
 		for line := range strings.Lines(text) {
 			if !config.CSV && !jsontext.Value(line).IsValid() {
 				t.Fatalf("got the line %q, want valid JSON", line)
 			}
 		}
+
 		if left := rogue.Must(os.ReadDir(filepath.Dir(config.File))); len(left) != 1 {
 			t.Errorf("the directory has %v, want only the export", left)
 		}
@@ -119,6 +132,7 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 	down.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	config := s.exportTo("all.ndjson")
 	rogue.Must(export.Run(s.Context(), config))
+
 	refused := func(c export.Config, part string) {
 		t.Helper()
 		before := string(rogue.Must(os.ReadFile(c.File)))
@@ -129,6 +143,7 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 			t.Errorf("%s: the file has changed", part)
 		}
 	}
+
 	narrower, stranger := config, config
 	narrower.Months.From = "2026-01"
 	stranger.Secret = "other"

@@ -41,6 +41,7 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	if again := s.post(to, "k", body).is(201, first.body); again.Header.Get("Idempotent-Replayed") != "true" {
 		t.Error("the answer is not marked as replayed")
 	}
+
 	s.post(to, "k", purchase("c", "2021-02")).is(422, final("key-reused"))
 	s.hasFiles(h, 5)
 
@@ -74,6 +75,7 @@ func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 		<-release
 		panic(http.ErrAbortHandler)
 	})
+
 	go func() {
 		s.post(h.at+"/files", "k", "bill").is(503)
 		close(done)
@@ -110,6 +112,7 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 		s.vault.Serve(s.vault.Gate)
 		return s.post(h.at+route, "k", body)
 	}
+
 	lose(files, "/files", "bill").is(201)
 	s.hasFiles(files, 2)
 	lose(blind, "/files", "bill").is(409, final("outcome-unknown"))

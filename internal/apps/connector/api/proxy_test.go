@@ -84,6 +84,7 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 	if method == "POST" {
 		body = purchase(key, month)
 	}
+
 	request := strings.NewReplacer("{did}", string(p.her.ID), "{id}", p.permission, "{shape}", "purchase",
 		"{name...}", "a.txt").Replace(p.route)
 
@@ -100,6 +101,7 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 		}
 		a = p.send("shop", request, body, "Idempotency-Key", key)
 	}
+
 	p.get("/v1/events").is(200, "!suspended")
 	switch method {
 	case "GET":
@@ -128,6 +130,7 @@ func (p *proxied) storedOnce(a answer, id, month string) {
 	for _, f := range files {
 		named = named || strings.Contains(a.body, `"`+f.Name+`"`)
 	}
+
 	const before = 3 // files of a new customer
 	count := len(files) - before - (p.tries - 1)
 	if strings.Contains(p.route, "{shape}") {
@@ -159,6 +162,7 @@ func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
 		forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(s.url)))
 		forward.Transport = s.Transport
 		s.url = s.Server(proxy.Handler(forward)).URL
+
 		for _, fault := range faultproxy.Faults {
 			for at := range 2 { // the list of customers, and her records
 				config := s.exportTo("all.ndjson")

@@ -36,8 +36,13 @@ var (
 		"read":      {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}}},
 		"files":     {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Purchases}, Actions: both}},
 		"interests": {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Interest}}},
-		"drop": {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Purchases},
-			Actions: []grant.Action{grant.Append}}},
+		"drop": {
+			Life: 90,
+			Permission: grant.Permission{
+				Class:   []string{gatetest.Purchases},
+				Actions: []grant.Action{grant.Append},
+			},
+		},
 		"phone":     {Life: 90, Links: []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"phone_number"}}}},
 		"has-phone": {Life: 90, Links: []grant.LinkAsk{{Kind: grant.LinkMobile}}},
 	}
@@ -104,10 +109,14 @@ func (s *scene) start() {
 	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: s.Transport})
 	s.Cleanup(s.company.Close)
 	all := []string{"purchases", "recent", "read", "files", "interests", "drop", "phone", "has-phone"}
-	s.store = rogue.Must(customers.Open(s.Context(), s.rows, s.company, customers.Options{Company: s.shop.ID,
-		Now: func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
-		Applications: []customers.Application{{ID: "shop", Secret: "shop", Scopes: all},
-			{ID: "blog", Secret: "blog", Scopes: all}}}))
+	s.store = rogue.Must(customers.Open(s.Context(), s.rows, s.company, customers.Options{
+		Company: s.shop.ID,
+		Now:     func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
+		Applications: []customers.Application{
+			{ID: "shop", Secret: "shop", Scopes: all},
+			{ID: "blog", Secret: "blog", Scopes: all},
+		},
+	}))
 	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Ask: scopes.Ask})).URL
 }
 
@@ -138,8 +147,13 @@ func withShapes(_ *holder, c *grant.Content) { c.Shapes = []string{"purchase"} }
 
 // admit signs the holder in at an application, and returns the permission's ID.
 func (s *scene) admit(h *holder, application string, scopes ...string) (permission string) {
-	return rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: application, Passport: h.ID,
-		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: scopes}))
+	return rogue.Must(s.store.Admit(s.Context(), customers.Admission{
+		Application: application,
+		Passport:    h.ID,
+		Key:         h.Grant.Key.Public().Multikey(),
+		Grant:       h.grant,
+		Scopes:      scopes,
+	}))
 }
 
 // buyer creates a customer of the shop with the purchases a in 2020-01 and b in lateMonth.
@@ -194,6 +208,7 @@ func (s *scene) send(secret, request, body string, headers ...string) answer {
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
+
 	a := answer{Response: rogue.Must(s.Transport.RoundTrip(r)), s: s}
 	text, cut := io.ReadAll(a.Body)
 	a.Body.Close()

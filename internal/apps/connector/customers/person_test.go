@@ -19,8 +19,11 @@ type holder struct {
 }
 
 func newHolder(t *testing.T) *holder {
-	return &holder{T: t, Store: rogue.Must(customers.Open(t.Context(), newRows(t), nil,
-		customers.Options{Applications: []customers.Application{{ID: "shop"}, {ID: "club"}}}))}
+	return &holder{
+		T: t,
+		Store: rogue.Must(customers.Open(t.Context(), newRows(t), nil,
+			customers.Options{Applications: []customers.Application{{ID: "shop"}, {ID: "club"}}})),
+	}
 }
 
 // named returns an unsigned grant with the next free name.
@@ -31,8 +34,14 @@ func (h *holder) named(c grant.Content) *grant.Grant {
 
 func (h *holder) give() *grant.Grant {
 	now := time.Now().Unix()
-	return h.named(grant.Content{Iss: did(1), Aud: did(0), Iat: now, Exp: now + 1e7, Nonce: fmt.Sprint(h.grants),
-		Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Subscribe}, Shapes: []string{"purchase"}}})
+	return h.named(grant.Content{
+		Iss:        did(1),
+		Aud:        did(0),
+		Iat:        now,
+		Exp:        now + 1e7,
+		Nonce:      fmt.Sprint(h.grants),
+		Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Subscribe}, Shapes: []string{"purchase"}},
+	})
 }
 
 // move returns a successor at another vault.
@@ -44,8 +53,14 @@ func (h *holder) move(g *grant.Grant) *grant.Grant {
 
 // login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
 func (h *holder) login(application, scope string, g *grant.Grant) (string, error) {
-	return h.Admit(h.Context(), customers.Admission{Application: application, Passport: g.Iss, Key: "key", Grant: g,
-		Scopes: []string{scope}, Subscribe: scope == "news"})
+	return h.Admit(h.Context(), customers.Admission{
+		Application: application,
+		Passport:    g.Iss,
+		Key:         "key",
+		Grant:       g,
+		Scopes:      []string{scope},
+		Subscribe:   scope == "news",
+	})
 }
 
 // tell applies a page from the vault of g.
@@ -138,6 +153,7 @@ func TestPermissionsPerPassportAreLimited(t *testing.T) {
 		last = h.give()
 		rogue.Must(h.login("shop", "purchases", last))
 	}
+
 	if _, err := h.login("shop", "purchases", h.give()); err == nil || customers.Passing(err) {
 		t.Errorf("login for a 51st permission: got %v, want a permanent error", err)
 	}

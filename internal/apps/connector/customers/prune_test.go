@@ -32,6 +32,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 				}
 			}))
 		}
+
 		raised := rogue.Must(s.Events(ctx, "shop", "", all))
 		time.Sleep(DefaultKeep)
 
@@ -41,6 +42,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 			{taken: 0, removed: 1},               // it resumes, so it finds the last event and not the first
 			{taken: 1, removed: 3},               // it starts from the beginning again
 		}
+
 		for run, step := range steps {
 			rogue.Must(0, s.Outbox("shop").Taken(ctx, raised[step.taken].ID))
 			rogue.Must(0, start().Prune(ctx))

@@ -29,8 +29,10 @@ func did(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d
 // newStore returns a store with three customers of the shop, each with a grant at the vault did(0), and its clock.
 func newStore(t *testing.T) (*customers.Store, *time.Time) {
 	now := new(time.Now())
-	s := rogue.Must(customers.Open(t.Context(), newRows(t), nil, customers.Options{Now: func() time.Time { return *now },
-		Applications: []customers.Application{{ID: "shop"}, {ID: "shop-2"}}}))
+	s := rogue.Must(customers.Open(t.Context(), newRows(t), nil, customers.Options{
+		Now:          func() time.Time { return *now },
+		Applications: []customers.Application{{ID: "shop"}, {ID: "shop-2"}},
+	}))
 	for n := 1; n <= 3; n++ {
 		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: now.Unix() + 1e7}}
 		rogue.Must(s.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
@@ -81,8 +83,12 @@ func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
 	*now = now.Add(customers.DefaultKeep - 90*time.Minute) // the first two events have expired
 	rogue.Must(0, s.Prune(t.Context()))
-	for after, want := range map[string]error{"": nil, all[0].ID: customers.ErrOldCursor, all[1].ID: nil,
-		"7": customers.ErrBadCursor} {
+	for after, want := range map[string]error{
+		"":        nil,
+		all[0].ID: customers.ErrOldCursor,
+		all[1].ID: nil,
+		"7":       customers.ErrBadCursor,
+	} {
 		got, err := s.Events(t.Context(), "shop", after, 9)
 		if err != want || err == nil && (len(got) != 1 || got[0].ID != all[2].ID) {
 			t.Errorf("Events after %q = %v, %v, want the error %v, and without one only the third event", after, got, err, want)
@@ -98,10 +104,12 @@ func TestNewsPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	if got := rogue.Must(s.Events(t.Context(), "shop", "", 9)); len(got) != 3 {
 		t.Fatalf("another vault has raised %v, want no event", got[3:])
 	}
+
 	rogue.Must(0, s.Sources().Apply(t.Context(), did(0), page))
 	if err := s.Sources().Apply(t.Context(), did(0), page); err != customers.ErrOvertaken {
 		t.Errorf("applying the page again: got %v, want ErrOvertaken", err)
 	}
+
 	got := rogue.Must(s.Events(t.Context(), "shop", "", 9))[3:]
 	if len(got) != 2 || got[1].Type != customers.EventChanged {
 		t.Fatalf("got the new events %+v, want a revocation and a change", got)
@@ -116,6 +124,7 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))
 	}
+
 	older := open(customers.Application{ID: "shop"})
 	newer := open(customers.Application{ID: "club", WebhookURL: "https://club.example/"})
 	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}

@@ -30,6 +30,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 			return yes(s.alice, r, nil)
 		}
 	}
+
 	tests := []struct {
 		scope, refusal string
 		answer         func(*grant.Request) string
@@ -46,10 +47,12 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		{" email", "names no grant", func(r *grant.Request) string { return yes(s.alice, r, nil) }},
 		{" email address", "lacks", func(r *grant.Request) string { return yes(bob, r, bobs) }},
 	}
+
 	for _, c := range tests {
 		request := b.begin("openid" + c.scope)
 		s.turnedBack(b.send(c.answer(request), nil), "access_denied", c.refusal)
 	}
+
 	s.Fail(s.alice.ID, gatetest.Down)
 	s.turnedBack(b.send(yes(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
 	if rows := append(s.rows("customer/"), s.rows("login/outcome/")...); len(rows) > 0 {
@@ -132,6 +135,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	for range 420 {
 		answers = append(answers, b.begin("openid").Denied())
 	}
+
 	if cookies := fmt.Sprint(b.client.Jar.Cookies(rogue.Must(url.Parse(issuer)))); len(cookies) > 4000 {
 		t.Errorf("the browser has %d bytes of cookies, want at most 4000", len(cookies))
 	}
@@ -148,6 +152,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 			t.Errorf("there are %d rows, want %d", n, want)
 		}
 	}
+
 	if len(s.rows("login/outcome/")) > 0 {
 		t.Error("logins that nobody has answered have rows")
 	}
@@ -169,6 +174,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	for _, spent := range answers[:11] {
 		hers.send(spent, nil)
 	}
+
 	hers.send(answer, nil)
 	s.turnedBack(his.send(answer, nil), "access_denied", "has reached another browser")
 
@@ -177,6 +183,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	for range 15 {
 		s.signIn()
 	}
+
 	if n := len(s.rows("login/outcome/")); n != 15 {
 		t.Errorf("there are %d rows, want the old ones to be gone", n)
 	}
@@ -191,6 +198,7 @@ func TestLoginSubscribesOnlyWithSubscribeScope(t *testing.T) {
 	s.restart()
 	b := s.browser()
 	g := s.give(s.alice, b.begin("openid address"))
+
 	for _, name := range []string{"kept", "address"} {
 		b.code(yes(s.alice, b.begin("openid "+name), g))
 		got := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID)).Permissions[0].Subscribed

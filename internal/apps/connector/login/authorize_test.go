@@ -21,6 +21,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 	for _, unlisted := range []string{"", callback + "&x", "https://app.shop.example/back", "https://forum.shop.example/back"} {
 		s.says(b.authorize("redirect_uri", unlisted, "prompt", "none"), 400, "redirect_uri is not listed")
 	}
+
 	s.says(b.authorize("client_id", "nobody"), 400, "client_id is not")
 	tests := []struct{ parameter, value, wantError, wantText string }{
 		{parameter: "code_challenge", value: "", wantError: "invalid_request", wantText: "PKCE"},
@@ -37,6 +38,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		{parameter: "scope", value: "openid email kept", wantError: "invalid_scope", wantText: "email and kept differ"},
 		{parameter: "scope", value: "openid viewing", wantError: "unauthorized_client", wantText: "no accredited use"},
 	}
+
 	for _, c := range tests {
 		s.turnedBack(b.authorize(c.parameter, c.value), c.wantError, c.wantText)
 	}
@@ -63,9 +65,19 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 	if c := page.Cookies()[0]; !strings.HasPrefix(c.Name, "__Host-") || !c.Secure || !c.HttpOnly {
 		t.Errorf("got the cookie %v, want __Host-, Secure and HttpOnly", c)
 	}
-	for _, wrong := range []string{"", "http://wallet.example", "javascript:alert(1)", "javascript://wallet.example/%0aalert(1)",
-		"data:text/html,x", "https://me@wallet.example", `https://wallet.example\.other.example`, "http://localhost.example",
-		"https://", `"><b>`} {
+
+	for _, wrong := range []string{
+		"",
+		"http://wallet.example",
+		"javascript:alert(1)",
+		"javascript://wallet.example/%0aalert(1)",
+		"data:text/html,x",
+		"https://me@wallet.example",
+		`https://wallet.example\.other.example`,
+		"http://localhost.example",
+		"https://",
+		`"><b>`,
+	} {
 		again := b.choose(page, wrong)
 		s.says(again, 400, `role="alert"`)
 		if strings.Contains(again.body, "<b>") {
@@ -75,8 +87,11 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 
 	// A typed address is normalised, and offered first the next time.
 	first := regexp.MustCompile(`name="wallet" value="(.*?)"`)
-	for typed, want := range map[string]string{" Mine.Example ": "https://mine.example/", wallet + "#/data": wallet,
-		"http://wallet.localhost:8": "http://wallet.localhost:8/"} {
+	for typed, want := range map[string]string{
+		" Mine.Example ":            "https://mine.example/",
+		wallet + "#/data":           wallet,
+		"http://wallet.localhost:8": "http://wallet.localhost:8/",
+	} {
 		if to := b.choose(page, typed).Header.Get("Location"); !strings.HasPrefix(to, want+"#request=") {
 			t.Errorf("%q leads to %.60s, want %s", typed, to, want)
 		}
@@ -110,6 +125,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 			s.list(customers.Application{ID: "shop", RedirectURIs: []string{"http://shop.example/back"}})
 		},
 	}
+
 	for want, edit := range tests {
 		s.config = good
 		edit(&s.config)
@@ -124,8 +140,11 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 		edit(&s)
 		return s
 	}
+
 	mobile := []grant.LinkAsk{{Kind: grant.LinkMobile}}
-	scopes := login.Scopes{"email": scope(), "ever": scope("listening"),
+	scopes := login.Scopes{
+		"email": scope(),
+		"ever":  scope("listening"),
 		"year": with(scope("purchase"), func(s *login.Scope) {
 			s.Months = 12
 			s.Life = 30
@@ -140,11 +159,21 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 		"rare":   with(scope("name"), func(s *login.Scope) { s.Frequency = registry.Frequency{N: 1, Per: 30} }),
 		"terms":  with(scope("name"), func(s *login.Scope) { s.Terms = &grant.Terms{URI: "https://shop.example/terms"} }),
 	}
+
 	now := time.Date(2026, 3, 31, 12, 0, 0, 0, time.UTC)
 	ask := func(names string) (grant.Ask, error) { return scopes.Ask(strings.Fields(names), now) }
-	want := grant.Ask{Life: 30, Links: mobile, Permission: grant.Permission{Actions: []grant.Action{grant.Append, grant.Read},
-		Class: []string{"https://w3id.org/dpv/pd#EmailAddress", gatetest.Purchases}, Purpose: gatetest.Purpose,
-		Shapes: []string{"email", "purchase"}, Since: "2025-03"}}
+	want := grant.Ask{
+		Life:  30,
+		Links: mobile,
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Append, grant.Read},
+			Class:   []string{"https://w3id.org/dpv/pd#EmailAddress", gatetest.Purchases},
+			Purpose: gatetest.Purpose,
+			Shapes:  []string{"email", "purchase"},
+			Since:   "2025-03",
+		},
+	}
+
 	if got, err := ask("openid mobile email month year"); !reflect.DeepEqual(got, want) {
 		t.Errorf("merging four scopes: got %+v, %v, want %+v", got, err, want)
 	}
@@ -153,6 +182,7 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 			t.Errorf("scopes %s: got Since %q, %v, want %q", names, got.Since, err, since)
 		}
 	}
+
 	for _, names := range []string{"email files", "email rare", "email terms", "mobile number", "unknown"} {
 		if _, err := ask(names); err == nil {
 			t.Errorf("the scopes %q were merged, want an error", names)
@@ -191,6 +221,7 @@ func TestChooserNamesEachWalletInWords(t *testing.T) {
 		"en": {"First", "Wallet that this site suggests", "Your own wallet"},
 		"de": {"First", "Von dieser Website empfohlene Wallet", "Ihre eigene Wallet"},
 	}
+
 	for language, names := range tests {
 		page := b.authorize("ui_locales", language)
 		for _, name := range names {

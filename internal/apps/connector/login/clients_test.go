@@ -31,10 +31,16 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 		sends   []string
 		refusal string
 	}{
-		{"", nonce, "'require: nonce'"}, {"pkce", state, "'require: state'"}, {"nonce", state, "'require: state'"},
-		{"nonce", nonce, ""}, {"state", nonce, ""}, {"state", state, ""},
-		{"state", []string{"code_challenge_method", "plain"}, "S256"}, {"state", []string{"code_challenge", ""}, "S256"},
+		{"", nonce, "'require: nonce'"},
+		{"pkce", state, "'require: state'"},
+		{"nonce", state, "'require: state'"},
+		{"nonce", nonce, ""},
+		{"state", nonce, ""},
+		{"state", state, ""},
+		{"state", []string{"code_challenge_method", "plain"}, "S256"},
+		{"state", []string{"code_challenge", ""}, "S256"},
 	}
+
 	for _, c := range tests {
 		s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback}, Require: c.require})
 		s.restart()
@@ -42,14 +48,17 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 			s.turnedBack(s.browser().authorize(c.sends...), "invalid_request", c.refusal)
 			continue
 		}
+
 		code := func() string {
 			b := s.browser()
 			return s.atApplication(b.finish(b.authorize(c.sends...))).Get("code")
 		}
+
 		s.says(s.redeem(code(), "code_verifier", ""), 200, "id_token")
 		s.says(s.redeem(code()), 400, "had no code_challenge")
 		s.says(s.redeem(s.signIn(), "code_verifier", ""), 400, "does not match")
 	}
+
 	if to := s.browser().authorize(append(state, "state", "")...).Header.Get("Location"); !strings.Contains(to, "no+state") {
 		t.Errorf("login without PKCE, nonce and state: got the redirect %q, want an error about the state", to)
 	}
@@ -82,6 +91,7 @@ func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 		}
 		return form
 	}
+
 	b := s.browser()
 	page := b.finish(b.authorize("response_mode", "form_post", "state", state))
 	s.says(s.redeem(posted(page).Get("code")), 200, "id_token")
@@ -94,7 +104,11 @@ func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 func TestClientSecretInURLWorksWithWarning(t *testing.T) {
 	s := newScene(t)
 	s.says(s.browser().send(issuer+"/token?client_id=shop&client_secret="+url.QueryEscape(secret), url.Values{
-		"grant_type": {"authorization_code"}, "code": {s.signIn()}, "redirect_uri": {callback}, "code_verifier": {verifier}}), 200, "id_token")
+		"grant_type":    {"authorization_code"},
+		"code":          {s.signIn()},
+		"redirect_uri":  {callback},
+		"code_verifier": {verifier},
+	}), 200, "id_token")
 	if log := s.log.String(); !strings.Contains(log, "deprecated") || strings.Contains(log, "shop") {
 		t.Errorf("got the log %q, want a deprecation warning without the secret", log)
 	}

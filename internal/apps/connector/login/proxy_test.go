@@ -22,6 +22,7 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 		b.header.Set("Sec-Fetch-Mode", h.mode)
 		b.header.Set("Sec-Purpose", h.purpose)
 	}
+
 	answer := yes(s.alice, b.begin("openid"), nil)
 	tests := []fetchHeaders{
 		{dest: "image", mode: "no-cors"},
@@ -29,6 +30,7 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 		{dest: "iframe", mode: "navigate"},
 		{dest: "document", mode: "navigate", purpose: "prefetch;prerender"},
 	}
+
 	for _, request := range tests {
 		as(request)
 		for _, r := range []reply{b.authorize(), b.send(answer, nil)} {
@@ -38,14 +40,17 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 			}
 		}
 	}
+
 	as(fetchHeaders{}) // an older browser
 	b.header.Set("Accept", "image/webp,image/png,image/*;q=0.8,*/*;q=0.5")
 	if r := b.authorize(); r.StatusCode != 403 || len(r.Cookies()) > 0 {
 		t.Errorf("image request: got %d and the cookies %v, want 403 and none", r.StatusCode, r.Cookies())
 	}
+
 	b.header.Set("Accept", "text/html,image/webp,*/*;q=0.8")
 	as(fetchHeaders{dest: "iframe", mode: "navigate"})
 	s.turnedBack(b.authorize("prompt", "none"), "login_required", "")
+
 	// A tab, a service worker and Node's fetch can all log in.
 	for _, request := range []fetchHeaders{{dest: "document", mode: "navigate"}, {dest: "empty", mode: "navigate"}, {mode: "cors"}} {
 		as(request)
@@ -62,6 +67,7 @@ func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 	s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback, back}})
 	s.restart()
 	b := s.browser()
+
 	// next checks the sizes of a response and of the request that follows it. It returns the redirect's target.
 	next := func(r reply) string {
 		t.Helper()
@@ -77,6 +83,7 @@ func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 		}
 		return to
 	}
+
 	for _, size := range []struct{ state, nonce int }{{1499, 1}, {1, 1499}, {750, 750}} {
 		state := strings.Repeat("/", size.state)
 		nonce := strings.Repeat("/", size.nonce)
@@ -90,6 +97,7 @@ func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 				t.Fatalf("sizes %+v: got the redirect %s, want a code and the state", size, to)
 			}
 		}
+
 		rogue.Must(grant.ParseLink(next(b.authorize("redirect_uri", back, "state", state, "nonce", nonce)))) // a returning customer
 		for range 10 {
 			next(b.authorize())

@@ -90,6 +90,7 @@ func sceneWithoutKeys(t *testing.T) *scene {
 		sh, _ := shape.Find(name)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, sh.Class)
 	}
+
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
 
@@ -97,26 +98,40 @@ func sceneWithoutKeys(t *testing.T) *scene {
 	t.Cleanup(func() { rows.Close() })
 	kept := scope("purchase")
 	kept.Retention = 30
-	s.config = login.Config{Issuer: issuer, ID: s.shop.ID, Rows: rows,
+
+	s.config = login.Config{
+		Issuer:   issuer,
+		ID:       s.shop.ID,
+		Rows:     rows,
 		Resolver: resolver.New(w.Trust, resolver.Options{Now: w.Now, Timeout: time.Minute}),
 		Scopes:   login.Scopes{"profile": scope(), "email": scope(), "address": scope(), "kept": kept, "viewing": scope("viewing")},
 		Wallets:  []login.Wallet{{Name: "First", URL: "https://first.example"}, {Name: "<b>Wallet</b>", URL: wallet}},
-		Log:      slog.New(slog.NewTextHandler(&s.log, nil))}
+		Log:      slog.New(slog.NewTextHandler(&s.log, nil)),
+	}
+
 	s.config.Company = company.New(s.shop.Signer, s.config.Resolver, company.Options{})
 	t.Cleanup(s.config.Resolver.Close)
 	t.Cleanup(s.config.Company.Close)
 
-	s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback},
-		Scopes: []string{"profile", "email", "address", "kept", "viewing"}},
+	s.list(customers.Application{
+		ID:           "shop",
+		Secret:       secret,
+		RedirectURIs: []string{callback},
+		Scopes:       []string{"profile", "email", "address", "kept", "viewing"},
+	},
 		customers.Application{ID: "forum", Secret: "another", RedirectURIs: []string{"https://forum.shop.example/back"}})
+
 	s.restart()
 	return s
 }
 
 // list reopens the store with these applications. They apply after restart.
 func (s *scene) list(applications ...customers.Application) {
-	s.config.Store = rogue.Must(customers.Open(s.Context(), s.config.Rows, s.config.Company, customers.Options{Company: s.shop.ID,
-		Applications: applications, Now: func() time.Time { return s.began.Add(time.Duration(s.ahead.Load())) }}))
+	s.config.Store = rogue.Must(customers.Open(s.Context(), s.config.Rows, s.config.Company, customers.Options{
+		Company:      s.shop.ID,
+		Applications: applications,
+		Now:          func() time.Time { return s.began.Add(time.Duration(s.ahead.Load())) },
+	}))
 }
 
 // restart goes on with another provider on the same store.
@@ -162,8 +177,15 @@ type browser struct {
 }
 
 func (s *scene) browser() *browser {
-	return &browser{scene: s, header: http.Header{}, client: &http.Client{Transport: s, Jar: rogue.Must(cookiejar.New(nil)),
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
+	return &browser{
+		scene:  s,
+		header: http.Header{},
+		client: &http.Client{
+			Transport:     s,
+			Jar:           rogue.Must(cookiejar.New(nil)),
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		},
+	}
 }
 
 // send posts the form, or gets the address if that is nil.
@@ -201,9 +223,16 @@ func with(values url.Values, changes []string) url.Values {
 
 // authorize sends a valid authorization request of the shop. changes override its parameters, as in with.
 func (b *browser) authorize(changes ...string) reply {
-	return b.send(issuer+"/authorize?"+with(url.Values{"client_id": {"shop"}, "redirect_uri": {callback}, "response_type": {"code"},
-		"scope": {"openid"}, "state": {"the state"}, "nonce": {"the nonce"}, "code_challenge_method": {"S256"},
-		"code_challenge": {oauth2.S256ChallengeFromVerifier(verifier)}}, changes).Encode(), nil)
+	return b.send(issuer+"/authorize?"+with(url.Values{
+		"client_id":             {"shop"},
+		"redirect_uri":          {callback},
+		"response_type":         {"code"},
+		"scope":                 {"openid"},
+		"state":                 {"the state"},
+		"nonce":                 {"the nonce"},
+		"code_challenge_method": {"S256"},
+		"code_challenge":        {oauth2.S256ChallengeFromVerifier(verifier)},
+	}, changes).Encode(), nil)
 }
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
@@ -297,8 +326,14 @@ func (s *scene) says(r reply, status int, text string) {
 
 // redeem sends the shop's token request. changes override its parameters, as in with.
 func (s *scene) redeem(code string, changes ...string) reply {
-	return s.browser().send(issuer+"/token", with(url.Values{"grant_type": {"authorization_code"}, "code": {code},
-		"redirect_uri": {callback}, "code_verifier": {verifier}, "client_id": {"shop"}, "client_secret": {secret}}, changes))
+	return s.browser().send(issuer+"/token", with(url.Values{
+		"grant_type":    {"authorization_code"},
+		"code":          {code},
+		"redirect_uri":  {callback},
+		"code_verifier": {verifier},
+		"client_id":     {"shop"},
+		"client_secret": {secret},
+	}, changes))
 }
 
 func (s *scene) userinfo(token any) reply {

@@ -45,6 +45,7 @@ func (s *scene) idToken(tokens map[string]any) (claims map[string]any) {
 	if err := id.Claims(&claims); err != nil {
 		s.Fatalf("decode the claims: %v", err)
 	}
+
 	for _, name := range []string{"iss", "aud", "exp", "iat", "auth_time", "nonce", "at_hash"} {
 		delete(claims, name)
 	}
@@ -89,6 +90,7 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 			t.Errorf("the store or the log has %s", hers)
 		}
 	}
+
 	if own := strings.Join(s.rows("login/"), "\n") + s.log.String(); strings.Contains(own, string(s.alice.ID)) {
 		t.Error("the rows of logins or the log contain the passport")
 	}
@@ -134,8 +136,12 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	for _, sent := range []string{secret, url.QueryEscape(secret)} {
 		app := s.browser()
 		(&http.Request{Header: app.header}).SetBasicAuth("shop", sent)
-		s.says(app.send(issuer+"/token", url.Values{"grant_type": {"authorization_code"}, "code": {s.signIn()},
-			"redirect_uri": {callback}, "code_verifier": {verifier}}), 200, "id_token")
+		s.says(app.send(issuer+"/token", url.Values{
+			"grant_type":    {"authorization_code"},
+			"code":          {s.signIn()},
+			"redirect_uri":  {callback},
+			"code_verifier": {verifier},
+		}), 200, "id_token")
 	}
 
 	// Of concurrent attempts, only one succeeds.
@@ -176,9 +182,16 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 		"code_challenge_methods_supported":["S256"],"subject_types_supported":["public"],"request_uri_parameter_supported":false,
 		"id_token_signing_alg_values_supported":["RS256"],"authorization_response_iss_parameter_supported":true,
 		"token_endpoint_auth_methods_supported":["client_secret_basic","client_secret_post"]}`, "@", issuer))
+
 	const urn = "urn:ietf:params:oauth:grant-type:"
-	for _, kind := range []string{"refresh_token", "client_credentials", "password", urn + "device_code", urn + "token-exchange",
-		urn + "jwt-bearer"} {
+	for _, kind := range []string{
+		"refresh_token",
+		"client_credentials",
+		"password",
+		urn + "device_code",
+		urn + "token-exchange",
+		urn + "jwt-bearer",
+	} {
 		s.says(s.redeem("x", "grant_type", kind, "assertion", "x"), 400, "error")
 	}
 }
@@ -208,6 +221,7 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 	if len(first) != 2 || len(second) != 3 || second[0] != first[1] || second[2] != first[0] {
 		t.Fatalf("the keys were %v, and are %v, want the announced one to sign, and the old one to stay", first, second)
 	}
+
 	s.restart()
 	if got := published(); !slices.Equal(got, second) {
 		t.Errorf("after a restart: got the keys %v, want %v", got, second)

@@ -42,6 +42,7 @@ func revocations(b *testing.B, others int) {
 	for len(vaults) < 10 {
 		vaults = append(vaults, s.Vault(nil))
 	}
+
 	s.listen()
 	s.fill(others, vaults)
 	s.Refresh()
@@ -51,10 +52,12 @@ func revocations(b *testing.B, others int) {
 	for i := range holders {
 		holders[i] = s.admit("shop", s.give(vaults[i%len(vaults)]))
 	}
+
 	for i, h := range holders {
 		sessions[i] = h.At(h.vault)
 		rogue.Must(sessions[i].Token(b.Context()))
 	}
+
 	s.Pass(11 * time.Second)
 	s.settle()
 
@@ -80,6 +83,7 @@ func revocations(b *testing.B, others int) {
 		}
 		return len(took) >= b.N
 	})
+
 	slices.Sort(took)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(took[len(took)/2].Seconds(), "p50-s")
@@ -89,8 +93,11 @@ func revocations(b *testing.B, others int) {
 
 // fill writes customers with a grant and an event each, and drops the checks that would ask servers about them.
 func (s *scene) fill(n int, vaults []*gatetest.Vault) {
-	store := rogue.Must(customers.Open(s.Context(), s.rows, nil, customers.Options{Company: s.shop.ID,
-		Applications: []customers.Application{{ID: "shop"}}}))
+	store := rogue.Must(customers.Open(s.Context(), s.rows, nil, customers.Options{
+		Company:      s.shop.ID,
+		Applications: []customers.Application{{ID: "shop"}},
+	}))
+
 	model := *rogue.Must(s.Draft(s.vault, s.shop, "purchases").Sign(s.Passport().Grant))
 	var writers sync.WaitGroup
 	const width = 500
@@ -132,6 +139,7 @@ func (s *scene) idle(vaults []*gatetest.Vault) float64 {
 	for _, v := range vaults {
 		counts = append(counts, count(v))
 	}
+
 	time.Sleep(intervals * s.poll)
 	var sum int64
 	for _, n := range counts {

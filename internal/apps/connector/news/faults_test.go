@@ -32,6 +32,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 				t.Errorf("notice %.40q: got status %d, want 400", body, got)
 			}
 		}
+
 		suspended := s.Vault(nil)
 		suspended.Accredit(registry.OrgSuspended, 1)
 		for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, rogue.New().Alice} {
@@ -39,6 +40,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 				t.Errorf("notice for %s: got status %d, want 202 and no stored vault; the store has:\n%s", id, got, s.dump())
 			}
 		}
+
 		s.World.Fail(s.vault.ID, gatetest.Down)
 		if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
 			t.Errorf("notice while the registry is down: got status %d, want 503 so that the gate retries", got)
@@ -55,6 +57,7 @@ func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
 	private.Config.ConnState = func(net.Conn, http.ConnState) { reached.Store(true) }
 	private.StartTLS()
 	defer private.Close()
+
 	s.notify(s.Provider(private.URL + "/").ID)
 	testkit.Eventually(t, "the fetch fails", func() bool { return s.news.Stats().FetchFailures > 0 })
 	if reached.Load() {
@@ -78,6 +81,7 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 				t.Fatalf("the notice of a known vault got %d, want 202", got)
 			}
 		}
+
 		asked := int(requests.Load())
 		lookups := s.Lookups(stranger)
 		if asked > 12+2*seconds || lookups > 10+seconds {
@@ -123,16 +127,19 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 		for range 9 { // more than a lane runs at a time
 			leaving = append(leaving, s.customer(s.vault))
 		}
+
 		s.stop()
 		for _, h := range leaving {
 			s.replace(h, slow)
 		}
+
 		var hanging, ended atomic.Int64
 		slow.Serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			hanging.Add(1)
 			<-r.Context().Done()
 			ended.Add(1)
 		}))
+
 		s.start()
 		s.notify(slow.ID)
 		testkit.Eventually(t, "the jobs and the fetch hang", func() bool { return hanging.Load() >= 9 })
@@ -171,6 +178,7 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 		if got := s.expect(lost, "granted", "suspended"); got.Reason != vault.Unauthorised {
 			t.Errorf("a grant that the gate has lost is suspended as %q, want %q", got.Reason, vault.Unauthorised)
 		}
+
 		s.drain(s.vault)
 		s.expect(revoked, "granted", "revoked")
 	})
@@ -198,6 +206,7 @@ func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
 		}
 		return err
 	})
+
 	if last {
 		return killed
 	}
@@ -242,6 +251,7 @@ func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 			})
 			c.stop()
 		}
+
 		if crashes < 6 {
 			t.Errorf("got %d crashes, want at least 6", crashes)
 		}

@@ -33,6 +33,7 @@ func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 		if _, err := s.access(h); !errors.Is(err, grant.Revoked) { // although its token is cached
 			t.Errorf("Access after the revocation: got %v, want Revoked", err)
 		}
+
 		_, err := s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: h.ID, Grant: h.grant})
 		if !errors.Is(err, grant.Revoked) {
 			t.Errorf("Admit after the revocation: got %v, want Revoked", err)
@@ -166,6 +167,7 @@ func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 		if got := s.expect(plain, "granted", "revoked"); got.DeleteBy.Sub(revoked.Add(30*day)).Abs() > time.Hour {
 			t.Errorf("delete by %s, want 30 days after %s", got.DeleteBy, revoked)
 		}
+
 		s.expect(renewed, "granted", "revoked")
 		s.expect(copied, "granted", "replaced", "revoked")
 		s.drain(next)
@@ -198,12 +200,14 @@ func TestAcceptedOfferCreatesPermissionOnlyOnItsTerms(t *testing.T) {
 		if to := answer.Header().Get("Location"); answer.Code != http.StatusSeeOther || to != coffee.RedirectURI {
 			t.Errorf("got status %d and the redirect %q, want 303 and %q", answer.Code, to, coffee.RedirectURI)
 		}
+
 		got := s.expect(h, "granted")
 		h.permission = got.Permission
 		s.reads(h)
 		if c := rogue.Must(s.store.Customer(s.Context(), "shop", h.ID)); got.Offer != "coffee" || len(c.SignIns) > 0 {
 			t.Errorf("got the offer %q and the sign-ins %v, want coffee and none", got.Offer, c.SignIns)
 		}
+
 		s.drain(s.vault)
 		s.expect(cheat)
 	})
@@ -223,6 +227,7 @@ func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 		if got := s.expect(h, "granted", "expiring", "expired"); got.DeleteBy.Unix() != h.grant.Exp+30*86400 {
 			t.Errorf("got DeleteBy %s, want 30 days after the expiry", got.DeleteBy)
 		}
+
 		s.Pass(60 * day)
 		testkit.Eventually(t, "only the customers are left", func() bool {
 			rogue.Must(0, s.store.Prune(s.Context()))
@@ -277,6 +282,7 @@ func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 		if got := s.expect(h, "granted", "revoked"); got.Reason != customers.GivenUp {
 			t.Errorf("got the reason %q, want %q", got.Reason, customers.GivenUp)
 		}
+
 		rogue.Must(s.store.Access(s.Context(), "club", h.ID, h.permission))
 		s.reads(s.admit("shop", h))
 		rogue.Must(0, s.store.Forget(s.Context(), "club", h.ID))
@@ -285,6 +291,7 @@ func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 		if err := s.token(h); !errors.Is(err, grant.Revoked) {
 			t.Errorf("token request after the last application gave up: got %v, want Revoked", err)
 		}
+
 		s.drain(s.vault)
 		s.expect(h, "granted", "revoked", "granted", "revoked")
 	})
@@ -348,6 +355,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 				t.Errorf("the store or the log has %.40s", secret)
 			}
 		}
+
 		if strings.Contains(s.log.String(), string(h.ID)) {
 			t.Errorf("the log contains the passport:\n%s", &s.log)
 		}

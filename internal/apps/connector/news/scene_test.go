@@ -91,6 +91,7 @@ func sceneIn(w *gatetest.World) *scene {
 			s.takenAt = append(s.takenAt, time.Now())
 		}
 	}))
+
 	s.rows = rows
 	s.webhook = application.URL
 	s.World.Fail(gatetest.Events, func(w http.ResponseWriter, r *http.Request) {
@@ -111,10 +112,20 @@ func (s *scene) Write(line []byte) (int, error) {
 }
 
 // coffee is the shop's only offer.
-var coffee = grant.Listing{ID: "coffee", Title: "Coffee for less", Tags: []string{"coffee"}, Ask: grant.Ask{
-	Life: 90, RedirectURI: "https://shop.example/thanks",
-	Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{gatetest.Purchases},
-		Purpose: gatetest.Purpose}}}
+var coffee = grant.Listing{
+	ID:    "coffee",
+	Title: "Coffee for less",
+	Tags:  []string{"coffee"},
+	Ask: grant.Ask{
+		Life:        90,
+		RedirectURI: "https://shop.example/thanks",
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read},
+			Class:   []string{gatetest.Purchases},
+			Purpose: gatetest.Purpose,
+		},
+	},
+}
 
 func (s *scene) start() { s.connector = s.startOn(s.rows) }
 
@@ -124,13 +135,33 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	log := slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	shop := company.New(s.shop.Signer, r, company.Options{Transport: s.transport})
 	c := &connector{mux: http.NewServeMux()}
-	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{Company: s.shop.ID, Now: s.Now,
-		Applications: []customers.Application{{ID: "shop", WebhookURL: s.webhook,
-			WebhookSecret: webhooks.NewSecret()}, {ID: "club"}}}))
 
-	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r,
-		Trust: s.Trust, Transport: s.transport, Poll: s.poll, Log: log,
-		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id"}))
+	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{
+		Company: s.shop.ID,
+		Now:     s.Now,
+		Applications: []customers.Application{
+			{
+				ID:            "shop",
+				WebhookURL:    s.webhook,
+				WebhookSecret: webhooks.NewSecret(),
+			},
+			{ID: "club"},
+		},
+	}))
+
+	c.news = rogue.Must(news.New(news.Config{
+		Store:     c.store,
+		Company:   shop,
+		ID:        s.shop.ID,
+		Resolver:  r,
+		Trust:     s.Trust,
+		Transport: s.transport,
+		Poll:      s.poll,
+		Log:       log,
+		Offers:    []news.Offer{{Listing: coffee, Application: "shop"}},
+		URL:       "https://shop.example/id",
+	}))
+
 	c.news.Mount(c.mux)
 	s.public.Store(c.mux)
 	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Transport: s.transport, Log: log}))
@@ -183,9 +214,14 @@ func (s *scene) give(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 
 // admit signs the holder in at an application.
 func (s *scene) admit(application string, h *holder) *holder {
-	h.permission = rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: application, Passport: h.ID,
-		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: []string{"purchases"},
-		Subscribe: h.grant.Allows(grant.Subscribe)}))
+	h.permission = rogue.Must(s.store.Admit(s.Context(), customers.Admission{
+		Application: application,
+		Passport:    h.ID,
+		Key:         h.Grant.Key.Public().Multikey(),
+		Grant:       h.grant,
+		Scopes:      []string{"purchases"},
+		Subscribe:   h.grant.Allows(grant.Subscribe),
+	}))
 	return h
 }
 
@@ -256,6 +292,7 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 		}
 		return got
 	}
+
 	testkit.Until(s.TB, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -266,6 +303,7 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 		}
 		return nil
 	})
+
 	if got := about(rogue.Must(s.store.Events(s.Context(), "shop", "", 1000))); len(got) > len(types) {
 		s.Fatalf("events %v, want %v", got, types)
 	}

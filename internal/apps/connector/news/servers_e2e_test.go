@@ -42,6 +42,7 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 		both = append(both, s.connector)
 		s.expect(s.customer(s.vault), "granted") // so the first one leads
 	}
+
 	var holders []*holder
 	for i := range 6 {
 		s.connector = both[i%2]
@@ -57,6 +58,7 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 		}
 		notices.Wait()
 	}
+
 	for _, h := range holders {
 		s.expect(h, "granted", "revoked")
 	}
@@ -68,6 +70,7 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 		}
 		return nil
 	})
+
 	both[0].stop()
 	s.drain(s.vault) // needs jobs and webhooks, so the second one leads now
 }
@@ -87,6 +90,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 		running.Wait()
 		rogue.Must(0, errors.Join(n.Close(), rows.Close()))
 	}()
+
 	running.Go(func() { _ = n.Run(ctx) })
 	<-n.Ready()
 	nodes := rogue.Must(client.New(n.URL(), client.Options{Retry: time.Minute}))
@@ -96,6 +100,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 		logKey, err = nodes.CheckpointKey(ctx)
 		return err
 	})
+
 	trust := rogue.Must(resolver.Pinned(fmt.Appendf(nil, "log %s\nquorum none\n", logKey), n.URL()))
 	r := resolver.New(trust, resolver.Options{})
 	defer r.Close()
@@ -104,11 +109,23 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	owner := testkit.Key()
 	phone := testkit.Key().Public().Multikey()
 	laptop := testkit.Key().Public().Multikey()
-	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{owner.Public().Multikey()}, Keys: []registry.Key{
-		{ID: "laptop", Key: laptop, Use: []registry.Use{registry.UseGrant}},
-		{ID: "phone", Key: phone, Use: []registry.Use{registry.UseGrant}}}}
-	create := rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(),
-		Record: record}.Sign(owner))
+
+	record := &registry.Record{
+		Kind:     registry.Passport,
+		Rotation: []jws.Multikey{owner.Public().Multikey()},
+		Keys: []registry.Key{
+			{ID: "laptop", Key: laptop, Use: []registry.Use{registry.UseGrant}},
+			{ID: "phone", Key: phone, Use: []registry.Use{registry.UseGrant}},
+		},
+	}
+
+	create := rogue.Must(registry.Content{
+		Act:     registry.Create,
+		Country: rogue.Country,
+		Iat:     time.Now().Unix(),
+		Record:  record,
+	}.Sign(owner))
+
 	rogue.Must(nodes.Submit(ctx, create.Bytes()))
 	testkit.Until(t, func() error {
 		_, err := r.Find(ctx, string(create.ID), resolver.Query{Fresh: true})
@@ -118,8 +135,11 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	// Sign in with both devices.
 	shop := company.New(grant.Signer{}, r, company.Options{})
 	ago := time.Minute // so that the checks which follow a sign-in are due at once
-	store := rogue.Must(customers.Open(ctx, rows, shop, customers.Options{Applications: []customers.Application{{ID: "shop"}},
-		Now: func() time.Time { return time.Now().Add(-ago) }}))
+	store := rogue.Must(customers.Open(ctx, rows, shop, customers.Options{
+		Applications: []customers.Application{{ID: "shop"}},
+		Now:          func() time.Time { return time.Now().Add(-ago) },
+	}))
+
 	for _, key := range []jws.Multikey{phone, laptop} {
 		rogue.Must(store.Admit(ctx, customers.Admission{Application: "shop", Passport: create.ID, Key: key}))
 	}
@@ -132,14 +152,22 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 
 	// Remove the phone's key.
 	record.Keys = record.Keys[:1]
-	update := rogue.Must(registry.Content{Act: registry.Update, ID: create.ID, Seq: 1, Prev: create.ID.Create(),
-		Iat: time.Now().Unix(), Record: record}.Sign(owner))
+	update := rogue.Must(registry.Content{
+		Act:    registry.Update,
+		ID:     create.ID,
+		Seq:    1,
+		Prev:   create.ID.Create(),
+		Iat:    time.Now().Unix(),
+		Record: record,
+	}.Sign(owner))
+
 	rogue.Must(nodes.Submit(ctx, update.Bytes()))
 	var events []customers.Event
 	testkit.Eventually(t, "an event", func() bool {
 		events = rogue.Must(store.Events(ctx, "shop", "", 9))
 		return len(events) > 0
 	})
+
 	c := rogue.Must(store.Customer(ctx, "shop", create.ID))
 	if len(events) != 1 || events[0].Type != customers.EventSignedOut {
 		t.Errorf("got the events %v, want one sign-out", events)

@@ -51,8 +51,12 @@ func open(t *testing.T, a customers.Application) *customers.Store {
 func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &scene{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
-		s.store = open(t, customers.Application{ID: "shop", WebhookURL: "http://application.test/hook",
-			WebhookSecret: strings.Join(s.secrets, "\n") + "\n"})
+		s.store = open(t, customers.Application{
+			ID:            "shop",
+			WebhookURL:    "http://application.test/hook",
+			WebhookSecret: strings.Join(s.secrets, "\n") + "\n",
+		})
+
 		s.sender = rogue.Must(webhooks.New(s.store, webhooks.Config{Transport: s}))
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -60,6 +64,7 @@ func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 			cancel()
 			running.Wait()
 		}()
+
 		running.Go(func() { s.sender.Run(ctx) })
 		test(s)
 	})
@@ -76,6 +81,7 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 			s.Errorf("webhook %s with the header id %s: got %v, want a valid signature and the event's ID", body, r.Header.Get("webhook-id"), err)
 		}
 	}
+
 	s.mu.Lock()
 	s.attempts++
 	status := s.status(e.Data.Customer)
@@ -88,6 +94,7 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 		<-r.Context().Done()
 		return nil, r.Context().Err()
 	}
+
 	answer := httptest.NewRecorder()
 	answer.Header().Set("Location", "http://application.test/login")
 	answer.Header().Set("Retry-After", retryAfter)
@@ -103,8 +110,15 @@ func passport(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:
 // raise adds an event about a customer.
 func (s *scene) raise(customer int) {
 	s.grants++
-	g := &grant.Grant{Name: grant.Name(fmt.Sprint(s.grants)), Content: grant.Content{Iss: passport(customer), Aud: passport(-1),
-		Iat: time.Now().Unix(), Exp: time.Now().AddDate(1, 0, 0).Unix()}}
+	g := &grant.Grant{
+		Name: grant.Name(fmt.Sprint(s.grants)),
+		Content: grant.Content{
+			Iss: passport(customer),
+			Aud: passport(-1),
+			Iat: time.Now().Unix(),
+			Exp: time.Now().AddDate(1, 0, 0).Unix(),
+		},
+	}
 	rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
 }
 
@@ -137,6 +151,7 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 		if stats.Failed > 4*300 {
 			s.Errorf("got %d failed attempts, want at most 300 for each of 4 customers", stats.Failed)
 		}
+
 		s.recover()
 		taken := s.after(5*time.Minute + time.Second)
 		last := map[registry.ID]string{}
@@ -146,6 +161,7 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 			}
 			last[e.Data.Customer] = e.ID
 		}
+
 		if got := s.sender.Stats()["shop"]; len(taken) != 20 || got.Pending != 0 || got.Failing {
 			s.Errorf("after the recovery: got %d events and %+v, want 20, none pending, and not failing", len(taken), got)
 		}
@@ -175,8 +191,13 @@ func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 }
 
 func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
-	for header, want := range map[string]time.Duration{"600": 10 * time.Minute, "99999999999999999999": time.Hour, "-5": time.Second,
-		"Sat, 01 Jan 2000 00:20:00 GMT": 20 * time.Minute, "soon": time.Second} {
+	for header, want := range map[string]time.Duration{
+		"600":                           10 * time.Minute,
+		"99999999999999999999":          time.Hour,
+		"-5":                            time.Second,
+		"Sat, 01 Jan 2000 00:20:00 GMT": 20 * time.Minute,
+		"soon":                          time.Second,
+	} {
 		play(t, func(registry.ID) int { return http.StatusTooManyRequests }, func(s *scene) {
 			s.mu.Lock()
 			s.retryAfter = header

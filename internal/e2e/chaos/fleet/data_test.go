@@ -23,6 +23,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	n := &Node{fleet: &Fleet{}, Name: "n1", dir: dir}
 	write := func(name, text string) {
 		t.Helper()
@@ -34,6 +35,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	write("raft/log", "old")
 	socket, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(n.DataDir(), adminSocket), Net: "unix"})
 	if err != nil {
@@ -55,6 +57,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 	if text, err := os.ReadFile(filepath.Join(n.DataDir(), "raft/log")); err != nil || string(text) != "old" {
 		t.Errorf("the data hold %q, %v, want what was kept", text, err)
 	}
+
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "*"))
 	if want := []string{filepath.Join(n.DataDir(), "raft/log")}; err != nil || !slices.Equal(files, want) {
 		t.Errorf("got %v, %v, want %v alone", files, err, want)

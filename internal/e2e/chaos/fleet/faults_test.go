@@ -31,6 +31,7 @@ func listenIn(t *testing.T, n *namespaces, node int) (socket net.PacketConn) {
 		t.Fatal(err)
 	}
 	defer network.Close()
+
 	var entered sync.WaitGroup
 	entered.Go(func() {
 		runtime.LockOSThread() // never unlocked, so no other goroutine gets this thread
@@ -59,13 +60,16 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	client, err := net.ListenPacket("udp4", n.subnet+".254:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
+
 	a := listenIn(t, n, 0)
 	b := listenIn(t, n, 1)
+
 	// UDP needs no answer, so each direction is seen by itself.
 	arrives := func(from, to net.PacketConn, word string) bool {
 		_, _ = from.WriteTo([]byte(word), to.LocalAddr())
@@ -76,6 +80,7 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 			}
 		}
 	}
+
 	testkit.Eventually(t, "a whole cable carries", func() bool { return arrives(a, b, "before") })
 	if err := n.Cut(0, 1); err != nil {
 		t.Fatal(err)
@@ -83,6 +88,7 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 	if arrives(a, b, "lost") {
 		t.Error("a cut cable still carries")
 	}
+
 	testkit.Eventually(t, "a node that is cut off from another reaches clients", func() bool { return arrives(a, client, "client") })
 	if err := n.Mend(0, 1); err != nil {
 		t.Fatal(err)
@@ -99,6 +105,7 @@ func testDisk(t *testing.T) *disk {
 	if err := os.Mkdir(mount, 0o700); err != nil {
 		t.Fatal(err)
 	}
+
 	d, err := newDisk(mount, filepath.Join(dir, "i"), diskSize)
 	if err != nil {
 		t.Fatal(err)
@@ -130,6 +137,7 @@ func TestPowerCutDropsUnsyncedData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	if err := d.powerCut(); err != nil {
 		t.Fatal(err)
 	}
@@ -154,11 +162,13 @@ func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
 	if err := unix.Mount(d.mount, held, "", unix.MS_BIND, ""); err != nil {
 		t.Fatal(err)
 	}
+
 	released := make(chan error, 1)
 	go func() {
 		time.Sleep(200 * time.Millisecond) // the power cut itself takes far less
 		released <- unix.Unmount(held, 0)
 	}()
+
 	err := d.powerCut()
 	if err := errors.Join(err, <-released); err != nil {
 		t.Fatal(err)

@@ -27,16 +27,19 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 		for _, n := range struck {
 			down[n] += by
 		}
+
 		voters := 0
 		for _, n := range nodes[:3] {
 			if down[n] > 0 {
 				voters++
 			}
 		}
+
 		if voters > 1 && len(struck) == 1 {
 			t.Errorf("%d voters are claimed at once, want at most 1", voters)
 		}
 	}
+
 	var lanes sync.WaitGroup
 	for seed := range uint64(6) {
 		lanes.Go(func() {
@@ -52,11 +55,13 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 					c.free(nil)
 					continue
 				}
+
 				n := nodes[random.IntN(len(nodes))]
 				if !c.one(t.Context(), n) {
 					t.Errorf("claiming %s failed", n.Name)
 					return
 				}
+
 				mark(1, n)
 				mark(-1, n)
 				c.free(n)
