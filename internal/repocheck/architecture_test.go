@@ -46,7 +46,7 @@ func (rows packageRows) find(name string) int {
 }
 
 // check compares the table with the code.
-func (rows packageRows) check(t *testing.T, packages house) {
+func (rows packageRows) check(t *testing.T, packages importGraph) {
 	t.Helper()
 	used := map[int]bool{}
 	for _, name := range slices.Sorted(maps.Keys(packages)) {

@@ -11,7 +11,7 @@ import (
 // has.
 func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 	t.Parallel()
-	foreign := regexp.MustCompile(`\b(Buffer|process|require|global|setImmediate)\b[.([]|([^'"]from|import\()\s*['"][^.'"]`)
+	nodeOnly := regexp.MustCompile(`\b(Buffer|process|require|global|setImmediate)\b[.([]|([^'"]from|import\()\s*['"][^.'"]`)
 	files, err := filepath.Glob("../../registry/client/js/*.js")
 	if err != nil || len(files) < 5 {
 		t.Fatalf("the package has the files %v, %v, want at least 5", files, err)
@@ -27,7 +27,7 @@ func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if found := foreign.Find(text); found != nil {
+		if found := nodeOnly.Find(text); found != nil {
 			t.Errorf("%s: got %q, want only what browsers have, and no other package", file, found)
 		}
 	}

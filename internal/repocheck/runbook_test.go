@@ -12,14 +12,14 @@ import (
 // that every machine has. So they can be typed as they stand.
 func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 	t.Parallel()
-	may := []string{"dcann", "systemctl", "until", "install", "rm", "mv", "sed", "printf", "curl"}
+	allowed := []string{"dcann", "systemctl", "until", "install", "rm", "mv", "sed", "printf", "curl"}
 	for title, lines := range e2e.Procedures(t) {
 		for _, line := range lines {
-			first, _, _ := strings.Cut(line, " ")
-			if !slices.Contains(may, first) || strings.HasSuffix(line, `\`) {
-				t.Errorf("%s: got %q, want one line that begins with one of %v", title, line, may)
+			program, _, _ := strings.Cut(line, " ")
+			if !slices.Contains(allowed, program) || strings.HasSuffix(line, `\`) {
+				t.Errorf("%s: got %q, want one line that begins with one of %v", title, line, allowed)
 			}
-			if first != "systemctl" {
+			if program != "systemctl" {
 				continue
 			}
 			command := e2e.OnMachine.ReplaceAllString(line, "")

@@ -29,11 +29,11 @@ import (
 )
 
 func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	a, err := s.client.LogIn(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
-		back := s.open(address)
-		s.open(strings.Replace(back, "state=", "state=x", 1)) // does not end the wait
-		s.open(back)
+		back := s.finalRedirect(address)
+		s.finalRedirect(strings.Replace(back, "state=", "state=x", 1)) // does not end the wait
+		s.finalRedirect(back)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -58,9 +58,9 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	}
 
 	// The wallet rejects a response with the wrong issuer or state.
-	l := s.client.Begin(s.alice.ID, grant.LinkMobile, wallet)
+	l := s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL)
 	for _, name := range []string{"iss", "state"} {
-		answer := query(s.open(l.URL))
+		answer := query(s.finalRedirect(l.URL))
 		answer.Set(name, "https://other.example/")
 		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, registry.Forbidden) {
 			t.Errorf("Finish with another %s: got %v, want Forbidden", name, err)
@@ -74,41 +74,41 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	// A suspended attestor starts no login.
 	s.telecom.Accredit(registry.OrgSuspended, 1)
 	s.server.Refresh(t.Context())
-	if back := s.open(l.URL); back != "" || s.server.NotReady() == nil {
+	if back := s.finalRedirect(l.URL); back != "" || s.server.NotReady() == nil {
 		t.Errorf("suspended attestor: got the redirect %q and NotReady() = %v, want no redirect and an error", back, s.server.NotReady())
 	}
 }
 
 func TestAuthorizeValidatesWalletRequest(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 
 	// Each key overrides query parameters. The value is a prefix of the redirect, or "" if there must be none.
 	tests := map[string]string{
-		"redirect_uri=https://evil.example/":                           "",
-		"redirect_uri=https://wallet.example/x":                        "",
-		"redirect_uri=https://wallet.example.evil.example/":            "",
-		"redirect_uri=http://localhost.evil.example/":                  "",
-		"redirect_uri=http://localhost@evil.example/":                  "",
-		"redirect_uri=http://evil.example%5C.localhost/":               "",
-		"redirect_uri=http://127.0.0.1:1/%23x":                         "",
-		"redirect_uri=" + wallet + "&redirect_uri=http://127.0.0.1:1/": "",
+		"redirect_uri=https://evil.example/":                              "",
+		"redirect_uri=https://wallet.example/x":                           "",
+		"redirect_uri=https://wallet.example.evil.example/":               "",
+		"redirect_uri=http://localhost.evil.example/":                     "",
+		"redirect_uri=http://localhost@evil.example/":                     "",
+		"redirect_uri=http://evil.example%5C.localhost/":                  "",
+		"redirect_uri=http://127.0.0.1:1/%23x":                            "",
+		"redirect_uri=" + walletURL + "&redirect_uri=http://127.0.0.1:1/": "",
 		"state=":                                   "",
 		"state=%0A":                                "",
 		"redirect_uri=http://w.localhost:1/?a=b":   "http://w.localhost:1/?a=b&code=",
-		"response_mode=fragment":                   wallet + "#code=",
-		"response_mode=form_post":                  wallet + "?error=invalid_request",
-		"response_type=token":                      wallet + "?error=unsupported_response_type",
-		"code_challenge=":                          wallet + "?error=invalid_request",
-		"code_challenge_method=plain":              wallet + "?error=invalid_request",
-		"client_id=alice":                          wallet + "?error=invalid_request",
-		"scope=urn:dcann:link:bank":                wallet + "?error=invalid_scope",
-		"scope=urn:dcann:link:mobile&scope=openid": wallet + "?error=invalid_request",
+		"response_mode=fragment":                   walletURL + "#code=",
+		"response_mode=form_post":                  walletURL + "?error=invalid_request",
+		"response_type=token":                      walletURL + "?error=unsupported_response_type",
+		"code_challenge=":                          walletURL + "?error=invalid_request",
+		"code_challenge_method=plain":              walletURL + "?error=invalid_request",
+		"client_id=alice":                          walletURL + "?error=invalid_request",
+		"scope=urn:dcann:link:bank":                walletURL + "?error=invalid_scope",
+		"scope=urn:dcann:link:mobile&scope=openid": walletURL + "?error=invalid_request",
 	}
 
 	for change, want := range tests {
-		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
+		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL).URL)
 		maps.Copy(q, rogue.Must(url.ParseQuery(change)))
-		got := s.open(s.origin + attest.PathAuthorize + "?" + q.Encode())
+		got := s.finalRedirect(s.origin + attest.PathAuthorize + "?" + q.Encode())
 		if !strings.HasPrefix(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got the redirect %q, want %q", change, got, want)
 		}
@@ -116,8 +116,8 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 }
 
 func TestCallbackRejectsBadProviderResponses(t *testing.T) {
-	s := newScene(t)
-	begin := func() string { return s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL }
+	s := newFixture(t)
+	begin := func() string { return s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL).URL }
 	tests := []struct {
 		claims map[string]any
 		answer url.Values
@@ -141,39 +141,39 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 
 	for _, c := range tests {
 		s.provider.set(c.claims, c.answer)
-		if got := query(s.open(begin())); got.Get("error") != c.want || got.Has("code") {
+		if got := query(s.finalRedirect(begin())); got.Get("error") != c.want || got.Has("code") {
 			t.Errorf("claims %v, redirect parameters %v: the wallet got %v, want no code and the error %q", c.claims, c.answer, got, c.want)
 		}
 	}
 
 	s.provider.set(map[string]any{"phone_number": "+33639980123", "phone_number_verified": false}, nil)
-	if got := query(s.open(begin())); !got.Has("code") {
+	if got := query(s.finalRedirect(begin())); !got.Has("code") {
 		t.Errorf("with an unverified number in another claim: the wallet got %v, want a code", got)
 	}
 	s.provider.set(nil, nil)
 
 	// The callback works neither in another browser nor after the login has expired.
-	his := s.browser()
-	his.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
+	originalBrowser := s.browser()
+	originalBrowser.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
 		if strings.HasPrefix(r.URL.String(), s.provider.issuer) {
 			return nil
 		}
 		return http.ErrUseLastResponse
 	}
 
-	sentTo := func(address string) string {
-		answer := rogue.Must(his.Get(address))
+	redirectOf := func(address string) string {
+		answer := rogue.Must(originalBrowser.Get(address))
 		answer.Body.Close()
 		return answer.Header.Get("Location")
 	}
 
-	callback := sentTo(begin())
-	if got := s.open(callback); got != "" || !strings.Contains(callback, attest.PathCallback) {
+	callback := redirectOf(begin())
+	if got := s.finalRedirect(callback); got != "" || !strings.Contains(callback, attest.PathCallback) {
 		t.Errorf("%s sends another browser to %s, want no redirect", callback, got)
 	}
 
-	s.pass(16 * time.Minute)
-	if got := sentTo(callback); got != "" {
+	s.advanceClock(16 * time.Minute)
+	if got := redirectOf(callback); got != "" {
 		t.Errorf("expired login: got the redirect %q, want none", got)
 	}
 
@@ -181,13 +181,13 @@ func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	s.provider.mu.Lock()
 	s.provider.key = newKey()
 	s.provider.mu.Unlock()
-	if got := query(s.open(begin())); got.Get("error") != "server_error" {
+	if got := query(s.finalRedirect(begin())); got.Get("error") != "server_error" {
 		t.Errorf("after an ID token of another key, the wallet gets %v, want server_error", got)
 	}
 }
 
 func TestTokenEndpointRejectsBadRequests(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	bob := s.Passport()
 	verifier := oauth2.GenerateVerifier()
 	issuer := s.origin + attest.PathIssuer
@@ -195,12 +195,12 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 
 	// login returns a valid token request with a new code.
 	login := func() url.Values {
-		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL)
+		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL).URL)
 		q.Set("code_challenge", oauth2.S256ChallengeFromVerifier(verifier))
 		return url.Values{
-			"code":                  query(s.open(s.origin + attest.PathAuthorize + "?" + q.Encode()))["code"],
+			"code":                  query(s.finalRedirect(s.origin + attest.PathAuthorize + "?" + q.Encode()))["code"],
 			"grant_type":            {"authorization_code"},
-			"redirect_uri":          {wallet},
+			"redirect_uri":          {walletURL},
 			"code_verifier":         {verifier},
 			"client_assertion_type": {vault.AssertionType},
 			"client_assertion":      {assertion(s.alice.Auth, issuer)},
@@ -250,14 +250,14 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	// A newer login invalidates the earlier code, and a code expires.
 	earlier, late := login(), login()
 	expect(earlier, used)
-	s.pass(6 * time.Minute)
+	s.advanceClock(6 * time.Minute)
 	expect(late, used)
 }
 
 func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
-	s := newScene(t)
-	l := s.client.Begin(s.alice.ID, grant.LinkMobile, wallet)
-	answer := query(s.open(l.URL))
+	s := newFixture(t)
+	l := s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL)
+	answer := query(s.finalRedirect(l.URL))
 	expect := func(when string, want error) {
 		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", when, err, want)
@@ -277,7 +277,7 @@ func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
 }
 
 func TestAccountLinksToOneActivePassport(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	expect := func(p gatetest.Passport, want error) {
 		t.Helper()
 		if a, err := s.link(p); !errors.Is(err, want) || (a == nil) == (want == nil) {
@@ -302,12 +302,12 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // stronger than the key that signs
 	s.alice.Update()
 	s.alice.Deactivate()
-	s.pass(registry.DefaultRecoveryWindow - time.Hour)
+	s.advanceClock(registry.DefaultRecoveryWindow - time.Hour)
 	if _, err := s.link(second); !errors.Is(err, attest.AccountLinked) || !strings.Contains(err.Error(), "Log in again after") {
 		t.Fatalf("link within the recovery window: got %v, want AccountLinked with the time to retry", err)
 	}
 
-	s.pass(2 * time.Hour)
+	s.advanceClock(2 * time.Hour)
 	expect(second, nil)
 
 	// The operator can release a link by account or by passport.
@@ -324,9 +324,9 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	}
 
 	// A link expires after 30 days.
-	s.pass(29 * 24 * time.Hour)
+	s.advanceClock(29 * 24 * time.Hour)
 	expect(second, attest.AccountLinked)
-	s.pass(25 * time.Hour)
+	s.advanceClock(25 * time.Hour)
 	expect(second, nil)
 	second.Deactivate() // by its strongest key, which is final at once
 	expect(third, nil)
@@ -346,7 +346,7 @@ func TestOpenAccountsRejectsNewerFormat(t *testing.T) {
 }
 
 func TestStoreFailureCountsAsServerError(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.server.Accounts.Close()
 	if _, err := s.link(s.alice); err == nil || s.result.Load() != "server_error" {
 		t.Errorf("%v, counted as %v, want an error that counts as server_error", err, s.result.Load())

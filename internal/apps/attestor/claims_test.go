@@ -13,14 +13,14 @@ import (
 func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	type claims = map[string]any
 	const (
-		number  = "+33612345678" // what the provider's ID token has by default
-		other   = "+33639980123"
-		nothing = "nothing to confirm"
-		failed  = "could not verify"
+		number             = "+33612345678" // what the provider's ID token has by default
+		otherNumber        = "+33639980123"
+		errNothingVerified = "nothing to confirm"
+		errProvider        = "could not verify"
 	)
 
 	var log strings.Builder // written before a login is answered
-	s := newScene(t, func(c *attestor.Config) {
+	s := newFixture(t, func(c *attestor.Config) {
 		c.Provider.RequireVerified = true
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
@@ -37,33 +37,33 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 		{name: "verified", token: verified, want: number},
 		{name: "verified, as a string under our name", token: claims{"phone_number_verified": "true"}, want: number},
 		{name: "verified by userinfo", info: verified, want: number},
-		{name: "no flag", want: nothing, logged: "claims=[phone_number]"},
-		{name: "a null flag", token: claims{"msisdn_verified": nil}, want: nothing, logged: "NAME_verified"},
-		{name: "another claim's flag", token: claims{"phone_number": other, "phone_number_verified": true}, want: nothing},
-		{name: "userinfo has another number", token: verified, info: claims{"msisdn": other}, want: nothing},
+		{name: "no flag", want: errNothingVerified, logged: "claims=[phone_number]"},
+		{name: "a null flag", token: claims{"msisdn_verified": nil}, want: errNothingVerified, logged: "NAME_verified"},
+		{name: "another claim's flag", token: claims{"phone_number": otherNumber, "phone_number_verified": true}, want: errNothingVerified},
+		{name: "userinfo has another number", token: verified, info: claims{"msisdn": otherNumber}, want: errNothingVerified},
 		{
 			name:  "userinfo has another number than the flag under our name",
 			token: claims{"phone_number_verified": true},
-			info:  claims{"msisdn": other},
-			want:  nothing,
+			info:  claims{"msisdn": otherNumber},
+			want:  errNothingVerified,
 		},
 		{
 			name:  "userinfo verifies another number",
 			token: verified,
-			info:  claims{"msisdn": other, "msisdn_verified": true},
-			want:  other,
+			info:  claims{"msisdn": otherNumber, "msisdn_verified": true},
+			want:  otherNumber,
 		},
 		{name: "userinfo endpoint refuses", token: verified, status: 401, want: number, logged: "only from the ID token"},
-		{name: "userinfo forbids", token: verified, status: 403, info: claims{"msisdn": other}, want: number},
+		{name: "userinfo forbids", token: verified, status: 403, info: claims{"msisdn": otherNumber}, want: number},
 		{
 			name:   "userinfo endpoint refuses, and had the number",
 			token:  claims{"msisdn": nil},
 			status: 401,
-			want:   failed,
+			want:   errProvider,
 			logged: "status 401",
 		},
-		{name: "userinfo is down", token: verified, status: 503, want: failed, logged: "userinfo: 503"},
-		{name: "userinfo of another", token: verified, info: claims{"sub": "other"}, want: failed, logged: "a different account"},
+		{name: "userinfo is down", token: verified, status: 503, want: errProvider, logged: "userinfo: 503"},
+		{name: "userinfo of another", token: verified, info: claims{"sub": "other"}, want: errProvider, logged: "a different account"},
 		{name: "no auth_time", token: claims{"auth_time": nil}, want: "(auth_time)", logged: `ERROR msg="this OpenID Connect provider cannot be used`},
 	}
 
@@ -86,7 +86,7 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 }
 
 func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	tests := map[string]func(*attestor.Provider){
 		"no pushed_authorization_request_endpoint":         func(p *attestor.Provider) { p.Push = true },
 		"ES256, but the login provider accepts only PS256": func(p *attestor.Provider) { p.Key = newKey() },

@@ -23,38 +23,38 @@ import (
 
 func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		s.member(s.vault, answer(1, 2))
+		s := newFixture(t)
+		s.addMember(s.vault, answer(1, 2))
 		for _, bad := range []string{answer(2, 0), answer(0, -1), "", answer(0, 0) + strings.Repeat(" ", compare.MaxAnswer)} {
-			s.member(s.vault, bad)
+			s.addMember(s.vault, bad)
 		}
 
 		// One passport answers twice: only the newer grant counts.
-		twice, _ := s.member(s.vault, answer(0, 0))
-		newer := s.yes(twice, s.vault, "second", answer(0, 1))
+		twice, _ := s.addMember(s.vault, answer(0, 0))
+		newer := s.storeAnswer(twice, s.vault, "second", answer(0, 1))
 		newer.Iat++
 		twice.Give(s.vault, newer)
 
 		other := s.world.Passport()
-		terms := s.yes(other, s.vault, "answer", answer(0, 0))
+		terms := s.storeAnswer(other, s.vault, "answer", answer(0, 0))
 		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // for other questions
 		other.Give(s.vault, terms)
 
-		gone, _ := s.member(s.vault, answer(0, 0))
-		gone.Deactivate()
+		deactivated, _ := s.addMember(s.vault, answer(0, 0))
+		deactivated.Deactivate()
 
 		s.must(s.Step(t.Context()))
-		if s.served() != "" {
+		if s.servedTable() != "" {
 			t.Fatal("there is a table before the end of the period")
 		}
 
 		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, Doubled: 1, WrongTerms: 1, Refused: 1})
-		if got := s.exact(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
+		if got := s.exactCounts(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
 			t.Errorf("got the cells %v, want [0 1 0 0 0 1]", got)
 		}
 
 		q := rogue.Must(compare.ParseQuestions(s.get(compare.PathQuestions).Body.Bytes()))
-		if table, err := q.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record); err != nil || table.Period != "2027-01" {
+		if table, err := q.VerifyTable(s.servedTable(), s.self.ID, &s.self.Record.Record); err != nil || table.Period != "2027-01" {
 			t.Errorf("VerifyTable = %+v, %v, want the table of 2027-01", table, err)
 		}
 		if stored := rogue.Must(os.ReadFile(s.file)); bytes.Contains(stored, []byte(twice.ID)) || bytes.Contains(stored, []byte(`"age"`)) {
@@ -65,11 +65,11 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 
 func TestEveryCellGetsNoise(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		noisy := make([]bool, s.Questions.Cells())
 		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 with the chance 3^-60
 			s.nextPeriod(nil)
-			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record)).Counts {
+			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.servedTable(), s.self.ID, &s.self.Record.Record)).Counts {
 				noisy[cell] = noisy[cell] || n != 0
 			}
 		}
@@ -81,9 +81,9 @@ func TestEveryCellGetsNoise(t *testing.T) {
 
 func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		alice, first := s.member(s.vault, answer(0, 0))
-		bob, second := s.member(s.vault, answer(0, 1))
+		s := newFixture(t)
+		alice, first := s.addMember(s.vault, answer(0, 0))
+		bob, second := s.addMember(s.vault, answer(0, 1))
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 		rogue.Must(alice.At(s.vault).Revoke(t.Context(), first.Name))
 		s.nextPeriod(map[Outcome]int{Counted: 1})
@@ -111,18 +111,18 @@ func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 
 func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		second, third := s.world.Vault(nil), s.world.Vault(nil)
 
 		// The coalition learns of the second vault from a member's move.
-		alice, old := s.member(s.vault, answer(0, 0))
+		alice, old := s.addMember(s.vault, answer(0, 0))
 		moved := old.Successor(s.world.Now())
 		moved.Aud = second.ID
-		moved.Paths = s.yes(alice, second, "moved", answer(1, 1)).Paths
+		moved.Paths = s.storeAnswer(alice, second, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(second, moved)))
 
 		// It learns of the third vault from the redirect of a member who joins.
-		_, g := s.member(third, answer(1, 2))
+		_, g := s.addMember(third, answer(1, 2))
 		link := s.request().Approved(g)
 		for address, want := range map[string]int{
 			link:                                200,
@@ -137,7 +137,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 		s.nextPeriod(map[Outcome]int{Counted: 2})
-		if got, gates := s.exact(), s.Status().Gates; !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) || gates[s.vault.ID].Members != 0 {
+		if got, gates := s.exactCounts(), s.Status().Gates; !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) || gates[s.vault.ID].Members != 0 {
 			t.Errorf("got the cells %v and the gates %v, want [0 0 0 0 1 1] and no member at the first vault", got, gates)
 		}
 
@@ -145,7 +145,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 		renewed := alice.Give(second, moved)
 		rogue.Must(alice.At(second).Replace(t.Context(), renewed.Name, alice.Give(second, renewed.Successor(s.world.Now()))))
 		s.must(s.Step(t.Context()))
-		if got := s.exact(); !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) {
+		if got := s.exactCounts(); !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) {
 			t.Errorf("after a renewal: got the cells %v, want [0 0 0 0 1 1]", got)
 		}
 	})
@@ -153,12 +153,12 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 
 func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
+		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		good := s.world.Attestor("good.example")
 		suspended := s.world.Attestor("bad.example")
 		for _, attestor := range []*gatetest.Organisation{&good, &suspended, nil} {
 			p := s.world.Passport()
-			c := s.yes(p, s.vault, "answer", answer(0, 0))
+			c := s.storeAnswer(p, s.vault, "answer", answer(0, 0))
 			if attestor != nil {
 				jwt, _, _ := strings.Cut(attestor.Attest(p).Text(), "~")
 				c.Links = []string{jwt + "~"}
@@ -173,47 +173,47 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 
 func TestPublishWaitsForUnreachableGate(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		away := s.world.Vault(nil)
-		s.member(s.vault, answer(0, 0))
-		_, g := s.member(away, answer(0, 1))
+		s := newFixture(t)
+		unreachable := s.world.Vault(nil)
+		s.addMember(s.vault, answer(0, 0))
+		_, g := s.addMember(unreachable, answer(0, 1))
 		s.get(s.request().Approved(g))
 		s.nextPeriod(map[Outcome]int{Counted: 2})
 
 		// expectDelayed takes the gate down at the end of a period, and checks that no table appears.
-		wait := func() {
+		expectDelayed := func() {
 			t.Helper()
-			before := s.served()
-			away.Serve(http.HandlerFunc(gatetest.Down))
+			before := s.servedTable()
+			unreachable.Serve(http.HandlerFunc(gatetest.Down))
 			s.now = s.Status().Due
-			if err := s.Step(t.Context()); err == nil || s.served() != before || s.Status().Gates[away.ID].Problem == "" {
+			if err := s.Step(t.Context()); err == nil || s.servedTable() != before || s.Status().Gates[unreachable.ID].Problem == "" {
 				t.Fatalf("Step with a gate down: got %v and the status %+v, want an error, the gate's problem and no new table", err, s.Status())
 			}
-			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.served() != before {
+			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.servedTable() != before {
 				t.Fatalf("Publish with a gate down: got %v, want Unavailable and no new table", err)
 			}
 		}
 
 		// The gate returns in time.
-		wait()
-		away.Serve(away.Gate)
+		expectDelayed()
+		unreachable.Serve(unreachable.Gate)
 		s.now = s.now.Add(recountAfter)
 		s.must(s.Step(t.Context()))
-		s.expect(map[Outcome]int{Counted: 2})
+		s.expectPublished(map[Outcome]int{Counted: 2})
 
 		// The gate stays down for longer than the coalition waits.
-		wait()
+		expectDelayed()
 		s.now = s.now.Add(s.Wait)
 		s.must(s.Step(t.Context()))
-		s.expect(map[Outcome]int{Counted: 1, Unread: 1})
+		s.expectPublished(map[Outcome]int{Counted: 1, Unread: 1})
 	})
 }
 
 func TestReadIsRetriedAtBusyGate(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		s.member(s.vault, answer(0, 0))
-		s.member(s.vault, answer(0, 1))
+		s := newFixture(t)
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(s.vault, answer(0, 1))
 		var reads atomic.Int32
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) && reads.Add(1) == 1 {
@@ -228,10 +228,10 @@ func TestReadIsRetriedAtBusyGate(t *testing.T) {
 
 func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		s.self.Accredit(registry.OrgSuspended, 1)
 		s.now = s.now.AddDate(0, 1, 0)
-		if err := s.Step(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.served() != "" || s.Status().Problem == "" {
+		if err := s.Step(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.servedTable() != "" || s.Status().Problem == "" {
 			t.Errorf("Step: got %v and the status %+v, want GranteeInactive, a problem and no table", err, s.Status())
 		}
 	})
@@ -239,9 +239,9 @@ func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 
 func TestPeriodHasOneTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		rogue.Must(s.Publish(t.Context(), false))
-		first := s.served()
+		first := s.servedTable()
 		for _, at := range []time.Time{s.now, s.now.AddDate(-1, 0, 0), s.now} { // the clock is put back
 			s.now = at
 			s.must(s.restart(nil))
@@ -252,7 +252,7 @@ func TestPeriodHasOneTable(t *testing.T) {
 
 		s.now = s.now.AddDate(0, 0, 15)
 		s.must(s.Step(t.Context()))
-		if s.served() != first {
+		if s.servedTable() != first {
 			t.Error("the end of a period that was published early has a table of its own")
 		}
 
@@ -265,39 +265,39 @@ func TestPeriodHasOneTable(t *testing.T) {
 
 		s.config.Questions.Every = "quarter" // which overlaps April
 		s.must(s.restart(nil))
-		if got := s.Status(); got.Next != "2027-Q3" || s.served() != "" {
-			t.Errorf("with other questions: got %+v, and the table %q, want 2027-Q3 next and no table", got, s.served())
+		if got := s.Status(); got.Next != "2027-Q3" || s.servedTable() != "" {
+			t.Errorf("with other questions: got %+v, and the table %q, want 2027-Q3 next and no table", got, s.servedTable())
 		}
 	})
 }
 
-// dying simulates a crash just before or just after a commit. All later updates fail.
-type dying struct {
+// crashingRows simulates a crash just before or just after a commit. All later updates fail.
+type crashingRows struct {
 	storage.Rows
-	left  *int   // crash points to pass first; each commit has two
-	look  func() // called at each crash point
-	ended bool
+	left    *int   // crash points to pass first; each commit has two
+	observe func() // called at each crash point
+	ended   bool
 }
 
-var errDied = errors.New("the process has ended")
+var errCrashed = errors.New("the process has ended")
 
-func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	dies := func() bool {
-		d.look()
+func (d *crashingRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
+	crashesNow := func() bool {
+		d.observe()
 		*d.left--
 		d.ended = d.ended || *d.left < 0
 		return d.ended
 	}
 
 	err := d.Rows.Update(ctx, func(t storage.Tx) error {
-		if err := fn(t); err != nil || !dies() {
+		if err := fn(t); err != nil || !crashesNow() {
 			return err
 		}
-		return errDied
+		return errCrashed
 	})
 
-	if err == nil && dies() {
-		return errDied
+	if err == nil && crashesNow() {
+		return errCrashed
 	}
 	return err
 }
@@ -305,32 +305,32 @@ func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
 // TestCrashNeverShowsTwoTables crashes the coalition on each side of each commit of a period, in a period of its own.
 func TestCrashNeverShowsTwoTables(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		s.member(s.vault, answer(0, 0))
-		for point, died := 0, true; died; point++ {
+		s := newFixture(t)
+		s.addMember(s.vault, answer(0, 0))
+		for point, crashed := 0, true; crashed; point++ {
 			s.now = s.Status().Due
-			s.member(s.vault, "") // so that the polls commit too
-			before := s.served()
+			s.addMember(s.vault, "") // so that the polls commit too
+			before := s.servedTable()
 			seen := map[string]bool{}
 			left := point
-			look := func() { seen[s.served()] = true }
-			s.must(s.restart(func(rows storage.Rows) storage.Rows { return &dying{Rows: rows, left: &left, look: look} }))
+			observe := func() { seen[s.servedTable()] = true }
+			s.must(s.restart(func(rows storage.Rows) storage.Rows { return &crashingRows{Rows: rows, left: &left, observe: observe} }))
 			period := s.Status().Next
-			died = errors.Is(s.Step(t.Context()), errDied)
+			crashed = errors.Is(s.Step(t.Context()), errCrashed)
 
 			for range 2 {
-				look()
+				observe()
 				s.must(s.restart(nil))
-				look()
+				observe()
 				s.must(s.Step(t.Context()))
 			}
 
-			look()
+			observe()
 			delete(seen, before)
 			if len(seen) != 1 || s.Status().Published != period {
 				t.Fatalf("crash at point %d: %d tables of %s were served, want 1; status: %+v", point, len(seen), period, s.Status())
 			}
-			if !died && point < 4 {
+			if !crashed && point < 4 {
 				t.Fatalf("a period has only %d points to crash at, want at least 4", point)
 			}
 			s.now = s.Status().Due.Add(-time.Hour)
@@ -340,10 +340,10 @@ func TestCrashNeverShowsTwoTables(t *testing.T) {
 
 func TestStatusReportsGateOverMemberLimit(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		s.MaxMembers = 1
-		s.member(s.vault, answer(0, 0))
-		s.member(s.vault, answer(0, 0))
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(s.vault, answer(0, 0))
 		s.must(s.Step(t.Context()))
 		if got := s.Status().Gates[s.vault.ID]; got.Members != 1 || !strings.Contains(got.Problem, "--max-members") {
 			t.Errorf("got the gate's status %+v, want 1 member and a problem that names --max-members", got)
@@ -353,7 +353,7 @@ func TestStatusReportsGateOverMemberLimit(t *testing.T) {
 
 func TestForeignStoreIsRefused(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {
 			s.must(s.config.Rows.Update(t.Context(), func(tx storage.Tx) error { return put(tx, keyHead, h) }))
 			if err := s.restart(nil); err == nil || !strings.Contains(err.Error(), want) {

@@ -23,7 +23,7 @@ import (
 
 func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		backup := rogue.Must(os.ReadFile(s.file))
 		restore := func() {
 			s.must(s.config.Rows.Close())
@@ -34,7 +34,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 		s.nextPeriod(nil)
 		restore()
 		s.must(s.Step(t.Context()))
-		if s.served() != "" || s.Status().Next != "2027-02" {
+		if s.servedTable() != "" || s.Status().Next != "2027-02" {
 			t.Fatalf("after the restore: got the status %+v, want no second table for January and 2027-02 next", s.Status())
 		}
 
@@ -47,7 +47,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 		s.now = s.Status().Due
 
 		for range 2 {
-			if s.Step(t.Context()) == nil || s.served() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
+			if s.Step(t.Context()) == nil || s.servedTable() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
 				t.Fatalf("with an empty directory: got the status %+v, want no table and the advice to publish by hand", s.Status())
 			}
 			s.now = s.now.Add(s.Wait)
@@ -61,8 +61,8 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 
 func TestProxyFaultLeavesMemberUnread(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		_, g := s.member(s.vault, answer(0, 1))
+		s := newFixture(t)
+		_, g := s.addMember(s.vault, answer(0, 1))
 		var proxy faultproxy.Proxy
 		s.vault.Serve(proxy.Handler(s.vault.Gate))
 		for _, fault := range faultproxy.Faults {
@@ -85,20 +85,20 @@ func TestProxyFaultLeavesMemberUnread(t *testing.T) {
 
 func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		s.Marker += "/in no directory"
-		if _, err := s.Publish(t.Context(), false); err == nil || s.served() != "" {
-			t.Fatalf("Publish with an unwritable marker: got %v and the table %q, want an error and no table", err, s.served())
+		if _, err := s.Publish(t.Context(), false); err == nil || s.servedTable() != "" {
+			t.Fatalf("Publish with an unwritable marker: got %v and the table %q, want an error and no table", err, s.servedTable())
 		}
 		s.must(s.restart(nil))
-		if s.served() == "" || s.Status().Published != "2027-01" {
+		if s.servedTable() == "" || s.Status().Published != "2027-01" {
 			t.Errorf("after a restart: got the status %+v, want the table of 2027-01 to be served", s.Status())
 		}
 	})
 }
 
-// countReads counts the answers that the scene's vault is asked for.
-func (s *scene) countReads() *atomic.Int32 {
+// countReads counts the answers that the fixture's vault is asked for.
+func (s *fixture) countReads() *atomic.Int32 {
 	reads := new(atomic.Int32)
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
@@ -109,8 +109,8 @@ func (s *scene) countReads() *atomic.Int32 {
 	return reads
 }
 
-// list sets the providers that are listed beside the scene's vault.
-func (s *scene) list(err error, more ...registry.ID) {
+// listProviders sets the providers that are listed beside the fixture's vault.
+func (s *fixture) listProviders(err error, more ...registry.ID) {
 	s.Providers = func(context.Context) ([]registry.ID, error) {
 		return slices.Concat(more, []registry.ID{s.vault.ID}), err
 	}
@@ -118,12 +118,12 @@ func (s *scene) list(err error, more ...registry.ID) {
 
 func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		s.member(s.vault, answer(0, 0))
-		away := s.world.Vault(nil)
-		away.Serve(http.HandlerFunc(gatetest.Down))
-		gateDown := func() { s.list(nil, away.ID) }
-		registryDown := func() { s.list(errors.New("no node answers")) }
+		s := newFixture(t)
+		s.addMember(s.vault, answer(0, 0))
+		unreachable := s.world.Vault(nil)
+		unreachable.Serve(http.HandlerFunc(gatetest.Down))
+		gateDown := func() { s.listProviders(nil, unreachable.ID) }
+		registryDown := func() { s.listProviders(errors.New("no node answers")) }
 
 		for _, fault := range []func(){gateDown, registryDown} {
 			fault()
@@ -135,19 +135,19 @@ func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 			}
 			s.now = s.now.Add(s.Wait)
 			s.must(s.Step(t.Context()))
-			s.expect(map[Outcome]int{Counted: 1})
+			s.expectPublished(map[Outcome]int{Counted: 1})
 		}
 	})
 }
 
 func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		other := s.world.Vault(nil)
 		reason := atomic.Value{}
-		s.list(nil, other.ID)
-		s.member(s.vault, answer(0, 0))
-		s.member(other, answer(0, 0))
+		s.listProviders(nil, other.ID)
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(other, answer(0, 0))
 		other.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
 				other.Gate.ServeHTTP(w, r)
@@ -169,7 +169,7 @@ func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 		// A paused grant is a refusal, which delays nothing.
 		reason.Store(grant.Paused)
 		rogue.Must(s.Publish(t.Context(), false))
-		s.expect(map[Outcome]int{Counted: 1, Refused: 1})
+		s.expectPublished(map[Outcome]int{Counted: 1, Refused: 1})
 	})
 }
 
@@ -177,10 +177,10 @@ func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 // which the noise is not made to hide.
 func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		s.MaxMembers = 1
-		s.member(s.vault, answer(0, 0))
-		s.member(s.vault, answer(0, 1))
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(s.vault, answer(0, 1))
 		s.now = s.Status().Due
 		counted := s.now
 
@@ -196,36 +196,36 @@ func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 		}
 		s.must(s.restart(nil)) // with room for all
 		s.must(s.Step(t.Context()))
-		s.expect(map[Outcome]int{Counted: 2})
+		s.expectPublished(map[Outcome]int{Counted: 2})
 	})
 }
 
 func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		s.MaxMembers = 1
 		other := s.world.Vault(nil)
-		s.list(nil, other.ID)
-		s.member(s.vault, answer(0, 0))
-		s.member(s.vault, answer(0, 1))
-		s.member(other, answer(0, 2))
+		s.listProviders(nil, other.ID)
+		s.addMember(s.vault, answer(0, 0))
+		s.addMember(s.vault, answer(0, 1))
+		s.addMember(other, answer(0, 2))
 		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) {
 			t.Fatalf("got %v, want no table", err)
 		}
 		rogue.Must(s.Publish(t.Context(), true))
-		s.expect(map[Outcome]int{Counted: 1, Unread: 1})
+		s.expectPublished(map[Outcome]int{Counted: 1, Unread: 1})
 	})
 }
 
 func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		s.MaxMembers = 1
 		p := s.world.Passport()
-		wrong := s.yes(p, s.vault, "answer", answer(0, 0))
+		wrong := s.storeAnswer(p, s.vault, "answer", answer(0, 0))
 		wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
 		p.Give(s.vault, wrong)
-		s.member(s.vault, answer(0, 2))
+		s.addMember(s.vault, answer(0, 2))
 		s.now = s.Status().Due
 		if err := s.Step(t.Context()); err == nil { // this count forgets the wrong grant
 			t.Fatal("a table was published while a member had no room")
@@ -233,8 +233,8 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 
 		s.now = s.now.Add(recountAfter)
 		s.must(s.Step(t.Context()))
-		s.expect(map[Outcome]int{Counted: 1})
-		if got, gate := s.exact(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
+		s.expectPublished(map[Outcome]int{Counted: 1})
+		if got, gate := s.exactCounts(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
 			t.Errorf("got the cells %v and the gate's status %+v, want 1 in cell 2 and no problem", got, gate)
 		}
 	})
@@ -242,19 +242,19 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 
 func TestMoveToFullGateKeepsMember(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		s.MaxMembers = 1
 		full := s.world.Vault(nil)
-		s.list(nil, full.ID)
-		s.member(full, answer(0, 0))
-		alice, old := s.member(s.vault, answer(0, 1))
+		s.listProviders(nil, full.ID)
+		s.addMember(full, answer(0, 0))
+		alice, old := s.addMember(s.vault, answer(0, 1))
 		moved := old.Successor(s.world.Now())
 		moved.Aud = full.ID
-		moved.Paths = s.yes(alice, full, "moved", answer(1, 1)).Paths
+		moved.Paths = s.storeAnswer(alice, full, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
 		for range 2 {
-			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exact(), []int64{1, 0, 0, 0, 1, 0}) {
-				t.Fatalf("got %v, and the cells %v, want no table, and both members", err, s.exact())
+			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exactCounts(), []int64{1, 0, 0, 0, 1, 0}) {
+				t.Fatalf("got %v, and the cells %v, want no table, and both members", err, s.exactCounts())
 			}
 		}
 	})
@@ -262,7 +262,7 @@ func TestMoveToFullGateKeepsMember(t *testing.T) {
 
 func TestWarnsIfPeriodIsLongerThanLinkLifetime(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
+		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
 			var log bytes.Buffer
 			s.config.Questions.Every = every

@@ -37,9 +37,9 @@ import (
 
 var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the moments at which TestKillsLoseNoCustomerAndNoEvent kills")
 
-// personal has a customer's record for each shape. secrets are parts of them that no file of a connector may contain.
+// personalRecords has a customer's record for each shape. secrets are parts of them that no file of a connector may contain.
 var (
-	personal = map[string]string{
+	personalRecords = map[string]string{
 		"name":    `{"id":"n","name":"Ada Quillfeather"}`,
 		"email":   `{"id":"e","email":"countess@example.org"}`,
 		"address": `{"id":"a","address":{"street_address":"7 Marrowbone Lane"}}`,
@@ -51,21 +51,21 @@ func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
 	t.Parallel() // the leases of a killed connector last 15 seconds
 	t.Run("embedded", func(t *testing.T) {
 		t.Parallel()
-		newScene(t, "", 1, *seed).crash()
+		newFixture(t, "", 1, *seed).runWithKills()
 	})
 	t.Run("PostgreSQL", func(t *testing.T) {
 		t.Parallel()
-		newScene(t, storagetest.Postgres(t)(t), 2, *seed).crash()
+		newFixture(t, storagetest.Postgres(t)(t), 2, *seed).runWithKills()
 	})
 }
 
-// crash signs customers in and revokes their grants while connectors are killed. It then checks that nothing was lost.
-func (s *scene) crash() {
+// runWithKills signs customers in and revokes their grants while connectors are killed. It then checks that nothing was lost.
+func (s *fixture) runWithKills() {
 	first := s.connectors[0]
 	survivor := s.connectors[len(s.connectors)-1]
 	var all []*holder
 
-	come := func(n int) {
+	addCustomers := func(n int) {
 		for range n {
 			h := &holder{Passport: s.Passport()}
 			all = append(all, h)
@@ -79,14 +79,14 @@ func (s *scene) crash() {
 	}
 
 	// The first connector leads, since the other starts only in the midst of the first login.
-	come(1)
-	s.await(all)
-	s.append(all[0])
+	addCustomers(1)
+	s.awaitWebhooks(all)
+	s.appendAcrossKill(all[0])
 
 	// Events queue up while the application is down.
 	s.victims = []*process{survivor}
 	s.webhookDown.Store(true)
-	come(4)
+	addCustomers(4)
 	first.start(s.T)
 	testkit.Eventually(s.T, "a refused webhook", func() bool { return slices.ContainsFunc(s.received(), refused) })
 
@@ -99,28 +99,28 @@ func (s *scene) crash() {
 
 	seen := len(s.received())
 	s.victims = s.connectors
-	come(6)
+	addCustomers(6)
 
 	// The kills end. The surviving connector must deliver everything.
 	s.victims = nil
 	first.kill()
 	survivor.start(s.T)
-	s.await(all)
+	s.awaitWebhooks(all)
 	testkit.Eventually(s.T, "the repetition of "+s.unanswered, func() bool {
 		return slices.ContainsFunc(s.received()[seen:], func(a attempt) bool { return a.ID == s.unanswered })
 	})
 
 	s.loseNotices.Store(true) // only a connector that has taken over the news polls
 	s.revoke(all[0])
-	s.await(all)
+	s.awaitWebhooks(all)
 
 	s.checkCustomers(survivor, all)
 	s.checkEvents(survivor, all)
 	s.checkFiles(survivor, all[0])
-	s.Logf("seed %d: kills cut %d requests off, and the webhook got %d", *seed, s.cut, len(s.received()))
+	s.Logf("seed %d: kills cut %d requests off, and the webhook got %d", *seed, s.interrupted, len(s.received()))
 }
 
-func refused(a attempt) bool { return !a.taken }
+func refused(a attempt) bool { return !a.accepted }
 
 // holder is a customer with her wallet.
 type holder struct {
@@ -145,7 +145,7 @@ var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
 // logIn begins at one connector and ends at the other. It never repeats a login that has brought a code, since that would
 // hide the loss of a customer.
-func (s *scene) logIn(h *holder) {
+func (s *fixture) logIn(h *holder) {
 	s.Pass(0) // a new checkpoint
 	begin := s.connectors[0]
 	end := s.connectors[len(s.connectors)-1]
@@ -191,7 +191,7 @@ func (s *scene) logIn(h *holder) {
 }
 
 // code returns the code of a login, or "" if a kill has cut that off.
-func (s *scene) code(h *holder, begin, end *process) string {
+func (s *fixture) code(h *holder, begin, end *process) string {
 	jar := rogue.Must(cookiejar.New(nil))
 	query := url.Values{
 		"client_id":             {"app"},
@@ -220,7 +220,7 @@ func (s *scene) code(h *holder, begin, end *process) string {
 	asked, err := grant.ParseLink(got.Header.Get("Location"))
 	storagetest.Must(s.T, err)
 	if h.grant == nil {
-		s.give(h, asked)
+		s.approve(h, asked)
 	}
 
 	answer := rogue.Must(url.Parse(rogue.Must(asked.SignedIn(h.Grant, h.grant, time.Now()))))
@@ -235,15 +235,15 @@ func (s *scene) code(h *holder, begin, end *process) string {
 	return code
 }
 
-// give stores the holder's records at the vault, and grants the request.
-func (s *scene) give(h *holder, asked *grant.Request) {
+// approve stores the holder's records at the vault, and grants the request.
+func (s *fixture) approve(h *holder, asked *grant.Request) {
 	var paths []string
 	for _, name := range asked.Shapes {
 		sh, _ := shape.Find(name)
 		path := h.AddStrand(s.vault, name, registry.Granted, sh.Class).Strand.Path
 		paths = append(paths, path)
-		if personal[name] != "" {
-			upload := vault.Upload{Body: strings.NewReader(personal[name]), Size: int64(len(personal[name]))}
+		if personalRecords[name] != "" {
+			upload := vault.Upload{Body: strings.NewReader(personalRecords[name]), Size: int64(len(personalRecords[name]))}
 			storagetest.Must(s.T, h.At(s.vault).Put(s.Context(), path, name+"/current.ndjson", upload))
 		}
 	}
@@ -251,19 +251,19 @@ func (s *scene) give(h *holder, asked *grant.Request) {
 }
 
 // revoke kills a victim at about the time when it takes the notice, stores the event, or sends that.
-func (s *scene) revoke(h *holder) {
+func (s *fixture) revoke(h *holder) {
 	if len(s.victims) > 0 {
 		victim := s.victims[s.random.IntN(len(s.victims))]
 		victim.start(s.T)
-		defer victim.killAfter(time.Duration(s.random.Float64() * 3 * float64(s.took["answer"])))()
+		defer victim.killAfter(time.Duration(s.random.Float64() * 3 * float64(s.lastDuration["answer"])))()
 	}
 	_, err := h.At(s.vault).Revoke(s.Context(), h.grant.Name)
 	storagetest.Must(s.T, err)
 	h.events = append(h.events, customers.EventRevoked)
 }
 
-// append appends a record at the first connector, and repeats that at the last one after a kill.
-func (s *scene) append(h *holder) {
+// appendAcrossKill appends a record at the first connector, and repeats that at the last one after a kill.
+func (s *fixture) appendAcrossKill(h *holder) {
 	const record = `{"id":"1","orderDate":"2026-01-02","seller":"Marrowbone","name":"Tea","orderQuantity":1,"price":"4.50",` +
 		`"priceCurrency":"EUR"}`
 	for i, p := range []*process{s.connectors[0], s.connectors[len(s.connectors)-1]} {
@@ -283,7 +283,7 @@ func (s *scene) append(h *holder) {
 }
 
 // get repeats a request until no kill cuts it off.
-func (s *scene) get(p *process, address, path, token string) []byte {
+func (s *fixture) get(p *process, address, path, token string) []byte {
 	s.Helper()
 	for {
 		if got, ok := s.send(p, "get", nil, request("GET", address, path, "", "Authorization", "Bearer "+token)); ok {
@@ -295,14 +295,14 @@ func (s *scene) get(p *process, address, path, token string) []byte {
 	}
 }
 
-// await waits until the application has taken every event that is due.
-func (s *scene) await(all []*holder) {
+// awaitWebhooks waits until the application has taken every event that is due.
+func (s *fixture) awaitWebhooks(all []*holder) {
 	s.Helper()
 	testkit.Until(s.T, func() error {
 		got := s.received()
 		for i, h := range all {
 			for _, kind := range h.events {
-				if !slices.ContainsFunc(got, func(a attempt) bool { return a.taken && a.Type == kind && a.Data.Customer == h.ID }) {
+				if !slices.ContainsFunc(got, func(a attempt) bool { return a.accepted && a.Type == kind && a.Data.Customer == h.ID }) {
 					return fmt.Errorf("the webhook lacks %s of customer %d", kind, i)
 				}
 			}
@@ -311,7 +311,7 @@ func (s *scene) await(all []*holder) {
 	})
 }
 
-func (s *scene) checkCustomers(p *process, all []*holder) {
+func (s *fixture) checkCustomers(p *process, all []*holder) {
 	for i, h := range all {
 		var got api.Customer
 		storagetest.Must(s.T, json.Unmarshal(s.get(p, p.api, "/v1/customers/"+string(h.ID), secret), &got))
@@ -326,7 +326,7 @@ func (s *scene) checkCustomers(p *process, all []*holder) {
 }
 
 // checkEvents compares the webhooks with the API's list, and that with what the customers have done.
-func (s *scene) checkEvents(p *process, all []*holder) {
+func (s *fixture) checkEvents(p *process, all []*holder) {
 	var list struct{ Events []customers.Event }
 	storagetest.Must(s.T, json.Unmarshal(s.get(p, p.api, "/v1/events?limit=100", secret), &list))
 	kinds := map[registry.ID][]customers.EventType{}
@@ -346,24 +346,24 @@ func (s *scene) checkEvents(p *process, all []*holder) {
 	}
 
 	bodies := map[string]string{}
-	taken := map[string]bool{"": true}
+	accepted := map[string]bool{"": true}
 	for _, a := range s.received() {
 		switch previous, listed := before[a.ID]; {
 		case !listed || a.header != a.ID:
 			s.Errorf("webhook %s is no event of the API: %s", a.header, a.body)
-		case !taken[previous]:
+		case !accepted[previous]:
 			s.Errorf("%s arrived before the customer's earlier event %s was accepted", a.body, previous)
 		case bodies[a.ID] != "" && bodies[a.ID] != a.body:
 			s.Errorf("%s was repeated as %s", bodies[a.ID], a.body)
 		}
 		bodies[a.ID] = a.body
-		taken[a.ID] = taken[a.ID] || a.taken
+		accepted[a.ID] = accepted[a.ID] || a.accepted
 	}
 }
 
 // checkFiles searches store, backup and log for personal data, plain and in base64. The passport must be found in store and
 // backup, which shows that the search can read them.
-func (s *scene) checkFiles(p *process, h *holder) {
+func (s *fixture) checkFiles(p *process, h *holder) {
 	backup := filepath.Join(s.TempDir(), "backup")
 	proc.Output(s.T, exec.Command(p.binary, "connector", "backup", "--config", p.config, "--to", backup))
 	p.end(os.Interrupt) // which completes the log

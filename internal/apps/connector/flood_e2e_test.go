@@ -13,7 +13,7 @@ import (
 // This test needs the binary, because zitadel/oidc writes to the default logger of the process.
 func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
 	t.Parallel()
-	s := newScene(t, "", 1, 0)
+	s := newFixture(t, "", 1, 0)
 	p := s.connectors[0]
 	const rounds = 100
 	for i := range rounds {

@@ -65,9 +65,9 @@ func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 }
 
 func TestReadmeSnippetsMatchSource(t *testing.T) {
-	manual, first := os.ReadFile("README.md")
-	source, second := os.ReadFile("shop.go")
-	if err := errors.Join(first, second); err != nil {
+	manual, manualErr := os.ReadFile("README.md")
+	source, sourceErr := os.ReadFile("shop.go")
+	if err := errors.Join(manualErr, sourceErr); err != nil {
 		t.Fatal(err)
 	}
 	_, section, _ := strings.Cut(string(manual), "# An example shop")

@@ -69,7 +69,7 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 }
 
 func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
-	test := newHost(t, LocalName, "xz")
+	testOnly := newHost(t, LocalName, "xz")
 	mixed := newHost(t, LocalName, "xz", "fr")
 	public := newHost(t, "wallet.example", "fr")
 
@@ -78,10 +78,10 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 		url    string
 		status int
 	}{
-		{test, "dcann-wallet.localhost:7440/", 200},
-		{test, "localhost:7440/", 200},
-		{test, "127.0.0.1:7440/", 421},
-		{test, "rebound.example:7440/wallet.json", 421},
+		{testOnly, "dcann-wallet.localhost:7440/", 200},
+		{testOnly, "localhost:7440/", 200},
+		{testOnly, "127.0.0.1:7440/", 421},
+		{testOnly, "rebound.example:7440/wallet.json", 421},
 		{mixed, "DCANN-Wallet.localhost/", 200},
 		{mixed, "localhost:7440/", 421},
 		{public, "wallet.example/", 200},
@@ -119,13 +119,13 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 // The subtests share a host, since it compresses all files at its start.
 func TestStaticFiles(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
-	t.Run("are served as listed", func(t *testing.T) { servedAsListed(t, h) })
-	t.Run("have their types", func(t *testing.T) { haveTheirTypes(t, h) })
-	t.Run("are cached only under a digest", func(t *testing.T) { keptUnderDigest(t, h) })
-	t.Run("of the first load are preloaded and small", func(t *testing.T) { preloadedAndSmall(t, h) })
+	t.Run("are served as listed", func(t *testing.T) { checkDigestsAndCompression(t, h) })
+	t.Run("have their types", func(t *testing.T) { checkContentTypes(t, h) })
+	t.Run("are cached only under a digest", func(t *testing.T) { checkCaching(t, h) })
+	t.Run("of the first load are preloaded and small", func(t *testing.T) { checkFirstLoad(t, h) })
 }
 
-func servedAsListed(t *testing.T, h *Host) {
+func checkDigestsAndCompression(t *testing.T, h *Host) {
 	for path, f := range h.files {
 		plain := get(h, LocalName+path, "Accept-Encoding", "gzip;q=0")
 		packed := get(h, LocalName+path, "Accept-Encoding", "br, gzip")
@@ -149,7 +149,7 @@ func servedAsListed(t *testing.T, h *Host) {
 	}
 }
 
-func haveTheirTypes(t *testing.T, h *Host) {
+func checkContentTypes(t *testing.T, h *Host) {
 	for name, want := range map[string]string{"manifest.webmanifest": "application/manifest+json", "icon-512.png": "image/png"} {
 		if got := get(h, LocalName+pathPage+name).Header().Get("Content-Type"); got != want {
 			t.Errorf("%s has the type %q, want %q", name, got, want)
@@ -168,8 +168,8 @@ func TestStaticImports(t *testing.T) {
 	}
 }
 
-// keptUnderDigest checks that only code is immutable, and that its path changes with its content.
-func keptUnderDigest(t *testing.T, h *Host) {
+// checkCaching checks that only code is immutable, and that its path changes with its content.
+func checkCaching(t *testing.T, h *Host) {
 	for path := range h.files {
 		cache := get(h, LocalName+path).Header().Get("Cache-Control")
 		if strings.Contains(cache, "immutable") != isCode(path) || isCode(path) != strings.HasPrefix(path, pathRelease) {
@@ -199,24 +199,24 @@ func keptUnderDigest(t *testing.T, h *Host) {
 	}
 }
 
-// preloadedAndSmall checks the first load: the page, and all files that it links outside its template.
-func preloadedAndSmall(t *testing.T, h *Host) {
+// checkFirstLoad checks the first load: the page, and all files that it links outside its template.
+func checkFirstLoad(t *testing.T, h *Host) {
 	texts := map[string][]byte{}
 	for path, f := range h.files {
 		texts[path] = f.text
 	}
 
-	named := func(html []byte) (paths []string) {
+	linkedFiles := func(html []byte) (paths []string) {
 		for _, match := range regexp.MustCompile(`href="(/files/[^"]+)"`).FindAllSubmatch(html, -1) {
 			paths = append(paths, string(match[1]))
 		}
 		return paths
 	}
 
-	always, _, _ := bytes.Cut(texts["/"], []byte("<template>"))
-	dir := strings.TrimSuffix(named(always)[0], "style.css")
-	for screen, html := range map[string][]byte{"welcome": always, "request-locked": texts["/"]} {
-		preloaded := named(html)
+	outsideTemplate, _, _ := bytes.Cut(texts["/"], []byte("<template>"))
+	dir := strings.TrimSuffix(linkedFiles(outsideTemplate)[0], "style.css")
+	for screen, html := range map[string][]byte{"welcome": outsideTemplate, "request-locked": texts["/"]} {
+		preloaded := linkedFiles(html)
 		for _, path := range staticImports(texts, dir+"main.js", dir+"screens/"+screen+".js") {
 			if h.files[path] == nil || !slices.Contains(preloaded, path) {
 				t.Fatalf("the screen %s needs %s, which is not served or not preloaded", screen, path)
@@ -225,7 +225,7 @@ func preloadedAndSmall(t *testing.T, h *Host) {
 	}
 
 	size := len(h.files["/"].packed)
-	for _, path := range named(always) {
+	for _, path := range linkedFiles(outsideTemplate) {
 		size += len(h.files[path].packed)
 	}
 

@@ -53,15 +53,15 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 		return err
 	}
 
-	test := newHost(t, LocalName, "xz")
+	testOnly := newHost(t, LocalName, "xz")
 	mixed := newHost(t, LocalName, "xz", "fr")
-	for _, err := range []error{fetchAt(test, address), fetchAt(mixed, address), fetchAt(mixed, "localhost:"+port)} {
+	for _, err := range []error{fetchAt(testOnly, address), fetchAt(mixed, address), fetchAt(mixed, "localhost:"+port)} {
 		if !errors.Is(err, registry.Unavailable) || dialled.Load() > 0 {
 			t.Fatalf("got %v, and the server was dialled: %v, want Unavailable and no connection", err, dialled.Load() > 0)
 		}
 	}
 
-	if err := fetchAt(test, "localhost:"+port); !errors.Is(err, registry.NotFound) {
+	if err := fetchAt(testOnly, "localhost:"+port); !errors.Is(err, registry.NotFound) {
 		t.Errorf("localhost from a host of test countries: got %v, want the server's NotFound", err)
 	}
 }

@@ -42,14 +42,14 @@ func TestSeededBug(t *testing.T) {
 	for guard, tc := range tests {
 		t.Run(guard, func(t *testing.T) {
 			t.Parallel()
-			var out, told bytes.Buffer
+			var stdout, stderr bytes.Buffer
 			args := append([]string{"-d", "4m", "-guards-off", guard, "-expect-violation", "-keep", t.TempDir()}, strings.Fields(tc.faults)...)
-			if code := run(t.Context(), args, &out, &told); code != 0 {
-				t.Fatalf("got exit code %d, want 0\n%s\n%s", code, &out, &told)
+			if code := run(t.Context(), args, &stdout, &stderr); code != 0 {
+				t.Fatalf("got exit code %d, want 0\n%s\n%s", code, &stdout, &stderr)
 			}
-			named := func(what history.Fault) bool { return strings.Contains(out.String(), "VIOLATION: "+string(what)) }
+			named := func(what history.Fault) bool { return strings.Contains(stdout.String(), "VIOLATION: "+string(what)) }
 			if !slices.ContainsFunc(tc.found, named) {
-				t.Errorf("got other violations, want one of %q:\n%s", tc.found, &out)
+				t.Errorf("got other violations, want one of %q:\n%s", tc.found, &stdout)
 			}
 		})
 	}
@@ -103,9 +103,9 @@ func TestUsage(t *testing.T) {
 	}
 
 	for _, tc := range tests {
-		var out, told bytes.Buffer
-		if code := run(t.Context(), strings.Fields(tc.args), &out, &told); code != tc.code || !strings.Contains(told.String(), tc.want) {
-			t.Errorf("%s: got exit code %d and %q, want %d and %q", tc.args, code, &told, tc.code, tc.want)
+		var stdout, stderr bytes.Buffer
+		if code := run(t.Context(), strings.Fields(tc.args), &stdout, &stderr); code != tc.code || !strings.Contains(stderr.String(), tc.want) {
+			t.Errorf("%s: got exit code %d and %q, want %d and %q", tc.args, code, &stderr, tc.code, tc.want)
 		}
 	}
 }

@@ -22,8 +22,8 @@ var now = time.Unix(1_800_000_000, 0)
 
 func ago(seconds int) time.Time { return now.Add(-time.Duration(seconds) * time.Second) }
 
-// after returns the situation of a passport that moved from xa to xb an hour ago, with these excuses in force.
-func after(e ...excuse) situation {
+// situationWith returns the situation of a passport that moved from xa to xb an hour ago, with these excuses in force.
+func situationWith(e ...excuse) situation {
 	op := func(in, to registry.Country) signed {
 		o := new(registry.Operation)
 		o.ID = passport
@@ -37,77 +37,77 @@ func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string
-		is     situation
+		state  situation
 		kind   registry.Kind
 		proved int // seconds ago
 		want   bool
 	}{
-		{name: "an outage", is: after(), kind: registry.Unavailable, proved: 40, want: false},
-		{name: "an outage, taken for a lie", is: after(), kind: registry.Unverifiable, proved: 40, want: false},
-		{name: "an old proof", is: after(), kind: registry.Stale, proved: 400, want: false},
-		{name: "a move long ago", is: after(), kind: registry.InTransit, proved: 1, want: false},
-		{name: "its move", is: after(excuse{cause: moving, passport: passport}), kind: registry.InTransit, proved: 1, want: true},
-		{name: "an outage in its move", is: after(excuse{cause: moving, passport: passport}), kind: registry.Unavailable, proved: 1, want: true},
+		{name: "an outage", state: situationWith(), kind: registry.Unavailable, proved: 40, want: false},
+		{name: "an outage, taken for a lie", state: situationWith(), kind: registry.Unverifiable, proved: 40, want: false},
+		{name: "an old proof", state: situationWith(), kind: registry.Stale, proved: 400, want: false},
+		{name: "a move long ago", state: situationWith(), kind: registry.InTransit, proved: 1, want: false},
+		{name: "its move", state: situationWith(excuse{cause: moving, passport: passport}), kind: registry.InTransit, proved: 1, want: true},
+		{name: "an outage in its move", state: situationWith(excuse{cause: moving, passport: passport}), kind: registry.Unavailable, proved: 1, want: true},
 		{
 			name:   "its move, taken for a lie",
-			is:     after(excuse{cause: moving, passport: passport}),
+			state:  situationWith(excuse{cause: moving, passport: passport}),
 			kind:   registry.Unverifiable,
 			proved: 1,
 			want:   false,
 		},
 		{
 			name:   "another's move",
-			is:     after(excuse{cause: moving, passport: "did:dcann:xa:two"}),
+			state:  situationWith(excuse{cause: moving, passport: "did:dcann:xa:two"}),
 			kind:   registry.InTransit,
 			proved: 1,
 			want:   false,
 		},
-		{name: "a lie", is: after(excuse{cause: lied, country: "xb"}), kind: registry.Unverifiable, proved: 1, want: true},
-		{name: "a lie, taken for an absence", is: after(excuse{cause: lied, country: "xb"}), kind: registry.NotFound, proved: 1, want: false},
-		{name: "a lie of its old country", is: after(excuse{cause: lied, country: "xa"}), kind: registry.Unverifiable, proved: 1, want: false},
+		{name: "a lie", state: situationWith(excuse{cause: lied, country: "xb"}), kind: registry.Unverifiable, proved: 1, want: true},
+		{name: "a lie, taken for an absence", state: situationWith(excuse{cause: lied, country: "xb"}), kind: registry.NotFound, proved: 1, want: false},
+		{name: "a lie of its old country", state: situationWith(excuse{cause: lied, country: "xa"}), kind: registry.Unverifiable, proved: 1, want: false},
 		{
 			name:   "an outage after a lie",
-			is:     after(excuse{cause: lied, country: "xb", until: ago(100)}),
+			state:  situationWith(excuse{cause: lied, country: "xb", until: ago(100)}),
 			kind:   registry.Unavailable,
 			proved: 110,
 			want:   true,
 		},
 		{
 			name:   "a lie before its last proof",
-			is:     after(excuse{cause: lied, country: "xb", until: ago(20)}),
+			state:  situationWith(excuse{cause: lied, country: "xb", until: ago(20)}),
 			kind:   registry.Unavailable,
 			proved: 10,
 			want:   false,
 		},
 		{
 			name:   "a lie that is never forgiven",
-			is:     after(excuse{cause: lied, country: "xb", until: ago(100)}),
+			state:  situationWith(excuse{cause: lied, country: "xb", until: ago(100)}),
 			kind:   registry.Unverifiable,
 			proved: 110,
 			want:   false,
 		},
-		{name: "its lost change", is: after(excuse{cause: lostChange, passport: passport}), kind: registry.Unverifiable, proved: 1, want: true},
+		{name: "its lost change", state: situationWith(excuse{cause: lostChange, passport: passport}), kind: registry.Unverifiable, proved: 1, want: true},
 		{
 			name:   "another's lost change",
-			is:     after(excuse{cause: lostChange, passport: "did:dcann:xb:two"}),
+			state:  situationWith(excuse{cause: lostChange, passport: "did:dcann:xb:two"}),
 			kind:   registry.Unverifiable,
 			proved: 1,
 			want:   false,
 		},
-		{name: "its country is suspended", is: after(excuse{cause: suspended, country: "xb"}), kind: registry.Suspended, proved: 1, want: true},
-		{name: "its old country has left", is: after(excuse{cause: suspended, country: "xa"}), kind: registry.Suspended, proved: 1, want: false},
+		{name: "its country is suspended", state: situationWith(excuse{cause: suspended, country: "xb"}), kind: registry.Suspended, proved: 1, want: true},
+		{name: "its old country has left", state: situationWith(excuse{cause: suspended, country: "xa"}), kind: registry.Suspended, proved: 1, want: false},
 		{
 			name:   "its provider's new key",
-			is:     after(excuse{cause: providerChanged, country: "xb"}),
+			state:  situationWith(excuse{cause: providerChanged, country: "xb"}),
 			kind:   registry.Unavailable,
 			proved: 1,
 			want:   false,
 		},
-		{name: "a restart of the resolver", is: after(excuse{cause: resolverDown}), kind: registry.Unavailable, proved: 1, want: false},
+		{name: "a restart of the resolver", state: situationWith(excuse{cause: resolverDown}), kind: registry.Unavailable, proved: 1, want: false},
 	}
 
 	for _, c := range tests {
-		if got := c.is.excusesRefusal(&registry.Error{Kind: c.kind, Country: "xb"}, ago(c.proved)); got != c.want {
+		if got := c.state.excusesRefusal(&registry.Error{Kind: c.kind, Country: "xb"}, ago(c.proved)); got != c.want {
 			t.Errorf("%s: %s is excused: %t, want %t", c.name, c.kind, got, c.want)
 		}
 	}
@@ -116,25 +116,25 @@ func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
-		is   situation
-		why  registry.Withheld
-		want bool
+		state situation
+		why   registry.Withheld
+		want  bool
 	}{
-		{after(), registry.CountryUnreachable, false},
-		{after(excuse{cause: lied, country: "xc"}), registry.CountryUnverifiable, true},
-		{after(excuse{cause: lied, country: "xb"}), registry.CountryUnverifiable, false},
-		{after(excuse{cause: providerChanged, country: "xc"}), registry.CountryUnreachable, true},
-		{after(excuse{cause: providerChanged, country: "xc"}), registry.CountryUnverifiable, false},
-		{after(excuse{cause: providerChanged, country: "xc", until: ago(20)}), registry.CountryUnreachable, false},
-		{after(excuse{cause: suspended, country: "xa"}), registry.CountrySuspended, false},
+		{situationWith(), registry.CountryUnreachable, false},
+		{situationWith(excuse{cause: lied, country: "xc"}), registry.CountryUnverifiable, true},
+		{situationWith(excuse{cause: lied, country: "xb"}), registry.CountryUnverifiable, false},
+		{situationWith(excuse{cause: providerChanged, country: "xc"}), registry.CountryUnreachable, true},
+		{situationWith(excuse{cause: providerChanged, country: "xc"}), registry.CountryUnverifiable, false},
+		{situationWith(excuse{cause: providerChanged, country: "xc", until: ago(20)}), registry.CountryUnreachable, false},
+		{situationWith(excuse{cause: suspended, country: "xa"}), registry.CountrySuspended, false},
 	}
 
 	for _, c := range tests {
 		strand := wire.Strand{Provider: registry.NewID("xc", registry.OpIDOf([32]byte{})), Withheld: c.why}
 		withheld := answer{stale: true, record: wire.Record{Seq: 1, Strands: []wire.Strand{strand}, Proof: &wire.Proof{Origin: "h/xb"}}}
 		whole := answer{record: wire.Record{Proof: &wire.Proof{AsOf: wire.Time(ago(10).UnixMilli())}}}
-		if got := c.is.excusesWithholding(withheld, whole); got != c.want {
-			t.Errorf("%+v: %s is excused: %t, want %t", c.is.excuses, c.why, got, c.want)
+		if got := c.state.excusesWithholding(withheld, whole); got != c.want {
+			t.Errorf("%+v: %s is excused: %t, want %t", c.state.excuses, c.why, got, c.want)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	}
 
 	for name, c := range tests {
-		if got := after().excusesWithholding(c.got, c.whole); got != c.want {
+		if got := situationWith().excusesWithholding(c.got, c.whole); got != c.want {
 			t.Errorf("%s: excused: %t, want %t", name, got, c.want)
 		}
 	}
@@ -167,40 +167,40 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
-		is     situation
+		state  situation
 		reason grant.Reason
 		want   bool
 	}{
-		{after(), grant.CountryUnreachable, false},
-		{after(), grant.Unverifiable, false},
-		{after(), grant.Revoked, false},
-		{after(), gates.Unreachable, false},
-		{after(excuse{cause: gateDown}), gates.Unreachable, true},
-		{after(excuse{cause: gateDown}), grant.ProviderInactive, false},
-		{after(excuse{cause: gateDown, until: ago(10)}), gates.Unreachable, false},
-		{after(excuse{cause: moving, passport: passport}), grant.PassportMoving, true},
-		{after(excuse{cause: moving, passport: passport}), grant.KeyGone, false},
-		{after(excuse{cause: moving, passport: passport, until: ago(40)}), grant.PassportMoving, false},
-		{after(excuse{cause: lied, country: "xb"}), grant.Unverifiable, true},
-		{after(excuse{cause: lied, country: "xc"}), grant.Unverifiable, false},
-		{after(excuse{cause: lied, country: "xb", until: ago(40)}), grant.CountryUnreachable, true},
-		{after(excuse{cause: lied, country: "xb", until: ago(200)}), grant.CountryUnreachable, false},
+		{situationWith(), grant.CountryUnreachable, false},
+		{situationWith(), grant.Unverifiable, false},
+		{situationWith(), grant.Revoked, false},
+		{situationWith(), gates.Unreachable, false},
+		{situationWith(excuse{cause: gateDown}), gates.Unreachable, true},
+		{situationWith(excuse{cause: gateDown}), grant.ProviderInactive, false},
+		{situationWith(excuse{cause: gateDown, until: ago(10)}), gates.Unreachable, false},
+		{situationWith(excuse{cause: moving, passport: passport}), grant.PassportMoving, true},
+		{situationWith(excuse{cause: moving, passport: passport}), grant.KeyGone, false},
+		{situationWith(excuse{cause: moving, passport: passport, until: ago(40)}), grant.PassportMoving, false},
+		{situationWith(excuse{cause: lied, country: "xb"}), grant.Unverifiable, true},
+		{situationWith(excuse{cause: lied, country: "xc"}), grant.Unverifiable, false},
+		{situationWith(excuse{cause: lied, country: "xb", until: ago(40)}), grant.CountryUnreachable, true},
+		{situationWith(excuse{cause: lied, country: "xb", until: ago(200)}), grant.CountryUnreachable, false},
 	}
 
 	for _, c := range tests {
-		if got := c.is.excusesRead(grant.Errorf(c.reason, "refused")); got != c.want {
-			t.Errorf("%+v: %s is excused: %t, want %t", c.is.excuses, c.reason, got, c.want)
+		if got := c.state.excusesRead(grant.Errorf(c.reason, "refused")); got != c.want {
+			t.Errorf("%+v: %s is excused: %t, want %t", c.state.excuses, c.reason, got, c.want)
 		}
 	}
 
-	if after(excuse{cause: lied, country: "xb"}).excusesGate(grant.Errorf(grant.Unverifiable, "refused")) {
+	if situationWith(excuse{cause: lied, country: "xb"}).excusesGate(grant.Errorf(grant.Unverifiable, "refused")) {
 		t.Error("a lie excuses a refused revocation")
 	}
 }
 
 func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 	t.Parallel()
-	left := after(excuse{cause: suspended, country: "xb", from: ago(100)})
+	left := situationWith(excuse{cause: suspended, country: "xb", from: ago(100)})
 	if err := errors.Join(judgeRead("a", "a", false), left.judgeCountry("xa")); err != nil {
 		t.Errorf("a correct read and an active country: got %v, want no error", err)
 	}

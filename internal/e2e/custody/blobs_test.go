@@ -76,13 +76,13 @@ func (b bucket) each(ctx context.Context, change func([]byte) ([]byte, bool)) er
 	return nil
 }
 
-// harm is a way to damage a blob.
-type harm struct {
+// corruption is a way to damage a blob.
+type corruption struct {
 	name  string
 	apply func(content []byte) []byte
 }
 
-var harms = []harm{
+var corruptions = []corruption{
 	{"a flipped bit", func(content []byte) []byte {
 		content[len(content)/2] ^= 4
 		return content
@@ -92,9 +92,9 @@ var harms = []harm{
 }
 
 // damage corrupts the blob of a file.
-func (r *run) damage(s *strand, name string, how harm) {
+func (r *run) damage(s *strand, name string, how corruption) {
 	w := s.files[name].last()
-	r.note("DAMAGE %s/%s at %s: %s", s.name, name, s.at.name, how.name)
+	r.logf("DAMAGE %s/%s at %s: %s", s.name, name, s.at.name, how.name)
 	r.must(s.at.blobs.each(r.t.Context(), func(content []byte) ([]byte, bool) {
 		if digestOf(content) != w.content {
 			return nil, false
@@ -106,5 +106,5 @@ func (r *run) damage(s *strand, name string, how harm) {
 	if !w.damaged {
 		r.fail(lostFile, "%s has no blob of %s/%s", s.at.name, s.name, name)
 	}
-	r.struck(how.name)
+	r.count(how.name)
 }

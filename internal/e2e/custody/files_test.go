@@ -40,24 +40,24 @@ func (s *strand) add(name string, content digest, res result) {
 		s.files[name] = new(file)
 	}
 	s.files[name].writes = append(s.files[name].writes, &write{
-		content: content,
-		when:    span{res.began, res.ended},
-		acked:   res.code == 0,
-		inMove:  s.moving != nil,
-		doomed:  s.at.doomed && s.at.blobs != nil,
+		content:      content,
+		when:         span{res.began, res.ended},
+		acked:        res.code == 0,
+		inMove:       s.moving != nil,
+		willRollBack: s.at.willRollBack && s.at.blobs != nil,
 	})
 }
 
 // act runs the command of an operation, and passes each attempt to record. It retries until the command succeeds, except at a
 // breakpoint or during a move, which may have frozen the strand.
 func (r *run) act(kind string, s *strand, record func(result), who, format string, args ...any) (res result) {
-	a := r.ambush
-	r.ambush = nil
+	a := r.breakpoint
+	r.breakpoint = nil
 	attempt := func() result {
 		if r.onlyDevice == "" { // a command that is held stays with its gate
 			r.database.serving.Store(pick(r, r.database.gates))
 		}
-		res := r.tryIn(a, who, format, args...)
+		res := r.tryWithBreakpoint(a, who, format, args...)
 		record(res)
 		return res
 	}
@@ -66,12 +66,12 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 	if a != nil || mayBeFrozen {
 		res = attempt()
 	} else {
-		res = r.insist(attempt)
+		res = r.retry(attempt)
 	}
 	if res.code == 0 {
-		r.struck(kind)
-		if s.at.doomed {
-			r.struck(kind + " in a lost span")
+		r.count(kind)
+		if s.at.willRollBack {
+			r.count(kind + " in a lost span")
 		}
 	}
 	return res
@@ -81,12 +81,12 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 func (r *run) newContent(s *strand, size int) digest {
 	content := make([]byte, size)
 	for i := range content {
-		content[i] = byte(r.dice.Uint32())
+		content[i] = byte(r.random.Uint32())
 	}
 	r.must(os.WriteFile(r.path("upload"), content, 0o600))
 	sum := digestOf(content)
 	s.sent[sum] = true
-	r.note("upload has %d bytes, %.16s", size, sum)
+	r.logf("upload has %d bytes, %.16s", size, sum)
 	return sum
 }
 
@@ -153,29 +153,29 @@ func (r *run) move(s *strand, to *vault) {
 	if res.code != 0 {
 		return
 	}
-	r.arrive(s)
+	r.finishMove(s)
 	if from != to {
-		r.struck("move from " + from.name)
-		r.struck("move to " + to.name)
+		r.count("move from " + from.name)
+		r.count("move to " + to.name)
 	}
 }
 
-// arrive notes that a move has ended. No loss at the old vault excuses a file any more.
-func (r *run) arrive(s *strand) {
+// finishMove notes that a move has ended. No loss at the old vault excuses a file any more.
+func (r *run) finishMove(s *strand) {
 	s.at = s.moving
 	s.moving = nil
 	s.finishWith = ""
 	for _, f := range s.files {
 		for _, w := range f.writes {
-			w.doomed, w.lost = false, false
+			w.willRollBack, w.lost = false, false
 		}
 	}
 	r.audit(s)
 }
 
-// elsewhere returns a vault to which the strand can move.
-func (r *run) elsewhere(s *strand) *vault {
-	return pick(r, slices.DeleteFunc(slices.Clone(r.vaults), func(v *vault) bool { return v == s.at || v.doomed }))
+// otherVault returns a vault to which the strand can move.
+func (r *run) otherVault(s *strand) *vault {
+	return pick(r, slices.DeleteFunc(slices.Clone(r.vaults), func(v *vault) bool { return v == s.at || v.willRollBack }))
 }
 
 // locate asks the passport where a strand is.
@@ -191,8 +191,8 @@ func (r *run) locate(s *strand) {
 
 var lostSpan = regexp.MustCompile(`^WARNING: (\w+) has gone back .* between (\S+) and (\S+) may be lost`)
 
-// hear records the periods of lost writes that a command has warned of. It returns the lines without repeated warnings.
-func (r *run) hear(lines []string) (news []string) {
+// recordLostSpans records the periods of lost writes that a command has warned of. It returns the lines without repeated warnings.
+func (r *run) recordLostSpans(lines []string) (news []string) {
 	for _, line := range lines {
 		if m := lostSpan.FindStringSubmatch(line); m != nil {
 			v := r.vaults[slices.IndexFunc(r.vaults, func(v *vault) bool { return v.name == m[1] })]
@@ -210,7 +210,7 @@ func (r *run) hear(lines []string) (news []string) {
 
 // namedAsDamaged reports whether a line of a command's messages says that this file is damaged.
 func namedAsDamaged(res result, name string) bool {
-	return slices.ContainsFunc(strings.Split(res.said, "\n"), func(line string) bool {
+	return slices.ContainsFunc(strings.Split(res.stderr, "\n"), func(line string) bool {
 		return strings.Contains(line, name) && strings.Contains(line, "damaged")
 	})
 }
@@ -268,10 +268,10 @@ func (r *run) audit(s *strand) {
 			r.fail(failed.reason, "%s/%s at %s: %s", s.name, name, s.at.name, failed.detail)
 		}
 		if last := f.last(); last != w && last.acked && last.lost {
-			r.struck("a file lost in a reported span at " + s.at.name)
+			r.count("a file lost in a reported span at " + s.at.name)
 		}
 		if content == damaged {
-			r.struck("a file reported as damaged at " + s.at.name)
+			r.count("a file reported as damaged at " + s.at.name)
 		}
 		f.settle(w)
 	}

@@ -21,11 +21,11 @@ type permission struct {
 	strand      *strand
 	file, nonce string // the company's file, and the nonce of its request
 
-	asked   bool   // the holder has tried to revoke it
-	revoked bool   // a vault has acknowledged the revocation
-	by      *gate  // the gate that has committed the revocation, if the run knows that
-	at      *vault // of that gate
-	token   token  // worked just before the revocation
+	revokeTried bool   // the holder has tried to revoke it
+	revoked     bool   // a vault has acknowledged the revocation
+	by          *gate  // the gate that has committed the revocation, if the run knows that
+	at          *vault // of that gate
+	token       token  // worked just before the revocation
 }
 
 type token struct {
@@ -35,7 +35,7 @@ type token struct {
 
 // liveGrant returns a grant for the strand that the holder has not tried to revoke, or nil.
 func (r *run) liveGrant(s *strand) *permission {
-	live := slices.DeleteFunc(slices.Clone(r.grants), func(p *permission) bool { return p.strand != s || p.asked })
+	live := slices.DeleteFunc(slices.Clone(r.grants), func(p *permission) bool { return p.strand != s || p.revokeTried })
 	if len(live) == 0 {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (r *run) grant(s *strand) *permission {
 	r.must(err)
 	p := &permission{company: c, strand: s, file: fmt.Sprintf("%s-%d.grant", s.name, len(r.grants)), nonce: g.Nonce}
 	r.must(os.WriteFile(r.path(p.file), []byte(text+"\n"), 0o600))
-	r.note("%s is grant %s", p.file, g.Name)
+	r.logf("%s is grant %s", p.file, g.Name)
 	r.grants = append(r.grants, p)
 	return p
 }
@@ -80,7 +80,7 @@ func (r *run) list(device, flags string) (all []listed) {
 func (r *run) revoke(p *permission) {
 	who := r.device()
 	s := p.strand
-	if !p.asked && s.moving == nil {
+	if !p.revokeTried && s.moving == nil {
 		r.must(json.Unmarshal([]byte(r.do(p.company.name, "token -o json --key %s.pem %s", p.company.name, p.file)), &p.token))
 		if !r.readsWithToken(p) {
 			r.fail(stuck, "the live grant of %s does not read", p.file)
@@ -96,15 +96,15 @@ func (r *run) revoke(p *permission) {
 
 	r.act("revoke", s, func(res result) {
 		p.revoked = res.code == 0
-		if p.revoked && !p.asked {
+		if p.revoked && !p.revokeTried {
 			p.by = s.at.serving.Load()
 		}
 		p.at = s.at
-		p.asked = true
+		p.revokeTried = true
 	}, who, "grant revoke %s", name)
 
 	if p.revoked {
-		r.refused(p, readRevoked)
+		r.expectRefused(p, readRevoked)
 	}
 }
 
@@ -124,8 +124,8 @@ func (r *run) readsWithToken(p *permission) (reads bool) {
 	return reads
 }
 
-// refused checks that the company reads nothing: neither with its old token, nor with a new one.
-func (r *run) refused(p *permission, why reason) {
+// expectRefused checks that the company reads nothing: neither with its old token, nor with a new one.
+func (r *run) expectRefused(p *permission, why reason) {
 	if r.readsWithToken(p) {
 		r.fail(why, "%s has read with its token for %s", p.company.name, p.file)
 	}
@@ -134,8 +134,8 @@ func (r *run) refused(p *permission, why reason) {
 		switch {
 		case res.code == 0:
 			r.fail(why, "%s has read under %s", p.company.name, p.file)
-		case res.code == 1 && (strings.Contains(res.said, "revoked") || p.strand.moving != nil):
-			r.struck("a read refused after its revocation")
+		case res.code == 1 && (strings.Contains(res.stderr, "revoked") || p.strand.moving != nil):
+			r.count("a read refused after its revocation")
 			return nil
 		}
 		return res.err()
@@ -160,7 +160,7 @@ func (r *run) read(p *permission) {
 func (r *run) confirm() {
 	for _, device := range []string{"laptop", "phone"} {
 		for _, l := range r.list(device, "") {
-			if l.Status == "missing" && slices.ContainsFunc(r.grants, func(p *permission) bool { return !p.asked && p.has(l) }) {
+			if l.Status == "missing" && slices.ContainsFunc(r.grants, func(p *permission) bool { return !p.revokeTried && p.has(l) }) {
 				r.do(device, "grant confirm --yes %s", l.Name)
 			}
 		}

@@ -47,13 +47,13 @@ type span struct{ from, to time.Time }
 
 // write is a put, an append or a delete, or the copy that a move has made.
 type write struct {
-	content digest
-	when    span
-	acked   bool // the command has succeeded, or the file was seen with this content
-	inMove  bool // a move of the strand was under way
-	doomed  bool // the store that got it is going to be rolled back
-	lost    bool // it was rolled back, within a period that the wallet has warned of
-	damaged bool // the run has damaged its blob
+	content      digest
+	when         span
+	acked        bool // the command has succeeded, or the file was seen with this content
+	inMove       bool // a move of the strand was under way
+	willRollBack bool // the store that got it is going to be rolled back
+	lost         bool // it was rolled back, within a period that the wallet has warned of
+	damaged      bool // the run has damaged its blob
 }
 
 // file is the history of one name, oldest first.
@@ -105,7 +105,7 @@ func (f *file) settle(w *write) {
 // excuse marks rolled-back writes as lost if they lie in a reported span. Deletes are never excused: the journal must repeat them.
 func (f *file) excuse(reported []span) {
 	for _, w := range f.writes {
-		w.lost = w.doomed && w.content != absent && slices.ContainsFunc(reported, func(s span) bool {
+		w.lost = w.willRollBack && w.content != absent && slices.ContainsFunc(reported, func(s span) bool {
 			return !w.when.to.Before(s.from) && !w.when.from.After(s.to)
 		})
 	}
@@ -135,10 +135,10 @@ func TestJudgeClassifiesFileContent(t *testing.T) {
 		"named as damaged":         {write{content: "new", acked: true, damaged: true}, damaged, ""},
 		"damaged, and not named":   {write{content: "new", acked: true, damaged: true}, absent, lostFile},
 		"named, and not damaged":   {write{content: "new", acked: true}, damaged, falseDamage},
-		"lost in the span":         {write{content: "new", acked: true, doomed: true, when: at(10)}, "old", ""},
-		"lost outside the span":    {write{content: "new", acked: true, doomed: true, when: at(20)}, "old", lostFile},
+		"lost in the span":         {write{content: "new", acked: true, willRollBack: true, when: at(10)}, "old", ""},
+		"lost outside the span":    {write{content: "new", acked: true, willRollBack: true, when: at(20)}, "old", lostFile},
 		"lost before the snapshot": {write{content: "new", acked: true, when: at(10)}, "old", lostFile},
-		"deleted in the span":      {write{content: absent, acked: true, doomed: true, when: at(10)}, "old", undeleted},
+		"deleted in the span":      {write{content: absent, acked: true, willRollBack: true, when: at(10)}, "old", undeleted},
 		"written in a move":        {write{content: "new", acked: true, inMove: true}, "old", lostInMove},
 	}
 

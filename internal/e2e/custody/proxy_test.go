@@ -33,19 +33,19 @@ const (
 	answered moment = "before the answer arrives"
 )
 
-// ambush pauses one request of a command at a moment, and calls onHit. The command's own progress triggers it, so no fault
+// breakpoint pauses one request of a command at a moment, and calls onHit. The command's own progress triggers it, so no fault
 // depends on the speed of the machine.
-type ambush struct {
+type breakpoint struct {
 	wants  func(body []byte) bool // sees each request that changes something, until it returns true
 	moment moment
-	strike func(client *proc.Process, at *gate, request string) (goOn bool)
+	onHit  func(client *proc.Process, at *gate, request string) (proceed bool)
 
-	sprung  atomic.Bool
-	reached chan func(*proc.Process)
+	triggered atomic.Bool
+	reached   chan func(*proc.Process)
 }
 
 // watch runs a command to its end, and calls onHit if it reaches the breakpoint. It returns the command's log.
-func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
+func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	var reached chan func(*proc.Process)
 	if a != nil {
 		reached = make(chan func(*proc.Process))
@@ -53,7 +53,7 @@ func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
 	}
 
 	for _, v := range r.vaults {
-		v.ambush.Store(a)
+		v.breakpoint.Store(a)
 	}
 	p, err := proc.Launch(cmd)
 	r.must(err)
@@ -61,8 +61,8 @@ func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
 
 	for {
 		select {
-		case strike := <-reached:
-			strike(p)
+		case onHit := <-reached:
+			onHit(p)
 		case <-p.Done():
 			return p.Log()
 		}
@@ -70,14 +70,14 @@ func (r *run) watch(cmd *exec.Cmd, a *ambush) string {
 }
 
 // hold has the run's goroutine call onHit, and reports whether the request may proceed.
-func (a *ambush) hold(request *http.Request, at *gate) bool {
-	goOn := make(chan bool, 1)
+func (a *breakpoint) hold(request *http.Request, at *gate) bool {
+	proceed := make(chan bool, 1)
 	select {
 	case a.reached <- func(client *proc.Process) {
-		defer close(goOn) // also if the run fails in onHit
-		goOn <- a.strike(client, at, request.Method+" "+request.URL.Path)
+		defer close(proceed) // also if the run fails in onHit
+		proceed <- a.onHit(client, at, request.Method+" "+request.URL.Path)
 	}:
-		return <-goOn
+		return <-proceed
 	case <-request.Context().Done():
 		return false
 	}
@@ -101,7 +101,7 @@ var errCut = errors.New("the run has cut the request off")
 // RoundTrip passes a request on to the gate that serves.
 func (v *vault) RoundTrip(request *http.Request) (_ *http.Response, err error) {
 	g := v.serving.Load()
-	a := v.ambush.Load()
+	a := v.breakpoint.Load()
 	request.URL.Scheme = "http"
 	request.URL.Host = g.address
 	if a == nil || request.Method == http.MethodGet || strings.HasSuffix(request.URL.Path, "/dcann/token") {
@@ -115,14 +115,14 @@ func (v *vault) RoundTrip(request *http.Request) (_ *http.Response, err error) {
 		}
 		request.Body = io.NopCloser(bytes.NewReader(body))
 	}
-	if !a.wants(body) || a.sprung.Swap(true) {
+	if !a.wants(body) || a.triggered.Swap(true) {
 		return client.Transport.RoundTrip(request)
 	}
 	return a.intercept(request, body, g)
 }
 
 // intercept forwards the request up to the breakpoint's moment, and pauses there.
-func (a *ambush) intercept(request *http.Request, body []byte, g *gate) (*http.Response, error) {
+func (a *breakpoint) intercept(request *http.Request, body []byte, g *gate) (*http.Response, error) {
 	switch {
 	case a.moment == answered:
 		answer, err := client.Transport.RoundTrip(request)
@@ -139,18 +139,18 @@ func (a *ambush) intercept(request *http.Request, body []byte, g *gate) (*http.R
 	}
 
 	// The breakpoint is hit when the transport has written all that it gets.
-	strike := sync.OnceFunc(func() { a.hold(request, g) })
+	onHit := sync.OnceFunc(func() { a.hold(request, g) })
 	traced := request.WithContext(httptrace.WithClientTrace(request.Context(),
-		&httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { go strike() }}))
+		&httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { go onHit() }}))
 	if a.moment == halfway {
 		firstHalf := bytes.NewReader(body[:len(body)/2])
-		traced.Body = io.NopCloser(io.MultiReader(firstHalf, readerFunc(strike), iotest.ErrReader(errCut)))
+		traced.Body = io.NopCloser(io.MultiReader(firstHalf, readerFunc(onHit), iotest.ErrReader(errCut)))
 	}
 	if answer, err := client.Transport.RoundTrip(traced); err == nil {
 		_ = answer.Body.Close()
 	}
 
-	strike()
+	onHit()
 	return nil, errCut
 }
 

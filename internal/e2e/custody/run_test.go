@@ -26,7 +26,7 @@ type run struct {
 	program, dir string
 	s3           string // the URL of the server of buckets
 	env          []string
-	dice         *rand.Rand
+	random       *rand.Rand
 	history      []string
 	tally        map[string]int // how often each fault and operation has taken effect
 
@@ -35,8 +35,8 @@ type run struct {
 	companies             []company
 	strands               []*strand
 	grants                []*permission
-	ambush                *ambush // for the next act
-	onlyDevice            string  // set while the holder's other device is busy
+	breakpoint            *breakpoint // for the next act
+	onlyDevice            string      // set while the holder's other device is busy
 }
 
 func (r *run) fail(why reason, format string, args ...any) {
@@ -54,15 +54,15 @@ func (r *run) await(try func() error) { r.must(testkit.Poll(r.t.Context(), testk
 
 func (r *run) path(parts ...string) string { return filepath.Join(r.dir, filepath.Join(parts...)) }
 
-func pick[T any](r *run, from []T) T { return from[r.dice.IntN(len(from))] }
+func pick[T any](r *run, from []T) T { return from[r.random.IntN(len(from))] }
 
-func (r *run) coin() bool { return r.dice.IntN(2) == 0 }
+func (r *run) coin() bool { return r.random.IntN(2) == 0 }
 
 // longName matches identifiers and tokens, which the history abbreviates.
 var longName = regexp.MustCompile(`(bciq\w{8})\w+|(eyJ\w{8})[\w.-]+`)
 
-// note adds a line to the history. It replaces the vaults' identifiers by their names.
-func (r *run) note(format string, args ...any) {
+// logf adds a line to the history. It replaces the vaults' identifiers by their names.
+func (r *run) logf(format string, args ...any) {
 	line := strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "\n                   ")
 	for _, v := range r.vaults {
 		line = strings.ReplaceAll(line, v.id, v.name)
@@ -70,8 +70,8 @@ func (r *run) note(format string, args ...any) {
 	r.history = append(r.history, time.Now().UTC().Format("15:04:05.000  ")+longName.ReplaceAllString(line, "$1$2…"))
 }
 
-// struck tallies a fault or an operation that has taken effect.
-func (r *run) struck(kind string) { r.tally[kind]++ }
+// count tallies a fault or an operation that has taken effect.
+func (r *run) count(kind string) { r.tally[kind]++ }
 
 // report returns the end of each gate's log, the history, and the failure.
 func (r *run) report(failed *failure) string {
@@ -108,7 +108,7 @@ func (r *run) serve(name string, args ...string) *proc.Process {
 
 // result is what a command has done.
 type result struct {
-	out, said    string // standard output and standard error
+	out, stderr  string // standard output and standard error
 	code         int    // -1 if it was killed
 	began, ended time.Time
 }
@@ -117,34 +117,36 @@ func (res result) err() error {
 	if res.code == 0 {
 		return nil
 	}
-	return fmt.Errorf("exit code %d: %s", res.code, res.said)
+	return fmt.Errorf("exit code %d: %s", res.code, res.stderr)
 }
 
 // try runs a command once. who names a wallet directory, and the arguments have no spaces.
-func (r *run) try(who, format string, args ...any) result { return r.tryIn(nil, who, format, args...) }
+func (r *run) try(who, format string, args ...any) result {
+	return r.tryWithBreakpoint(nil, who, format, args...)
+}
 
-// tryIn is try with a breakpoint, which may be nil.
-func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
+// tryWithBreakpoint is try with a breakpoint, which may be nil.
+func (r *run) tryWithBreakpoint(a *breakpoint, who, format string, args ...any) result {
 	ctx, cancel := context.WithTimeout(r.t.Context(), 2*testkit.Patience)
 	defer cancel()
 	line := fmt.Sprintf(format, args...)
 	cmd := r.command(ctx, who, strings.Fields(line)...)
 	var out bytes.Buffer
 	cmd.Stdout = &out
-	r.note("%s: dcann %s", who, line)
+	r.logf("%s: dcann %s", who, line)
 	res := result{began: time.Now()}
-	res.said = r.watch(cmd, a)
+	res.stderr = r.watch(cmd, a)
 	res.out = out.String()
 	res.code = cmd.ProcessState.ExitCode()
 	res.ended = time.Now()
 	if ctx.Err() != nil {
-		r.fail(stuck, "dcann %s does not end: %s", line, res.said)
+		r.fail(stuck, "dcann %s does not end: %s", line, res.stderr)
 	}
 
-	told := regexp.MustCompile(`(?m)^(WARNING|dcann).*\n`).FindAllString(res.said, -1)
-	told = r.hear(told)
-	if res.code != 0 || told != nil {
-		r.note("  %s: exit code %d\n%s", who, res.code, strings.Join(told, ""))
+	warnings := regexp.MustCompile(`(?m)^(WARNING|dcann).*\n`).FindAllString(res.stderr, -1)
+	warnings = r.recordLostSpans(warnings)
+	if res.code != 0 || warnings != nil {
+		r.logf("  %s: exit code %d\n%s", who, res.code, strings.Join(warnings, ""))
 	}
 	return res
 }
@@ -152,11 +154,11 @@ func (r *run) tryIn(a *ambush, who, format string, args ...any) result {
 // do repeats a command until it succeeds, and returns its output. A gate refuses for a moment after a change of a
 // record, and after its store has gone back.
 func (r *run) do(who, format string, args ...any) string {
-	return strings.TrimSpace(r.insist(func() result { return r.try(who, format, args...) }).out)
+	return strings.TrimSpace(r.retry(func() result { return r.try(who, format, args...) }).out)
 }
 
-// insist repeats attempt until it succeeds. A usage error fails the run at once.
-func (r *run) insist(attempt func() result) (res result) {
+// retry repeats attempt until it succeeds. A usage error fails the run at once.
+func (r *run) retry(attempt func() result) (res result) {
 	r.await(func() error {
 		if res = attempt(); res.code == 2 { // a mistake in the command
 			r.must(res.err())

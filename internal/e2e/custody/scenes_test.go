@@ -18,9 +18,9 @@ import (
 
 // scene is one fault scenario. It ends with all gates up, and with no move unfinished.
 type scene struct {
-	name    string
-	play    func()
-	strikes []string // tally entries that must rise, which shows that the faults took effect
+	name      string
+	play      func()
+	mustCount []string // tally entries that must rise, which shows that the faults took effect
 }
 
 var acts = []string{"put", "append", "delete", "grant", "revoke", "move"}
@@ -36,7 +36,7 @@ func (r *run) scenes() []scene {
 	for _, v := range r.vaults {
 		lose := scene{
 			"the store of " + v.name + " goes back",
-			func() { r.goBack(v) },
+			func() { r.rollBackStore(v) },
 			[]string{
 				"a read refused after its revocation",
 				"put in a lost span",
@@ -49,10 +49,10 @@ func (r *run) scenes() []scene {
 		}
 
 		if v.blobs != nil {
-			lose.strikes = append(lose.strikes, "a file lost in a reported span at "+v.name)
+			lose.mustCount = append(lose.mustCount, "a file lost in a reported span at "+v.name)
 			all = append(all, scene{
 				"blobs rot at " + v.name,
-				func() { r.rot(v) },
+				func() { r.corruptBlobs(v) },
 				[]string{"a flipped bit", "a cut blob", "a missing blob", "a file reported as damaged at " + v.name},
 			})
 		}
@@ -87,12 +87,12 @@ func (r *run) play(only string) (failed *failure) {
 			r.fail(stuck, "no scene has %q in its name", only)
 		}
 
-		r.dice.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		r.random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 		for _, sc := range all {
-			r.note("==== %s", sc.name)
+			r.logf("==== %s", sc.name)
 			before := maps.Clone(r.tally)
 			sc.play()
-			for _, kind := range sc.strikes {
+			for _, kind := range sc.mustCount {
 				if r.tally[kind] == before[kind] {
 					r.fail(stuck, "the scene %q lacks: %s", sc.name, kind)
 				}
@@ -106,11 +106,11 @@ func (r *run) play(only string) (failed *failure) {
 
 // finish makes the moves that the seed has left out, and judges all files and grants.
 func (r *run) finish() {
-	r.note("==== the end")
+	r.logf("==== the end")
 	for _, v := range r.vaults {
 		if r.tally["move from "+v.name] == 0 {
 			s := r.strandAt(v)
-			r.move(s, r.elsewhere(s))
+			r.move(s, r.otherVault(s))
 		}
 		if r.tally["move to "+v.name] == 0 {
 			r.move(r.strandAway(v), v)
@@ -122,7 +122,7 @@ func (r *run) finish() {
 	}
 	for _, p := range r.grants {
 		if p.revoked {
-			r.refused(p, readRevoked)
+			r.expectRefused(p, readRevoked)
 		} else {
 			r.read(p)
 		}
@@ -144,12 +144,12 @@ func (r *run) strandAway(v *vault) *strand {
 	if i := slices.IndexFunc(r.strands, func(s *strand) bool { return s.at != v }); i >= 0 {
 		return r.strands[i]
 	}
-	r.move(r.strands[0], r.elsewhere(r.strands[0]))
+	r.move(r.strands[0], r.otherVault(r.strands[0]))
 	return r.strands[0]
 }
 
-// furnish gives a strand a file and a live grant, so that each act has something to act on.
-func (r *run) furnish(s *strand) *strand {
+// ensureFileAndGrant gives a strand a file and a live grant, so that each act has something to act on.
+func (r *run) ensureFileAndGrant(s *strand) *strand {
 	if len(s.names()) == 0 {
 		r.put(s)
 	}
@@ -175,26 +175,26 @@ func (r *run) perform(act string, s *strand) {
 			r.revoke(p)
 		}
 	case "move":
-		r.move(s, r.elsewhere(s))
+		r.move(s, r.otherVault(s))
 	}
 }
 
 // kill kills a client or a gate in the middle of an operation. The holder then finishes the operation.
 func (r *run) kill(victim, act string) {
-	s := r.furnish(pick(r, r.strands))
+	s := r.ensureFileAndGrant(pick(r, r.strands))
 	for struck := false; !struck; {
 		var skip atomic.Int32
 		if act == "move" { // it stores each file and replaces each grant, and has about seven more steps
-			skip.Store(r.dice.Int32N(int32(len(s.names()) + 9)))
+			skip.Store(r.random.Int32N(int32(len(s.names()) + 9)))
 		}
 
-		a := &ambush{wants: func([]byte) bool { return skip.Add(-1) < 0 }, moment: pick(r, []moment{halfway, answered, answered})}
+		a := &breakpoint{wants: func([]byte) bool { return skip.Add(-1) < 0 }, moment: pick(r, []moment{halfway, answered, answered})}
 		if victim == "gate" && r.coin() {
 			a.moment = sent
 		}
 
-		a.strike = func(client *proc.Process, at *gate, request string) bool {
-			r.note("KILL the %s %s: %s", victim, a.moment, request)
+		a.onHit = func(client *proc.Process, at *gate, request string) bool {
+			r.logf("KILL the %s %s: %s", victim, a.moment, request)
 			struck = true
 			if victim == "gate" {
 				r.stopGate(at, os.Kill)
@@ -204,16 +204,16 @@ func (r *run) kill(victim, act string) {
 			return false
 		}
 
-		r.ambush = a
+		r.breakpoint = a
 		r.perform(act, s)
-		r.mend(s)
-		r.furnish(s)
+		r.recoverFromKill(s)
+		r.ensureFileAndGrant(s)
 	}
-	r.struck("a killed " + victim)
+	r.count("a killed " + victim)
 }
 
-// mend starts the dead gates, repeats a revocation without an answer, and finishes or cancels an interrupted move.
-func (r *run) mend(s *strand) {
+// recoverFromKill starts the dead gates, repeats a revocation without an answer, and finishes or cancels an interrupted move.
+func (r *run) recoverFromKill(s *strand) {
 	for _, v := range r.vaults {
 		r.startGates(v)
 	}
@@ -222,7 +222,7 @@ func (r *run) mend(s *strand) {
 		for range 2 {
 			r.perform(pick(r, []string{"put", "put", "append", "delete", "revoke"}), s)
 		}
-		if s.at != s.moving && r.dice.IntN(3) == 0 {
+		if s.at != s.moving && r.random.IntN(3) == 0 {
 			r.do(r.device(), "strand move %s --cancel --yes", s.name)
 			s.moving = nil
 		} else {
@@ -231,7 +231,7 @@ func (r *run) mend(s *strand) {
 	}
 
 	for _, p := range r.grants {
-		if p.asked && !p.revoked {
+		if p.revokeTried && !p.revoked {
 			r.revoke(p)
 		}
 	}
@@ -240,17 +240,17 @@ func (r *run) mend(s *strand) {
 
 // writeDuringMove holds a move after it has copied the files, just before it freezes the old place.
 func (r *run) writeDuringMove() {
-	s := r.furnish(pick(r, r.strands))
+	s := r.ensureFileAndGrant(pick(r, r.strands))
 	overwritten := r.putNew(s, small)
 	deleted := r.putNew(s, small)
 	ended := r.grant(s)
 
 	r.onlyDevice = "laptop"
-	hold := &ambush{
+	hold := &breakpoint{
 		moment: arrived,
 		wants:  func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
-		strike: func(*proc.Process, *gate, string) bool {
-			r.note("HOLD the move")
+		onHit: func(*proc.Process, *gate, string) bool {
+			r.logf("HOLD the move")
 			r.onlyDevice = "phone"
 			r.putAs(s, deleted, small)
 			r.deleteFile(s, deleted)
@@ -258,28 +258,28 @@ func (r *run) writeDuringMove() {
 			r.putNew(s, r.anySize())
 			r.revoke(ended)
 			r.append(s)
-			r.note("RELEASE the move")
+			r.logf("RELEASE the move")
 			return true
 		},
 	}
 
-	to := r.elsewhere(s)
+	to := r.otherVault(s)
 	r.await(testkit.Condition("a move that freezes the old place", func() bool {
-		r.ambush = hold
+		r.breakpoint = hold
 		r.move(s, to)
-		return hold.sprung.Load()
+		return hold.triggered.Load()
 	}))
 
 	r.onlyDevice = ""
 	if s.moving != nil {
 		r.move(s, to)
 	}
-	r.refused(ended, readRevoked)
+	r.expectRefused(ended, readRevoked)
 }
 
-// goBack makes a vault's store lose recent writes: by restoring a snapshot, or by a failover to a lagging standby.
-func (r *run) goBack(v *vault) {
-	s := r.furnish(r.strandAt(v))
+// rollBackStore makes a vault's store lose recent writes: by restoring a snapshot, or by a failover to a lagging standby.
+func (r *run) rollBackStore(v *vault) {
+	s := r.ensureFileAndGrant(r.strandAt(v))
 	old := r.putNew(s, small)
 	ended := r.grant(s)
 	leaving := pick(r, slices.DeleteFunc(slices.Clone(r.strands), func(o *strand) bool { return o == s }))
@@ -288,7 +288,7 @@ func (r *run) goBack(v *vault) {
 	}
 
 	lose := r.snapshot(v)
-	v.doomed = true
+	v.willRollBack = true
 	steps := []func(){
 		func() { r.deleteFile(s, old) },
 		func() { r.revoke(ended) },
@@ -308,17 +308,17 @@ func (r *run) goBack(v *vault) {
 		})
 	}
 
-	for _, i := range r.dice.Perm(len(steps)) {
+	for _, i := range r.random.Perm(len(steps)) {
 		steps[i]()
 	}
 	lose()
-	v.doomed = false
+	v.willRollBack = false
 
 	// The companies come first, because the wallet repeats a revocation that it finds lost. A sibling may serve the grant
 	// until the gate that committed the revocation has compared; that is a stated gap. That gate itself never may.
 	if ended.by != nil {
 		v.serving.Store(ended.by)
-		r.refused(ended, readAfterLoss)
+		r.expectRefused(ended, readAfterLoss)
 	}
 
 	r.startGates(v)
@@ -326,7 +326,7 @@ func (r *run) goBack(v *vault) {
 		v.serving.Store(g)
 		for _, p := range r.grants {
 			if p.revoked && p.at == v && (p == ended || r.readsWithToken(p)) {
-				r.refused(p, readAfterLoss)
+				r.expectRefused(p, readAfterLoss)
 			}
 		}
 	}
@@ -344,11 +344,11 @@ func (r *run) moveAway(s *strand) {
 	r.onlyDevice = devices[0]
 	r.grant(s)
 	r.onlyDevice = devices[1]
-	r.move(r.furnish(s), r.elsewhere(s))
+	r.move(r.ensureFileAndGrant(s), r.otherVault(s))
 	r.onlyDevice = ""
-	r.struck("a grant of one device that the other replaces in a lost span")
+	r.count("a grant of one device that the other replaces in a lost span")
 	for _, p := range r.grants {
-		if p.strand == s && !p.asked {
+		if p.strand == s && !p.revokeTried {
 			r.do(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file)
 		}
 	}
@@ -358,8 +358,8 @@ func (r *run) moveAway(s *strand) {
 // back from the old vault. Grants would not, so the holder revokes them first.
 func (r *run) loseArrival() {
 	ends := []*vault{r.own, r.database}
-	r.dice.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })
-	s := r.furnish(r.strandAt(ends[0]))
+	r.random.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })
+	s := r.ensureFileAndGrant(r.strandAt(ends[0]))
 	for p := r.liveGrant(s); p != nil; p = r.liveGrant(s) {
 		r.revoke(p)
 	}
@@ -374,40 +374,40 @@ func (r *run) loseArrival() {
 	r.onlyDevice = ""
 	r.audit(s)
 	r.put(s)
-	r.struck("a strand back at its old place")
+	r.count("a strand back at its old place")
 }
 
 // snapshot notes the state of a vault's store, and returns the function that takes the store back to it.
 func (r *run) snapshot(v *vault) (lose func()) {
 	if v.pair != nil {
-		r.note("LAG: the standby gets nothing more")
+		r.logf("LAG: the standby gets nothing more")
 		v.pair.Rejoin(r.t)
 		v.pair.Lag(r.t)
 		return func() {
-			r.note("FAILOVER")
+			r.logf("FAILOVER")
 			v.pair.Failover(r.t)
 		}
 	}
 
 	g := v.gates[0]
 	r.stopGate(g, os.Kill)
-	r.note("SNAPSHOT of %s", g.name)
+	r.logf("SNAPSHOT of %s", g.name)
 	proc.Output(r.t, exec.Command("cp", "-a", r.path(g.name), r.path("snapshot")))
 	r.startGates(v)
 	return func() {
 		r.stopGate(g, pick(r, []os.Signal{os.Kill, syscall.SIGTERM}))
-		r.note("PUT BACK the snapshot of %s", g.name)
+		r.logf("PUT BACK the snapshot of %s", g.name)
 		r.must(os.RemoveAll(r.path(g.name)))
 		r.must(os.Rename(r.path("snapshot"), r.path(g.name)))
 		r.startGates(v)
 	}
 }
 
-// rot damages small and large files in each way. The holder learns their names, and stores them again or deletes them.
-func (r *run) rot(v *vault) {
+// corruptBlobs damages small and large files in each way. The holder learns their names, and stores them again or deletes them.
+func (r *run) corruptBlobs(v *vault) {
 	s := r.strandAt(v)
 	var names []string
-	for i, how := range append([]harm{harms[0]}, harms...) {
+	for i, how := range append([]corruption{corruptions[0]}, corruptions...) {
 		size := large
 		if i > 0 {
 			size = pick(r, []int{small, small, large})
@@ -425,10 +425,10 @@ func (r *run) rot(v *vault) {
 
 // moveDamaged moves a strand with a damaged file that nobody has read yet. The move must name it, and the holder abandons it.
 func (r *run) moveDamaged() {
-	s := r.furnish(r.strandAt(pick(r, []*vault{r.own, r.database})))
+	s := r.ensureFileAndGrant(r.strandAt(pick(r, []*vault{r.own, r.database})))
 	name := r.putNew(s, r.anySize())
-	r.damage(s, name, pick(r, harms))
-	s.moving = r.elsewhere(s)
+	r.damage(s, name, pick(r, corruptions))
+	s.moving = r.otherVault(s)
 	r.await(func() error {
 		res := r.try(r.device(), "strand move %s --to %s --yes", s.name, s.moving.id)
 		if namedAsDamaged(res, name) && res.code != 0 {
@@ -439,8 +439,8 @@ func (r *run) moveDamaged() {
 		return res.err()
 	})
 
-	r.struck("a move that names a damaged file")
+	r.count("a move that names a damaged file")
 	r.do(r.device(), "strand move %s --to %s --yes --abandon", s.name, s.moving.id)
 	s.files[name].writes = append(s.files[name].writes, &write{content: absent, acked: true})
-	r.arrive(s)
+	r.finishMove(s)
 }

@@ -39,22 +39,22 @@ func restoredRegistry(t *testing.T) fault {
 	f.cause = `the trust file lacks the log from which country xz now answers`
 	f.repair = func() {
 		trust := s.run("trust")
-		s.expectNewCustomerIsTold(trust)
+		s.expectTrustFileError(trust)
 
 		s.write("trust.txt", trust)
-		testkit.Within(t, promised, func() error { return expect(`(?s)200 .*localhost/xz/\d+`, get("http://"+address)) })
+		testkit.Within(t, reactionLimit, func() error { return expect(`(?s)200 .*localhost/xz/\d+`, get("http://"+address)) })
 	}
 	return f
 }
 
-// expectNewCustomerIsTold checks that the gate names its own trust file to a person who has the right one.
-func (s *site) expectNewCustomerIsTold(trust string) {
-	her := newSite(s.t)
-	her.write("trust.txt", trust)
-	her.env = append(her.env, "DCANN_REGISTRY=http://"+s.registry, "DCANN_TRUST="+her.path("trust.txt"))
-	her.run("wallet init --sheet sheet.txt")
+// expectTrustFileError checks that the gate names its own trust file to a person who has the right one.
+func (s *site) expectTrustFileError(trust string) {
+	customer := newSite(s.t)
+	customer.write("trust.txt", trust)
+	customer.env = append(customer.env, "DCANN_REGISTRY=http://"+s.registry, "DCANN_TRUST="+customer.path("trust.txt"))
+	customer.run("wallet init --sheet sheet.txt")
 
-	refused := proc.Run(s.t, her.command("vault add notes --class Interest --provider %s --yes --retry 0", s.provider))
+	refused := proc.Run(s.t, customer.command("vault add notes --class Interest --provider %s --yes --retry 0", s.provider))
 	storagetest.Must(s.t, expect(`(?s).*the vault's trust file lacks`, refused.Stderr))
 	s.t.Log(refused.Stderr)
 }
@@ -66,9 +66,9 @@ func wrongDNSAnswer(t *testing.T) fault {
 	s.startRegistry()
 	provider := s.register("https://vault.example/")
 
-	var lost atomic.Bool
+	var backendDown atomic.Bool
 	port := testkit.Port(t)
-	s.startProxy("127.0.0.2:"+port, &lost)
+	s.startProxy("127.0.0.2:"+port, &backendDown)
 	s.startProxy("127.0.0.3:"+port, new(atomic.Bool))
 	s.write("names", "127.0.0.2 registry.example")
 	dns := s.startDNS("names")
@@ -85,7 +85,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 			}
 			return expect(`200 ok\s*$`, readyz(address)) // so the answer was not a stale one
 		},
-		inject: func() { lost.Store(true) },
+		inject: func() { backendDown.Store(true) },
 		health: func() string {
 			lookUp()
 			return readyz(address)
@@ -99,13 +99,13 @@ func wrongDNSAnswer(t *testing.T) fault {
 }
 
 // startProxy passes requests on to the registry, or answers 503 while backendDown is set.
-func (s *site) startProxy(address string, lost *atomic.Bool) {
+func (s *site) startProxy(address string, backendDown *atomic.Bool) {
 	listener, err := net.Listen("tcp", address)
 	storagetest.Must(s.t, err)
 
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.registry})
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if lost.Load() {
+		if backendDown.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}

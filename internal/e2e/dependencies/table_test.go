@@ -18,8 +18,8 @@ func TestMain(m *testing.M) {
 	e2e.Main(m)
 }
 
-// promised is how long a server may take to name a cause, and to work again.
-const promised = 30 * time.Second
+// reactionLimit is how long a server may take to name a cause, and to work again.
+const reactionLimit = 30 * time.Second
 
 // table has a row for each kind of dependency. A row's function starts the servers.
 var table = []struct {
@@ -60,8 +60,8 @@ func (f fault) check(t *testing.T) {
 		if err := f.works(); err != nil {
 			return err
 		}
-		if said := f.health(); cause.MatchString(said) {
-			return fmt.Errorf("without the fault, health says %q", said)
+		if report := f.health(); cause.MatchString(report) {
+			return fmt.Errorf("without the fault, health says %q", report)
 		}
 		return nil
 	}
@@ -69,18 +69,18 @@ func (f fault) check(t *testing.T) {
 
 	f.inject()
 	began := time.Now()
-	var said string
-	testkit.Within(t, promised, func() error {
-		said = f.health()
-		if !cause.MatchString(said) {
-			return fmt.Errorf("health says %q: expected %q", said, f.cause)
+	var report string
+	testkit.Within(t, reactionLimit, func() error {
+		report = f.health()
+		if !cause.MatchString(report) {
+			return fmt.Errorf("health says %q: expected %q", report, f.cause)
 		}
 		return nil
 	})
-	t.Logf("named after %.1f s: %s", time.Since(began).Seconds(), said)
+	t.Logf("named after %.1f s: %s", time.Since(began).Seconds(), report)
 
 	f.repair()
 	began = time.Now()
-	testkit.Within(t, promised, healthy)
+	testkit.Within(t, reactionLimit, healthy)
 	t.Logf("works after %.1f s", time.Since(began).Seconds())
 }

@@ -58,7 +58,7 @@ func TestTessera(t *testing.T) {
 	tessera := filepath.Join(dir, "tessera")
 	ids := filepath.Join(dir, "ids")
 	e2e.Run(t, "internal/e2e/interop/tessera", nil, "go", "build", "-o", tessera)
-	tesseraIsCosigned(t, tessera)
+	checkWitnessCosignsTessera(t, tessera)
 
 	url, data := e2e.StartNode(t)
 	dcann := func(args ...string) string {

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// tesseraIsCosigned has dcann witness cosign a log that tessera's appender keeps. Both are restarted once.
-func tesseraIsCosigned(t *testing.T, tessera string) {
+// checkWitnessCosignsTessera has dcann witness cosign a log that tessera's appender keeps. Both are restarted once.
+func checkWitnessCosignsTessera(t *testing.T, tessera string) {
 	dir := t.TempDir()
 	private, public, err := note.GenerateKey(rand.Reader, "example.com/behind-the-sofa")
 	if err == nil {

@@ -31,14 +31,14 @@ func TestJavaScriptClientAtAGate(t *testing.T) {
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
 	vault := w.Vault(nil)
-	faulty := httptest.NewServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
+	faulty := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/silent") {
 			<-r.Context().Done()
 		}
-		http.Redirect(to, r, vault.URL+".well-known/oauth-authorization-server", http.StatusFound)
+		http.Redirect(response, r, vault.URL+".well-known/oauth-authorization-server", http.StatusFound)
 	}))
 	defer faulty.Close()
-	e2e.Run(t, "registry/client/js/test", nil, "node", "gate.mjs", gateScene(t, w, vault, faulty.URL))
+	e2e.Run(t, "registry/client/js/test", nil, "node", "gate.mjs", gateFixtureJSON(t, w, vault, faulty.URL))
 }
 
 // TestJavaScriptClientResumesDownloads fetches files from a real gate over a line that breaks.
@@ -50,7 +50,7 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 		c.Limits = gate.DefaultLimits()
 		c.Limits.RequestsPerSecond = -1
 	})
-	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateScene(t, w, vault, ""), t.TempDir())
+	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateFixtureJSON(t, w, vault, ""), t.TempDir())
 }
 
 // TestJavaScriptClientBehindAProxy injects each proxy fault into each request of each client method, in front of a real gate and a
@@ -69,24 +69,26 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 	node, _ := e2e.StartNode(t)
 	front := http.NewServeMux()
 	front.Handle("/", proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node)))))
-	front.HandleFunc("/proxy/faults", func(to http.ResponseWriter, _ *http.Request) { _ = json.MarshalWrite(to, faultproxy.Faults) })
-	front.HandleFunc("/proxy/set/{fault}/{skip}", func(to http.ResponseWriter, r *http.Request) {
+	front.HandleFunc("/proxy/faults", func(response http.ResponseWriter, _ *http.Request) {
+		_ = json.MarshalWrite(response, faultproxy.Faults)
+	})
+	front.HandleFunc("/proxy/set/{fault}/{skip}", func(response http.ResponseWriter, r *http.Request) {
 		proxy.Set(faultproxy.Rule{Fault: faultproxy.Named(r.PathValue("fault")), Skip: rogue.Must(strconv.Atoi(r.PathValue("skip")))})
-		_ = json.MarshalWrite(to, true)
+		_ = json.MarshalWrite(response, true)
 	})
 
-	front.HandleFunc("/proxy/clear", func(to http.ResponseWriter, _ *http.Request) {
+	front.HandleFunc("/proxy/clear", func(response http.ResponseWriter, _ *http.Request) {
 		_, hit := proxy.Clear()
-		_ = json.MarshalWrite(to, hit)
+		_ = json.MarshalWrite(response, hit)
 	})
 
 	server := httptest.NewServer(front)
 	defer server.Close()
-	t.Log(e2e.Run(t, "registry/client/js/test", nil, "node", "proxy.mjs", gateScene(t, w, vault, server.URL)))
+	t.Log(e2e.Run(t, "registry/client/js/test", nil, "node", "proxy.mjs", gateFixtureJSON(t, w, vault, server.URL)))
 }
 
-// gateScene makes a holder with a place at the vault, and a company's request. It describes them in JSON.
-func gateScene(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
+// gateFixtureJSON makes a holder with a place at the vault, and a company's request. It describes them in JSON.
+func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
 	shop := w.Company(nil)
 	alice := w.Passport()
 	alice.AddStrand(vault, "purchases", registry.Granted, gatetest.Purchases)

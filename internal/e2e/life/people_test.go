@@ -55,24 +55,24 @@ func newPeople(c *country) *people {
 
 // arrive signs up new holders one by one until ctx ends, and waits for the end of their stories.
 func (p *people) arrive(ctx context.Context) {
-	var living sync.WaitGroup
-	defer living.Wait()
+	var running sync.WaitGroup
+	defer running.Wait()
 
 	random := newRandom("people")
 	names := slices.Sorted(maps.Keys(stories))
 	for pause(ctx, arrivalInterval) {
 		story := pick(random, names)
-		thinking := time.Duration(random.Int64N(int64(p.country.scrubEvery)))
+		delay := time.Duration(random.Int64N(int64(p.country.scrubEvery)))
 		holder, err := newPerson(p, shuffled(random, p.country.Nodes()))
 		if err != nil {
 			p.country.check(err)
 			return
 		}
 
-		living.Go(func() {
+		running.Go(func() {
 			err := holder.signUp()
 			if err == nil {
-				pause(ctx, thinking) // so that some records are in tables by then, and others only in the Raft log
+				pause(ctx, delay) // so that some records are in tables by then, and others only in the Raft log
 				err = stories[story](holder)
 			}
 			p.finish(holder, story, err)

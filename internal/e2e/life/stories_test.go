@@ -27,11 +27,11 @@ var stories = map[string]func(*person) error{
 
 // person is one holder with her wallet.
 type person struct {
-	people *people
-	client *client.Client
-	safe   jws.PrivateKey // the stronger rotation key
-	phone  jws.PrivateKey // the everyday rotation key
-	strand registry.Disclosure
+	people   *people
+	client   *client.Client
+	safeKey  jws.PrivateKey // the stronger rotation key
+	phoneKey jws.PrivateKey // the everyday rotation key
+	strand   registry.Disclosure
 
 	// What the registry has acknowledged.
 	id               registry.ID
@@ -54,17 +54,17 @@ func newPerson(all *people, nodes []*fleet.Node) (*person, error) {
 		Visibility: registry.Public,
 		Class:      []string{"https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"},
 	})
-	return &person{people: all, client: c, safe: testkit.Key(), phone: testkit.Key(), strand: strand}, err
+	return &person{people: all, client: c, safeKey: testkit.Key(), phoneKey: testkit.Key(), strand: strand}, err
 }
 
 // signUp creates the passport with one strand, which the provider accepts.
 func (p *person) signUp() error {
-	rotation := []jws.Multikey{p.safe.Public().Multikey(), p.phone.Public().Multikey()}
+	rotation := []jws.Multikey{p.safeKey.Public().Multikey(), p.phoneKey.Public().Multikey()}
 	draft := wallet.Create(fleet.Country, &registry.Record{Kind: registry.Passport, Rotation: rotation})
-	if err := draft.Pad(p.phone, p.strand); err != nil {
+	if err := draft.Pad(p.phoneKey, p.strand); err != nil {
 		return err
 	}
-	if err := p.send(draft, p.phone); err != nil {
+	if err := p.send(draft, p.phoneKey); err != nil {
 		return err
 	}
 	p.status = registry.Active
@@ -92,7 +92,7 @@ func (p *person) addKey() error {
 }
 
 func (p *person) removeStrand() error {
-	if err := p.update(func(d *wallet.Draft) error { return d.RemoveStrand(p.phone, p.strand.Digest) }); err != nil {
+	if err := p.update(func(d *wallet.Draft) error { return d.RemoveStrand(p.phoneKey, p.strand.Digest) }); err != nil {
 		return err
 	}
 	p.hasStrand = false
@@ -121,9 +121,9 @@ func (p *person) recoverFromTheft() error {
 	if err != nil {
 		return err
 	}
-	draft.Record.Rotation = []jws.Multikey{p.safe.Public().Multikey()}
+	draft.Record.Rotation = []jws.Multikey{p.safeKey.Public().Multikey()}
 
-	err = p.send(draft, p.safe)
+	err = p.send(draft, p.safeKey)
 	if errors.Is(err, registry.Forbidden) && time.Since(stolen) > recoveryWindow { // an election can outlast the shortened window
 		p.recoveredTooLate = true
 		return nil
@@ -143,8 +143,8 @@ func (p *person) erase() error {
 	p.hasStrand = false
 
 	now := time.Now()
-	p.people.secrets.addKey(p.id, p.safe.Public(), now)
-	p.people.secrets.addKey(p.id, p.phone.Public(), now)
+	p.people.secrets.addKey(p.id, p.safeKey.Public(), now)
+	p.people.secrets.addKey(p.id, p.phoneKey.Public(), now)
 	p.people.secrets.addStrand(p.id, p.strand, now)
 	return nil
 }
@@ -158,7 +158,7 @@ func (p *person) update(edit func(*wallet.Draft) error) error {
 	if err := edit(draft); err != nil {
 		return err
 	}
-	return p.send(draft, p.phone)
+	return p.send(draft, p.phoneKey)
 }
 
 func (p *person) sendNext(draft func(*registry.Replay) *wallet.Draft) error {
@@ -166,7 +166,7 @@ func (p *person) sendNext(draft func(*registry.Replay) *wallet.Draft) error {
 	if err != nil {
 		return err
 	}
-	return p.send(draft(history), p.phone)
+	return p.send(draft(history), p.phoneKey)
 }
 
 // history fetches the passport's operations, which must end with the last one that was acknowledged.

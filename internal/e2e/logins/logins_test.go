@@ -32,10 +32,10 @@ const wallet = "https://wallet.example/" // never fetched: the command line answ
 // clients has an example shop for each OpenID Connect library.
 var clients = []struct {
 	name, program, source, callback string
-	steal                           bool // passport-openidconnect has a nonce alone, and Auth.js PKCE alone
+	tryStolenCode                   bool // passport-openidconnect has a nonce alone, and Auth.js PKCE alone
 }{
-	{name: "passport-openidconnect", program: "node", source: "shop.mjs", callback: "/callback", steal: true},
-	{name: "Auth.js", program: "node", source: "shop.mjs", callback: "/auth/callback/dcann", steal: true},
+	{name: "passport-openidconnect", program: "node", source: "shop.mjs", callback: "/callback", tryStolenCode: true},
+	{name: "Auth.js", program: "node", source: "shop.mjs", callback: "/auth/callback/dcann", tryStolenCode: true},
 	{name: "better-auth", program: "node", source: "shop.mjs", callback: "/api/auth/callback/dcann"},
 	{name: "express-openid-connect", program: "node", source: "shop.mjs", callback: "/callback"},
 	{name: "go-oidc", source: "gooidc_test.go", callback: "/callback"},
@@ -58,13 +58,13 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	}
 
 	w.dcann(t, setUp...)
-	w.await(t, w.command("connector", "--config", "c/connector.yaml", "--api", "127.0.0.1:0"), issuer)
+	w.startServer(t, w.command("connector", "--config", "c/connector.yaml", "--api", "127.0.0.1:0"), issuer)
 	company := regexp.MustCompile(`did:\S+`).FindString(read(filepath.Join(w.dir, "c/connector.yaml")))
 	w.dcann(t, "org", "accredit", "--accreditation-key", w.vars["operator"], "--yes", company)
 	secret := strings.TrimSpace(read(filepath.Join(w.dir, "c/app.secret")))
 
 	// Create a holder with an email address. Each shop must show the passport and that address.
-	her := w.dcann(t, "wallet", "init", "--sheet", "sheet") + " ada@example.org"
+	wantPage := w.dcann(t, "wallet", "init", "--sheet", "sheet") + " ada@example.org"
 	w.dcann(t, "vault", "add", "email", "--class", "EmailAddress", "--provider", w.vars["vault"])
 	rogue.Must(0, os.WriteFile(filepath.Join(w.dir, "record"), []byte(`{"id":"1","email":"ada@example.org"}`), 0o600))
 	w.dcann(t, "vault", "put", "email/email/current.ndjson", "record")
@@ -98,14 +98,14 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 				}
 				cmd := exec.Command(program, c.source, c.name)
 				cmd.Env = append(os.Environ(), "ISSUER="+issuer, "SECRET="+secret, "SHOP="+shop)
-				w.await(t, cmd, shop)
+				w.startServer(t, cmd, shop)
 			}
 
 			b := newBrowser(t)
-			if page := b.open(w.login(b, shop), nil); page.body != her {
-				t.Fatalf("%s shows %.2000s, want %s", page.Request.URL, page.body, her)
+			if page := b.open(w.login(b, shop), nil); page.body != wantPage {
+				t.Fatalf("%s shows %.2000s, want %s", page.Request.URL, page.body, wantPage)
 			}
-			if !c.steal {
+			if !c.tryStolenCode {
 				return
 			}
 
@@ -129,14 +129,14 @@ func localURL(t *testing.T) string {
 	return "http://" + strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 }
 
-// world is a running demonstration, with the settings of its file env.
-type world struct {
+// demoEnv is a running demonstration, with the settings of its file env.
+type demoEnv struct {
 	binary, dir string
 	vars        map[string]string
 }
 
-func startDemo(t *testing.T) *world {
-	w := &world{proc.Binary(t), t.TempDir(), map[string]string{}}
+func startDemo(t *testing.T) *demoEnv {
+	w := &demoEnv{proc.Binary(t), t.TempDir(), map[string]string{}}
 	env := filepath.Join(w.dir, "demo", "env")
 	demo := proc.Start(t, w.command("demo", "--no-story", "--data", filepath.Dir(env), "--http", "127.0.0.1:0"))
 	if err := demo.Await(t.Context(), func() error {
@@ -152,7 +152,7 @@ func startDemo(t *testing.T) *world {
 	return w
 }
 
-func (w *world) command(args ...string) *exec.Cmd {
+func (w *demoEnv) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(w.binary, args...)
 	cmd.Dir = w.dir
 	cmd.Env = []string{"HOME=" + w.dir}
@@ -162,13 +162,13 @@ func (w *world) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-func (w *world) dcann(t *testing.T, args ...string) string {
+func (w *demoEnv) dcann(t *testing.T, args ...string) string {
 	t.Helper()
 	return strings.TrimSpace(proc.Output(t, w.command(args...)))
 }
 
-// await starts a server, and waits until it listens.
-func (w *world) await(t *testing.T, cmd *exec.Cmd, address string) {
+// startServer starts a server, and waits until it listens.
+func (w *demoEnv) startServer(t *testing.T, cmd *exec.Cmd, address string) {
 	t.Helper()
 	err := proc.Start(t, cmd).Await(t.Context(), func() error {
 		conn, err := net.Dial("tcp", strings.TrimPrefix(address, "http://"))
@@ -184,7 +184,7 @@ func (w *world) await(t *testing.T, cmd *exec.Cmd, address string) {
 
 // login begins at a shop, submits the first form of each page, and approves in the wallet. It returns the shop's callback
 // with the code, which is not opened yet.
-func (w *world) login(b *browser, shop string) string {
+func (w *demoEnv) login(b *browser, shop string) string {
 	b.Helper()
 	p := b.open(shop+"/login", nil)
 	for range 5 {

@@ -112,15 +112,15 @@ func typePage(t *testing.T, text string) {
 		"XDG_DATA_HOME=" + t.TempDir(),
 		"DCANN_PROOF_WAIT=2m",
 		"DCANN_REGISTRY=",
-	}, "bash", "-c", strings.ReplaceAll(withQuietAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
+	}, "bash", "-c", strings.ReplaceAll(withFreeAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
 
 	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
 		checkSample(t, blocks[i][2], output, printed)
 	}
 }
 
-// withQuietAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.
-func withQuietAddresses(t *testing.T, commands string) string {
+// withFreeAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.
+func withFreeAddresses(t *testing.T, commands string) string {
 	t.Helper()
 	commands = devNode.ReplaceAllStringFunc(commands, func(line string) string {
 		if strings.Contains(line, "--http") {
@@ -129,19 +129,19 @@ func withQuietAddresses(t *testing.T, commands string) string {
 		return strings.Replace(line, "--dev", "--dev --http "+defaultAddress, 1)
 	})
 
-	quiet := map[string]string{}
+	free := map[string]string{}
 	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
 		host, port, _ := strings.Cut(address, ":")
 		named := strings.Contains(commands, "localhost:"+port) // then only the port can differ
-		if quiet[port] == "" && named {
-			quiet[port] = testkit.AddressOn(t, "127.0.0.1")
-		} else if quiet[port] == "" {
-			quiet[port] = testkit.Address(t)
+		if free[port] == "" && named {
+			free[port] = testkit.AddressOn(t, "127.0.0.1")
+		} else if free[port] == "" {
+			free[port] = testkit.Address(t)
 		}
 		if named {
-			return strings.Replace(quiet[port], "127.0.0.1", host, 1)
+			return strings.Replace(free[port], "127.0.0.1", host, 1)
 		}
-		return quiet[port]
+		return free[port]
 	})
 }
 

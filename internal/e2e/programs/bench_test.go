@@ -68,7 +68,7 @@ func TestBenchmarkTools(t *testing.T) {
 	}
 
 	// On a busy machine, a short load may be over before its first request.
-	answered := func(args ...string) (r loadReport) {
+	benchUntilAnswered := func(args ...string) (r loadReport) {
 		t.Helper()
 		testkit.Eventually(t, "an answer to bench "+args[0], func() bool {
 			r = bench(append(args, "--ids", ids, "--duration", "300ms", "--conns", "2")...)
@@ -77,11 +77,11 @@ func TestBenchmarkTools(t *testing.T) {
 		return r
 	}
 
-	answered("resolve", "--dist", "zipf")
-	if r := answered("resolve", "--rate", "200"); r.Requests > 61 {
+	benchUntilAnswered("resolve", "--dist", "zipf")
+	if r := benchUntilAnswered("resolve", "--rate", "200"); r.Requests > 61 {
 		t.Errorf("resolve at 200 a second for 0.3 s: %d answers, want at most 61", r.Requests)
 	}
-	if r := answered("batch", "--size", "150"); r.Items != 150*r.Requests {
+	if r := benchUntilAnswered("batch", "--size", "150"); r.Items != 150*r.Requests {
 		t.Errorf("batch: got %d items in %d answers, want 150 in each", r.Items, r.Requests)
 	}
 	if r := bench("write", "--presign", "70", "--duration", "10m", "--conns", "4"); r.Requests != 70 {

@@ -32,7 +32,7 @@ type token struct {
 
 // recipe is a program that verifies a grant to the demo's shop.
 type recipe struct {
-	scene   *scene
+	fixture *fixture
 	command []string
 }
 
@@ -52,11 +52,11 @@ func (r recipe) expectRefusal(t *testing.T, name, text, passport string) {
 }
 
 func (r recipe) cmd(text, passport string) *exec.Cmd {
-	return r.scene.command(r.command[0], slices.Concat(r.command[1:], []string{text, passport, r.scene.variables["shop"]})...)
+	return r.fixture.command(r.command[0], slices.Concat(r.command[1:], []string{text, passport, r.fixture.variables["shop"]})...)
 }
 
 // testGrants runs each program of docs/recipes on each token, and with clock skew and a changed key.
-func (s *scene) testGrants(t *testing.T) {
+func (s *fixture) testGrants(t *testing.T) {
 	shown := programBlock.FindStringSubmatch(e2e.ReadFile(t, "docs/resolving.md"))
 	if shown[1] != e2e.ReadFile(t, "docs/recipes/"+shown[2]) {
 		t.Errorf("docs/resolving.md shows another program than docs/recipes/%s", shown[2])
@@ -92,14 +92,14 @@ func (s *scene) testGrants(t *testing.T) {
 					r.expectRefusal(t, c.Name, c.Text, c.Passport)
 				}
 			}
-			r.testBadDay(t, endpoint)
+			r.testClockSkewAndKeyChange(t, endpoint)
 		})
 	}
 }
 
-// testBadDay has a holder of its own, because one recipe's lookup renews the resolver's cache for all.
-func (r recipe) testBadDay(t *testing.T, endpoint string) {
-	h := r.scene.newHolder(t)
+// testClockSkewAndKeyChange has a holder of its own, because one recipe's lookup renews the resolver's cache for all.
+func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
+	h := r.fixture.newHolder(t)
 	first := h.grant
 	passport := string(first.Iss)
 	url := endpoint + first.Paths[0] + "/"
@@ -127,7 +127,7 @@ func (r recipe) testBadDay(t *testing.T, endpoint string) {
 }
 
 // testEarlierRecipes runs the programs that companies have copied from the manual of a74ec59 on today's grant.
-func (s *scene) testEarlierRecipes(t *testing.T) {
+func (s *fixture) testEarlierRecipes(t *testing.T) {
 	dir := filepath.Join(s.dir, "earlier")
 	check(t, os.Mkdir(dir, 0o700))
 	page := proc.Output(t, exec.Command("git", "show", "a74ec590:docs/resolving.md"))

@@ -14,17 +14,17 @@ import (
 
 // holder is a customer of the demo's shop, with the last grant that she has given.
 type holder struct {
-	scene  *scene
-	sheet  string // file
-	wallet string // directory; empty while she has only a browser
-	grant  *grant.Grant
+	fixture *fixture
+	sheet   string // file
+	wallet  string // directory; empty while she has only a browser
+	grant   *grant.Grant
 }
 
 // newHolder makes a passport with a private strand on the command line, and grants that.
-func (s *scene) newHolder(t *testing.T) *holder {
+func (s *fixture) newHolder(t *testing.T) *holder {
 	t.Helper()
 	dir := t.TempDir()
-	h := &holder{scene: s, sheet: filepath.Join(dir, "sheet"), wallet: filepath.Join(dir, "wallet")}
+	h := &holder{fixture: s, sheet: filepath.Join(dir, "sheet"), wallet: filepath.Join(dir, "wallet")}
 	s.shell(t, `dcann --wallet "$1" wallet init --sheet "$2"
 		dcann --wallet "$1" vault add purchases --class PurchasesAndSpendingHabit --provider "$vault" --yes`, h.wallet, h.sheet)
 	h.approve(t)
@@ -32,7 +32,7 @@ func (s *scene) newHolder(t *testing.T) *holder {
 }
 
 // newBrowserHolder does the same in Chromium.
-func (s *scene) newBrowserHolder(t *testing.T) *holder {
+func (s *fixture) newBrowserHolder(t *testing.T) *holder {
 	t.Helper()
 	dir := t.TempDir()
 	link := s.shell(t, `curl -sf -o /dev/null -w '%{redirect_url}' "$site/ask"`)
@@ -40,25 +40,25 @@ func (s *scene) newBrowserHolder(t *testing.T) *holder {
 
 	answer, err := os.ReadFile(filepath.Join(dir, "answer"))
 	check(t, err)
-	return &holder{scene: s, sheet: filepath.Join(dir, "sheet"), grant: s.fetchGrant(t, link, string(answer))}
+	return &holder{fixture: s, sheet: filepath.Join(dir, "sheet"), grant: s.fetchGrant(t, link, string(answer))}
 }
 
 // approve gives the shop a new grant.
 func (h *holder) approve(t *testing.T) {
 	t.Helper()
-	link := h.scene.shell(t, `curl -sf "$site/ask"`)
-	answer := h.scene.shell(t, `dcann --wallet "$1" grant approve --yes "$2"`, h.wallet, link)
-	h.grant = h.scene.fetchGrant(t, link, answer)
+	link := h.fixture.shell(t, `curl -sf "$site/ask"`)
+	answer := h.fixture.shell(t, `dcann --wallet "$1" grant approve --yes "$2"`, h.wallet, link)
+	h.grant = h.fixture.fetchGrant(t, link, answer)
 }
 
 // loseDevice recovers the passport into a new wallet directory, which removes the keys that she had.
 func (h *holder) loseDevice(t *testing.T) {
 	t.Helper()
 	h.wallet = filepath.Join(t.TempDir(), "wallet")
-	h.scene.shell(t, `dcann --wallet "$1" wallet recover --undo none --yes "$2"`, h.wallet, h.sheet)
+	h.fixture.shell(t, `dcann --wallet "$1" wallet recover --undo none --yes "$2"`, h.wallet, h.sheet)
 }
 
-func (s *scene) fetchGrant(t *testing.T, link, answer string) *grant.Grant {
+func (s *fixture) fetchGrant(t *testing.T, link, answer string) *grant.Grant {
 	t.Helper()
 	g, err := grant.Parse(s.shell(t, `dcann fetch grant --key "$shop_key" "$1" "$2"`, link, answer))
 	check(t, err)

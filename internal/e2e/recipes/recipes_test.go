@@ -18,7 +18,7 @@ import (
 
 func TestRecipes(t *testing.T) {
 	t.Parallel()
-	s := newScene(t)
+	s := newFixture(t)
 	tests := map[string]func(*testing.T){
 		"grants":           s.testGrants,
 		"earlier recipes":  s.testEarlierRecipes,
@@ -34,12 +34,12 @@ func TestRecipes(t *testing.T) {
 	}
 }
 
-func (s *scene) testDIDResolver(t *testing.T) {
+func (s *fixture) testDIDResolver(t *testing.T) {
 	proc.Output(t, s.command("node", "did-resolver.mjs", s.variables["DCANN_REGISTRY"]))
 }
 
 // testTypes compiles programs that import the installed tarball. TypeScript 5 needs --module for any package with subpaths.
-func (s *scene) testTypes(t *testing.T) {
+func (s *fixture) testTypes(t *testing.T) {
 	exports := proc.Output(t, s.command("node", "exports.mjs"))
 	check(t, os.WriteFile(filepath.Join(s.dir, "exports.ts"), []byte(exports), 0o600))
 
@@ -57,7 +57,7 @@ func (s *scene) testTypes(t *testing.T) {
 }
 
 // testGeneratedClient fails if openapi.yaml has a read that testdata/generated.ts does not call.
-func (s *scene) testGeneratedClient(t *testing.T) {
+func (s *fixture) testGeneratedClient(t *testing.T) {
 	node := s.variables["DCANN_REGISTRY"]
 	specification := proc.Output(t, exec.Command("curl", "-sf", node+"/openapi.yaml"))
 	check(t, os.WriteFile(filepath.Join(s.dir, "openapi.yaml"), []byte(specification), 0o600))

@@ -52,7 +52,7 @@ func stockLibraries(t *testing.T) []library {
 func TestStockLibraries(t *testing.T) {
 	t.Parallel()
 	libraries := stockLibraries(t)
-	s := newScene(t)
+	s := newFixture(t)
 
 	all := func(library) bool { return true }
 	none := func(library) bool { return false }
@@ -88,7 +88,7 @@ func TestStockLibraries(t *testing.T) {
 func (h *holder) grantWithEd25519(t *testing.T) *grant.Grant {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "older.pem")
-	h.scene.shell(t, `dcann key new --alg Ed25519 --out "$2"
+	h.fixture.shell(t, `dcann key new --alg Ed25519 --out "$2"
 		dcann --wallet "$1" passport update --grant-key "older=$2" --yes`, h.wallet, file)
 
 	key, err := wallet.ReadKey(file)

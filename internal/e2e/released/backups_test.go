@@ -17,19 +17,19 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// backedUp is a server of startGate or storeConnector.
-type backedUp struct{ name, command, settings, data string }
+// backupTarget is a server of startGate or storeConnector.
+type backupTarget struct{ name, command, settings, data string }
 
-var backedUpServers = []backedUp{
+var backupTargets = []backupTarget{
 	{"connector", "connector", "connector/connector.yaml", "connector/data"},
 	{"gate", "gate", "gate.yaml", "gate"},
 	{"xa/n1", "", "xa/n1/node.yaml", "xa/n1/data"},
 }
 
-func (b backedUp) dir() string { return b.command + "backups" }
+func (b backupTarget) dir() string { return b.command + "backups" }
 
-// nightly runs the command of a server's timer, with a lower --keep. It returns the new file and the messages.
-func (s *site) nightly(b backedUp) (file, said string) {
+// nightlyBackup runs the command of a server's timer, with a lower --keep. It returns the new file and the messages.
+func (s *site) nightlyBackup(b backupTarget) (file, stderr string) {
 	s.t.Helper()
 	s.must(os.MkdirAll(s.path(b.dir()), 0o700))
 	result := proc.Run(s.t, s.command(fmt.Sprintf("%s backup --config %s --dir %s --keep 7 --retry 5m --keep 2 --min-free 1MiB",
@@ -38,7 +38,7 @@ func (s *site) nightly(b backedUp) (file, said string) {
 	return s.path(strings.TrimSpace(result.Stdout)), result.Stderr
 }
 
-func (s *site) hasBackups(b backedUp, when string, want ...string) {
+func (s *site) expectBackups(b backupTarget, when string, want ...string) {
 	s.t.Helper()
 	if got, _ := filepath.Glob(s.path(b.dir() + "/*")); !slices.Equal(got, want) {
 		s.t.Fatalf("%s, %s has the backups %q, want %q", when, b.name, got, want)
@@ -47,67 +47,67 @@ func (s *site) hasBackups(b backedUp, when string, want ...string) {
 
 // TestNightlyBackupsAcrossUpgradeAndRestore begins with the last release whose backups have no history in their names.
 func TestNightlyBackupsAcrossUpgradeAndRestore(t *testing.T) {
-	with(t, func(_ *testing.T, s *site) {
+	forReleases(t, func(_ *testing.T, s *site) {
 		s.startGate()
 		s.save("gate.yaml", "data: gate\nrevocations: revocations")
 		s.storeConnector()
 
-		for _, b := range backedUpServers {
+		for _, b := range backupTargets {
 			s.restoreKeepsBackups(b, s.upgradeExpiresBackups(b))
 		}
-	}, released.All()[position("a74ec59")])
+	}, released.All()[releaseIndex("a74ec59")])
 }
 
 // upgradeExpiresBackups returns the two backups that are left. A copy of the release's last one is in old.backup.
-func (s *site) upgradeExpiresBackups(b backedUp) []string {
+func (s *site) upgradeExpiresBackups(b backupTarget) []string {
 	s.dcann = s.old
-	s.nightly(b)
-	previous, _ := s.nightly(b)
+	s.nightlyBackup(b)
+	previous, _ := s.nightlyBackup(b)
 	s.must(os.RemoveAll(s.path("old.backup")))
 	s.must(os.Link(previous, s.path("old.backup")))
 
-	s.dcann = s.today
+	s.dcann = s.current
 	lost := regexp.MustCompile(`-\d{8}T`).ReplaceAllString(previous, "-20200101T") // of an earlier disk
 	s.must(os.WriteFile(lost, nil, 0o600))
 
 	var left []string
 	for night := range 3 {
-		s.start(b.name, "%s", s.end(b.name, syscall.SIGTERM))
-		file, said := s.nightly(b)
+		s.start(b.name, "%s", s.stopServer(b.name, syscall.SIGTERM))
+		file, stderr := s.nightlyBackup(b)
 		if night == 0 {
 			s.must(os.Remove(lost)) // it must still exist
-		} else if strings.Contains(said, "WARNING") {
-			s.t.Errorf("after the upgrade, the backup of %s says %q, want no warning", b.name, said)
+		} else if strings.Contains(stderr, "WARNING") {
+			s.t.Errorf("after the upgrade, the backup of %s says %q, want no warning", b.name, stderr)
 		}
 
 		left = []string{previous, file}
-		s.hasBackups(b, "after the upgrade", left...)
+		s.expectBackups(b, "after the upgrade", left...)
 		previous = file
 	}
 
 	s.dcann = s.old
-	s.prints("verified", "backup show %s", previous)
-	s.dcann = s.today
+	s.expectOutput("verified", "backup show %s", previous)
+	s.dcann = s.current
 	return left
 }
 
 // restoreKeepsBackups restores a server. Its earlier backups must outlast --keep, until the operator runs the advised command.
-func (s *site) restoreKeepsBackups(b backedUp, earlier []string) {
-	s.prints("the rehearsal passed", "%s restore --config %s --rehearse %sscratch old.backup", b.command, b.settings, b.command)
-	line := s.end(b.name, syscall.SIGKILL)
+func (s *site) restoreKeepsBackups(b backupTarget, earlier []string) {
+	s.expectOutput("the rehearsal passed", "%s restore --config %s --rehearse %sscratch old.backup", b.command, b.settings, b.command)
+	line := s.stopServer(b.name, syscall.SIGKILL)
 	s.must(os.Rename(s.path(b.data), s.path(b.data+".lost")))
 	s.run("%s restore --config %s old.backup", b.command, b.settings)
 	s.start(b.name, "%s", line)
 
-	s.nightly(b)
-	second, _ := s.nightly(b)
-	third, said := s.nightly(b)
-	s.hasBackups(b, "after the restore", append(earlier, second, third)...)
+	s.nightlyBackup(b)
+	second, _ := s.nightlyBackup(b)
+	third, stderr := s.nightlyBackup(b)
+	s.expectBackups(b, "after the restore", append(earlier, second, third)...)
 
-	_, advice, _ := strings.Cut(said, "no longer need them: ")
+	_, advice, _ := strings.Cut(stderr, "no longer need them: ")
 	advice, _, _ = strings.Cut(advice, "\n")
 	remove := exec.Command("sh", "-c", advice)
 	remove.Dir = s.dir
 	proc.Output(s.t, remove)
-	s.hasBackups(b, "after "+advice, second, third)
+	s.expectBackups(b, "after "+advice, second, third)
 }

@@ -33,7 +33,7 @@ func (s *site) newCompany(address, flags string) (id string) {
 // getLink runs dcann link get, and logs in as a browser would.
 func (s *site) getLink(account, flags string) error {
 	s.t.Helper()
-	p := proc.Start(s.t, s.command("link get --wait "+patience.String()+" "+flags))
+	p := proc.Start(s.t, s.command("link get --wait "+stepTimeout.String()+" "+flags))
 	var address string
 	s.must(p.Await(s.t.Context(), func() error {
 		if address = strings.TrimSpace(loginAddress.FindString(p.Log())); address == "" {
@@ -43,7 +43,7 @@ func (s *site) getLink(account, flags string) error {
 	}))
 
 	jar, _ := cookiejar.New(nil)
-	browser := &http.Client{Jar: jar, Timeout: patience}
+	browser := &http.Client{Jar: jar, Timeout: stepTimeout}
 	login, err := browser.Get(address)
 	s.must(err)
 	login.Body.Close()
@@ -59,7 +59,7 @@ func (s *site) getLink(account, flags string) error {
 var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
 func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
+	forLastRelease(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		address, login := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
 		attestor := s.newCompany(address, "--role attestor")
@@ -74,21 +74,21 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 
 		s.must(s.getLink("alice", attestor))
 		links := s.jsonValues(s.run("link list -o json"))
-		s.end("gate", syscall.SIGKILL)
-		line := s.end("attestor", syscall.SIGKILL)
+		s.stopServer("gate", syscall.SIGKILL)
+		line := s.stopServer("attestor", syscall.SIGKILL)
 
-		s.dcann = s.today
+		s.dcann = s.current
 		s.start("gate", "%s", g.gate)
 		s.start("attestor", "%s", line)
 		s.awaitText(g.readyz, "")
 		s.awaitText("http://"+address+"/readyz", "")
-		s.keeps("links", links, s.jsonValues(s.run("link list -o json")))
+		s.expectPreserved("links", links, s.jsonValues(s.run("link list -o json")))
 
 		ask := s.run("request --key shop-sign.pem --purpose DeliveryOfGoods --link mobile:phone_number --life P1D "+
 			"--redirect-uri https://shop.example/back %s", g.shop)
 		back := s.run("grant approve --yes %s", ask)
-		for _, s.dcann = range []string{s.old, s.today} {
-			s.prints(`"phone_number"`, "fetch grant -o json --key shop-sign.pem %s %s", ask, back)
+		for _, s.dcann = range []string{s.old, s.current} {
+			s.expectOutput(`"phone_number"`, "fetch grant -o json --key shop-sign.pem %s %s", ask, back)
 		}
 
 		err := s.getLink("alice", fmt.Sprintf("--wallet bob --provider %s %s", g.vault, attestor))
@@ -99,7 +99,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 }
 
 func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
+	forLastRelease(t, func(t *testing.T, s *site) {
 		s.startGate()
 		domain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			http.ServeFile(w, r, s.path("dcann-offers"))
@@ -124,17 +124,17 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 		s.start("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
 		s.awaitText("http://"+localhost(host)+"/v1/offers", company)
 		back := s.run("offer accept --yes bike@%s", localhost(address))
-		line := s.end("host", syscall.SIGKILL)
+		line := s.stopServer("host", syscall.SIGKILL)
 
-		s.dcann = s.today
+		s.dcann = s.current
 		s.start("host", "%s", line)
-		s.keeps("offers", offers, s.jsonValues(s.run("offer list -o json")))
-		s.keeps("wishes", wishes, s.jsonValues(s.run("wish list -o json")))
+		s.expectPreserved("offers", offers, s.jsonValues(s.run("offer list -o json")))
+		s.expectPreserved("wishes", wishes, s.jsonValues(s.run("wish list -o json")))
 		s.awaitText("http://"+localhost(host)+"/v1/offers", company)
-		s.prints("bike@", "offer find")
+		s.expectOutput("bike@", "offer find")
 		s.save("offer.grant", s.run("offer take --key sign.pem %s", back))
-		s.prints("the file kept", "fetch get --key sign.pem offer.grant kept")
-		s.prints("0.50 EUR", "owed")
+		s.expectOutput("the file kept", "fetch get --key sign.pem offer.grant kept")
+		s.expectOutput("0.50 EUR", "owed")
 		s.run("offer renew --key sign.pem")
 	})
 }
@@ -157,8 +157,8 @@ func (s *site) awaitMember() {
 }
 
 func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
-		testkit.AvoidMonthEnd(5 * patience) // a new quarter would allow a second table
+	forLastRelease(t, func(t *testing.T, s *site) {
+		testkit.AvoidMonthEnd(5 * stepTimeout) // a new quarter would allow a second table
 		s.startGate()
 		address := s.addressOn("127.0.0.1")
 		club := s.newCompany(address, "--role recipient --use NonCommercialResearch:AgeRange+FinancialStatus")
@@ -171,7 +171,7 @@ func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
 		}
 
 		kill := func(copyTo string) {
-			s.end("coalition", syscall.SIGKILL)
+			s.stopServer("coalition", syscall.SIGKILL)
 			s.must(os.Remove(s.path("club/admin.sock")))
 			s.must(os.CopyFS(s.path(copyTo), os.DirFS(s.path("club"))))
 		}
@@ -188,17 +188,17 @@ func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
 		kill("marker")
 		s.must(os.Remove(s.path("marker/coalition.db")))
 
-		s.dcann = s.today
+		s.dcann = s.current
 		serve("club")
-		s.keeps("the table", table, s.awaitText(tables, ""))
-		s.prints("Savings", "compare show %s", club)
-		s.end("coalition", syscall.SIGTERM)
+		s.expectPreserved("the table", table, s.awaitText(tables, ""))
+		s.expectOutput("Savings", "compare show %s", club)
+		s.stopServer("coalition", syscall.SIGTERM)
 
 		serve("marker") // the file `published` alone must prevent a second table
-		s.refuses("a period has only one", "coalition publish --data marker --yes")
-		s.end("coalition", syscall.SIGTERM)
+		s.expectFailure("a period has only one", "coalition publish --data marker --yes")
+		s.stopServer("coalition", syscall.SIGTERM)
 
 		serve("unpublished")
-		s.prints(`"counted": 1`, "coalition publish --data unpublished --yes -o json")
+		s.expectOutput(`"counted": 1`, "coalition publish --data unpublished --yes -o json")
 	})
 }

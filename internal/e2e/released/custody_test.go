@@ -32,20 +32,20 @@ func (s *site) secondVault() (id string) {
 }
 
 func TestMoveFromAndToAReleasedGate(t *testing.T) {
-	with(t, func(_ *testing.T, s *site) {
+	forReleases(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
-		s.dcann = s.today
+		s.dcann = s.current
 		next := s.secondVault()
 		for i, to := range []string{next, g.vault} {
-			s.dcann = s.today
+			s.dcann = s.current
 			s.run("strand move purchases --to %s --yes", to)
 			s.save("more", fmt.Sprint("after move ", i))
 			s.run("vault put purchases more")
-			for _, s.dcann = range []string{s.old, s.today} {
-				s.prints("the file kept", "vault get purchases/kept")
-				s.prints(fmt.Sprint("after move ", i), "fetch get --key shop-sign.pem second.grant more")
-				s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
+			for _, s.dcann = range []string{s.old, s.current} {
+				s.expectOutput("the file kept", "vault get purchases/kept")
+				s.expectOutput(fmt.Sprint("after move ", i), "fetch get --key shop-sign.pem second.grant more")
+				s.expectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
 			}
 		}
 	}, digestless, last)
@@ -53,21 +53,21 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 
 // The gate's store is rolled back, but the release's journal is not. The current gate must replay that journal.
 func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
+	forLastRelease(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		for _, name := range []string{"a%20b", "damaged", "late"} {
 			s.save(name, "the file "+name)
 			s.run("vault put purchases %s", name)
 		}
 
-		s.end("gate", syscall.SIGTERM)
+		s.stopServer("gate", syscall.SIGTERM)
 		s.must(os.CopyFS(s.path("snapshot"), os.DirFS(s.path("gate"))))
 		s.start("gate", "%s", g.gate)
 		s.awaitText(g.readyz, "")
 		s.run("grant revoke %s", g.revocable)
 		s.run("vault rm purchases/late")
 
-		s.end("gate", syscall.SIGTERM)
+		s.stopServer("gate", syscall.SIGTERM)
 		s.must(os.RemoveAll(s.path("gate")))
 		s.must(os.Rename(s.path("snapshot"), s.path("gate")))
 
@@ -79,31 +79,31 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 			return err
 		}))
 
-		s.dcann = s.today
+		s.dcann = s.current
 		s.start("gate", "%s", g.gate)
 		s.awaitText(g.readyz, "")
-		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept") // before the wallet can repeat the revocation
-		s.prints("the file a%20b", "vault get %s", "purchases/a%20b")
-		s.refuses("damaged: ", "vault get purchases/damaged")
+		s.expectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept") // before the wallet can repeat the revocation
+		s.expectOutput("the file a%20b", "vault get %s", "purchases/a%20b")
+		s.expectFailure("damaged: ", "vault get purchases/damaged")
 		if listed := s.run("vault ls purchases"); strings.Contains(listed, "late") {
 			t.Errorf("the deleted file is back:\n%s", listed)
 		}
-		s.goesOnGranting()
+		s.expectGateWorks()
 	})
 }
 
 // The release's move stops after the freeze, since its registry is down. Today's programs finish it on another device.
 func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
+	forLastRelease(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		next := s.secondVault()
 		s.run("grant revoke %s", g.revocable)
 		s.run("wallet recover --wallet phone --keep-keys --undo none sheet.txt")
-		s.refuses("", "strand move purchases --to %s --yes --retry 0 --registry %s", next, s.withoutWrites())
+		s.expectFailure("", "strand move purchases --to %s --yes --retry 0 --registry %s", next, s.withoutWrites())
 
-		s.dcann = s.today
-		s.start("gate", "%s", s.end("gate", syscall.SIGTERM))
-		s.start("next", "%s", s.end("next", syscall.SIGTERM))
+		s.dcann = s.current
+		s.start("gate", "%s", s.stopServer("gate", syscall.SIGTERM))
+		s.start("next", "%s", s.stopServer("next", syscall.SIGTERM))
 		s.await(func() error {
 			listed, err := s.try("strand move --wallet phone --list")
 			if err == nil && !strings.Contains(listed, "purchases") {
@@ -113,8 +113,8 @@ func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
 		})
 
 		s.run("strand move --wallet phone purchases --to %s --yes", next)
-		s.end("gate", syscall.SIGTERM)
-		s.prints("the file kept", "vault get --wallet phone purchases/kept")
+		s.stopServer("gate", syscall.SIGTERM)
+		s.expectOutput("the file kept", "vault get --wallet phone purchases/kept")
 	})
 }
 

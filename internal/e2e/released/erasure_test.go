@@ -18,8 +18,8 @@ import (
 
 func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 	t.Parallel()
-	s := siteOf(t, released.All()[position("a74ec59")]) // the last with the hourly scrub
-	urls := s.found("xa", 3)
+	s := siteOf(t, released.All()[releaseIndex("a74ec59")]) // the last with the hourly scrub
+	urls := s.initCluster("xa", 3)
 	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
 	s.env = append(s.env, "DCANN_REGISTRY="+urls[0])
 	for _, node := range nodes {
@@ -28,7 +28,7 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 
 	s.awaitHealthy(urls)
 	restart := func(node string) {
-		s.end(node, syscall.SIGTERM)
+		s.stopServer(node, syscall.SIGTERM)
 		s.serve(node)
 		s.awaitHealthy(urls)
 	}
@@ -52,7 +52,7 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 		}
 	}
 
-	s.dcann = s.today
+	s.dcann = s.current
 	s.env = append(s.env, "DCANN_SCRUB_EVERY=5s")
 	for _, node := range nodes {
 		restart(node)

@@ -19,7 +19,7 @@ type network struct {
 // startNetwork starts the servers of a network, and directs all commands to xa.
 func (s *site) startNetwork() network {
 	s.t.Helper()
-	n := network{xa: s.found("xa", 1)[0], xb: s.found("xb", 1)[0], cosigners: map[string]string{}}
+	n := network{xa: s.initCluster("xa", 1)[0], xb: s.initCluster("xb", 1)[0], cosigners: map[string]string{}}
 	s.newKeys("anna", "ben", "online")
 	entries, lines := map[string]string{}, map[string]string{}
 	for name, command := range map[string]string{"xa": "witness", "xb": "witness", "auditor": "audit"} {
@@ -67,7 +67,7 @@ func (s *site) startNetwork() network {
 // Today's servers start while the registries and the keeper of the zone are down. So whatever they answer then
 // comes from the files of the release.
 func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
+	forLastRelease(t, func(t *testing.T, s *site) {
 		n := s.startNetwork()
 		vault := s.newVault()
 		shop := s.newShop()
@@ -92,53 +92,53 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		// Stop the release's servers, and record what they last answered.
 		lines, cosigned := map[string]string{}, map[string]string{}
 		for _, name := range []string{"xa/n1", "xb/n1", "keeper"} {
-			lines[name] = s.end(name, syscall.SIGKILL)
+			lines[name] = s.stopServer(name, syscall.SIGKILL)
 		}
 
 		for name, url := range n.cosigners {
 			cosigned[name] = s.awaitText(url, "cosigned up to size")
-			lines[name] = s.end(name, syscall.SIGKILL)
+			lines[name] = s.stopServer(name, syscall.SIGKILL)
 		}
 
 		resolved := map[string]any{}
 		for _, path := range cached {
 			resolved[path] = s.jsonValues(s.awaitText(n.resolver+path, `"stale":true`))
 		}
-		lines["resolver"] = s.end("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
+		lines["resolver"] = s.stopServer("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
 
-		s.dcann = s.today
+		s.dcann = s.current
 		s.start("resolver", "%s", lines["resolver"])
 		for path, before := range resolved {
-			s.keeps("the resolver: "+path, before, s.jsonValues(s.awaitText(n.resolver+path, "")))
+			s.expectPreserved("the resolver: "+path, before, s.jsonValues(s.awaitText(n.resolver+path, "")))
 		}
 
 		s.awaitText(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
 		for name, url := range n.cosigners {
 			s.start(name, "%s", lines[name])
-			s.keepsSizes(name, cosigned[name], s.awaitText(url, "cosigned up to size"))
+			s.expectSizesPreserved(name, cosigned[name], s.awaitText(url, "cosigned up to size"))
 		}
 
 		// With everything running again, the zone and the passport can still be changed.
 		for _, name := range []string{"keeper", "xa/n1", "xb/n1"} {
 			s.start(name, "%s", lines[name])
 		}
-		s.keeps("the passport that moved:", atHome, s.jsonValues(s.awaitText(n.xa+record+"?consistency=linearizable", "")))
+		s.expectPreserved("the passport that moved:", atHome, s.jsonValues(s.awaitText(n.xa+record+"?consistency=linearizable", "")))
 		s.raiseLevel()
 		s.run("zone sign --dir zone --zone-root zone/1.root.json --key ben.pem second.json")
 		s.run("zone publish --dir zone --key online.pem second.json")
 		s.awaitText(n.xa+"/metrics", `dcann_zone_version{role="targets"} 2`)
 		head := s.run("passport rotate --key bob.pem --rotation next.pem %s", bob)
 		s.awaitText(n.resolver+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor
-		for _, s.dcann = range []string{s.today, s.old} {
-			s.prints(head, "resolve %s", bob)
+		for _, s.dcann = range []string{s.current, s.old} {
+			s.expectOutput(head, "resolve %s", bob)
 		}
 	})
 }
 
 var cosignedLine = regexp.MustCompile(`(?m)^(\S+): cosigned up to size (\d+)$`)
 
-// keepsSizes compares the front pages of a cosigner before a kill and after it. It may have cosigned once more in between.
-func (s *site) keepsSizes(name, before, after string) {
+// expectSizesPreserved compares the front pages of a cosigner before a kill and after it. It may have cosigned once more in between.
+func (s *site) expectSizesPreserved(name, before, after string) {
 	s.t.Helper()
 	for log, size := range sizes(before) {
 		if is := sizes(after)[log]; size == 0 || is < size {

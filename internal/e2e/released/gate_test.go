@@ -26,7 +26,7 @@ func (s *site) startGate(flags ...string) (g grants) {
 	s.t.Helper()
 	s.oneNode()
 	s.save("trust.txt", s.run("trust"))
-	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
+	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+stepTimeout.String())
 
 	s.newKeys("vault", "vault-sign")
 	address := s.addressOn("127.0.0.1")
@@ -58,57 +58,57 @@ func (s *site) startGate(flags ...string) (g grants) {
 		link := s.run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, g.shop)
 		back := s.run("grant approve --yes %s", link)
 		s.save(file, s.run("fetch grant --key shop-sign.pem %s %s", link, back))
-		s.prints("the file kept", "fetch get --key shop-sign.pem %s kept", file)
+		s.expectOutput("the file kept", "fetch get --key shop-sign.pem %s kept", file)
 		_, g.revocable, _ = strings.Cut(back, "grant=")
 		g.revocable, _, _ = strings.Cut(g.revocable, "&")
 	}
 	return g
 }
 
-// goesOnGranting checks the files, that the first grant is revoked and the second lives, and that new receipts are written.
-func (s *site) goesOnGranting() {
+// expectGateWorks checks the files, that the first grant is revoked and the second lives, and that new receipts are written.
+func (s *site) expectGateWorks() {
 	s.t.Helper()
-	s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
-	s.prints("the file kept", "fetch get --key shop-sign.pem second.grant kept")
+	s.expectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
+	s.expectOutput("the file kept", "fetch get --key shop-sign.pem second.grant kept")
 	s.run("vault undelete purchases")
-	s.prints("the file deleted", "vault get purchases/deleted")
+	s.expectOutput("the file deleted", "vault get purchases/deleted")
 	s.run("grant revoke Shop")
-	s.refuses("revoked", "fetch get --key shop-sign.pem second.grant kept")
-	s.prints("revoked", "receipts")
+	s.expectFailure("revoked", "fetch get --key shop-sign.pem second.grant kept")
+	s.expectOutput("revoked", "receipts")
 }
 
 func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
-	withLast(t, func(_ *testing.T, s *site) {
+	forLastRelease(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
 		receipts := s.jsonValues(s.run("receipts -o json"))
 		listed := s.jsonValues(s.run("grant list --all -o json"))
-		s.end("gate", syscall.SIGKILL)
+		s.stopServer("gate", syscall.SIGKILL)
 
-		s.dcann = s.today
+		s.dcann = s.current
 		s.start("gate", "%s", g.gate)
 		s.awaitText(g.readyz, "")
-		for _, s.dcann = range []string{s.old, s.today} {
-			s.keeps("receipts", receipts, s.jsonValues(s.run("receipts -o json")))
-			s.keeps("grants", listed, s.jsonValues(s.run("grant list --all -o json")))
-			s.prints("the file kept", "fetch get --key shop-sign.pem second.grant kept")
+		for _, s.dcann = range []string{s.old, s.current} {
+			s.expectPreserved("receipts", receipts, s.jsonValues(s.run("receipts -o json")))
+			s.expectPreserved("grants", listed, s.jsonValues(s.run("grant list --all -o json")))
+			s.expectOutput("the file kept", "fetch get --key shop-sign.pem second.grant kept")
 		}
 
-		s.goesOnGranting()
+		s.expectGateWorks()
 		s.run("wallet recover --wallet another --yes sheet.txt")
-		s.prints("the file kept", "vault get --wallet another purchases/kept")
+		s.expectOutput("the file kept", "vault get --wallet another purchases/kept")
 	})
 }
 
 func TestReleasedGateBackupRestores(t *testing.T) {
-	withLast(t, func(_ *testing.T, s *site) {
+	forLastRelease(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("gate backup --data gate --to gate.backup")
 		s.run("grant revoke %s", g.revocable)
-		s.end("gate", syscall.SIGKILL)
+		s.stopServer("gate", syscall.SIGKILL)
 		s.must(os.RemoveAll(s.path("gate")))
 
-		s.dcann = s.today
+		s.dcann = s.current
 		s.run("gate restore --data gate --revocations revocations gate.backup")
 		s.start("gate", "%s", g.gate)
 		s.awaitText(g.readyz, "")
@@ -116,6 +116,6 @@ func TestReleasedGateBackupRestores(t *testing.T) {
 			_, err := s.try("vault ls purchases")
 			return err
 		}) // the gate refuses logins within the second of the restore
-		s.goesOnGranting()
+		s.expectGateWorks()
 	})
 }

@@ -77,11 +77,11 @@ func nextRelease(t *testing.T) (program string) {
 	return program
 }
 
-// newcomerWith returns the create of a passport with one more member in its record.
-func newcomerWith(t *testing.T, member string) []byte {
+// newCreateOpWith returns the create of a passport with one more member in its record.
+func newCreateOpWith(t *testing.T, member string) []byte {
 	t.Helper()
 	key := testkit.Key()
-	op, err := newcomer(key)
+	op, err := newCreateOp(key)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func newcomerWith(t *testing.T, member string) []byte {
 // submit sends an operation to one node. It retries only while the registry cannot take it.
 func (s *site) submit(url string, op []byte) error {
 	s.t.Helper()
-	c, err := client.New(url, client.Options{Retry: patience})
+	c, err := client.New(url, client.Options{Retry: stepTimeout})
 	s.must(err)
 	defer c.Close()
 	_, err = c.Submit(s.t.Context(), op)
@@ -110,7 +110,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	t.Parallel()
 	next := nextRelease(t) // takes long, so no nodes wait for it
 	s := newSite(t)
-	urls := s.found("xa", 3)
+	urls := s.initCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
 		s.serve(node) // founders of one release begin at its level
 	}
@@ -118,14 +118,14 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	s.awaitHealthy(urls)
 	s.dcann = next
 	for _, node := range []string{"xa/n1", "xa/n2"} {
-		s.end(node, syscall.SIGTERM)
+		s.stopServer(node, syscall.SIGTERM)
 		s.serve(node)
 		s.awaitHealthy(urls)
 	}
-	s.await(func() error { return s.lead("n1") })
+	s.await(func() error { return s.ensureLeader("n1") })
 
 	// A field that is tied to the next level is refused by every node.
-	motto := newcomerWith(t, "Motto")
+	motto := newCreateOpWith(t, "Motto")
 	tests := []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at level %d and the feature needs level %d",
 			state.MaxLevel, state.MaxLevel+1),
@@ -133,16 +133,16 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 		"unknown member",
 	}
 
-	for i, says := range tests {
-		if err := s.submit(urls[i], motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), says) {
-			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, says)
+	for i, want := range tests {
+		if err := s.submit(urls[i], motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), want) {
+			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, want)
 		}
 	}
 	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
 
 	// A field that is not tied to it gets into the log. The old node must exit rather than diverge.
-	s.must(s.submit(urls[1], newcomerWith(t, "Forgotten")))
-	stops := func() {
+	s.must(s.submit(urls[1], newCreateOpWith(t, "Forgotten")))
+	expectN3Exits := func() {
 		t.Helper()
 		n3 := s.running["xa/n3"]
 		delete(s.running, "xa/n3")
@@ -153,12 +153,12 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 		}
 	}
 
-	stops()
+	expectN3Exits()
 	w := s.startWriter(urls[:2])
-	w.more()
-	s.dcann = s.today
+	w.awaitMoreWrites()
+	s.dcann = s.current
 	s.serve("xa/n3")
-	stops() // it cannot get past that entry
+	expectN3Exits() // it cannot get past that entry
 
 	// After its upgrade, n3 catches up.
 	s.dcann = next

@@ -24,27 +24,27 @@ import (
 )
 
 func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
-	with(t, func(t *testing.T, s *site) {
-		s.dcann = s.today
+	forReleases(t, func(t *testing.T, s *site) {
+		s.dcann = s.current
 		url := s.oneNode()
 		s.dcann = s.old
 		r := s.fill(func() {})
-		s.prints("recover", "watch --until-now %s", r.alice)
-		s.prints("DataVault", "resolve --document %s", r.alice)
-		s.prints("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
-		s.prints("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
-		if s.since("2f6334b") {
+		s.expectOutput("recover", "watch --until-now %s", r.alice)
+		s.expectOutput("DataVault", "resolve --document %s", r.alice)
+		s.expectOutput("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
+		s.expectOutput("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
+		if s.releaseAtLeast("2f6334b") {
 			s.save("trust.txt", s.run("trust"))
-			s.prints("proved", "resolve --trust trust.txt %s", r.alice)
+			s.expectOutput("proved", "resolve --trust trust.txt %s", r.alice)
 			s.run("audit --trust trust.txt --data auditor --once %s", url)
 		}
-		s.goesOn(r)
+		s.expectRegistryWorks(r)
 	}, first, last)
 }
 
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
-	with(t, func(t *testing.T, s *site) {
-		urls := s.found("xa", 3)
+	forReleases(t, func(t *testing.T, s *site) {
+		urls := s.initCluster("xa", 3)
 		nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
 		s.env = append(s.env, "DCANN_REGISTRY="+urls[0])
 		for _, node := range nodes {
@@ -55,38 +55,38 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 		r := s.fill(func() {})
 		answers := s.answers(urls[0], r)
 		w := s.startWriter(urls)
-		w.more()
+		w.awaitMoreWrites()
 
-		s.dcann = s.today
+		s.dcann = s.current
 		for i, node := range nodes {
-			s.end(node, syscall.SIGTERM)
+			s.stopServer(node, syscall.SIGTERM)
 			s.serve(node)
 			s.awaitHealthy(urls)
-			w.more()
+			w.awaitMoreWrites()
 			if i == 0 { // today's release leads released nodes, whichever led before
-				s.await(func() error { return s.lead("n1") })
-				w.more()
+				s.await(func() error { return s.ensureLeader("n1") })
+				w.awaitMoreWrites()
 			}
 			s.run("cluster check --admin unix:xa/n1/data/admin.sock")
 		}
 
-		for _, program := range []string{s.old, s.today} { // until the level rises, a node can go back
+		for _, program := range []string{s.old, s.current} { // until the level rises, a node can go back
 			s.dcann = program
-			s.end("xa/n3", syscall.SIGTERM)
+			s.stopServer("xa/n3", syscall.SIGTERM)
 			s.serve("xa/n3")
-			s.dcann = s.today
+			s.dcann = s.current
 			s.awaitHealthy(urls)
-			w.more()
+			w.awaitMoreWrites()
 		}
 
 		s.raiseLevel()
-		w.more()
+		w.awaitMoreWrites()
 		ids := w.stop()
 		for _, url := range urls {
-			s.keeps(url, answers, s.answers(url, r))
+			s.expectPreserved(url, answers, s.answers(url, r))
 			s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
 		}
-		s.goesOn(r)
+		s.expectRegistryWorks(r)
 	}, first, last)
 }
 
@@ -110,8 +110,8 @@ func (s *site) awaitHealthy(urls []string) {
 	})
 }
 
-// lead returns nil if the node leads. Otherwise it asks for that.
-func (s *site) lead(name string) error {
+// ensureLeader returns nil if the node leads. Otherwise it asks for that.
+func (s *site) ensureLeader(name string) error {
 	if o, err := s.overview(); err != nil || o.Leader == name {
 		return err
 	}
@@ -141,7 +141,7 @@ type writer struct {
 func (s *site) startWriter(urls []string) *writer {
 	var clients []*client.Client
 	for i := range urls {
-		c, err := client.New(strings.Join(slices.Concat(urls[i:], urls[:i]), ","), client.Options{Retry: patience})
+		c, err := client.New(strings.Join(slices.Concat(urls[i:], urls[:i]), ","), client.Options{Retry: stepTimeout})
 		s.must(err)
 		s.t.Cleanup(c.Close)
 		clients = append(clients, c)
@@ -180,8 +180,8 @@ func (s *site) startWriter(urls []string) *writer {
 	return w
 }
 
-// more waits until each node was given further writes, and these are acknowledged.
-func (w *writer) more() {
+// awaitMoreWrites waits until each node was given further writes, and these are acknowledged.
+func (w *writer) awaitMoreWrites() {
 	w.s.t.Helper()
 	want := w.acknowledged.Load() + 10
 	w.s.await(func() error {
@@ -192,14 +192,14 @@ func (w *writer) more() {
 	})
 }
 
-// newcomer returns the create of a passport in xa.
-func newcomer(key jws.PrivateKey) (*registry.Operation, error) {
+// newCreateOp returns the create of a passport in xa.
+func newCreateOp(key jws.PrivateKey) (*registry.Operation, error) {
 	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 	return registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(key)
 }
 
 func create(ctx context.Context, c *client.Client) (registry.ID, error) {
-	op, err := newcomer(testkit.Key())
+	op, err := newCreateOp(testkit.Key())
 	if err != nil {
 		return "", err
 	}

@@ -22,7 +22,7 @@ const siteMark = "/SITE"
 // pack kills the site's servers, and writes its notes and then its files to an archive.
 func (s *site) pack(file string) {
 	for name := range s.running {
-		s.notes.Texts["start "+name] = s.end(name, syscall.SIGKILL)
+		s.notes.Texts["start "+name] = s.stopServer(name, syscall.SIGKILL)
 	}
 	var packed bytes.Buffer
 	z, err := zstd.NewWriter(&packed, zstd.WithEncoderLevel(zstd.SpeedBetterCompression))

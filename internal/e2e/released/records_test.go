@@ -11,12 +11,12 @@ import (
 	"syscall"
 )
 
-// found writes the settings of a registry into a directory named as its country, and returns the URLs of its
+// initCluster writes the settings of a registry into a directory named as its country, and returns the URLs of its
 // nodes n1, n2 and so on. The recovery window is a second, so that passports can be erased and moved.
-func (s *site) found(country string, nodes int) (urls []string) {
+func (s *site) initCluster(country string, nodes int) (urls []string) {
 	s.t.Helper()
 	line := fmt.Sprintf("cluster init --dir %s --country %[1]s --recovery-window 1s", country)
-	if s.since("2f6334b") {
+	if s.releaseAtLeast("2f6334b") {
 		line += " --log-host " + country + ".example"
 	}
 
@@ -40,7 +40,7 @@ func (s *site) serve(node string) {
 // oneNode founds the country xa, starts its only node, and directs all commands to it.
 func (s *site) oneNode() (url string) {
 	s.t.Helper()
-	url = s.found("xa", 1)[0]
+	url = s.initCluster("xa", 1)[0]
 	s.env = append(s.env, "DCANN_REGISTRY="+url)
 	s.serve("xa/n1")
 	s.awaitText(url+"/readyz", "")
@@ -50,7 +50,7 @@ func (s *site) oneNode() (url string) {
 // restart ends the node of oneNode, and starts it with the program in use.
 func (s *site) restart(url string, signal syscall.Signal) {
 	s.t.Helper()
-	s.end("xa/n1", signal)
+	s.stopServer("xa/n1", signal)
 	s.serve("xa/n1")
 	s.awaitText(url+"/readyz", "")
 }
@@ -116,7 +116,7 @@ func (s *site) fill(halfway func()) (r records) {
 	s.run("org update --key shop.pem --use ServicePersonalisation:PurchasesAndSpendingHabit --use Marketing:Age %s", r.shop)
 	r.deactivated = s.run("passport create --rotation bob.pem")
 	s.run("passport deactivate --key bob.pem %s", r.deactivated)
-	s.prints("https://new.vault.example/s/1/", "resolve %s", r.alice)
+	s.expectOutput("https://new.vault.example/s/1/", "resolve %s", r.alice)
 	return r
 }
 
@@ -152,16 +152,16 @@ func (s *site) jsonValues(text string) (values []any) {
 	return values
 }
 
-// keeps fails the test unless after has all that before has. An object may have gained members. The JSON-LD
+// expectPreserved fails the test unless after has all that before has. An object may have gained members. The JSON-LD
 // context is left out: it comes from the program, and not from what is stored.
-func (s *site) keeps(path string, before, after any) {
+func (s *site) expectPreserved(path string, before, after any) {
 	s.t.Helper()
 	switch was := before.(type) {
 	case map[string]any:
 		if is, ok := after.(map[string]any); ok {
 			for _, name := range slices.Sorted(maps.Keys(was)) {
 				if name != "@context" {
-					s.keeps(path+" "+name, was[name], is[name])
+					s.expectPreserved(path+" "+name, was[name], is[name])
 				}
 			}
 			return
@@ -169,7 +169,7 @@ func (s *site) keeps(path string, before, after any) {
 	case []any:
 		if is, ok := after.([]any); ok && len(is) == len(was) {
 			for i := range was {
-				s.keeps(fmt.Sprint(path, " ", i), was[i], is[i])
+				s.expectPreserved(fmt.Sprint(path, " ", i), was[i], is[i])
 			}
 			return
 		}
@@ -181,14 +181,14 @@ func (s *site) keeps(path string, before, after any) {
 	s.t.Errorf("%s: got %v, want %v as before", path, after, before)
 }
 
-// goesOn checks that xa is consistent, and that the existing keys can still change the records.
-func (s *site) goesOn(r records) {
+// expectRegistryWorks checks that xa is consistent, and that the existing keys can still change the records.
+func (s *site) expectRegistryWorks(r records) {
 	s.t.Helper()
 	s.run("cluster check --full --admin unix:xa/n1/data/admin.sock")
-	if s.dcann == s.today { // the first releases do not know that member
-		s.prints(`"accreditedUses"`, "resolve -o json %s", r.shop)
+	if s.dcann == s.current { // the first releases do not know that member
+		s.expectOutput(`"accreditedUses"`, "resolve -o json %s", r.shop)
 	}
-	s.prints("(undone)", "passport history %s", r.alice)
+	s.expectOutput("(undone)", "passport history %s", r.alice)
 	s.run("strand remove --key phone.pem --id purchases %s", r.alice)
 	s.run("org status --accreditation-key xa/accreditation.pem --status suspended %s", r.vault)
 }

@@ -43,7 +43,7 @@ func startProduction(t *testing.T) *production {
 	p.run("gate upgrade --config gate.yaml") // a shared store needs it for the connector's grants
 
 	p.storeConnector()
-	line := p.end("connector", syscall.SIGKILL)
+	line := p.stopServer("connector", syscall.SIGKILL)
 	p.must(os.Remove(p.path("connector/data/connector.db")))
 	p.save("connector/connector.yaml", p.read("connector/connector.yaml")+"\nstore: "+p.databases[1])
 
@@ -124,7 +124,7 @@ func (p *production) traced(format string, args ...any) (out string, calls []str
 
 func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 	p := startProduction(t)
-	for _, b := range backedUpServers {
+	for _, b := range backupTargets {
 		if _, calls := p.traced("%s backup --config %s --to last%s", b.command, b.settings, b.command); len(calls) == 0 {
 			t.Fatalf("strace sees no call in the backup of %s", b.name)
 		}
@@ -141,7 +141,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 		"xa/n1":     "passports: 2; organisations: 3",
 	}
 
-	for _, b := range backedUpServers {
+	for _, b := range backupTargets {
 		out, calls := p.traced("%s restore --config %s --rehearse %s last%s", b.command, b.settings, t.TempDir(), b.command)
 		if !strings.Contains(out, "the rehearsal passed, and took") || !strings.Contains(out, findings[b.name]) || len(calls) > 0 {
 			t.Errorf("the rehearsal of %s prints %q, and calls %q, want %q, and no call", b.name, out, calls, findings[b.name])
@@ -162,6 +162,6 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 
 	p.signalAll(syscall.SIGCONT)
 	p.awaitText(p.readyz, "")
-	p.prints("the file later", "vault get purchases/later")
-	p.keeps("customers", p.notes.Shown["customers"], p.customers(p.text("api")))
+	p.expectOutput("the file later", "vault get purchases/later")
+	p.expectPreserved("customers", p.notes.Shown["customers"], p.customers(p.text("api")))
 }

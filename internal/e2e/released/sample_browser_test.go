@@ -17,7 +17,7 @@ import (
 func (s *site) browser(script string, args ...string) {
 	s.t.Helper()
 	tree, err := filepath.Abs("../../..")
-	if s.dcann != s.today {
+	if s.dcann != s.current {
 		tree, err = s.release.Tree(s.t.Context())
 	}
 	s.must(err)

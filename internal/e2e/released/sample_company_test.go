@@ -24,7 +24,7 @@ import (
 // visit sends a form, or GET without one. It follows no redirect, and returns the answer's body and location.
 func (s *site) visit(jar http.CookieJar, address string, form url.Values) (body, location string) {
 	s.t.Helper()
-	c := &http.Client{Jar: jar, Timeout: patience, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	c := &http.Client{Jar: jar, Timeout: stepTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	var res *http.Response
 	var err error
 	if form == nil {
@@ -83,7 +83,7 @@ func (s *site) refuseWebhooks(address string) (next func() []any) {
 		select {
 		case body := <-bodies:
 			return s.jsonValues(body)
-		case <-time.After(patience):
+		case <-time.After(stepTimeout):
 			s.t.Fatal("no webhook comes")
 			return nil
 		}
@@ -135,7 +135,7 @@ func (s *site) customers(api string) []any {
 	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
 	s.must(err)
 	r.Header.Set("Authorization", "Bearer "+s.read("connector/app.secret"))
-	res, err := (&http.Client{Timeout: patience}).Do(r)
+	res, err := (&http.Client{Timeout: stepTimeout}).Do(r)
 	s.must(err)
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)
@@ -151,20 +151,20 @@ func (s *site) openConnector() {
 	webhook := s.refuseWebhooks(s.text("application"))
 	for _, flags := range []string{"", " --data restored"} {
 		s.start("connector", "%s", s.text("start connector")+flags)
-		s.keeps("the webhook"+flags, s.notes.Shown["webhook"], webhook())
+		s.expectPreserved("the webhook"+flags, s.notes.Shown["webhook"], webhook())
 		was := without(s.notes.Shown["customers"], "state")
 		is := s.customers(s.text("api"))
 		if time.Now().Year() > 2027 && !strings.Contains(fmt.Sprint(is), "prm_") { // an ended permission leaves the list
 			without(was, "permissions")
 		}
-		s.keeps("customers"+flags, was, is)
-		s.logsInAsBefore()
-		s.end("connector", syscall.SIGKILL)
+		s.expectPreserved("customers"+flags, was, is)
+		s.expectLoginRequirements()
+		s.stopServer("connector", syscall.SIGKILL)
 	}
 }
 
-// logsInAsBefore checks that the stored application begins a login with what its settings require, and with nothing less.
-func (s *site) logsInAsBefore() {
+// expectLoginRequirements checks that the stored application begins a login with what its settings require, and with nothing less.
+func (s *site) expectLoginRequirements() {
 	s.t.Helper()
 	authorize := "http://" + localhost(s.text("connector address")) + "/authorize?" + url.Values{
 		"client_id":     {"app"},
@@ -176,7 +176,7 @@ func (s *site) logsInAsBefore() {
 
 	tooLittle := "&nonce=2"
 	enough := "&nonce=2&code_challenge_method=S256&code_challenge=" + oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())
-	if s.since("c7dd9ab") { // its init writes "require: nonce"
+	if s.releaseAtLeast("c7dd9ab") { // its init writes "require: nonce"
 		tooLittle = ""
 		enough = "&nonce=2"
 	}
@@ -229,5 +229,5 @@ func (s *site) openDesk() {
 		s.awaitText(s.text("desk link")+"application?id="+s.text(name), "a note on "+name)
 	}
 	s.run("sign --yes --key xa/accreditation.pem --out signed.json decisions.json")
-	s.prints("accredited  Apples", "submit signed.json")
+	s.expectOutput("accredited  Apples", "submit signed.json")
 }

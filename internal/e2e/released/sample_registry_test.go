@@ -26,9 +26,9 @@ func storeRegistry(s *site) {
 	s.notes.Texts["alice"] = r.alice
 	s.notes.Texts["deactivated"] = r.deactivated
 	s.notes.Texts["erased"] = r.erased
-	if s.since("2f6334b") {
+	if s.releaseAtLeast("2f6334b") {
 		s.save("trust.txt", s.run("trust"))
-		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
+		s.env = append(s.env, "DCANN_PROOF_WAIT="+stepTimeout.String())
 		s.run("key new --name strong")
 		s.run("key new --alg ES256 --name daily")
 		dora := s.run("passport create --rotation strong,daily")
@@ -36,10 +36,10 @@ func storeRegistry(s *site) {
 		s.notes.Texts["dora"] = dora
 		s.save("alice.json", s.run("prove %s", r.alice))
 	}
-	if s.since("ff90e8a") {
+	if s.releaseAtLeast("ff90e8a") {
 		s.notes.Texts["erin"] = s.run("wallet init --wallet erin --sheet sheet.txt")
 	}
-	if s.since("51f2c8b") {
+	if s.releaseAtLeast("51f2c8b") {
 		s.env = append(s.env, "DCANN_PASSPHRASE=a few words")
 		s.run("wallet export --wallet erin wallet.age")
 		s.newKeys("sealed", "new")
@@ -49,21 +49,21 @@ func storeRegistry(s *site) {
 		s.run("watch --trust trust.txt --answers --until-now --state watched.db %s", frank)
 		s.notes.Texts["frank"] = frank
 	}
-	if s.since("6aaaf98") {
+	if s.releaseAtLeast("6aaaf98") {
 		s.browser(storeWishes)
 	}
-	if s.since("895a4e1") {
+	if s.releaseAtLeast("895a4e1") {
 		s.browser(storePasskey, url)
 	}
-	if s.since("2f6334b") {
-		s.note("key list")
+	if s.releaseAtLeast("2f6334b") {
+		s.recordOutput("key list")
 	}
 
 	s.notes.Shown["answers"] = s.answers(url, r)
-	s.note("watch --until-now")
+	s.recordOutput("watch --until-now")
 	s.run("backup --admin unix:xa/n1/data/admin.sock --to xa.backup")
 
-	if s.since("a74ec59") {
+	if s.releaseAtLeast("a74ec59") {
 		identity, err := age.GenerateX25519Identity()
 		s.must(err)
 		s.save("backup-key.txt", identity.String())
@@ -81,53 +81,53 @@ func openRegistry(s *site) {
 	url := s.resumeNode("xa")
 	s.env = append(s.env, "DCANN_REGISTRY="+url)
 	answers := s.notes.Shown["answers"]
-	s.keeps("after the start:", answers, s.answers(url, r))
-	s.stillShows("watch --until-now")
+	s.expectPreserved("after the start:", answers, s.answers(url, r))
+	s.expectRecordedOutput("watch --until-now")
 	s.raiseLevel()
 	s.restart(url, syscall.SIGKILL)
-	s.keeps("at the newest level:", answers, s.answers(url, r))
-	s.goesOn(r)
+	s.expectPreserved("at the newest level:", answers, s.answers(url, r))
+	s.expectRegistryWorks(r)
 	s.openWallets()
 
-	s.end("xa/n1", syscall.SIGKILL)
+	s.stopServer("xa/n1", syscall.SIGKILL)
 	s.must(os.RemoveAll(s.path("xa/n1/data")))
 	backup := "xa.backup"
-	if s.since("a74ec59") {
+	if s.releaseAtLeast("a74ec59") {
 		backup = "--identity backup-key.txt xa.backup.age"
 	}
 
 	s.run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
-	s.keeps("after the restore:", answers, s.answers(url, r))
+	s.expectPreserved("after the restore:", answers, s.answers(url, r))
 	s.env = append(s.env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen what the backup lacks
-	s.goesOn(r)
+	s.expectRegistryWorks(r)
 }
 
 // openWallets uses each key, proof, export and recovery sheet that the release has stored.
 func (s *site) openWallets() {
-	if !s.since("2f6334b") {
+	if !s.releaseAtLeast("2f6334b") {
 		return
 	}
-	s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String(), "DCANN_PASSPHRASE=a few words")
+	s.env = append(s.env, "DCANN_PROOF_WAIT="+stepTimeout.String(), "DCANN_PASSPHRASE=a few words")
 	s.run("verify --trust trust.txt --at seal alice.json")
 	s.await(func() error {
 		_, err := s.try("resolve --trust trust.txt %s", s.text("alice"))
 		return err
 	})
 
-	s.stillShows("key list")
+	s.expectRecordedOutput("key list")
 	s.run("passport check %s", s.text("dora"))
 	s.run("strand remove --key daily --id health %s", s.text("dora")) // only the wallet knows a granted strand by its id
-	if s.since("51f2c8b") {
+	if s.releaseAtLeast("51f2c8b") {
 		s.run("sign --key sealed.pem --out signed.txt change.json")
 		s.run("submit signed.txt")
 		frank := s.text("frank")
-		s.prints(frank, "watch --trust trust.txt --answers --until-now --state watched.db %s", frank) // a first answer would be no change
+		s.expectOutput(frank, "watch --trust trust.txt --answers --until-now --state watched.db %s", frank) // a first answer would be no change
 		s.run("wallet import --wallet imported wallet.age")
-		s.prints(s.text("erin"), "passport show --wallet imported")
+		s.expectOutput(s.text("erin"), "passport show --wallet imported")
 		s.run("passport check --wallet imported")
 	}
-	if s.since("ff90e8a") {
+	if s.releaseAtLeast("ff90e8a") {
 		text, err := os.ReadFile(s.path("sheet.txt"))
 		s.must(err)
 		// The browser saves a sheet with other notes: in the holder's language, and with its address.
@@ -135,13 +135,13 @@ func (s *site) openWallets() {
 			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))
 		for _, name := range []string{"sheet", "browser"} {
 			s.run("wallet recover --wallet from-%s --yes %[1]s.txt", name)
-			s.prints(s.text("erin"), "passport show --wallet from-%s", name)
+			s.expectOutput(s.text("erin"), "passport show --wallet from-%s", name)
 		}
 	}
-	if s.since("6aaaf98") {
+	if s.releaseAtLeast("6aaaf98") {
 		s.browser(openWishes)
 	}
-	if s.since("895a4e1") {
+	if s.releaseAtLeast("895a4e1") {
 		s.browser(openPasskey, s.text("xa"))
 	}
 }

@@ -20,10 +20,10 @@ func storeVault(s *site) {
 	s.notes.Texts["vault"] = g.vault
 	s.notes.Texts["shop"] = g.shop
 	s.notes.Texts["gate"] = strings.TrimSuffix(g.readyz, "/dcann/readyz")
-	if s.since("6aaaf98") {
+	if s.releaseAtLeast("6aaaf98") {
 		s.storeBenefits()
 	}
-	if s.since("895a4e1") {
+	if s.releaseAtLeast("895a4e1") {
 		s.storeRecords()
 		s.storeConnector()
 		s.storeDesk()
@@ -31,56 +31,56 @@ func storeVault(s *site) {
 
 	s.run("gate backup --data gate --to gate.backup")
 	s.run("grant revoke %s", g.revocable)
-	s.note("receipts")
-	s.note("grant list --all")
-	if s.since("895a4e1") {
+	s.recordOutput("receipts")
+	s.recordOutput("grant list --all")
+	if s.releaseAtLeast("895a4e1") {
 		s.storeCustomers()
 	}
 }
 
 // openVault checks the stored gate with the current program, and again after a restore from the stored backup.
 func openVault(s *site) {
-	s.env = append(s.env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
+	s.env = append(s.env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+stepTimeout.String())
 	s.run("org update --key vault.pem --endpoint %s/ %s", localhost(s.text("gate")), s.text("vault"))
 	start := func() {
 		s.resume("gate")
 		s.awaitText(s.text("gate")+"/dcann/readyz", "")
 	}
 
-	serves := func() {
+	expectServing := func() {
 		s.await(func() error {
 			_, err := s.try("vault ls purchases")
 			return err
 		}) // the gate refuses logins within the second of a restore
-		s.prints("the file kept", "vault get purchases/kept")
-		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
+		s.expectOutput("the file kept", "vault get purchases/kept")
+		s.expectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
 	}
 
 	start()
-	if s.since("895a4e1") {
+	if s.releaseAtLeast("895a4e1") {
 		s.openCustomers()
 	}
 
-	s.stillShows("receipts")
-	s.stillShows("grant list --all", "status")
-	serves()
-	if s.since("6aaaf98") {
+	s.expectRecordedOutput("receipts")
+	s.expectRecordedOutput("grant list --all", "status")
+	expectServing()
+	if s.releaseAtLeast("6aaaf98") {
 		s.openBenefits()
 	}
-	if s.since("895a4e1") {
+	if s.releaseAtLeast("895a4e1") {
 		s.openRecords()
 		s.openConnector()
 		s.openDesk()
 	}
 
-	s.end("gate", syscall.SIGKILL)
+	s.stopServer("gate", syscall.SIGKILL)
 	s.must(os.RemoveAll(s.path("gate")))
 	s.run("gate restore --data gate --revocations revocations gate.backup")
 	start()
-	serves()
+	expectServing()
 	s.run("wallet recover --wallet another --yes sheet.txt")
-	s.prints("the file kept", "vault get --wallet another purchases/kept")
-	if s.since("895a4e1") {
+	s.expectOutput("the file kept", "vault get --wallet another purchases/kept")
+	if s.releaseAtLeast("895a4e1") {
 		s.openCopy()
 	}
 }
@@ -105,13 +105,13 @@ func (s *site) storeBenefits() {
 		"--oidc-issuer http://%s --oidc-client-id dcann", company, attestor, login)
 	s.awaitText("http://"+attestor+"/readyz", "")
 	s.must(s.getLink("alice", company))
-	s.note("link list")
+	s.recordOutput("link list")
 
 	s.run("offer add --key shop-sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
 		"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri https://shop.example/back %s", s.text("shop"))
 	s.run("wish add bicycle --until 2099-03")
-	s.note("offer list")
-	s.note("wish list")
+	s.recordOutput("offer list")
+	s.recordOutput("wish list")
 
 	s.save("savings.json", savings)
 	s.start("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
@@ -124,9 +124,9 @@ func (s *site) storeBenefits() {
 }
 
 func (s *site) openBenefits() {
-	s.stillShows("link list", "status")
-	s.stillShows("offer list", "status")
-	s.stillShows("wish list")
+	s.expectRecordedOutput("link list", "status")
+	s.expectRecordedOutput("offer list", "status")
+	s.expectRecordedOutput("wish list")
 	s.run("offer renew --key shop-sign.pem")
 
 	for name, id := range map[string]string{"attestor": s.text("attestor"), "coalition": s.text("club")} {
@@ -156,8 +156,8 @@ func (s *site) storeRecords() {
 	s.save("records.grant", s.grantRecords())
 	s.save("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
 	s.run("fetch append --key shop-sign.pem --shape purchase records.grant tea.ndjson")
-	s.prints(`"valid"`, "%s", readRecords)
-	s.note(readRecords)
+	s.expectOutput(`"valid"`, "%s", readRecords)
+	s.recordOutput(readRecords)
 	s.run("vault export copy.zip")
 }
 
@@ -165,14 +165,14 @@ const readRecords = "fetch records --key shop-sign.pem records.grant purchase"
 
 func (s *site) openRecords() {
 	s.save("records.grant", s.grantRecords()) // the stored one expires
-	s.stillShows(readRecords)
+	s.expectRecordedOutput(readRecords)
 }
 
 // openCopy kills the gate, and moves the strand to another vault from the exported copy.
 func (s *site) openCopy() {
-	s.end("gate", syscall.SIGKILL)
+	s.stopServer("gate", syscall.SIGKILL)
 	s.run("strand move purchases --wallet another --to %s --from-copy copy.zip --yes --retry 0", s.secondVault())
-	s.prints("the file kept", "vault get --wallet another purchases/kept")
+	s.expectOutput("the file kept", "vault get --wallet another purchases/kept")
 }
 
 // storeCustomers stops the gate in good order, so that its meter is in the store.
@@ -180,17 +180,17 @@ func (s *site) storeCustomers() {
 	s.run("gate invite --data gate --label Anna --plan plus --quota 1GiB")
 	alice := didPattern.FindString(s.run("passport show"))
 	s.run("gate customer set --data gate --label Alice --plan basic --quota 5GiB %s", alice)
-	s.start("gate", "%s", s.end("gate", syscall.SIGTERM))
+	s.start("gate", "%s", s.stopServer("gate", syscall.SIGTERM))
 	s.awaitText(s.text("gate")+"/dcann/readyz", "")
 	s.notes.Texts["bill"] = "gate customer list --data gate --month " + time.Now().UTC().Format("2006-01")
-	s.note(s.text("bill"))
-	s.note("gate invitation list --data gate")
+	s.recordOutput(s.text("bill"))
+	s.recordOutput("gate invitation list --data gate")
 }
 
 // openCustomers must come before all traffic, which the meter would add within the sample's month.
 func (s *site) openCustomers() {
-	s.stillShows(s.text("bill"), "deletedBytes", "grants")
-	s.stillShows("gate invitation list --data gate", "status")
+	s.expectRecordedOutput(s.text("bill"), "deletedBytes", "grants")
+	s.expectRecordedOutput("gate invitation list --data gate", "status")
 }
 
 var didPattern = regexp.MustCompile(`did:dcann:\w+:\w+`)

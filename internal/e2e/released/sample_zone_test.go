@@ -27,7 +27,7 @@ func storeZone(s *site) {
 	for _, name := range cosigners {
 		s.notes.Texts[name+" cosigned"] = s.awaitText(n.cosigners[name], "cosigned up to size")
 	}
-	s.notes.Texts["start resolver"] = s.end("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
+	s.notes.Texts["start resolver"] = s.stopServer("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
 }
 
 // openZone renews the stored zone with the new addresses. The cosigners start while the registries are down, so their sizes come
@@ -49,18 +49,18 @@ func openZone(s *site) {
 		"DCANN_REGISTRY="+s.text("xa"))
 	for _, name := range cosigners {
 		s.resume(name)
-		s.keepsSizes(name, s.text(name+" cosigned"), s.awaitText(s.text(name+" page"), "cosigned up to size"))
+		s.expectSizesPreserved(name, s.text(name+" cosigned"), s.awaitText(s.text(name+" page"), "cosigned up to size"))
 	}
 
 	s.resume("resolver")
 	s.resumeNode("xb")
 	bob := s.text("bob")
 	record := "/v1/records/" + bob
-	s.keeps("the passport that moved:", s.notes.Shown["bob"], s.jsonValues(s.awaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")))
+	s.expectPreserved("the passport that moved:", s.notes.Shown["bob"], s.jsonValues(s.awaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")))
 
 	s.raiseLevel()
 	head := s.run("passport rotate --key bob.pem --rotation next.pem %s", bob)
 	s.awaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor
-	s.prints(head, "resolve %s", bob)
+	s.expectOutput(head, "resolve %s", bob)
 	s.awaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases cached it without
 }

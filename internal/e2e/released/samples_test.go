@@ -32,12 +32,12 @@ func sample(t *testing.T, name, first string, store, open func(*site)) {
 	t.Parallel()
 	writers := strings.FieldsFunc(*toStore, func(c rune) bool { return c == ',' })
 	for _, name := range writers {
-		if position(name) < 0 {
+		if releaseIndex(name) < 0 {
 			t.Fatalf("-store %s, want one of %s", name, released.All())
 		}
 	}
 
-	for _, r := range released.All()[position(first):] {
+	for _, r := range released.All()[releaseIndex(first):] {
 		if r.String() == "6aaaf98" { // 0c226d3 has the same program
 			continue
 		}
@@ -62,12 +62,14 @@ func sample(t *testing.T, name, first string, store, open func(*site)) {
 	}
 }
 
-func position(release string) int {
+func releaseIndex(release string) int {
 	return slices.IndexFunc(released.All(), func(r released.Release) bool { return r.String() == release })
 }
 
-// since reports whether the site's release is first or a later one.
-func (s *site) since(first string) bool { return position(s.release.String()) >= position(first) }
+// releaseAtLeast reports whether the site's release is first or a later one.
+func (s *site) releaseAtLeast(first string) bool {
+	return releaseIndex(s.release.String()) >= releaseIndex(first)
+}
 
 // text returns a noted text.
 func (s *site) text(name string) string {
@@ -78,19 +80,19 @@ func (s *site) text(name string) string {
 	return s.notes.Texts[name]
 }
 
-// note keeps the JSON that a command prints.
-func (s *site) note(line string) {
+// recordOutput keeps the JSON that a command prints.
+func (s *site) recordOutput(line string) {
 	s.t.Helper()
 	s.notes.Shown[line] = s.jsonValues(s.run("%s -o json", line))
 }
 
-// stillShows checks that a command prints what was noted, but for the members that depend on the date or on an address.
-func (s *site) stillShows(line string, but ...string) {
+// expectRecordedOutput checks that a command prints what was noted, but for the members that depend on the date or on an address.
+func (s *site) expectRecordedOutput(line string, ignored ...string) {
 	s.t.Helper()
 	if s.notes.Shown[line] == nil {
 		s.t.Fatalf("the sample has no note of %q", line)
 	}
-	s.keeps(line, without(s.notes.Shown[line], but...), s.jsonValues(s.run("%s -o json", line)))
+	s.expectPreserved(line, without(s.notes.Shown[line], ignored...), s.jsonValues(s.run("%s -o json", line)))
 }
 
 // without removes the members with these names from a JSON value, at any depth.

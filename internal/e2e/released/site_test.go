@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// patience limits each step. It is long, since the machine may be busy.
-const patience = 2 * time.Minute
+// stepTimeout limits each step. It is long, since the machine may be busy.
+const stepTimeout = 2 * time.Minute
 
 func TestMain(m *testing.M) {
 	defer proc.RemoveBinaries()
@@ -31,25 +31,25 @@ func TestMain(m *testing.M) {
 
 // A site is a directory in which a user types commands, first with a released program and then with today's.
 type site struct {
-	t          *testing.T
-	dir        string // a short path: it holds sockets
-	release    released.Release
-	old, today string // the two programs. A stored sample has no old one
-	dcann      string // the one in use
-	env        []string
-	running    map[string]*process
-	notes      notes
+	t            *testing.T
+	dir          string // a short path: it holds sockets
+	release      released.Release
+	old, current string // the two programs. A stored sample has no old one
+	dcann        string // the one in use
+	env          []string
+	running      map[string]*process
+	notes        notes
 }
 
 // The releases whose programs run beside today's. Of the others, only the samples are opened.
 var (
 	first      = released.All()[0]
-	digestless = released.All()[position("0c226d3")] // the last whose gate has no digests
-	last       = released.All()[position("895a4e1")] // the last whose gate does not mark its responses, and whose nodes do not report health
+	digestless = released.All()[releaseIndex("0c226d3")] // the last whose gate has no digests
+	last       = released.All()[releaseIndex("895a4e1")] // the last whose gate does not mark its responses, and whose nodes do not report health
 )
 
-// with runs test once for each of the releases, at a site of its own.
-func with(t *testing.T, test func(*testing.T, *site), releases ...released.Release) {
+// forReleases runs test once for each of the releases, at a site of its own.
+func forReleases(t *testing.T, test func(*testing.T, *site), releases ...released.Release) {
 	t.Parallel()
 	for _, r := range releases {
 		t.Run(r.String(), func(t *testing.T) {
@@ -59,8 +59,8 @@ func with(t *testing.T, test func(*testing.T, *site), releases ...released.Relea
 	}
 }
 
-// withLast runs test at a site of the last release.
-func withLast(t *testing.T, test func(*testing.T, *site)) { with(t, test, last) }
+// forLastRelease runs test at a site of the last release.
+func forLastRelease(t *testing.T, test func(*testing.T, *site)) { forReleases(t, test, last) }
 
 // siteOf makes an empty site, at which the program of a release is in use.
 func siteOf(t *testing.T, r released.Release) *site {
@@ -75,15 +75,15 @@ func siteOf(t *testing.T, r released.Release) *site {
 
 // newSite makes an empty site, at which today's program is in use.
 func newSite(t *testing.T) *site {
-	s := &site{t: t, today: proc.Binary(t), running: map[string]*process{}}
-	s.dcann = s.today
+	s := &site{t: t, current: proc.Binary(t), running: map[string]*process{}}
+	s.dcann = s.current
 	s.release = last
 	s.notes = notes{Texts: map[string]string{}, Shown: map[string]any{}}
 	var err error
 	s.dir, err = os.MkdirTemp("", "site-")
 	s.must(err)
 	t.Cleanup(func() { s.must(os.RemoveAll(s.dir)) })
-	s.env = []string{"HOME=" + s.dir, "DCANN_RETRY=" + patience.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true"}
+	s.env = []string{"HOME=" + s.dir, "DCANN_RETRY=" + stepTimeout.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true"}
 	return s
 }
 
@@ -111,7 +111,7 @@ func (s *site) command(line string) *exec.Cmd {
 
 // try runs dcann to its end, and returns its standard output. The error has all that it printed.
 func (s *site) try(format string, args ...any) (string, error) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(s.t.Context(), 2*stepTimeout)
 	defer cancel()
 	out, err := proc.Check(ctx, s.command(fmt.Sprintf(format, args...)))
 	return strings.TrimSpace(out), err
@@ -125,16 +125,16 @@ func (s *site) run(format string, args ...any) string {
 	return out
 }
 
-// prints runs a command that must succeed and print want.
-func (s *site) prints(want, format string, args ...any) {
+// expectOutput runs a command that must succeed and print want.
+func (s *site) expectOutput(want, format string, args ...any) {
 	s.t.Helper()
 	if out := s.run(format, args...); !strings.Contains(out, want) {
 		s.t.Errorf("dcann %s printed\n%s\nexpected %q", fmt.Sprintf(format, args...), out, want)
 	}
 }
 
-// refuses runs a command that must fail and give this reason.
-func (s *site) refuses(reason, format string, args ...any) {
+// expectFailure runs a command that must fail and give this reason.
+func (s *site) expectFailure(reason, format string, args ...any) {
 	s.t.Helper()
 	if out, err := s.try(format, args...); err == nil || !strings.Contains(err.Error(), reason) {
 		s.t.Errorf("dcann %s: %v\n%s\nexpected it to fail with %q", fmt.Sprintf(format, args...), err, out, reason)
@@ -154,8 +154,8 @@ func (s *site) start(name, format string, args ...any) {
 	s.running[name] = &process{proc.Start(s.t, s.command(line)), line}
 }
 
-// end sends a signal to a server and waits until it has ended. It returns the line that starts it again.
-func (s *site) end(name string, signal syscall.Signal) (line string) {
+// stopServer sends a signal to a server and waits until it has ended. It returns the line that starts it again.
+func (s *site) stopServer(name string, signal syscall.Signal) (line string) {
 	s.t.Helper()
 	p := s.running[name]
 	delete(s.running, name)
@@ -168,7 +168,7 @@ func (s *site) end(name string, signal syscall.Signal) (line string) {
 // await asks until check returns nil. It gives up at once if a server ends by itself.
 func (s *site) await(check func() error) {
 	s.t.Helper()
-	testkit.Within(s.t, patience, func() error {
+	testkit.Within(s.t, stepTimeout, func() error {
 		err := check()
 		if err == nil {
 			return nil
@@ -198,7 +198,7 @@ func (s *site) awaitText(url, want string) (body string) {
 }
 
 func get(url string) (status int, body string, err error) {
-	res, err := (&http.Client{Timeout: patience}).Get(url)
+	res, err := (&http.Client{Timeout: stepTimeout}).Get(url)
 	if err != nil {
 		return 0, "", err
 	}

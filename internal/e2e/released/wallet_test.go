@@ -17,32 +17,32 @@ import (
 // The registry is rolled back to before a key rotation. A new wallet cannot notice that, but the proofs that the release's wallet
 // has stored must reveal it.
 func TestUpgradedWalletDetectsRollback(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
+	forLastRelease(t, func(t *testing.T, s *site) {
 		node := s.oneNode()
-		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
+		s.env = append(s.env, "DCANN_PROOF_WAIT="+stepTimeout.String())
 		s.newKeys("first", "second")
 		s.save("trust.txt", s.run("trust"))
 		alice := s.run("passport create --rotation first.pem")
 
-		s.end("xa/n1", syscall.SIGTERM)
+		s.stopServer("xa/n1", syscall.SIGTERM)
 		s.must(os.CopyFS(s.path("earlier"), os.DirFS(s.path("xa/n1/data"))))
 		s.serve("xa/n1")
 		s.run("passport rotate --key first.pem --rotation second.pem %s", alice)
 		s.run("resolve --trust trust.txt %s", alice)
-		s.end("xa/n1", syscall.SIGTERM)
+		s.stopServer("xa/n1", syscall.SIGTERM)
 
-		s.dcann = s.today
+		s.dcann = s.current
 		s.start("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB --data earlier")
 		s.awaitText(node+"/readyz", "")
 		s.run("resolve --wallet new-wallet --trust trust.txt %s", alice)
-		s.refuses("2 were proved before", "passport check --retry 0 %s", alice)
-		s.refuses("unverifiable", "resolve --retry 0 --trust trust.txt %s", alice)
+		s.expectFailure("2 were proved before", "passport check --retry 0 %s", alice)
+		s.expectFailure("unverifiable", "resolve --retry 0 --trust trust.txt %s", alice)
 	})
 }
 
 // The registry takes a create, and its answer is lost. Today's program must send the same bytes again.
 func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
-	withLast(t, func(t *testing.T, s *site) {
+	forLastRelease(t, func(t *testing.T, s *site) {
 		node, err := url.Parse(s.oneNode())
 		s.must(err)
 		var answering atomic.Bool
@@ -58,9 +58,9 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 		defer proxy.Close()
 
 		s.newKeys("alice")
-		s.refuses("outbox", "passport create --registry %s --retry 0 --rotation alice.pem", proxy.URL)
+		s.expectFailure("outbox", "passport create --registry %s --retry 0 --rotation alice.pem", proxy.URL)
 
-		s.dcann = s.today
+		s.dcann = s.current
 		answering.Store(true)
 		alice := s.run("passport create --registry %s --rotation alice.pem", proxy.URL)
 		s.run("resolve %s", alice)

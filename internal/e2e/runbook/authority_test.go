@@ -30,15 +30,15 @@ type signer struct {
 // newRoot makes the authority that the nodes are told to trust.
 func newRoot(t *testing.T) *signer {
 	t.Helper()
-	s := &signer{t: t, key: keyOf(t, "ECDSA")}
+	s := &signer{t: t, key: generateKey(t, "ECDSA")}
 	s.cert = s.sign(authorityFor("Example root"), s.key)
 	return s
 }
 
-// below makes an authority whose certificate is signed by s.
-func (s *signer) below(name string) *signer {
+// newIntermediate makes an authority whose certificate is signed by s.
+func (s *signer) newIntermediate(name string) *signer {
 	s.t.Helper()
-	key := keyOf(s.t, "ECDSA")
+	key := generateKey(s.t, "ECDSA")
 	return &signer{t: s.t, cert: s.sign(authorityFor(name), key), key: key}
 }
 
@@ -72,11 +72,11 @@ func (s *signer) sign(template *x509.Certificate, key crypto.Signer) *x509.Certi
 	return cert
 }
 
-// equip writes key.pem with a new key. It also writes cert.pem, with the node's certificate first and then
+// issueNodeCertificate writes key.pem with a new key. It also writes cert.pem, with the node's certificate first and then
 // the certificate of the authority.
-func (s *signer) equip(dir, name, algorithm string) {
+func (s *signer) issueNodeCertificate(dir, name, algorithm string) {
 	s.t.Helper()
-	key := keyOf(s.t, algorithm)
+	key := generateKey(s.t, algorithm)
 	cert := s.sign(&x509.Certificate{
 		Subject:     pkix.Name{CommonName: "A machine of the ministry"},
 		DNSNames:    []string{name, name + ".registry.example"},
@@ -102,7 +102,7 @@ func certificates(certs ...*x509.Certificate) string {
 	return text.String()
 }
 
-func keyOf(t *testing.T, algorithm string) (key crypto.Signer) {
+func generateKey(t *testing.T, algorithm string) (key crypto.Signer) {
 	t.Helper()
 	var err error
 	switch algorithm {
@@ -133,9 +133,9 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// byHand is the settings of one node, as an operator writes them without dcann cluster init. The values are
+// nodeSettings is the settings of one node, as an operator writes them without dcann cluster init. The values are
 // not quoted, the paths are relative, and settings that have a default are left out.
-const byHand = `name: %[1]s
+const nodeSettings = `name: %[1]s
 country: xa
 data: data
 http: 127.0.0.1:740%[2]d
@@ -152,18 +152,18 @@ node-ca: ../root.pem
 // are of different kinds.
 func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newWorkspace(t)
 	root := newRoot(t)
-	issuing := root.below("Example issuing 1")
+	issuing := root.newIntermediate("Example issuing 1")
 	write(t, filepath.Join(d.dir, "D", "root.pem"), certificates(root.cert))
-	d.typed("dcann key new --out accreditation.pem")
-	d.typed("dcann policy new --country xa --key accreditation.pem --out D/policy.jwt")
+	d.mustRun("dcann key new --out accreditation.pem")
+	d.mustRun("dcann policy new --country xa --key accreditation.pem --out D/policy.jwt")
 
 	for i, algorithm := range []string{"ECDSA", "RSA", "Ed25519"} {
 		name := fmt.Sprintf("n%d", i+1)
 		dir := filepath.Join(d.dir, "D", name)
-		issuing.equip(dir, name, algorithm)
-		write(t, filepath.Join(dir, "node.yaml"), d.here(fmt.Sprintf(byHand, name, i+1)))
+		issuing.issueNodeCertificate(dir, name, algorithm)
+		write(t, filepath.Join(dir, "node.yaml"), d.withTestAddresses(fmt.Sprintf(nodeSettings, name, i+1)))
 		d.start("D/" + name + "/node.yaml")
 	}
 
@@ -171,14 +171,14 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	if out := d.statusWithLeader("dcann cluster status --config D/n2/node.yaml"); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("got this status, want a leader and two other voters:\n%s", out)
 	}
-	if out := d.typed("dcann cluster check --config D/n3/node.yaml"); !strings.Contains(out, "equal: hashes of 3 nodes") {
+	if out := d.mustRun("dcann cluster check --config D/n3/node.yaml"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 
-	w := d.write("7401", "7402", "7403")
+	w := d.startWriter("7401", "7402", "7403")
 	// The next certificate comes from another authority below the root. The node takes it up without a
 	// restart.
-	root.below("Example issuing 2").equip(filepath.Join(d.dir, "D", "n1"), "n1", "RSA")
+	root.newIntermediate("Example issuing 2").issueNodeCertificate(filepath.Join(d.dir, "D", "n1"), "n1", "RSA")
 	d.await("n1 takes up its files", func() bool {
 		return strings.Contains(d.nodes["D/n1/node.yaml"].Log(), "node certificate reloaded")
 	})
@@ -186,5 +186,5 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	d.stop("D/n2/node.yaml")
 	d.start("D/n2/node.yaml")
 	d.awaitHealthy("D/n2", 3)
-	d.holds(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "7401", "7402", "7403")
 }

@@ -15,33 +15,33 @@ import (
 // procedureBackup backs up under writes, and restores to a single node and to a new cluster. Nodes are addressed by their ports in
 // the runbook: 7401 is n1.
 func procedureBackup(t *testing.T) {
-	d := grown(t)
-	w := d.write("7401", "7402", "7403")
-	d.holds(w.acknowledged(), "7402")
+	d := newGrownCluster(t)
+	w := d.startWriter("7401", "7402", "7403")
+	d.expectRecords(w.acknowledged(), "7402")
 	before := w.acknowledged()
-	d.holds(before, "7402") // n2 makes the backup; after this read it has everything
-	g := d.open("Backup")
+	d.expectRecords(before, "7402") // n2 makes the backup; after this read it has everything
+	g := d.section("Backup")
 	if out := g.run("dcann backup"); !strings.Contains(out, "verified") {
 		t.Errorf("backup printed %q, want \"verified\"", out)
 	}
 
 	g.all()
 	newest := d.backUpEncrypted("n2")
-	w.more(5)
+	w.awaitMore(5)
 	all := w.end()
 	d.backUpChanges("n2")
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
 	}
 
-	g = d.open("Restoring to a single node")
+	g = d.section("Restoring to a single node")
 	g.run("printf")
-	d.damaged("single.yaml", "S/data")
-	g.upTo("until curl")
+	d.expectDamagedBackupsRefused("single.yaml", "S/data")
+	g.runThrough("until curl")
 	g.end()
-	d.holds(before, "7408")
+	d.expectRecords(before, "7408")
 
-	g = d.open("Restoring a registry").with(newestBackup, newest)
+	g = d.section("Restoring a registry").with(newestBackup, newest)
 	g.left = g.left[1:] // new machines have no old data; procedureClock restores in place
 	restore := g.next("dcann restore")
 	g.next("systemctl start")
@@ -49,28 +49,28 @@ func procedureBackup(t *testing.T) {
 	for _, node := range []string{"E/n1", "E/n2", "E/n3"} {
 		line := strings.Replace(restore, "D/n1", node, 1)
 		g.do(line)
-		d.refused(line, "expected no data")
+		d.expectRefusal(line, "expected no data")
 		d.start(node + "/node.yaml")
 	}
 
 	d.awaitHealthy("E/n1", 3)
-	if out := d.typed("dcann cluster check --config E/n1/node.yaml --full"); !strings.Contains(out, "equal: hashes and all rows of 3 nodes") {
+	if out := d.mustRun("dcann cluster check --config E/n1/node.yaml --full"); !strings.Contains(out, "equal: hashes and all rows of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 	g.end()
-	d.holds(all, "7411", "7412", "7413")
+	d.expectRecords(all, "7411", "7412", "7413")
 
 	// The log of a restored registry does not reach back to its beginning. So a wiped node is sent the whole
 	// state.
 	d.stop("E/n3/node.yaml")
-	d.typed("rm -rf E/n3/data")
+	d.mustRun("rm -rf E/n3/data")
 	d.start("E/n3/node.yaml")
 	d.awaitHealthy("E/n1", 3)
-	d.holds(all, "7413")
-	if d.counted("dcann_raft_states_sent_total", "7411", "7412") == 0 {
+	d.expectRecords(all, "7413")
+	if d.sumMetric("dcann_raft_states_sent_total", "7411", "7412") == 0 {
 		t.Error("no node counted the state that it sent")
 	}
-	if d.counted("dcann_raft_states_installed_total", "7413") == 0 {
+	if d.sumMetric("dcann_raft_states_installed_total", "7413") == 0 {
 		t.Error("n3 did not count the state that it took")
 	}
 }
@@ -81,54 +81,54 @@ const newestBackup = "copies/NEWEST.backup.age"
 const toCopies = " --dir copies --min-free 0 --recipients-file recipient.txt"
 
 // backUpEncrypted makes the key, the directory and the backup that a restore needs. It returns the backup's path.
-func (d *desk) backUpEncrypted(node string) string {
+func (d *workspace) backUpEncrypted(node string) string {
 	d.t.Helper()
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	d.typed("mkdir copies; echo " + identity.String() + " >backup-key.txt; echo " + identity.Recipient().String() + " >recipient.txt")
+	d.mustRun("mkdir copies; echo " + identity.String() + " >backup-key.txt; echo " + identity.Recipient().String() + " >recipient.txt")
 
-	d.typed("dcann backup --config D/" + node + "/node.yaml" + toCopies)
-	return strings.TrimSpace(d.typed("ls copies/*"))
+	d.mustRun("dcann backup --config D/" + node + "/node.yaml" + toCopies)
+	return strings.TrimSpace(d.mustRun("ls copies/*"))
 }
 
-func (d *desk) backUpChanges(node string) {
+func (d *workspace) backUpChanges(node string) {
 	d.t.Helper()
-	d.typed("dcann backup --changes --config D/" + node + "/node.yaml" + toCopies)
+	d.mustRun("dcann backup --changes --config D/" + node + "/node.yaml" + toCopies)
 }
 
 // procedureSurvivor loses all voters. A replica has writes that no file has.
 func procedureSurvivor(t *testing.T) {
-	d := grown(t)
-	d.open("Adding a read replica").all()
+	d := newGrownCluster(t)
+	d.section("Adding a read replica").all()
 	d.backUpEncrypted("n1")
 	d.backUpChanges("n1")
-	ids := d.write("7401").end()
-	d.holds(ids, "7404")
+	ids := d.startWriter("7401").end()
+	d.expectRecords(ids, "7404")
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.kill(name)
 	}
 
-	d.open("Saving a survivor's data").all()
+	d.section("Saving a survivor's data").all()
 	d.stop("D/r1/node.yaml")
-	d.typed("rm -r D/r1")
+	d.mustRun("rm -r D/r1")
 	d.listVotersOffline()
-	d.open("Restoring a registry").with(newestBackup, "survivor.backup").onEach("systemctl start", "n1", "n2", "n3")
+	d.section("Restoring a registry").with(newestBackup, "survivor.backup").onEach("systemctl start", "n1", "n2", "n3")
 	d.awaitHealthy("D/n1", 3)
-	d.holds(ids, "7401", "7402", "7403")
+	d.expectRecords(ids, "7401", "7402", "7403")
 
-	d.open("The board's decision").all()
-	trust := d.typed("dcann trust --registry http://127.0.0.1:7401")
+	d.section("The board's decision").all()
+	trust := d.mustRun("dcann trust --registry http://127.0.0.1:7401")
 	key := regexp.MustCompile(`registry\.example/xa/\d+\+\S+`).FindString(trust)
-	if entry := d.typed("cat xa.json"); key == "" || !strings.Contains(entry, key) {
+	if entry := d.mustRun("cat xa.json"); key == "" || !strings.Contains(entry, key) {
 		t.Errorf("the entry is\n%s\nexpected the new log of\n%s", entry, trust)
 	}
 }
 
-// damaged expects that an archive is refused if it is cut off, extended or altered. The refusal must leave
+// expectDamagedBackupsRefused expects that an archive is refused if it is cut off, extended or altered. The refusal must leave
 // nothing behind.
-func (d *desk) damaged(settings, data string) {
+func (d *workspace) expectDamagedBackupsRefused(settings, data string) {
 	d.t.Helper()
 	whole, err := os.ReadFile(filepath.Join(d.dir, "xa.backup"))
 	if err != nil {

@@ -44,11 +44,11 @@ listen stats
 // TestRollingRestartBehindHAProxy restarts each node under lookups that neither the client nor HAProxy repeats.
 func TestRollingRestartBehindHAProxy(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newWorkspace(t)
 	nodes := d.foundWithDelay("5s")
 
-	ids := d.write("7401").end()
-	d.holds(ids, "7401", "7402", "7403")
+	ids := d.startWriter("7401").end()
+	d.expectRecords(ids, "7401", "7402", "7403")
 	d.startHAProxy()
 
 	var answered atomic.Int64
@@ -58,7 +58,7 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 	defer stop()
 
 	for _, port := range []string{"7400", "7400", "7410", "7410", "7410"} {
-		address := d.here("127.0.0.1:" + port)
+		address := d.withTestAddresses("127.0.0.1:" + port)
 		clients.Go(func() {
 			for ctx.Err() == nil && !t.Failed() {
 				if err := lookUpOnOneConnection(ctx, address, wire.PathRecords+string(ids[0]), &answered); err != nil {
@@ -83,7 +83,7 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 // TestDrainingLeaderHandsOver checks that a leader gives up leading before it closes, and still takes writes.
 func TestDrainingLeaderHandsOver(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newWorkspace(t)
 	d.foundWithDelay("1h")
 	leader := d.awaitHealthy("D/n1", 3).Leader
 
@@ -94,13 +94,13 @@ func TestDrainingLeaderHandsOver(t *testing.T) {
 	})
 
 	port := strings.Replace(leader, "n", "740", 1)
-	d.holds(d.write(port).end(), port)
+	d.expectRecords(d.startWriter(port).end(), port)
 }
 
 // foundWithDelay starts three nodes with this shutdown-delay, and returns the paths of their settings.
-func (d *desk) foundWithDelay(delay string) []string {
+func (d *workspace) foundWithDelay(delay string) []string {
 	d.t.Helper()
-	d.typed("dcann cluster init --dir D --country xa --set shutdown-delay=" + delay + " --node n1=127.0.0.1:7501,127.0.0.1:7401 " +
+	d.mustRun("dcann cluster init --dir D --country xa --set shutdown-delay=" + delay + " --node n1=127.0.0.1:7501,127.0.0.1:7401 " +
 		"--node n2=127.0.0.1:7502,127.0.0.1:7402 --node n3=127.0.0.1:7503,127.0.0.1:7403")
 	nodes := []string{"D/n1/node.yaml", "D/n2/node.yaml", "D/n3/node.yaml"}
 	for _, settings := range nodes {
@@ -110,7 +110,7 @@ func (d *desk) foundWithDelay(delay string) []string {
 	return nodes
 }
 
-func (d *desk) startHAProxy() {
+func (d *workspace) startHAProxy() {
 	d.t.Helper()
 	shipped, err := os.ReadFile("docs/deploy/haproxy.cfg")
 	if err != nil {
@@ -118,7 +118,7 @@ func (d *desk) startHAProxy() {
 	}
 
 	config := strings.Replace(string(shipped), "\ndefaults\n", "\ndefaults\n  retries 0\n", 1) + moreProxies
-	if err := os.WriteFile(filepath.Join(d.dir, "haproxy.cfg"), []byte(d.here(config)), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(d.dir, "haproxy.cfg"), []byte(d.withTestAddresses(config)), 0o600); err != nil {
 		d.t.Fatal(err)
 	}
 	proc.Start(d.t, d.command(testkit.Tool(d.t, "haproxy"), "-db", "-n", "200", "-f", "haproxy.cfg"))
@@ -128,7 +128,7 @@ func (d *desk) startHAProxy() {
 var serverUp = regexp.MustCompile(`(?m)^\w+,n\d,.*,UP,.*L7OK,`)
 
 // awaitBalanced waits until both proxies use all three nodes.
-func (d *desk) awaitBalanced() {
+func (d *workspace) awaitBalanced() {
 	d.t.Helper()
 	d.await("HAProxy uses all nodes", func() bool {
 		res, err := http.Get(d.url("7411") + "/;csv")

@@ -12,26 +12,26 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// thief copies the key of one node, and connects with it to another. answers reports whether that other node
+// connectWithStolenKey copies the key of one node, and connects with it to another. answers reports whether that other node
 // still answers.
-func (d *desk) thief(from, to, address string) (answers func() bool) {
+func (d *workspace) connectWithStolenKey(from, to, address string) (answers func() bool) {
 	d.t.Helper()
-	loot := filepath.Join(d.dir, "loot")
-	d.typed("mkdir loot && cp -p D/" + from + "/*.pem loot")
+	stolenDir := filepath.Join(d.dir, "loot")
+	d.mustRun("mkdir loot && cp -p D/" + from + "/*.pem loot")
 
 	m, err := peer.Open(peer.Config{
 		Name:   from,
 		Listen: "127.0.0.1:0",
-		Cert:   filepath.Join(loot, "cert.pem"),
-		Key:    filepath.Join(loot, "key.pem"),
-		CA:     filepath.Join(loot, "ca.pem"),
+		Cert:   filepath.Join(stolenDir, "cert.pem"),
+		Key:    filepath.Join(stolenDir, "key.pem"),
+		CA:     filepath.Join(stolenDir, "ca.pem"),
 	})
 
 	if err != nil {
 		d.t.Fatal(err)
 	}
 	d.t.Cleanup(func() { _ = m.Close() })
-	client := http.Client{Transport: m.RoundTripper(func(string) (string, bool) { return d.here(address), true })}
+	client := http.Client{Transport: m.RoundTripper(func(string) (string, bool) { return d.withTestAddresses(address), true })}
 	return func() bool {
 		res, err := client.Get("http://" + to + "/")
 		if err != nil {
@@ -45,12 +45,12 @@ func (d *desk) thief(from, to, address string) (answers func() bool) {
 
 // procedureCertificate renews a certificate and then replaces the authority, under writes and without a restart.
 func procedureCertificate(t *testing.T) {
-	d := grown(t)
-	w := d.write("7401", "7402", "7403")
+	d := newGrownCluster(t)
+	w := d.startWriter("7401", "7402", "7403")
 	reloads := map[string]int{}
 
-	// taken waits until nodes have reloaded their changed files, and then for more writes.
-	taken := func(names ...string) {
+	// awaitReload waits until nodes have reloaded their changed files, and then for more writes.
+	awaitReload := func(names ...string) {
 		t.Helper()
 		for _, name := range names {
 			reloads[name]++
@@ -58,44 +58,44 @@ func procedureCertificate(t *testing.T) {
 				return strings.Count(d.nodes["D/"+name+"/node.yaml"].Log(), "node certificate reloaded") >= reloads[name]
 			})
 		}
-		w.more(5)
+		w.awaitMore(5)
 	}
 
-	before := d.typed(`curl -sf http://127.0.0.1:7401/metrics | grep '^dcann_certificate_expiry'`)
-	g := d.open("Renewing a node's certificate")
+	before := d.mustRun(`curl -sf http://127.0.0.1:7401/metrics | grep '^dcann_certificate_expiry'`)
+	g := d.section("Renewing a node's certificate")
 	show := g.left[len(g.left)-1]
 	g.left = g.left[:len(g.left)-1]
 	for len(g.left) > 0 {
 		g.run("")
 	}
 
-	taken("n1")
+	awaitReload("n1")
 	if after := g.do(show); !strings.Contains(after, `{certificate="node"}`) || strings.Contains(after, strings.TrimSpace(before)) {
 		t.Errorf("after the renewal: got the metric %q, want another expiry than %q", after, before)
 	}
 
 	// A stolen key works until the old authority is dropped.
-	answers := d.thief("n2", "n1", "127.0.0.1:7501")
-	heard := func() {
+	answers := d.connectWithStolenKey("n2", "n1", "127.0.0.1:7501")
+	expectStolenKeyWorks := func() {
 		t.Helper()
 		if !answers() {
 			t.Error("the stolen key is refused before its authority was dropped, want it to work until then")
 		}
 	}
 
-	heard()
-	g = d.open("A new authority")
+	expectStolenKeyWorks()
+	g = d.section("A new authority")
 	all := []string{"n1", "n2", "n3"}
-	g.upTo("dcann cluster renew --dir D --add-authority")
-	taken(all...)
+	g.runThrough("dcann cluster renew --dir D --add-authority")
+	awaitReload(all...)
 	d.awaitHealthy("D/n1", 3)
-	heard()
-	g.upTo("dcann cluster renew --dir D")
-	taken(all...)
+	expectStolenKeyWorks()
+	g.runThrough("dcann cluster renew --dir D")
+	awaitReload(all...)
 	d.awaitHealthy("D/n1", 3)
-	heard()
-	g.upTo("dcann cluster renew --dir D --drop-authorities")
-	taken(all...)
+	expectStolenKeyWorks()
+	g.runThrough("dcann cluster renew --dir D --drop-authorities")
+	awaitReload(all...)
 	if answers() {
 		t.Error("a connection that was made with a stolen key is still answered")
 	}
@@ -106,5 +106,5 @@ func procedureCertificate(t *testing.T) {
 	d.stop("D/n3/node.yaml")
 	d.start("D/n3/node.yaml")
 	d.awaitHealthy("D/n1", 3)
-	d.holds(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "7401", "7402", "7403")
 }

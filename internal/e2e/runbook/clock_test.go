@@ -17,11 +17,11 @@ import (
 // and later restores the time before. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's
 // operations are accepted all the time.
 func procedureClock(t *testing.T) {
-	d := newDesk(t, "chaos")
+	d := newWorkspace(t, "chaos")
 	file := filepath.Join(d.dir, "clock")
 	d.env = []string{"DCANN_CHAOS_CLOCK=" + file}
 
-	set := func(seconds string) {
+	setClockOffset := func(seconds string) {
 		t.Helper()
 		if err := os.WriteFile(file, []byte(seconds), 0o600); err != nil {
 			t.Fatal(err)
@@ -30,58 +30,58 @@ func procedureClock(t *testing.T) {
 
 	d.grow()
 	newest := d.backUpEncrypted("n2")
-	w := d.write("7401", "7402", "7403")
+	w := d.startWriter("7401", "7402", "7403")
 	before := w.end()
-	d.holds(before, "7402")
+	d.expectRecords(before, "7402")
 	until := time.Now().Add(time.Second).Format(time.RFC3339)
 
 	// The clocks jump ahead, and the operator confirms the wrong time.
-	set("540")
+	setClockOffset("540")
 	d.awaitUnready("it was set forward, by 9m0s", "7401", "7402", "7403")
-	if told, err := d.told("7401", "dcann_clock_doubted"); told != "1" {
-		t.Errorf("dcann_clock_doubted is %s, %v, want 1", told, err)
+	if got, err := d.metricValue("7401", "dcann_clock_doubted"); got != "1" {
+		t.Errorf("dcann_clock_doubted is %s, %v, want 1", got, err)
 	}
 
-	g := d.open("A wrong clock")
+	g := d.section("A wrong clock")
 	status := g.next("dcann cluster status")
 	d.await("status says that three clocks are doubted", func() bool { return strings.Count(g.do(status), "it was set forward") == 3 })
 	if out := g.run("dcann cluster confirm-clock"); !strings.Contains(out, "on node n1, which takes that to be right from now on") {
 		t.Errorf("confirm-clock does not say what it confirms:\n%s", out)
 	}
 	g.end()
-	wrong := d.write("7401").end()
+	misdated := d.startWriter("7401").end()
 	d.awaitHealthy("D/n1", 3) // the others' clocks agree with the leader's, so they are trusted again
 	d.backUpChanges("n2")
 
 	// The clocks are corrected, so the registry's time is now ahead of them.
-	set("0")
+	setClockOffset("0")
 	d.awaitUnready("it was set back, by 9m0s", "7401", "7402", "7403")
-	g = d.open("Registry time that is ahead")
+	g = d.section("Registry time that is ahead")
 
 	// No retries: the check cannot be complete before the clocks are confirmed.
 	r := d.shell(g.next("dcann cluster check") + " --retry 0s")
-	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(wrong) || !strings.Contains(out, "entries of the journal are dated later") {
-		t.Errorf("check ended with %d, and does not list %d entries that are dated too late:\n%s", r.Code, len(wrong), out)
+	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(misdated) || !strings.Contains(out, "entries of the journal are dated later") {
+		t.Errorf("check ended with %d, and does not list %d entries that are dated too late:\n%s", r.Code, len(misdated), out)
 	}
 
 	// Restore to the moment before the jump.
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
 	}
-	d.refused("dcann restore --config D/n1/node.yaml --identity backup-key.txt "+newest, "list its present voters in the setting 'node'")
+	d.expectRefusal("dcann restore --config D/n1/node.yaml --identity backup-key.txt "+newest, "list its present voters in the setting 'node'")
 	d.listVotersOffline()
-	d.open("Restoring a registry").with(newestBackup, "--until "+until+" "+newest).onEach("systemctl start", "n1", "n2", "n3")
+	d.section("Restoring a registry").with(newestBackup, "--until "+until+" "+newest).onEach("systemctl start", "n1", "n2", "n3")
 	d.awaitHealthy("D/n1", 3)
-	if out := d.typed("dcann cluster check --config D/n1/node.yaml"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
+	if out := d.mustRun("dcann cluster check --config D/n1/node.yaml"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
 		t.Errorf("registry time is still ahead, or the nodes differ:\n%s", out)
 	}
 	g.end()
-	d.holds(before, "7401", "7402", "7403")
-	d.holds(d.write("7401").end(), "7403")
+	d.expectRecords(before, "7401", "7402", "7403")
+	d.expectRecords(d.startWriter("7401").end(), "7403")
 }
 
 // awaitUnready waits until the nodes say that they are not ready, for this reason.
-func (d *desk) awaitUnready(why string, addresses ...string) {
+func (d *workspace) awaitUnready(why string, addresses ...string) {
 	d.t.Helper()
 	for _, a := range addresses {
 		d.await(a+" is not ready, since "+why, func() bool {

@@ -22,14 +22,14 @@ import (
 type listener struct {
 	mu      sync.Mutex
 	events  map[uint64]wire.Event // by position
-	made    map[registry.SubjectKey]bool
+	created map[registry.SubjectKey]bool
 	dropped []error // why it had to connect again
 	done    chan error
 }
 
 // listen follows the events at the given addresses of the guide. It uses the first address as long as that
 // node answers.
-func (d *desk) listen(addresses ...string) *listener {
+func (d *workspace) listen(addresses ...string) *listener {
 	d.t.Helper()
 	var urls []string
 	for _, a := range addresses {
@@ -40,9 +40,9 @@ func (d *desk) listen(addresses ...string) *listener {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	l := &listener{events: map[uint64]wire.Event{}, made: map[registry.SubjectKey]bool{}, done: make(chan error, 1)}
+	l := &listener{events: map[uint64]wire.Event{}, created: map[registry.SubjectKey]bool{}, done: make(chan error, 1)}
 	ctx, stop := context.WithCancel(d.t.Context())
-	go func() { l.done <- c.Events(ctx, client.Follow{Live: true, Disconnected: l.drop}, l.take) }()
+	go func() { l.done <- c.Events(ctx, client.Follow{Live: true, Disconnected: l.onDisconnect}, l.onEvent) }()
 	d.t.Cleanup(func() {
 		stop()
 		if err := <-l.done; !errors.Is(err, context.Canceled) {
@@ -53,13 +53,13 @@ func (d *desk) listen(addresses ...string) *listener {
 	return l
 }
 
-func (l *listener) drop(err error) {
+func (l *listener) onDisconnect(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dropped = append(l.dropped, err)
 }
 
-func (l *listener) take(e wire.Event) error {
+func (l *listener) onEvent(e wire.Event) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if before, ok := l.events[e.Position]; ok {
@@ -67,16 +67,16 @@ func (l *listener) take(e wire.Event) error {
 	}
 	l.events[e.Position] = e
 	if e.Type == registry.EntryCreate.String() {
-		l.made[registry.SubjectKey(e.Subject)] = true
+		l.created[registry.SubjectKey(e.Subject)] = true
 	}
 	return nil
 }
 
-// heard reports whether there were events about all of ids.
-func (l *listener) heard(ids []registry.ID) bool {
+// receivedAll reports whether there were events about all of ids.
+func (l *listener) receivedAll(ids []registry.ID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return !slices.ContainsFunc(ids, func(id registry.ID) bool { return !l.made[id.Subject()] })
+	return !slices.ContainsFunc(ids, func(id registry.ID) bool { return !l.created[id.Subject()] })
 }
 
 func (l *listener) all() map[uint64]wire.Event {
@@ -89,8 +89,8 @@ func (l *listener) all() map[uint64]wire.Event {
 // on at another one.
 func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	t.Parallel()
-	d := grown(t)
-	replica := d.open("Adding a read replica")
+	d := newGrownCluster(t)
+	replica := d.section("Adding a read replica")
 	for range 4 {
 		replica.run("")
 	}
@@ -100,35 +100,35 @@ func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 		listeners[a] = d.listen(a)
 	}
 
-	moving := d.listen("7402", "7404")
-	w := d.write("7401", "7403")
+	failingOver := d.listen("7402", "7404")
+	w := d.startWriter("7401", "7403")
 	live := w.acknowledged()
 	for a, l := range listeners {
-		d.await("events at "+a, func() bool { return l.heard(live) })
+		d.await("events at "+a, func() bool { return l.receivedAll(live) })
 	}
-	d.await("events before a node is lost", func() bool { return moving.heard(live) })
+	d.await("events before a node is lost", func() bool { return failingOver.receivedAll(live) })
 
 	d.kill("n2")
-	w.more(5)
+	w.awaitMore(5)
 	ids := w.end()
 	for _, a := range []string{"7401", "7403", "7404"} {
-		d.await("all events at "+a, func() bool { return listeners[a].heard(ids) })
+		d.await("all events at "+a, func() bool { return listeners[a].receivedAll(ids) })
 	}
-	d.await("all events at the client that began at n2", func() bool { return moving.heard(ids) })
+	d.await("all events at the client that began at n2", func() bool { return failingOver.receivedAll(ids) })
 
-	told := listeners["7401"].all()
+	want := listeners["7401"].all()
 	for a, l := range listeners {
 		for position, e := range l.all() {
-			if before, ok := told[position]; !ok || !reflect.DeepEqual(before, e) {
+			if before, ok := want[position]; !ok || !reflect.DeepEqual(before, e) {
 				t.Errorf("position %d is %+v at %s, want %+v", position, e, a, before)
 			}
 		}
 	}
 
-	if events := moving.all(); len(events) != len(told) {
-		t.Errorf("the client that failed over saw %d events, want %d", len(events), len(told))
+	if events := failingOver.all(); len(events) != len(want) {
+		t.Errorf("the client that failed over saw %d events, want %d", len(events), len(want))
 	}
-	if len(moving.dropped) == 0 {
+	if len(failingOver.dropped) == 0 {
 		t.Error("the client of n2 did not have to connect again: the test shows nothing")
 	}
 }

@@ -13,13 +13,13 @@ import (
 // guide is a section of the runbook. A test types its commands one after the other. It fails if it
 // does not type all of them.
 type guide struct {
-	*desk
+	*workspace
 	title string
 	left  []string // the commands that were not run yet
 }
 
-// open opens the guide at a section.
-func (d *desk) open(title string) *guide {
+// section opens the guide at a section.
+func (d *workspace) section(title string) *guide {
 	d.t.Helper()
 	lines := e2e.Procedures(d.t)[title]
 	if len(lines) == 0 {
@@ -30,7 +30,7 @@ func (d *desk) open(title string) *guide {
 
 // with returns the remaining commands with texts replaced: old, new, and so on.
 func (g *guide) with(pairs ...string) *guide {
-	return &guide{g.desk, g.title, strings.Split(strings.NewReplacer(pairs...).Replace(strings.Join(g.left, "\n")), "\n")}
+	return &guide{g.workspace, g.title, strings.Split(strings.NewReplacer(pairs...).Replace(strings.Join(g.left, "\n")), "\n")}
 }
 
 // onEach types the commands up to the one that begins with prefix, once for each of these nodes in place of n1.
@@ -39,7 +39,7 @@ func (g *guide) onEach(prefix string, nodes ...string) {
 	left := 0
 	for _, name := range nodes {
 		other := g.with("n1", name, ":7401", ":740"+name[1:], ":7501", ":750"+name[1:])
-		other.upTo(prefix)
+		other.runThrough(prefix)
 		left = len(other.left)
 	}
 	g.left = g.left[len(g.left)-left:]
@@ -103,11 +103,11 @@ func (g *guide) do(line string) string {
 		g.start(m[1])
 		return ""
 	}
-	return g.typed(command)
+	return g.mustRun(command)
 }
 
-// upTo types the commands up to the next one that begins with prefix, and this one, too.
-func (g *guide) upTo(prefix string) string {
+// runThrough types the commands up to the next one that begins with prefix, and this one, too.
+func (g *guide) runThrough(prefix string) string {
 	g.t.Helper()
 	for len(g.left) > 0 && !strings.HasPrefix(g.left[0], prefix) {
 		g.run("")

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// newcomer returns the create operation of a new passport of country xa, and its key.
-func newcomer() (op *registry.Operation, key jws.PrivateKey, err error) {
+// newCreateOp returns the create operation of a new passport of country xa, and its key.
+func newCreateOp() (op *registry.Operation, key jws.PrivateKey, err error) {
 	key = testkit.Key()
 	op, err = registry.Content{
 		Act:     registry.Create,
@@ -40,30 +40,30 @@ type writer struct {
 	err error         // the first error that retries did not overcome
 }
 
-// write begins to write at the given addresses of the guide, such as 7401.
-func (d *desk) write(addresses ...string) *writer {
+// startWriter begins to write at the given addresses of the guide, such as 7401.
+func (d *workspace) startWriter(addresses ...string) *writer {
 	d.t.Helper()
 	var urls []string
 	for _, a := range addresses {
 		urls = append(urls, d.url(a))
 	}
 
-	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: operatorsPatience})
+	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: stepTimeout})
 	if err != nil {
 		d.t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	life, abandon := context.WithCancel(context.Background())
+	requestCtx, cancelRequests := context.WithCancel(context.Background())
 	w := &writer{t: d.t, stop: stop, done: make(chan struct{})}
 	go func() {
 		defer close(w.done)
 		defer c.Close()
 		for ctx.Err() == nil {
-			id, err := submitOne(life, c)
+			id, err := submitOne(requestCtx, c)
 			w.mu.Lock()
 			if err == nil {
 				w.ids = append(w.ids, id)
-			} else if life.Err() == nil && w.err == nil {
+			} else if requestCtx.Err() == nil && w.err == nil {
 				w.err = err
 			}
 			w.mu.Unlock()
@@ -75,16 +75,16 @@ func (d *desk) write(addresses ...string) *writer {
 	}()
 	d.t.Cleanup(func() {
 		w.stop()
-		abandon()
+		cancelRequests()
 		<-w.done
 	})
 
-	w.more(3)
+	w.awaitMore(3)
 	return w
 }
 
 func submitOne(ctx context.Context, c *client.Client) (registry.ID, error) {
-	op, _, err := newcomer()
+	op, _, err := newCreateOp()
 	if err != nil {
 		return "", err
 	}
@@ -99,11 +99,11 @@ func (w *writer) acknowledged() []registry.ID {
 	return w.ids[:len(w.ids):len(w.ids)]
 }
 
-// more waits until n more writes are acknowledged.
-func (w *writer) more(n int) {
+// awaitMore waits until n more writes are acknowledged.
+func (w *writer) awaitMore(n int) {
 	w.t.Helper()
 	begin := len(w.acknowledged())
-	err := testkit.Poll(context.Background(), operatorsPatience, testkit.Condition("more writes", func() bool {
+	err := testkit.Poll(context.Background(), stepTimeout, testkit.Condition("more writes", func() bool {
 		return len(w.acknowledged()) >= begin+n
 	}))
 	if err != nil {
@@ -124,19 +124,19 @@ func (w *writer) end() []registry.ID {
 	return w.acknowledged()
 }
 
-// holds expects that linearizable reads show all of ids at each of the addresses, and that writes succeed
+// expectRecords expects that linearizable reads show all of ids at each of the addresses, and that writes succeed
 // there.
-func (d *desk) holds(ids []registry.ID, addresses ...string) {
+func (d *workspace) expectRecords(ids []registry.ID, addresses ...string) {
 	d.t.Helper()
 	for _, a := range addresses {
-		if err := d.askFor(ids, d.url(a)); err != nil {
+		if err := d.readAllAndWrite(ids, d.url(a)); err != nil {
 			d.t.Errorf("at %s: %v", a, err)
 		}
 	}
 }
 
-func (d *desk) askFor(ids []registry.ID, url string) error {
-	c, err := client.New(url, client.Options{Retry: operatorsPatience, Consistency: wire.Linearizable})
+func (d *workspace) readAllAndWrite(ids []registry.ID, url string) error {
+	c, err := client.New(url, client.Options{Retry: stepTimeout, Consistency: wire.Linearizable})
 	if err != nil {
 		return err
 	}

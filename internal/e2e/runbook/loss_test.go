@@ -15,66 +15,66 @@ import (
 
 // This file runs the runbook's procedures for lost nodes and disks. Nodes are addressed by their ports in the runbook: 7401 is n1.
 
-// lead makes a node the leader.
-func (d *desk) lead(name string) {
+// makeLeader makes a node the leader.
+func (d *workspace) makeLeader(name string) {
 	d.t.Helper()
 	d.transfer("dcann cluster transfer --config D/n1/node.yaml --to "+name, name)
 }
 
 // transfer types a transfer until n2 sees this node lead. An election may undo a transfer at any time.
-func (d *desk) transfer(line, to string) {
+func (d *workspace) transfer(line, to string) {
 	d.t.Helper()
 	d.await(to+" leads", func() bool {
-		d.typed(line)
+		d.mustRun(line)
 		o, _ := d.overview("D/n2")
 		return o.Leader == to
 	})
 }
 
 // statusWithLeader types dcann cluster status, and returns its first output that is not from within an election.
-func (d *desk) statusWithLeader(line string) (out string) {
+func (d *workspace) statusWithLeader(line string) (out string) {
 	d.t.Helper()
 	d.await("a status with a leader", func() bool {
-		out = d.typed(line)
+		out = d.mustRun(line)
 		return !strings.Contains(out, "no leader: ") && !strings.Contains(out, "nobody leads")
 	})
 	return out
 }
 
 func procedureMinority(t *testing.T) {
-	d := grown(t)
-	d.lead("n3")
-	w := d.write("7401", "7402", "7403")
+	d := newGrownCluster(t)
+	d.makeLeader("n3")
+	w := d.startWriter("7401", "7402", "7403")
 
-	g := d.open("Losing a minority")
+	g := d.section("Losing a minority")
 	d.kill("n3")
-	w.more(5)
+	w.awaitMore(5)
 	g.run("dcann cluster status")
 	d.awaitStatus("n1", "no healthy majority of the voters is left (not healthy: n3)")
-	d.await("the leader misses n3", func() bool { return d.metric(leads(d), `dcann_member_healthy{member="n3"}`, "0") == nil })
+	d.await("the leader misses n3", func() bool { return d.checkMetric(leaderPort(d), `dcann_member_healthy{member="n3"}`, "0") == nil })
 	g.run("systemctl start")
 	g.end()
 	d.awaitHealthy("D/n1", 3)
-	d.holds(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
-// leads returns the public address of the leader, as the guide gives it.
-func leads(d *desk) string {
+// leaderPort returns the public address of the leader, as the guide gives it.
+func leaderPort(d *workspace) string {
 	o, _ := d.overview("D/n1")
 	return "740" + strings.TrimPrefix(o.Leader, "n")
 }
 
-// metric returns nil if a metric of a node has this value.
-func (d *desk) metric(address, name, value string) error {
-	told, err := d.told(address, name)
-	if err == nil && told != value {
-		err = notYet(name + " " + told)
+// checkMetric returns nil if a metric of a node has this value.
+func (d *workspace) checkMetric(address, name, value string) error {
+	got, err := d.metricValue(address, name)
+	if err == nil && got != value {
+		err = notYet(name + " " + got)
 	}
 	return err
 }
 
-// told returns the value of a node's metric.
-func (d *desk) told(address, name string) (string, error) {
+// metricValue returns the value of a node's metric.
+func (d *workspace) metricValue(address, name string) (string, error) {
 	res, err := http.Get(d.url(address) + "/metrics")
 	if err != nil {
 		return "", err
@@ -93,15 +93,15 @@ func (d *desk) told(address, name string) (string, error) {
 	return "", notYet(name + " is missing")
 }
 
-// counted returns the sum of a counter over several nodes.
-func (d *desk) counted(name string, addresses ...string) (sum float64) {
+// sumMetric returns the sum of a counter over several nodes.
+func (d *workspace) sumMetric(name string, addresses ...string) (sum float64) {
 	d.t.Helper()
 	for _, a := range addresses {
-		told, err := d.told(a, name)
+		got, err := d.metricValue(a, name)
 		if err != nil {
 			d.t.Fatal(err)
 		}
-		n, err := strconv.ParseFloat(told, 64)
+		n, err := strconv.ParseFloat(got, 64)
 		if err != nil {
 			d.t.Fatalf("%s of %s: %v", name, a, err)
 		}
@@ -118,54 +118,54 @@ func (n notYet) Error() string { return string(n) }
 // procedureDeadDisk types the section for n2, and right after its end for n3. By then n2 must have its vote
 // back, since n1 alone is no majority.
 func procedureDeadDisk(t *testing.T) {
-	d := grown(t)
-	w := d.write("7401", "7402", "7403")
+	d := newGrownCluster(t)
+	w := d.startWriter("7401", "7402", "7403")
 	d.kill("n2")
-	w.more(5)
+	w.awaitMore(5)
 
-	g := d.open("Replacing a dead disk")
+	g := d.section("Replacing a dead disk")
 	g.run("rm -rf")
 	g.run("systemctl start")
 	if out := g.run("dcann cluster join"); !strings.Contains(out, "n2 is a member that votes") {
 		t.Errorf("the guide goes on before n2 votes:\n%s", out)
 	}
 	g.end()
-	if said := d.nodes["D/n1/node.yaml"].Log() + d.nodes["D/n3/node.yaml"].Log(); !strings.Contains(said, "node n2 has lost its data") {
+	if logs := d.nodes["D/n1/node.yaml"].Log() + d.nodes["D/n3/node.yaml"].Log(); !strings.Contains(logs, "node n2 has lost its data") {
 		t.Error("neither n1 nor n3 has logged that n2 lost its data")
 	}
 
 	d.kill("n3")
-	d.open("Replacing a dead disk").with("n2", "n3", "7502", "7503").all()
+	d.section("Replacing a dead disk").with("n2", "n3", "7502", "7503").all()
 	d.awaitHealthy("D/n1", 3)
-	d.holds(w.end(), "7402", "7403")
+	d.expectRecords(w.end(), "7402", "7403")
 }
 
 // Former bug: the single founder of a grown registry got an empty disk while the others were away, and founded a second registry.
 func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newWorkspace(t)
 	d.growTo(1, 2)
-	ids := d.write("7400").end()
+	ids := d.startWriter("7400").end()
 	for _, name := range []string{"n0", "n1", "n2"} {
 		d.kill(name)
 	}
 
-	g := d.open("Replacing a dead disk").with("n2", "n0", "7502", "7500")
-	g.upTo("systemctl start")
+	g := d.section("Replacing a dead disk").with("n2", "n0", "7502", "7500")
+	g.runThrough("systemctl start")
 	d.awaitUnready("founds no second registry", "7400")
 	d.start("D/n1/node.yaml")
 	d.start("D/n2/node.yaml")
 	g.all()
-	d.holds(ids, "7400")
+	d.expectRecords(ids, "7400")
 }
 
 func procedureNewName(t *testing.T) {
-	d := grown(t)
-	w := d.write("7401", "7402", "7403")
+	d := newGrownCluster(t)
+	w := d.startWriter("7401", "7402", "7403")
 	d.kill("n3")
-	w.more(5)
+	w.awaitMore(5)
 
-	g := d.open("Replacing a machine by one with a new name")
+	g := d.section("Replacing a machine by one with a new name")
 	g.run("dcann cluster init")
 	g.run("systemctl start")
 	g.run("dcann cluster join")
@@ -180,39 +180,39 @@ func procedureNewName(t *testing.T) {
 
 	// The new node counts. With it, the registry can lose one of the others.
 	d.kill("n2")
-	w.more(5)
-	d.holds(w.end(), "7401", "7405")
+	w.awaitMore(5)
+	d.expectRecords(w.end(), "7401", "7405")
 }
 
 func procedureTakingOut(t *testing.T) {
-	d := grown(t)
-	g := d.open("Taking a node out")
+	d := newGrownCluster(t)
+	g := d.section("Taking a node out")
 	remove := g.next("dcann cluster remove")
 	d.kill("n2")
-	d.refused(remove, "expected a majority")
+	d.expectRefusal(remove, "expected a majority")
 
 	d.start("D/n2/node.yaml")
 	d.awaitHealthy("D/n1", 3)
-	d.lead("n3")
-	w := d.write("7401", "7402")
+	d.makeLeader("n3")
+	w := d.startWriter("7401", "7402")
 	g.do(remove)
 	d.awaitHealthy("D/n1", 2)
 	d.await("n3 is not ready, since it is no member", func() bool { return d.status(d.url("7403")+"/readyz") == http.StatusServiceUnavailable })
 	g.run("systemctl stop")
 	g.end()
-	w.more(5)
+	w.awaitMore(5)
 
-	d.typed("rm -rf D/n3/data")
+	d.mustRun("rm -rf D/n3/data")
 	d.start("D/n3/node.yaml")
-	d.typed("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7503")
+	d.mustRun("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7503")
 	d.awaitHealthy("D/n1", 3)
-	d.holds(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
 func procedureMajority(t *testing.T) {
-	d := grown(t)
-	ids := d.write("7401", "7402", "7403").end()
-	d.holds(ids, "7403") // n3 has everything
+	d := newGrownCluster(t)
+	ids := d.startWriter("7401", "7402", "7403").end()
+	d.expectRecords(ids, "7403") // n3 has everything
 	d.kill("n1")
 	d.kill("n2")
 	d.await("n3 finds that nobody leads", func() bool {
@@ -221,7 +221,7 @@ func procedureMajority(t *testing.T) {
 	})
 
 	// Without a quorum, n3 serves only stale reads.
-	op, _, err := newcomer()
+	op, _, err := newCreateOp()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -241,7 +241,7 @@ func procedureMajority(t *testing.T) {
 		t.Errorf("a stale read: got %d, want 200", status)
 	}
 
-	g := d.open("Losing the majority")
+	g := d.section("Losing the majority")
 	if out := g.run("dcann cluster status"); !regexp.MustCompile(`(?m)^NAME +ADDRESS +ROLE +LAST .*(\n.*)*\nn3 +\S+ +voter +[1-9][0-9]*/[1-9][0-9]* `).MatchString(out) {
 		t.Errorf("status does not tell how far n3 is:\n%s", out)
 	}
@@ -250,13 +250,13 @@ func procedureMajority(t *testing.T) {
 	g.run("dcann cluster recover")
 	g.run("systemctl start")
 	g.run("until curl")
-	d.holds(ids, "7403")
-	w := d.write("7403")
+	d.expectRecords(ids, "7403")
+	w := d.startWriter("7403")
 	g.onEach("dcann cluster join", "n1", "n2")
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 	g.end()
 	d.awaitHealthy("D/n3", 3)
-	d.holds(append(ids, w.end()...), "7401", "7402", "7403")
+	d.expectRecords(append(ids, w.end()...), "7401", "7402", "7403")
 }

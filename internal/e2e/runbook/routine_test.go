@@ -15,8 +15,8 @@ import (
 // This file runs the runbook's procedures for planned work. Nodes are addressed by their ports in the runbook: 7401 is n1.
 
 func procedureFounding(t *testing.T) {
-	d := newDesk(t)
-	g := d.open("Founding a registry")
+	d := newWorkspace(t)
+	g := d.section("Founding a registry")
 	if out := g.run("dcann cluster init"); !strings.Contains(out, "accreditation.pem") {
 		t.Errorf("init does not say which keys to keep away from the nodes:\n%s", out)
 	}
@@ -43,17 +43,17 @@ func procedureFounding(t *testing.T) {
 	g.end()
 	for _, address := range []string{"7401", "7402", "7403"} {
 		d.await("a follower counts what it forwards", func() bool {
-			d.holds(nil, address)
-			return d.counted("dcann_raft_leader", address) == 1 || d.counted("dcann_forwards_total", address) > 0
+			d.expectRecords(nil, address)
+			return d.sumMetric("dcann_raft_leader", address) == 1 || d.sumMetric("dcann_forwards_total", address) > 0
 		})
 	}
 }
 
 func procedureReplica(t *testing.T) {
-	d := grown(t)
-	ids := d.write("7401", "7402", "7403").end()
+	d := newGrownCluster(t)
+	ids := d.startWriter("7401", "7402", "7403").end()
 
-	g := d.open("Adding a read replica")
+	g := d.section("Adding a read replica")
 	g.run("dcann cluster init")
 	g.run("systemctl start")
 	d.await("the replica answers that it is not ready before it was joined", func() bool { return d.status(d.url("7404")+"/readyz") == http.StatusServiceUnavailable })
@@ -64,71 +64,71 @@ func procedureReplica(t *testing.T) {
 		t.Errorf("got this status, want a leader, two other voters and a replica:\n%s", out)
 	}
 	g.end()
-	d.holds(ids, "7404")
-	if err := d.metric("7404", "dcann_raft_nonvoters", "1"); err != nil {
+	d.expectRecords(ids, "7404")
+	if err := d.checkMetric("7404", "dcann_raft_nonvoters", "1"); err != nil {
 		t.Errorf("non-voters at the replica: got %v, want 1", err)
 	}
 }
 
 func procedurePromotion(t *testing.T) {
-	d := grown(t)
-	join := d.open("Adding a read replica")
+	d := newGrownCluster(t)
+	join := d.section("Adding a read replica")
 	for range 4 {
 		join.run("")
 	}
 
-	w := d.write("7401", "7402", "7403")
-	g := d.open("Making a read replica vote")
+	w := d.startWriter("7401", "7402", "7403")
+	g := d.section("Making a read replica vote")
 	g.run("sed -i")
 	g.do("systemctl restart dcann # on r1")
-	d.refused(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
+	d.expectRefusal(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
 	d.awaitStatus("n1", "r1 gets no vote")
-	g.upTo("dcann cluster join")
+	g.runThrough("dcann cluster join")
 	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
 		t.Errorf("got this status, want a leader and three other voters:\n%s", out)
 	}
 	g.end()
 
 	// The new vote counts. With it, one of the other nodes can be removed, and another one lost.
-	d.typed("dcann cluster remove --config D/n1/node.yaml n3")
+	d.mustRun("dcann cluster remove --config D/n1/node.yaml n3")
 	d.kill("n2")
-	w.more(5)
-	d.holds(w.end(), "7401", "7404")
-	d.typed("dcann cluster transfer --config D/n1/node.yaml --to r1")
-	d.proves("7404", "D/trust.txt")
+	w.awaitMore(5)
+	d.expectRecords(w.end(), "7401", "7404")
+	d.mustRun("dcann cluster transfer --config D/n1/node.yaml --to r1")
+	d.expectProof("7404", "D/trust.txt")
 }
 
-// proves creates a passport at a node, and verifies its proof against a trust file.
-func (d *desk) proves(address, trust string) {
+// expectProof creates a passport at a node, and verifies its proof against a trust file.
+func (d *workspace) expectProof(address, trust string) {
 	d.t.Helper()
 	dcann := "dcann --registry http://127.0.0.1:" + address
-	d.typed("dcann key new --out holder.pem")
-	d.typed(dcann + " prove $(" + dcann + " passport create --rotation holder.pem) | dcann verify --trust " + trust + " -")
+	d.mustRun("dcann key new --out holder.pem")
+	d.mustRun(dcann + " prove $(" + dcann + " passport create --rotation holder.pem) | dcann verify --trust " + trust + " -")
 }
 
 // awaitStatus waits until dcann cluster status prints a text.
-func (d *desk) awaitStatus(node, text string) {
+func (d *workspace) awaitStatus(node, text string) {
 	d.t.Helper()
 	d.await("status says "+text, func() bool {
-		return strings.Contains(d.typed("dcann cluster status --config D/"+node+"/node.yaml"), text)
+		return strings.Contains(d.mustRun("dcann cluster status --config D/"+node+"/node.yaml"), text)
 	})
 }
 
 func procedurePolicy(t *testing.T) {
-	d := grown(t)
-	w := d.write("7401", "7402", "7403")
+	d := newGrownCluster(t)
+	w := d.startWriter("7401", "7402", "7403")
 
-	g := d.open("Changing the policy")
+	g := d.section("Changing the policy")
 	key := strings.Fields(g.run("dcann key new"))
-	made := key[len(key)-1]
+	newKey := key[len(key)-1]
 	g.run("dcann policy next")
-	if out := g.run("dcann policy show"); !strings.Contains(out, made) {
-		t.Errorf("the next policy does not name the key %s:\n%s", made, out)
+	if out := g.run("dcann policy show"); !strings.Contains(out, newKey) {
+		t.Errorf("the next policy does not name the key %s:\n%s", newKey, out)
 	}
 
 	g.run("dcann policy submit")
-	says := g.next("curl")
-	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.do(says), made) })
+	showPolicy := g.next("curl")
+	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.do(showPolicy), newKey) })
 	g.end()
 
 	// The settings of n3 still name the first policy. It comes back with the next one. An operator who has
@@ -136,18 +136,18 @@ func procedurePolicy(t *testing.T) {
 	d.stop("D/n3/node.yaml")
 	d.start("D/n3/node.yaml")
 	d.awaitHealthy("D/n1", 3)
-	d.typed("mv D/accreditation.pem lost.pem")
-	d.typed("dcann policy next --registry http://127.0.0.1:7403 --key D/accreditation-2.pem --accreditation D/accreditation-2.pem --out xa-3.jwt")
-	d.typed("dcann cluster policy --config D/n3/node.yaml xa-3.jwt")
-	d.await("n2 goes by the third policy", func() bool { return strings.Contains(g.do(says), `"version":3`) })
-	d.refused("dcann policy next --registry http://127.0.0.1:7402 --key lost.pem --per-hour 20 --out xa-4.jwt", made)
-	d.holds(w.end(), "7401", "7402", "7403")
+	d.mustRun("mv D/accreditation.pem lost.pem")
+	d.mustRun("dcann policy next --registry http://127.0.0.1:7403 --key D/accreditation-2.pem --accreditation D/accreditation-2.pem --out xa-3.jwt")
+	d.mustRun("dcann cluster policy --config D/n3/node.yaml xa-3.jwt")
+	d.await("n2 goes by the third policy", func() bool { return strings.Contains(g.do(showPolicy), `"version":3`) })
+	d.expectRefusal("dcann policy next --registry http://127.0.0.1:7402 --key lost.pem --per-hour 20 --out xa-4.jwt", newKey)
+	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
 func procedureCheckpointKey(t *testing.T) {
-	d := grown(t)
-	g := d.open("Changing the checkpoint key")
-	g.upTo("dcann policy submit")
+	d := newGrownCluster(t)
+	g := d.section("Changing the checkpoint key")
+	g.runThrough("dcann policy submit")
 	g.onEach("install", "n1", "n2", "n3")
 	g.end()
 	for _, name := range []string{"n1", "n2", "n3"} {
@@ -155,37 +155,37 @@ func procedureCheckpointKey(t *testing.T) {
 		d.start("D/" + name + "/node.yaml")
 	}
 	d.awaitHealthy("D/n1", 3)
-	d.typed("dcann trust --key next-key.pem --origin registry.example/xa > next.txt")
-	d.proves("7402", "next.txt")
+	d.mustRun("dcann trust --key next-key.pem --origin registry.example/xa > next.txt")
+	d.expectProof("7402", "next.txt")
 }
 
 func procedureRollingRestart(t *testing.T) {
-	d := grown(t)
-	w := d.write("7401", "7402", "7403")
+	d := newGrownCluster(t)
+	w := d.startWriter("7401", "7402", "7403")
 
-	g := d.open("Rolling restart")
+	g := d.section("Rolling restart")
 	g.onEach("until curl", "n1", "n2", "n3")
-	w.more(5)
+	w.awaitMore(5)
 	d.awaitHealthy("D/n1", 3)
 	d.transfer(g.next("dcann cluster transfer"), "n1")
-	w.more(5)
+	w.awaitMore(5)
 	g.end()
-	d.holds(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
 func procedureRollingUpgrade(t *testing.T) {
 	const release = "v9.9.9"
-	d := grown(t)
+	d := newGrownCluster(t)
 	if err := proc.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
 		t.Fatal(err)
 	}
-	w := d.write("7401", "7402", "7403")
-	g := d.open("Rolling upgrade")
+	w := d.startWriter("7401", "7402", "7403")
+	g := d.section("Rolling upgrade")
 	g.run("install") // the nodes share one file
 
 	for _, name := range []string{"n1", "n2", "n3"} {
-		d.open("Rolling restart").onEach("until curl", name)
-		w.more(5)
+		d.section("Rolling restart").onEach("until curl", name)
+		w.awaitMore(5)
 		o := d.awaitHealthy("D/n1", 3)
 		for _, n := range o.Nodes {
 			if upgraded := n.Version == release; upgraded != (n.Name <= name) {
@@ -202,47 +202,47 @@ func procedureRollingUpgrade(t *testing.T) {
 		t.Errorf("the cluster version is %d, want %d", o.Level, state.MaxLevel)
 	}
 	g.end()
-	d.holds(w.end(), "7401", "7402", "7403")
+	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
 func procedureMoving(t *testing.T) {
-	d := grown(t)
-	d.open("Listing the voters").all()
-	d.open("Rolling restart").onEach("until curl", "n1", "n2", "n3")
-	join := d.open("Replacing a machine by one with a new name")
+	d := newGrownCluster(t)
+	d.section("Listing the voters").all()
+	d.section("Rolling restart").onEach("until curl", "n1", "n2", "n3")
+	join := d.section("Replacing a machine by one with a new name")
 	for range 3 {
 		join.run("")
 	}
 
 	d.awaitHealthy("D/n1", 4)
-	w := d.write("7401", "7402", "7403", "7405")
-	g := d.open("Moving a node to another address")
-	g.upTo("dcann cluster join")
-	w.more(5)
+	w := d.startWriter("7401", "7402", "7403", "7405")
+	g := d.section("Moving a node to another address")
+	g.runThrough("dcann cluster join")
+	w.awaitMore(5)
 
-	at := func(name, address string) {
+	expectAddress := func(name, address string) {
 		t.Helper()
 		for _, n := range d.awaitHealthy("D/n1", 4).Nodes {
-			if n.Name == name && n.Address != d.here(address) {
-				t.Errorf("%s is at %s, want %s", name, n.Address, d.here(address))
+			if n.Name == name && n.Address != d.withTestAddresses(address) {
+				t.Errorf("%s is at %s, want %s", name, n.Address, d.withTestAddresses(address))
 			}
 		}
 	}
 
-	at("n4", "127.0.0.1:7506")
-	d.refused("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change its address in the setting 'node' on all nodes")
+	expectAddress("n4", "127.0.0.1:7506")
+	d.expectRefusal("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change its address in the setting 'node' on all nodes")
 	g.all()
-	d.open("Rolling restart").onEach("until curl", "n1", "n2")
+	d.section("Rolling restart").onEach("until curl", "n1", "n2")
 	g.do("systemctl restart dcann # on n4")
-	w.more(5)
-	at("n3", "127.0.0.1:7507")
-	d.holds(w.end(), "7401", "7402", "7403", "7405")
+	w.awaitMore(5)
+	expectAddress("n3", "127.0.0.1:7507")
+	d.expectRecords(w.end(), "7401", "7402", "7403", "7405")
 }
 
 // procedureListing moves all voters at once. They find each other only when the settings list them, as the refusal advises.
 func procedureListing(t *testing.T) {
-	d := grown(t)
-	ids := d.write("7401", "7402", "7403").end()
+	d := newGrownCluster(t)
+	ids := d.startWriter("7401", "7402", "7403").end()
 	d.awaitStatus("n1", "it lists only n0")
 
 	restartAll := func() {
@@ -254,19 +254,19 @@ func procedureListing(t *testing.T) {
 	}
 
 	for _, i := range []string{"1", "2", "3"} {
-		d.typed("sed -i s/127.0.0.1:750" + i + "/127.0.0.1:752" + i + "/ D/*/node.yaml")
+		d.mustRun("sed -i s/127.0.0.1:750" + i + "/127.0.0.1:752" + i + "/ D/*/node.yaml")
 	}
 	restartAll()
-	d.refused("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "list all voters with their new addresses in the setting 'node'")
+	d.expectRefusal("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "list all voters with their new addresses in the setting 'node'")
 	d.listVotersOffline(":750", ":752")
 	restartAll()
-	d.holds(ids, "7401", "7402", "7403")
+	d.expectRecords(ids, "7401", "7402", "7403")
 }
 
 // listVotersOffline lists the voters without a running cluster. pairs replace texts in the command.
-func (d *desk) listVotersOffline(pairs ...string) {
+func (d *workspace) listVotersOffline(pairs ...string) {
 	d.t.Helper()
-	g := d.open("Listing the voters").with(pairs...)
+	g := d.section("Listing the voters").with(pairs...)
 	g.next("dcann cluster update-config --config")
 	g.all()
 }

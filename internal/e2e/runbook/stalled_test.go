@@ -23,14 +23,14 @@ import (
 
 func await(ctx context.Context, t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	if err := testkit.Poll(ctx, operatorsPatience, testkit.Condition(what, ok)); err != nil {
+	if err := testkit.Poll(ctx, stepTimeout, testkit.Condition(what, ok)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// inTime returns a context that ends a minute before the deadline of go test. At the deadline, go test would
+// contextBeforeDeadline returns a context that ends a minute before the deadline of go test. At the deadline, go test would
 // end the process without running the cleanups.
-func inTime(t *testing.T) context.Context {
+func contextBeforeDeadline(t *testing.T) context.Context {
 	ctx := t.Context()
 	if end, ok := t.Deadline(); ok {
 		var cancel context.CancelFunc
@@ -40,8 +40,8 @@ func inTime(t *testing.T) context.Context {
 	return ctx
 }
 
-// realNodes starts the founding members, each with a disk of its own.
-func realNodes(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
+// startFleet starts the founding members, each with a disk of its own.
+func startFleet(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "dcann-fleet.") // a short path: it holds sockets
 	if err != nil {
@@ -87,7 +87,7 @@ func awaitReady(ctx context.Context, t *testing.T, nodes ...*fleet.Node) {
 
 // createAt makes a passport at one of nodes. It retries until the passport is acknowledged.
 func createAt(ctx context.Context, nodes ...*fleet.Node) (registry.ID, error) {
-	op, _, err := newcomer()
+	op, _, err := newCreateOp()
 	if err != nil {
 		return "", err
 	}
@@ -96,7 +96,7 @@ func createAt(ctx context.Context, nodes ...*fleet.Node) (registry.ID, error) {
 		urls = append(urls, n.URL())
 	}
 
-	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: operatorsPatience, Timeout: 5 * time.Second})
+	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: stepTimeout, Timeout: 5 * time.Second})
 	if err != nil {
 		return "", err
 	}
@@ -106,9 +106,9 @@ func createAt(ctx context.Context, nodes ...*fleet.Node) (registry.ID, error) {
 	return op.ID, err
 }
 
-// holdsAll expects that linearizable reads at n show all of ids.
-func holdsAll(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
-	c, err := client.New(n.URL(), client.Options{Retry: operatorsPatience, Consistency: wire.Linearizable})
+// checkRecords expects that linearizable reads at n show all of ids.
+func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
+	c, err := client.New(n.URL(), client.Options{Retry: stepTimeout, Consistency: wire.Linearizable})
 	if err != nil {
 		return err
 	}
@@ -128,11 +128,11 @@ func holdsAll(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
-	ctx := inTime(t)
-	f := realNodes(ctx, t, "DCANN_SHUTDOWN_GRACE=1s")
+	ctx := contextBeforeDeadline(t)
+	f := startFleet(ctx, t, "DCANN_SHUTDOWN_GRACE=1s")
 	var ids []registry.ID
 
-	more := func(nodes ...*fleet.Node) {
+	createPassports := func(nodes ...*fleet.Node) {
 		t.Helper()
 		for range 5 {
 			id, err := createAt(ctx, nodes...)
@@ -143,7 +143,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		}
 	}
 
-	more(f.VoterNodes()...)
+	createPassports(f.VoterNodes()...)
 	var stalled *fleet.Node
 	await(ctx, t, "a leader", func() bool {
 		stalled, _ = f.Leader(ctx)
@@ -167,7 +167,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	defer giveUp()
 
 	await(ctx, t, "the node whose disk hangs is not ready", func() bool { return !stalled.Ready(ctx) })
-	more(others...)
+	createPassports(others...)
 	if stalled.Ready(ctx) {
 		t.Errorf("%s calls itself ready, while its disk hangs and others lead", stalled.Name)
 	}
@@ -178,7 +178,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	})
 
 	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.Dying() || len(stalled.Exits()) > 0 })
-	more(others...)
+	createPassports(others...)
 
 	if err := stalled.ThawDisk(); err != nil {
 		t.Fatal(err)
@@ -190,9 +190,9 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	}
 
 	awaitReady(ctx, t, f.VoterNodes()...)
-	more(stalled)
+	createPassports(stalled)
 	for _, n := range f.VoterNodes() {
-		if err := holdsAll(ctx, n, ids); err != nil {
+		if err := checkRecords(ctx, n, ids); err != nil {
 			t.Errorf("read after the recovery: %v", err)
 		}
 	}

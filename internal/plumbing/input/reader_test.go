@@ -70,8 +70,8 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 
 	for saved, want := range tests {
 		got, err := Text([]byte(saved), "f")
-		_, named := errors.AsType[NotText](err)
-		isWantedError := named && strings.HasPrefix(err.Error(), want)
+		_, isNotText := errors.AsType[NotText](err)
+		isWantedError := isNotText && strings.HasPrefix(err.Error(), want)
 		if string(got) != want && !isWantedError {
 			t.Errorf("%q: got %q, %v, want %q", saved, got, err, want)
 		}
@@ -141,7 +141,7 @@ func FuzzText(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, saved []byte) {
 		text, err := Text(saved, "f")
-		if _, named := errors.AsType[NotText](err); err != nil && !named {
+		if _, isNotText := errors.AsType[NotText](err); err != nil && !isNotText {
 			t.Fatalf("Text: got %v, want success or NotText", err)
 		}
 		if !utf8.Valid(text) || bytes.ContainsAny(text, "\r\x00") || bytes.Contains(text, []byte(" \n")) {

@@ -11,8 +11,8 @@ import (
 
 const alice = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 
-// expect parses each key of cases, and compares the result with its value. A value that begins with ! is a part of the wanted error.
-func expect[T any](t *testing.T, parse func(string) (T, error), cases map[string]string) {
+// expectParsed parses each key of cases, and compares the result with its value. A value that begins with ! is a part of the wanted error.
+func expectParsed[T any](t *testing.T, parse func(string) (T, error), cases map[string]string) {
 	t.Helper()
 	for typed, want := range cases {
 		got, err := parse(typed)
@@ -27,14 +27,14 @@ func expect[T any](t *testing.T, parse func(string) (T, error), cases map[string
 	}
 }
 
-// always adapts a function without an error for expectParsed.
-func always(clean func(string) string) func(string) (string, error) {
+// infallible adapts a function without an error for expectParsed.
+func infallible(clean func(string) string) func(string) (string, error) {
 	return func(typed string) (string, error) { return clean(typed), nil }
 }
 
 func TestIDCleansPastedIdentifiers(t *testing.T) {
 	t.Parallel()
-	expect(t, ID, map[string]string{
+	expectParsed(t, ID, map[string]string{
 		" " + alice + "\u00a0":                              alice,
 		"“" + alice + "”.":                                  alice,
 		"(<" + alice + ">),":                                alice,
@@ -50,7 +50,7 @@ func TestIDCleansPastedIdentifiers(t *testing.T) {
 
 func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 	t.Parallel()
-	expect(t, Duration, map[string]string{
+	expectParsed(t, Duration, map[string]string{
 		"0":            "0s",
 		"-1s":          "-1s",
 		"3d":           "72h0m0s",
@@ -68,7 +68,7 @@ func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 		"":             "!expected",
 	})
 
-	expect(t, Size, map[string]string{
+	expectParsed(t, Size, map[string]string{
 		"1GB":           "1000000000",
 		"1 gib":         "1073741824",
 		"1.5kB":         "1500",
@@ -82,7 +82,7 @@ func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 		"9000000000TiB": "!expected",
 	})
 
-	expect(t, always(Whole), map[string]string{
+	expectParsed(t, infallible(Whole), map[string]string{
 		"030":       "30",
 		"0":         "0",
 		" 1,000":    "1000",
@@ -90,8 +90,8 @@ func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 		"1,5":       "1,5",
 	})
 
-	expect(t, always(Amount), map[string]string{"2,50": "2.50", "2.50": "2.50", "1,500": "1,500"})
-	expect(t, always(Days), map[string]string{
+	expectParsed(t, infallible(Amount), map[string]string{"2,50": "2.50", "2.50": "2.50", "1,500": "1,500"})
+	expectParsed(t, infallible(Days), map[string]string{
 		"90d":     "P90D",
 		"p90d":    "P90D",
 		"90":      "P90D",
@@ -100,13 +100,13 @@ func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 		"d":       "d",
 	})
 
-	expect(t, always(Frequency), map[string]string{"4/30d": "4/P30D", "1 / week": "1/P7D", "4": "4"})
-	expect(t, Bool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
+	expectParsed(t, infallible(Frequency), map[string]string{"4/30d": "4/P30D", "1 / week": "1/P7D", "4": "4"})
+	expectParsed(t, Bool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
 }
 
 func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 	t.Parallel()
-	expect(t, Country, map[string]string{
+	expectParsed(t, Country, map[string]string{
 		"DE":      "de",
 		" deu.":   "de",
 		"uk":      "uk",
@@ -115,7 +115,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 		"xxx":     "!two",
 	})
 
-	expect(t, always(func(code string) string { return Doubt(registry.Country(code)) }), map[string]string{
+	expectParsed(t, infallible(func(code string) string { return Doubt(registry.Country(code)) }), map[string]string{
 		"uk": "uk is not the code of a country in ISO 3166-1: did you mean gb?",
 		"el": "el is not the code of a country in ISO 3166-1: did you mean gr?",
 		"en": "en is not the code of a country in ISO 3166-1 (xa to xj are for tests)",
@@ -137,7 +137,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 
 func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 	t.Parallel()
-	expect(t, Classes.Term, map[string]string{
+	expectParsed(t, Classes.Term, map[string]string{
 		"health":                      "Health",
 		"pd:Health":                   "Health",
 		"age range":                   "AgeRange",
@@ -147,7 +147,7 @@ func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 		"https://w3id.org/dpv/pd#Age": "https://w3id.org/dpv/pd#Age",
 	})
 
-	expect(t, Purposes.Term, map[string]string{
+	expectParsed(t, Purposes.Term, map[string]string{
 		"service-personalisation": "ServicePersonalisation",
 		"ServicePersonalization":  "!did you mean ServicePersonalisation?",
 	})
@@ -164,7 +164,7 @@ func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 func TestNearestSuggestsSimilarNames(t *testing.T) {
 	t.Parallel()
 	valid := []string{"resolve", "resolver", "restore", "log-level", "ca", "key", "sign-key"}
-	expect(t, always(func(typed string) string { return strings.Join(Nearest(typed, valid), " ") }), map[string]string{
+	expectParsed(t, infallible(func(typed string) string { return strings.Join(Nearest(typed, valid), " ") }), map[string]string{
 		"reslove":   "resolve",
 		"res":       "resolve restore resolver",
 		"LOG_LEVEL": "log-level",

@@ -62,9 +62,9 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
 	b := NewBuckets[netip.Addr](1, 2)
-	bad := netip.MustParseAddr("192.0.2.1")
+	overLimit := netip.MustParseAddr("192.0.2.1")
 	for range 3 {
-		b.Take(bad, 1, now)
+		b.Take(overLimit, 1, now)
 	}
 
 	addr := netip.MustParseAddr("10.0.0.0")
@@ -81,7 +81,7 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 	if total > bucketShards*bucketsInShard {
 		t.Errorf("%d addresses are remembered, want at most %d", total, bucketShards*bucketsInShard)
 	}
-	if wait := b.Take(bad, 1, now); wait == 0 {
+	if wait := b.Take(overLimit, 1, now); wait == 0 {
 		t.Error("an address over its limit was forgotten")
 	}
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// forgotten is a connection behind a firewall that drops what is sent, once it has lost its state.
-type forgotten struct {
+// blackholeConn is a connection behind a firewall that drops what is sent, once it has lost its state.
+type blackholeConn struct {
 	net.Conn
-	lost *atomic.Bool
+	dropping *atomic.Bool
 }
 
-func (c forgotten) Write(p []byte) (int, error) {
-	if c.lost.Load() {
+func (c blackholeConn) Write(p []byte) (int, error) {
+	if c.dropping.Load() {
 		return len(p), nil
 	}
 	return c.Conn.Write(p)
@@ -37,13 +37,13 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 		transport := New(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs, ServerName: "example.com"})
 		defer transport.CloseIdleConnections()
 
-		var lost atomic.Bool
+		var dropping atomic.Bool
 		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := memnet.Dial(ctx, network, address)
-			if err != nil || lost.Load() {
+			if err != nil || dropping.Load() {
 				return c, err
 			}
-			return forgotten{c, &lost}, nil
+			return blackholeConn{c, &dropping}, nil
 		}
 
 		get := func() error {
@@ -60,7 +60,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 		if err := get(); err != nil {
 			t.Fatal(err)
 		}
-		lost.Store(true)
+		dropping.Store(true)
 		if get() == nil {
 			t.Fatal("a request has passed the firewall")
 		}

@@ -64,15 +64,15 @@ func publish(dir, text string) error {
 }
 
 func TestServiceUserCanPublishZoneAfterRoot(t *testing.T) {
-	for name, left := range map[string]string{
+	for name, leftover := range map[string]string{
 		"publish":                        "",
 		"the lock of an earlier release": ".lock",
 		"a crash":                        ".new",
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := serviceDir(t)
-			if left != "" {
-				must(t, os.WriteFile(filepath.Join(dir, left), nil, 0o644))
+			if leftover != "" {
+				must(t, os.WriteFile(filepath.Join(dir, leftover), nil, 0o644))
 			} else {
 				before := syscall.Umask(0o077)
 				err := publish(dir, "root's")

@@ -12,22 +12,22 @@ import (
 func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	at := time.Unix(1_700_000_000, 0)
+	modTime := time.Unix(1_700_000_000, 0)
 
-	put := func(name, text string) string {
+	writeFile := func(name, text string) string {
 		path := filepath.Join(dir, name)
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Chtimes(path, at, at); err != nil {
+		if err := os.Chtimes(path, modTime, modTime); err != nil {
 			t.Fatal(err)
 		}
 		return path
 	}
 
-	file := put("file", "old")
+	file := writeFile("file", "old")
 	link := filepath.Join(dir, "link")
-	point := func(to string) {
+	pointLinkAt := func(to string) {
 		if err := os.Symlink(to, link+".new"); err != nil {
 			t.Fatal(err)
 		}
@@ -36,7 +36,7 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 		}
 	}
 
-	point(put("a", "aaa"))
+	pointLinkAt(writeFile("a", "aaa"))
 	var s Stamps
 	tests := []struct {
 		name   string
@@ -45,11 +45,11 @@ func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	}{
 		{"the first look", func() {}, true},
 		{"nothing", func() {}, false},
-		{"other contents of the same time and size", func() { put("file", "new") }, true},
-		{"a link to a file of the same time and size", func() { point(put("b", "bbb")) }, true},
+		{"other contents of the same time and size", func() { writeFile("file", "new") }, true},
+		{"a link to a file of the same time and size", func() { pointLinkAt(writeFile("b", "bbb")) }, true},
 		{"the same contents, written anew", func() {
 			_ = os.Remove(file)
-			put("file", "new")
+			writeFile("file", "new")
 		}, false},
 		{"another mode", func() { _ = os.Chmod(file, 0o640) }, true},
 	}

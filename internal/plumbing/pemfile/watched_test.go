@@ -47,12 +47,12 @@ func TestWatchedKeepsTheLastGoodValue(t *testing.T) {
 			save(step.text)
 			time.Sleep(checkEvery)
 
-			said := strings.Join(w.Warnings("number"), "")
-			if w.Value() != step.value || !strings.Contains(said, step.warning) {
-				t.Errorf("file %q: got %d and the warning %q, want %d and %q", step.text, w.Value(), said, step.value, step.warning)
+			warnings := strings.Join(w.Warnings("number"), "")
+			if w.Value() != step.value || !strings.Contains(warnings, step.warning) {
+				t.Errorf("file %q: got %d and the warning %q, want %d and %q", step.text, w.Value(), warnings, step.value, step.warning)
 			}
-			if strings.Contains(said, "secret") || step.warning == "" && said != "" {
-				t.Errorf("file %q: got the warning %q, want %q, without the file's name or content", step.text, said, step.warning)
+			if strings.Contains(warnings, "secret") || step.warning == "" && warnings != "" {
+				t.Errorf("file %q: got the warning %q, want %q, without the file's name or content", step.text, warnings, step.warning)
 			}
 		}
 	})

@@ -32,13 +32,13 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 	}
 	defer conn.Close()
 
-	taken := 0
-	for piece := make([]byte, 16<<10); taken < 8<<20; {
+	buffered := 0
+	for piece := make([]byte, 16<<10); buffered < 8<<20; {
 		if err := conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)); err != nil {
 			t.Fatal(err)
 		}
 		n, err := conn.Write(piece)
-		taken += n
+		buffered += n
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			break
 		} else if err != nil {
@@ -46,9 +46,9 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 		}
 	}
 
-	t.Logf("%d KiB", taken>>10)
-	if most := 4 * MostUnsent; taken > most {
-		t.Errorf("the system has taken %d bytes, want at most %d", taken, most)
+	t.Logf("%d KiB", buffered>>10)
+	if most := 4 * MostUnsent; buffered > most {
+		t.Errorf("the system has taken %d bytes, want at most %d", buffered, most)
 	}
 }
 
@@ -56,24 +56,24 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 // addresses. Only Linux has several loopback addresses.
 func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	c, gate := crowded(t, 16, false) // 4 for each
+	c, gate := startLimitedServer(t, 16, false) // 4 for each
 	defer close(gate)
-	other := visit(t, c, "127.0.0.2", "/")
+	other := connect(t, c, "127.0.0.2", "/")
 	for range 4 {
-		visit(t, c, "127.0.0.3", "/wait")
+		connect(t, c, "127.0.0.3", "/wait")
 	}
 
-	if visit(t, c, "127.0.0.3", "").ask(t, "/") {
+	if connect(t, c, "127.0.0.3", "").isAnswered(t, "/") {
 		t.Error("an address got more than its share")
 	}
 	for range 8 {
-		visit(t, c, "127.0.0.4", "/")
+		connect(t, c, "127.0.0.4", "/")
 	}
 
-	if open, gaveWay, refused := c.Counts(); open != 9 || gaveWay != 4 || refused != 1 {
-		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, gaveWay, refused)
+	if open, evicted, refused := c.Counts(); open != 9 || evicted != 4 || refused != 1 {
+		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, evicted, refused)
 	}
-	if !other.ask(t, "/") {
+	if !other.isAnswered(t, "/") {
 		t.Error("another address lost its connection")
 	}
 }

@@ -18,19 +18,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// patience is how long a test waits for what must happen.
-const patience = time.Minute
+// ioTimeout is how long a test waits for what must happen.
+const ioTimeout = time.Minute
 
-// crowded runs a server that accepts a limited number of connections (places). A request for /wait ends when
+// startLimitedServer runs a server that accepts a limited number of connections (places). A request for /wait ends when
 // gate is closed.
-func crowded(t *testing.T, places int, exempt bool) (c *Connections, gate chan struct{}) {
+func startLimitedServer(t *testing.T, places int, exempt bool) (c *Connections, gate chan struct{}) {
 	t.Helper()
-	return crowdedBy(t, places, exempt, func(l net.Listener) net.Listener { return l })
+	return startWrappedServer(t, places, exempt, func(l net.Listener) net.Listener { return l })
 }
 
-// crowdedBy is like startLimitedServer, but wrap can put a listener, such as one for TLS, between the server and its
+// startWrappedServer is like startLimitedServer, but wrap can put a listener, such as one for TLS, between the server and its
 // connections.
-func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
+func startWrappedServer(t *testing.T, places int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -59,14 +59,14 @@ func crowdedBy(t *testing.T, places int, exempt bool, wrap func(net.Listener) ne
 	return c, gate
 }
 
-// visitor is a client's connection.
-type visitor struct {
+// clientConn is a client's connection.
+type clientConn struct {
 	net.Conn
 	answers *bufio.Reader
 }
 
-// visit connects from an address of this machine, and asks for path unless that is empty.
-func visit(t *testing.T, c *Connections, from, path string) visitor {
+// connect connects from an address of this machine, and asks for path unless that is empty.
+func connect(t *testing.T, c *Connections, from, path string) clientConn {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
 	conn, err := dialer.DialContext(t.Context(), "tcp", c.Addr().String())
@@ -74,17 +74,17 @@ func visit(t *testing.T, c *Connections, from, path string) visitor {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	v := visitor{conn, bufio.NewReader(conn)}
-	if path != "" && !v.ask(t, path) {
+	v := clientConn{conn, bufio.NewReader(conn)}
+	if path != "" && !v.isAnswered(t, path) {
 		t.Fatalf("%s gets no answer", path)
 	}
 	return v
 }
 
-// ask reports whether a request is answered.
-func (v visitor) ask(t *testing.T, path string) bool {
+// isAnswered reports whether a request is answered.
+func (v clientConn) isAnswered(t *testing.T, path string) bool {
 	t.Helper()
-	if err := v.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := v.SetDeadline(time.Now().Add(ioTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	_, _ = io.WriteString(v, "GET "+path+" HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -99,31 +99,31 @@ func (v visitor) ask(t *testing.T, path string) bool {
 // could not open its own files, and refused all writes.
 func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	t.Parallel()
-	c, gate := crowded(t, 8, true)
+	c, gate := startLimitedServer(t, 8, true)
 	defer close(gate)
-	busy := visit(t, c, "127.0.0.1", "/wait")
-	half := visit(t, c, "127.0.0.1", "") // has sent a part of a request
+	busy := connect(t, c, "127.0.0.1", "/wait")
+	half := connect(t, c, "127.0.0.1", "") // has sent a part of a request
 	if _, err := io.WriteString(half, "GET / HTTP/1.1\r\nX: "); err != nil {
 		t.Fatal(err)
 	}
 
 	for i := range 3 * 8 {
-		if !visit(t, c, "127.0.0.1", "").ask(t, "/") {
+		if !connect(t, c, "127.0.0.1", "").isAnswered(t, "/") {
 			t.Fatalf("client %d is not answered", i)
 		}
 	}
 
-	if open, gaveWay, refused := c.Counts(); open != 8 || gaveWay != 3*8-6 || refused != 0 {
-		t.Errorf("%d are open, %d gave way, %d were refused, want 8, %d, 0", open, gaveWay, refused, 3*8-6)
+	if open, evicted, refused := c.Counts(); open != 8 || evicted != 3*8-6 || refused != 0 {
+		t.Errorf("%d are open, %d gave way, %d were refused, want 8, %d, 0", open, evicted, refused, 3*8-6)
 	}
-	if half.ask(t, "/") {
+	if half.isAnswered(t, "/") {
 		t.Error("the connection with half a request is still open, want it evicted")
 	}
 
 	for range 7 { // makes all 8 connections busy
-		visit(t, c, "127.0.0.1", "/wait")
+		connect(t, c, "127.0.0.1", "/wait")
 	}
-	if visit(t, c, "127.0.0.1", "").ask(t, "/") {
+	if connect(t, c, "127.0.0.1", "").isAnswered(t, "/") {
 		t.Error("a ninth connection was answered while 8 were busy, want it refused")
 	}
 	if _, _, refused := c.Counts(); refused != 1 {
@@ -165,7 +165,7 @@ func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
-	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
+	c, gate := startWrappedServer(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
 	defer close(gate)
 	client := http.Client{Transport: &http.Transport{
 		ForceAttemptHTTP2: true,
@@ -206,7 +206,7 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
-	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
+	c, gate := startWrappedServer(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
 	defer close(gate)
 	conn, err := tls.Dial("tcp", c.Addr().String(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
 	if err != nil {
@@ -214,7 +214,7 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	}
 	defer conn.Close()
 
-	if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(ioTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	const emptySettings = "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
@@ -245,15 +245,15 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 // When a node opens another state, it does not wait for clients that stand still.
 func TestCutClosesOnlyBusyConnections(t *testing.T) {
 	t.Parallel()
-	c, gate := crowded(t, 100, true)
+	c, gate := startLimitedServer(t, 100, true)
 	defer close(gate)
-	idle := visit(t, c, "127.0.0.1", "")
-	busy := visit(t, c, "127.0.0.1", "/wait")
+	idle := connect(t, c, "127.0.0.1", "")
+	busy := connect(t, c, "127.0.0.1", "/wait")
 	c.Cut()
 	if _, err := io.Copy(io.Discard, busy); err != nil && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("reading the busy connection: got %v, want EOF or a reset", err)
 	}
-	if !idle.ask(t, "/") {
+	if !idle.isAnswered(t, "/") {
 		t.Error("a connection without a request was closed, too")
 	}
 }

@@ -12,8 +12,8 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 	t.Parallel()
 	const never = time.Duration(0)
 	tests := map[string]struct {
-		after  []time.Duration // deadlines, each from the moment when it is set
-		passes time.Duration   // from the first of them
+		after      []time.Duration // deadlines, each from the moment when it is set
+		wantExpiry time.Duration   // from the first of them
 	}{
 		"one":                 {[]time.Duration{5 * time.Second}, 5 * time.Second},
 		"a later one":         {[]time.Duration{5 * time.Second, 20 * time.Second}, 21 * time.Second},
@@ -29,12 +29,12 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				var passed time.Duration // when the connection got a deadline in the past
+				var expiredAfter time.Duration // when the connection got a deadline in the past
 				began := time.Now()
 				d := &deadline{apply: func(at time.Time) error {
-					passed = 0
+					expiredAfter = 0
 					if !at.IsZero() {
-						passed = time.Since(began)
+						expiredAfter = time.Since(began)
 					}
 					return nil
 				}}
@@ -55,8 +55,8 @@ func TestLastDeadlineSetApplies(t *testing.T) {
 
 				time.Sleep(time.Hour)
 				synctest.Wait() // for the goroutine of the timer
-				if passed != c.passes {
-					t.Errorf("the deadline expired after %v, want %v", passed, c.passes)
+				if expiredAfter != c.wantExpiry {
+					t.Errorf("the deadline expired after %v, want %v", expiredAfter, c.wantExpiry)
 				}
 			})
 		})

@@ -50,9 +50,9 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var said bytes.Buffer
-		as(t, c.user, func() {
-			l, err := LockDir(dir, slog.New(slog.NewTextHandler(&said, nil)))
+		var logged bytes.Buffer
+		runAsUser(t, c.user, func() {
+			l, err := LockDir(dir, slog.New(slog.NewTextHandler(&logged, nil)))
 			switch {
 			case c.refused == "" && err != nil:
 				t.Errorf("%s: got %v, want success", c.what, err)
@@ -64,8 +64,8 @@ func TestLockDirChecksDirectoryOwner(t *testing.T) {
 			}
 		})
 
-		if !strings.Contains(said.String(), c.warned) {
-			t.Errorf("%s: the log says %q, want %q", c.what, said.String(), c.warned)
+		if !strings.Contains(logged.String(), c.warned) {
+			t.Errorf("%s: the log says %q, want %q", c.what, logged.String(), c.warned)
 		}
 	}
 }
@@ -78,12 +78,12 @@ func TestLockDirRejectsDirectoryWithOtherUsersFiles(t *testing.T) {
 	if err := errors.Join(os.WriteFile(theirs, nil, 0o600), os.Chown(theirs, 12345, 12345)); err != nil {
 		t.Fatal(err)
 	}
-	refusesShared(t, dir, 0o777)
+	expectSharedDirRefused(t, dir, 0o777)
 }
 
-// as runs f as a user, and as the group with the same number. Linux keeps user and group per thread. So f
+// runAsUser runs f as a user, and as the group with the same number. Linux keeps user and group per thread. So f
 // gets a thread of its own, which ends with it.
-func as(t *testing.T, user int, f func()) {
+func runAsUser(t *testing.T, user int, f func()) {
 	t.Helper()
 	done := make(chan struct{})
 	go func() {

@@ -51,8 +51,8 @@ func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 		if err := os.Chmod(dir, mode); err != nil {
 			t.Fatal(err)
 		}
-		var said bytes.Buffer
-		l, err := LockDir(dir, slog.New(slog.NewTextHandler(&said, nil)))
+		var logged bytes.Buffer
+		l, err := LockDir(dir, slog.New(slog.NewTextHandler(&logged, nil)))
 		if err != nil {
 			t.Errorf("mode %v: %v", mode, err)
 			continue
@@ -60,8 +60,8 @@ func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 		if err := l.Release(); err != nil {
 			t.Errorf("Release: %v", err)
 		}
-		if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|want || !strings.Contains(said.String(), "level=WARN") {
-			t.Errorf("mode %v became %v, %v, and the log says %q, want %v and a warning", mode, info.Mode(), err, said.String(), want)
+		if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|want || !strings.Contains(logged.String(), "level=WARN") {
+			t.Errorf("mode %v became %v, %v, and the log says %q, want %v and a warning", mode, info.Mode(), err, logged.String(), want)
 		}
 	}
 }
@@ -69,11 +69,11 @@ func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 // Former bug: a node that was started on /tmp took the permission to write there away from everybody.
 func TestLockDirRejectsStickyDirectory(t *testing.T) {
 	t.Parallel()
-	refusesShared(t, t.TempDir(), os.ModeSticky|0o777)
+	expectSharedDirRefused(t, t.TempDir(), os.ModeSticky|0o777)
 }
 
-// refusesShared gives dir a mode, and expects that LockDir refuses it and keeps the mode.
-func refusesShared(t *testing.T, dir string, mode os.FileMode) {
+// expectSharedDirRefused gives dir a mode, and expects that LockDir refuses it and keeps the mode.
+func expectSharedDirRefused(t *testing.T, dir string, mode os.FileMode) {
 	t.Helper()
 	if err := os.Chmod(dir, mode); err != nil {
 		t.Fatal(err)

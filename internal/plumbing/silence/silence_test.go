@@ -18,7 +18,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 		step  = 5 * time.Minute  // how long it works before each of the response's two bytes
 	)
 
-	for _, freezes := range []time.Duration{0, step / 2, 3 * step / 2, time.Hour} {
+	for _, freezeAfter := range []time.Duration{0, step / 2, 3 * step / 2, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -26,7 +26,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 					if r.URL.Path == "/long" {
 						sleep(r.Context().Done(), step)
 					}
-					if time.Since(began) >= freezes {
+					if time.Since(began) >= freezeAfter {
 						<-r.Context().Done()
 					}
 					_, _ = io.WriteString(w, "x")
@@ -41,17 +41,17 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 			}
 
 			took := time.Since(began)
-			if freezes > 2*step { // the response is complete by then
+			if freezeAfter > 2*step { // the response is complete by then
 				if err != nil {
 					t.Errorf("responsive server: got %v after %s, want success", err, took)
 				}
 				return
 			}
 
-			earliest := freezes + limit/2
-			latest := freezes + limit
+			earliest := freezeAfter + limit/2
+			latest := freezeAfter + limit
 			if !Is(err) || took < earliest || took > latest {
-				t.Errorf("frozen after %s: got %v after %s, want a silence error after %s to %s", freezes, err, took, earliest, latest)
+				t.Errorf("frozen after %s: got %v after %s, want a silence error after %s to %s", freezeAfter, err, took, earliest, latest)
 			}
 		})
 	}

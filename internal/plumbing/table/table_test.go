@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// filled puts two identifiers in place of $A and $B, and a digest in place of $D.
-var filled = strings.NewReplacer(
+// expand puts two identifiers in place of $A and $B, and a digest in place of $D.
+var expand = strings.NewReplacer(
 	"$A", string(registry.NewID("xz", registry.OpIDOf([32]byte{1}))),
 	"$B", string(registry.NewID("xz", registry.OpIDOf([32]byte{2}))),
 	"$D", "-"+strings.Repeat("A", 42),
 ).Replace
 
-// keys returns the line and the key of each row, as "2:$A 3:$B". columnFlag is the value of --column.
-func keys(text, told string) (string, error) {
-	t, err := Open(strings.NewReader(filled(text)), Identifiers(told))
+// readKeys returns the line and the key of each row, as "2:$A 3:$B". columnFlag is the value of --column.
+func readKeys(text, columnFlag string) (string, error) {
+	t, err := Open(strings.NewReader(expand(text)), Identifiers(columnFlag))
 	var all []string
 	for err == nil {
 		var row Row
@@ -36,7 +36,7 @@ func keys(text, told string) (string, error) {
 }
 
 func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
-	tests := map[string]struct{ text, told, want string }{
+	tests := map[string]struct{ text, columnFlag, want string }{
 		"empty":                       {text: "", want: ""},
 		"blank":                       {text: "\ufeff\r\n \r\n", want: ""},
 		"only a header":               {text: "customer,passport\n", want: ""},
@@ -44,7 +44,7 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 		"a list in quotes":            {text: "\"passport\"\n\"$A\"\n", want: "2:$A"},
 		"a list with wrong lines":     {text: "x\na, b\n$A\n$B y\n$B\n", want: "1:x 2:a, b 3:$A 4:$B y 5:$B"},
 		"a list with a header":        {text: "Our passports\n\nPassport\n$A\n", want: "4:$A"},
-		"a list with a chosen header": {text: "Kunde\n$A\n", told: "kunde", want: "2:$A"},
+		"a list with a chosen header": {text: "Kunde\n$A\n", columnFlag: "kunde", want: "2:$A"},
 		"a cut identifier is a row":   {text: "did:dcann:xz:b\n$A\n", want: "1:did:dcann:xz:b 2:$A"},
 		"commas":                      {text: "n,name,passport\n1,\"Doe, J\",$A\n2,Roe,$B\n", want: "2:$A 3:$B"},
 		"semicolons, decimal commas":  {text: "sum;who\r\n1,5;$A\r\n2,5;$B\r\n", want: "2:$A 3:$B"},
@@ -63,28 +63,28 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 		"none, but a name":            {text: "n,Passport ID\n1,\n", want: "2:"},
 		"content before a name":       {text: "passport,key\nC01X00T47,$A\n", want: "2:$A"},
 		"two, one with a name":        {text: "provider,customerPassport\n$B,$A\n", want: "2:$A"},
-		"chosen by name":              {text: "List,\nbuyer,seller\n$A,$B\n", told: " Seller", want: "3:$B"},
-		"chosen by number":            {text: "buyer,seller\n$A,$B\n", told: "2", want: "2:$B"},
-		"chosen by letter":            {text: "$A,$B\n", told: "b", want: "1:$B"},
+		"chosen by name":              {text: "List,\nbuyer,seller\n$A,$B\n", columnFlag: " Seller", want: "3:$B"},
+		"chosen by number":            {text: "buyer,seller\n$A,$B\n", columnFlag: "2", want: "2:$B"},
+		"chosen by letter":            {text: "$A,$B\n", columnFlag: "b", want: "1:$B"},
 		"a row that names the column": {text: "name,who\nAnn,no passport\nBob,$A\n", want: "2:no passport 3:$A"},
 		"a damaged identifier":        {text: "did_" + strings.Repeat("b", 60) + "\n$A\n", want: "1:did_" + strings.Repeat("b", 60) + " 2:$A"},
 		"short and long rows":         {text: "a,passport\nx\ny,$A,z\n", want: "2: 3:$A"},
 	}
 	for name, tt := range tests {
-		if got, err := keys(tt.text, tt.told); got != filled(tt.want) || err != nil {
+		if got, err := readKeys(tt.text, tt.columnFlag); got != expand(tt.want) || err != nil {
 			t.Errorf("%s: got %s, %v, want %s", name, got, err, tt.want)
 		}
 	}
 }
 
 func TestBadTableErrorsNameTheCause(t *testing.T) {
-	tests := map[string]struct{ text, told, want string }{
+	tests := map[string]struct{ text, columnFlag, want string }{
 		"a workbook":       {text: "PK\x03\x04\x14\x00", want: "it is a workbook"},
 		"two columns":      {text: "buyer,seller\n$A,$B\n", want: "the candidates are 1 (buyer), 2 (seller). Choose one with --column"},
 		"no column":        {text: "a,b\n1,2\n", want: "no column has identifiers up to line 2"},
-		"an unknown name":  {text: "a,who\n1,$A\n", told: "whom", want: "expected one of 1 (a), 2 (who)"},
-		"too far right":    {text: "a,who\n1,$A\n", told: "3", want: "there is no such column"},
-		"a name twice":     {text: "who,who\n$A,$B\n", told: "who", want: "several columns have this name"},
+		"an unknown name":  {text: "a,who\n1,$A\n", columnFlag: "whom", want: "expected one of 1 (a), 2 (who)"},
+		"too far right":    {text: "a,who\n1,$A\n", columnFlag: "3", want: "there is no such column"},
+		"a name twice":     {text: "who,who\n$A,$B\n", columnFlag: "who", want: "several columns have this name"},
 		"an open quote":    {text: "a,b\n1,$A\n\"x,$B\n3,$A\n", want: `line 3: a cell begins with a quote (") that is not closed`},
 		"in the first row": {text: "a,b\n\"x,$B\n3,$A\n", want: "line 2: a cell begins with a quote"},
 		"two stray quotes": {text: "a,b\n1,$A\n\"x,$B\n\"y,$A\n", want: "line 3: a cell begins with a quote"},
@@ -92,7 +92,7 @@ func TestBadTableErrorsNameTheCause(t *testing.T) {
 		"an endless line":  {text: "a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), want: "line 3 is too long"},
 	}
 	for name, tt := range tests {
-		if _, err := keys(tt.text, tt.told); err == nil || !strings.Contains(err.Error(), tt.want) {
+		if _, err := readKeys(tt.text, tt.columnFlag); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: got %v, want %s", name, err, tt.want)
 		}
 	}
@@ -100,29 +100,29 @@ func TestBadTableErrorsNameTheCause(t *testing.T) {
 
 func TestRowsAfterSampleAreRead(t *testing.T) {
 	const rows = sampleBytes/4000 + 5
-	got, err := keys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
-	if strings.Count(got, filled("$A")) != rows || !strings.HasSuffix(got, filled(fmt.Sprintf(" %d:$A", 2*rows))) || err != nil {
+	got, err := readKeys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
+	if strings.Count(got, expand("$A")) != rows || !strings.HasSuffix(got, expand(fmt.Sprintf(" %d:$A", 2*rows))) || err != nil {
 		t.Errorf("got %s, %v, want %d rows of two lines", got, err, rows)
 	}
 }
 
 func TestFindLocatesStrandColumn(t *testing.T) {
 	tests := []struct {
-		text, told string
-		want       int
+		text, columnFlag string
+		want             int
 	}{
 		{text: "$A,$D\n", want: 1},
 		{text: "strand,did,x\npurchases,$A,'$D\n", want: 2},
 		{text: "did,Strand name\n$A,purchases\n", want: 1},
-		{text: "did,name,what\n$A,Ann,purchases\n", told: "what", want: 2},
+		{text: "did,name,what\n$A,Ann,purchases\n", columnFlag: "what", want: 2},
 		{text: "did,name\n$A,Ann\n", want: -1},
 	}
 	for _, tt := range tests {
-		table, err := Open(strings.NewReader(filled(tt.text)), Identifiers(""))
+		table, err := Open(strings.NewReader(expand(tt.text)), Identifiers(""))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := table.Find(Strands(tt.told)); got != tt.want || err != nil {
+		if got, err := table.Find(Strands(tt.columnFlag)); got != tt.want || err != nil {
 			t.Errorf("%q: column %d, %v, want %d", tt.text, got, err, tt.want)
 		}
 	}
@@ -144,16 +144,16 @@ func TestWriterEscapesFormulas(t *testing.T) {
 // FuzzTable checks that the rows of any table come in order, and that encoding/csv reads what is written of them.
 func FuzzTable(f *testing.F) {
 	for _, seed := range []string{"$A\n", "t;;\na;passport\n\"x\n\"\"y\";$A\n", "sep=|\n$A|\"a\" b", "1\t$A\r=2\t$B", "$A $D", "0\n;+"} {
-		f.Add(filled(seed), "")
+		f.Add(expand(seed), "")
 	}
-	f.Add(filled("a,b\n$A,$B"), "b")
-	f.Fuzz(func(t *testing.T, text, told string) {
-		table, err := Open(strings.NewReader(text), Identifiers(told))
+	f.Add(expand("a,b\n$A,$B"), "b")
+	f.Fuzz(func(t *testing.T, text, columnFlag string) {
+		table, err := Open(strings.NewReader(text), Identifiers(columnFlag))
 		if err != nil {
 			return
 		}
 
-		_, _ = table.Find(Strands(told))
+		_, _ = table.Find(Strands(columnFlag))
 		names := table.Names("passport")
 		for line := 0; ; {
 			row, err := table.Next()

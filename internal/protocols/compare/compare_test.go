@@ -37,8 +37,8 @@ type vectors struct {
 	} `json:"groups"`
 }
 
-// load returns the vectors, and the table with their questions and counts.
-func load(t testing.TB) (v vectors, _ *Table) {
+// loadVectors returns the vectors, and the table with their questions and counts.
+func loadVectors(t testing.TB) (v vectors, _ *Table) {
 	if err := json.Unmarshal(rogue.Must(os.ReadFile("testdata/vectors.json")), &v); err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func load(t testing.TB) (v vectors, _ *Table) {
 }
 
 func TestVectors(t *testing.T) {
-	v, table := load(t)
+	v, table := loadVectors(t)
 	for _, g := range v.Groups {
 		d := table.Distribution(g.Group)
 		g.Distribution.rows = d.rows
@@ -106,7 +106,7 @@ func TestPeriodAtUsesUTC(t *testing.T) {
 }
 
 func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
-	_, table := load(t)
+	_, table := loadVectors(t)
 	key := testkit.Key()
 	id := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
 	record := &registry.Record{Keys: []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}}
@@ -144,7 +144,7 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 	}
 }
 
-func coins(seed byte) io.ByteReader { return bufio.NewReader(rand.NewChaCha8([32]byte{seed})) }
+func seededBits(seed byte) io.ByteReader { return bufio.NewReader(rand.NewChaCha8([32]byte{seed})) }
 
 // chiSquare compares draws with P(k) = 2^-|k| / 3, in the 25 classes from -12 and less to 12 and more.
 func chiSquare(draws []int64) (sum float64) {
@@ -188,17 +188,17 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 	}
 
 	same := func(k int64) int64 { return k }
-	normal := rand.New(rand.NewPCG(1, 2))
-	if got := draw(coins(1), same); got > limit {
+	random := rand.New(rand.NewPCG(1, 2))
+	if got := draw(seededBits(1), same); got > limit {
 		t.Errorf("χ² is %.1f, want at most %v", got, limit)
 	}
 
 	// The same statistic must reject distributions that are slightly wrong.
 	tests := map[string]float64{
-		"a biased coin":        draw(biased{coins(1)}, same),
-		"a tail that is cut":   draw(coins(1), func(k int64) int64 { return min(max(k, -11), 11) }),
-		"no negative counts":   draw(coins(1), func(k int64) int64 { return max(k, 0) }),
-		"rounded real Laplace": draw(coins(1), func(int64) int64 { return int64(math.Round((normal.ExpFloat64() - normal.ExpFloat64()) / math.Ln2)) }),
+		"a biased coin":        draw(biased{seededBits(1)}, same),
+		"a tail that is cut":   draw(seededBits(1), func(k int64) int64 { return min(max(k, -11), 11) }),
+		"no negative counts":   draw(seededBits(1), func(k int64) int64 { return max(k, 0) }),
+		"rounded real Laplace": draw(seededBits(1), func(int64) int64 { return int64(math.Round((random.ExpFloat64() - random.ExpFloat64()) / math.Ln2)) }),
 	}
 
 	for name, got := range tests {
@@ -221,8 +221,8 @@ func TestNoiseIsUnbounded(t *testing.T) {
 
 // TestRankIntervalContainsTrueRank checks the promise of Low and High: they hold for all of a range, 19 times in 20.
 func TestRankIntervalContainsTrueRank(t *testing.T) {
-	_, table := load(t)
-	flips := coins(2)
+	_, table := loadVectors(t)
+	flips := seededBits(2)
 	misses := 0
 	const rounds = 4000
 	for range rounds {
@@ -243,7 +243,7 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 }
 
 func FuzzQuestions(f *testing.F) {
-	v, _ := load(f)
+	v, _ := loadVectors(f)
 	f.Add([]byte(v.Questions), rogue.Must(ParseQuestions([]byte(v.Questions))).File(Answer{"age": 1}))
 	f.Fuzz(func(t *testing.T, questions, answer []byte) {
 		q, err := ParseQuestions(questions)

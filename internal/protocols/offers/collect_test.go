@@ -43,8 +43,8 @@ func idOf(name string) registry.ID {
 	return registry.NewID("xz", registry.OpID(jws.NameOf([]byte(name))))
 }
 
-// line returns an offer of the company with this domain.
-func line(domain, id string, valid time.Duration) string {
+// offerLine returns an offer of the company with this domain.
+func offerLine(domain, id string, valid time.Duration) string {
 	l := grant.Listing{
 		ID:    id,
 		Title: "Coffee",
@@ -69,25 +69,25 @@ type readFunc func([]byte) (int, error)
 
 func (f readFunc) Read(p []byte) (int, error) { return f(p) }
 
-// world is a country and the domains of its companies, without a network. Its time is that of synctest.
-type world struct {
+// fakeCountry is a country and the domains of its companies, without a network. Its time is that of synctest.
+type fakeCountry struct {
 	mu        sync.Mutex
 	domains   []string // in the order in which the country lists them
 	sites     map[string]site
 	suspended string // a domain
 	down      bool   // the country does not answer
-	gone      bool   // the country is not trusted
+	untrusted bool   // the country is not trusted
 	list      List
 }
 
-func (w *world) with(f func()) {
+func (w *fakeCountry) locked(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	f()
 }
 
-func (w *world) set(domain string, s site) {
-	w.with(func() {
+func (w *fakeCountry) set(domain string, s site) {
+	w.locked(func() {
 		if w.sites[domain] == nil {
 			w.domains = append(w.domains, domain)
 		}
@@ -95,16 +95,16 @@ func (w *world) set(domain string, s site) {
 	})
 }
 
-func (w *world) Countries(context.Context) (all []registry.Country) {
-	w.with(func() {
-		if !w.gone {
+func (w *fakeCountry) Countries(context.Context) (all []registry.Country) {
+	w.locked(func() {
+		if !w.untrusted {
 			all = append(all, "xz")
 		}
 	})
 	return all
 }
 
-func (w *world) Recipients(context.Context, registry.Country) (ids []registry.ID, _ error) {
+func (w *fakeCountry) Recipients(context.Context, registry.Country) (ids []registry.ID, _ error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.down {
@@ -116,7 +116,7 @@ func (w *world) Recipients(context.Context, registry.Country) (ids []registry.ID
 	return ids, nil
 }
 
-func (w *world) Prove(_ context.Context, id registry.ID) (*resolver.Result, error) {
+func (w *fakeCountry) Prove(_ context.Context, id registry.ID) (*resolver.Result, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	domain := w.domains[slices.IndexFunc(w.domains, func(d string) bool { return idOf(d) == id })]
@@ -136,25 +136,25 @@ func (w *world) Prove(_ context.Context, id registry.ID) (*resolver.Result, erro
 	}, nil
 }
 
-func (w *world) Transport(context.Context) http.RoundTripper { return w }
+func (w *fakeCountry) Transport(context.Context) http.RoundTripper { return w }
 
-func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
+func (w *fakeCountry) RoundTrip(r *http.Request) (*http.Response, error) {
 	var s site
-	w.with(func() { s = w.sites[r.URL.Host] })
+	w.locked(func() { s = w.sites[r.URL.Host] })
 	status, body := s(r)
 	return &http.Response{StatusCode: status, Body: io.NopCloser(body)}, r.Context().Err()
 }
 
-// collecting runs a collector. expect lets time pass, and then compares the sorted IDs of the listed offers.
-func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids string)) {
+// startCollector runs a collector. expect lets time pass, and then compares the sorted IDs of the listed offers.
+func startCollector(t *testing.T, w *fakeCountry) (expect func(after time.Duration, ids string)) {
 	c := NewCollector(w, time.Minute, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
-	go c.Run(t.Context(), func(l List) { w.with(func() { w.list = l }) })
+	go c.Run(t.Context(), func(l List) { w.locked(func() { w.list = l }) })
 	return func(after time.Duration, want string) {
 		t.Helper()
 		time.Sleep(after)
 		synctest.Wait()
 		var ids []string
-		w.with(func() {
+		w.locked(func() {
 			for _, o := range must(ParseList(must(json.Marshal(w.list)), time.Time{})) {
 				ids = append(ids, o.ID)
 				if o.Check(time.Now()) != nil {
@@ -172,7 +172,7 @@ func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids st
 
 func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{sites: map[string]site{}}
+		w := &fakeCountry{sites: map[string]site{}}
 		for i := range 100 {
 			w.set(fmt.Sprintf("hangs%d.example", i), func(r *http.Request) (int, io.Reader) {
 				<-r.Context().Done()
@@ -184,29 +184,29 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 		w.set("drips.example", func(r *http.Request) (int, io.Reader) {
 			return 200, readFunc(func(p []byte) (int, error) {
 				time.Sleep(time.Second)
-				w.with(func() { dripped += time.Second })
+				w.locked(func() { dripped += time.Second })
 				return copy(p, "\n"), r.Context().Err()
 			})
 		})
 
 		w.set("endless.example", func(*http.Request) (int, io.Reader) {
-			return 200, io.MultiReader(strings.NewReader(line("endless.example", "endless", time.Hour)),
+			return 200, io.MultiReader(strings.NewReader(offerLine("endless.example", "endless", time.Hour)),
 				readFunc(func(p []byte) (int, error) { return copy(p, strings.Repeat("\n", len(p))), nil }))
 		})
 
-		w.set("redirects.example", serving(302, line("redirects.example", "redirected", time.Hour)))
+		w.set("redirects.example", serving(302, offerLine("redirects.example", "redirected", time.Hour)))
 		w.set("html.example", serving(200, "<!doctype html>\n<script>alert(1)</script>"))
-		w.set("copies.example", serving(200, line("good.example", "copied", time.Hour)))
-		w.set("many.example", serving(200, strings.Repeat("rubbish\n", 19)+line("many.example", "the-20th", time.Hour)+
-			line("many.example", "the-21st", time.Hour)))
-		forged := line("good.example", "forged", time.Hour)
-		forged = forged[:strings.LastIndex(forged, ".")+1] + strings.Split(line("good.example", "other", time.Hour), ".")[2]
-		w.set("good.example", serving(200, forged+line("good.example", "good", time.Hour)))
+		w.set("copies.example", serving(200, offerLine("good.example", "copied", time.Hour)))
+		w.set("many.example", serving(200, strings.Repeat("rubbish\n", 19)+offerLine("many.example", "the-20th", time.Hour)+
+			offerLine("many.example", "the-21st", time.Hour)))
+		forged := offerLine("good.example", "forged", time.Hour)
+		forged = forged[:strings.LastIndex(forged, ".")+1] + strings.Split(offerLine("good.example", "other", time.Hour), ".")[2]
+		w.set("good.example", serving(200, forged+offerLine("good.example", "good", time.Hour)))
 
-		expect := collecting(t, w)
+		expect := startCollector(t, w)
 		expect(3*time.Second, "good the-20th")
 		expect(50*time.Second, "good the-20th")
-		w.with(func() {
+		w.locked(func() {
 			if dripped > FetchTakes+time.Second {
 				t.Errorf("a slow answer was read for %s", dripped)
 			}
@@ -217,12 +217,12 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const day, round = 24 * time.Hour, time.Minute + time.Second
-		w := &world{sites: map[string]site{}}
-		a := serving(200, line("a.example", "a", day))
-		b := serving(200, line("b.example", "b", day))
-		w.set("a.example", serving(200, line("a.example", "a", day)+line("a.example", "short", 30*time.Second)))
+		w := &fakeCountry{sites: map[string]site{}}
+		a := serving(200, offerLine("a.example", "a", day))
+		b := serving(200, offerLine("b.example", "b", day))
+		w.set("a.example", serving(200, offerLine("a.example", "a", day)+offerLine("a.example", "short", 30*time.Second)))
 		w.set("b.example", b)
-		expect := collecting(t, w)
+		expect := startCollector(t, w)
 		expect(time.Second, "a b short")
 		expect(30*time.Second, "a b") // between two rounds
 
@@ -236,21 +236,21 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 		expect(round, "a b")
 
 		w.set("a.example", serving(503, ""))
-		w.with(func() { w.suspended = "a.example" }) // although the country lists it
+		w.locked(func() { w.suspended = "a.example" }) // although the country lists it
 		expect(round, "b")
 
-		w.with(func() { w.down = true })
+		w.locked(func() { w.down = true })
 		expect(round, "b")
 		expect(outage, "")
-		w.with(func() { w.down = false })
+		w.locked(func() { w.down = false })
 		expect(round, "b")
 
-		w.with(func() { w.gone = true })
+		w.locked(func() { w.untrusted = true })
 		expect(2*time.Second, "")
-		w.with(func() { w.gone = false })
+		w.locked(func() { w.untrusted = false })
 		expect(2*time.Second, "b")
 
-		w.with(func() { w.domains = w.domains[:1] })
+		w.locked(func() { w.domains = w.domains[:1] })
 		expect(round, "")
 	})
 }

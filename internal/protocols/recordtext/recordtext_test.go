@@ -13,21 +13,21 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// posing has spreadsheet formulas, terminal control characters, and members that imitate the output's own metadata.
-const posing = `{"id":"1","orderDate":"2026-03-14","seller":"=1+1","name":"a;@b\u001b[2J` + "\u009b\u202e" + `\nÄ",` +
+// hostileRecord has spreadsheet formulas, terminal control characters, and members that imitate the output's own metadata.
+const hostileRecord = `{"id":"1","orderDate":"2026-03-14","seller":"=1+1","name":"a;@b\u001b[2J` + "\u009b\u202e" + `\nÄ",` +
 	`"orderQuantity":1,"price":"-12.50","priceCurrency":"EUR","signer":"x","source":"x","dcann_signer":"x"}`
 
-var posingFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", Source: "amazon", Records: [][]byte{[]byte(posing)}}
+var hostileFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", Source: "amazon", Records: [][]byte{[]byte(hostileRecord)}}
 
 func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	var out strings.Builder
-	if err := NDJSON(&out)(posingFile); err != nil {
+	if err := NDJSON(&out)(hostileFile); err != nil {
 		t.Fatal(err)
 	}
 	var got, record map[string]any
 	_ = json.Unmarshal([]byte(out.String()), &got)
-	_ = json.Unmarshal([]byte(posing), &record)
-	want := map[string]any{"record": record, "source": "amazon", "file": posingFile.Name, "signature": "none"}
+	_ = json.Unmarshal([]byte(hostileRecord), &record)
+	want := map[string]any{"record": record, "source": "amazon", "file": hostileFile.Name, "signature": "none"}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -39,7 +39,7 @@ func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 func TestCSVEscapesFormulasButNotAmounts(t *testing.T) {
 	var out strings.Builder
 	purchase, _ := shape.Find("purchase")
-	if err := CSV(&out, purchase, false)(posingFile); err != nil {
+	if err := CSV(&out, purchase, false)(hostileFile); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()

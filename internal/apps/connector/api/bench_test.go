@@ -30,8 +30,8 @@ var (
 
 // BenchmarkFile reads a file through the connector and through Go's reverse proxy in turn. The goal is a ratio of at least 0.7.
 func BenchmarkFile(b *testing.B) {
-	s := newScene(b)
-	h := s.holder(s.vault, nil)
+	s := newFixture(b)
+	h := s.newHolder(s.vault, nil)
 	s.put(h, "big", strings.Repeat("x", *fileKiB<<10))
 	access := rogue.Must(s.store.Access(s.Context(), "shop", h.ID, s.admit(h, "shop", "files")))
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
@@ -52,10 +52,10 @@ func BenchmarkFile(b *testing.B) {
 		return time.Since(began)
 	}
 
-	read(s.url+h.at+"/files/big", "shop") // the first read writes a receipt
+	read(s.url+h.apiPath+"/files/big", "shop") // the first read writes a receipt
 	var connector, plain time.Duration
 	for b.Loop() {
-		connector += read(s.url+h.at+"/files/big", "shop")
+		connector += read(s.url+h.apiPath+"/files/big", "shop")
 		plain += read(proxy.URL+"/"+h.path+"/big", rogue.Must(access.TokenSource(s.Context()).Token()).AccessToken)
 	}
 
@@ -67,12 +67,12 @@ func BenchmarkFile(b *testing.B) {
 // BenchmarkExport compares an export with the same requests sent straight to the gates: a token, a listing and
 // twelve files for each customer. The goal is at most 2 times. The memory is what the whole process, with its gates, gains.
 func BenchmarkExport(b *testing.B) {
-	s := newScene(b)
+	s := newFixture(b)
 	byVault := map[*gatetest.Vault][]*holder{}
 	for range *nVaults {
 		v := s.Vault(unlimited)
 		for range *nCustomers / *nVaults {
-			h := s.holder(v, withShapes)
+			h := s.newHolder(v, withShapes)
 			session := h.At(v)
 			for month := 1; month <= 12; month++ {
 				name := fmt.Sprintf("2025-%02d", month)
@@ -85,14 +85,14 @@ func BenchmarkExport(b *testing.B) {
 		}
 	}
 
-	s.readStraight(byVault) // the first reads write receipts
-	var exported, straight time.Duration
+	s.readDirectly(byVault) // the first reads write receipts
+	var exported, direct time.Duration
 	var gained uint64
 	for b.Loop() {
 		s.start() // without cached tokens
 		began := time.Now()
-		s.readStraight(byVault)
-		straight += time.Since(began)
+		s.readDirectly(byVault)
+		direct += time.Since(began)
 
 		gained = max(gained, memoryGained(func() {
 			began = time.Now()
@@ -107,12 +107,12 @@ func BenchmarkExport(b *testing.B) {
 	}
 
 	b.ReportMetric(exported.Seconds()/float64(b.N), "export-s")
-	b.ReportMetric(exported.Seconds()/straight.Seconds(), "x-straight")
+	b.ReportMetric(exported.Seconds()/direct.Seconds(), "x-straight")
 	b.ReportMetric(float64(gained)/(1<<20), "MiB-gained")
 }
 
-// readStraight reads every holder's purchases from the gates, with as many workers as an export has.
-func (s *scene) readStraight(byVault map[*gatetest.Vault][]*holder) {
+// readDirectly reads every holder's purchases from the gates, with as many workers as an export has.
+func (s *fixture) readDirectly(byVault map[*gatetest.Vault][]*holder) {
 	var workers sync.WaitGroup
 	for v, holders := range byVault {
 		gate := v.Client()

@@ -21,7 +21,7 @@ import (
 )
 
 // exportTo returns the settings for exporting all purchases to a new temporary file.
-func (s *scene) exportTo(name string) export.Config {
+func (s *fixture) exportTo(name string) export.Config {
 	sh, _ := shape.Find("purchase")
 	return export.Config{
 		API:       s.url,
@@ -34,12 +34,12 @@ func (s *scene) exportTo(name string) export.Config {
 }
 
 func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	other := s.Vault(unlimited)
-	alice := s.buyer(s.vault)
-	bob := s.buyer(s.vault)
-	revoked := s.buyer(s.vault)
-	late := s.buyer(other)
+	alice := s.newBuyer(s.vault)
+	bob := s.newBuyer(s.vault)
+	revoked := s.newBuyer(s.vault)
+	late := s.newBuyer(other)
 	rogue.Must(revoked.At(s.vault).Revoke(s.Context(), revoked.grant.Name))
 	var many strings.Builder // more than the export buffers in memory
 	for i := range 600 {
@@ -52,7 +52,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 
 		// First run: the other vault hangs halfway through its customer. The run is interrupted when all others are done.
 		ctx, interrupt := context.WithCancel(s.Context())
-		intercept(other, lateMonth+".own", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		intercept(other, futureMonth+".own", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		config.Progress = func(done, _ int) {
 			if done == 3 {
 				if _, err := export.Run(ctx, config); err == nil || !strings.Contains(err.Error(), "another export is writing") {
@@ -71,24 +71,24 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 		}
 
 		// Second run: the other vault fails.
-		intercept(other, lateMonth+".own", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+		intercept(other, futureMonth+".own", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
 		r := rogue.Must(export.Run(s.Context(), config))
-		why := map[*holder]export.Unread{}
+		unread := map[*holder]export.Unread{}
 		for _, u := range r.Unread {
 			if u.Customer == late.ID {
-				why[late] = u
+				unread[late] = u
 			} else {
-				why[revoked] = u
+				unread[revoked] = u
 			}
 		}
 
 		if r.Finished || len(r.Unread) != 2 {
 			t.Errorf("%s, second run: got %+v, want it unfinished with 2 unread customers", name, r)
 		}
-		if got := why[late]; got.Reason != vault.Unreachable || !got.Again {
+		if got := unread[late]; got.Reason != vault.Unreachable || !got.Again {
 			t.Errorf("%s, customer at the failing vault: got %+v, want unreachable and a retry", name, got)
 		}
-		if got := why[revoked]; got.Reason != grant.Revoked || got.Again {
+		if got := unread[revoked]; got.Reason != grant.Revoked || got.Again {
 			t.Errorf("%s, customer who revoked: got %+v, want revoked and no retry", name, got)
 		}
 
@@ -125,15 +125,15 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 }
 
 func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
-	s := newScene(t)
-	s.buyer(s.vault)
+	s := newFixture(t)
+	s.newBuyer(s.vault)
 	down := s.Vault(unlimited)
-	s.buyer(down)
+	s.newBuyer(down)
 	down.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	config := s.exportTo("all.ndjson")
 	rogue.Must(export.Run(s.Context(), config))
 
-	refused := func(c export.Config, part string) {
+	expectRefusal := func(c export.Config, part string) {
 		t.Helper()
 		before := string(rogue.Must(os.ReadFile(c.File)))
 		if _, err := export.Run(s.Context(), c); err == nil || !strings.Contains(err.Error(), part) {
@@ -144,24 +144,24 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 		}
 	}
 
-	narrower, stranger := config, config
+	narrower, wrongSecret := config, config
 	narrower.Months.From = "2026-01"
-	stranger.Secret = "other"
-	refused(narrower, "another export")
-	refused(stranger, "secret")
+	wrongSecret.Secret = "other"
+	expectRefusal(narrower, "another export")
+	expectRefusal(wrongSecret, "secret")
 
 	edited := strings.Replace(string(rogue.Must(os.ReadFile(config.File))), "Green", "Black", 1)
 	rogue.Must(0, os.WriteFile(config.File, []byte(edited), 0o600))
-	refused(config, "was changed")
+	expectRefusal(config, "was changed")
 
 	rogue.Must(0, os.Remove(config.File+export.ProgressSuffix))
-	refused(config, "exists")
+	expectRefusal(config, "exists")
 }
 
 func TestExportStopsCallingDeadVault(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	for range 2 * export.Workers {
-		s.admit(s.holder(s.vault, withShapes), "shop", "purchases")
+		s.admit(s.newHolder(s.vault, withShapes), "shop", "purchases")
 	}
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	r := rogue.Must(export.Run(s.Context(), s.exportTo("all.csv")))

@@ -25,7 +25,7 @@ func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 	for _, route := range api.Routes() {
 		t.Run(route, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				p := &proxied{scene: sceneIn(gatetest.Public(t)), route: route}
+				p := &proxyFixture{fixture: newFixtureIn(gatetest.Public(t)), route: route}
 				p.vault.Serve(p.proxy.Handler(p.vault.Gate))
 				p.newCustomer()
 				requests := p.try(faultproxy.Rule{}) // without a fault
@@ -41,41 +41,41 @@ func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 	}
 }
 
-// proxied is a scene whose gate is behind a proxy.
-type proxied struct {
-	*scene
+// proxyFixture is a fixture whose gate is behind a proxy.
+type proxyFixture struct {
+	*fixture
 	proxy      faultproxy.Proxy
 	route      string
-	her        *holder
+	customer   *holder
 	permission string
 	tries      int
-	truth      string // the answer without a fault
+	wantBody   string // the answer without a fault
 }
 
 // newCustomer creates a customer with a permission that suits the route.
-func (p *proxied) newCustomer() {
+func (p *proxyFixture) newCustomer() {
 	p.accreditForPhones()
 	attestor := p.Attestor("attestor.example")
-	p.her = p.holder(p.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.Attest(h.Passport).Text()} })
-	p.put(p.her, "purchase/2020-01.own.ndjson", purchase("a", "2020-01"))
-	p.put(p.her, "purchase/2020-02.own.ndjson", purchase("b", "2020-02"))
+	p.customer = p.newHolder(p.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.Attest(h.Passport).Text()} })
+	p.put(p.customer, "purchase/2020-01.own.ndjson", purchase("a", "2020-01"))
+	p.put(p.customer, "purchase/2020-02.own.ndjson", purchase("b", "2020-02"))
 	if strings.Contains(p.route, "{shape}") {
-		p.give(func(c *grant.Content) { withShapes(p.her, c) })
+		p.grantAgain(func(c *grant.Content) { withShapes(p.customer, c) })
 	} else {
-		p.permission = p.admit(p.her, "shop", "files", "phone")
+		p.permission = p.admit(p.customer, "shop", "files", "phone")
 	}
 }
 
-// give signs the customer in with an edited copy of the current grant.
-func (p *proxied) give(edit func(*grant.Content)) {
-	c := p.her.grant.Content
+// grantAgain signs the customer in with an edited copy of the current grant.
+func (p *proxyFixture) grantAgain(edit func(*grant.Content)) {
+	c := p.customer.grant.Content
 	edit(&c)
-	p.her.grant = p.her.Give(p.vault, c)
-	p.permission = p.admit(p.her, "shop", "purchases")
+	p.customer.grant = p.customer.Give(p.vault, c)
+	p.permission = p.admit(p.customer, "shop", "purchases")
 }
 
 // try calls the route at a connector that has just started, and judges the outcome. It returns the requests to the gate.
-func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
+func (p *proxyFixture) try(rule faultproxy.Rule) (seen []string) {
 	p.tries++
 	key := fmt.Sprint("try-", p.tries)
 	method, _, _ := strings.Cut(p.route, " ")
@@ -85,7 +85,7 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 		body = purchase(key, month)
 	}
 
-	request := strings.NewReplacer("{did}", string(p.her.ID), "{id}", p.permission, "{shape}", "purchase",
+	request := strings.NewReplacer("{did}", string(p.customer.ID), "{id}", p.permission, "{shape}", "purchase",
 		"{name...}", "a.txt").Replace(p.route)
 
 	p.start()
@@ -95,37 +95,37 @@ func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
 	if hit != (rule.Fault.Name != "") {
 		p.Errorf("fault injected: got %t, want %t", hit, !hit)
 	}
-	if hit && (a.StatusCode/100 != 2 || a.cut != nil) {
-		if !strings.Contains(a.body, passing("unreachable")) {
+	if hit && (a.StatusCode/100 != 2 || a.readErr != nil) {
+		if !strings.Contains(a.body, temporaryError("unreachable")) {
 			p.Errorf("got %d %s, want an outage", a.StatusCode, a.body)
 		}
 		a = p.send("shop", request, body, "Idempotency-Key", key)
 	}
 
-	p.get("/v1/events").is(200, "!suspended")
+	p.get("/v1/events").expect(200, "!suspended")
 	switch method {
 	case "GET":
 		if p.tries == 1 {
-			p.truth = a.body
+			p.wantBody = a.body
 		}
-		if a.is(200).body != p.truth {
-			p.Errorf("got %q, want %q", a.body, p.truth)
+		if a.expect(200).body != p.wantBody {
+			p.Errorf("got %q, want %q", a.body, p.wantBody)
 		}
 	case "POST":
-		p.storedOnce(a.is(201), key, month)
+		p.expectStoredOnce(a.expect(201), key, month)
 	case "DELETE":
-		a.is(204)
-		p.endsAtGate()
-		p.give(func(c *grant.Content) { c.Nonce = key })
+		a.expect(204)
+		p.expectRevokedAtGate()
+		p.grantAgain(func(c *grant.Content) { c.Nonce = key })
 	default:
 		p.Errorf("nothing judges the method %s", method)
 	}
 	return seen
 }
 
-// storedOnce asks the gate for the file that an answer names. A repeated record may be in two files, and counts once.
-func (p *proxied) storedOnce(a answer, id, month string) {
-	files := rogue.Must(p.her.At(p.vault).Files(p.Context(), p.her.path))
+// expectStoredOnce asks the gate for the file that an answer names. A repeated record may be in two files, and counts once.
+func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
+	files := rogue.Must(p.customer.At(p.vault).Files(p.Context(), p.customer.path))
 	named := false
 	for _, f := range files {
 		named = named || strings.Contains(a.body, `"`+f.Name+`"`)
@@ -134,21 +134,21 @@ func (p *proxied) storedOnce(a answer, id, month string) {
 	const before = 3 // files of a new customer
 	count := len(files) - before - (p.tries - 1)
 	if strings.Contains(p.route, "{shape}") {
-		count = strings.Count(p.get(p.her.at+"/records/purchase?from="+month+"&to="+month).body, id)
+		count = strings.Count(p.get(p.customer.apiPath+"/records/purchase?from="+month+"&to="+month).body, id)
 	}
 	if !named || count != 1 {
 		p.Errorf("response %s: the gate has the named file: %v, stored %d times, want true and once", a.body, named, count)
 	}
 }
 
-// endsAtGate runs the jobs that are due in a minute, and expects that the gate then refuses the grant.
-func (p *proxied) endsAtGate() {
-	p.ahead.Add(int64(time.Minute))
+// expectRevokedAtGate runs the jobs that are due in a minute, and expects that the gate then refuses the grant.
+func (p *proxyFixture) expectRevokedAtGate() {
+	p.clockOffset.Add(int64(time.Minute))
 	jobs := p.store.Jobs()
 	for _, j := range rogue.Must(jobs.Due(p.Context(), string(p.vault.ID), 100)) {
 		rogue.Must(0, errors.Join(jobs.Do(p.Context(), j), jobs.Done(p.Context(), j)))
 	}
-	_, err := p.vault.Client().Token(p.Context(), p.shop.Signer, vault.ScopeOf(p.her.grant.Name))
+	_, err := p.vault.Client().Token(p.Context(), p.shop.Signer, vault.ScopeOf(p.customer.grant.Name))
 	if !errors.Is(err, grant.Revoked) {
 		p.Errorf("token request at the gate: got %v, want Revoked", err)
 	}
@@ -156,8 +156,8 @@ func (p *proxied) endsAtGate() {
 
 func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := sceneIn(gatetest.Public(t))
-		s.buyer(s.vault)
+		s := newFixtureIn(gatetest.Public(t))
+		s.newBuyer(s.vault)
 		var proxy faultproxy.Proxy
 		forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(s.url)))
 		forward.Transport = s.Transport

@@ -11,30 +11,30 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// holder is a store with the applications shop and club, and the customer did(1), whose first vault is did(0).
-type holder struct {
+// fixture is a store with the applications shop and club, and the customer did(1), whose first vault is did(0).
+type fixture struct {
 	*testing.T
 	*customers.Store
 	grants int
 }
 
-func newHolder(t *testing.T) *holder {
-	return &holder{
+func newFixture(t *testing.T) *fixture {
+	return &fixture{
 		T: t,
 		Store: rogue.Must(customers.Open(t.Context(), newRows(t), nil,
 			customers.Options{Applications: []customers.Application{{ID: "shop"}, {ID: "club"}}})),
 	}
 }
 
-// named returns an unsigned grant with the next free name.
-func (h *holder) named(c grant.Content) *grant.Grant {
+// withName returns an unsigned grant with the next free name.
+func (h *fixture) withName(c grant.Content) *grant.Grant {
 	h.grants++
 	return &grant.Grant{Name: grant.Name(fmt.Sprint(h.grants)), Content: c}
 }
 
-func (h *holder) give() *grant.Grant {
+func (h *fixture) newGrant() *grant.Grant {
 	now := time.Now().Unix()
-	return h.named(grant.Content{
+	return h.withName(grant.Content{
 		Iss:        did(1),
 		Aud:        did(0),
 		Iat:        now,
@@ -45,14 +45,14 @@ func (h *holder) give() *grant.Grant {
 }
 
 // move returns a successor at another vault.
-func (h *holder) move(g *grant.Grant) *grant.Grant {
+func (h *fixture) move(g *grant.Grant) *grant.Grant {
 	c := g.Successor(time.Now())
 	c.Aud = did(9)
-	return h.named(c)
+	return h.withName(c)
 }
 
 // login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
-func (h *holder) login(application, scope string, g *grant.Grant) (string, error) {
+func (h *fixture) login(application, scope string, g *grant.Grant) (string, error) {
 	return h.Admit(h.Context(), customers.Admission{
 		Application: application,
 		Passport:    g.Iss,
@@ -63,23 +63,25 @@ func (h *holder) login(application, scope string, g *grant.Grant) (string, error
 	})
 }
 
-// tell applies a page from the vault of g.
-func (h *holder) tell(g *grant.Grant, n customers.News) {
+// applyNews applies a page from the vault of g.
+func (h *fixture) applyNews(g *grant.Grant, n customers.News) {
 	v, _, _ := h.Sources().Vault(h.Context(), g.Aud)
 	n.After = v.Cursor
 	n.Next = v.Cursor + "+"
 	rogue.Must(0, h.Sources().Apply(h.Context(), g.Aud, n))
 }
 
-func (h *holder) revoke(g *grant.Grant) {
+func (h *fixture) revoke(g *grant.Grant) {
 	receipt := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
-	h.tell(g, customers.News{Receipts: []*grant.Receipt{receipt}})
+	h.applyNews(g, customers.News{Receipts: []*grant.Receipt{receipt}})
 }
 
-func (h *holder) change(g *grant.Grant) { h.tell(g, customers.News{Changed: []grant.Name{g.Name}}) }
+func (h *fixture) change(g *grant.Grant) {
+	h.applyNews(g, customers.News{Changed: []grant.Name{g.Name}})
+}
 
-// expect compares the types of an application's events with want, a list with spaces between.
-func (h *holder) expect(application, want string) {
+// expectEvents compares the types of an application's events with want, a list with spaces between.
+func (h *fixture) expectEvents(application, want string) {
 	h.Helper()
 	var got []string
 	for _, e := range rogue.Must(h.Events(h.Context(), application, "", 99)) {
@@ -90,49 +92,49 @@ func (h *holder) expect(application, want string) {
 	}
 }
 
-func (h *holder) permissions(application string) []customers.Permission {
+func (h *fixture) permissions(application string) []customers.Permission {
 	return rogue.Must(h.Customer(h.Context(), application, did(1))).Permissions
 }
 
 func TestSuccessorGrantMayStartInLaterMonth(t *testing.T) {
-	h := newHolder(t)
-	g := h.give()
+	h := newFixture(t)
+	g := h.newGrant()
 	rogue.Must(h.login("shop", "purchases", g))
 
 	g = h.move(g)
 	g.Since = "2026-06"
 	rogue.Must(h.Jobs().Succeed(t.Context(), g))
 	h.revoke(g)
-	h.expect("shop", "granted replaced revoked")
+	h.expectEvents("shop", "granted replaced revoked")
 }
 
 func TestLoginWithSuccessorGrantUpdatesAllApplications(t *testing.T) {
-	h := newHolder(t)
-	g := h.give()
+	h := newFixture(t)
+	g := h.newGrant()
 	rogue.Must(h.login("shop", "purchases", g))
 
 	g = h.move(g)
 	rogue.Must(h.login("club", "purchases", g))
 	h.revoke(g)
-	h.expect("shop", "granted replaced revoked")
-	h.expect("club", "granted revoked")
+	h.expectEvents("shop", "granted replaced revoked")
+	h.expectEvents("club", "granted revoked")
 }
 
 func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
-	h := newHolder(t)
-	g := h.give()
+	h := newFixture(t)
+	g := h.newGrant()
 	rogue.Must(h.login("shop", "news", g))
 	rogue.Must(h.login("shop", "purchases", g))
 	rogue.Must(h.login("club", "purchases", g))
 
 	h.change(g)
-	h.expect("shop", "granted changed")
-	h.expect("club", "granted")
+	h.expectEvents("shop", "granted changed")
+	h.expectEvents("club", "granted")
 }
 
 func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
-	h := newHolder(t)
-	g := h.give()
+	h := newFixture(t)
+	g := h.newGrant()
 	rogue.Must(h.login("club", "purchases", g)) // keeps the grant alive
 	id := rogue.Must(h.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
 	rogue.Must(h.login("shop", "news", g))
@@ -140,28 +142,28 @@ func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
 
 	rogue.Must(h.login("shop", "purchases", g))
 	h.change(g)
-	h.expect("shop", "granted revoked granted")
+	h.expectEvents("shop", "granted revoked granted")
 	if p := h.permissions("shop")[0]; fmt.Sprint(p.Scopes) != "[purchases]" || p.Offer != "" {
 		t.Errorf("the permission has the scopes %v and the offer %q, want only the scope purchases", p.Scopes, p.Offer)
 	}
 }
 
 func TestPermissionsPerPassportAreLimited(t *testing.T) {
-	h := newHolder(t)
+	h := newFixture(t)
 	var last *grant.Grant
 	for range 50 {
-		last = h.give()
+		last = h.newGrant()
 		rogue.Must(h.login("shop", "purchases", last))
 	}
 
-	if _, err := h.login("shop", "purchases", h.give()); err == nil || customers.Passing(err) {
+	if _, err := h.login("shop", "purchases", h.newGrant()); err == nil || customers.Passing(err) {
 		t.Errorf("login for a 51st permission: got %v, want a permanent error", err)
 	}
 
 	// An existing permission still works, and a revoked one makes room.
 	rogue.Must(h.login("shop", "purchases", last))
 	h.revoke(last)
-	id := rogue.Must(h.login("shop", "purchases", h.give()))
+	id := rogue.Must(h.login("shop", "purchases", h.newGrant()))
 	if all := h.permissions("shop"); len(all) != 50 || all[49].ID != id || all[0].Grant != "1" {
 		t.Errorf("got %d permissions, want 50, with the new one in place of the revoked one", len(all))
 	}

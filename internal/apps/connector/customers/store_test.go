@@ -49,12 +49,12 @@ func TestOpenRefusesOtherStores(t *testing.T) {
 		"belongs to":        {"connector", `{"format":1,"company":"` + string(did(2)) + `"}`},
 		"damaged":           {"connector", `{"format`},
 	}
-	for says, row := range tests {
+	for wantErr, row := range tests {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(row[0], []byte(row[1])) }))
 		_, err := customers.Open(t.Context(), rows, nil, customers.Options{Company: did(1)})
-		if !strings.Contains(fmt.Sprint(err), says) {
-			t.Errorf("got %v, want %q", err, says)
+		if !strings.Contains(fmt.Sprint(err), wantErr) {
+			t.Errorf("got %v, want %q", err, wantErr)
 		}
 	}
 }
@@ -139,7 +139,7 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 }
 
 func TestVerifyFindsUnreadableRows(t *testing.T) {
-	tests := []struct{ key, value, says string }{
+	tests := []struct{ key, value, wantErr string }{
 		{"connector", `{"format":2}`, "upgrade dcann"},
 		{"customer/shop/a", `{"permissions":7}`, `"customer" is damaged`},
 		{"job/local/a", `{"kind`, `"job" is damaged`},
@@ -147,8 +147,8 @@ func TestVerifyFindsUnreadableRows(t *testing.T) {
 	for _, test := range tests {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(test.key, []byte(test.value)) }))
-		if _, err := customers.Verify(t.Context(), rows); !strings.Contains(fmt.Sprint(err), test.says) {
-			t.Errorf("%s: got %v, want %q", test.key, err, test.says)
+		if _, err := customers.Verify(t.Context(), rows); !strings.Contains(fmt.Sprint(err), test.wantErr) {
+			t.Errorf("%s: got %v, want %q", test.key, err, test.wantErr)
 		}
 	}
 }

@@ -15,10 +15,10 @@ import (
 )
 
 func TestInvalidWalletAnswersAreRejected(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
 	bob := s.Passport()
-	bobs := s.give(bob, b.begin("openid email"))
+	bobsGrant := s.storeAndGrant(bob, b.begin("openid email"))
 	removed := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
 	s.alice.Update()
@@ -27,7 +27,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 	edited := func(edit func(*grant.Request)) func(*grant.Request) string {
 		return func(r *grant.Request) string {
 			edit(r)
-			return yes(s.alice, r, nil)
+			return approvalURL(s.alice, r, nil)
 		}
 	}
 
@@ -42,19 +42,19 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		{"", "the sign-in is for " + string(s.vault.ID), edited(func(r *grant.Request) { r.Company = s.vault.ID })},
 		{"", "nonce of another request", edited(func(r *grant.Request) { r.Nonce = s.browser().begin("openid").Nonce })},
 		{"", "key-gone", func(r *grant.Request) string { return rogue.Must(r.SignedIn(removed, nil, time.Now())) }},
-		{" email", "grant of another passport", func(r *grant.Request) string { return yes(s.alice, r, bobs) }},
-		{" email", "no sign-in", func(r *grant.Request) string { return r.Approved(bobs) }},
-		{" email", "names no grant", func(r *grant.Request) string { return yes(s.alice, r, nil) }},
-		{" email address", "lacks", func(r *grant.Request) string { return yes(bob, r, bobs) }},
+		{" email", "grant of another passport", func(r *grant.Request) string { return approvalURL(s.alice, r, bobsGrant) }},
+		{" email", "no sign-in", func(r *grant.Request) string { return r.Approved(bobsGrant) }},
+		{" email", "names no grant", func(r *grant.Request) string { return approvalURL(s.alice, r, nil) }},
+		{" email address", "lacks", func(r *grant.Request) string { return approvalURL(bob, r, bobsGrant) }},
 	}
 
 	for _, c := range tests {
 		request := b.begin("openid" + c.scope)
-		s.turnedBack(b.send(c.answer(request), nil), "access_denied", c.refusal)
+		s.expectErrorRedirect(b.send(c.answer(request), nil), "access_denied", c.refusal)
 	}
 
 	s.Fail(s.alice.ID, gatetest.Down)
-	s.turnedBack(b.send(yes(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
+	s.expectErrorRedirect(b.send(approvalURL(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
 	if rows := append(s.rows("customer/"), s.rows("login/outcome/")...); len(rows) > 0 {
 		t.Errorf("refused answers have left the rows %q, want none", rows)
 	}
@@ -67,69 +67,69 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 }
 
 func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	const elsewhere = "began in another browser"
-	his, hers := s.browser(), s.browser()
-	own := hers.begin("openid")
+	otherBrowser, ownBrowser := s.browser(), s.browser()
+	own := ownBrowser.begin("openid")
 
 	// An answer that reaches the wrong browser invalidates its login, also across a restart.
-	answer := yes(s.alice, his.begin("openid"), nil)
-	s.says(hers.send(answer, nil), 400, elsewhere)
+	answer := approvalURL(s.alice, otherBrowser.begin("openid"), nil)
+	s.expectResponse(ownBrowser.send(answer, nil), 400, elsewhere)
 	s.restart()
-	s.turnedBack(his.send(answer, nil), "access_denied", "has reached another browser")
-	s.says(hers.choose(his.authorize(), wallet), 400, elsewhere)
+	s.expectErrorRedirect(otherBrowser.send(answer, nil), "access_denied", "has reached another browser")
+	s.expectResponse(ownBrowser.chooseWallet(otherBrowser.authorize(), walletURL), 400, elsewhere)
 	if len(s.rows("customer/")) > 0 {
 		t.Error("an invalidated login has made a customer")
 	}
 
 	// An answer works once, even with a copy of the cookies.
-	second := hers.begin("openid") // in another tab
-	answer = yes(s.alice, own, nil)
-	twin := hers.twin()
-	code := hers.code(answer)
-	s.says(hers.send(answer, nil), 400, "is finished")
-	s.turnedBack(twin.send(answer, nil), "access_denied", "used before")
-	s.says(s.redeem(code), 200, "id_token") // a reload has not ended her login
-	hers.code(yes(s.alice, second, nil))
+	second := ownBrowser.begin("openid") // in another tab
+	answer = approvalURL(s.alice, own, nil)
+	twin := ownBrowser.clone()
+	code := ownBrowser.code(answer)
+	s.expectResponse(ownBrowser.send(answer, nil), 400, "is finished")
+	s.expectErrorRedirect(twin.send(answer, nil), "access_denied", "used before")
+	s.expectResponse(s.redeem(code), 200, "id_token") // a reload has not ended her login
+	ownBrowser.code(approvalURL(s.alice, second, nil))
 
 	// Unknown and expired logins fail.
-	s.says(hers.send(issuer+"/answer?state=x", nil), 400, elsewhere)
-	late := hers.begin("openid")
-	s.wait(time.Hour)
-	s.says(hers.send(yes(s.alice, late, nil), nil), 400, "has expired")
+	s.expectResponse(ownBrowser.send(issuer+"/answer?state=x", nil), 400, elsewhere)
+	late := ownBrowser.begin("openid")
+	s.advanceClock(time.Hour)
+	s.expectResponse(ownBrowser.send(approvalURL(s.alice, late, nil), nil), 400, "has expired")
 }
 
-// signsNobodyIn changes the company's accreditation during a login. That login and a new one must both fail.
-func (s *scene) signsNobodyIn(status registry.OrgStatus, epoch uint64, refusal string) {
+// expectLoginsRefused changes the company's accreditation during a login. That login and a new one must both fail.
+func (s *fixture) expectLoginsRefused(status registry.OrgStatus, epoch uint64, refusal string) {
 	b := s.browser()
 	underWay := b.begin("openid")
 	s.shop.Accredit(status, epoch)
-	query := s.atApplication(b.send(yes(s.alice, underWay, nil), nil))
+	query := s.callbackQuery(b.send(approvalURL(s.alice, underWay, nil), nil))
 	if query.Has("code") || !strings.Contains(query.Get("error_description"), refusal) {
 		s.Errorf("login in progress: the application got %v, want no code and the error %q", query, refusal)
 	}
-	s.turnedBack(b.authorize(), "unauthorized_client", refusal)
+	s.expectErrorRedirect(b.authorize(), "unauthorized_client", refusal)
 }
 
 func TestLoginFailsForSuspendedCompany(t *testing.T) {
-	newScene(t).signsNobodyIn(registry.OrgSuspended, 1, "is suspended")
+	newFixture(t).expectLoginsRefused(registry.OrgSuspended, 1, "is suspended")
 }
 
 func TestLoginFailsAfterOwnershipChange(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
-	old := s.give(s.alice, b.begin("openid email"))
-	s.signsNobodyIn(registry.OrgActive, 2, "is in ownership epoch 2")
+	old := s.storeAndGrant(s.alice, b.begin("openid email"))
+	s.expectLoginsRefused(registry.OrgActive, 2, "is in ownership epoch 2")
 
 	s.config.Epoch = 2 // the new owner's connector
 	s.restart()
 	s.signIn()
 	s.Refresh()
-	s.turnedBack(b.send(yes(s.alice, b.begin("openid email"), old), nil), "access_denied", "epoch-changed")
+	s.expectErrorRedirect(b.send(approvalURL(s.alice, b.begin("openid email"), old), nil), "access_denied", "epoch-changed")
 }
 
 func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
 	var answers []string
 	for range 420 {
@@ -141,7 +141,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	}
 
 	// Each answer that arrives in the wrong browser may store a row to invalidate its login. want is the number of rows.
-	burn := func(address func(int) string, want int) {
+	sendAnswersFrom := func(address func(int) string, want int) {
 		t.Helper()
 		stranger := s.browser()
 		for i, answer := range answers {
@@ -158,28 +158,28 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	}
 
 	// One address can cause only a few rows, and is rate-limited.
-	burn(func(int) string { return "192.0.2.1:1" }, 10)
+	sendAnswersFrom(func(int) string { return "192.0.2.1:1" }, 10)
 	b.address = "192.0.2.1:1"
 	for i := 0; b.authorize().StatusCode != 429; i++ {
 		if i > 1000 {
 			t.Fatal("one address has no limit")
 		}
 	}
-	burn(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390) // the first ten cost twice
+	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390) // the first ten cost twice
 
 	// A login is still invalidated when the limits are used up.
-	his, hers := s.browser(), s.browser()
-	hers.address = "192.0.2.2:1"
-	answer := yes(s.alice, his.begin("openid"), nil)
+	otherBrowser, ownBrowser := s.browser(), s.browser()
+	ownBrowser.address = "192.0.2.2:1"
+	answer := approvalURL(s.alice, otherBrowser.begin("openid"), nil)
 	for _, spent := range answers[:11] {
-		hers.send(spent, nil)
+		ownBrowser.send(spent, nil)
 	}
 
-	hers.send(answer, nil)
-	s.turnedBack(his.send(answer, nil), "access_denied", "has reached another browser")
+	ownBrowser.send(answer, nil)
+	s.expectErrorRedirect(otherBrowser.send(answer, nil), "access_denied", "has reached another browser")
 
 	// New logins remove the expired rows.
-	s.wait(3 * time.Hour)
+	s.advanceClock(3 * time.Hour)
 	for range 15 {
 		s.signIn()
 	}
@@ -190,17 +190,17 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 }
 
 func TestLoginSubscribesOnlyWithSubscribeScope(t *testing.T) {
-	s := newScene(t)
-	told := scope()
-	told.Actions = []grant.Action{grant.Read, grant.Subscribe}
-	s.config.Scopes["address"] = told
+	s := newFixture(t)
+	subscribing := scope()
+	subscribing.Actions = []grant.Action{grant.Read, grant.Subscribe}
+	s.config.Scopes["address"] = subscribing
 	s.config.Scopes["kept"] = scope("address")
 	s.restart()
 	b := s.browser()
-	g := s.give(s.alice, b.begin("openid address"))
+	g := s.storeAndGrant(s.alice, b.begin("openid address"))
 
 	for _, name := range []string{"kept", "address"} {
-		b.code(yes(s.alice, b.begin("openid "+name), g))
+		b.code(approvalURL(s.alice, b.begin("openid "+name), g))
 		got := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID)).Permissions[0].Subscribed
 		if got != (name == "address") {
 			t.Errorf("after the scope %s, subscribed is %v, want %v", name, got, !got)

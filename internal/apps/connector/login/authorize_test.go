@@ -16,13 +16,13 @@ import (
 )
 
 func TestAuthorizeRejectsBadRequests(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
 	for _, unlisted := range []string{"", callback + "&x", "https://app.shop.example/back", "https://forum.shop.example/back"} {
-		s.says(b.authorize("redirect_uri", unlisted, "prompt", "none"), 400, "redirect_uri is not listed")
+		s.expectResponse(b.authorize("redirect_uri", unlisted, "prompt", "none"), 400, "redirect_uri is not listed")
 	}
 
-	s.says(b.authorize("client_id", "nobody"), 400, "client_id is not")
+	s.expectResponse(b.authorize("client_id", "nobody"), 400, "client_id is not")
 	tests := []struct{ parameter, value, wantError, wantText string }{
 		{parameter: "code_challenge", value: "", wantError: "invalid_request", wantText: "PKCE"},
 		{parameter: "code_challenge_method", value: "", wantError: "invalid_request", wantText: "PKCE"},
@@ -40,10 +40,10 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 	}
 
 	for _, c := range tests {
-		s.turnedBack(b.authorize(c.parameter, c.value), c.wantError, c.wantText)
+		s.expectErrorRedirect(b.authorize(c.parameter, c.value), c.wantError, c.wantText)
 	}
 	forum := b.authorize("client_id", "forum", "redirect_uri", "https://forum.shop.example/back", "scope", "openid email")
-	if r := rogue.Must(grant.ParseLink(b.choose(forum, wallet).Header.Get("Location"))); !r.SignInAlone() {
+	if r := rogue.Must(grant.ParseLink(b.chooseWallet(forum, walletURL).Header.Get("Location"))); !r.SignInAlone() {
 		t.Errorf("with another application's scope: got the request %+v, want a sign-in alone", r.Ask)
 	}
 	if r := b.begin("openid"); !r.SignInAlone() || r.RedirectURI != issuer+"/answer" {
@@ -52,7 +52,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 }
 
 func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
 	page := b.authorize()
 	policy := page.Header.Get("Content-Security-Policy")
@@ -78,8 +78,8 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 		"https://",
 		`"><b>`,
 	} {
-		again := b.choose(page, wrong)
-		s.says(again, 400, `role="alert"`)
+		again := b.chooseWallet(page, wrong)
+		s.expectResponse(again, 400, `role="alert"`)
 		if strings.Contains(again.body, "<b>") {
 			t.Errorf("typing %q: got the page %s, want the text escaped", wrong, again.body)
 		}
@@ -89,10 +89,10 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 	first := regexp.MustCompile(`name="wallet" value="(.*?)"`)
 	for typed, want := range map[string]string{
 		" Mine.Example ":            "https://mine.example/",
-		wallet + "#/data":           wallet,
+		walletURL + "#/data":        walletURL,
 		"http://wallet.localhost:8": "http://wallet.localhost:8/",
 	} {
-		if to := b.choose(page, typed).Header.Get("Location"); !strings.HasPrefix(to, want+"#request=") {
+		if to := b.chooseWallet(page, typed).Header.Get("Location"); !strings.HasPrefix(to, want+"#request=") {
 			t.Errorf("%q leads to %.60s, want %s", typed, to, want)
 		}
 		if next := b.authorize().body; first.FindStringSubmatch(next)[1] != want || strings.Count(next, `value="`+want) != 1 {
@@ -102,17 +102,17 @@ func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 
 	// ui_locales overrides the browser's language.
 	b.header.Set("Accept-Language", "fr, de-AT;q=0.8, en;q=0.5")
-	s.says(b.authorize(), 200, "Mit Ihrem Pass anmelden")
-	s.says(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your passport")
+	s.expectResponse(b.authorize(), 200, "Mit Ihrem Pass anmelden")
+	s.expectResponse(b.authorize("ui_locales", "en-GB"), 200, "Sign in with your passport")
 
 	// Outside a test country, localhost is refused too.
 	s.config.ID = registry.ID(strings.Replace(string(s.shop.ID), ":"+string(rogue.Country)+":", ":fr:", 1))
 	s.restart()
-	s.says(b.choose(page, "http://localhost:8"), 400, `role="alert"`)
+	s.expectResponse(b.chooseWallet(page, "http://localhost:8"), 400, `role="alert"`)
 }
 
 func TestNewRejectsInvalidConfig(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	good := s.config
 	tests := map[string]func(*login.Config){
 		"url":                             func(c *login.Config) { c.Issuer = "http://shop.example" },
@@ -122,7 +122,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		"asks for nothing":                func(c *login.Config) { c.Scopes = login.Scopes{"x": scope()} },
 		"scope email: the setting 'life'": func(c *login.Config) { c.Scopes = login.Scopes{"email": {Permission: scope().Permission}} },
 		"redirect URI": func(*login.Config) {
-			s.list(customers.Application{ID: "shop", RedirectURIs: []string{"http://shop.example/back"}})
+			s.setApplications(customers.Application{ID: "shop", RedirectURIs: []string{"http://shop.example/back"}})
 		},
 	}
 
@@ -191,32 +191,32 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 }
 
 func TestReturningCustomerSkipsChooser(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
-	her := s.Passport()
-	signIn := func() { s.atApplication(b.send(yes(her, b.begin("openid"), nil), nil)) }
+	holder := s.Passport()
+	signIn := func() { s.callbackQuery(b.send(approvalURL(holder, b.begin("openid"), nil), nil)) }
 	signIn()
 	to := b.authorize().Header.Get("Location")
-	if !strings.HasPrefix(to, wallet+"#request=") || !strings.HasSuffix(to, "&returning=1") {
+	if !strings.HasPrefix(to, walletURL+"#request=") || !strings.HasSuffix(to, "&returning=1") {
 		t.Fatalf("the second login redirects to %q, want the wallet with returning=1", to)
 	}
-	if back := s.atApplication(b.send(yes(her, rogue.Must(grant.ParseLink(to)), nil), nil)); back.Get("code") == "" {
+	if back := s.callbackQuery(b.send(approvalURL(holder, rogue.Must(grant.ParseLink(to)), nil), nil)); back.Get("code") == "" {
 		t.Fatalf("second login: the application got %v, want a code", back)
 	}
-	s.says(b.authorize("prompt", "select_account"), 200, "Used last time")
+	s.expectResponse(b.authorize("prompt", "select_account"), 200, "Used last time")
 
 	signIn()
 	b.authorize() // after an abandoned login, the chooser is shown again
-	s.says(b.authorize(), 200, "Used last time")
+	s.expectResponse(b.authorize(), 200, "Used last time")
 }
 
 func TestChooserNamesEachWalletInWords(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	s.config.Wallets = append(s.config.Wallets, login.Wallet{Name: "plain.example", URL: "https://plain.example/"})
 	s.restart()
 
 	b := s.browser()
-	b.choose(b.authorize(), "typed.example")
+	b.chooseWallet(b.authorize(), "typed.example")
 	tests := map[string][]string{
 		"en": {"First", "Wallet that this site suggests", "Your own wallet"},
 		"de": {"First", "Von dieser Website empfohlene Wallet", "Ihre eigene Wallet"},
@@ -225,8 +225,8 @@ func TestChooserNamesEachWalletInWords(t *testing.T) {
 	for language, names := range tests {
 		page := b.authorize("ui_locales", language)
 		for _, name := range names {
-			s.says(page, 200, "<strong>"+name+"</strong>")
+			s.expectResponse(page, 200, "<strong>"+name+"</strong>")
 		}
-		s.says(page, 200, "https://plain.example/</small>")
+		s.expectResponse(page, 200, "https://plain.example/</small>")
 	}
 }

@@ -15,13 +15,13 @@ import (
 // finish picks a wallet on the chooser page, approves as Alice, and returns the connector's response to that.
 func (b *browser) finish(page reply) reply {
 	b.Helper()
-	link := b.choose(page, wallet).Header.Get("Location")
+	link := b.chooseWallet(page, walletURL).Header.Get("Location")
 	request := rogue.Must(grant.ParseLink(link))
-	return b.send(yes(b.alice, request, nil), nil)
+	return b.send(approvalURL(b.alice, request, nil), nil)
 }
 
 func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 
 	// Overrides for authorize: nonce removes PKCE, and state also removes the nonce.
 	nonce := []string{"code_challenge", "", "code_challenge_method", ""}
@@ -42,21 +42,21 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 	}
 
 	for _, c := range tests {
-		s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback}, Require: c.require})
+		s.setApplications(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback}, Require: c.require})
 		s.restart()
 		if c.refusal != "" {
-			s.turnedBack(s.browser().authorize(c.sends...), "invalid_request", c.refusal)
+			s.expectErrorRedirect(s.browser().authorize(c.sends...), "invalid_request", c.refusal)
 			continue
 		}
 
 		code := func() string {
 			b := s.browser()
-			return s.atApplication(b.finish(b.authorize(c.sends...))).Get("code")
+			return s.callbackQuery(b.finish(b.authorize(c.sends...))).Get("code")
 		}
 
-		s.says(s.redeem(code(), "code_verifier", ""), 200, "id_token")
-		s.says(s.redeem(code()), 400, "had no code_challenge")
-		s.says(s.redeem(s.signIn(), "code_verifier", ""), 400, "does not match")
+		s.expectResponse(s.redeem(code(), "code_verifier", ""), 200, "id_token")
+		s.expectResponse(s.redeem(code()), 400, "had no code_challenge")
+		s.expectResponse(s.redeem(s.signIn(), "code_verifier", ""), 400, "does not match")
 	}
 
 	if to := s.browser().authorize(append(state, "state", "")...).Header.Get("Location"); !strings.Contains(to, "no+state") {
@@ -65,23 +65,23 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 }
 
 func TestUnknownScopesAreIgnoredAndLogged(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
 	response := b.finish(b.authorize("scope", "openid groups"))
-	tokens := s.redeem(s.atApplication(response).Get("code")).json()
+	tokens := s.redeem(s.callbackQuery(response).Get("code")).json()
 	if tokens["scope"] != "openid" || !strings.Contains(s.log.String(), "scopes=groups") {
 		t.Errorf("got the tokens %v and the log %q, want the scope openid, and groups in the log", tokens, s.log.String())
 	}
 }
 
 func TestFormPostReturnsCodeAndErrors(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	const state = `"><b>&`
 
 	// posted returns the fields of the form that the page submits to the application.
 	posted := func(page reply) url.Values {
-		s.says(page, 200, `<form method="post" action="`+callback+`">`)
-		s.says(page, 200, "<script>document.forms[0].submit()</script>")
+		s.expectResponse(page, 200, `<form method="post" action="`+callback+`">`)
+		s.expectResponse(page, 200, "<script>document.forms[0].submit()</script>")
 		form := url.Values{}
 		for _, field := range regexp.MustCompile(`name="(\w+)" value="(.*?)"`).FindAllStringSubmatch(page.body, -1) {
 			form.Set(field[1], html.UnescapeString(field[2]))
@@ -94,7 +94,7 @@ func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 
 	b := s.browser()
 	page := b.finish(b.authorize("response_mode", "form_post", "state", state))
-	s.says(s.redeem(posted(page).Get("code")), 200, "id_token")
+	s.expectResponse(s.redeem(posted(page).Get("code")), 200, "id_token")
 
 	if form := posted(b.authorize("response_mode", "form_post", "state", state, "prompt", "none")); form.Get("error") != "login_required" {
 		t.Errorf("with prompt=none: got the form %v, want login_required", form)
@@ -102,8 +102,8 @@ func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 }
 
 func TestClientSecretInURLWorksWithWarning(t *testing.T) {
-	s := newScene(t)
-	s.says(s.browser().send(issuer+"/token?client_id=shop&client_secret="+url.QueryEscape(secret), url.Values{
+	s := newFixture(t)
+	s.expectResponse(s.browser().send(issuer+"/token?client_id=shop&client_secret="+url.QueryEscape(secret), url.Values{
 		"grant_type":    {"authorization_code"},
 		"code":          {s.signIn()},
 		"redirect_uri":  {callback},
@@ -115,9 +115,9 @@ func TestClientSecretInURLWorksWithWarning(t *testing.T) {
 }
 
 func TestBothClientSecretsAreAccepted(t *testing.T) {
-	s := newScene(t)
-	s.list(customers.Application{ID: "shop", Secret: "new", SecondSecret: secret, RedirectURIs: []string{callback}})
+	s := newFixture(t)
+	s.setApplications(customers.Application{ID: "shop", Secret: "new", SecondSecret: secret, RedirectURIs: []string{callback}})
 	s.restart()
-	s.says(s.redeem(s.signIn()), 200, "id_token")
-	s.says(s.redeem(s.signIn(), "client_secret", "new"), 200, "id_token")
+	s.expectResponse(s.redeem(s.signIn()), 200, "id_token")
+	s.expectResponse(s.redeem(s.signIn(), "client_secret", "new"), 200, "id_token")
 }

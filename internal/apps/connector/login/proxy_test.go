@@ -14,16 +14,16 @@ import (
 )
 
 func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
 	type fetchHeaders struct{ dest, mode, purpose string }
-	as := func(h fetchHeaders) {
+	setFetchHeaders := func(h fetchHeaders) {
 		b.header.Set("Sec-Fetch-Dest", h.dest)
 		b.header.Set("Sec-Fetch-Mode", h.mode)
 		b.header.Set("Sec-Purpose", h.purpose)
 	}
 
-	answer := yes(s.alice, b.begin("openid"), nil)
+	answer := approvalURL(s.alice, b.begin("openid"), nil)
 	tests := []fetchHeaders{
 		{dest: "image", mode: "no-cors"},
 		{dest: "empty", mode: "cors"},
@@ -32,44 +32,44 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 	}
 
 	for _, request := range tests {
-		as(request)
+		setFetchHeaders(request)
 		for _, r := range []reply{b.authorize(), b.send(answer, nil)} {
-			s.says(r, 403, "in the background")
+			s.expectResponse(r, 403, "in the background")
 			if len(r.Cookies()) > 0 {
 				t.Errorf("request %+v: got the cookies %v, want none", request, r.Cookies())
 			}
 		}
 	}
 
-	as(fetchHeaders{}) // an older browser
+	setFetchHeaders(fetchHeaders{}) // an older browser
 	b.header.Set("Accept", "image/webp,image/png,image/*;q=0.8,*/*;q=0.5")
 	if r := b.authorize(); r.StatusCode != 403 || len(r.Cookies()) > 0 {
 		t.Errorf("image request: got %d and the cookies %v, want 403 and none", r.StatusCode, r.Cookies())
 	}
 
 	b.header.Set("Accept", "text/html,image/webp,*/*;q=0.8")
-	as(fetchHeaders{dest: "iframe", mode: "navigate"})
-	s.turnedBack(b.authorize("prompt", "none"), "login_required", "")
+	setFetchHeaders(fetchHeaders{dest: "iframe", mode: "navigate"})
+	s.expectErrorRedirect(b.authorize("prompt", "none"), "login_required", "")
 
 	// A tab, a service worker and Node's fetch can all log in.
 	for _, request := range []fetchHeaders{{dest: "document", mode: "navigate"}, {dest: "empty", mode: "navigate"}, {mode: "cors"}} {
-		as(request)
-		b.code(yes(s.alice, b.begin("openid"), nil))
+		setFetchHeaders(request)
+		b.code(approvalURL(s.alice, b.begin("openid"), nil))
 	}
 	b.code(answer)
 }
 
 func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	long := func(url string) string { return url + strings.Repeat("/", grant.MaxURL-len(url)) }
-	back := long("https://shop.example/back")
-	hers := long(wallet)
-	s.list(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback, back}})
+	longCallback := long("https://shop.example/back")
+	longWallet := long(walletURL)
+	s.setApplications(customers.Application{ID: "shop", Secret: secret, RedirectURIs: []string{callback, longCallback}})
 	s.restart()
 	b := s.browser()
 
-	// next checks the sizes of a response and of the request that follows it. It returns the redirect's target.
-	next := func(r reply) string {
+	// checkSizes checks the sizes of a response and of the request that follows it. It returns the redirect's target.
+	checkSizes := func(r reply) string {
 		t.Helper()
 		var header strings.Builder
 		rogue.Must(0, r.Header.Write(&header))
@@ -87,20 +87,20 @@ func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 	for _, size := range []struct{ state, nonce int }{{1499, 1}, {1, 1499}, {750, 750}} {
 		state := strings.Repeat("/", size.state)
 		nonce := strings.Repeat("/", size.nonce)
-		for _, address := range []string{hers, wallet} {
-			page := b.authorize("redirect_uri", back, "state", state, "nonce", nonce, "prompt", "select_account")
-			next(page)
-			request := rogue.Must(grant.ParseLink(next(b.choose(page, address))))
-			response := b.send(yes(s.alice, request, nil), nil)
-			to := rogue.Must(url.Parse(next(response)))
+		for _, address := range []string{longWallet, walletURL} {
+			page := b.authorize("redirect_uri", longCallback, "state", state, "nonce", nonce, "prompt", "select_account")
+			checkSizes(page)
+			request := rogue.Must(grant.ParseLink(checkSizes(b.chooseWallet(page, address))))
+			response := b.send(approvalURL(s.alice, request, nil), nil)
+			to := rogue.Must(url.Parse(checkSizes(response)))
 			if !to.Query().Has("code") || to.Query().Get("state") != state {
 				t.Fatalf("sizes %+v: got the redirect %s, want a code and the state", size, to)
 			}
 		}
 
-		rogue.Must(grant.ParseLink(next(b.authorize("redirect_uri", back, "state", state, "nonce", nonce)))) // a returning customer
+		rogue.Must(grant.ParseLink(checkSizes(b.authorize("redirect_uri", longCallback, "state", state, "nonce", nonce)))) // a returning customer
 		for range 10 {
-			next(b.authorize())
+			checkSizes(b.authorize())
 		}
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func (s *scene) equal(got map[string]any, want string) {
+func (s *fixture) expectJSON(got map[string]any, want string) {
 	s.Helper()
 	var wanted map[string]any
 	if err := json.Unmarshal([]byte(want), &wanted); err != nil || !reflect.DeepEqual(got, wanted) {
@@ -28,7 +28,7 @@ func (s *scene) equal(got map[string]any, want string) {
 }
 
 // idToken verifies the ID token with another library, and returns the claims about the holder.
-func (s *scene) idToken(tokens map[string]any) (claims map[string]any) {
+func (s *fixture) idToken(tokens map[string]any) (claims map[string]any) {
 	s.Helper()
 	ctx := oidc.ClientContext(s.Context(), &http.Client{Transport: s})
 	verifier := rogue.Must(oidc.NewProvider(ctx, issuer)).VerifierContext(ctx, &oidc.Config{ClientID: "shop"})
@@ -53,41 +53,41 @@ func (s *scene) idToken(tokens map[string]any) (claims map[string]any) {
 }
 
 func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	b := s.browser()
 	request := b.begin("openid profile email address offline_access")
-	g := s.give(s.alice, request, `{"id":"a","address":{"locality":"Bonn","floor":"second"}}`,
+	g := s.storeAndGrant(s.alice, request, `{"id":"a","address":{"locality":"Bonn","floor":"second"}}`,
 		`{"id":"e","email":"ada@example.org","email_verified":true,"EMAIL":"x@y","name":"Eve"}`,
 		`{"id":"n","name":"Ada Byron","sub":"eve"}`)
-	code := b.code(yes(s.alice, request, g))
+	code := b.code(approvalURL(s.alice, request, g))
 
 	// The code survives an outage of the vault.
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
-	s.says(s.redeem(code), 503, "temporarily_unavailable")
+	s.expectResponse(s.redeem(code), 503, "temporarily_unavailable")
 	s.vault.Serve(s.vault.Gate)
 	tokens := s.redeem(code).json()
 
 	customer := rogue.Must(s.config.Store.Customer(t.Context(), "shop", s.alice.ID))
-	who := fmt.Sprintf(`{"sub":%q,"dcann_permission":%q`, s.alice.ID, customer.Permissions[0].ID)
+	identity := fmt.Sprintf(`{"sub":%q,"dcann_permission":%q`, s.alice.ID, customer.Permissions[0].ID)
 	const email = `,"email":"ada@example.org","email_verified":false`
-	s.equal(s.idToken(tokens), who+email+`,"name":"Ada Byron","address":{"locality":"Bonn"}}`)
+	s.expectJSON(s.idToken(tokens), identity+email+`,"name":"Ada Byron","address":{"locality":"Bonn"}}`)
 
 	// Userinfo reads the current records.
 	s.put(s.alice, g.Paths[0], "address", `{"id":"a","address":{"locality":"Leipzig"}}`)
-	s.equal(s.userinfo(tokens["access_token"]).json(), who+email+`,"name":"Ada Byron","address":{"locality":"Leipzig"}}`)
+	s.expectJSON(s.userinfo(tokens["access_token"]).json(), identity+email+`,"name":"Ada Byron","address":{"locality":"Leipzig"}}`)
 
 	// A later login gets only the claims that it asks for, although the grant covers more.
 	b = s.browser()
-	emailCode := b.code(yes(s.alice, b.begin("openid email"), g))
-	s.equal(s.idToken(s.redeem(emailCode).json()), who+email+"}")
-	s.equal(s.idToken(s.redeem(s.signIn()).json()), fmt.Sprintf(`{"sub":%q}`, s.alice.ID))
+	emailCode := b.code(approvalURL(s.alice, b.begin("openid email"), g))
+	s.expectJSON(s.idToken(s.redeem(emailCode).json()), identity+email+"}")
+	s.expectJSON(s.idToken(s.redeem(s.signIn()).json()), fmt.Sprintf(`{"sub":%q}`, s.alice.ID))
 
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
-	s.equal(s.userinfo(tokens["access_token"]).json(), who+"}")
-	kept := strings.Join(s.rows(""), "\n") + s.log.String()
-	for _, hers := range []string{"Ada Byron", "ada@example.org", `"Bonn"`, "Leipzig"} {
-		if strings.Contains(kept, hers) {
-			t.Errorf("the store or the log has %s", hers)
+	s.expectJSON(s.userinfo(tokens["access_token"]).json(), identity+"}")
+	storeAndLog := strings.Join(s.rows(""), "\n") + s.log.String()
+	for _, personal := range []string{"Ada Byron", "ada@example.org", `"Bonn"`, "Leipzig"} {
+		if strings.Contains(storeAndLog, personal) {
+			t.Errorf("the store or the log has %s", personal)
 		}
 	}
 
@@ -97,27 +97,27 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	if err := s.config.Store.Forget(t.Context(), "shop", s.alice.ID); err != nil {
 		t.Fatal(err)
 	}
-	s.says(s.userinfo(tokens["access_token"]), 401, "invalid_token")
+	s.expectResponse(s.userinfo(tokens["access_token"]), 401, "invalid_token")
 }
 
 func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	code := s.signIn()
-	s.says(s.redeem(code, "client_id", "forum", "client_secret", "another"), 400, "not issued to this application")
-	s.says(s.redeem(code[:len(code)-2]), 400, "invalid_grant")
-	s.says(s.redeem(code, "client_secret", "another"), 401, "invalid_client")
-	s.says(s.redeem(code, "client_secret", ""), 401, "invalid_client")
-	s.says(s.redeem(code, "client_id", "nobody", "client_secret", ""), 401, "invalid_client")
+	s.expectResponse(s.redeem(code, "client_id", "forum", "client_secret", "another"), 400, "not issued to this application")
+	s.expectResponse(s.redeem(code[:len(code)-2]), 400, "invalid_grant")
+	s.expectResponse(s.redeem(code, "client_secret", "another"), 401, "invalid_client")
+	s.expectResponse(s.redeem(code, "client_secret", ""), 401, "invalid_client")
+	s.expectResponse(s.redeem(code, "client_id", "nobody", "client_secret", ""), 401, "invalid_client")
 
 	// A second use of the code fails, and revokes the tokens of the first.
 	first := s.redeem(code)
 	tokens := first.json()
-	s.says(s.userinfo(tokens["access_token"]), 200, string(s.alice.ID))
-	s.says(s.userinfo(tokens["id_token"]), 401, "invalid_token")
+	s.expectResponse(s.userinfo(tokens["access_token"]), 200, string(s.alice.ID))
+	s.expectResponse(s.userinfo(tokens["id_token"]), 401, "invalid_token")
 	s.restart()
-	s.says(s.redeem(code), 400, "used before")
+	s.expectResponse(s.redeem(code), 400, "used before")
 	ended := s.userinfo(tokens["access_token"])
-	s.says(ended, 401, "invalid_token")
+	s.expectResponse(ended, 401, "invalid_token")
 	if got := first.Header.Get("Cache-Control"); got != "no-store" {
 		t.Errorf("token response: got Cache-Control %q, want no-store", got)
 	}
@@ -128,15 +128,15 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	// A failed attempt uses up the code.
 	for _, wrong := range [][]string{{"code_verifier", verifier + "x"}, {"code_verifier", ""}, {"redirect_uri", callback + "x"}} {
 		code := s.signIn()
-		s.says(s.redeem(code, wrong...), 400, wrong[0])
-		s.says(s.redeem(code), 400, "used before")
+		s.expectResponse(s.redeem(code, wrong...), 400, wrong[0])
+		s.expectResponse(s.redeem(code), 400, "used before")
 	}
 
 	// Basic authentication accepts the secret with and without URL encoding.
 	for _, sent := range []string{secret, url.QueryEscape(secret)} {
 		app := s.browser()
 		(&http.Request{Header: app.header}).SetBasicAuth("shop", sent)
-		s.says(app.send(issuer+"/token", url.Values{
+		s.expectResponse(app.send(issuer+"/token", url.Values{
 			"grant_type":    {"authorization_code"},
 			"code":          {s.signIn()},
 			"redirect_uri":  {callback},
@@ -163,18 +163,18 @@ func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	// A code lasts a minute, and an access token an hour.
 	code = s.signIn()
 	tokens = s.redeem(s.signIn()).json()
-	s.wait(62 * time.Second)
-	s.says(s.redeem(code), 400, "expired")
-	s.says(s.userinfo(tokens["access_token"]), 200, "sub")
-	s.wait(time.Hour)
-	s.says(s.userinfo(tokens["access_token"]), 401, "invalid_token")
+	s.advanceClock(62 * time.Second)
+	s.expectResponse(s.redeem(code), 400, "expired")
+	s.expectResponse(s.userinfo(tokens["access_token"]), 200, "sub")
+	s.advanceClock(time.Hour)
+	s.expectResponse(s.userinfo(tokens["access_token"]), 401, "invalid_token")
 }
 
 func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
-	s := newScene(t)
+	s := newFixture(t)
 	found := s.browser().send(issuer+"/.well-known/openid-configuration", nil).json()
 	maps.DeleteFunc(found, func(name string, _ any) bool { return name == "claims_supported" })
-	s.equal(found, strings.ReplaceAll(`{"issuer":"@","authorization_endpoint":"@/authorize","token_endpoint":"@/token",
+	s.expectJSON(found, strings.ReplaceAll(`{"issuer":"@","authorization_endpoint":"@/authorize","token_endpoint":"@/token",
 		"userinfo_endpoint":"@/userinfo","jwks_uri":"@/keys",
 		"scopes_supported":["address","email","kept","openid","profile","viewing"],
 		"response_types_supported":["code"],"response_modes_supported":["query","form_post"],
@@ -192,12 +192,12 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 		urn + "token-exchange",
 		urn + "jwt-bearer",
 	} {
-		s.says(s.redeem("x", "grant_type", kind, "assertion", "x"), 400, "error")
+		s.expectResponse(s.redeem("x", "grant_type", kind, "assertion", "x"), 400, "error")
 	}
 }
 
 func TestKeysRotateAndAreShared(t *testing.T) {
-	s := sceneWithoutKeys(t)
+	s := newFixtureWithoutKeys(t)
 	published := func() (ids []string) {
 		set := s.browser().send(issuer+"/keys", nil).json()
 		for _, key := range set["keys"].([]any) {
@@ -210,13 +210,13 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 	}
 
 	// Begin 20 minutes before a rotation.
-	s.wait(keyPeriod - time.Duration(s.began.UnixNano())%keyPeriod - 20*time.Minute)
+	s.advanceClock(keyPeriod - time.Duration(s.began.UnixNano())%keyPeriod - 20*time.Minute)
 	first := published()
 	b := s.browser()
 	old := s.redeem(s.signIn()).json()
 	request := b.begin("openid")
 
-	s.wait(30 * time.Minute)
+	s.advanceClock(30 * time.Minute)
 	second := published()
 	if len(first) != 2 || len(second) != 3 || second[0] != first[1] || second[2] != first[0] {
 		t.Fatalf("the keys were %v, and are %v, want the announced one to sign, and the old one to stay", first, second)
@@ -229,10 +229,10 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 
 	// Tokens and logins from before the rotation still work.
 	s.idToken(old)
-	s.says(s.userinfo(old["access_token"]), 200, "sub")
-	s.idToken(s.redeem(b.code(yes(s.alice, request, nil))).json())
+	s.expectResponse(s.userinfo(old["access_token"]), 200, "sub")
+	s.idToken(s.redeem(b.code(approvalURL(s.alice, request, nil))).json())
 
-	s.wait(keyPeriod)
+	s.advanceClock(keyPeriod)
 	if slices.Contains(published(), first[0]) || len(s.rows("login/key/")) != 3 {
 		t.Error("the oldest key is still there")
 	}

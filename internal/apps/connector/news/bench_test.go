@@ -37,20 +37,20 @@ func BenchmarkRevocation(b *testing.B) {
 }
 
 func revocations(b *testing.B, others int) {
-	s := sceneIn(gatetest.New(b))
+	s := newFixtureIn(gatetest.New(b))
 	vaults := []*gatetest.Vault{s.vault}
 	for len(vaults) < 10 {
 		vaults = append(vaults, s.Vault(nil))
 	}
 
 	s.listen()
-	s.fill(others, vaults)
+	s.addFakeCustomers(others, vaults)
 	s.Refresh()
 	s.start()
 	holders := make([]*holder, b.N)
 	sessions := make([]*vault.Session, b.N)
 	for i := range holders {
-		holders[i] = s.admit("shop", s.give(vaults[i%len(vaults)]))
+		holders[i] = s.admit("shop", s.newHolder(vaults[i%len(vaults)]))
 	}
 
 	for i, h := range holders {
@@ -59,7 +59,7 @@ func revocations(b *testing.B, others int) {
 	}
 
 	s.Pass(11 * time.Second)
-	s.settle()
+	s.awaitJobs()
 
 	began := map[registry.ID]time.Time{}
 	pace := time.NewTicker(time.Second / 20)
@@ -76,9 +76,9 @@ func revocations(b *testing.B, others int) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		took = nil
-		for i, e := range s.taken {
+		for i, e := range s.delivered {
 			if e.Type == customers.EventRevoked {
-				took = append(took, s.takenAt[i].Sub(began[e.Data.Customer]))
+				took = append(took, s.deliveredAt[i].Sub(began[e.Data.Customer]))
 			}
 		}
 		return len(took) >= b.N
@@ -88,11 +88,11 @@ func revocations(b *testing.B, others int) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(took[len(took)/2].Seconds(), "p50-s")
 	b.ReportMetric(took[len(took)*99/100].Seconds(), "p99-s")
-	b.ReportMetric(s.idle(vaults), "requests/vault/interval")
+	b.ReportMetric(s.idleRequestRate(vaults), "requests/vault/interval")
 }
 
-// fill writes customers with a grant and an event each, and drops the checks that would ask servers about them.
-func (s *scene) fill(n int, vaults []*gatetest.Vault) {
+// addFakeCustomers writes customers with a grant and an event each, and drops the checks that would ask servers about them.
+func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 	store := rogue.Must(customers.Open(s.Context(), s.rows, nil, customers.Options{
 		Company:      s.shop.ID,
 		Applications: []customers.Application{{ID: "shop"}},
@@ -128,8 +128,8 @@ func (s *scene) fill(n int, vaults []*gatetest.Vault) {
 	}))
 }
 
-// idle returns the requests for each vault and polling interval, once the connector has its tokens.
-func (s *scene) idle(vaults []*gatetest.Vault) float64 {
+// idleRequestRate returns the requests for each vault and polling interval, once the connector has its tokens.
+func (s *fixture) idleRequestRate(vaults []*gatetest.Vault) float64 {
 	const intervals = 3
 	s.stop()
 	s.poll = time.Second
@@ -137,7 +137,7 @@ func (s *scene) idle(vaults []*gatetest.Vault) float64 {
 	time.Sleep(s.poll * 3 / 2)
 	var counts []*atomic.Int64
 	for _, v := range vaults {
-		counts = append(counts, count(v))
+		counts = append(counts, countRequests(v))
 	}
 
 	time.Sleep(intervals * s.poll)
@@ -149,7 +149,7 @@ func (s *scene) idle(vaults []*gatetest.Vault) float64 {
 }
 
 // listen makes the shop one with a domain on this machine, so that gates send it notices. Call it before start.
-func (s *scene) listen() {
+func (s *fixture) listen() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 	s.Cleanup(server.Close)
 	s.shop = s.CompanyAt(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)

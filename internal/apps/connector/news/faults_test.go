@@ -25,7 +25,7 @@ import (
 
 func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
 		for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, long} {
 			if got := s.serve("POST", "/.well-known/dcann-notices", body).Code; got != http.StatusBadRequest {
@@ -50,7 +50,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 
 func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
 	t.Parallel()
-	s := sceneIn(gatetest.New(t))
+	s := newFixtureIn(gatetest.New(t))
 	s.start()
 	var reached atomic.Bool
 	private := httptest.NewUnstartedServer(nil)
@@ -67,12 +67,12 @@ func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
 
 func TestNoticeFloodIsRateLimited(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		h := s.customer(s.vault)
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
 		stranger := s.Passport().ID
 		s.drain(s.vault)
 		time.Sleep(time.Minute) // pending jobs finish, and the rate limits refill
-		requests := count(s.vault)
+		requests := countRequests(s.vault)
 		const seconds = 2
 		for range 500 {
 			time.Sleep(seconds * time.Second / 500)
@@ -91,21 +91,21 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 		// A real notice still gets through.
 		s.revoke(h)
 		s.notify(s.vault.ID)
-		s.expect(h, "granted", "revoked")
+		s.expectEvents(h, "granted", "revoked")
 	})
 }
 
 func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := stoppedScene(t)
+		s := newStoppedFixture(t)
 		s.poll = 100 * time.Millisecond
 		s.start()
-		h := s.customer(s.vault)
-		s.customer(s.vault)
+		h := s.newCustomer(s.vault)
+		s.newCustomer(s.vault)
 		s.revoke(h)
-		s.expect(h, "granted", "revoked")
+		s.expectEvents(h, "granted", "revoked")
 
-		requests := count(s.vault)
+		requests := countRequests(s.vault)
 		began := time.Now()
 		before := s.news.Stats().Fetches
 		testkit.Eventually(t, "ten polls", func() bool { return s.news.Stats().Fetches >= before+10 })
@@ -120,12 +120,12 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 
 func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		slow, other := s.Vault(nil), s.Vault(nil)
-		revoked, moved := s.customer(s.vault), s.customer(s.vault)
+		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)
 		var leaving []*holder
 		for range 9 { // more than a lane runs at a time
-			leaving = append(leaving, s.customer(s.vault))
+			leaving = append(leaving, s.newCustomer(s.vault))
 		}
 
 		s.stop()
@@ -147,8 +147,8 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 		s.revoke(revoked)
 		s.replace(moved, other)
 		s.notify(s.vault.ID)
-		s.expect(revoked, "granted", "revoked")
-		s.expect(moved, "granted", "replaced")
+		s.expectEvents(revoked, "granted", "revoked")
+		s.expectEvents(moved, "granted", "replaced")
 		if ended.Load() > 0 {
 			t.Error("the events came only after a request to the hanging vault had timed out")
 		}
@@ -157,12 +157,12 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 
 func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		paused := s.customer(s.vault, subscribe)
-		revoked := s.customer(s.vault)
+		s := newFixture(t)
+		paused := s.newCustomer(s.vault, subscribe)
+		revoked := s.newCustomer(s.vault)
 		var backup bytes.Buffer
 		rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
-		lost := s.customer(s.vault)
+		lost := s.newCustomer(s.vault)
 		s.revoke(revoked)
 		s.drain(s.vault)
 
@@ -172,27 +172,27 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
 		s.vault.Serve(s.vault.Sibling())
 		s.notify(s.vault.ID)
-		if got := s.expect(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
+		if got := s.expectEvents(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
 			t.Errorf("a grant in the backup is suspended as %q, want %q", got.Reason, grant.Paused)
 		}
-		if got := s.expect(lost, "granted", "suspended"); got.Reason != vault.Unauthorised {
+		if got := s.expectEvents(lost, "granted", "suspended"); got.Reason != vault.Unauthorised {
 			t.Errorf("a grant that the gate has lost is suspended as %q, want %q", got.Reason, vault.Unauthorised)
 		}
 
 		s.drain(s.vault)
-		s.expect(revoked, "granted", "revoked")
+		s.expectEvents(revoked, "granted", "revoked")
 	})
 }
 
-// dying simulates a crash right after the second write has committed. The first write is that of Open.
-type dying struct {
+// crashingRows simulates a crash right after the second write has committed. The first write is that of Open.
+type crashingRows struct {
 	storage.Rows
 	writes atomic.Int64
 }
 
-func (*dying) Exclusive() {}
+func (*crashingRows) Exclusive() {}
 
-func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
+func (d *crashingRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	killed := errors.New("killed")
 	last := false
 	err := d.Rows.Update(ctx, func(tx storage.Tx) error {
@@ -230,12 +230,12 @@ func (s *spyTx) Delete(key string) error {
 
 func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		revoked, moved := s.customer(s.vault), s.customer(s.vault)
+		s := newFixture(t)
+		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)
 		s.stop()
 		s.revoke(revoked)
 		moved = s.replace(moved, s.Vault(nil))
-		accepted := s.accept(s.vault)
+		accepted := s.acceptOffer(s.vault)
 
 		// Restart the connector after each commit, until all five events are stored and delivered.
 		crashes := 0
@@ -243,7 +243,7 @@ func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 			if crashes == 100 {
 				t.Fatal("a job repeats a write, and never gets further")
 			}
-			rows := &dying{Rows: s.rows}
+			rows := &crashingRows{Rows: s.rows}
 			c := s.startOn(rows)
 			testkit.Eventually(t, "a crash, or the end", func() bool {
 				finished = len(rogue.Must(c.store.Events(s.Context(), "shop", "", 10))) >= 5 && !strings.Contains(s.dump(), "outbox/")
@@ -255,8 +255,8 @@ func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 		if crashes < 6 {
 			t.Errorf("got %d crashes, want at least 6", crashes)
 		}
-		s.expect(revoked, "granted", "revoked")
-		s.expect(moved, "granted", "replaced")
-		s.expect(accepted, "granted")
+		s.expectEvents(revoked, "granted", "revoked")
+		s.expectEvents(moved, "granted", "replaced")
+		s.expectEvents(accepted, "granted")
 	})
 }

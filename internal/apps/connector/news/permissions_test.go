@@ -20,13 +20,13 @@ const day = 24 * time.Hour
 
 func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		h := s.customer(s.vault)
-		s.reads(h)
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		s.expectReadable(h)
 
 		s.revoke(h)
 		s.notify(s.vault.ID)
-		got := s.expect(h, "granted", "revoked")
+		got := s.expectEvents(h, "granted", "revoked")
 		if got.Permission != h.permission || got.DeleteBy.Sub(s.Now().Add(30*day)).Abs() > time.Hour {
 			t.Errorf("got %+v, want the permission %s, and deletion in 30 days", got, h.permission)
 		}
@@ -43,26 +43,26 @@ func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 
 func TestGateNoticesRaiseChangedAndRevokedEvents(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := stoppedScene(t)
+		s := newStoppedFixture(t)
 		s.shop = s.CompanyAt("shop.home.arpa", nil) // gates send no notice to a name under .example
 		s.Site(s.shop.Domain, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 		s.start()
-		h := s.customer(s.vault, subscribe)
+		h := s.newCustomer(s.vault, subscribe)
 		rogue.Must(0, h.At(s.vault).Put(s.Context(), h.strand.Strand.Path, "b.txt",
 			vault.Upload{Body: strings.NewReader("new"), Size: 3}))
-		s.expect(h, "granted", "changed")
+		s.expectEvents(h, "granted", "changed")
 		s.revoke(h)
-		s.expect(h, "granted", "changed", "revoked")
+		s.expectEvents(h, "granted", "changed", "revoked")
 	})
 }
 
 func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		loginFirst := s.admit("shop", s.give(s.vault))
-		receiptFirst := s.give(s.vault)
-		revoked := s.give(s.vault)
-		unasked := s.give(s.vault)
+		s := newFixture(t)
+		loginFirst := s.admit("shop", s.newHolder(s.vault))
+		receiptFirst := s.newHolder(s.vault)
+		revoked := s.newHolder(s.vault)
+		unasked := s.newHolder(s.vault)
 		s.revoke(revoked)
 		s.drain(s.vault)
 
@@ -71,9 +71,9 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 		s.admit("shop", revoked)    // the login verified it before the revocation, whose receipt was read and ignored
 		s.drain(s.vault)
 
-		s.expect(receiptFirst, "granted")
-		s.expect(loginFirst, "granted")
-		s.expect(revoked, "granted", "revoked")
+		s.expectEvents(receiptFirst, "granted")
+		s.expectEvents(loginFirst, "granted")
+		s.expectEvents(revoked, "granted", "revoked")
 		if strings.Contains(s.dump(), string(unasked.ID)) {
 			t.Error("the store has the holder of a grant that nobody asked for")
 		}
@@ -82,22 +82,22 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 
 func TestSuccessorGrantKeepsPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		second, third := s.Vault(nil), s.Vault(nil)
-		h := s.replace(s.customer(s.vault), second)
+		h := s.replace(s.newCustomer(s.vault), second)
 		s.notify(s.vault.ID)
 		s.notify(second.ID)
-		if got := s.expect(h, "granted", "replaced"); got.Permission != h.permission {
+		if got := s.expectEvents(h, "granted", "replaced"); got.Permission != h.permission {
 			t.Errorf("the permission %s became %s, want it unchanged", h.permission, got.Permission)
 		}
-		s.reads(h)
+		s.expectReadable(h)
 
 		s.stop()
 		h = s.replace(h, third)
 		s.revoke(h) // before the connector has seen it
 		s.start()
 		s.notify(second.ID)
-		s.expect(h, "granted", "replaced", "revoked")
+		s.expectEvents(h, "granted", "replaced", "revoked")
 	})
 }
 
@@ -105,52 +105,52 @@ func TestSuccessorGrantKeepsPermission(t *testing.T) {
 // grant, or one of a revoked grant.
 func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		dead, unknown := s.Vault(nil), s.Vault(nil)
-		plain := s.customer(dead)
-		revoked := s.customer(dead)
-		greedy := s.customer(dead)
-		copied := s.customer(s.vault)
+		plain := s.newCustomer(dead)
+		revoked := s.newCustomer(dead)
+		widened := s.newCustomer(dead)
+		copied := s.newCustomer(s.vault)
 		s.replace(copied, dead) // this holder later moves from an outdated copy
 		s.revoke(revoked)
 		s.drain(s.vault)
 		s.drain(dead)
 
-		kill(dead)
-		greedy.grant = &grant.Grant{Name: greedy.grant.Name, Content: greedy.grant.Content}
-		greedy.grant.Retention = 300
-		s.move(greedy, unknown)
+		takeDown(dead)
+		widened.grant = &grant.Grant{Name: widened.grant.Name, Content: widened.grant.Content}
+		widened.grant.Retention = 300
+		s.move(widened, unknown)
 		s.move(revoked, unknown)
 		plain = s.move(plain, unknown)
 		copied = s.move(copied, unknown)
 
 		s.notify(unknown.ID)
-		s.expect(plain, "granted", "replaced")
-		s.expect(copied, "granted", "replaced", "replaced")
-		s.reads(plain)
-		s.reads(copied)
+		s.expectEvents(plain, "granted", "replaced")
+		s.expectEvents(copied, "granted", "replaced", "replaced")
+		s.expectReadable(plain)
+		s.expectReadable(copied)
 
 		s.drain(unknown)
-		s.expect(revoked, "granted", "revoked")
-		s.expect(greedy, "granted")
+		s.expectEvents(revoked, "granted", "revoked")
+		s.expectEvents(widened, "granted")
 	})
 }
 
 func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
+		s := newFixture(t)
 		dead, next := s.Vault(nil), s.Vault(nil)
-		plain := s.customer(dead)
-		renewed := s.customer(dead)
-		copied := s.customer(s.vault)
-		stays := s.customer(s.vault)
-		other := s.customer(dead)
+		plain := s.newCustomer(dead)
+		renewed := s.newCustomer(dead)
+		copied := s.newCustomer(s.vault)
+		stays := s.newCustomer(s.vault)
+		other := s.newCustomer(dead)
 		s.replace(copied, dead) // this holder later moves from an outdated copy
 		s.drain(s.vault)
 
 		// While the connector is stopped, holders move their grants and revoke the successors.
 		s.stop()
-		kill(dead)
+		takeDown(dead)
 		s.revoke(s.move(plain, next))
 		s.revoke(s.move(copied, next))
 		s.revoke(s.move(stays, next)) // an abandoned move: the old vault honours the grant
@@ -158,73 +158,73 @@ func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 		renewal := moved.Give(next, moved.grant.Successor(s.Now()))
 		rogue.Must(moved.At(next).Replace(s.Context(), moved.grant.Name, renewal))
 		rogue.Must(moved.At(next).Revoke(s.Context(), renewal.Name))
-		s.revoke(s.give(next, func(c *grant.Content) { c.Replaces = other.grant.Name })) // by somebody else
+		s.revoke(s.newHolder(next, func(c *grant.Content) { c.Replaces = other.grant.Name })) // by somebody else
 		revoked := s.Now()
 
 		s.Pass(2 * time.Hour)
 		s.start()
 		s.notify(next.ID)
-		if got := s.expect(plain, "granted", "revoked"); got.DeleteBy.Sub(revoked.Add(30*day)).Abs() > time.Hour {
+		if got := s.expectEvents(plain, "granted", "revoked"); got.DeleteBy.Sub(revoked.Add(30*day)).Abs() > time.Hour {
 			t.Errorf("delete by %s, want 30 days after %s", got.DeleteBy, revoked)
 		}
 
-		s.expect(renewed, "granted", "revoked")
-		s.expect(copied, "granted", "replaced", "revoked")
+		s.expectEvents(renewed, "granted", "revoked")
+		s.expectEvents(copied, "granted", "replaced", "revoked")
 		s.drain(next)
-		s.expect(stays, "granted")
-		s.expect(other, "granted")
+		s.expectEvents(stays, "granted")
+		s.expectEvents(other, "granted")
 	})
 }
 
 func TestLoginWithSuccessorOfRevokedGrantCreatesNewPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		old := s.customer(s.vault)
+		s := newFixture(t)
+		old := s.newCustomer(s.vault)
 		s.revoke(old)
 		s.drain(s.vault)
 		h := s.admit("shop", s.move(old, s.Vault(nil)))
-		s.expect(h, "granted", "revoked", "granted")
+		s.expectEvents(h, "granted", "revoked", "granted")
 		if h.permission == old.permission {
 			t.Error("the revoked permission lives again")
 		}
-		s.reads(h)
+		s.expectReadable(h)
 	})
 }
 
 func TestAcceptedOfferCreatesPermissionOnlyOnItsTerms(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		cheat := s.accept(s.vault, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} })
-		h := s.accept(s.vault)
+		s := newFixture(t)
+		alteredTerms := s.acceptOffer(s.vault, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} })
+		h := s.acceptOffer(s.vault)
 		answer := s.serve("GET", "/id/accepted/coffee?provider="+string(s.vault.ID)+"&grant="+string(h.grant.Name), "")
 		if to := answer.Header().Get("Location"); answer.Code != http.StatusSeeOther || to != coffee.RedirectURI {
 			t.Errorf("got status %d and the redirect %q, want 303 and %q", answer.Code, to, coffee.RedirectURI)
 		}
 
-		got := s.expect(h, "granted")
+		got := s.expectEvents(h, "granted")
 		h.permission = got.Permission
-		s.reads(h)
+		s.expectReadable(h)
 		if c := rogue.Must(s.store.Customer(s.Context(), "shop", h.ID)); got.Offer != "coffee" || len(c.SignIns) > 0 {
 			t.Errorf("got the offer %q and the sign-ins %v, want coffee and none", got.Offer, c.SignIns)
 		}
 
 		s.drain(s.vault)
-		s.expect(cheat)
+		s.expectEvents(alteredTerms)
 	})
 }
 
 func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		h := s.customer(s.vault)
-		short := s.customer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
-		s.expect(short, "granted")
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		short := s.newCustomer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
+		s.expectEvents(short, "granted")
 		s.Pass(25 * time.Hour)
-		s.expect(short, "granted", "expiring")
+		s.expectEvents(short, "granted", "expiring")
 		s.Pass(83 * day)
-		s.expect(h, "granted", "expiring")
+		s.expectEvents(h, "granted", "expiring")
 		s.Pass(7 * day)
-		if got := s.expect(h, "granted", "expiring", "expired"); got.DeleteBy.Unix() != h.grant.Exp+30*86400 {
+		if got := s.expectEvents(h, "granted", "expiring", "expired"); got.DeleteBy.Unix() != h.grant.Exp+30*86400 {
 			t.Errorf("got DeleteBy %s, want 30 days after the expiry", got.DeleteBy)
 		}
 
@@ -239,12 +239,12 @@ func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 
 func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		h := s.customer(s.vault)
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
 		h.Swap(h.strand.Digest, "")
 		s.announce(h.ID)
 		s.Pass(91 * time.Second)
-		if got := s.expect(h, "granted", "suspended"); got.Reason != grant.StrandGone {
+		if got := s.expectEvents(h, "granted", "suspended"); got.Reason != grant.StrandGone {
 			t.Errorf("got the reason %q, want %q", got.Reason, grant.StrandGone)
 		}
 
@@ -252,23 +252,23 @@ func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 		s.stop()
 		s.Pass(61 * time.Minute) // the check comes without any event
 		s.start()
-		s.expect(h, "granted", "suspended", "resumed")
-		s.reads(h)
+		s.expectEvents(h, "granted", "suspended", "resumed")
+		s.expectReadable(h)
 	})
 }
 
 func TestOwnershipChangeSuspendsPermissions(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := stoppedScene(t)
+		s := newStoppedFixture(t)
 		s.poll = 50 * time.Millisecond
 		s.start()
-		h := s.customer(s.vault)
+		h := s.newCustomer(s.vault)
 		testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
 
 		s.shop.Accredit(registry.OrgActive, 2)
 		testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
 		s.Pass(91 * time.Second)
-		if got := s.expect(h, "granted", "suspended"); got.Reason != grant.EpochChanged {
+		if got := s.expectEvents(h, "granted", "suspended"); got.Reason != grant.EpochChanged {
 			t.Errorf("got the reason %q, want %q", got.Reason, grant.EpochChanged)
 		}
 	})
@@ -276,40 +276,40 @@ func TestOwnershipChangeSuspendsPermissions(t *testing.T) {
 
 func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		h := s.admit("club", s.customer(s.vault))
+		s := newFixture(t)
+		h := s.admit("club", s.newCustomer(s.vault))
 		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
-		if got := s.expect(h, "granted", "revoked"); got.Reason != customers.GivenUp {
+		if got := s.expectEvents(h, "granted", "revoked"); got.Reason != customers.GivenUp {
 			t.Errorf("got the reason %q, want %q", got.Reason, customers.GivenUp)
 		}
 
 		rogue.Must(s.store.Access(s.Context(), "club", h.ID, h.permission))
-		s.reads(s.admit("shop", h))
+		s.expectReadable(s.admit("shop", h))
 		rogue.Must(0, s.store.Forget(s.Context(), "club", h.ID))
-		s.reads(h)
+		s.expectReadable(h)
 		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
 		if err := s.token(h); !errors.Is(err, grant.Revoked) {
 			t.Errorf("token request after the last application gave up: got %v, want Revoked", err)
 		}
 
 		s.drain(s.vault)
-		s.expect(h, "granted", "revoked", "granted", "revoked")
+		s.expectEvents(h, "granted", "revoked", "granted", "revoked")
 	})
 }
 
 // token asks the holder's vault for an access token, and returns its error.
-func (s *scene) token(h *holder) error {
+func (s *fixture) token(h *holder) error {
 	_, err := h.vault.Client().Token(s.Context(), s.shop.Signer, vault.ScopeOf(h.grant.Name))
 	return err
 }
 
 func TestForgetDeletesCustomerAndRevokesAfterOutage(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newScene(t)
-		h := s.customer(s.vault)
-		s.expect(h, "granted")
+		s := newFixture(t)
+		h := s.newCustomer(s.vault)
+		s.expectEvents(h, "granted")
 
-		kill(s.vault)
+		takeDown(s.vault)
 		rogue.Must(0, s.store.Forget(s.Context(), "shop", h.ID))
 		if rows := s.dump(); strings.Contains(rows, string(h.ID)) || strings.Contains(rows, h.permission) {
 			t.Errorf("the store still has the customer:\n%s", rows)
@@ -322,13 +322,13 @@ func TestForgetDeletesCustomerAndRevokesAfterOutage(t *testing.T) {
 
 func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := stoppedScene(t)
+		s := newStoppedFixture(t)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, strings.Replace(gatetest.Interest, "Interest", "TelephoneNumber", 1))
 		s.shop.Update()
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.start()
 
-		h := s.give(s.vault)
+		h := s.newHolder(s.vault)
 		link := s.Attestor("telecom.example").Attest(h.Passport)
 		c := h.grant.Content
 		c.Jti = ""
@@ -337,11 +337,11 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		s.admit("shop", h)
 		h = s.replace(h, s.Vault(nil))
 		s.notify(s.vault.ID)
-		s.expect(h, "granted", "replaced")
+		s.expectEvents(h, "granted", "replaced")
 		if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {
 			t.Errorf("the access shows %v, want the phone number", shown[0].Claims)
 		}
-		s.settle() // the connector follows a country only once it has proved a record there
+		s.awaitJobs() // the connector follows a country only once it has proved a record there
 
 		// Make jobs fail, so that the log has errors about this customer.
 		s.World.Fail(h.ID, gatetest.Down)
@@ -349,9 +349,9 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		testkit.Eventually(t, "a job fails", func() bool { return s.news.Stats().JobFailures > 1 })
 		s.stop()
 
-		kept := s.dump() + s.log.String()
+		storeAndLog := s.dump() + s.log.String()
 		for _, secret := range []string{"33612345678", strings.Split(link.Text(), "~")[1], strings.Split(h.grant.Text(), ".")[1]} {
-			if strings.Contains(kept, secret) {
+			if strings.Contains(storeAndLog, secret) {
 				t.Errorf("the store or the log has %.40s", secret)
 			}
 		}

@@ -32,46 +32,46 @@ import (
 func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 	t.Parallel()
 	database := storagetest.Postgres(t)(t)
-	s := sceneIn(gatetest.New(t))
-	var both []*connector
+	s := newFixtureIn(gatetest.New(t))
+	var connectors []*connector
 	for range 2 {
 		rows := rogue.Must(postgres.Open(t.Context(), database))
 		t.Cleanup(func() { rows.Close() })
 		s.rows = rows
 		s.start()
-		both = append(both, s.connector)
-		s.expect(s.customer(s.vault), "granted") // so the first one leads
+		connectors = append(connectors, s.connector)
+		s.expectEvents(s.newCustomer(s.vault), "granted") // so the first one leads
 	}
 
 	var holders []*holder
 	for i := range 6 {
-		s.connector = both[i%2]
-		holders = append(holders, s.admit("shop", s.give(s.vault)))
+		s.connector = connectors[i%2]
+		holders = append(holders, s.admit("shop", s.newHolder(s.vault)))
 	}
 
 	// Both connectors get each notice at the same time.
 	for _, h := range holders {
 		s.revoke(h)
 		var notices sync.WaitGroup
-		for _, c := range both {
+		for _, c := range connectors {
 			notices.Go(func() { c.notify(s.vault.ID) })
 		}
 		notices.Wait()
 	}
 
 	for _, h := range holders {
-		s.expect(h, "granted", "revoked")
+		s.expectEvents(h, "granted", "revoked")
 	}
 	testkit.Until(t, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if len(s.taken) != 2+2*len(holders) {
-			return fmt.Errorf("%d webhooks: expected each once", len(s.taken))
+		if len(s.delivered) != 2+2*len(holders) {
+			return fmt.Errorf("%d webhooks: expected each once", len(s.delivered))
 		}
 		return nil
 	})
 
-	both[0].stop()
+	connectors[0].stop()
 	s.drain(s.vault) // needs jobs and webhooks, so the second one leads now
 }
 

@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-// scene is a store, and an application that verifies each webhook. It runs on the clock of synctest.
-type scene struct {
+// fixture is a store, and an application that verifies each webhook. It runs on the clock of synctest.
+type fixture struct {
 	*testing.T
 	store   *customers.Store
 	sender  *webhooks.Sender
@@ -37,21 +37,21 @@ type scene struct {
 	status     func(registry.ID) int
 	retryAfter string
 	attempts   int
-	taken      []customers.Event
+	delivered  []customers.Event
 }
 
-func open(t *testing.T, a customers.Application) *customers.Store {
+func openStore(t *testing.T, a customers.Application) *customers.Store {
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
 	return rogue.Must(customers.Open(t.Context(), rows, nil,
 		customers.Options{Applications: []customers.Application{a}, Keep: time.Hour}))
 }
 
-// play runs test beside a running sender. status gives the application's response to each customer's webhooks.
-func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
+// withSender runs test beside a running sender. status gives the application's response to each customer's webhooks.
+func withSender(t *testing.T, status func(registry.ID) int, test func(*fixture)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
-		s.store = open(t, customers.Application{
+		s := &fixture{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
+		s.store = openStore(t, customers.Application{
 			ID:            "shop",
 			WebhookURL:    "http://application.test/hook",
 			WebhookSecret: strings.Join(s.secrets, "\n") + "\n",
@@ -71,7 +71,7 @@ func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 }
 
 // RoundTrip plays the application.
-func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	body := rogue.Must(io.ReadAll(r.Body))
 	e := customers.Event{}
 	rogue.Must(0, json.Unmarshal(body, &e))
@@ -87,7 +87,7 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	status := s.status(e.Data.Customer)
 	retryAfter := s.retryAfter
 	if status/100 == 2 {
-		s.taken = append(s.taken, e)
+		s.delivered = append(s.delivered, e)
 	}
 	s.mu.Unlock()
 	if status == hang {
@@ -108,7 +108,7 @@ const hang = 0
 func passport(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d", n)) }
 
 // raise adds an event about a customer.
-func (s *scene) raise(customer int) {
+func (s *fixture) raise(customer int) {
 	s.grants++
 	g := &grant.Grant{
 		Name: grant.Name(fmt.Sprint(s.grants)),
@@ -122,27 +122,27 @@ func (s *scene) raise(customer int) {
 	rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
 }
 
-// after lets time pass, and returns the events delivered until then.
-func (s *scene) after(d time.Duration) []customers.Event {
+// deliveredAfter lets time pass, and returns the events delivered until then.
+func (s *fixture) deliveredAfter(d time.Duration) []customers.Event {
 	time.Sleep(d)
 	synctest.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.taken)
+	return slices.Clone(s.delivered)
 }
 
-func (s *scene) recover() {
+func (s *fixture) acceptAll() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.status = func(registry.ID) int { return http.StatusNoContent }
 }
 
 func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
-	play(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *scene) {
+	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		for i := range 20 {
 			s.raise(i % 4)
 		}
-		s.after(24 * time.Hour)
+		s.deliveredAfter(24 * time.Hour)
 		rogue.Must(0, s.store.Prune(s.Context()))
 		stats := s.sender.Stats()["shop"]
 		if stats.Pending != 20 || stats.Oldest.Round(time.Hour) != 24*time.Hour || !stats.Failing {
@@ -152,18 +152,18 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 			s.Errorf("got %d failed attempts, want at most 300 for each of 4 customers", stats.Failed)
 		}
 
-		s.recover()
-		taken := s.after(5*time.Minute + time.Second)
+		s.acceptAll()
+		delivered := s.deliveredAfter(5*time.Minute + time.Second)
 		last := map[registry.ID]string{}
-		for _, e := range taken {
+		for _, e := range delivered {
 			if e.ID <= last[e.Data.Customer] {
 				s.Errorf("%s came after %s", e.ID, last[e.Data.Customer])
 			}
 			last[e.Data.Customer] = e.ID
 		}
 
-		if got := s.sender.Stats()["shop"]; len(taken) != 20 || got.Pending != 0 || got.Failing {
-			s.Errorf("after the recovery: got %d events and %+v, want 20, none pending, and not failing", len(taken), got)
+		if got := s.sender.Stats()["shop"]; len(delivered) != 20 || got.Pending != 0 || got.Failing {
+			s.Errorf("after the recovery: got %d events and %+v, want 20, none pending, and not failing", len(delivered), got)
 		}
 	})
 }
@@ -176,15 +176,15 @@ func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 			}
 			return failure
 		}
-		play(t, status, func(s *scene) {
+		withSender(t, status, func(s *fixture) {
 			for i := range 100 {
 				s.raise(1 + i)
 			}
-			s.after(2 * time.Minute)
+			s.deliveredAfter(2 * time.Minute)
 			s.raise(0)
 			const maxAttempts = 100 + 16*121
-			if taken := s.after(0); len(taken) != 1 || s.attempts > maxAttempts {
-				s.Errorf("status %d: got %d deliveries in %d attempts, want 1 in at most %d", failure, len(taken), s.attempts, maxAttempts)
+			if delivered := s.deliveredAfter(0); len(delivered) != 1 || s.attempts > maxAttempts {
+				s.Errorf("status %d: got %d deliveries in %d attempts, want 1 in at most %d", failure, len(delivered), s.attempts, maxAttempts)
 			}
 		})
 	}
@@ -198,17 +198,17 @@ func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 		"Sat, 01 Jan 2000 00:20:00 GMT": 20 * time.Minute,
 		"soon":                          time.Second,
 	} {
-		play(t, func(registry.ID) int { return http.StatusTooManyRequests }, func(s *scene) {
+		withSender(t, func(registry.ID) int { return http.StatusTooManyRequests }, func(s *fixture) {
 			s.mu.Lock()
 			s.retryAfter = header
 			s.mu.Unlock()
 			s.raise(0)
-			s.after(0)
+			s.deliveredAfter(0)
 			if s.sender.Stats()["shop"].Failing {
 				s.Error("Failing is true after one failure, want false")
 			}
-			s.recover()
-			if early, late := len(s.after(want-time.Millisecond)), len(s.after(time.Second)); early != 0 || late != 1 {
+			s.acceptAll()
+			if early, late := len(s.deliveredAfter(want-time.Millisecond)), len(s.deliveredAfter(time.Second)); early != 0 || late != 1 {
 				s.Errorf("Retry-After %s: got %d deliveries before %v and %d after, want 0 and 1", header, early, want, late)
 			}
 		})
@@ -216,17 +216,17 @@ func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 }
 
 func TestNewRejectsBadURLOrSecret(t *testing.T) {
-	tests := []struct{ url, secret, says string }{
+	tests := []struct{ url, secret, wantErr string }{
 		{"application.test/hook?key=hidden", webhooks.NewSecret(), "must begin with"},
 		{"http://application.test/", "", "whsec_"},
 		{"http://application.test/", "whsec_c2hvcnQ=", "24 random bytes"},
 		{"http://application.test/", "my hidden password, which is no base64", "base64"},
 	}
 	for _, c := range tests {
-		_, err := webhooks.New(open(t, customers.Application{ID: "shop", WebhookURL: c.url, WebhookSecret: c.secret}),
+		_, err := webhooks.New(openStore(t, customers.Application{ID: "shop", WebhookURL: c.url, WebhookSecret: c.secret}),
 			webhooks.Config{})
-		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "hidden") {
-			t.Errorf("URL %q, secret %q: got %v, want an error with %q and no secret", c.url, c.secret, err, c.says)
+		if err == nil || !strings.Contains(err.Error(), c.wantErr) || strings.Contains(err.Error(), "hidden") {
+			t.Errorf("URL %q, secret %q: got %v, want an error with %q and no secret", c.url, c.secret, err, c.wantErr)
 		}
 	}
 }

@@ -70,11 +70,11 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 // TestVerdictIsLastPrintedError: the last error that a process prints is its verdict. A process that was killed has none.
 func TestVerdictIsLastPrintedError(t *testing.T) {
 	t.Parallel()
-	const said = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
-	if got, want := (End{ExitUsage, said}).Verdict(), "dcann: usage: the data of node n1\nsecond line"; got != want {
+	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
+	if got, want := (End{ExitUsage, output}).Verdict(), "dcann: usage: the data of node n1\nsecond line"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := (End{-1, said}).Verdict(); got != "" {
+	if got := (End{-1, output}).Verdict(); got != "" {
 		t.Errorf("killed process: got the verdict %q, want none", got)
 	}
 }

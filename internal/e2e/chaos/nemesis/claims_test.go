@@ -21,11 +21,11 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 	down := map[*fleet.Node]int{}
 
 	// mark counts claims (+1) and releases (-1), and checks that rule.
-	mark := func(by int, struck ...*fleet.Node) {
+	mark := func(delta int, claimed ...*fleet.Node) {
 		mu.Lock()
 		defer mu.Unlock()
-		for _, n := range struck {
-			down[n] += by
+		for _, n := range claimed {
+			down[n] += delta
 		}
 
 		voters := 0
@@ -35,7 +35,7 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 			}
 		}
 
-		if voters > 1 && len(struck) == 1 {
+		if voters > 1 && len(claimed) == 1 {
 			t.Errorf("%d voters are claimed at once, want at most 1", voters)
 		}
 	}
@@ -77,9 +77,9 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 	if !c.one(t.Context(), nodes[0]) {
 		t.Fatal("claiming n1 failed")
 	}
-	over, cancel := context.WithCancel(t.Context())
+	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if c.one(over, nodes[1]) || c.everyone(over) {
+	if c.one(cancelled, nodes[1]) || c.everyone(cancelled) {
 		t.Error("a second voter was claimed")
 	}
 	if !c.one(t.Context(), nodes[0]) || !c.one(t.Context(), nodes[3]) {

@@ -22,18 +22,18 @@ const (
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
-// scene is a company's project outside the checkout, and the servers that docs/resolving.md starts.
-type scene struct {
+// fixture is a company's project outside the checkout, and the servers that docs/resolving.md starts.
+type fixture struct {
 	dir       string            // has the programs of docs/recipes, those of testdata, and the installed client
 	compilers map[string]string // the paths of tsc, by a name for its version
 	variables map[string]string // of the shell in which the page was typed
 }
 
-func newScene(t *testing.T) *scene {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	page := e2e.ReadFile(t, "docs/resolving.md")
 
-	s := &scene{dir: filepath.Join(t.TempDir(), "project")}
+	s := &fixture{dir: filepath.Join(t.TempDir(), "project")}
 	check(t, os.CopyFS(s.dir, os.DirFS(suite+"/testdata")))
 	check(t, os.CopyFS(s.dir, os.DirFS("docs/recipes")))
 
@@ -44,7 +44,7 @@ func newScene(t *testing.T) *scene {
 
 // install gives the project the client's tarball. The other packages are linked into the directory above it, where npm leaves
 // them alone and Node.js finds them.
-func (s *scene) install(t *testing.T) {
+func (s *fixture) install(t *testing.T) {
 	t.Helper()
 	libraries, err := filepath.Abs(suite + "/node_modules")
 	check(t, err)
@@ -73,7 +73,7 @@ func (s *scene) install(t *testing.T) {
 }
 
 // typeCommands runs the page's shell blocks up to those that spoil the demo's grant.
-func (s *scene) typeCommands(t *testing.T, page string) {
+func (s *fixture) typeCommands(t *testing.T, page string) {
 	t.Helper()
 	page, _, _ = strings.Cut(page, "\n## Test your own code")
 	var typed strings.Builder
@@ -103,7 +103,7 @@ func (s *scene) typeCommands(t *testing.T, page string) {
 }
 
 // command returns a command that runs in the project, and knows the address of the resolver.
-func (s *scene) command(name string, args ...string) *exec.Cmd {
+func (s *fixture) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), "RESOLVER="+s.variables["RESOLVER"])
@@ -111,7 +111,7 @@ func (s *scene) command(name string, args ...string) *exec.Cmd {
 }
 
 // shell runs commands with the variables of the page's shell, and returns their output. args are $1 and so on.
-func (s *scene) shell(t *testing.T, commands string, args ...string) string {
+func (s *fixture) shell(t *testing.T, commands string, args ...string) string {
 	t.Helper()
 	cmd := s.command("bash", append([]string{"-euc", commands, "bash"}, args...)...)
 	for name, value := range s.variables {

@@ -29,12 +29,12 @@ import (
 )
 
 var (
-	both   = []grant.Action{grant.Read, grant.Append}
-	scopes = login.Scopes{
-		"purchases": {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Actions: both}},
-		"recent":    {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Actions: both}, Months: 1},
+	readAndAppend = []grant.Action{grant.Read, grant.Append}
+	scopes        = login.Scopes{
+		"purchases": {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Actions: readAndAppend}},
+		"recent":    {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Actions: readAndAppend}, Months: 1},
 		"read":      {Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}}},
-		"files":     {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Purchases}, Actions: both}},
+		"files":     {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Purchases}, Actions: readAndAppend}},
 		"interests": {Life: 90, Permission: grant.Permission{Class: []string{gatetest.Interest}}},
 		"drop": {
 			Life: 90,
@@ -48,21 +48,21 @@ var (
 	}
 )
 
-// lateMonth is in the scope "recent" on any day.
-const lateMonth = "2100-01"
+// futureMonth is in the scope "recent" on any day.
+const futureMonth = "2100-01"
 
-// scene is a real gate, and a company's API with the applications shop and blog, whose secrets are their ids.
-type scene struct {
+// fixture is a real gate, and a company's API with the applications shop and blog, whose secrets are their ids.
+type fixture struct {
 	testing.TB
 	*gatetest.World
-	vault    *gatetest.Vault
-	shop     gatetest.Organisation
-	rows     storage.Rows
-	store    *customers.Store
-	company  *company.Company
-	contract *contract.File
-	url      string
-	ahead    atomic.Int64 // added to the connector's clock, in nanoseconds
+	vault       *gatetest.Vault
+	shop        gatetest.Organisation
+	rows        storage.Rows
+	store       *customers.Store
+	company     *company.Company
+	contract    *contract.File
+	url         string
+	clockOffset atomic.Int64 // added to the connector's clock, in nanoseconds
 }
 
 // unlimited turns off a gate's rate limits.
@@ -71,16 +71,16 @@ func unlimited(c *gate.Config) {
 	c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1
 }
 
-func newScene(t testing.TB) *scene {
+func newFixture(t testing.TB) *fixture {
 	if t, ok := t.(*testing.T); ok {
 		t.Parallel()
 	}
-	return sceneIn(gatetest.New(t))
+	return newFixtureIn(gatetest.New(t))
 }
 
-func sceneIn(w *gatetest.World) *scene {
+func newFixtureIn(w *gatetest.World) *fixture {
 	t := w.T
-	s := &scene{TB: t, World: w, contract: contract.Read(t, "openapi.yaml", template)}
+	s := &fixture{TB: t, World: w, contract: contract.Read(t, "openapi.yaml", template)}
 	s.vault = s.Vault(unlimited)
 	s.shop = s.Company(nil)
 	s.rows = rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
@@ -105,13 +105,13 @@ func template(path string) string {
 }
 
 // start starts another connector on the same rows. It shares no memory with earlier ones.
-func (s *scene) start() {
+func (s *fixture) start() {
 	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: s.Transport})
 	s.Cleanup(s.company.Close)
 	all := []string{"purchases", "recent", "read", "files", "interests", "drop", "phone", "has-phone"}
 	s.store = rogue.Must(customers.Open(s.Context(), s.rows, s.company, customers.Options{
 		Company: s.shop.ID,
-		Now:     func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
+		Now:     func() time.Time { return time.Now().Add(time.Duration(s.clockOffset.Load())) },
 		Applications: []customers.Application{
 			{ID: "shop", Secret: "shop", Scopes: all},
 			{ID: "blog", Secret: "blog", Scopes: all},
@@ -123,19 +123,19 @@ func (s *scene) start() {
 // holder is a passport with one strand, and a grant for it.
 type holder struct {
 	gatetest.Passport
-	vault *gatetest.Vault
-	path  string // of the strand at the vault
-	grant *grant.Grant
-	at    string // /v1/customers/{did}
+	vault   *gatetest.Vault
+	path    string // of the strand at the vault
+	grant   *grant.Grant
+	apiPath string // /v1/customers/{did}
 }
 
-// holder creates a holder who has granted reading and appending. edit changes the grant, and may be nil.
-func (s *scene) holder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *holder {
+// newHolder creates a holder who has granted reading and appending. edit changes the grant, and may be nil.
+func (s *fixture) newHolder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *holder {
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.path = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
-	h.at = "/v1/customers/" + string(h.ID)
+	h.apiPath = "/v1/customers/" + string(h.ID)
 	c := s.Draft(v, s.shop, h.path)
-	c.Actions = both
+	c.Actions = readAndAppend
 	if edit != nil {
 		edit(h, &c)
 	}
@@ -146,7 +146,7 @@ func (s *scene) holder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *h
 func withShapes(_ *holder, c *grant.Content) { c.Shapes = []string{"purchase"} }
 
 // admit signs the holder in at an application, and returns the permission's ID.
-func (s *scene) admit(h *holder, application string, scopes ...string) (permission string) {
+func (s *fixture) admit(h *holder, application string, scopes ...string) (permission string) {
 	return rogue.Must(s.store.Admit(s.Context(), customers.Admission{
 		Application: application,
 		Passport:    h.ID,
@@ -156,11 +156,11 @@ func (s *scene) admit(h *holder, application string, scopes ...string) (permissi
 	}))
 }
 
-// buyer creates a customer of the shop with the purchases a in 2020-01 and b in lateMonth.
-func (s *scene) buyer(v *gatetest.Vault) *holder {
-	h := s.holder(v, withShapes)
+// newBuyer creates a customer of the shop with the purchases a in 2020-01 and b in futureMonth.
+func (s *fixture) newBuyer(v *gatetest.Vault) *holder {
+	h := s.newHolder(v, withShapes)
 	s.put(h, "purchase/2020-01.own.ndjson", purchase("a", "2020-01")+"not a record\n")
-	s.put(h, "purchase/"+lateMonth+".own.ndjson", purchase("b", lateMonth))
+	s.put(h, "purchase/"+futureMonth+".own.ndjson", purchase("b", futureMonth))
 	s.admit(h, "shop", "purchases")
 	return h
 }
@@ -172,7 +172,7 @@ func purchase(id, month string) string {
 }
 
 // put stores a file in the holder's strand.
-func (s *scene) put(h *holder, name, text string) {
+func (s *fixture) put(h *holder, name, text string) {
 	s.Helper()
 	u := vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "text/html"}
 	if err := h.At(h.vault).Put(s.Context(), h.path, name, u); err != nil {
@@ -194,13 +194,13 @@ func intercept(v *gatetest.Vault, part string, h http.HandlerFunc) {
 // answer is a response whose body has been read.
 type answer struct {
 	*http.Response
-	s    *scene
-	body string
-	cut  error // set if the body was aborted
+	s       *fixture
+	body    string
+	readErr error // set if the body was aborted
 }
 
 // send sends a request such as "GET /v1/events". headers are names and values.
-func (s *scene) send(secret, request, body string, headers ...string) answer {
+func (s *fixture) send(secret, request, body string, headers ...string) answer {
 	s.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	r := rogue.Must(http.NewRequestWithContext(s.Context(), method, s.url+path, strings.NewReader(body)))
@@ -210,10 +210,10 @@ func (s *scene) send(secret, request, body string, headers ...string) answer {
 	}
 
 	a := answer{Response: rogue.Must(s.Transport.RoundTrip(r)), s: s}
-	text, cut := io.ReadAll(a.Body)
+	text, readErr := io.ReadAll(a.Body)
 	a.Body.Close()
 	a.body = string(text)
-	a.cut = cut
+	a.readErr = readErr
 	a.Body = io.NopCloser(strings.NewReader(string(text)))
 	if a.StatusCode != http.StatusMethodNotAllowed && !strings.Contains(a.body, "no such path") {
 		s.contract.Check(r, a.Response)
@@ -221,22 +221,22 @@ func (s *scene) send(secret, request, body string, headers ...string) answer {
 	return a
 }
 
-func (s *scene) get(path string, headers ...string) answer {
+func (s *fixture) get(path string, headers ...string) answer {
 	s.Helper()
 	return s.send("shop", "GET "+path, "", headers...)
 }
 
-// is expects a whole answer with this status and these parts. A part after "!" must be absent.
-func (a answer) is(status int, parts ...string) answer {
+// expect requires a whole answer with this status and these parts. A part after "!" must be absent.
+func (a answer) expect(status int, parts ...string) answer {
 	a.s.Helper()
-	ok := a.StatusCode == status && a.cut == nil
+	ok := a.StatusCode == status && a.readErr == nil
 	for _, part := range parts {
 		part, absent := strings.CutPrefix(part, "!")
 		ok = ok && strings.Contains(a.body, part) != absent
 	}
 	if !ok {
 		a.s.Errorf("%s %s: got %d, %v, %.900s, want %d with %q",
-			a.Request.Method, a.Request.URL, a.StatusCode, a.cut, a.body, status, parts)
+			a.Request.Method, a.Request.URL, a.StatusCode, a.readErr, a.body, status, parts)
 	}
 	return a
 }
@@ -249,6 +249,6 @@ func (a answer) member(name string) string {
 	return text
 }
 
-// final and temporaryError return the part of an error body that gives its reason.
-func final(reason string) string   { return `"reason":"` + reason + `","temporary":false` }
-func passing(reason string) string { return `"reason":"` + reason + `","temporary":true` }
+// permanentError and temporaryError return the part of an error body that gives its reason.
+func permanentError(reason string) string { return `"reason":"` + reason + `","temporary":false` }
+func temporaryError(reason string) string { return `"reason":"` + reason + `","temporary":true` }

@@ -32,8 +32,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-// scene is a real gate, a shop with its connector's rows, and the shop's application, which collects webhooks.
-type scene struct {
+// fixture is a real gate, a shop with its connector's rows, and the shop's application, which collects webhooks.
+type fixture struct {
 	testing.TB
 	*gatetest.World
 	*connector // the one that runs
@@ -47,10 +47,10 @@ type scene struct {
 	poll      time.Duration
 	feed      chan http.HandlerFunc // what the registry says next on its stream of events
 
-	mu      sync.Mutex
-	taken   []customers.Event
-	takenAt []time.Time
-	log     bytes.Buffer
+	mu          sync.Mutex
+	delivered   []customers.Event
+	deliveredAt []time.Time
+	log         bytes.Buffer
 }
 
 // connector is one run of the news reader and the webhook sender.
@@ -61,22 +61,22 @@ type connector struct {
 	stop  func()
 }
 
-// newScene returns a fixture with a running connector. Call it, or stoppedScene, within gatetest.Bubble.
-func newScene(t *testing.T) *scene {
-	s := stoppedScene(t)
+// newFixture returns a fixture with a running connector. Call it, or newStoppedFixture, within gatetest.Bubble.
+func newFixture(t *testing.T) *fixture {
+	s := newStoppedFixture(t)
 	s.start()
 	return s
 }
 
-func stoppedScene(t *testing.T) *scene {
-	s := sceneIn(gatetest.Public(t))
+func newStoppedFixture(t *testing.T) *fixture {
+	s := newFixtureIn(gatetest.Public(t))
 	s.transport = s.Transport
 	return s
 }
 
-func sceneIn(w *gatetest.World) *scene {
+func newFixtureIn(w *gatetest.World) *fixture {
 	t := w.T
-	s := &scene{TB: t, World: w, poll: time.Hour, feed: make(chan http.HandlerFunc)}
+	s := &fixture{TB: t, World: w, poll: time.Hour, feed: make(chan http.HandlerFunc)}
 	s.vault = s.Vault(nil)
 	s.shop = s.Company(nil)
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
@@ -87,8 +87,8 @@ func sceneIn(w *gatetest.World) *scene {
 		if json.UnmarshalRead(r.Body, &e) == nil {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			s.taken = append(s.taken, e)
-			s.takenAt = append(s.takenAt, time.Now())
+			s.delivered = append(s.delivered, e)
+			s.deliveredAt = append(s.deliveredAt, time.Now())
 		}
 	}))
 
@@ -105,7 +105,7 @@ func sceneIn(w *gatetest.World) *scene {
 }
 
 // Write takes the connector's log.
-func (s *scene) Write(line []byte) (int, error) {
+func (s *fixture) Write(line []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.log.Write(line)
@@ -127,10 +127,10 @@ var coffee = grant.Listing{
 	},
 }
 
-func (s *scene) start() { s.connector = s.startOn(s.rows) }
+func (s *fixture) start() { s.connector = s.startOn(s.rows) }
 
 // startOn starts a connector on these rows.
-func (s *scene) startOn(rows storage.Rows) *connector {
+func (s *fixture) startOn(rows storage.Rows) *connector {
 	r := s.Resolver()
 	log := slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	shop := company.New(s.shop.Signer, r, company.Options{Transport: s.transport})
@@ -199,8 +199,8 @@ type holder struct {
 	permission string
 }
 
-// give makes a holder who has given a grant, of which the connector knows nothing.
-func (s *scene) give(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
+// newHolder makes a holder who has given a grant, of which the connector knows nothing.
+func (s *fixture) newHolder(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.strand = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases)
 	c := s.Draft(v, s.shop, h.strand.Strand.Path)
@@ -213,7 +213,7 @@ func (s *scene) give(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 }
 
 // admit signs the holder in at an application.
-func (s *scene) admit(application string, h *holder) *holder {
+func (s *fixture) admit(application string, h *holder) *holder {
 	h.permission = rogue.Must(s.store.Admit(s.Context(), customers.Admission{
 		Application: application,
 		Passport:    h.ID,
@@ -225,26 +225,26 @@ func (s *scene) admit(application string, h *holder) *holder {
 	return h
 }
 
-// customer makes a customer of the shop, and waits until the resulting jobs are done.
-func (s *scene) customer(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
-	h := s.admit("shop", s.give(v, edits...))
-	s.settle()
+// newCustomer makes a customer of the shop, and waits until the resulting jobs are done.
+func (s *fixture) newCustomer(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
+	h := s.admit("shop", s.newHolder(v, edits...))
+	s.awaitJobs()
 	return h
 }
 
-// accept makes a holder who has accepted the offer.
-func (s *scene) accept(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
+// acceptOffer makes a holder who has accepted the offer.
+func (s *fixture) acceptOffer(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 	offer := rogue.Must(grant.ParseOffer(strings.TrimSpace(s.serve("GET", grant.PathOffers, "").Body.String())))
 	answer := func(c *grant.Content) { *c = offer.Request().Approve(v.ID, c.Paths, 1, 0, s.Now()) }
-	return s.give(v, append([]func(*grant.Content){answer}, edits...)...)
+	return s.newHolder(v, append([]func(*grant.Content){answer}, edits...)...)
 }
 
 func subscribe(c *grant.Content) { c.Actions = append(c.Actions, grant.Subscribe) }
 
-func (s *scene) revoke(h *holder) { rogue.Must(h.At(h.vault).Revoke(s.Context(), h.grant.Name)) }
+func (s *fixture) revoke(h *holder) { rogue.Must(h.At(h.vault).Revoke(s.Context(), h.grant.Name)) }
 
 // move deposits a successor at another vault. It tells the old vault nothing.
-func (s *scene) move(h *holder, to *gatetest.Vault) *holder {
+func (s *fixture) move(h *holder, to *gatetest.Vault) *holder {
 	next := &holder{Passport: h.Passport, vault: to, permission: h.permission}
 	next.strand = h.AddStrand(to, "purchases", registry.Granted, gatetest.Purchases)
 	c := h.grant.Successor(s.Now())
@@ -255,30 +255,30 @@ func (s *scene) move(h *holder, to *gatetest.Vault) *holder {
 }
 
 // replace is move, but the old vault learns of the successor.
-func (s *scene) replace(h *holder, to *gatetest.Vault) *holder {
+func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 	next := s.move(h, to)
 	rogue.Must(h.At(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
 	return next
 }
 
-// settle waits until no job is due.
-func (s *scene) settle() {
+// awaitJobs waits until no job is due.
+func (s *fixture) awaitJobs() {
 	s.Helper()
 	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().Lanes(s.Context()))) == 0 })
 }
 
 // drain waits until the connector has acted on all that a vault has to say now. It uses one more customer for that.
-func (s *scene) drain(v *gatetest.Vault) {
+func (s *fixture) drain(v *gatetest.Vault) {
 	s.Helper()
-	last := s.customer(v)
+	last := s.newCustomer(v)
 	s.revoke(last)
 	s.notify(v.ID)
-	s.expect(last, "granted", "revoked")
-	s.settle()
+	s.expectEvents(last, "granted", "revoked")
+	s.awaitJobs()
 }
 
-// expect waits for the webhooks about a holder, and fails if the store has other events about her. It returns the last.
-func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
+// expectEvents waits for the webhooks about a holder, and fails if the store has other events about her. It returns the last.
+func (s *fixture) expectEvents(h *holder, types ...string) (last customers.EventData) {
 	s.Helper()
 	about := func(all []customers.Event) (got []string) {
 		seen := map[string]bool{}
@@ -296,7 +296,7 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 	testkit.Until(s.TB, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if got := about(s.taken); len(got) < len(types) {
+		if got := about(s.delivered); len(got) < len(types) {
 			return fmt.Errorf("webhooks %v: expected %v\n%s", got, types, &s.log)
 		} else if !slices.Equal(got, types) {
 			s.Fatalf("webhooks %v, want %v", got, types)
@@ -310,12 +310,12 @@ func (s *scene) expect(h *holder, types ...string) (last customers.EventData) {
 	return last
 }
 
-func (s *scene) access(h *holder) (*company.Access, error) {
+func (s *fixture) access(h *holder) (*company.Access, error) {
 	return s.store.Access(s.Context(), "shop", h.ID, h.permission)
 }
 
-// reads fails unless the connector reads the holder's file under the current grant.
-func (s *scene) reads(h *holder) {
+// expectReadable fails unless the connector reads the holder's file under the current grant.
+func (s *fixture) expectReadable(h *holder) {
 	s.Helper()
 	a := rogue.Must(s.access(h))
 	answer := rogue.Must(a.Client().Get(a.Locations()[0] + "a.txt"))
@@ -329,7 +329,7 @@ func (s *scene) reads(h *holder) {
 var position atomic.Uint64
 
 // announce lets the registry's events name a passport, and waits until the connector asks for the next.
-func (s *scene) announce(id registry.ID) {
+func (s *fixture) announce(id registry.ID) {
 	s.feed <- func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
 		e := wire.Event{Position: position.Add(1) + 1e6, Type: "update", Subject: wire.Subject(id.Subject())}
@@ -339,7 +339,7 @@ func (s *scene) announce(id registry.ID) {
 }
 
 // dump returns all keys and values of the rows.
-func (s *scene) dump() string {
+func (s *fixture) dump() string {
 	var all strings.Builder
 	rogue.Must(0, s.rows.View(s.Context(), func(r storage.Reader) error {
 		return r.Scan("", "", func(key string, value []byte) bool {
@@ -350,8 +350,8 @@ func (s *scene) dump() string {
 	return all.String()
 }
 
-// count counts a vault's requests from now on.
-func count(v *gatetest.Vault) *atomic.Int64 {
+// countRequests counts a vault's requests from now on.
+func countRequests(v *gatetest.Vault) *atomic.Int64 {
 	n := new(atomic.Int64)
 	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.Add(1)
@@ -360,4 +360,4 @@ func count(v *gatetest.Vault) *atomic.Int64 {
 	return n
 }
 
-func kill(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.Down)) }
+func takeDown(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.Down)) }

@@ -25,8 +25,8 @@ import (
 const questions = `{"v":1,"id":"savings","every":"month","by":{"age":[18,40]},"edges":[0,10,20],
 "texts":{"en":{"title":"Savings","age":"Age","value":"Savings"}}}`
 
-// scene is a coalition with a real gate. Its clock is its own, so that periods pass while grants stay.
-type scene struct {
+// fixture is a coalition with a real gate. Its clock is its own, so that periods pass while grants stay.
+type fixture struct {
 	*testing.T
 	*Coalition
 	world  *gatetest.World
@@ -37,10 +37,10 @@ type scene struct {
 	now    time.Time
 }
 
-// newScene starts a coalition on 1 January 2027, and advances to the 20th. Call it within gatetest.Bubble.
-func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
+// newFixture starts a coalition on 1 January 2027, and advances to the 20th. Call it within gatetest.Bubble.
+func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
 	w := gatetest.Public(t)
-	s := &scene{
+	s := &fixture{
 		T:     t,
 		world: w,
 		vault: w.Vault(nil),
@@ -80,7 +80,7 @@ func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
 }
 
 // restart opens the coalition's file anew. wrap may be nil.
-func (s *scene) restart(wrap func(storage.Rows) storage.Rows) (err error) {
+func (s *fixture) restart(wrap func(storage.Rows) storage.Rows) (err error) {
 	if s.config.Rows != nil {
 		s.must(s.config.Rows.Close())
 	}
@@ -94,24 +94,24 @@ func (s *scene) restart(wrap func(storage.Rows) storage.Rows) (err error) {
 	return err
 }
 
-func (s *scene) must(err error) {
+func (s *fixture) must(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *scene) get(target string) *httptest.ResponseRecorder {
+func (s *fixture) get(target string) *httptest.ResponseRecorder {
 	answer := httptest.NewRecorder()
 	s.Handler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, target, nil))
 	return answer
 }
 
-// served returns the signed table that the coalition serves, or "".
-func (s *scene) served() string { return s.get(compare.PathTables).Body.String() }
+// servedTable returns the signed table that the coalition serves, or "".
+func (s *fixture) servedTable() string { return s.get(compare.PathTables).Body.String() }
 
 // request returns the request of the coalition's published offer.
-func (s *scene) request() *grant.Request {
+func (s *fixture) request() *grant.Request {
 	return rogue.Must(grant.ParseOffer(string(bytes.TrimSpace(s.get(grant.PathOffers).Body.Bytes())))).Request()
 }
 
@@ -121,8 +121,8 @@ func answer(age, value int) string {
 	return string(rogue.Must(compare.ParseQuestions(served)).File(compare.Answer{"age": age, "value": value}))
 }
 
-// yes stores an answer in a new strand, and returns the grant that accepts the offer for it.
-func (s *scene) yes(p gatetest.Passport, v *gatetest.Vault, strand, text string) grant.Content {
+// storeAnswer stores an answer in a new strand, and returns the grant that accepts the offer for it.
+func (s *fixture) storeAnswer(p gatetest.Passport, v *gatetest.Vault, strand, text string) grant.Content {
 	path := p.AddStrand(v, strand, registry.Granted, gatetest.Purchases).Strand.Path
 	if text != "" {
 		s.must(p.At(v).Put(s.Context(), path, compare.AnswerFile, vault.Upload{Body: bytes.NewBufferString(text), Size: -1}))
@@ -130,21 +130,21 @@ func (s *scene) yes(p gatetest.Passport, v *gatetest.Vault, strand, text string)
 	return s.request().Approve(v.ID, []string{path}, 1, 0, s.world.Now())
 }
 
-// member creates a holder who has stored this answer at v, and granted it to the coalition.
-func (s *scene) member(v *gatetest.Vault, text string) (gatetest.Passport, *grant.Grant) {
+// addMember creates a holder who has stored this answer at v, and granted it to the coalition.
+func (s *fixture) addMember(v *gatetest.Vault, text string) (gatetest.Passport, *grant.Grant) {
 	p := s.world.Passport()
-	return p, p.Give(v, s.yes(p, v, "answer", text))
+	return p, p.Give(v, s.storeAnswer(p, v, "answer", text))
 }
 
 // nextPeriod lets the present period end, and expects its table with these outcomes.
-func (s *scene) nextPeriod(want map[Outcome]int) {
+func (s *fixture) nextPeriod(want map[Outcome]int) {
 	s.Helper()
 	s.now = s.Status().Due
 	s.must(s.Step(s.Context()))
-	s.expect(want)
+	s.expectPublished(want)
 }
 
-func (s *scene) expect(want map[Outcome]int) {
+func (s *fixture) expectPublished(want map[Outcome]int) {
 	s.Helper()
 	status := s.Status()
 	if c := status.Count; c == nil || !c.Published || c.Period != status.Published || !maps.Equal(c.Outcomes, want) {
@@ -152,8 +152,8 @@ func (s *scene) expect(want map[Outcome]int) {
 	}
 }
 
-// exact returns the counts before noise.
-func (s *scene) exact() []int64 {
+// exactCounts returns the counts before noise.
+func (s *fixture) exactCounts() []int64 {
 	cells, _ := s.tally(rogue.Must(s.readAll(s.Context())), nil)
 	return cells
 }

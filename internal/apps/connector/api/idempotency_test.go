@@ -13,12 +13,12 @@ import (
 )
 
 // post sends a POST as the shop, with an Idempotency-Key.
-func (s *scene) post(path, key, body string) answer {
+func (s *fixture) post(path, key, body string) answer {
 	s.Helper()
 	return s.send("shop", "POST "+path, body, "Idempotency-Key", key)
 }
 
-func (s *scene) hasFiles(h *holder, n int) {
+func (s *fixture) expectFileCount(h *holder, n int) {
 	s.Helper()
 	if files := rogue.Must(h.At(h.vault).Files(s.Context(), h.path)); len(files) != n {
 		s.Errorf("the strand has %v, want %d files", files, n)
@@ -26,24 +26,24 @@ func (s *scene) hasFiles(h *holder, n int) {
 }
 
 func TestIdempotencyKeyAppendsOnce(t *testing.T) {
-	s := newScene(t)
-	h := s.buyer(s.vault)
-	to := h.at + "/records/purchase"
+	s := newFixture(t)
+	h := s.newBuyer(s.vault)
+	to := h.apiPath + "/records/purchase"
 	body := "\ufeff" + purchase("c", "2021-02") + "\r\n" + purchase("d", "2021-01")
-	s.post(to, "", body).is(400, "Idempotency-Key")
-	s.post(to, "k", body+`{"id":"e"}`).is(400, "record 3")
-	s.post(to, "k", body+`{"id`).is(400, "record 3")
-	s.post(to, "k", "").is(400, "no records")
-	s.hasFiles(h, 3)
+	s.post(to, "", body).expect(400, "Idempotency-Key")
+	s.post(to, "k", body+`{"id":"e"}`).expect(400, "record 3")
+	s.post(to, "k", body+`{"id`).expect(400, "record 3")
+	s.post(to, "k", "").expect(400, "no records")
+	s.expectFileCount(h, 3)
 
-	first := s.post(to, "k", body).is(201, "2021-01.", "2021-02.") // a refused request has left its key free
+	first := s.post(to, "k", body).expect(201, "2021-01.", "2021-02.") // a refused request has left its key free
 	s.start()
-	if again := s.post(to, "k", body).is(201, first.body); again.Header.Get("Idempotent-Replayed") != "true" {
+	if again := s.post(to, "k", body).expect(201, first.body); again.Header.Get("Idempotent-Replayed") != "true" {
 		t.Error("the answer is not marked as replayed")
 	}
 
-	s.post(to, "k", purchase("c", "2021-02")).is(422, final("key-reused"))
-	s.hasFiles(h, 5)
+	s.post(to, "k", purchase("c", "2021-02")).expect(422, permanentError("key-reused"))
+	s.expectFileCount(h, 5)
 
 	// The stored keys contain no personal data.
 	_ = s.rows.View(s.Context(), func(r storage.Reader) error {
@@ -56,13 +56,13 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	})
 
 	// A key expires after a day.
-	s.ahead.Store(int64(25 * time.Hour))
-	s.post(to, "k", "[\n"+purchase("f", "2021-03")+"]").is(201, "2021-03.")
+	s.clockOffset.Store(int64(25 * time.Hour))
+	s.post(to, "k", "[\n"+purchase("f", "2021-03")+"]").expect(201, "2021-03.")
 }
 
 func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
-	s := newScene(t)
-	h := s.holder(s.vault, nil)
+	s := newFixture(t)
+	h := s.newHolder(s.vault, nil)
 	s.admit(h, "shop", "files")
 
 	// The gate stores the first request's file, and then withholds its response.
@@ -77,48 +77,48 @@ func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 	})
 
 	go func() {
-		s.post(h.at+"/files", "k", "bill").is(503)
+		s.post(h.apiPath+"/files", "k", "bill").expect(503)
 		close(done)
 	}()
 	<-stored
 
 	// A second connector gets the same request.
 	s.start()
-	s.post(h.at+"/files", "k", "bill").is(409, passing("in-progress"))
-	s.ahead.Store(int64(2 * time.Minute)) // the first connector counts as dead
-	taken := s.post(h.at+"/files", "k", "bill").is(201)
+	s.post(h.apiPath+"/files", "k", "bill").expect(409, temporaryError("in-progress"))
+	s.clockOffset.Store(int64(2 * time.Minute)) // the first connector counts as dead
+	takeover := s.post(h.apiPath+"/files", "k", "bill").expect(201)
 
 	close(release)
 	<-done
-	s.post(h.at+"/files", "k", "bill").is(201, taken.body)
-	s.hasFiles(h, 2)
+	s.post(h.apiPath+"/files", "k", "bill").expect(201, takeover.body)
+	s.expectFileCount(h, 2)
 }
 
 func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
-	s := newScene(t)
-	files := s.holder(s.vault, nil)
-	records := s.buyer(s.vault)
-	blind := s.holder(s.vault, func(_ *holder, c *grant.Content) { c.Actions = []grant.Action{grant.Append} })
+	s := newFixture(t)
+	files := s.newHolder(s.vault, nil)
+	records := s.newBuyer(s.vault)
+	appendOnly := s.newHolder(s.vault, func(_ *holder, c *grant.Content) { c.Actions = []grant.Action{grant.Append} })
 	s.admit(files, "shop", "files")
-	s.admit(blind, "shop", "drop")
+	s.admit(appendOnly, "shop", "drop")
 
 	// The gate handles the first attempt, but its response is lost. The result is that of the retry.
-	lose := func(h *holder, route, body string) answer {
+	retryAfterLostResponse := func(h *holder, route, body string) answer {
 		intercept(s.vault, "POST /"+h.path, func(_ http.ResponseWriter, r *http.Request) {
 			s.vault.Gate.ServeHTTP(httptest.NewRecorder(), r)
 			panic(http.ErrAbortHandler)
 		})
-		s.post(h.at+route, "k", body).is(503, passing("unreachable"))
+		s.post(h.apiPath+route, "k", body).expect(503, temporaryError("unreachable"))
 		s.vault.Serve(s.vault.Gate)
-		return s.post(h.at+route, "k", body)
+		return s.post(h.apiPath+route, "k", body)
 	}
 
-	lose(files, "/files", "bill").is(201)
-	s.hasFiles(files, 2)
-	lose(blind, "/files", "bill").is(409, final("outcome-unknown"))
-	s.hasFiles(blind, 2)
-	lose(records, "/records/purchase", purchase("c", "2021-01")).is(201)
-	if a := s.get(records.at + "/records/purchase"); strings.Count(a.body, `"id":"c"`) != 1 {
+	retryAfterLostResponse(files, "/files", "bill").expect(201)
+	s.expectFileCount(files, 2)
+	retryAfterLostResponse(appendOnly, "/files", "bill").expect(409, permanentError("outcome-unknown"))
+	s.expectFileCount(appendOnly, 2)
+	retryAfterLostResponse(records, "/records/purchase", purchase("c", "2021-01")).expect(201)
+	if a := s.get(records.apiPath + "/records/purchase"); strings.Count(a.body, `"id":"c"`) != 1 {
 		t.Errorf("got the records %s, want the record c once", a.body)
 	}
 }

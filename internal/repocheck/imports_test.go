@@ -31,8 +31,8 @@ var (
 
 var badNames = []string{"util", "utils", "common", "helper", "helpers", "types", "manager", "managers", "misc"}
 
-// house has the packages of this module by their path below its root.
-type house map[string]*pkg
+// importGraph has the packages of this module by their path below its root.
+type importGraph map[string]*pkg
 
 // pkg is what was read of a package.
 type pkg struct {
@@ -43,7 +43,7 @@ type pkg struct {
 // imports go only to rows above.
 func TestImportsFollowPackageTable(t *testing.T) {
 	t.Parallel()
-	packages := readHouse(t, e2e.Root())
+	packages := readImportGraph(t, e2e.Root())
 	table := readPackageTable(t)
 	if len(packages) < 10 {
 		t.Fatalf("found %d packages, want at least 10", len(packages))
@@ -80,7 +80,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 		}
 	}
 
-	for name, p := range readHouse(t, e2e.Root()) {
+	for name, p := range readImportGraph(t, e2e.Root()) {
 		for _, imported := range p.imports {
 			if below(imported, kit) && !below(name, kit) && !isHarness(name) {
 				t.Errorf("%s imports %s: only tests, internal/e2e and scripts/ may use the test kit", name, imported)
@@ -90,7 +90,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 }
 
 // checkLight fails if third parties would compile a heavy module, however deep the import is.
-func (h house) checkLight(t *testing.T, root, name string, seen map[string]bool) {
+func (h importGraph) checkLight(t *testing.T, root, name string, seen map[string]bool) {
 	t.Helper()
 	if h[name] == nil || seen[name] {
 		return
@@ -107,17 +107,17 @@ func (h house) checkLight(t *testing.T, root, name string, seen map[string]bool)
 	}
 }
 
-// readHouse reads all packages below root, without their tests.
-func readHouse(t *testing.T, root string) house {
+// readImportGraph reads all packages below root, without their tests.
+func readImportGraph(t *testing.T, root string) importGraph {
 	t.Helper()
 	return readPackages(t, root, func(file string) bool { return !strings.HasSuffix(file, "_test.go") })
 }
 
 // readPackages reads the wanted Go files below root. It reads them itself, and does not run go list. The test
 // cache sees which files a test opens, but not which files its child processes open.
-func readPackages(t *testing.T, root string, wanted func(file string) bool) house {
+func readPackages(t *testing.T, root string, wanted func(file string) bool) importGraph {
 	t.Helper()
-	h := house{}
+	h := importGraph{}
 	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err

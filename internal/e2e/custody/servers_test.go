@@ -21,15 +21,15 @@ import (
 
 // vault is a provider with its gates. Clients reach them through a proxy, which is in proxy_test.go.
 type vault struct {
-	name, id string
-	gates    []*gate
-	blobs    blobs             // nil with an upstream
-	pair     *storagetest.Pair // nil unless the store is PostgreSQL
-	lost     []span            // periods of lost writes that the wallet has warned of
-	doomed   bool              // its store is going to lose what it gets now
+	name, id     string
+	gates        []*gate
+	blobs        blobs             // nil with an upstream
+	pair         *storagetest.Pair // nil unless the store is PostgreSQL
+	lost         []span            // periods of lost writes that the wallet has warned of
+	willRollBack bool              // its store is going to lose what it gets now
 
-	serving atomic.Pointer[gate]
-	ambush  atomic.Pointer[ambush]
+	serving    atomic.Pointer[gate]
+	breakpoint atomic.Pointer[breakpoint]
 }
 
 // gate is a process. Its journal is outside its data directory, so a snapshot does not take that back.
@@ -47,7 +47,7 @@ func newRun(t *testing.T, program, bucket string) *run {
 	dir, err := os.MkdirTemp("", "custody") // the path of t.TempDir is too long for a gate's socket
 	storagetest.Must(t, err)
 	t.Cleanup(func() { storagetest.Must(t, os.RemoveAll(dir)) })
-	r := &run{t: t, program: program, dir: dir, s3: bucket, dice: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
+	r := &run{t: t, program: program, dir: dir, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
 	r.env = []string{
 		"HOME=" + dir,
 		"DCANN_ALLOW_PRIVATE=true",
@@ -123,7 +123,7 @@ func (r *run) newVault(name string, gates int, flags string) *vault {
 func (r *run) startGates(v *vault) {
 	for _, g := range v.gates {
 		if g.process == nil {
-			r.note("START %s", g.name)
+			r.logf("START %s", g.name)
 			g.process = r.serve(g.name, g.args...)
 		}
 	}
@@ -135,7 +135,7 @@ func (r *run) startGates(v *vault) {
 func (r *run) stopGate(g *gate, how os.Signal) {
 	g.process.Stop(how)
 	g.process = nil
-	r.note("STOP %s: %v", g.name, how)
+	r.logf("STOP %s: %v", g.name, how)
 }
 
 // client keeps no connections, since their servers die.

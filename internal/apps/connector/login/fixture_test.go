@@ -40,26 +40,26 @@ import (
 )
 
 const (
-	issuer   = "https://shop.example/id"
-	callback = "https://app.shop.example/back?from=login"
-	wallet   = "https://wallet.example/"
-	verifier = "a-verifier-of-more-than-forty-three-characters"
-	secret   = "a secret+of 100% the shop"
+	issuer    = "https://shop.example/id"
+	callback  = "https://app.shop.example/back?from=login"
+	walletURL = "https://wallet.example/"
+	verifier  = "a-verifier-of-more-than-forty-three-characters"
+	secret    = "a secret+of 100% the shop"
 )
 
-// scene is a provider on a real store, with a real gate. Its browsers and applications call the handler directly.
-type scene struct {
+// fixture is a provider on a real store, with a real gate. Its browsers and applications call the handler directly.
+type fixture struct {
 	*testing.T
 	*gatetest.World
-	vault    *gatetest.Vault
-	shop     gatetest.Organisation
-	alice    gatetest.Passport
-	config   login.Config
-	provider *login.Provider
-	mux      *http.ServeMux
-	began    time.Time
-	ahead    atomic.Int64 // added to began, it gives the connector's clock, which only the test moves
-	log      bytes.Buffer
+	vault       *gatetest.Vault
+	shop        gatetest.Organisation
+	alice       gatetest.Passport
+	config      login.Config
+	provider    *login.Provider
+	mux         *http.ServeMux
+	began       time.Time
+	clockOffset atomic.Int64 // added to began, it gives the connector's clock, which only the test moves
+	log         bytes.Buffer
 }
 
 func scope(shapes ...string) login.Scope {
@@ -71,9 +71,9 @@ var rsaKey = sync.OnceValue(func() []byte { return x509.MarshalPKCS1PrivateKey(r
 
 const keyPeriod = 30 * 24 * time.Hour
 
-// newScene stores signing keys for this period and the next, so that the provider need not generate them.
-func newScene(t *testing.T) *scene {
-	s := sceneWithoutKeys(t)
+// newFixture stores signing keys for this period and the next, so that the provider need not generate them.
+func newFixture(t *testing.T) *fixture {
+	s := newFixtureWithoutKeys(t)
 	row := rogue.Must(json.Marshal(map[string][]byte{"rsa": rsaKey(), "seal": testkit.Seed("seal")}))
 	period := s.began.UnixNano() / int64(keyPeriod)
 	rogue.Must(0, s.config.Rows.Update(s.Context(), func(tx storage.Tx) error {
@@ -82,10 +82,10 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-func sceneWithoutKeys(t *testing.T) *scene {
+func newFixtureWithoutKeys(t *testing.T) *fixture {
 	t.Parallel()
 	w := gatetest.New(t)
-	s := &scene{T: t, World: w, began: time.Now(), vault: w.Vault(nil), shop: w.Company(nil), alice: w.Passport()}
+	s := &fixture{T: t, World: w, began: time.Now(), vault: w.Vault(nil), shop: w.Company(nil), alice: w.Passport()}
 	for _, name := range []string{"name", "email", "address"} {
 		sh, _ := shape.Find(name)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, sh.Class)
@@ -96,16 +96,16 @@ func sceneWithoutKeys(t *testing.T) *scene {
 
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
-	kept := scope("purchase")
-	kept.Retention = 30
+	retained := scope("purchase")
+	retained.Retention = 30
 
 	s.config = login.Config{
 		Issuer:   issuer,
 		ID:       s.shop.ID,
 		Rows:     rows,
 		Resolver: resolver.New(w.Trust, resolver.Options{Now: w.Now, Timeout: time.Minute}),
-		Scopes:   login.Scopes{"profile": scope(), "email": scope(), "address": scope(), "kept": kept, "viewing": scope("viewing")},
-		Wallets:  []login.Wallet{{Name: "First", URL: "https://first.example"}, {Name: "<b>Wallet</b>", URL: wallet}},
+		Scopes:   login.Scopes{"profile": scope(), "email": scope(), "address": scope(), "kept": retained, "viewing": scope("viewing")},
+		Wallets:  []login.Wallet{{Name: "First", URL: "https://first.example"}, {Name: "<b>Wallet</b>", URL: walletURL}},
 		Log:      slog.New(slog.NewTextHandler(&s.log, nil)),
 	}
 
@@ -113,7 +113,7 @@ func sceneWithoutKeys(t *testing.T) *scene {
 	t.Cleanup(s.config.Resolver.Close)
 	t.Cleanup(s.config.Company.Close)
 
-	s.list(customers.Application{
+	s.setApplications(customers.Application{
 		ID:           "shop",
 		Secret:       secret,
 		RedirectURIs: []string{callback},
@@ -125,23 +125,23 @@ func sceneWithoutKeys(t *testing.T) *scene {
 	return s
 }
 
-// list reopens the store with these applications. They apply after restart.
-func (s *scene) list(applications ...customers.Application) {
+// setApplications reopens the store with these applications. They apply after restart.
+func (s *fixture) setApplications(applications ...customers.Application) {
 	s.config.Store = rogue.Must(customers.Open(s.Context(), s.config.Rows, s.config.Company, customers.Options{
 		Company:      s.shop.ID,
 		Applications: applications,
-		Now:          func() time.Time { return s.began.Add(time.Duration(s.ahead.Load())) },
+		Now:          func() time.Time { return s.began.Add(time.Duration(s.clockOffset.Load())) },
 	}))
 }
 
 // restart goes on with another provider on the same store.
-func (s *scene) restart() {
+func (s *fixture) restart() {
 	s.provider = rogue.Must(login.New(s.config))
 	s.mux = http.NewServeMux()
 	s.provider.Mount(s.mux)
 }
 
-func (s *scene) wait(d time.Duration) { s.ahead.Add(int64(d)) }
+func (s *fixture) advanceClock(d time.Duration) { s.clockOffset.Add(int64(d)) }
 
 // reply is a response whose body has been read.
 type reply struct {
@@ -155,7 +155,7 @@ func (r reply) json() (v map[string]any) {
 }
 
 // RoundTrip lets a client reach the provider, from this machine unless the request says otherwise.
-func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	in := httptest.NewRequest(r.Method, r.URL.String(), r.Body)
 	in.Header = r.Header
 	in.Host = "localhost"
@@ -170,16 +170,16 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // browser keeps cookies, and follows no redirect.
 type browser struct {
-	*scene
+	*fixture
 	client  *http.Client
 	header  http.Header
 	address string
 }
 
-func (s *scene) browser() *browser {
+func (s *fixture) browser() *browser {
 	return &browser{
-		scene:  s,
-		header: http.Header{},
+		fixture: s,
+		header:  http.Header{},
 		client: &http.Client{
 			Transport:     s,
 			Jar:           rogue.Must(cookiejar.New(nil)),
@@ -202,8 +202,8 @@ func (b *browser) send(address string, form url.Values) reply {
 	return reply{answer, string(rogue.Must(io.ReadAll(answer.Body)))}
 }
 
-// twin returns a browser with the cookies that this one has now.
-func (b *browser) twin() *browser {
+// clone returns a browser with the cookies that this one has now.
+func (b *browser) clone() *browser {
 	twin := b.browser()
 	site := rogue.Must(url.Parse("https://shop.example/"))
 	twin.client.Jar.SetCookies(site, b.client.Jar.Cookies(site))
@@ -237,8 +237,8 @@ func (b *browser) authorize(changes ...string) reply {
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
-// choose submits the chooser page with a wallet's address.
-func (b *browser) choose(page reply, address string) reply {
+// chooseWallet submits the chooser page with a wallet's address.
+func (b *browser) chooseWallet(page reply, address string) reply {
 	b.Helper()
 	id := loginField.FindStringSubmatch(page.body)
 	if id == nil {
@@ -251,17 +251,17 @@ func (b *browser) choose(page reply, address string) reply {
 func (b *browser) begin(scope string) *grant.Request {
 	b.Helper()
 	page := b.authorize("scope", scope, "prompt", "select_account")
-	link := b.choose(page, wallet).Header.Get("Location")
+	link := b.chooseWallet(page, walletURL).Header.Get("Location")
 	return rogue.Must(grant.ParseLink(link))
 }
 
-// yes returns the URL to which a wallet redirects after p has approved. g is nil for a sign-in without a grant.
-func yes(p gatetest.Passport, r *grant.Request, g *grant.Grant) string {
+// approvalURL returns the URL to which a wallet redirects after p has approved. g is nil for a sign-in without a grant.
+func approvalURL(p gatetest.Passport, r *grant.Request, g *grant.Grant) string {
 	return rogue.Must(r.SignedIn(p.Grant, g, time.Now()))
 }
 
-// give makes a strand for each shape of the request, puts the records there in the order of the shapes, and grants them.
-func (s *scene) give(p gatetest.Passport, r *grant.Request, records ...string) *grant.Grant {
+// storeAndGrant makes a strand for each shape of the request, puts the records there in the order of the shapes, and grants them.
+func (s *fixture) storeAndGrant(p gatetest.Passport, r *grant.Request, records ...string) *grant.Grant {
 	var paths []string
 	for i, name := range r.Shapes {
 		sh, _ := shape.Find(name)
@@ -273,15 +273,15 @@ func (s *scene) give(p gatetest.Passport, r *grant.Request, records ...string) *
 	return p.Give(s.vault, r.Approve(s.vault.ID, paths, 1, 0, s.Now()))
 }
 
-func (s *scene) put(p gatetest.Passport, path, shape, record string) {
+func (s *fixture) put(p gatetest.Passport, path, shape, record string) {
 	upload := vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}
 	if err := p.At(s.vault).Put(s.Context(), path, shape+"/current.ndjson", upload); err != nil {
 		s.Fatal(err)
 	}
 }
 
-// atApplication returns the query with which a reply leads to the application.
-func (s *scene) atApplication(r reply) url.Values {
+// callbackQuery returns the query with which a reply leads to the application.
+func (s *fixture) callbackQuery(r reply) url.Values {
 	s.Helper()
 	rest, ok := strings.CutPrefix(r.Header.Get("Location"), callback+"&")
 	query := rogue.Must(url.ParseQuery(rest))
@@ -294,7 +294,7 @@ func (s *scene) atApplication(r reply) url.Values {
 // code opens the wallet's answer, and returns the authorization code that the application gets.
 func (b *browser) code(answer string) string {
 	b.Helper()
-	query := b.atApplication(b.send(answer, nil))
+	query := b.callbackQuery(b.send(answer, nil))
 	if !query.Has("code") {
 		b.Fatalf("the application got %v, want a code", query)
 	}
@@ -302,22 +302,22 @@ func (b *browser) code(answer string) string {
 }
 
 // signIn returns the code of a sign-in alone.
-func (s *scene) signIn() string {
+func (s *fixture) signIn() string {
 	s.Helper()
 	b := s.browser()
-	return b.code(yes(s.alice, b.begin("openid"), nil))
+	return b.code(approvalURL(s.alice, b.begin("openid"), nil))
 }
 
-// turnedBack expects this error at the application, with a description that has the text.
-func (s *scene) turnedBack(r reply, kind, text string) {
+// expectErrorRedirect expects this error at the application, with a description that has the text.
+func (s *fixture) expectErrorRedirect(r reply, kind, text string) {
 	s.Helper()
-	if q := s.atApplication(r); q.Has("code") || q.Get("error") != kind || !strings.Contains(q.Get("error_description"), text) {
+	if q := s.callbackQuery(r); q.Has("code") || q.Get("error") != kind || !strings.Contains(q.Get("error_description"), text) {
 		s.Errorf("got %v, want %s with %q", q, kind, text)
 	}
 }
 
-// says expects a status, a body that has the text, and no redirect.
-func (s *scene) says(r reply, status int, text string) {
+// expectResponse expects a status, a body that has the text, and no redirect.
+func (s *fixture) expectResponse(r reply, status int, text string) {
 	s.Helper()
 	if r.StatusCode != status || !strings.Contains(r.body, text) || r.Header.Get("Location") != "" {
 		s.Errorf("got %d %s %s, want %d with %q", r.StatusCode, r.Header.Get("Location"), r.body, status, text)
@@ -325,7 +325,7 @@ func (s *scene) says(r reply, status int, text string) {
 }
 
 // redeem sends the shop's token request. changes override its parameters, as in with.
-func (s *scene) redeem(code string, changes ...string) reply {
+func (s *fixture) redeem(code string, changes ...string) reply {
 	return s.browser().send(issuer+"/token", with(url.Values{
 		"grant_type":    {"authorization_code"},
 		"code":          {code},
@@ -336,7 +336,7 @@ func (s *scene) redeem(code string, changes ...string) reply {
 	}, changes))
 }
 
-func (s *scene) userinfo(token any) reply {
+func (s *fixture) userinfo(token any) reply {
 	b := s.browser()
 	text, _ := token.(string)
 	b.header.Set("Authorization", "Bearer "+text)
@@ -344,7 +344,7 @@ func (s *scene) userinfo(token any) reply {
 }
 
 // rows returns each row with the prefix as its key and value.
-func (s *scene) rows(prefix string) (rows []string) {
+func (s *fixture) rows(prefix string) (rows []string) {
 	err := s.config.Rows.View(s.Context(), func(r storage.Reader) error {
 		return r.Scan(prefix, "", func(key string, value []byte) bool {
 			rows = append(rows, key+" "+string(value))

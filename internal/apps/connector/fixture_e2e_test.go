@@ -44,17 +44,17 @@ const (
 	callback = "https://app.shop.example/back"
 )
 
-// scene is connectors of the real binary on one store, a real gate, and an application's webhook.
-type scene struct {
+// fixture is connectors of the real binary on one store, a real gate, and an application's webhook.
+type fixture struct {
 	*testing.T
 	*gatetest.World
 	vault      *gatetest.Vault
 	connectors []*process
 
-	random  *rand.Rand
-	victims []*process               // that may be killed now
-	took    map[string]time.Duration // by the last request of each kind
-	cut     int                      // requests that a kill has cut off
+	random       *rand.Rand
+	victims      []*process               // that may be killed now
+	lastDuration map[string]time.Duration // by the last request of each kind
+	interrupted  int                      // requests that a kill has cut off
 
 	loseNotices, webhookDown, killAtWebhook atomic.Bool
 
@@ -68,21 +68,21 @@ type scene struct {
 type attempt struct {
 	customers.Event
 	header, body string // webhook-id, and the event as it came
-	taken        bool
+	accepted     bool
 }
 
-// newScene configures the connectors without starting them. store is a database URL, or "" for the embedded store.
-func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
+// newFixture configures the connectors without starting them. store is a database URL, or "" for the embedded store.
+func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixture {
 	binary := proc.Binary(t)
 	dir := t.TempDir()
 	w := gatetest.New(t)
 
-	s := &scene{
-		T:      t,
-		World:  w,
-		vault:  w.Vault(nil),
-		random: rand.New(rand.NewPCG(seed, 0)),
-		took:   map[string]time.Duration{},
+	s := &fixture{
+		T:            t,
+		World:        w,
+		vault:        w.Vault(nil),
+		random:       rand.New(rand.NewPCG(seed, 0)),
+		lastDuration: map[string]time.Duration{},
 	}
 
 	domain := httptest.NewUnstartedServer(http.HandlerFunc(s.notice))
@@ -91,7 +91,7 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 	t.Cleanup(webhook.Close)
 
 	shop := w.CompanyAt(fmt.Sprint("localhost:", domain.Listener.Addr().(*net.TCPAddr).Port), nil)
-	for name := range personal {
+	for name := range personalRecords {
 		sh, _ := shape.Find(name)
 		shop.Uses[0].Class = append(shop.Uses[0].Class, sh.Class)
 	}
@@ -151,7 +151,7 @@ func newScene(t *testing.T, store string, connectors int, seed uint64) *scene {
 }
 
 // notice passes a gate's notice on to the last connector.
-func (s *scene) notice(w http.ResponseWriter, r *http.Request) {
+func (s *fixture) notice(w http.ResponseWriter, r *http.Request) {
 	if s.loseNotices.Load() {
 		w.WriteHeader(http.StatusAccepted)
 		return
@@ -166,10 +166,10 @@ func (s *scene) notice(w http.ResponseWriter, r *http.Request) {
 }
 
 // webhook is the application's endpoint. It records each attempt, and refuses or kills as the fixture's switches say.
-func (s *scene) webhook(w http.ResponseWriter, r *http.Request) {
+func (s *fixture) webhook(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
-	a := attempt{header: r.Header.Get("Webhook-Id"), body: string(body), taken: !s.webhookDown.Load()}
-	if err != nil || json.Unmarshal(body, &a.Event) != nil || !a.taken {
+	a := attempt{header: r.Header.Get("Webhook-Id"), body: string(body), accepted: !s.webhookDown.Load()}
+	if err != nil || json.Unmarshal(body, &a.Event) != nil || !a.accepted {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
 	if err != nil { // the sender was killed
@@ -179,7 +179,7 @@ func (s *scene) webhook(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.attempts = append(s.attempts, a)
-	if a.taken && s.killAtWebhook.Load() {
+	if a.accepted && s.killAtWebhook.Load() {
 		for _, p := range s.connectors {
 			p.kill()
 		}
@@ -188,7 +188,7 @@ func (s *scene) webhook(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *scene) received() []attempt {
+func (s *fixture) received() []attempt {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.attempts)
@@ -204,13 +204,13 @@ type reply struct {
 
 // send starts the connector if it is down, and sends it a request. If the connector is among the victims, it is killed
 // during one request in four, at a random moment. ok is false if the kill has interrupted the request.
-func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Request) (_ reply, ok bool) {
+func (s *fixture) send(p *process, kind string, jar http.CookieJar, r *http.Request) (_ reply, ok bool) {
 	s.Helper()
 	p.start(s.T)
 	began := time.Now()
 	killed := slices.Contains(s.victims, p) && s.random.IntN(4) == 0
 	if killed {
-		defer p.killAfter(time.Duration(s.random.Float64() * float64(s.took[kind])))()
+		defer p.killAfter(time.Duration(s.random.Float64() * float64(s.lastDuration[kind])))()
 	}
 
 	client := http.Client{
@@ -225,7 +225,7 @@ func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Reques
 		defer answer.Body.Close()
 		var body []byte
 		if body, err = io.ReadAll(answer.Body); err == nil {
-			s.took[kind] = time.Since(began)
+			s.lastDuration[kind] = time.Since(began)
 			return reply{answer, body}, true
 		}
 	}
@@ -233,12 +233,12 @@ func (s *scene) send(p *process, kind string, jar http.CookieJar, r *http.Reques
 		s.Fatalf("the %s request failed without a kill: %v", kind, err)
 	}
 
-	s.cut++
+	s.interrupted++
 	return reply{}, false
 }
 
 // log returns what all runs of all connectors have logged.
-func (s *scene) log() string {
+func (s *fixture) log() string {
 	var all strings.Builder
 	for _, p := range s.connectors {
 		p.mu.Lock()

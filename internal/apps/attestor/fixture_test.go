@@ -30,17 +30,17 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-const wallet = "https://wallet.example/"
+const walletURL = "https://wallet.example/"
 
 // provider is an OpenID Connect provider that logs in at once, and can give wrong answers. scripts/interop has a real one.
 type provider struct {
 	issuer string
 
-	mu     sync.Mutex
-	key    *ecdsa.PrivateKey
-	claims map[string]any // override those of a correct ID token
-	answer url.Values     // overrides parameters of a correct redirect
-	asked  url.Values
+	mu             sync.Mutex
+	key            *ecdsa.PrivateKey
+	claims         map[string]any // override those of a correct ID token
+	answer         url.Values     // overrides parameters of a correct redirect
+	authorizeQuery url.Values
 
 	infoStatus int            // of userinfo, if it fails
 	info       map[string]any // the claims of userinfo, beside sub
@@ -82,16 +82,16 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 	mux.HandleFunc("/auth", func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.asked = r.URL.Query()
-		answer := url.Values{"code": {"c"}, "state": p.asked["state"], "iss": {p.issuer}}
+		p.authorizeQuery = r.URL.Query()
+		answer := url.Values{"code": {"c"}, "state": p.authorizeQuery["state"], "iss": {p.issuer}}
 		maps.Copy(answer, p.answer)
-		http.Redirect(w, r, p.asked.Get("redirect_uri")+"?"+answer.Encode(), http.StatusSeeOther)
+		http.Redirect(w, r, p.authorizeQuery.Get("redirect_uri")+"?"+answer.Encode(), http.StatusSeeOther)
 	})
 
 	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) != p.asked.Get("code_challenge") {
+		if oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) != p.authorizeQuery.Get("code_challenge") {
 			t.Error("the attestor has sent a wrong verifier")
 		}
 
@@ -99,7 +99,7 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 			"iss":        p.issuer,
 			"aud":        "client",
 			"sub":        "customer-1",
-			"nonce":      p.asked.Get("nonce"),
+			"nonce":      p.authorizeQuery.Get("nonce"),
 			"exp":        1 << 33,
 			"acr":        "strong",
 			"msisdn":     "+33 6 12 34 56 78",
@@ -107,7 +107,7 @@ func newProvider(t *testing.T, now func() time.Time) *provider {
 			"email":      "a@example.org",
 		}
 
-		if p.asked.Get("max_age") == "0" && p.asked.Get("prompt") == "login" {
+		if p.authorizeQuery.Get("max_age") == "0" && p.authorizeQuery.Get("prompt") == "login" {
 			claims["auth_time"] = now().Unix() - 20 // its clock is behind
 		}
 		maps.Copy(claims, p.claims)
@@ -132,8 +132,8 @@ func (p *provider) set(claims map[string]any, answer url.Values) {
 	p.answer = answer
 }
 
-// scene is an attestor of mobile numbers, its login provider, and the holder alice.
-type scene struct {
+// fixture is an attestor of mobile numbers, its login provider, and the holder alice.
+type fixture struct {
 	*gatetest.World
 	t        *testing.T
 	provider *provider
@@ -146,10 +146,10 @@ type scene struct {
 	result   atomic.Value // of the last login
 }
 
-// newScene starts an attestor. Changes to its settings come before its first call to the provider.
-func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
+// newFixture starts an attestor. Changes to its settings come before its first call to the provider.
+func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 	t.Parallel()
-	s := &scene{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
+	s := &fixture{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
 	s.provider = newProvider(t, s.Now)
 
 	site := httptest.NewUnstartedServer(nil)
@@ -163,7 +163,7 @@ func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 		Kinds:     []grant.LinkKind{grant.LinkMobile},
 		Assurance: grant.AssuranceHigh,
 		Life:      30,
-		Wallets:   []string{wallet},
+		Wallets:   []string{walletURL},
 		Accounts:  rogue.Must(attestor.OpenAccounts(s.file)),
 		Provider: attestor.Provider{
 			Issuer:   s.provider.issuer,
@@ -190,19 +190,19 @@ func newScene(t *testing.T, changes ...func(*attestor.Config)) *scene {
 	site.Start()
 	t.Cleanup(site.Close)
 
-	s.pass(0)
+	s.advanceClock(0)
 	return s
 }
 
-// pass moves the clock forward, refreshes the attestor, and repeats the client's discovery.
-func (s *scene) pass(d time.Duration) {
+// advanceClock moves the clock forward, refreshes the attestor, and repeats the client's discovery.
+func (s *fixture) advanceClock(d time.Duration) {
 	s.Pass(d)
 	s.server.Refresh(s.t.Context())
 	s.client = rogue.Must(attest.Discover(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
 }
 
 // browser follows redirects to the attestor and its provider, and to nowhere else.
-func (s *scene) browser() *http.Client {
+func (s *fixture) browser() *http.Client {
 	return &http.Client{
 		Transport: s.Transport,
 		Jar:       rogue.Must(cookiejar.New(nil)),
@@ -215,8 +215,8 @@ func (s *scene) browser() *http.Client {
 	}
 }
 
-// open returns where a new browser is sent in the end, or "" if it is shown a page.
-func (s *scene) open(address string) string {
+// finalRedirect returns where a new browser is sent in the end, or "" if it is shown a page.
+func (s *fixture) finalRedirect(address string) string {
 	answer := rogue.Must(s.browser().Get(address))
 	answer.Body.Close()
 	return answer.Header.Get("Location")
@@ -225,7 +225,7 @@ func (s *scene) open(address string) string {
 func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
 
 // link runs a whole login for a passport, and returns the attestation.
-func (s *scene) link(p gatetest.Passport) (*grant.Attestation, error) {
-	l := s.client.Begin(p.ID, grant.LinkMobile, wallet)
-	return l.Finish(s.t.Context(), query(s.open(l.URL)), p.Auth)
+func (s *fixture) link(p gatetest.Passport) (*grant.Attestation, error) {
+	l := s.client.Begin(p.ID, grant.LinkMobile, walletURL)
+	return l.Finish(s.t.Context(), query(s.finalRedirect(l.URL)), p.Auth)
 }
