@@ -17,8 +17,8 @@ import (
 
 const pendingMetric = "dcann_erasure_oldest_pending_seconds"
 
-// usualPeriods is how many periods of scrub-every erased data may stay once the join is over. A small registry needs two. The others
-// are for slow backups and restarts, whose times do not shrink with the period.
+// usualPeriods is how many periods of scrub-every erased data may stay once the join is over. A small registry needs two.
+// The others are for slow backups and restarts, whose times do not shrink with the period.
 const usualPeriods = 6
 
 // watchDeadline searches one node after the other until ctx ends. It fails for a secret that has stayed for too long.
@@ -65,7 +65,8 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	return nil
 }
 
-// checkErased runs when people have stopped. Each node must report within the deadline that no erasure waits, and that must be true.
+// checkErased runs when people have stopped. Each node must report within the deadline that no erasure waits, and that must
+// be true.
 func checkErased(c *country, all *secrets) error {
 	began := time.Now()
 	if err := applyDueErasures(c); err != nil {

@@ -137,7 +137,8 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 
 var cosignedLine = regexp.MustCompile(`(?m)^(\S+): cosigned up to size (\d+)$`)
 
-// expectSizesPreserved compares the front pages of a cosigner before a kill and after it. It may have cosigned once more in between.
+// expectSizesPreserved compares the front pages of a cosigner before a kill and after it. It may have cosigned once more in
+// between.
 func (s *site) expectSizesPreserved(name, before, after string) {
 	s.t.Helper()
 	for log, size := range sizes(before) {

@@ -39,8 +39,9 @@ const device = { decoys: keys.decoys };
 for (const use of ['rotation', 'grant', 'auth']) device[use] = await client.fromCryptoKeys(keys[use]);
 `
 
-// wishes is the start of the two scripts below. Its vault is the site's directory. Only the passport and the vault are stand-ins, so the key, the format and
-// the names of the strand and the file are the wallet's own. The passport has the strand that registry/FORMAT.md names.
+// wishes is the start of the two scripts below. Its vault is the site's directory. Only the passport and the vault are
+// stand-ins, so the key, the format and the names of the strand and the file are the wallet's own. The passport has the
+// strand that registry/FORMAT.md names.
 const wishes = `
 const vault = { async send(route, { method, body }) {
   const file = 'vault-' + encodeURIComponent(route);

@@ -121,10 +121,10 @@ func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 	return nil
 }
 
-// TestLeaderWithStalledDiskExitsAndRecovers: the leader's disk takes no more writes, and the node cannot even shut down normally. It
-// must not disturb the others. Another node leads, and the stalled node does not say that it is ready. Its
-// process ends, so that it is started again. When the disk works again, the node comes back with everything
-// that was acknowledged.
+// TestLeaderWithStalledDiskExitsAndRecovers: the leader's disk takes no more writes, and the node cannot even shut down
+// normally. It must not disturb the others. Another node leads, and the stalled node does not say that it is ready. Its
+// process ends, so that it is started again. When the disk works again, the node comes back with everything that was
+// acknowledged.
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)

@@ -121,7 +121,8 @@ func (d *workspace) shell(line string) proc.Result {
 	return r
 }
 
-// command returns a command that runs in the workspace. If the registry cannot answer now, dcann retries for as long as an operator would.
+// command returns a command that runs in the workspace. If the registry cannot answer now, dcann retries for as long as an
+// operator would.
 func (d *workspace) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "DCANN_") })

@@ -11,7 +11,8 @@ import (
 
 const alice = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 
-// expectParsed parses each key of cases, and compares the result with its value. A value that begins with ! is a part of the wanted error.
+// expectParsed parses each key of cases, and compares the result with its value. A value that begins with ! is a part of the
+// wanted error.
 func expectParsed[T any](t *testing.T, parse func(string) (T, error), cases map[string]string) {
 	t.Helper()
 	for typed, want := range cases {

@@ -132,8 +132,8 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	busy.Close()
 }
 
-// TestLoopbackAndProxiesAreExemptFromAddressLimit checks which addresses may have any number of connections: those of this machine and of
-// trusted proxies, since many clients may be behind them.
+// TestLoopbackAndProxiesAreExemptFromAddressLimit checks which addresses may have any number of connections: those of this
+// machine and of trusted proxies, since many clients may be behind them.
 func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}

@@ -177,8 +177,8 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 	}
 }
 
-// TestJudgeDecidesDespiteManyUnknownWrites: after a partition, the outcome of many writes is unknown. A search that tried all of them
-// would not end.
+// TestJudgeDecidesDespiteManyUnknownWrites: after a partition, the outcome of many writes is unknown. A search that tried
+// all of them would not end.
 func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 	t.Parallel()
 	tests := []struct {

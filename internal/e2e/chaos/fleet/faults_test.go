@@ -149,8 +149,8 @@ func TestPowerCutDropsUnsyncedData(t *testing.T) {
 	}
 }
 
-// TestDiskIsWritableAfterPowerCutWithSecondMount checks that the file system can be written after a power cut, even if something kept
-// it mounted for a moment longer. Until then, the kernel mounts the same broken instance again, in which
+// TestDiskIsWritableAfterPowerCutWithSecondMount checks that the file system can be written after a power cut, even if
+// something kept it mounted for a moment longer. Until then, the kernel mounts the same broken instance again, in which
 // every call fails.
 func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
 	t.Parallel()
