@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/names"
 )
 
 // forEachHistoryStep calls fn for every step of the histories in testdata/histories.
@@ -79,6 +80,13 @@ func FuzzPayload(f *testing.F) {
 		wantRoundTrip(t, op, raw)
 
 		again, err := op.Content.Sign(k) // what was read can be written, and means the same
+		newOrganisation := op.Content.Act == Create && op.Content.Record.Kind == Organisation
+		if newOrganisation && names.Check(op.Content.Record.Name) != nil {
+			if err == nil { // the parser checks only the form
+				t.Errorf("Sign accepted the name %q, want it refused", op.Content.Record.Name)
+			}
+			return
+		}
 		if err != nil {
 			t.Fatalf("cannot sign the parsed payload %s again: %v", payload, err)
 		}
