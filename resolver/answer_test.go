@@ -11,16 +11,16 @@ import (
 )
 
 // rewriteAnswer replaces texts in the JSON of a stored answer. pairs has each old text before its new one.
-func (w *world) rewriteAnswer(id registry.ID, pairs ...string) {
-	w.Helper()
-	s := w.resolver.store.forCountry(id.Country(), nil)
+func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
+	f.Helper()
+	s := f.resolver.store.forCountry(id.Country(), nil)
 	encoder, decoder := coders()
 	raw := s.rawAnswer(id)
 	at := bytes.Index(raw[fingerprintSize:], []byte("\x28\xb5\x2f\xfd")) + fingerprintSize // where a frame of zstd begins
 	text := rogue.Must(decoder.DecodeAll(raw[at:], nil))
 	for i := 0; i < len(pairs); i += 2 {
 		if !bytes.Contains(text, []byte(pairs[i])) {
-			w.Fatalf("the stored answer lacks %s: %s", pairs[i], text)
+			f.Fatalf("the stored answer lacks %s: %s", pairs[i], text)
 		}
 		text = bytes.Replace(text, []byte(pairs[i]), []byte(pairs[i+1]), 1)
 	}
@@ -28,7 +28,7 @@ func (w *world) rewriteAnswer(id registry.ID, pairs ...string) {
 }
 
 // Release 2f6334b stored a company's uses, but not which of them are accredited.
-func TestAnAnswerWithoutAccreditedUsesStandsInOnlyDuringAnOutage(t *testing.T) {
+func TestLegacyCachedAnswerIsUsedOnlyDuringOutage(t *testing.T) {
 	t.Parallel()
 	const use = `"uses":[{"purpose":["https://w3id.org/dpv#Marketing"],"class":["https://w3id.org/dpv/pd#Age"]}],`
 	for name, c := range map[string]struct {
@@ -43,11 +43,11 @@ func TestAnAnswerWithoutAccreditedUsesStandsInOnlyDuringAnOutage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, NewMemory(100))
-			seq := w.resolves(w.Vault).Seq
-			w.rewriteAnswer(w.Vault, `,"v":1`, ``, `"roles"`, c.uses+`"roles"`, fmt.Sprint(`"seq":`, seq), fmt.Sprint(`"seq":`, c.seq))
-			w.node.Fail(registry.Unavailable)
-			r := w.resolves(w.Vault)
+			f := newFixture(t, NewMemory(100))
+			seq := f.mustResolve(f.Vault).Seq
+			f.rewriteAnswer(f.Vault, `,"v":1`, ``, `"roles"`, c.uses+`"roles"`, fmt.Sprint(`"seq":`, seq), fmt.Sprint(`"seq":`, c.seq))
+			f.node.Fail(registry.Unavailable)
+			r := f.mustResolve(f.Vault)
 			if !r.Proof.Stale || len(r.AccreditedUses) != c.accredited {
 				t.Errorf("stale: %v, with the accredited uses %v: expected a stale answer with %d", r.Proof.Stale, r.AccreditedUses, c.accredited)
 			}
@@ -55,19 +55,19 @@ func TestAnAnswerWithoutAccreditedUsesStandsInOnlyDuringAnOutage(t *testing.T) {
 			if e := Party(r, nil).Unproved; (e != nil && e.Reason == grant.CountryUnreachable) != c.unproved {
 				t.Errorf("the party is unproved: %v, expected %v", e, c.unproved)
 			}
-			w.publish()
-			if r := w.resolves(w.Vault); r.Proof.Stale || r.Seq != seq || len(r.Content().Uses) > 0 {
+			f.publish()
+			if r := f.mustResolve(f.Vault); r.Proof.Stale || r.Seq != seq || len(r.Content().Uses) > 0 {
 				t.Errorf("after the outage: %+v: expected a new answer", r)
 			}
 		})
 	}
 }
 
-func TestAnAnswerOfALaterFormatIsNotUsed(t *testing.T) {
+func TestCachedAnswerOfNewerFormatIsIgnored(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, NewMemory(100))
-	w.resolves(w.Vault)
-	w.rewriteAnswer(w.Vault, `,"v":1`, `,"v":2`)
-	w.node.Fail(registry.Unavailable)
-	w.fails(w.Vault, Unreachable, "")
+	f := newFixture(t, NewMemory(100))
+	f.mustResolve(f.Vault)
+	f.rewriteAnswer(f.Vault, `,"v":1`, `,"v":2`)
+	f.node.Fail(registry.Unavailable)
+	f.wantError(f.Vault, Unreachable, "")
 }

@@ -21,24 +21,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// list makes passports, and returns them with Alice, an absent one, and one twice. The first is never fetched
+// createBatch makes passports, and returns them with Alice, an absent one, and one twice. The first is never fetched
 // ahead. Alice is the first of the third group, which has four. From now on, only the test moves the resolver's clock.
-func (w *world) list() (dids []string) {
+func (f *fixture) createBatch() (dids []string) {
 	now := time.Now()
-	w.options.Now = func() time.Time { return now.Add(time.Duration(w.ahead.Load())) }
-	w.restart()
+	f.options.Now = func() time.Time { return now.Add(time.Duration(f.ahead.Load())) }
+	f.restart()
 	for i := range 10 {
 		key := registry.Key{ID: fmt.Sprint("grant-", i), Key: testkit.Key().Public().Multikey(),
 			Use: []registry.Use{registry.UseGrant}}
-		dids = append(dids, string(w.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
+		dids = append(dids, string(f.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
 	}
-	w.publish()
+	f.publish()
 	nobody := registry.NewID(rogue.Country, registry.OpIDOf([32]byte{1}))
-	return append(slices.Insert(dids, 5, string(w.Alice)), string(nobody), dids[1], "nonsense")
+	return append(slices.Insert(dids, 5, string(f.Alice)), string(nobody), dids[1], "nonsense")
 }
 
-// verdicts resolves one identifier after the other. before is called with each, and can be nil.
-func (w *world) verdicts(r *Resolver, dids []string, inBatch bool, before func(did string)) (all []string) {
+// resolveAll resolves one identifier after the other. before is called with each, and can be nil.
+func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before func(did string)) (all []string) {
 	var q Query
 	if inBatch {
 		q.Batch = r.NewBatch(dids)
@@ -48,7 +48,7 @@ func (w *world) verdicts(r *Resolver, dids []string, inBatch bool, before func(d
 		if before != nil {
 			before(did)
 		}
-		result, err := r.Find(w.Context(), did, q)
+		result, err := r.Find(f.Context(), did, q)
 		if e, failed := errors.AsType[*Error](err); failed {
 			all = append(all, fmt.Sprint(e.Kind, " lie=", e.Lie != nil, " ", e.Detail))
 		} else {
@@ -58,8 +58,8 @@ func (w *world) verdicts(r *Resolver, dids []string, inBatch bool, before func(d
 	return all
 }
 
-// editing shows v, with the lines of each answer for many bundles changed by edit. alone counts the other bundles.
-func editing(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
+// editBatchLines shows v, with the lines of each answer for many bundles changed by edit. alone counts the other bundles.
+func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
 			alone.Add(1)
@@ -70,51 +70,51 @@ func editing(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte) [][]by
 		}
 		honest := httptest.NewRecorder()
 		v.ServeHTTP(honest, r)
-		says(wire.TypeNDJSON, string(bytes.Join(edit(slices.Collect(bytes.Lines(honest.Body.Bytes()))), nil)))(w, r)
+		respondWith(wire.TypeNDJSON, string(bytes.Join(edit(slices.Collect(bytes.Lines(honest.Body.Bytes()))), nil)))(w, r)
 	}
 }
 
-func TestABatchGivesTheVerdictsOfSingleResolves(t *testing.T) {
+func TestBatchMatchesSingleLookups(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		happens func(w *world, backup *rogue.Registry)
+		happens func(f *fixture, backup *rogue.Registry)
 		alice   string
 	}{
-		"nothing":            {func(w *world, _ *rogue.Registry) { w.publish() }, endpoint},
-		"a withdrawal":       {func(w *world, _ *rogue.Registry) { w.Accept(false); w.publish() }, `"withheld"`},
-		"a new endpoint":     {func(w *world, _ *rogue.Registry) { w.MoveVault("https://new.example/"); w.publish() }, "new.example"},
-		"an erasure":         {func(w *world, _ *rogue.Registry) { w.Deactivate(); w.Erase(); w.publish() }, "is erased"},
-		"an outage":          {func(w *world, _ *rogue.Registry) { w.node.Fail(registry.Unavailable) }, `"stale":true`},
-		"an old seal":        {func(w *world, _ *rogue.Registry) { w.pass(proof.MaxAge) }, `"stale":true`},
-		"a rollback":         {func(w *world, backup *rogue.Registry) { w.TakeMap(backup); w.publish() }, "hides a change"},
-		"a fork":             {func(w *world, backup *rogue.Registry) { backup.Grow(9); w.node.Show(backup.Seal()) }, "lie=true"},
-		"a replayed consent": {func(w *world, _ *rogue.Registry) { w.RepeatAcceptance(); w.publish() }, "logged an outdated statement again"},
-		"a revoked provider": {func(w *world, _ *rogue.Registry) {
-			w.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
-			w.publish()
+		"nothing":            {func(f *fixture, _ *rogue.Registry) { f.publish() }, endpoint},
+		"a withdrawal":       {func(f *fixture, _ *rogue.Registry) { f.Accept(false); f.publish() }, `"withheld"`},
+		"a new endpoint":     {func(f *fixture, _ *rogue.Registry) { f.MoveVault("https://new.example/"); f.publish() }, "new.example"},
+		"an erasure":         {func(f *fixture, _ *rogue.Registry) { f.Deactivate(); f.Erase(); f.publish() }, "is erased"},
+		"an outage":          {func(f *fixture, _ *rogue.Registry) { f.node.Fail(registry.Unavailable) }, `"stale":true`},
+		"an old seal":        {func(f *fixture, _ *rogue.Registry) { f.advance(proof.MaxAge) }, `"stale":true`},
+		"a rollback":         {func(f *fixture, backup *rogue.Registry) { f.TakeMap(backup); f.publish() }, "hides a change"},
+		"a fork":             {func(f *fixture, backup *rogue.Registry) { backup.Grow(9); f.node.Show(backup.Seal()) }, "lie=true"},
+		"a replayed consent": {func(f *fixture, _ *rogue.Registry) { f.RepeatAcceptance(); f.publish() }, "logged an outdated statement again"},
+		"a revoked provider": {func(f *fixture, _ *rogue.Registry) {
+			f.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
+			f.publish()
 		}, `"withheld"`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, nil)
-			dids, backup := w.list(), w.Fork()
-			w.pass(time.Minute)
-			w.Update()
-			w.Accept(true)
-			w.publish()
-			w.options.MaxStale = time.Hour
-			w.restart()
-			singly := w.resolver
-			w.restart()
+			f := newFixture(t, nil)
+			dids, backup := f.createBatch(), f.Fork()
+			f.advance(time.Minute)
+			f.Update()
+			f.Accept(true)
+			f.publish()
+			f.options.MaxStale = time.Hour
+			f.restart()
+			singly := f.resolver
+			f.restart()
 			for round := range 2 {
-				want, got := w.verdicts(singly, dids, false, nil), w.verdicts(w.resolver, dids, true, nil)
+				want, got := f.resolveAll(singly, dids, false, nil), f.resolveAll(f.resolver, dids, true, nil)
 				for i := range want {
 					if got[i] != want[i] {
 						t.Errorf("round %d, line %d: %s\nexpected %s", round, i, got[i], want[i])
 					}
 				}
 				if round == 0 {
-					w.pass(DefaultRefresh)
-					c.happens(w, backup)
+					f.advance(DefaultRefresh)
+					c.happens(f, backup)
 				} else if !strings.Contains(got[5], c.alice) {
 					t.Errorf("%s: expected %s", got[5], c.alice)
 				}
@@ -123,12 +123,12 @@ func TestABatchGivesTheVerdictsOfSingleResolves(t *testing.T) {
 	}
 }
 
-func TestAWrongLineSpoilsOnlyItsOwnAnswer(t *testing.T) {
+func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	dids := w.list()
-	v := w.publish()
-	want := w.verdicts(w.resolver, dids, false, nil)
+	f := newFixture(t, nil)
+	dids := f.createBatch()
+	v := f.publish()
+	want := f.resolveAll(f.resolver, dids, false, nil)
 	for name, c := range map[string]struct {
 		edit    func([][]byte) [][]byte // of the group that begins with Alice
 		alone   int64                   // bundles that are asked for alone, beside the first and the provider's
@@ -145,14 +145,14 @@ func TestAWrongLineSpoilsOnlyItsOwnAnswer(t *testing.T) {
 		}, 0, true},
 	} {
 		var alone atomic.Int64
-		w.node.Show(editing(v, &alone, func(lines [][]byte) [][]byte {
-			if bytes.Contains(lines[1], []byte(w.Alice)) {
+		f.node.Show(editBatchLines(v, &alone, func(lines [][]byte) [][]byte {
+			if bytes.Contains(lines[1], []byte(f.Alice)) {
 				return c.edit(lines)
 			}
 			return lines
 		}))
-		w.restart()
-		for i, got := range w.verdicts(w.resolver, dids, true, nil) {
+		f.restart()
+		for i, got := range f.resolveAll(f.resolver, dids, true, nil) {
 			if refused := c.refused && i == 5; refused != strings.HasPrefix(got, string(Unverifiable)) || !refused && got != want[i] {
 				t.Errorf("%s, line %d: %s", name, i, got)
 			}
@@ -163,7 +163,7 @@ func TestAWrongLineSpoilsOnlyItsOwnAnswer(t *testing.T) {
 	}
 
 	var refusals atomic.Int64
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) { // of an earlier release
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) { // of an earlier release
 		if r.URL.Path == wire.PathBundles {
 			refusals.Add(1)
 			http.NotFound(out, r)
@@ -171,42 +171,42 @@ func TestAWrongLineSpoilsOnlyItsOwnAnswer(t *testing.T) {
 		}
 		v.ServeHTTP(out, r)
 	})
-	w.restart()
-	if got := w.verdicts(w.resolver, dids, true, nil); !slices.Equal(got, want) || refusals.Load() > 2 {
+	f.restart()
+	if got := f.resolveAll(f.resolver, dids, true, nil); !slices.Equal(got, want) || refusals.Load() > 2 {
 		t.Errorf("without the route, which was tried %d times: %q", refusals.Load(), got)
 	}
 }
 
 // What the resolver learns after a bundle was fetched ahead counts as it does for a single resolve.
-func TestABundleFetchedAheadUndoesNothing(t *testing.T) {
+func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 	t.Parallel()
-	withdraw := func(w *world) { w.Accept(false); w.publish() }
+	withdraw := func(f *fixture) { f.Accept(false); f.publish() }
 	for name, c := range map[string]struct {
-		meanwhile func(w *world, fork *rogue.Registry)
+		meanwhile func(f *fixture, fork *rogue.Registry)
 		want      string
 	}{
-		"proved more": {func(w *world, _ *rogue.Registry) { withdraw(w); w.resolves(w.Alice) }, `"withheld"`},
-		"forgotten":   {func(w *world, _ *rogue.Registry) { withdraw(w); _ = w.resolver.Forget(w.Alice) }, `"withheld"`},
-		"aged":        {func(w *world, _ *rogue.Registry) { withdraw(w); w.pass(groupMaxAge) }, `"withheld"`},
-		"a fork": {func(w *world, fork *rogue.Registry) {
-			v := w.publish()
+		"proved more": {func(f *fixture, _ *rogue.Registry) { withdraw(f); f.mustResolve(f.Alice) }, `"withheld"`},
+		"forgotten":   {func(f *fixture, _ *rogue.Registry) { withdraw(f); _ = f.resolver.Forget(f.Alice) }, `"withheld"`},
+		"aged":        {func(f *fixture, _ *rogue.Registry) { withdraw(f); f.advance(groupMaxAge) }, `"withheld"`},
+		"a fork": {func(f *fixture, fork *rogue.Registry) {
+			v := f.publish()
 			fork.Grow(9)
-			w.node.Show(fork.Seal())
-			w.fails(w.Vault, Unverifiable, "")
-			w.node.Show(v)
+			f.node.Show(fork.Seal())
+			f.wantError(f.Vault, Unverifiable, "")
+			f.node.Show(v)
 		}, "lie=true"},
 	} {
-		w := newWorld(t, nil)
-		dids := w.list()
+		f := newFixture(t, nil)
+		dids := f.createBatch()
 		dids[5], dids[8] = dids[8], dids[5] // the last of its group, whose checks have been passed by then
-		fork := w.Fork()
-		w.publish()
-		w.options.Refresh = -1
-		w.restart()
-		w.resolves(w.Vault) // or its own bundle would show what has happened
-		got := w.verdicts(w.resolver, dids, true, func(did string) {
-			if did == string(w.Alice) {
-				c.meanwhile(w, fork)
+		fork := f.Fork()
+		f.publish()
+		f.options.Refresh = -1
+		f.restart()
+		f.mustResolve(f.Vault) // or its own bundle would show what has happened
+		got := f.resolveAll(f.resolver, dids, true, func(did string) {
+			if did == string(f.Alice) {
+				c.meanwhile(f, fork)
 			}
 		})
 		if !strings.Contains(got[8], c.want) {
@@ -215,60 +215,60 @@ func TestABundleFetchedAheadUndoesNothing(t *testing.T) {
 	}
 }
 
-func TestABundleFetchedAheadIsNoOlderThanTheRefresh(t *testing.T) {
+func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 	t.Parallel()
 	for _, fresh := range []bool{false, true} {
-		w := newWorld(t, nil)
-		w.options.Refresh = time.Second
-		dids := w.list()
-		w.resolves(w.Vault) // or its own bundle would show what has happened
-		q := Query{Batch: w.resolver.NewBatch(dids), Fresh: fresh}
+		f := newFixture(t, nil)
+		f.options.Refresh = time.Second
+		dids := f.createBatch()
+		f.mustResolve(f.Vault) // or its own bundle would show what has happened
+		q := Query{Batch: f.resolver.NewBatch(dids), Fresh: fresh}
 		defer q.Batch.Close()
 		for _, did := range dids[:5] {
-			rogue.Must(w.resolver.Find(t.Context(), did, q))
+			rogue.Must(f.resolver.Find(t.Context(), did, q))
 		}
 		q.Batch.ahead.running.Wait()
-		w.Accept(false)
-		w.publish()
-		w.pass(time.Second)
-		if s := rogue.Must(w.resolver.Find(t.Context(), string(w.Alice), q)).Strands[0]; s.Withheld == "" {
+		f.Accept(false)
+		f.publish()
+		f.advance(time.Second)
+		if s := rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), q)).Strands[0]; s.Withheld == "" {
 			t.Errorf("fresh=%v: the strand is %+v a second after its withdrawal", fresh, s)
 		}
 	}
 }
 
-func TestAnAnswerOfABatchHasItsCountsInTheCache(t *testing.T) {
+func TestBatchCachesEntryCountsBeforeAnswering(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, NewMemory(100))
-	dids := w.list()[:11]
-	batch := w.resolver.NewBatch(dids)
+	f := newFixture(t, NewMemory(100))
+	dids := f.createBatch()[:11]
+	batch := f.resolver.NewBatch(dids)
 	var work sync.WaitGroup
 	for _, did := range dids {
 		work.Go(func() {
-			_, err := w.resolver.Find(t.Context(), did, Query{Batch: batch})
-			if count, _ := w.options.Cache.Get(Counts, SubjectKey(rogue.Country, merkle.RecordKey(did))); err != nil || count == nil {
+			_, err := f.resolver.Find(t.Context(), did, Query{Batch: batch})
+			if count, _ := f.options.Cache.Get(Counts, SubjectKey(rogue.Country, merkle.RecordKey(did))); err != nil || count == nil {
 				t.Errorf("%s: error %v, count %x", did, err, count)
 			}
 		})
 	}
 	work.Wait()
 	batch.Close()
-	if n := w.resolver.fetcher.guardOf(rogue.Country).groups.Load(); n != 0 {
+	if n := f.resolver.fetcher.guardOf(rogue.Country).groups.Load(); n != 0 {
 		t.Errorf("%d groups are held after the batch", n)
 	}
 }
 
-func TestABatchFetchesLittleMoreThanMissAllows(t *testing.T) {
+func TestBatchPrefetchIsLimitedByAllowedMisses(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	dids := w.list()
+	f := newFixture(t, nil)
+	dids := f.createBatch()
 	var ahead atomic.Int64
-	w.node.Show(editing(w.publish(), new(atomic.Int64), func(lines [][]byte) [][]byte {
+	f.node.Show(editBatchLines(f.publish(), new(atomic.Int64), func(lines [][]byte) [][]byte {
 		ahead.Add(int64(len(lines) - 1))
 		return lines
 	}))
 	allowed := 2
-	q := Query{Batch: w.resolver.NewBatch(dids), Miss: func(registry.Country) error {
+	q := Query{Batch: f.resolver.NewBatch(dids), Miss: func(registry.Country) error {
 		allowed--
 		if allowed < 0 {
 			return registry.Quota
@@ -276,7 +276,7 @@ func TestABatchFetchesLittleMoreThanMissAllows(t *testing.T) {
 		return nil
 	}}
 	for _, did := range dids {
-		_, _ = w.resolver.Find(t.Context(), did, q)
+		_, _ = f.resolver.Find(t.Context(), did, q)
 	}
 	q.Batch.ahead.running.Wait()
 	q.Batch.Close()

@@ -14,23 +14,23 @@ import (
 )
 
 func TestUpdatesAreAtomic(t *testing.T) {
-	withEachCache(t, func(w *world) {
+	withEachCache(t, func(f *fixture) {
 		var work sync.WaitGroup
 		for range 20 {
 			work.Go(func() {
-				if err := w.options.Cache.Update(Counts, Key{}, func(old []byte) []byte { return append(old, 1) }); err != nil {
-					w.Error(err)
+				if err := f.options.Cache.Update(Counts, Key{}, func(old []byte) []byte { return append(old, 1) }); err != nil {
+					f.Error(err)
 				}
 			})
 		}
 		work.Wait()
-		if got := rogue.Must(w.options.Cache.Get(Counts, Key{})); len(got) != 20 {
-			w.Errorf("%d of 20 updates count", len(got))
+		if got := rogue.Must(f.options.Cache.Get(Counts, Key{})); len(got) != 20 {
+			f.Errorf("%d of 20 updates count", len(got))
 		}
 	})
 }
 
-func TestOnlyAnswersAreDropped(t *testing.T) {
+func TestCacheEvictsAnswersButNotCounts(t *testing.T) {
 	t.Parallel()
 	memory, dir := NewMemory(1), Dir(t.TempDir())
 	for _, cache := range []Cache{memory, dir} {
@@ -48,25 +48,25 @@ func TestOnlyAnswersAreDropped(t *testing.T) {
 	}
 }
 
-func TestADamagedCacheForgetsNothingInSilence(t *testing.T) {
+func TestTruncatedCountOrCheckpointFailsLookup(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
-	w := newWorld(t, dir)
-	w.leadsTo(endpoint)
-	alice := merkle.RecordKey(string(w.Alice))
+	f := newFixture(t, dir)
+	f.wantEndpoint(endpoint)
+	alice := merkle.RecordKey(string(f.Alice))
 	rogue.Must(0, os.Truncate(dir.Path(Answers, SubjectKey(rogue.Country, alice)), 100))
-	w.leadsTo(endpoint)
-	for _, path := range []string{dir.Path(Counts, SubjectKey(rogue.Country, alice)), dir.Path(Logs, keyOf(w.Origin))} {
-		w.pass(DefaultRefresh)
+	f.wantEndpoint(endpoint)
+	for _, path := range []string{dir.Path(Counts, SubjectKey(rogue.Country, alice)), dir.Path(Logs, keyOf(f.Origin))} {
+		f.advance(DefaultRefresh)
 		rogue.Must(0, os.Truncate(path, 0))
-		w.fails(w.Alice, CacheFailed, filepath.Base(path))
+		f.wantError(f.Alice, CacheFailed, filepath.Base(path))
 		rogue.Must(0, os.Remove(path))
-		w.leadsTo(endpoint)
+		f.wantEndpoint(endpoint)
 	}
 }
 
 // So many keys share buckets.
-func TestMemoryIsAMap(t *testing.T) {
+func TestMemoryCacheBehavesLikeMap(t *testing.T) {
 	t.Parallel()
 	m, model := NewMemory(5000), map[Key][]byte{}
 	for i := range 30_000 {

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestAForkIsProvedAndNeverForgotten(t *testing.T) {
+func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		grow  int
 		epoch uint64
@@ -32,185 +32,185 @@ func TestAForkIsProvedAndNeverForgotten(t *testing.T) {
 		"a restart under the old origin": {700, 2, audit.Restart},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withEachCache(t, func(w *world) {
-				other := w.Fork()
-				w.Grow(300)
-				w.publish()
-				w.resolves(w.Vault)
-				w.restart()
+			withEachCache(t, func(f *fixture) {
+				other := f.Fork()
+				f.Grow(300)
+				f.publish()
+				f.mustResolve(f.Vault)
+				f.restart()
 				other.Epoch, other.Skew = c.epoch, time.Second
 				other.Grow(c.grow)
-				w.node.Show(other.Seal())
-				e := w.fails(w.Alice, Unverifiable, "the log "+w.Origin)
-				kept := rogue.Must(w.options.Cache.Get(Evidence, EvidenceKey(w.Origin, c.claim)))
-				lie, err := audit.Check(bytes.NewReader(kept), rogue.Must(proof.ParseTrust([]byte(w.trustFile))))
+				f.node.Show(other.Seal())
+				e := f.wantError(f.Alice, Unverifiable, "the log "+f.Origin)
+				evidence := rogue.Must(f.options.Cache.Get(Evidence, EvidenceKey(f.Origin, c.claim)))
+				lie, err := audit.Check(bytes.NewReader(evidence), rogue.Must(proof.ParseTrust([]byte(f.trustFile))))
 				if err != nil || lie.Evidence.Claim != c.claim || !reflect.DeepEqual(lie, e.Lie) {
-					w.Fatalf("the evidence proves %+v, %v: expected %+v", lie, err, e.Lie)
+					f.Fatalf("the evidence proves %+v, %v: expected %+v", lie, err, e.Lie)
 				}
-				w.publish()
-				w.restart()
-				w.fails(w.Vault, Unverifiable, lie.Detail)
+				f.publish()
+				f.restart()
+				f.wantError(f.Vault, Unverifiable, lie.Detail)
 			})
 		})
 	}
 }
 
-func TestWrongTilesAreNoEvidence(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		w.resolves(w.Vault)
+func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		f.mustResolve(f.Vault)
 		other := rogue.New()
 		other.Grow(10)
-		v, wrong := w.Seal(), other.Seal()
-		w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		v, wrong := f.Seal(), other.Seal()
+		f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 			map[bool]rogue.View{false: v, true: wrong}[strings.HasPrefix(r.URL.Path, wire.PathTiles)].ServeHTTP(out, r)
 		})
-		w.fails(w.Alice, Unverifiable, "do not fit")
-		w.node.Show(v)
-		w.leadsTo(endpoint)
+		f.wantError(f.Alice, Unverifiable, "do not fit")
+		f.node.Show(v)
+		f.wantEndpoint(endpoint)
 	})
 }
 
-func TestAProvedWithdrawalStays(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		backup, again := w.Fork(), w.Fork()
-		w.Accept(false)
-		withdrawn := w.Fork()
-		w.publish()
-		w.leadsTo(string(registry.Withdrawn))
-		w.pass(DefaultRefresh)
-		w.restart()
+func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		backup, again := f.Fork(), f.Fork()
+		f.Accept(false)
+		withdrawn := f.Fork()
+		f.publish()
+		f.wantEndpoint(string(registry.Withdrawn))
+		f.advance(DefaultRefresh)
+		f.restart()
 
-		w.TakeMap(backup)
-		w.publish()
-		w.fails(w.Alice, Unverifiable, "hides a change")
+		f.TakeMap(backup)
+		f.publish()
+		f.wantError(f.Alice, Unverifiable, "hides a change")
 		again.Accept(true) // as many entries as before
-		w.TakeMap(again)
-		w.publish()
-		w.fails(w.Alice, Unverifiable, "rewritten")
-		w.TakeMap(withdrawn)
-		w.RepeatAcceptance()
-		w.publish()
-		w.fails(w.Alice, Unverifiable, "logged an outdated statement again")
+		f.TakeMap(again)
+		f.publish()
+		f.wantError(f.Alice, Unverifiable, "rewritten")
+		f.TakeMap(withdrawn)
+		f.RepeatAcceptance()
+		f.publish()
+		f.wantError(f.Alice, Unverifiable, "logged an outdated statement again")
 
-		backup.Origin, backup.Epoch = w.Origin+"/2", 2
-		w.node.Show(backup.Seal())
-		w.fails(w.Vault, Unreachable, "new trust file")
-		w.trustFile += "log " + backup.Key() + "\n"
-		w.restart()
-		if p := w.resolves(w.Vault).Proof; p.Restarted != w.Origin || p.Origin != backup.Origin {
-			w.Errorf("after a restore: %+v", p)
+		backup.Origin, backup.Epoch = f.Origin+"/2", 2
+		f.node.Show(backup.Seal())
+		f.wantError(f.Vault, Unreachable, "new trust file")
+		f.trustFile += "log " + backup.Key() + "\n"
+		f.restart()
+		if p := f.mustResolve(f.Vault).Proof; p.Restarted != f.Origin || p.Origin != backup.Origin {
+			f.Errorf("after a restore: %+v", p)
 		}
-		w.leadsTo(string(registry.CountryUnverifiable))
-		w.pass(DefaultRefresh)
-		w.publish()
-		w.failsAfresh(w.Vault, Stale, "which has ended")
+		f.wantEndpoint(string(registry.CountryUnverifiable))
+		f.advance(DefaultRefresh)
+		f.publish()
+		f.wantFreshError(f.Vault, Stale, "which has ended")
 	})
 }
 
-func TestANewKeyIsNoNewLog(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		other := w.Fork()
-		w.Grow(1)
-		w.publish()
-		w.resolves(w.Alice)
+func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		other := f.Fork()
+		f.Grow(1)
+		f.publish()
+		f.mustResolve(f.Alice)
 		other.LogKey = testkit.Key()
 		other.Grow(5)
-		w.node.Show(other.Seal())
-		w.trustFile = "log " + other.Key() + "\nquorum none"
-		w.restart()
-		w.fails(w.Alice, Unverifiable, "has forked")
+		f.node.Show(other.Seal())
+		f.trustFile = "log " + other.Key() + "\nquorum none"
+		f.restart()
+		f.wantError(f.Alice, Unverifiable, "has forked")
 	})
 }
 
-func TestANodeThatIsBehindIsNoLiar(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		older := w.Seal()
-		w.Update()
-		newer := w.publish()
-		w.resolves(w.Alice)
+func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		older := f.Seal()
+		f.Update()
+		newer := f.publish()
+		f.mustResolve(f.Alice)
 		var catchesUp atomic.Bool
-		w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 			current := strings.HasPrefix(r.URL.Path, wire.PathTiles) || catchesUp.Load() && r.FormValue(wire.ParamConsistency) != ""
 			map[bool]rogue.View{false: older, true: newer}[current].ServeHTTP(out, r)
 		})
-		w.pass(DefaultRefresh)
-		w.resolves(w.Vault)
-		w.failsAfresh(w.Alice, Stale, "older than one that was proved")
+		f.advance(DefaultRefresh)
+		f.mustResolve(f.Vault)
+		f.wantFreshError(f.Alice, Stale, "older than one that was proved")
 		catchesUp.Store(true)
-		w.resolves(w.Alice)
+		f.mustResolve(f.Alice)
 	})
 }
 
-func TestTheFirstCheckpointIsAskedOfTheWitnesses(t *testing.T) {
+func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil) // so each restart is a newcomer
-	_, one := w.addWitness("one")
-	_, two := w.addWitness("two")
+	f := newFixture(t, nil) // so each restart is a newcomer
+	_, one := f.addWitness("one")
+	_, two := f.addWitness("two")
 	one.Fail(registry.Unavailable)
-	two.Show(says(wire.TypeCheckpoint, rogue.New().Seal().Note)) // it cannot frame the log
-	w.fails(w.Alice, Unreachable, "no witness has one")
+	two.Show(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note)) // it cannot frame the log
+	f.wantError(f.Alice, Unreachable, "no witness has one")
 	two.Fail(registry.NotFound) // it is in league with the registry
-	w.fails(w.Alice, Unreachable, "no witness has one")
+	f.wantError(f.Alice, Unreachable, "no witness has one")
 
-	public := w.Fork()
-	one.Show(says(wire.TypeCheckpoint, w.Seal().Note))
-	w.Grow(5)
-	w.publish()
-	w.resolves(w.Alice)
+	public := f.Fork()
+	one.Show(respondWith(wire.TypeCheckpoint, f.Seal().Note))
+	f.Grow(5)
+	f.publish()
+	f.mustResolve(f.Alice)
 	one.Fail(registry.Unavailable)
-	w.publish()
-	w.resolves(w.Vault) // only the first time
+	f.publish()
+	f.mustResolve(f.Vault) // only the first time
 
 	public.Accept(false)
-	one.Show(says(wire.TypeCheckpoint, public.Seal().Note))
-	w.restart()
-	if e := w.fails(w.Alice, Unverifiable, "has forked"); e.Lie == nil {
+	one.Show(respondWith(wire.TypeCheckpoint, public.Seal().Note))
+	f.restart()
+	if e := f.wantError(f.Alice, Unverifiable, "has forked"); e.Lie == nil {
 		t.Error("there is no evidence")
 	}
 	public.Grow(100)
-	one.Show(says(wire.TypeCheckpoint, public.Seal().Note))
-	w.restart()
-	w.fails(w.Alice, Unverifiable, "witness one has a checkpoint")
+	one.Show(respondWith(wire.TypeCheckpoint, public.Seal().Note))
+	f.restart()
+	f.wantError(f.Alice, Unverifiable, "witness one has a checkpoint")
 }
 
-func TestWitnessesWithoutPagesAndOneThatIsDown(t *testing.T) {
+func TestFirstLookupNeedsReachableWitnessQuorum(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	one, page := w.addWitness("one")
-	_, down := w.addWitness("two")
-	w.trustFile = strings.Replace(w.trustFile, "quorum none", "group either any one two\nquorum either", 1)
-	w.restart()
-	v := w.Seal()
+	f := newFixture(t, nil)
+	one, page := f.addWitness("one")
+	_, down := f.addWitness("two")
+	f.trustFile = strings.Replace(f.trustFile, "quorum none", "group either any one two\nquorum either", 1)
+	f.restart()
+	v := f.Seal()
 	v.Note += rogue.Must(one.Cosign(v.Note, v.Time))
-	w.node.Show(v)
+	f.node.Show(v)
 	down.Close()
-	w.leadsTo(endpoint)
+	f.wantEndpoint(endpoint)
 
 	page.Close()
-	w.restart()
-	w.fails(w.Alice, Unreachable, "no witness has one")
+	f.restart()
+	f.wantError(f.Alice, Unreachable, "no witness has one")
 }
 
 // Two resolvers share a cache while an honest registry changes. Neither accuses it, and no count falls.
-func TestManyCallsAtOnce(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		w.options.Refresh = -1
+func TestConcurrentLookupsNeverGoBackwards(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		f.options.Refresh = -1
 		var work sync.WaitGroup
 		var done atomic.Bool
 		var proved atomic.Uint64
 		tried := make(chan struct{}, 1)
 		for i := range 4 {
 			if i%2 == 0 {
-				w.restart()
+				f.restart()
 			}
-			resolver := w.resolver
+			resolver := f.resolver
 			work.Go(func() {
 				for !done.Load() {
 					before := proved.Load()
-					if r, err := resolver.Resolve(w.Context(), string(w.Alice)); err == nil && r.Seq >= before {
+					if r, err := resolver.Resolve(f.Context(), string(f.Alice)); err == nil && r.Seq >= before {
 						proved.Store(r.Seq)
 					} else if !errors.Is(err, Stale) {
-						w.Errorf("after seq %d: %+v, %v", before, r, err)
+						f.Errorf("after seq %d: %+v, %v", before, r, err)
 					}
 					select {
 					case tried <- struct{}{}:
@@ -220,13 +220,13 @@ func TestManyCallsAtOnce(t *testing.T) {
 			})
 		}
 		for i := range 6 {
-			w.Update()
-			w.MoveVault(fmt.Sprintf("https://v%d.example/", i))
-			w.publish()
+			f.Update()
+			f.MoveVault(fmt.Sprintf("https://v%d.example/", i))
+			f.publish()
 			<-tried
 		}
 		done.Store(true)
 		work.Wait()
-		w.leadsTo("https://v5.example/s/8f3c/")
+		f.wantEndpoint("https://v5.example/s/8f3c/")
 	})
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Damage must neither be blamed on the registry nor be dropped: the value may be all that would show a rollback.
-func TestDamageThatFailsEveryLookUpIsFoundAndKept(t *testing.T) {
+func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 	t.Parallel()
 	cut := func(raw []byte) []byte { return append([]byte{}, raw[:len(raw)/2]...) }
 	replace := func(old, with string) func([]byte) []byte {
@@ -37,21 +37,21 @@ func TestDamageThatFailsEveryLookUpIsFoundAndKept(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := Dir(t.TempDir())
-			w := newWorld(t, dir)
-			w.leadsTo(endpoint)
+			f := newFixture(t, dir)
+			f.wantEndpoint(endpoint)
 			rogue.Must(0, dir.Check())
 			path, damaged := dir.Path(c.shelf, c.key), c.damage(rogue.Must(dir.Get(c.shelf, c.key)))
 			rogue.Must(0, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, damaged, 0o600)))
-			w.restart()
+			f.restart()
 			if err := dir.Check(); !errors.Is(err, CacheFailed) || !strings.Contains(err.Error(), filepath.Base(path)) {
 				t.Errorf("Check: %v: expected it to name %s", err, path)
 			}
-			w.failsAfresh(w.Alice, CacheFailed, filepath.Base(path))
+			f.wantFreshError(f.Alice, CacheFailed, filepath.Base(path))
 			if !bytes.Equal(rogue.Must(os.ReadFile(path)), damaged) {
 				t.Error("the damaged file was replaced")
 			}
 			rogue.Must(0, os.Rename(path, path+".damaged"))
-			w.leadsTo(endpoint)
+			f.wantEndpoint(endpoint)
 			if dir.Check() != nil {
 				t.Errorf("after the file was moved away: %v", dir.Check())
 			}
@@ -60,13 +60,13 @@ func TestDamageThatFailsEveryLookUpIsFoundAndKept(t *testing.T) {
 }
 
 // A passport's old country could otherwise answer for it again.
-func TestADamagedHomeIsNotForgotten(t *testing.T) {
+func TestCorruptHomeCountryFailsLookup(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
-	w := newWorld(t, dir)
-	path := dir.Path(Homes, keyOf(string(w.Alice)))
+	f := newFixture(t, dir)
+	path := dir.Path(Homes, keyOf(string(f.Alice)))
 	for _, home := range []string{"", "\x00\x00"} {
 		rogue.Must(0, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(home), 0o600)))
-		w.fails(w.Alice, CacheFailed, filepath.Base(path))
+		f.wantError(f.Alice, CacheFailed, filepath.Base(path))
 	}
 }

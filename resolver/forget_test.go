@@ -12,89 +12,89 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func (w *world) forget(id registry.ID) {
-	w.Helper()
-	if err := w.resolver.Forget(id); err != nil {
-		w.Fatal(err)
+func (f *fixture) forget(id registry.ID) {
+	f.Helper()
+	if err := f.resolver.Forget(id); err != nil {
+		f.Fatal(err)
 	}
 }
 
 func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		before, seq := w.publish(), w.resolves(w.Alice).Seq
-		w.Update()
-		w.publish()
-		w.restart() // an earlier process has stored the answer
-		if w.resolves(w.Alice).Seq != seq {
-			w.Fatal("the answer was not cached")
+	withEachCache(t, func(f *fixture) {
+		before, seq := f.publish(), f.mustResolve(f.Alice).Seq
+		f.Update()
+		f.publish()
+		f.restart() // an earlier process has stored the answer
+		if f.mustResolve(f.Alice).Seq != seq {
+			f.Fatal("the answer was not cached")
 		}
-		w.forget(w.Alice)
-		if got := w.resolves(w.Alice).Seq; got != seq+1 {
-			w.Errorf("seq %d: expected %d", got, seq+1)
+		f.forget(f.Alice)
+		if got := f.mustResolve(f.Alice).Seq; got != seq+1 {
+			f.Errorf("seq %d: expected %d", got, seq+1)
 		}
-		w.forget(w.Alice)
-		w.node.Show(before)
-		w.fails(w.Alice, Unverifiable, "this resolver has a checkpoint")
-		if err := w.resolver.Forget("alice"); !errors.Is(err, Invalid) {
-			w.Errorf("no identifier: %v", err)
+		f.forget(f.Alice)
+		f.node.Show(before)
+		f.wantError(f.Alice, Unverifiable, "this resolver has a checkpoint")
+		if err := f.resolver.Forget("alice"); !errors.Is(err, Invalid) {
+			f.Errorf("no identifier: %v", err)
 		}
 	})
 }
 
 func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
-		id, stamp := nobody("xz", 0), new(Stamp)
-		w.fails(id, Absent, "")
-		_, _ = w.resolver.Find(w.Context(), string(id), Query{Stamp: stamp})
-		if !w.resolver.Current(stamp) {
-			w.Fatal("the absence was not cached")
+	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
+		id, stamp := unknownID("xz", 0), new(Stamp)
+		f.wantError(id, Absent, "")
+		_, _ = f.resolver.Find(f.Context(), string(id), Query{Stamp: stamp})
+		if !f.resolver.Current(stamp) {
+			f.Fatal("the absence was not cached")
 		}
-		w.forget(id)
-		if w.resolver.Current(stamp) {
-			w.Error("what was rendered of the absence stays current")
+		f.forget(id)
+		if f.resolver.Current(stamp) {
+			f.Error("what was rendered of the absence stays current")
 		}
-		w.fails(id, Absent, "")
-		if asked.Load() != 2 {
-			w.Errorf("%d requests: expected one before Forget and one after it", asked.Load())
+		f.wantError(id, Absent, "")
+		if requests.Load() != 2 {
+			f.Errorf("%d requests: expected one before Forget and one after it", requests.Load())
 		}
-		*node = says(wire.TypeJSON, `{"v":1}`)
-		w.fails(w.Alice, Unverifiable, "")
-		*node = w.Seal()
-		w.fails(w.Alice, Unverifiable, "")
-		w.forget(w.Alice)
-		w.leadsTo(endpoint)
+		*node = respondWith(wire.TypeJSON, `{"v":1}`)
+		f.wantError(f.Alice, Unverifiable, "")
+		*node = f.Seal()
+		f.wantError(f.Alice, Unverifiable, "")
+		f.forget(f.Alice)
+		f.wantEndpoint(endpoint)
 	})
 }
 
-// TestAFetchFromBeforeForget holds up a fetch until after Forget. Its outcome must reach nobody who asks later.
-func TestAFetchFromBeforeForget(t *testing.T) {
+// TestForgetDiscardsFetchInFlight holds up a fetch until after Forget. Its outcome must reach nobody who asks later.
+func TestForgetDiscardsFetchInFlight(t *testing.T) {
 	for name, c := range map[string]struct{ fails, overlaps bool }{
 		"an answer": {}, "a failure": {fails: true}, "a caller who comes meanwhile": {overlaps: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
-				seq, old, release := w.resolves(w.Alice).Seq, *node, make(chan struct{})
+			withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
+				seq, old, release := f.mustResolve(f.Alice).Seq, *node, make(chan struct{})
 				if c.fails {
-					old = says(wire.TypeJSON, `{"v":1}`)
+					old = respondWith(wire.TypeJSON, `{"v":1}`)
 				}
 				*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 					<-release
 					old.ServeHTTP(out, r)
 				})
-				w.forget(w.Alice)
-				go func() { _, _ = w.resolver.Resolve(w.Context(), string(w.Alice)) }()
+				f.forget(f.Alice)
+				go func() { _, _ = f.resolver.Resolve(f.Context(), string(f.Alice)) }()
 				time.Sleep(time.Second) // the clock is that of synctest
 				synctest.Wait()
-				w.Update()
-				*node = w.Seal()
-				w.forget(w.Alice)
+				f.Update()
+				*node = f.Seal()
+				f.forget(f.Alice)
 				if c.overlaps {
-					w.resolves(w.Alice)
+					f.mustResolve(f.Alice)
 				}
 				close(release)
 				time.Sleep(100 * time.Millisecond)
-				if got := w.resolves(w.Alice).Seq; got != seq+1 {
-					w.Errorf("seq %d: expected %d", got, seq+1)
+				if got := f.mustResolve(f.Alice).Seq; got != seq+1 {
+					f.Errorf("seq %d: expected %d", got, seq+1)
 				}
 			})
 		})

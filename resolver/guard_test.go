@@ -37,19 +37,19 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-// serving runs a test with the settings of a server. Country xz answers with *node, or not at all; xa hangs.
-func serving(t *testing.T, test func(w *world, node *http.Handler, asked *atomic.Int64)) {
+// withServerOptions runs a test with the settings of a server. Country xz answers with *node, or not at all; xa hangs.
+func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, requests *atomic.Int64)) {
 	t.Parallel()
 	encoder, _ := coders()
 	encoder.EncodeAll([]byte("its channels must not belong to one bubble"), nil)
 	synctest.Test(t, func(t *testing.T) {
-		w, other := &world{T: t, Registry: rogue.New()}, rogue.New()
-		node, asked := http.Handler(w.Seal()), new(atomic.Int64)
+		f, other := &fixture{T: t, Registry: rogue.New()}, rogue.New()
+		node, requests := http.Handler(f.Seal()), new(atomic.Int64)
 		other.Origin = "other.example/xa"
-		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", w.Key(), other.Key())))
-		w.resolver = New(trust, Options{Cache: NewMemory(10), Backoff: true, MaxStale: LongestStale,
+		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", f.Key(), other.Key())))
+		f.resolver = New(trust, Options{Cache: NewMemory(10), Backoff: true, MaxStale: LongestStale,
 			Transport: inProcess(func(r *http.Request) http.Handler {
-				asked.Add(1)
+				requests.Add(1)
 				if r.URL.Host == "xa" {
 					<-r.Context().Done()
 					return nil
@@ -57,176 +57,176 @@ func serving(t *testing.T, test func(w *world, node *http.Handler, asked *atomic
 				time.Sleep(time.Millisecond)
 				return node
 			})})
-		defer w.resolver.Close()
-		test(w, &node, asked)
+		defer f.resolver.Close()
+		test(f, &node, requests)
 	})
 }
 
-func nobody(c registry.Country, i int) registry.ID {
+func unknownID(c registry.Country, i int) registry.ID {
 	return registry.NewID(c, registry.OpIDOf(keyOf(strconv.Itoa(i))))
 }
 
 func TestCallersShareOneFetch(t *testing.T) {
-	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
-		hasty, cancel := context.WithTimeout(w.Context(), time.Microsecond)
+	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
+		shortCtx, cancel := context.WithTimeout(f.Context(), time.Microsecond)
 		defer cancel()
-		if _, err := w.resolver.Resolve(hasty, string(w.Alice)); !errors.Is(err, Unreachable) {
-			w.Errorf("the first caller gives up: %v", err)
+		if _, err := f.resolver.Resolve(shortCtx, string(f.Alice)); !errors.Is(err, Unreachable) {
+			f.Errorf("the first caller gives up: %v", err)
 		}
 		var all sync.WaitGroup
 		for range 50 {
-			all.Go(func() { w.resolves(w.Alice).Strands[0].Endpoint[0] = "each has its own" })
+			all.Go(func() { f.mustResolve(f.Alice).Strands[0].Endpoint[0] = "each has its own" })
 		}
 		all.Wait()
-		w.leadsTo(endpoint)
-		if asked.Load() != 2 {
-			w.Errorf("%d requests: expected one for the passport, and one for its provider", asked.Load())
+		f.wantEndpoint(endpoint)
+		if requests.Load() != 2 {
+			f.Errorf("%d requests: expected one for the passport, and one for its provider", requests.Load())
 		}
 	})
 }
 
-func TestACountryThatHangsHoldsUpNoOther(t *testing.T) {
-	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
+func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
+	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		var all sync.WaitGroup
 		for i := range fetchesQueued {
-			all.Go(func() { w.fails(nobody("xa", i), Unreachable, "") })
+			all.Go(func() { f.wantError(unknownID("xa", i), Unreachable, "") })
 		}
 		synctest.Wait()
 		began := time.Now()
-		w.fails(nobody("xa", -1), Unreachable, "requests are waiting")
-		w.leadsTo(endpoint)
-		if asked.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
-			w.Errorf("%d requests, after %s", asked.Load(), time.Since(began))
+		f.wantError(unknownID("xa", -1), Unreachable, "requests are waiting")
+		f.wantEndpoint(endpoint)
+		if requests.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
+			f.Errorf("%d requests, after %s", requests.Load(), time.Since(began))
 		}
 		all.Wait()
-		if asked.Load() > fetchesAtOnce+2+breakAfter {
-			w.Errorf("%d requests: the breaker has not opened", asked.Load())
+		if requests.Load() > fetchesAtOnce+2+breakAfter {
+			f.Errorf("%d requests: the breaker has not opened", requests.Load())
 		}
 	})
 }
 
-func TestADayWithoutACountry(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
-		w.leadsTo(endpoint)
-		w.fails(nobody("xz", 0), Absent, "")
+func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
+		f.wantEndpoint(endpoint)
+		f.wantError(unknownID("xz", 0), Absent, "")
 		*node = nil
 		for i := range int(LongestStale/time.Minute) - 1 {
 			time.Sleep(time.Minute)
-			if !w.resolves(w.Alice).Proof.Stale {
-				w.Fatalf("minute %d: the answer is not marked", i)
+			if !f.mustResolve(f.Alice).Proof.Stale {
+				f.Fatalf("minute %d: the answer is not marked", i)
 			}
-			w.fails(nobody("xz", i), Unreachable, "")
+			f.wantError(unknownID("xz", i), Unreachable, "")
 		}
-		if n := asked.Load(); n > 1450 || n < 1400 {
-			w.Errorf("%d requests: expected about one for the two lookups of each minute", n)
+		if n := requests.Load(); n > 1450 || n < 1400 {
+			f.Errorf("%d requests: expected about one for the two lookups of each minute", n)
 		}
-		if _, err := w.resolver.Find(w.Context(), string(w.Alice),
+		if _, err := f.resolver.Find(f.Context(), string(f.Alice),
 			Query{Miss: func(registry.Country) error { return io.EOF }}); err != nil {
-			w.Errorf("nobody is asked, and that counts as a miss: %v", err)
+			f.Errorf("nobody is asked, and that counts as a miss: %v", err)
 		}
 		time.Sleep(time.Minute)
-		w.fails(w.Alice, Unreachable, "")
+		f.wantError(f.Alice, Unreachable, "")
 		time.Sleep(longestPause)
-		*node = w.Seal()
-		if w.resolves(w.Alice).Proof.Stale {
-			w.Error("the country is back, and the answer is stale")
+		*node = f.Seal()
+		if f.mustResolve(f.Alice).Proof.Stale {
+			f.Error("the country is back, and the answer is stale")
 		}
 	})
 }
 
-func TestALongOutageEndsWithinHalfAMinute(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
+func TestBackoffIsCappedAt30Seconds(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = nil
 		for i := range 600 {
 			time.Sleep(time.Second)
-			if e := w.fails(nobody("xz", i), Unreachable, ""); e.RetryAfter > 30*time.Second {
-				w.Fatalf("second %d: the failure is kept for %s", i, e.RetryAfter)
+			if e := f.wantError(unknownID("xz", i), Unreachable, ""); e.RetryAfter > 30*time.Second {
+				f.Fatalf("second %d: the failure is kept for %s", i, e.RetryAfter)
 			}
 		}
-		if n := asked.Load(); n > 60 {
-			w.Errorf("%d requests in ten minutes: expected a backoff", n)
+		if n := requests.Load(); n > 60 {
+			f.Errorf("%d requests in ten minutes: expected a backoff", n)
 		}
 
-		*node = w.Seal()
+		*node = f.Seal()
 		time.Sleep(30 * time.Second)
-		w.leadsTo(endpoint)
+		f.wantEndpoint(endpoint)
 	})
 }
 
-func TestAWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
-		*node = says(wire.TypeJSON, `{"v":1}`)
-		w.fails(w.Alice, Unverifiable, "")
-		*node = w.Seal()
-		if e := w.fails(w.Alice, Unverifiable, ""); asked.Load() != 1 || e.RetryAfter != shortestPause {
-			w.Errorf("%d requests; %+v", asked.Load(), e)
+func TestWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
+		*node = respondWith(wire.TypeJSON, `{"v":1}`)
+		f.wantError(f.Alice, Unverifiable, "")
+		*node = f.Seal()
+		if e := f.wantError(f.Alice, Unverifiable, ""); requests.Load() != 1 || e.RetryAfter != shortestPause {
+			f.Errorf("%d requests; %+v", requests.Load(), e)
 		}
-		w.resolves(w.Vault)
+		f.mustResolve(f.Vault)
 		time.Sleep(shortestPause)
-		w.leadsTo(endpoint)
+		f.wantEndpoint(endpoint)
 	})
 }
 
-func TestAFloodOfUnknownIdentifiers(t *testing.T) {
-	serving(t, func(w *world, _ *http.Handler, asked *atomic.Int64) {
-		w.resolver.store.absent.room = 20
-		w.leadsTo(endpoint)
-		stored := maps.Clone(w.resolver.options.Cache.(*Memory).shelves[Counts])
+func TestUnknownIdentifiersDoNotFillCache(t *testing.T) {
+	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
+		f.resolver.store.absent.room = 20
+		f.wantEndpoint(endpoint)
+		stored := maps.Clone(f.resolver.options.Cache.(*Memory).shelves[Counts])
 		for i := range 100 {
-			w.fails(nobody("xz", i), Absent, "")
+			f.wantError(unknownID("xz", i), Absent, "")
 			if i < 20 {
-				w.fails(nobody("xz", i), Absent, "")
+				f.wantError(unknownID("xz", i), Absent, "")
 			}
 		}
-		w.leadsTo(endpoint)
-		if asked.Load() != 102 || len(w.resolver.store.absent.shelves[Answers]) > 20 ||
-			!reflect.DeepEqual(stored, w.resolver.options.Cache.(*Memory).shelves[Counts]) {
-			w.Errorf("%d requests, %d absences kept", asked.Load(), len(w.resolver.store.absent.shelves[Answers]))
+		f.wantEndpoint(endpoint)
+		if requests.Load() != 102 || len(f.resolver.store.absent.shelves[Answers]) > 20 ||
+			!reflect.DeepEqual(stored, f.resolver.options.Cache.(*Memory).shelves[Counts]) {
+			f.Errorf("%d requests, %d absences kept", requests.Load(), len(f.resolver.store.absent.shelves[Answers]))
 		}
 	})
 }
 
-func TestAnotherCountrysBundleAndAnOlderPolicy(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
+func TestOlderPolicyAndForeignBundleAreRejected(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
-		rogue.Must(0, w.resolver.store.forCountry("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
-		w.resolves(w.Vault) // what the log of xa says of that subject is its own affair
-		rogue.Must(0, w.resolver.store.forCountry("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
-		w.fails(w.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
-		w.Origin = "other.example/xa"
-		*node = w.Seal()
-		w.fails(nobody("xz", 1), Unverifiable, "not a log of country xz")
+		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: f.Epoch}))
+		f.mustResolve(f.Vault) // what the log of xa says of that subject is its own affair
+		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: f.Epoch}))
+		f.wantError(f.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
+		f.Origin = "other.example/xa"
+		*node = f.Seal()
+		f.wantError(unknownID("xz", 1), Unverifiable, "not a log of country xz")
 	})
 }
 
-func TestAnOldSealLeavesTheStaleAnswer(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
-		w.leadsTo(endpoint)
+func TestOutdatedProofDoesNotEvictCachedAnswer(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
+		f.wantEndpoint(endpoint)
 		time.Sleep(time.Hour)
-		w.failsAfresh(w.Alice, Stale, "old")
-		w.leadsTo(endpoint)
+		f.wantFreshError(f.Alice, Stale, "old")
+		f.wantEndpoint(endpoint)
 		time.Sleep(time.Hour)
 		*node = nil
-		w.leadsTo(endpoint)
+		f.wantEndpoint(endpoint)
 	})
 }
 
-func TestCallersWithLittleTimeGetPastNodesThatHang(t *testing.T) {
-	serving(t, func(w *world, _ *http.Handler, _ *atomic.Int64) {
-		w.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+w.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
+func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
+	withServerOptions(t, func(f *fixture, _ *http.Handler, _ *atomic.Int64) {
+		f.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+f.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
 		for _, want := range []error{Unreachable, nil} {
-			ctx, cancel := context.WithTimeout(w.Context(), 3*time.Second)
+			ctx, cancel := context.WithTimeout(f.Context(), 3*time.Second)
 			defer cancel()
-			if _, err := w.resolver.Find(ctx, string(w.Alice), Query{Fresh: true}); !errors.Is(err, want) {
-				w.Errorf("%v: expected %v", err, want)
+			if _, err := f.resolver.Find(ctx, string(f.Alice), Query{Fresh: true}); !errors.Is(err, want) {
+				f.Errorf("%v: expected %v", err, want)
 			}
 			time.Sleep(shortestPause)
 		}
 	})
 }
 
-func TestOnlyOneFetchTakesEndlessPages(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
+func TestOnlyOneLargeHistoryIsFetchedAtATime(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			from, _ := strconv.ParseUint(r.URL.Query().Get(wire.ParamFrom), 10, 64)
 			if from == 3 {
@@ -236,15 +236,15 @@ func TestOnlyOneFetchTakesEndlessPages(t *testing.T) {
 			b := proof.Bundle{V: 1,
 				Record: &proof.History{ID: registry.ID(path.Base(path.Dir(r.URL.Path))), From: from, More: true,
 					Entries: []proof.Entry{{JWS: strings.Repeat("x", proof.MaxBundle*2/3)}}}}
-			says(wire.TypeJSON, string(b.JSON()))(out, r)
+			respondWith(wire.TypeJSON, string(b.JSON()))(out, r)
 		})
 		var all sync.WaitGroup
 		for i := range 4 {
-			all.Go(func() { _, _ = w.resolver.Resolve(w.Context(), string(nobody("xz", i))) })
+			all.Go(func() { _, _ = f.resolver.Resolve(f.Context(), string(unknownID("xz", i))) })
 		}
 		all.Wait()
-		if asked.Load() != 4+3*2 {
-			w.Errorf("%d pages: expected four for one fetch, and two for the others", asked.Load())
+		if requests.Load() != 4+3*2 {
+			f.Errorf("%d pages: expected four for one fetch, and two for the others", requests.Load())
 		}
 	})
 }
@@ -262,16 +262,16 @@ func (w withoutXA) Registry(ctx context.Context, c registry.Country) (Registry, 
 func (withoutXA) Remaining(registry.Country) []registry.Country { return []registry.Country{"xz"} }
 
 func TestSearchesHaveABudget(t *testing.T) {
-	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
-		w.resolver.trust = withoutXA{w.resolver.trust}
-		w.resolver.answers.trust, *node = w.resolver.trust, nil
-		w.resolver.searches.take(true, time.Now())
-		w.resolver.searches.spent = searchRequestsPerMinute
-		if e := w.fails(nobody("xa", 1), Unreachable, "too many searches"); e.RetryAfter != time.Minute || asked.Load() > 0 {
-			w.Errorf("%+v, after %d requests", e, asked.Load())
+	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
+		f.resolver.trust = withoutXA{f.resolver.trust}
+		f.resolver.answers.trust, *node = f.resolver.trust, nil
+		f.resolver.searches.take(true, time.Now())
+		f.resolver.searches.spent = searchRequestsPerMinute
+		if e := f.wantError(unknownID("xa", 1), Unreachable, "too many searches"); e.RetryAfter != time.Minute || requests.Load() > 0 {
+			f.Errorf("%+v, after %d requests", e, requests.Load())
 		}
-		w.failsWith(Query{Hint: "xz"}, nobody("xa", 2), Unreachable, "did not answer")
+		f.wantQueryError(Query{Hint: "xz"}, unknownID("xa", 2), Unreachable, "did not answer")
 		time.Sleep(time.Minute)
-		w.fails(nobody("xa", 3), Unreachable, "did not answer")
+		f.wantError(unknownID("xa", 3), Unreachable, "did not answer")
 	})
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// journal is a Cache that keeps all writes, so that a test can end a process after any of them.
-type journal struct {
+// recordingCache is a Cache that keeps all writes, so that a test can end a process after any of them.
+type recordingCache struct {
 	*Memory
 	writes []func(Cache)
 }
 
-func (j *journal) Update(s Shelf, k Key, change func([]byte) []byte) error {
+func (j *recordingCache) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	return j.Memory.Update(s, k, func(old []byte) []byte {
 		value := change(old)
 		j.writes = append(j.writes, func(c Cache) { _ = c.Update(s, k, func([]byte) []byte { return value }) })
@@ -27,7 +27,7 @@ func (j *journal) Update(s Shelf, k Key, change func([]byte) []byte) error {
 }
 
 // after returns the cache as it was after so many writes.
-func (j *journal) after(writes int) Cache {
+func (j *recordingCache) after(writes int) Cache {
 	c := NewMemory(100)
 	for _, write := range j.writes[:writes] {
 		write(c)
@@ -35,34 +35,34 @@ func (j *journal) after(writes int) Cache {
 	return c
 }
 
-func TestAResolverThatIsKilledAfterAnyWriteHasAnAnswer(t *testing.T) {
+func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	t.Parallel()
-	j := &journal{Memory: NewMemory(100)}
-	w := newWorld(t, j)
-	w.resolves(w.Vault)
-	w.resolves(w.Alice)
-	proved, backup := len(j.writes), w.Fork()
-	w.pass(DefaultRefresh)
-	w.Update()
-	w.Accept(false)
-	w.MoveVault("https://new.example/")
-	w.publish()
-	w.resolves(w.Alice)
-	w.TakeMap(backup)
-	w.pass(DefaultRefresh)
-	hiding, seen := w.Seal(), uint64(0)
+	j := &recordingCache{Memory: NewMemory(100)}
+	f := newFixture(t, j)
+	f.mustResolve(f.Vault)
+	f.mustResolve(f.Alice)
+	proved, backup := len(j.writes), f.Fork()
+	f.advance(DefaultRefresh)
+	f.Update()
+	f.Accept(false)
+	f.MoveVault("https://new.example/")
+	f.publish()
+	f.mustResolve(f.Alice)
+	f.TakeMap(backup)
+	f.advance(DefaultRefresh)
+	hiding, seen := f.Seal(), uint64(0)
 	for writes := proved; writes <= len(j.writes); writes++ {
-		w.options.Cache = j.after(writes)
-		w.restart()
-		w.node.Fail(registry.Unavailable)
-		w.resolves(w.Vault)
-		r := w.resolves(w.Alice)
+		f.options.Cache = j.after(writes)
+		f.restart()
+		f.node.Fail(registry.Unavailable)
+		f.mustResolve(f.Vault)
+		r := f.mustResolve(f.Alice)
 		if !r.Proof.Stale || r.Seq < seen || r.Seq == 1 && r.Strands[0].Endpoint != nil {
 			t.Fatalf("after %d writes: %+v", writes, r)
 		}
 		if seen = r.Seq; seen == 1 { // what was shown stays proved
-			w.node.Show(hiding)
-			w.failsAfresh(w.Alice, Unverifiable, "hides a change")
+			f.node.Show(hiding)
+			f.wantFreshError(f.Alice, Unverifiable, "hides a change")
 		}
 	}
 	if seen != 1 {
@@ -70,38 +70,38 @@ func TestAResolverThatIsKilledAfterAnyWriteHasAnAnswer(t *testing.T) {
 	}
 }
 
-func TestWhateverProvesAChangeRenewsTheAnswer(t *testing.T) {
+func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, NewMemory(100))
-	standsIn := func(after string, seq uint64) {
-		w.node.Fail(registry.Unavailable)
-		w.pass(DefaultRefresh)
-		if r, err := w.resolver.Resolve(t.Context(), string(w.Alice)); err != nil || r.Seq != seq {
+	f := newFixture(t, NewMemory(100))
+	wantCached := func(after string, seq uint64) {
+		f.node.Fail(registry.Unavailable)
+		f.advance(DefaultRefresh)
+		if r, err := f.resolver.Resolve(t.Context(), string(f.Alice)); err != nil || r.Seq != seq {
 			t.Errorf("after %s: %+v, %v", after, r, err)
 		}
 	}
-	w.resolves(w.Alice)
-	w.Update()
-	w.publish()
-	rogue.Must(w.resolver.Bundle(t.Context(), string(w.Alice), Query{}))
-	standsIn("a bundle", 1)
+	f.mustResolve(f.Alice)
+	f.Update()
+	f.publish()
+	rogue.Must(f.resolver.Bundle(t.Context(), string(f.Alice), Query{}))
+	wantCached("a bundle", 1)
 
-	w.Update()
-	v := w.Seal()
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.Update()
+	v := f.Seal()
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		map[bool]http.Handler{true: http.NotFoundHandler(), false: v}[r.URL.Query().Has(wire.ParamVersion)].ServeHTTP(out, r)
 	})
-	w.failsWith(Query{Version: w.Alice.Create()}, w.Alice, Unreachable, "")
-	standsIn("a question about the past", 2)
+	f.wantQueryError(Query{Version: f.Alice.Create()}, f.Alice, Unreachable, "")
+	wantCached("a question about the past", 2)
 }
 
-// heldAt makes the node show v, and hold the request for a record until the second function is called. The first
+// holdRequest makes the node show v, and hold the request for a record until the second function is called. The first
 // waits for that request. All other requests go to others once it has come.
-func (w *world) heldAt(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
+func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
 	came, released := make(chan struct{}), make(chan struct{})
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, string(id)) {
-			w.node.Show(others)
+			f.node.Show(others)
 			close(came)
 			<-released
 		}
@@ -110,51 +110,51 @@ func (w *world) heldAt(id registry.ID, v rogue.View, others http.Handler) (await
 	return func() { <-came }, func() { close(released) }
 }
 
-func TestAFetchUnderWayTakesNoAnswerAway(t *testing.T) {
+func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, NewMemory(100))
-	w.resolves(w.Alice)
-	w.pass(DefaultRefresh)
-	w.Update()
-	w.restart() // so that the provider is fetched again
-	await, release := w.heldAt(w.Vault, w.Seal(), http.NotFoundHandler())
+	f := newFixture(t, NewMemory(100))
+	f.mustResolve(f.Alice)
+	f.advance(DefaultRefresh)
+	f.Update()
+	f.restart() // so that the provider is fetched again
+	await, release := f.holdRequest(f.Vault, f.Seal(), http.NotFoundHandler())
 	var slow sync.WaitGroup
 	defer slow.Wait()
 	defer release()
-	slow.Go(func() { _, _ = w.resolver.Find(t.Context(), string(w.Alice), Query{Fresh: true}) })
+	slow.Go(func() { _, _ = f.resolver.Find(t.Context(), string(f.Alice), Query{Fresh: true}) })
 	await()
-	w.leadsTo(endpoint)
+	f.wantEndpoint(endpoint)
 }
 
-func TestANodeThatIsBehindAndCutOffIsNoLiar(t *testing.T) {
+func TestLaggingNodeWithoutTilesYieldsStaleAnswer(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, NewMemory(100))
-	older := w.Seal()
-	w.Update()
-	w.publish()
-	w.resolves(w.Alice)
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f := newFixture(t, NewMemory(100))
+	older := f.Seal()
+	f.Update()
+	f.publish()
+	f.mustResolve(f.Alice)
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, wire.PathTiles) {
 			rogue.Refuse(out, registry.Unavailable)
 			return
 		}
 		older.ServeHTTP(out, r)
 	})
-	w.pass(DefaultRefresh)
-	if r := w.resolves(w.Alice); !r.Proof.Stale || r.Seq != 1 {
+	f.advance(DefaultRefresh)
+	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
 		t.Errorf("expected the last answer, marked as stale: %+v", r)
 	}
 }
 
-func TestAFailureUnderEarlierSignersIsNotRepeated(t *testing.T) {
+func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	signers := func() Registry { w.restart(); return rogue.Must(w.resolver.trust.Registry(t.Context(), rogue.Country)) }
+	f := newFixture(t, nil)
+	signers := func() Registry { f.restart(); return rogue.Must(f.resolver.trust.Registry(t.Context(), rogue.Country)) }
 	g, before, after, now := new(guard), signers().Signers, signers().Signers, time.Now()
-	g.admit(w.Alice, before, now)
-	g.admit(w.Vault, after, now)
-	g.recordResult(w.Alice, before, errorf(Unverifiable, "the zone lacks its key"), now)
-	if failure := g.admit(w.Alice, after, now); failure != nil {
+	g.admit(f.Alice, before, now)
+	g.admit(f.Vault, after, now)
+	g.recordResult(f.Alice, before, errorf(Unverifiable, "the zone lacks its key"), now)
+	if failure := g.admit(f.Alice, after, now); failure != nil {
 		t.Error(failure)
 	}
 }

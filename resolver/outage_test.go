@@ -18,27 +18,27 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// audited is a world whose resolver demands an auditor, and has proved Alice ten minutes ago.
-func audited(t *testing.T) (w *world, cosigned func() rogue.View) {
-	w = newWorld(t, NewMemory(100))
-	auditor, _ := w.addWitness("auditor")
-	w.trustFile = strings.Replace(w.trustFile, "quorum none", "quorum auditor", 1)
-	w.options.MaxStale = time.Hour
-	w.restart()
+// newAuditedFixture is a world whose resolver demands an auditor, and has proved Alice ten minutes ago.
+func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
+	f = newFixture(t, NewMemory(100))
+	auditor, _ := f.addWitness("auditor")
+	f.trustFile = strings.Replace(f.trustFile, "quorum none", "quorum auditor", 1)
+	f.options.MaxStale = time.Hour
+	f.restart()
 	cosigned = func() rogue.View {
-		v := w.Seal()
+		v := f.Seal()
 		v.Note += rogue.Must(auditor.Cosign(v.Note, v.Time))
 		return v
 	}
-	w.node.Show(cosigned())
-	w.leadsTo(endpoint)
-	w.pass(10 * time.Minute)
-	return w, cosigned
+	f.node.Show(cosigned())
+	f.wantEndpoint(endpoint)
+	f.advance(10 * time.Minute)
+	return f, cosigned
 }
 
-func page(status int, mediaType, text string) func(*world) {
-	return func(w *world) {
-		w.node.Answer(func(out http.ResponseWriter, _ *http.Request) {
+func servePage(status int, mediaType, text string) func(*fixture) {
+	return func(f *fixture) {
+		f.node.Answer(func(out http.ResponseWriter, _ *http.Request) {
 			out.Header().Set("Content-Type", mediaType)
 			out.WriteHeader(status)
 			fmt.Fprint(out, text)
@@ -47,106 +47,106 @@ func page(status int, mediaType, text string) func(*world) {
 }
 
 // replaceNode makes the resolver ask another address, and keeps its cache.
-func (w *world) replaceNode(url string) {
-	w.resolver = New(rogue.Must(Pinned([]byte(w.trustFile), url)), w.options)
-	w.Cleanup(w.resolver.Close)
+func (f *fixture) replaceNode(url string) {
+	f.resolver = New(rogue.Must(Pinned([]byte(f.trustFile), url)), f.options)
+	f.Cleanup(f.resolver.Close)
 }
 
-func TestAnOutageIsNoLie(t *testing.T) {
+func TestOutageServesStaleAnswer(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		begin func(*world)
+		begin func(*fixture)
 		kind  Kind
 	}{
-		"no auditor":          {func(w *world) { w.publish() }, Unreachable},
-		"only old proofs":     {func(*world) {}, Stale},
-		"a login page":        {page(http.StatusOK, "text/html", "<h1>Sign in</h1>"), Unreachable},
-		"a proxy's 403":       {page(http.StatusForbidden, "text/html", "<h1>Blocked</h1>"), Unreachable},
-		"a proxy's 404":       {page(http.StatusNotFound, "text/plain", "no such route"), Unreachable},
-		"a proxy's 502":       {page(http.StatusBadGateway, "text/html", "<h1>Bad gateway</h1>"), Unreachable},
-		"a gateway's JSON":    {page(http.StatusOK, wire.TypeJSON, `{"message":"maintenance"}`), Unreachable},
-		"a gateway's problem": {page(http.StatusUnauthorized, wire.TypeProblem, `{"type":"about:blank","status":401}`), Unreachable},
-		"an empty answer":     {page(http.StatusOK, wire.TypeJSON, ""), Unreachable},
-		"a page in place of a tile": {func(w *world) {
-			v := w.Seal()
-			w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		"no auditor":          {func(f *fixture) { f.publish() }, Unreachable},
+		"only old proofs":     {func(*fixture) {}, Stale},
+		"a login page":        {servePage(http.StatusOK, "text/html", "<h1>Sign in</h1>"), Unreachable},
+		"a proxy's 403":       {servePage(http.StatusForbidden, "text/html", "<h1>Blocked</h1>"), Unreachable},
+		"a proxy's 404":       {servePage(http.StatusNotFound, "text/plain", "no such route"), Unreachable},
+		"a proxy's 502":       {servePage(http.StatusBadGateway, "text/html", "<h1>Bad gateway</h1>"), Unreachable},
+		"a gateway's JSON":    {servePage(http.StatusOK, wire.TypeJSON, `{"message":"maintenance"}`), Unreachable},
+		"a gateway's problem": {servePage(http.StatusUnauthorized, wire.TypeProblem, `{"type":"about:blank","status":401}`), Unreachable},
+		"an empty answer":     {servePage(http.StatusOK, wire.TypeJSON, ""), Unreachable},
+		"a page in place of a tile": {func(f *fixture) {
+			v := f.Seal()
+			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 				isBundle := strings.HasSuffix(r.URL.Path, wire.SuffixBundle)
-				map[bool]http.Handler{true: v, false: says("text/html", strings.Repeat("<p>", 9000))}[isBundle].ServeHTTP(out, r)
+				map[bool]http.Handler{true: v, false: respondWith("text/html", strings.Repeat("<p>", 9000))}[isBundle].ServeHTTP(out, r)
 			})
 		}, Unreachable},
-		"a redirect":           {func(w *world) { w.node.Show(http.RedirectHandler("/login", http.StatusFound)) }, Unreachable},
-		"https to a plain one": {func(w *world) { w.replaceNode(strings.Replace(w.node.URL, "http", "https", 1)) }, Unreachable},
-		"a bad certificate": {func(w *world) {
-			s := httptest.NewUnstartedServer(w.Seal())
+		"a redirect":           {func(f *fixture) { f.node.Show(http.RedirectHandler("/login", http.StatusFound)) }, Unreachable},
+		"https to a plain one": {func(f *fixture) { f.replaceNode(strings.Replace(f.node.URL, "http", "https", 1)) }, Unreachable},
+		"a bad certificate": {func(f *fixture) {
+			s := httptest.NewUnstartedServer(f.Seal())
 			s.Config.ErrorLog = log.New(io.Discard, "", 0)
 			s.StartTLS()
-			w.Cleanup(s.Close)
-			w.replaceNode(s.URL)
+			f.Cleanup(s.Close)
+			f.replaceNode(s.URL)
 		}, Unreachable},
-		"a restored log that is not named yet": {func(w *world) {
-			restored := w.Fork()
-			restored.Origin, restored.Epoch = w.Origin+"/2", 2
-			w.node.Show(restored.Seal())
+		"a restored log that is not named yet": {func(f *fixture) {
+			restored := f.Fork()
+			restored.Origin, restored.Epoch = f.Origin+"/2", 2
+			f.node.Show(restored.Seal())
 		}, Unreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w, cosigned := audited(t)
-			c.begin(w)
+			f, cosigned := newAuditedFixture(t)
+			c.begin(f)
 			for range 2 {
-				w.failsAfresh(w.Alice, c.kind, "")
-				w.leadsTo(endpoint)
-				if !w.resolves(w.Alice).Proof.Stale {
+				f.wantFreshError(f.Alice, c.kind, "")
+				f.wantEndpoint(endpoint)
+				if !f.mustResolve(f.Alice).Proof.Stale {
 					t.Error("the last answer is not marked")
 				}
 			}
-			w.pass(time.Hour)
-			if _, err := w.resolver.Resolve(t.Context(), string(w.Alice)); !errors.Is(err, Unreachable) && !errors.Is(err, Stale) {
+			f.advance(time.Hour)
+			if _, err := f.resolver.Resolve(t.Context(), string(f.Alice)); !errors.Is(err, Unreachable) && !errors.Is(err, Stale) {
 				t.Errorf("after MaxStale: %v", err)
 			}
-			w.node.Show(cosigned())
-			w.restart()
-			if w.resolves(w.Alice).Proof.Stale {
+			f.node.Show(cosigned())
+			f.restart()
+			if f.mustResolve(f.Alice).Proof.Stale {
 				t.Error("the outage is over, and the answer is stale")
 			}
 		})
 	}
 }
 
-func TestAbsentWitnessesExcuseNoLie(t *testing.T) {
+func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 	t.Parallel()
-	for want, lie := range map[string]func(*world, *rogue.Registry){
-		"rewritten": func(w *world, _ *rogue.Registry) {
-			v := w.Seal()
-			b := v.Bundle(w.Alice, proof.Query{})
+	for want, lie := range map[string]func(*fixture, *rogue.Registry){
+		"rewritten": func(f *fixture, _ *rogue.Registry) {
+			v := f.Seal()
+			b := v.Bundle(f.Alice, proof.Query{})
 			b.Record.Entries[0].Salt[0]++
-			w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 				isBundle := strings.HasSuffix(r.URL.Path, wire.SuffixBundle)
-				map[bool]http.Handler{false: v, true: says(wire.TypeJSON, string(b.JSON()))}[isBundle].ServeHTTP(out, r)
+				map[bool]http.Handler{false: v, true: respondWith(wire.TypeJSON, string(b.JSON()))}[isBundle].ServeHTTP(out, r)
 			})
 		},
-		"hides a change": func(w *world, earlier *rogue.Registry) {
-			w.TakeMap(earlier)
-			w.publish()
+		"hides a change": func(f *fixture, earlier *rogue.Registry) {
+			f.TakeMap(earlier)
+			f.publish()
 		},
-		"has forked": func(w *world, earlier *rogue.Registry) {
-			earlier.Skew = w.Skew
+		"has forked": func(f *fixture, earlier *rogue.Registry) {
+			earlier.Skew = f.Skew
 			earlier.Grow(20)
-			w.node.Show(earlier.Seal())
+			f.node.Show(earlier.Seal())
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
-			w, cosigned := audited(t)
-			earlier := w.Fork()
-			w.Update()
-			w.node.Show(cosigned())
-			w.resolves(w.Alice)
-			w.pass(DefaultRefresh)
-			lie(w, earlier)
-			w.fails(w.Alice, Unverifiable, want)
-			w.node.Close()
-			if r, err := w.resolver.Resolve(t.Context(), string(w.Alice)); err == nil {
+			f, cosigned := newAuditedFixture(t)
+			earlier := f.Fork()
+			f.Update()
+			f.node.Show(cosigned())
+			f.mustResolve(f.Alice)
+			f.advance(DefaultRefresh)
+			lie(f, earlier)
+			f.wantError(f.Alice, Unverifiable, want)
+			f.node.Close()
+			if r, err := f.resolver.Resolve(t.Context(), string(f.Alice)); err == nil {
 				t.Errorf("the answer of before the lie stands in: %+v", r)
 			}
 		})
@@ -154,57 +154,57 @@ func TestAbsentWitnessesExcuseNoLie(t *testing.T) {
 }
 
 // A vault changes its record often, and the resolver learns that through any of its customers.
-func TestAChangeOfItsProviderTakesNoPassportAwayInAnOutage(t *testing.T) {
+func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	t.Parallel()
-	w, cosigned := audited(t)
-	w.MoveVault("https://new.example/")
-	w.node.Show(cosigned())
-	w.resolves(w.Vault)
-	w.node.Fail(registry.Unavailable)
-	w.leadsTo(string(registry.CountryUnreachable))
-	if !w.resolves(w.Alice).Proof.Stale {
+	f, cosigned := newAuditedFixture(t)
+	f.MoveVault("https://new.example/")
+	f.node.Show(cosigned())
+	f.mustResolve(f.Vault)
+	f.node.Fail(registry.Unavailable)
+	f.wantEndpoint(string(registry.CountryUnreachable))
+	if !f.mustResolve(f.Alice).Proof.Stale {
 		t.Error("the answer is not marked")
 	}
 }
 
-func TestAnOutageThatBeginsBetweenAPassportAndItsProvider(t *testing.T) {
+func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 	t.Parallel()
-	w, cosigned := audited(t)
-	w.Update()
+	f, cosigned := newAuditedFixture(t)
+	f.Update()
 	v := cosigned()
-	w.restart() // so that the provider is fetched again
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-		if strings.Contains(r.URL.Path, string(w.Vault)) {
+	f.restart() // so that the provider is fetched again
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, string(f.Vault)) {
 			rogue.Refuse(out, registry.Unavailable)
 			return
 		}
 		v.ServeHTTP(out, r)
 	})
-	w.failsAfresh(w.Alice, Unreachable, "")
-	w.node.Fail(registry.Unavailable)
-	w.leadsTo(string(registry.CountryUnreachable))
-	if r := w.resolves(w.Alice); !r.Proof.Stale || r.Seq != 1 {
+	f.wantFreshError(f.Alice, Unreachable, "")
+	f.node.Fail(registry.Unavailable)
+	f.wantEndpoint(string(registry.CountryUnreachable))
+	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
 		t.Errorf("expected the newer passport, marked as stale: %+v", r)
 	}
-	w.node.Show(v)
-	w.leadsTo(endpoint)
+	f.node.Show(v)
+	f.wantEndpoint(endpoint)
 }
 
 // The provider comes under a later checkpoint. The passport's bundle is then compared with that, which takes tiles.
-func TestAnOutageThatBeginsAfterTheProviderWasProved(t *testing.T) {
+func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 	t.Parallel()
-	w, cosigned := audited(t)
-	w.Update()
+	f, cosigned := newAuditedFixture(t)
+	f.Update()
 	v, later := cosigned(), cosigned()
-	w.restart()
-	var asked atomic.Bool // for the provider
+	f.restart()
+	var requests atomic.Bool // for the provider
 	var tiles atomic.Int64
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		switch {
-		case strings.Contains(r.URL.Path, string(w.Vault)):
-			asked.Store(true)
+		case strings.Contains(r.URL.Path, string(f.Vault)):
+			requests.Store(true)
 			later.ServeHTTP(out, r)
-		case !asked.Load():
+		case !requests.Load():
 			v.ServeHTTP(out, r)
 		case tiles.Add(1) == 1:
 			later.ServeHTTP(out, r)
@@ -212,9 +212,9 @@ func TestAnOutageThatBeginsAfterTheProviderWasProved(t *testing.T) {
 			rogue.Refuse(out, registry.Unavailable)
 		}
 	})
-	w.failsAfresh(w.Alice, Unreachable, "does not prove that its own")
-	w.node.Fail(registry.Unavailable)
-	if r := w.resolves(w.Alice); !r.Proof.Stale || r.Seq != 1 {
+	f.wantFreshError(f.Alice, Unreachable, "does not prove that its own")
+	f.node.Fail(registry.Unavailable)
+	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
 		t.Errorf("expected the newer passport, marked as stale: %+v", r)
 	}
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// disaster is a record with three rotation keys, in a registry that will lose changes.
-type disaster struct {
-	*world
+// repairFixture is a record with three rotation keys, in a registry that will lose changes.
+type repairFixture struct {
+	*fixture
 	id                   registry.ID
 	sheet, laptop, phone jws.PrivateKey
 	record               *registry.Record // as its owner wants it
@@ -24,11 +24,11 @@ type disaster struct {
 	epoch                uint64 // of the organisation
 }
 
-func newDisaster(w *world, id registry.ID) *disaster {
-	d := &disaster{world: w, id: id, sheet: testkit.Key(), laptop: testkit.Key(), phone: testkit.Key(), epoch: 1}
-	d.record = w.Head(id).Record.Clone()
+func newRepairFixture(f *fixture, id registry.ID) *repairFixture {
+	d := &repairFixture{fixture: f, id: id, sheet: testkit.Key(), laptop: testkit.Key(), phone: testkit.Key(), epoch: 1}
+	d.record = f.Head(id).Record.Clone()
 	d.record.Rotation = rotationOf(d.sheet, d.laptop, d.phone)
-	w.Change(id, d.record)
+	f.Change(id, d.record)
 	return d
 }
 
@@ -39,45 +39,45 @@ func rotationOf(keys ...jws.PrivateKey) (rotation []jws.Multikey) {
 	return rotation
 }
 
-func (d *disaster) sign(key jws.PrivateKey, c registry.Content) {
-	d.pass(2 * time.Second)
+func (d *repairFixture) sign(key jws.PrivateKey, c registry.Content) {
+	d.advance(2 * time.Second)
 	c.ID = d.id
 	d.Submit(key, c)
 }
 
-func (d *disaster) update(key jws.PrivateKey) {
+func (d *repairFixture) update(key jws.PrivateKey) {
 	d.sign(key, registry.Content{Act: registry.Update, Record: d.record})
 }
 
-// touch signs the registry's record as it is.
-func (d *disaster) touch(key jws.PrivateKey) {
+// signUnchanged signs the registry's record as it is.
+func (d *repairFixture) signUnchanged(key jws.PrivateKey) {
 	d.sign(key, registry.Content{Act: registry.Update, Record: d.Head(d.id).Record})
 }
 
-func (d *disaster) status(s registry.OrgStatus) {
-	d.pass(2 * time.Second)
+func (d *repairFixture) setStatus(s registry.OrgStatus) {
+	d.advance(2 * time.Second)
 	d.Accredit(d.id, s, d.epoch)
 }
 
-func (d *disaster) steal() {
+func (d *repairFixture) steal() {
 	stolen := d.record.Clone()
 	stolen.Rotation = rotationOf(d.phone)
 	d.sign(d.phone, registry.Content{Act: registry.Update, Record: stolen})
 	d.theft = d.Head(d.id).Name
 }
 
-func (d *disaster) removePhone(key jws.PrivateKey) {
+func (d *repairFixture) removePhone(key jws.PrivateKey) {
 	d.record.Rotation = rotationOf(d.sheet, d.laptop)
 	d.update(key)
 }
 
 // expect publishes, and checks whether the record is refused. For the provider, its customer's strand must agree.
-func (d *disaster) expect(refused bool) {
+func (d *repairFixture) expect(refused bool) {
 	d.Helper()
-	d.pass(DefaultRefresh)
+	d.advance(DefaultRefresh)
 	d.publish()
 	if d.id == d.Vault {
-		if got := d.resolves(d.Alice).Strands[0].Withheld; (got == registry.CountryUnverifiable) != refused {
+		if got := d.mustResolve(d.Alice).Strands[0].Withheld; (got == registry.CountryUnverifiable) != refused {
 			d.Errorf("the customer's strand is withheld as %q: want refused = %v", got, refused)
 		}
 	}
@@ -95,34 +95,34 @@ func (d *disaster) expect(refused bool) {
 var lostChanges = []struct {
 	name       string
 	ofProvider bool
-	before     func(*disaster) // is in the backup
-	change     func(d *disaster, key jws.PrivateKey, n int)
+	before     func(*repairFixture) // is in the backup
+	change     func(d *repairFixture, key jws.PrivateKey, n int)
 	byOperator bool
 }{
-	{name: "key", change: func(d *disaster, key jws.PrivateKey, n int) { times(n, func() { d.removePhone(key) }) }},
-	{name: "strand", change: func(d *disaster, key jws.PrivateKey, n int) {
+	{name: "key", change: func(d *repairFixture, key jws.PrivateKey, n int) { times(n, func() { d.removePhone(key) }) }},
+	{name: "strand", change: func(d *repairFixture, key jws.PrivateKey, n int) {
 		d.record.Strands = registry.PadStrands([]registry.Digest{d.Strand.Digest, registry.DigestOf([32]byte{1})})
 		times(n, func() { d.removePhone(key) })
 	}},
-	{name: "recovery", before: (*disaster).steal, change: func(d *disaster, key jws.PrivateKey, n int) {
+	{name: "recovery", before: (*repairFixture).steal, change: func(d *repairFixture, key jws.PrivateKey, n int) {
 		d.record.Rotation = rotationOf(d.sheet, d.laptop)
 		d.sign(key, registry.Content{Act: registry.Recover, Undo: d.theft, Record: d.record})
 		times(n-1, func() { d.update(key) })
 	}},
-	{name: "deactivation", change: func(d *disaster, key jws.PrivateKey, n int) {
+	{name: "deactivation", change: func(d *repairFixture, key jws.PrivateKey, n int) {
 		times(n-1, func() { d.removePhone(key) })
 		d.sign(key, registry.Content{Act: registry.Deactivate})
 	}},
-	{name: "endpoint", ofProvider: true, change: func(d *disaster, key jws.PrivateKey, n int) {
+	{name: "endpoint", ofProvider: true, change: func(d *repairFixture, key jws.PrivateKey, n int) {
 		d.record.Endpoints[0].URL = "https://new.example/"
 		times(n, func() { d.removePhone(key) })
 	}},
-	{name: "suspension", ofProvider: true, byOperator: true, change: func(d *disaster, _ jws.PrivateKey, n int) {
-		times(n, func() { d.status(registry.OrgSuspended) })
+	{name: "suspension", ofProvider: true, byOperator: true, change: func(d *repairFixture, _ jws.PrivateKey, n int) {
+		times(n, func() { d.setStatus(registry.OrgSuspended) })
 	}},
-	{name: "sale", ofProvider: true, byOperator: true, change: func(d *disaster, _ jws.PrivateKey, n int) {
+	{name: "sale", ofProvider: true, byOperator: true, change: func(d *repairFixture, _ jws.PrivateKey, n int) {
 		d.epoch = 2
-		times(n, func() { d.status(registry.OrgActive) })
+		times(n, func() { d.setStatus(registry.OrgActive) })
 	}},
 }
 
@@ -146,12 +146,12 @@ func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 		for who, signer := range signers {
 			for n, amount := range map[int]string{lostEntries - 1: "fewer", lostEntries: "as many", lostEntries + 1: "more"} {
 				t.Run(fmt.Sprintf("%s/%s/%s", lost.name, signer, amount), func(t *testing.T) {
-					w := newWorld(t, NewMemory(100))
-					id := w.Alice
+					f := newFixture(t, NewMemory(100))
+					id := f.Alice
 					if lost.ofProvider {
-						id = w.Vault
+						id = f.Vault
 					}
-					d := newDisaster(w, id)
+					d := newRepairFixture(f, id)
 					if lost.before != nil {
 						lost.before(d)
 					}
@@ -167,9 +167,9 @@ func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 					case isAuthor:
 						lost.change(d, key, n)
 					case signer == "operator":
-						times(n, func() { d.status(registry.OrgActive) })
+						times(n, func() { d.setStatus(registry.OrgActive) })
 					default:
-						times(n, func() { d.touch(key) })
+						times(n, func() { d.signUnchanged(key) })
 					}
 					d.expect(!isAuthor)
 
@@ -186,40 +186,40 @@ func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 
 func TestRepairSpecialCases(t *testing.T) {
 	t.Parallel()
-	for name, story := range map[string]func(d *disaster, lose func()){
-		"a replaced first key needs the new one's signature": func(d *disaster, lose func()) {
+	for name, story := range map[string]func(d *repairFixture, lose func()){
+		"a replaced first key needs the new one's signature": func(d *repairFixture, lose func()) {
 			next := testkit.Key()
 			d.record.Rotation = rotationOf(next)
 			d.update(d.sheet)
 			lose()
 			d.update(d.sheet)
 			d.expect(true)
-			d.fails(d.id, Unverifiable, "must sign once more, with a key that it has now")
+			d.wantError(d.id, Unverifiable, "must sign once more, with a key that it has now")
 			d.update(next)
 		},
-		"the resolver last saw the thief's record": func(d *disaster, lose func()) {
+		"the resolver last saw the thief's record": func(d *repairFixture, lose func()) {
 			d.steal()
 			lose()
-			d.touch(d.phone)
+			d.signUnchanged(d.phone)
 			d.expect(true)
 			d.removePhone(d.sheet)
 		},
-		"a remaining key leaves the stolen one in": func(d *disaster, lose func()) {
+		"a remaining key leaves the stolen one in": func(d *repairFixture, lose func()) {
 			d.removePhone(d.sheet)
 			lose()
-			d.touch(d.laptop)
+			d.signUnchanged(d.laptop)
 			d.expect(true)
 			d.removePhone(d.laptop)
 		},
-		"a weak key does not end a lost deactivation": func(d *disaster, lose func()) {
+		"a weak key does not end a lost deactivation": func(d *repairFixture, lose func()) {
 			d.sign(d.sheet, registry.Content{Act: registry.Deactivate})
 			lose()
-			d.touch(d.phone)
+			d.signUnchanged(d.phone)
 			d.expect(true)
-			d.touch(d.sheet)
+			d.signUnchanged(d.sheet)
 		},
-		"an earlier lost operation is logged again": func(d *disaster, lose func()) {
-			d.touch(d.sheet)
+		"an earlier lost operation is logged again": func(d *repairFixture, lose func()) {
+			d.signUnchanged(d.sheet)
 			earlier := d.Head(d.id)
 			d.removePhone(d.sheet)
 			lose()
@@ -227,36 +227,36 @@ func TestRepairSpecialCases(t *testing.T) {
 			d.expect(true)
 			d.removePhone(d.laptop)
 		},
-		"a second restore loses the repair": func(d *disaster, lose func()) {
+		"a second restore loses the repair": func(d *repairFixture, lose func()) {
 			for range 2 {
 				d.removePhone(d.laptop)
 				lose()
 			}
-			d.touch(d.phone)
+			d.signUnchanged(d.phone)
 			d.expect(true)
 			d.removePhone(d.laptop)
 		},
-		"an erasure is final": func(d *disaster, lose func()) {
+		"an erasure is final": func(d *repairFixture, lose func()) {
 			d.sign(d.sheet, registry.Content{Act: registry.Deactivate})
 			d.Erase()
 			lose()
-			times(3, func() { d.touch(d.sheet) })
+			times(3, func() { d.signUnchanged(d.sheet) })
 			d.expect(true)
 			d.Erase()
 		},
-		"a lookup gives an earlier release's count its mark": func(d *disaster, lose func()) {
+		"a lookup gives an earlier release's count its mark": func(d *repairFixture, lose func()) {
 			d.removePhone(d.sheet)
 			d.expect(false)
 			d.dropMark()
 			lose()
-			d.touch(d.phone)
+			d.signUnchanged(d.phone)
 			d.expect(true)
 			d.removePhone(d.laptop)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withEachCache(t, func(w *world) {
-				d := newDisaster(w, w.Alice)
+			withEachCache(t, func(f *fixture) {
+				d := newRepairFixture(f, f.Alice)
 				backup := d.Fork()
 				story(d, func() {
 					d.expect(false)
@@ -270,45 +270,45 @@ func TestRepairSpecialCases(t *testing.T) {
 }
 
 // dropMark leaves the cache as an earlier release writes it.
-func (d *disaster) dropMark() {
+func (d *repairFixture) dropMark() {
 	s := d.resolver.store.forCountry(rogue.Country, nil)
 	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))
 }
 
 func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		d := newDisaster(w, w.Vault)
+	withEachCache(t, func(f *fixture) {
+		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
-		d.status(registry.OrgSuspended)
+		d.setStatus(registry.OrgSuspended)
 		d.expect(false)
 		d.dropMark()
 		d.restore(backup)
 
-		times(2, func() { d.touch(d.sheet) })
+		times(2, func() { d.signUnchanged(d.sheet) })
 		d.expect(true)
-		d.status(registry.OrgActive)
-		d.touch(d.sheet)
+		d.setStatus(registry.OrgActive)
+		d.signUnchanged(d.sheet)
 		d.expect(false)
 	})
 }
 
 func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		d := newDisaster(w, w.Vault)
+	withEachCache(t, func(f *fixture) {
+		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
 		d.Accredit(d.id, registry.OrgActive, 2)
 		d.expect(false)
 		d.restore(backup)
 
-		d.status(registry.OrgActive)
+		d.setStatus(registry.OrgActive)
 		d.expect(true)
-		d.fails(d.id, Unverifiable, "with epoch 2 or higher")
+		d.wantError(d.id, Unverifiable, "with epoch 2 or higher")
 	})
 }
 
 func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		d := newDisaster(w, w.Vault)
+	withEachCache(t, func(f *fixture) {
+		d := newRepairFixture(f, f.Vault)
 		d.expect(false)
 		d.restore(d.Fork())
 		d.steal()
@@ -317,17 +317,17 @@ func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
 }
 
 func TestDamagedMarkIsReportedAfterARestore(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		backup := w.Fork()
-		newDisaster(w, w.Alice).expect(false)
-		w.restore(backup)
+	withEachCache(t, func(f *fixture) {
+		backup := f.Fork()
+		newRepairFixture(f, f.Alice).expect(false)
+		f.restore(backup)
 
-		s := w.resolver.store.forCountry(rogue.Country, nil)
-		rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(w.Alice))), func(old []byte) []byte {
+		s := f.resolver.store.forCountry(rogue.Country, nil)
+		rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(f.Alice))), func(old []byte) []byte {
 			damaged := slices.Clone(old)
 			damaged[60] ^= 1
 			return damaged
 		}))
-		w.fails(w.Alice, CacheFailed, "damaged")
+		f.wantError(f.Alice, CacheFailed, "damaged")
 	})
 }

@@ -17,172 +17,172 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestKindsAreNeverConfused(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		w.fails("did:web:example.org", Invalid, "did:dcann")
-		w.fails(registry.ID(strings.Replace(string(w.Alice), ":xz:", ":xa:", 1)), Untrusted, "country xa")
-		if e := w.fails(rogue.New().Alice, Absent, "does not exist"); e.Result.Proof.Origin != w.Origin {
-			w.Errorf("absence rests on %+v", e.Result.Proof)
+func TestEachFailureHasItsErrorKind(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		f.wantError("did:web:example.org", Invalid, "did:dcann")
+		f.wantError(registry.ID(strings.Replace(string(f.Alice), ":xz:", ":xa:", 1)), Untrusted, "country xa")
+		if e := f.wantError(rogue.New().Alice, Absent, "does not exist"); e.Result.Proof.Origin != f.Origin {
+			f.Errorf("absence rests on %+v", e.Result.Proof)
 		}
-		w.pass(proof.MaxAge + time.Second)
-		w.fails(w.Alice, Stale, "old")
-		w.Deactivate()
-		w.publish()
-		if e := w.fails(w.Alice, Gone, "deactivated"); len(e.Result.Keys()) > 0 || e.Result.Seq != 1 {
-			w.Errorf("a deactivated passport is %+v", e.Result)
+		f.advance(proof.MaxAge + time.Second)
+		f.wantError(f.Alice, Stale, "old")
+		f.Deactivate()
+		f.publish()
+		if e := f.wantError(f.Alice, Gone, "deactivated"); len(e.Result.Keys()) > 0 || e.Result.Seq != 1 {
+			f.Errorf("a deactivated passport is %+v", e.Result)
 		}
-		w.pass(73 * time.Hour)
-		w.Erase()
+		f.advance(73 * time.Hour)
+		f.Erase()
 		moved := rogue.New().Alice
-		w.Append(merkle.TypeMoved, merkle.RecordKey(string(moved)), 0, "")
-		w.publish()
-		w.fails(w.Alice, Gone, "erased")
-		w.fails(moved, Unverifiable, "another country") // it does not say where to
-		w.node.Close()
-		w.fails(w.Alice, Gone, "erased")
-		w.fails(w.Vault, Unreachable, "did not answer")
+		f.Append(merkle.TypeMoved, merkle.RecordKey(string(moved)), 0, "")
+		f.publish()
+		f.wantError(f.Alice, Gone, "erased")
+		f.wantError(moved, Unverifiable, "another country") // it does not say where to
+		f.node.Close()
+		f.wantError(f.Alice, Gone, "erased")
+		f.wantError(f.Vault, Unreachable, "did not answer")
 	})
 }
 
-func TestTheCacheKeepsItsBounds(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		cold := w.resolves(w.Alice)
-		asked := w.node.Requests.Load()
-		w.restart()
-		if warm := w.resolves(w.Alice); !reflect.DeepEqual(cold, warm) || w.node.Requests.Load() != asked {
-			w.Errorf("from the cache: %+v, expected %+v without a request", warm, cold)
+func TestCacheHonoursRefreshAndMaxAge(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		cold := f.mustResolve(f.Alice)
+		requests := f.node.Requests.Load()
+		f.restart()
+		if warm := f.mustResolve(f.Alice); !reflect.DeepEqual(cold, warm) || f.node.Requests.Load() != requests {
+			f.Errorf("from the cache: %+v, expected %+v without a request", warm, cold)
 		}
-		w.MoveVault("https://new.example/")
-		w.publish()
-		w.leadsTo(endpoint)
-		w.pass(DefaultRefresh)
-		w.leadsTo("https://new.example/s/8f3c/")
+		f.MoveVault("https://new.example/")
+		f.publish()
+		f.wantEndpoint(endpoint)
+		f.advance(DefaultRefresh)
+		f.wantEndpoint("https://new.example/s/8f3c/")
 
-		w.node.Fail(registry.Unavailable)
-		w.pass(DefaultRefresh)
-		w.resolves(w.Alice)
-		w.pass(proof.MaxAge - 2*DefaultRefresh + time.Second)
-		w.fails(w.Alice, Unreachable, "")
+		f.node.Fail(registry.Unavailable)
+		f.advance(DefaultRefresh)
+		f.mustResolve(f.Alice)
+		f.advance(proof.MaxAge - 2*DefaultRefresh + time.Second)
+		f.wantError(f.Alice, Unreachable, "")
 
-		w.options.MaxAge = 30 * time.Second
-		w.restart()
-		w.publish()
-		w.resolves(w.Alice)
-		w.pass(31 * time.Second)
-		w.fails(w.Alice, Stale, "from the last 30s")
+		f.options.MaxAge = 30 * time.Second
+		f.restart()
+		f.publish()
+		f.mustResolve(f.Alice)
+		f.advance(31 * time.Second)
+		f.wantError(f.Alice, Stale, "from the last 30s")
 	})
 }
 
-func TestACachedAnswerHidesNothing(t *testing.T) {
-	for name, learn := range map[string]func(*world){
-		"a wrong answer": func(w *world) {
-			w.pass(DefaultRefresh)
-			w.node.Show(says(wire.TypeJSON, `{"v":1}`))
-			w.fails(w.Alice, Unverifiable, "")
+func TestCachedAnswerIsNotServedOnceInDoubt(t *testing.T) {
+	for name, learn := range map[string]func(*fixture){
+		"a wrong answer": func(f *fixture) {
+			f.advance(DefaultRefresh)
+			f.node.Show(respondWith(wire.TypeJSON, `{"v":1}`))
+			f.wantError(f.Alice, Unverifiable, "")
 		},
-		"a withdrawal that another process has proved": func(w *world) {
-			first := w.resolver
-			w.options.Refresh = -1
-			w.restart()
-			w.Accept(false)
-			w.publish()
-			w.resolves(w.Alice)
-			w.resolver = first
+		"a withdrawal that another process has proved": func(f *fixture) {
+			first := f.resolver
+			f.options.Refresh = -1
+			f.restart()
+			f.Accept(false)
+			f.publish()
+			f.mustResolve(f.Alice)
+			f.resolver = first
 		},
-		"another trust file": func(w *world) { w.addWitness("one") },
-		"a fork": func(w *world) {
-			w.Epoch++
-			w.publish()
-			w.fails(w.Vault, Unverifiable, "old origin")
+		"another trust file": func(f *fixture) { f.addWitness("one") },
+		"a fork": func(f *fixture) {
+			f.Epoch++
+			f.publish()
+			f.wantError(f.Vault, Unverifiable, "old origin")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withEachCache(t, func(w *world) {
-				w.leadsTo(endpoint)
-				learn(w)
-				w.node.Close()
-				w.fails(w.Alice, Unreachable, "")
+			withEachCache(t, func(f *fixture) {
+				f.wantEndpoint(endpoint)
+				learn(f)
+				f.node.Close()
+				f.wantError(f.Alice, Unreachable, "")
 			})
 		})
 	}
 }
 
-func TestAProviderIsFetchedOnceAndThenContinued(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		w.leadsTo(endpoint)
-		w.MoveVault("https://new.example/")
-		v, queries := w.Seal(), make(chan string, 10)
-		w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-			if strings.Contains(r.URL.Path, string(w.Vault)) {
+func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		f.wantEndpoint(endpoint)
+		f.MoveVault("https://new.example/")
+		v, queries := f.Seal(), make(chan string, 10)
+		f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+			if strings.Contains(r.URL.Path, string(f.Vault)) {
 				queries <- r.URL.RawQuery
 			}
 			v.ServeHTTP(out, r)
 		})
 		for range 2 {
-			w.pass(DefaultRefresh)
-			w.leadsTo("https://new.example/s/8f3c/")
+			f.advance(DefaultRefresh)
+			f.wantEndpoint("https://new.example/s/8f3c/")
 		}
 		if q := <-queries; q != "from=3&policy_from=1" || len(queries) > 0 {
-			w.Errorf("asked for the provider with %s, and %d more times", q, len(queries))
+			f.Errorf("asked for the provider with %s, and %d more times", q, len(queries))
 		}
 	})
 }
 
 func TestHostileNodes(t *testing.T) {
 	t.Parallel()
-	endless := func(part string, pause time.Duration) func(*world) {
-		return func(w *world) {
-			w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	endless := func(part string, pause time.Duration) func(*fixture) {
+		return func(f *fixture) {
+			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 				for tick := time.Tick(pause); r.Context().Err() == nil; <-tick {
-					says(wire.TypeJSON, part)(out, r)
+					respondWith(wire.TypeJSON, part)(out, r)
 					out.(http.Flusher).Flush()
 				}
 			})
 		}
 	}
-	altered := func(typ string, alter func(*world, *proof.Bundle)) func(*world) {
-		return func(w *world) {
-			b := w.Seal().Bundle(w.Alice, proof.Query{})
-			alter(w, b)
-			w.node.Show(says(typ, string(b.JSON())))
+	altered := func(typ string, alter func(*fixture, *proof.Bundle)) func(*fixture) {
+		return func(f *fixture) {
+			b := f.Seal().Bundle(f.Alice, proof.Query{})
+			alter(f, b)
+			f.node.Show(respondWith(typ, string(b.JSON())))
 		}
 	}
 	for name, c := range map[string]struct {
-		attack func(*world)
+		attack func(*fixture)
 		kind   Kind
 		text   string
 	}{
-		"slow loris": {func(w *world) {
-			w.options.Timeout = 200 * time.Millisecond
-			w.restart()
-			endless(" ", 10*time.Millisecond)(w)
+		"slow loris": {func(f *fixture) {
+			f.options.Timeout = 200 * time.Millisecond
+			f.restart()
+			endless(" ", 10*time.Millisecond)(f)
 		}, Unreachable, "in time"},
 		"endless body": {endless(strings.Repeat(" ", 1<<16), time.Microsecond), Unverifiable, "longer than"},
-		"wrong type":   {altered("text/html", func(*world, *proof.Bundle) {}), Unreachable, "text/html"},
-		"a bundle for another subject": {altered(wire.TypeJSON, func(w *world, b *proof.Bundle) {
-			*b = *w.Seal().Bundle(w.Vault, proof.Query{})
+		"wrong type":   {altered("text/html", func(*fixture, *proof.Bundle) {}), Unreachable, "text/html"},
+		"a bundle for another subject": {altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
+			*b = *f.Seal().Bundle(f.Vault, proof.Query{})
 		}), Unverifiable, "something else"},
-		"the absence of another subject": {altered(wire.TypeJSON, func(w *world, b *proof.Bundle) {
-			*b = *w.Seal().Bundle(rogue.New().Alice, proof.Query{})
-			b.Record.ID = w.Alice
+		"the absence of another subject": {altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
+			*b = *f.Seal().Bundle(rogue.New().Alice, proof.Query{})
+			b.Record.ID = f.Alice
 		}), Unverifiable, "proof of absence"},
-		"a checkpoint too long for evidence": {altered(wire.TypeJSON, func(_ *world, b *proof.Bundle) {
+		"a checkpoint too long for evidence": {altered(wire.TypeJSON, func(_ *fixture, b *proof.Bundle) {
 			b.Log += strings.Repeat("— x "+strings.Repeat("A", 50_000)+"\n", 3)
 		}), Unverifiable, "expected at most"},
 		"a page that repeats": {altered(wire.TypeJSON,
-			func(_ *world, b *proof.Bundle) { b.Record.More = true }), Unverifiable, "repeats"},
-		"a redirect":          {func(w *world) { w.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) }, Unreachable, "302"},
-		"404 without a proof": {func(w *world) { w.node.Fail(registry.NotFound) }, Unverifiable, "only says"},
-		"410 without a proof": {func(w *world) { w.node.Fail(registry.Gone) }, Unverifiable, "only says"},
-		"421 without a proof": {func(w *world) { w.node.Fail(registry.Misdirected) }, Unverifiable, "only says"},
-		"too many requests":   {func(w *world) { w.node.Fail(registry.Quota) }, Unreachable, ""},
-		"another key":         {func(w *world) { w.node.Show(rogue.New().Seal()) }, Unverifiable, "a key of the trust file"},
+			func(_ *fixture, b *proof.Bundle) { b.Record.More = true }), Unverifiable, "repeats"},
+		"a redirect":          {func(f *fixture) { f.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) }, Unreachable, "302"},
+		"404 without a proof": {func(f *fixture) { f.node.Fail(registry.NotFound) }, Unverifiable, "only says"},
+		"410 without a proof": {func(f *fixture) { f.node.Fail(registry.Gone) }, Unverifiable, "only says"},
+		"421 without a proof": {func(f *fixture) { f.node.Fail(registry.Misdirected) }, Unverifiable, "only says"},
+		"too many requests":   {func(f *fixture) { f.node.Fail(registry.Quota) }, Unreachable, ""},
+		"another key":         {func(f *fixture) { f.node.Show(rogue.New().Seal()) }, Unverifiable, "a key of the trust file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, nil)
-			c.attack(w)
-			if e := w.fails(w.Alice, c.kind, c.text); e.Lie != nil {
+			f := newFixture(t, nil)
+			c.attack(f)
+			if e := f.wantError(f.Alice, c.kind, c.text); e.Lie != nil {
 				t.Errorf("the log is blamed for what a node did: %v", e.Lie)
 			}
 		})
@@ -190,42 +190,42 @@ func TestHostileNodes(t *testing.T) {
 }
 
 func TestOneHonestNodeIsEnough(t *testing.T) {
-	serving(t, func(w *world, honest *http.Handler, _ *atomic.Int64) {
+	withServerOptions(t, func(f *fixture, honest *http.Handler, _ *atomic.Int64) {
 		const liar = "http://liar"
 		nodes := map[string]http.Handler{"liar": rogue.New().Seal(), "honest": *honest,
 			"down": http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Unavailable) })}
-		trust := rogue.Must(Pinned([]byte("log "+w.Key()+"\nquorum none"), liar, "http://down", "http://honest"))
-		w.resolver = New(trust, Options{Transport: inProcess(func(r *http.Request) http.Handler { return nodes[r.URL.Host] })})
-		defer w.resolver.Close()
-		if r := w.resolves(w.Alice); len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Error(), liar) {
-			w.Errorf("refused: %v", r.Refused)
+		trust := rogue.Must(Pinned([]byte("log "+f.Key()+"\nquorum none"), liar, "http://down", "http://honest"))
+		f.resolver = New(trust, Options{Transport: inProcess(func(r *http.Request) http.Handler { return nodes[r.URL.Host] })})
+		defer f.resolver.Close()
+		if r := f.mustResolve(f.Alice); len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Error(), liar) {
+			f.Errorf("refused: %v", r.Refused)
 		}
-		if r := w.resolves(w.Vault); len(r.Refused) > 0 {
-			w.Errorf("the liar was asked first again: %v", r.Refused)
+		if r := f.mustResolve(f.Vault); len(r.Refused) > 0 {
+			f.Errorf("the liar was asked first again: %v", r.Refused)
 		}
 		time.Sleep(DefaultRefresh)
 		delete(nodes, "honest")
-		w.fails(w.Alice, Unverifiable, liar)
+		f.wantError(f.Alice, Unverifiable, liar)
 	})
 }
 
-func TestOnlyAQuorumCounts(t *testing.T) {
+func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	one, _ := w.addWitness("one")
-	two, _ := w.addWitness("two")
-	auditor, _ := w.addWitness("auditor")
-	w.trustFile = strings.Replace(w.trustFile, "quorum none",
+	f := newFixture(t, nil)
+	one, _ := f.addWitness("one")
+	two, _ := f.addWitness("two")
+	auditor, _ := f.addWitness("auditor")
+	f.trustFile = strings.Replace(f.trustFile, "quorum none",
 		"group witnesses 2 one two\ngroup both all witnesses auditor\nquorum both", 1)
-	w.restart()
-	v := w.Seal()
+	f.restart()
+	v := f.Seal()
 	by := func(c *witness.Cosigner, later time.Duration) string {
 		return rogue.Must(c.Cosign(v.Note, v.Time.Add(later)))
 	}
 	show := func(lines string) {
 		shown := v
 		shown.Note += by(one, 0) + by(auditor, 0) + lines
-		w.node.Show(shown)
+		f.node.Show(shown)
 	}
 	for name, c := range map[string]struct {
 		line, text string
@@ -238,36 +238,36 @@ func TestOnlyAQuorumCounts(t *testing.T) {
 	} {
 		t.Log(name)
 		show(c.line)
-		w.fails(w.Alice, c.kind, c.text)
+		f.wantError(f.Alice, c.kind, c.text)
 	}
 	show(by(two, 0))
-	if p := w.resolves(w.Alice).Proof; p.Quorum != "both" {
+	if p := f.mustResolve(f.Alice).Proof; p.Quorum != "both" {
 		t.Errorf("%+v", p)
 	}
 }
 
-func TestABundleToKeep(t *testing.T) {
+func TestBundleIsVerifiableOnItsOwn(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, nil)
-	w.leadsTo(endpoint) // the resolver holds the policy and the vault now
-	signers := rogue.Must(proof.ParseTrust([]byte(w.trustFile)))
-	for id, want := range map[registry.ID]registry.Status{w.Alice: registry.Active, w.Vault: registry.Active, rogue.New().Alice: ""} {
-		b := rogue.Must(proof.ParsePages(rogue.Must(w.resolver.Bundle(t.Context(), string(id), Query{}))))
+	f := newFixture(t, nil)
+	f.wantEndpoint(endpoint) // the resolver holds the policy and the vault now
+	signers := rogue.Must(proof.ParseTrust([]byte(f.trustFile)))
+	for id, want := range map[registry.ID]registry.Status{f.Alice: registry.Active, f.Vault: registry.Active, rogue.New().Alice: ""} {
+		b := rogue.Must(proof.ParsePages(rogue.Must(f.resolver.Bundle(t.Context(), string(id), Query{}))))
 		if a, err := proof.Verify(b, signers, nil, time.Now()); err != nil || a.Record(id).Status() != want {
 			t.Errorf("%s: %v: expected a proof of the status %q", id, err, want)
 		}
 	}
-	v := w.Seal()
-	partial := v.Bundle(w.Vault, proof.Query{From: 3, PolicyFrom: 1})
-	w.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	v := f.Seal()
+	partial := v.Bundle(f.Vault, proof.Query{From: 3, PolicyFrom: 1})
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		isBundle := strings.HasSuffix(r.URL.Path, wire.SuffixBundle)
-		map[bool]http.Handler{false: v, true: says(wire.TypeJSON, string(partial.JSON()))}[isBundle].ServeHTTP(out, r)
+		map[bool]http.Handler{false: v, true: respondWith(wire.TypeJSON, string(partial.JSON()))}[isBundle].ServeHTTP(out, r)
 	})
-	if _, err := w.resolver.Bundle(t.Context(), string(w.Vault), Query{}); !errors.Is(err, Unverifiable) {
+	if _, err := f.resolver.Bundle(t.Context(), string(f.Vault), Query{}); !errors.Is(err, Unverifiable) {
 		t.Errorf("a bundle that only this resolver could verify: %v", err)
 	}
-	w.node.Close()
-	if _, err := w.resolver.Bundle(t.Context(), string(w.Alice), Query{}); !errors.Is(err, Unreachable) {
+	f.node.Close()
+	if _, err := f.resolver.Bundle(t.Context(), string(f.Alice), Query{}); !errors.Is(err, Unreachable) {
 		t.Errorf("during an outage: %v", err)
 	}
 }

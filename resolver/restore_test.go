@@ -16,134 +16,134 @@ import (
 )
 
 // restore goes on from a backup under a new log, which the trust file names.
-func (w *world) restore(backup *rogue.Registry) {
-	w.Registry = w.Restore(backup)
-	w.trustFile += "log " + w.Key() + "\n"
-	w.publish()
-	w.restart()
+func (f *fixture) restore(backup *rogue.Registry) {
+	f.Registry = f.Restore(backup)
+	f.trustFile += "log " + f.Key() + "\n"
+	f.publish()
+	f.restart()
 }
 
-func TestARestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
+func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 	for name, c := range map[string]struct {
-		lost, again func(*world)
+		lost, again func(*fixture)
 		vault       Kind
 		then        string
 	}{
-		"an update of the provider": {func(w *world) { w.MoveVault("https://new.example/") },
-			func(w *world) { w.MoveVault("https://new.example/") }, Unverifiable, "https://new.example/s/8f3c/"},
-		"a withdrawal": {func(w *world) { w.Accept(false) },
-			func(w *world) { w.Accept(false) }, "", string(registry.Withdrawn)},
+		"an update of the provider": {func(f *fixture) { f.MoveVault("https://new.example/") },
+			func(f *fixture) { f.MoveVault("https://new.example/") }, Unverifiable, "https://new.example/s/8f3c/"},
+		"a withdrawal": {func(f *fixture) { f.Accept(false) },
+			func(f *fixture) { f.Accept(false) }, "", string(registry.Withdrawn)},
 		"a revocation, which more entries do not make up for": {
-			func(w *world) { w.SetStatus(merkle.TypeRevoked, registry.OrgRevoked) },
-			func(w *world) { w.MoveVault("https://a.example/"); w.MoveVault("https://b.example/") },
+			func(f *fixture) { f.SetStatus(merkle.TypeRevoked, registry.OrgRevoked) },
+			func(f *fixture) { f.MoveVault("https://a.example/"); f.MoveVault("https://b.example/") },
 			Unverifiable, string(registry.CountryUnverifiable)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withEachCache(t, func(w *world) {
-				backup := w.Fork()
-				c.lost(w)
-				w.publish()
-				w.resolves(w.Alice)
-				w.restore(backup)
-				w.leadsTo(string(registry.CountryUnverifiable))
-				asked := w.node.Requests.Load()
-				if r := w.resolves(w.Alice); r.Strands[0].Accepted || r.Proof.Restarted == "" || w.node.Requests.Load() != asked {
-					w.Errorf("expected a cached answer of the new log without an acceptance: %+v", r)
+			withEachCache(t, func(f *fixture) {
+				backup := f.Fork()
+				c.lost(f)
+				f.publish()
+				f.mustResolve(f.Alice)
+				f.restore(backup)
+				f.wantEndpoint(string(registry.CountryUnverifiable))
+				requests := f.node.Requests.Load()
+				if r := f.mustResolve(f.Alice); r.Strands[0].Accepted || r.Proof.Restarted == "" || f.node.Requests.Load() != requests {
+					f.Errorf("expected a cached answer of the new log without an acceptance: %+v", r)
 				}
 				if c.vault != "" {
-					w.fails(w.Vault, c.vault, "restore")
+					f.wantError(f.Vault, c.vault, "restore")
 				}
-				w.pass(time.Minute)
-				c.again(w)
-				w.publish()
-				w.leadsTo(c.then)
+				f.advance(time.Minute)
+				c.again(f)
+				f.publish()
+				f.wantEndpoint(c.then)
 			})
 		})
 	}
 }
 
-func TestARestoreRefusesTheRecordThatLostAChange(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		backup := w.Fork()
-		w.Update()
-		w.publish()
-		w.resolves(w.Alice)
-		w.restore(backup)
-		w.fails(w.Alice, Unverifiable, "lost it in a restore")
-		w.resolves(w.Vault)
+func TestRestoreRefusesTheRecordThatLostAChange(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		backup := f.Fork()
+		f.Update()
+		f.publish()
+		f.mustResolve(f.Alice)
+		f.restore(backup)
+		f.wantError(f.Alice, Unverifiable, "lost it in a restore")
+		f.mustResolve(f.Vault)
 	})
 }
 
-func TestARestoreThatLostAPolicyRefusesNobody(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		w.resolves(w.Alice)
-		s, policy := w.resolver.store.forCountry(rogue.Country, nil), merkle.PolicyKey(string(rogue.Country))
-		rogue.Must(0, s.raise(policy, count{Opening: merkle.Opening{Count: 3}, epoch: w.Epoch}))
-		w.restore(w.Fork())
-		w.leadsTo(endpoint)
+func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		f.mustResolve(f.Alice)
+		s, policy := f.resolver.store.forCountry(rogue.Country, nil), merkle.PolicyKey(string(rogue.Country))
+		rogue.Must(0, s.raise(policy, count{Opening: merkle.Opening{Count: 3}, epoch: f.Epoch}))
+		f.restore(f.Fork())
+		f.wantEndpoint(endpoint)
 		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.epoch != 2 {
-			w.Errorf("the count of the policy does not begin again: %+v", c)
+			f.Errorf("the count of the policy does not begin again: %+v", c)
 		}
 	})
 }
 
-func TestNoBundleShowsWhatARestoreHasUndone(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		w.options.Backoff = true
-		backup := w.Fork()
-		w.Accept(false)
-		w.publish()
-		w.resolves(w.Alice)
-		w.restore(backup)
-		if _, err := w.resolver.Bundle(w.Context(), string(w.Alice), Query{}); !errors.Is(err, Unverifiable) {
-			w.Errorf("a bundle with the withdrawn acceptance: %v", err)
+func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		f.options.Backoff = true
+		backup := f.Fork()
+		f.Accept(false)
+		f.publish()
+		f.mustResolve(f.Alice)
+		f.restore(backup)
+		if _, err := f.resolver.Bundle(f.Context(), string(f.Alice), Query{}); !errors.Is(err, Unverifiable) {
+			f.Errorf("a bundle with the withdrawn acceptance: %v", err)
 		}
-		asked := w.node.Requests.Load()
-		w.leadsTo(string(registry.CountryUnverifiable))
-		if w.node.Requests.Load() != asked {
-			w.Error("the refusal has dropped the passport's answer")
+		requests := f.node.Requests.Load()
+		f.wantEndpoint(string(registry.CountryUnverifiable))
+		if f.node.Requests.Load() != requests {
+			f.Error("the refusal has dropped the passport's answer")
 		}
-		w.Accept(false)
-		w.publish()
-		if _, err := w.resolver.Bundle(w.Context(), string(w.Alice), Query{Fresh: true}); err != nil {
-			w.Errorf("after the withdrawal was signed again: %v", err)
+		f.Accept(false)
+		f.publish()
+		if _, err := f.resolver.Bundle(f.Context(), string(f.Alice), Query{Fresh: true}); err != nil {
+			f.Errorf("after the withdrawal was signed again: %v", err)
 		}
 	})
 }
 
 // proveRemoval lets the resolver remember a second policy, which has replaced the registry's key now.
-func (w *world) proveRemoval() {
+func (f *fixture) proveRemoval() {
 	history, key := new(proof.History), testkit.Key()
-	for i, keys := range [][]jws.Multikey{w.Accreditation(), {key.Public().Multikey()}} {
+	for i, keys := range [][]jws.Multikey{f.Accreditation(), {key.Public().Multikey()}} {
 		p := registry.DefaultPolicy(rogue.Country)
 		p.Version, p.Accreditation, p.Iat = uint64(i+1), keys, time.Now().Unix()
 		history.Entries = append(history.Entries,
-			proof.Entry{Time: registry.MillisOf(w.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
+			proof.Entry{Time: registry.MillisOf(f.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
 	}
-	rogue.Must(w.resolver.store.forCountry(rogue.Country, nil).recordRemovals(w.Context(), history, nil))
+	rogue.Must(f.resolver.store.forCountry(rogue.Country, nil).recordRemovals(f.Context(), history, nil))
 }
 
-func TestARestoreBringsNoRemovedKeyBack(t *testing.T) {
-	withEachCache(t, func(w *world) {
-		backup := w.Fork()
-		w.proveRemoval()
-		w.pass(time.Minute)
-		w.restore(backup)
-		w.leadsTo(endpoint) // the key has accredited the vault before its removal
+func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
+	withEachCache(t, func(f *fixture) {
+		backup := f.Fork()
+		f.proveRemoval()
+		f.advance(time.Minute)
+		f.restore(backup)
+		f.wantEndpoint(endpoint) // the key has accredited the vault before its removal
 
-		w.pass(DefaultRefresh)
-		w.SetStatus(merkle.TypeActive, registry.OrgActive)
-		w.publish()
+		f.advance(DefaultRefresh)
+		f.SetStatus(merkle.TypeActive, registry.OrgActive)
+		f.publish()
 		for range 2 { // with the history that is held, and without
-			w.leadsTo(string(registry.CountryUnverifiable))
-			w.fails(w.Vault, Unverifiable, "was removed by a policy")
-			w.pass(DefaultRefresh)
-			w.restart()
+			f.wantEndpoint(string(registry.CountryUnverifiable))
+			f.wantError(f.Vault, Unverifiable, "was removed by a policy")
+			f.advance(DefaultRefresh)
+			f.restart()
 		}
 	})
 }
 
-func TestRemovedKeysCountUntilThePolicyHasCaughtUp(t *testing.T) {
+func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 	t.Parallel()
 	s, signer := newStore(NewMemory(0)).forCountry(rogue.Country, nil), testkit.Key()
 	key := func() jws.Multikey { return testkit.Key().Public().Multikey() }

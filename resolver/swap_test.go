@@ -12,19 +12,19 @@ import (
 // stalledDisk is a Cache whose updates wait until goOn is closed.
 type stalledDisk struct {
 	Cache
-	goOn    chan struct{}
+	release chan struct{}
 	updates atomic.Int64
 }
 
 func (d *stalledDisk) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	d.updates.Add(1)
-	<-d.goOn
+	<-d.release
 	return d.Cache.Update(s, k, change)
 }
 
-func TestASwapThatLosesDoesNotWriteAndKeepsItsDeadline(t *testing.T) {
+func TestCompareAndSwapWritesOnceAndHonoursDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		disk := &stalledDisk{Cache: NewMemory(1), goOn: make(chan struct{})}
+		disk := &stalledDisk{Cache: NewMemory(1), release: make(chan struct{})}
 		s := newStore(disk).forCountry("xa", nil)
 		var won atomic.Int64
 		for i := range 6 {
@@ -42,7 +42,7 @@ func TestASwapThatLosesDoesNotWriteAndKeepsItsDeadline(t *testing.T) {
 		if _, err := s.compareAndSwap(ctx, Logs, keyOf("xa"), nil, 6); !errors.Is(err, Unreachable) {
 			t.Errorf("past its deadline: %v", err)
 		}
-		close(disk.goOn)
+		close(disk.release)
 		synctest.Wait()
 		if won.Load() != 1 || disk.updates.Load() != 1 {
 			t.Errorf("%d swaps have won, with %d updates: expected 1 and 1", won.Load(), disk.updates.Load())

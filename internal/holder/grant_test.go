@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestLinksAloneAreNotAllLinks(t *testing.T) {
+func TestConsentTextForLinksNamesOnlyListedOnes(t *testing.T) {
 	for strand, want := range map[string]string{"health": "for your health at Vault.", LinksStrand: "for only what is listed"} {
 		got := inWords("Shop asks", []string{strand}, "Vault", grant.Words{}, strand == LinksStrand)[1]
 		if !strings.HasPrefix(got, want) {

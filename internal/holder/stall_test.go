@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// slow is a reader that takes some time for each read, unless its context ends.
-type slow struct {
+// slowReader is a reader that takes some time for each read, unless its context ends.
+type slowReader struct {
 	io.Reader
 	ctx   context.Context
 	pause time.Duration
 }
 
-func (s slow) Read(p []byte) (int, error) {
+func (s slowReader) Read(p []byte) (int, error) {
 	select {
 	case <-time.After(s.pause):
 		return s.Reader.Read(p)
@@ -31,15 +31,15 @@ func (s slow) Read(p []byte) (int, error) {
 type slowEcho time.Duration
 
 func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {
-	text, err := io.ReadAll(slow{iotest.OneByteReader(r.Body), r.Context(), time.Duration(e)})
-	back := slow{iotest.OneByteReader(strings.NewReader(string(text))), r.Context(), time.Duration(e)}
+	text, err := io.ReadAll(slowReader{iotest.OneByteReader(r.Body), r.Context(), time.Duration(e)})
+	back := slowReader{iotest.OneByteReader(strings.NewReader(string(text))), r.Context(), time.Duration(e)}
 	return &http.Response{Body: io.NopCloser(back)}, err
 }
 
-func TestOnlyTheGatesSilenceEndsATransfer(t *testing.T) {
+func TestStallGuardTimesOutSilentGateButNotSlowCaller(t *testing.T) {
 	for gatePause, passes := range map[time.Duration]bool{59 * time.Second: true, 61 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
-			pipe := func(r io.Reader) io.Reader { return slow{r, t.Context(), time.Hour} }
+			pipe := func(r io.Reader) io.Reader { return slowReader{r, t.Context(), time.Hour} }
 			r, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "/", pipe(strings.NewReader("shoes")))
 			var text []byte
 			answer, err := stallGuard{slowEcho(gatePause), time.Minute, "limit"}.RoundTrip(r)

@@ -18,9 +18,9 @@ import (
 )
 
 func Example() {
-	ctx, town := context.Background(), exampleTown()
-	defer town.close()
-	c := company.New(town.shop.Signer, town.Resolver(), company.Options{})
+	ctx, env := context.Background(), newExampleEnv()
+	defer env.close()
+	c := company.New(env.shop.Signer, env.Resolver(), company.Options{})
 	defer c.Close()
 
 	request, err := c.Request(ctx, grant.Ask{
@@ -37,7 +37,7 @@ func Example() {
 	}
 
 	// Alice follows the link and says yes. Her browser comes back with the answer.
-	back := town.aliceApproves(request.Link("https://wallet.example/"))
+	back := env.aliceApproves(request.Link("https://wallet.example/"))
 
 	access, err := c.Accept(ctx, request, query(back))
 	if err != nil {
@@ -54,11 +54,11 @@ func Example() {
 }
 
 func ExampleCompany_Resume() {
-	ctx, town := context.Background(), exampleTown()
-	defer town.close()
-	stored := town.alice.Give(town.vault, town.Draft(town.vault, town.shop, town.path)).Text()
+	ctx, env := context.Background(), newExampleEnv()
+	defer env.close()
+	stored := env.alice.Give(env.vault, env.Draft(env.vault, env.shop, env.path)).Text()
 
-	c := company.New(town.shop.Signer, town.Resolver(), company.Options{
+	c := company.New(env.shop.Signer, env.Resolver(), company.Options{
 		OnReplaced: func(_, successor *grant.Grant) { stored = successor.Text() },
 	})
 	defer c.Close()
@@ -76,27 +76,27 @@ func ExampleCompany_Resume() {
 			files, _ := access.Files(ctx, access.Locations()[0])
 			fmt.Println("the strand has", files[0].Name)
 		}
-		_, _ = town.alice.At(town.vault).Revoke(ctx, g.Name)
+		_, _ = env.alice.At(env.vault).Revoke(ctx, g.Name)
 	}
 	// Output:
 	// the strand has a.txt
 	// it has ended: forget the grant
 }
 
-// town is a scene outside a test. It has the few methods of testing.TB that a scene calls.
-type town struct {
+// exampleEnv is a scene outside a test. It has the few methods of testing.TB that a scene calls.
+type exampleEnv struct {
 	testing.TB
 	*scene
 	cleanups []func()
 }
 
-func exampleTown() *town {
-	t := new(town)
+func newExampleEnv() *exampleEnv {
+	t := new(exampleEnv)
 	t.scene = sceneIn(gatetest.New(t))
 	return t
 }
 
-func (t *town) aliceApproves(link string) (back string) {
+func (t *exampleEnv) aliceApproves(link string) (back string) {
 	request, err := grant.ParseLink(link)
 	if err != nil {
 		log.Fatal(err)
@@ -104,12 +104,12 @@ func (t *town) aliceApproves(link string) (back string) {
 	return request.Approved(t.alice.Give(t.vault, request.Approve(t.vault.ID, []string{t.path}, 1, 0, time.Now())))
 }
 
-func (t *town) Helper()                  {}
-func (t *town) Fatal(args ...any)        { log.Fatal(args...) }
-func (t *town) Context() context.Context { return context.Background() }
-func (t *town) Cleanup(f func())         { t.cleanups = append(t.cleanups, f) }
+func (t *exampleEnv) Helper()                  {}
+func (t *exampleEnv) Fatal(args ...any)        { log.Fatal(args...) }
+func (t *exampleEnv) Context() context.Context { return context.Background() }
+func (t *exampleEnv) Cleanup(f func())         { t.cleanups = append(t.cleanups, f) }
 
-func (t *town) TempDir() string {
+func (t *exampleEnv) TempDir() string {
 	dir, err := os.MkdirTemp("", "example")
 	if err != nil {
 		log.Fatal(err)
@@ -118,7 +118,7 @@ func (t *town) TempDir() string {
 	return dir
 }
 
-func (t *town) close() {
+func (t *exampleEnv) close() {
 	for _, f := range slices.Backward(t.cleanups) {
 		f()
 	}

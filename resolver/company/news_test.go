@@ -19,12 +19,12 @@ func (s *scene) changes(after string) company.News {
 	return rogue.Must(s.company.Changes(s.Context(), s.vault.ID, after))
 }
 
-func TestAnIdleCompanyMakesOneRequestForItsNews(t *testing.T) {
+func TestIdleChangesPollCostsOneRequest(t *testing.T) {
 	s := newScene(t)
-	c := s.yes()
+	c := s.approval()
 	c.Actions = []grant.Action{grant.Read, grant.Subscribe}
 	g := s.alice.Give(s.vault, c)
-	s.is("", s.alice.At(s.vault).Put(t.Context(), s.path, "a.txt", upload("new")))
+	s.wantReason("", s.alice.At(s.vault).Put(t.Context(), s.path, "a.txt", upload("new")))
 	var news company.News
 	testkit.Eventually(t, "the change is listed", func() bool {
 		news = s.changes("")
@@ -37,15 +37,15 @@ func TestAnIdleCompanyMakesOneRequestForItsNews(t *testing.T) {
 	}
 }
 
-func TestChangesAtEarlierGates(t *testing.T) {
+func TestChangesFallsBackToReceiptsAtOlderGate(t *testing.T) {
 	for route, edit := range map[string]func(int, []byte) (int, []byte){
-		vault.WellKnown: swap(`"news"`, `"other"`),
+		vault.WellKnown: replaceText(`"news"`, `"other"`),
 		vault.PathNews:  func(int, []byte) (int, []byte) { return http.StatusNotFound, nil }, // beside a newer sibling
 	} {
 		t.Run(route, func(t *testing.T) {
 			s := newScene(t)
-			g := s.alice.Give(s.vault, s.yes())
-			lie(s.vault, route, edit)
+			g := s.alice.Give(s.vault, s.approval())
+			editResponses(s.vault, route, edit)
 			first := s.changes("")
 			rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
 			next := s.changes(first.Next + "..0")
@@ -57,17 +57,17 @@ func TestChangesAtEarlierGates(t *testing.T) {
 	}
 }
 
-func TestAForgedReceiptStopsNoNews(t *testing.T) {
+func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 	s := newScene(t)
-	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), s.alice.Give(s.vault, s.yes()).Name))
-	lie(s.vault, vault.PathNews, func(status int, body []byte) (int, []byte) {
+	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), s.alice.Give(s.vault, s.approval()).Name))
+	editResponses(s.vault, vault.PathNews, func(status int, body []byte) (int, []byte) {
 		return status, []byte(strings.Replace(string(body), `"receipt":"`, `"receipt":"x`, 1))
 	})
 	news := s.changes("")
-	s.is(vault.WrongGate, news.Forged)
+	s.wantReason(vault.WrongGate, news.Forged)
 	if len(news.Receipts) != 1 || news.Next == "" {
 		t.Errorf("got %+v: expected the revocation, and a cursor", news)
 	}
-	lie(s.vault, vault.PathNews, swap(`"next":`, `"more":true,"next":`))
-	s.is(vault.WrongGate, second(s.company.Changes(t.Context(), s.vault.ID, news.Next)))
+	editResponses(s.vault, vault.PathNews, replaceText(`"next":`, `"more":true,"next":`))
+	s.wantReason(vault.WrongGate, errOf(s.company.Changes(t.Context(), s.vault.ID, news.Next)))
 }

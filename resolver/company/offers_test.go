@@ -15,67 +15,67 @@ import (
 )
 
 func listing(id string) grant.Listing {
-	return grant.Listing{Ask: ask(), ID: id, Title: "Coffee for less", Tags: []string{"coffee"}}
+	return grant.Listing{Ask: defaultAsk(), ID: id, Title: "Coffee for less", Tags: []string{"coffee"}}
 }
 
-func served(p *company.Offers) *grant.Offer {
+func servedOffer(p *company.Offers) *grant.Offer {
 	answer := httptest.NewRecorder()
 	p.ServeHTTP(answer, nil)
 	return rogue.Must(grant.ParseOffer(answer.Body.String()[:answer.Body.Len()-1]))
 }
 
-func TestAcceptedOffers(t *testing.T) {
+func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	s := newScene(t)
 	beyond := listing("long")
 	beyond.Life = 101
-	s.is(grant.UseNotAccredited, second(s.company.Offer(s.Context(), beyond, time.Hour)))
+	s.wantReason(grant.UseNotAccredited, errOf(s.company.Offer(s.Context(), beyond, time.Hour)))
 
 	published := rogue.Must(s.company.Publish(listing("coffee")))
-	s.request = served(published).Request()
-	g := s.alice.Give(s.vault, s.yes())
+	s.request = servedOffer(published).Request()
+	g := s.alice.Give(s.vault, s.approval())
 	answer := query(s.request.Approved(g))
 	access, offer, err := published.Accept(s.Context(), answer)
-	s.is("", err)
+	s.wantReason("", err)
 	if offer.ID != "coffee" || access.Grant().Name != g.Name {
 		t.Fatalf("got the offer %s and the grant %s", offer.ID, access.Grant().Name)
 	}
-	s.is("", read(access, access.Locations()[0]))
+	s.wantReason("", read(access, access.Locations()[0]))
 
 	accept := func(o *grant.Offer, g *grant.Grant) error {
 		_, _, err := s.company.AcceptOffer(s.Context(), []*grant.Offer{o}, query(s.request.Approved(g)))
 		return err
 	}
-	s.is(company.OfferEnded, accept(rogue.Must(s.company.Offer(s.Context(), listing("tea"), time.Hour)), g))
-	s.is(company.OfferEnded, accept(rogue.Must(listing("coffee").Sign(s.shop.Signer, s.Now().Add(-3*time.Hour), time.Hour)), g))
-	greedy, asked := s.yes(), s.yes()
+	s.wantReason(company.OfferEnded, accept(rogue.Must(s.company.Offer(s.Context(), listing("tea"), time.Hour)), g))
+	s.wantReason(company.OfferEnded, accept(rogue.Must(listing("coffee").Sign(s.shop.Signer, s.Now().Add(-3*time.Hour), time.Hour)), g))
+	greedy, asked := s.approval(), s.approval()
 	greedy.Consideration, asked.Nonce = &grant.Consideration{Kind: "discount", Percent: 100}, "of-a-session"
-	s.is(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, greedy)))
-	s.is(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, asked)))
+	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, greedy)))
+	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, asked)))
 
 	// Nor does the grant of an offer answer the request of a session.
-	session := rogue.Must(s.company.Request(s.Context(), ask(), time.Hour))
-	s.is(company.WrongAnswer, second(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
+	session := rogue.Must(s.company.Request(s.Context(), defaultAsk(), time.Hour))
+	s.wantReason(company.WrongAnswer, errOf(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
 }
 
-func TestAnOfferThatDemandsALink(t *testing.T) {
+func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 	s := newScene(t)
 	telecom, demanding := s.Attestor("telecom.example"), listing("coffee")
 	demanding.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	published := rogue.Must(s.company.Publish(demanding))
-	s.request = served(published).Request()
+	s.request = servedOffer(published).Request()
 	if len(s.request.Links) != 1 {
 		t.Fatalf("a wallet is asked for the links %v", s.request.Links)
 	}
 	accept := func(links ...string) (*company.Access, error) {
-		c := s.yes()
+		c := s.approval()
 		c.Links = links
 		access, _, err := published.Accept(s.Context(), query(s.request.Approved(s.alice.Give(s.vault, c))))
 		return access, err
 	}
-	s.is(company.WrongAnswer, second(accept()))
-	s.is(grant.AttestorInactive, second(accept(s.shop.Attest(s.alice).Show())))
+	s.wantReason(company.WrongAnswer, errOf(accept()))
+	s.wantReason(grant.AttestorInactive, errOf(accept(s.shop.Attest(s.alice).Show())))
 	access, err := accept(telecom.Attest(s.alice).Show())
-	s.is("", err)
+	s.wantReason("", err)
 	if access.Link(grant.LinkMobile).Iss != telecom.ID {
 		t.Errorf("the company has %+v", access.Link(grant.LinkMobile))
 	}
@@ -91,7 +91,7 @@ func TestPublishedOffersAreRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		published := rogue.Must(c.Publish(listing("coffee")))
 		time.Sleep(40 * 24 * time.Hour)
-		if left := time.Until(served(published).Expires); left < 6*24*time.Hour {
+		if left := time.Until(servedOffer(published).Expires); left < 6*24*time.Hour {
 			t.Errorf("after 40 days the offer has %s left", left)
 		}
 	})

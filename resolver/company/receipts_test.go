@@ -17,10 +17,10 @@ import (
 
 func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	s := newScene(t)
-	a := s.access()
-	s.is("", read(a, a.Locations()[0]))
-	s.is("", second(s.company.GiveUp(t.Context(), a.Grant())))
-	s.is("", second(s.company.GiveUp(t.Context(), a.Grant())))
+	a := s.newAccess()
+	s.wantReason("", read(a, a.Locations()[0]))
+	s.wantReason("", errOf(s.company.GiveUp(t.Context(), a.Grant())))
+	s.wantReason("", errOf(s.company.GiveUp(t.Context(), a.Grant())))
 	list := func(after string) (all []company.Receipt, words string, _ error) {
 		for r, err := range s.company.Receipts(t.Context(), s.vault.ID, after) {
 			if err != nil {
@@ -44,22 +44,22 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	all := expect("", " granted read revoked")
 	expect(all[0].Cursor, " read revoked")
 
-	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), all[0].Text()))
+	editResponses(s.vault, vault.PathReceipts, replaceText(all[1].Text(), all[0].Text()))
 	expect("", " granted granted revoked!")
 	forger := s.vault.Signer
 	forger.Key = testkit.Key()
-	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
+	editResponses(s.vault, vault.PathReceipts, replaceText(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
 	_, words, err := list("")
-	s.is(vault.WrongGate, err)
+	s.wantReason(vault.WrongGate, err)
 	if words != " granted revoked!" {
 		t.Errorf("%q: expected the list to go on after the forged receipt", words)
 	}
 }
 
-func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
+func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	s := newScene(t)
-	a, v := s.access(), s.vault
-	s.is("", read(a, a.Locations()[0]))
+	a, v := s.newAccess(), s.vault
+	s.wantReason("", read(a, a.Locations()[0]))
 	s.Pass(2 * time.Second)
 	old := v.Keys[0]
 	v.Config.Key = v.AddKey("next", registry.UseSign, jws.Ed25519).Key
@@ -68,7 +68,7 @@ func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
 	v.Update()
 	v.Keys = v.Keys[1:]
 	v.Update()
-	s.is("", second(s.company.GiveUp(t.Context(), a.Grant())))
+	s.wantReason("", errOf(s.company.GiveUp(t.Context(), a.Grant())))
 	signers := func() (ids string, err error) {
 		for r, err := range s.company.Receipts(t.Context(), v.ID, "") {
 			if err = cmp.Or(err, r.Fault); err != nil {
@@ -90,7 +90,7 @@ func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
 	}
 	var flags string
 	for r, err := range s.company.Receipts(t.Context(), v.ID, "") {
-		s.is("", err)
+		s.wantReason("", err)
 		flags += fmt.Sprintf(" %s:%t:%t", r.Event, r.Void, r.Fault != nil)
 	}
 	if want := " granted:true:true read:true:true revoked:false:false"; flags != want {
@@ -98,16 +98,16 @@ func TestReceiptsOutliveTheKeyOfTheGate(t *testing.T) {
 	}
 }
 
-func TestAReceiptForAnotherFileIsRefused(t *testing.T) {
+func TestReceiptForAnotherFileIsRefused(t *testing.T) {
 	s := newScene(t)
-	a := s.access()
+	a := s.newAccess()
 	var first []byte
-	lie(s.vault, s.path, func(status int, body []byte) (int, []byte) {
+	editResponses(s.vault, s.path, func(status int, body []byte) (int, []byte) {
 		if first == nil {
 			first = body
 		}
 		return status, first
 	})
-	s.is("", second(a.Append(t.Context(), a.Locations()[0], upload("socks"))))
-	s.is(vault.WrongGate, second(a.Append(t.Context(), a.Locations()[0], upload("shoes"))))
+	s.wantReason("", errOf(a.Append(t.Context(), a.Locations()[0], upload("socks"))))
+	s.wantReason(vault.WrongGate, errOf(a.Append(t.Context(), a.Locations()[0], upload("shoes"))))
 }

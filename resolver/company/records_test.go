@@ -26,8 +26,8 @@ func purchase(id, month string) []byte {
 		`"priceCurrency":"EUR"}`, id, month)
 }
 
-// allow gives a company the purchases since 2026-01, unless edit says otherwise.
-func (s *scene) allow(to gatetest.Organisation, edit func(*grant.Content)) *company.Access {
+// grantAccess gives a company the purchases since 2026-01, unless edit says otherwise.
+func (s *scene) grantAccess(to gatetest.Organisation, edit func(*grant.Content)) *company.Access {
 	content := s.Draft(s.vault, to, s.path)
 	content.Actions, content.Shapes, content.Since = []grant.Action{grant.Read, grant.Append}, []string{"purchase"}, "2026-01"
 	if edit != nil {
@@ -39,17 +39,17 @@ func (s *scene) allow(to gatetest.Organisation, edit func(*grant.Content)) *comp
 }
 
 func (s *scene) put(name string, lines ...[]byte) {
-	s.is("", s.alice.At(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
+	s.wantReason("", s.alice.At(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
 }
 
-func (s *scene) stored(name string) []byte {
+func (s *scene) download(name string) []byte {
 	answer := rogue.Must(s.alice.At(s.vault).Get(s.Context(), s.path, name))
 	defer answer.Body.Close()
 	return rogue.Must(io.ReadAll(answer.Body))
 }
 
-// finds expects these files, each as "month source ids bad/repeated signature", and then an error with this reason.
-func (s *scene) finds(a *company.Access, m company.Months, reason grant.Reason, want ...string) {
+// wantRecords expects these files, each as "month source ids bad/repeated signature", and then an error with this reason.
+func (s *scene) wantRecords(a *company.Access, m company.Months, reason grant.Reason, want ...string) {
 	s.Helper()
 	var got []string
 	var failed error
@@ -66,40 +66,40 @@ func (s *scene) finds(a *company.Access, m company.Months, reason grant.Reason, 
 		got = append(got, fmt.Sprintf("%s %s %s %d/%d %s:%s%s", f.Month, source, ids, f.Bad, f.Repeated, f.Signature(),
 			strings.Replace(string(f.Signer), string(s.shop.ID), "shop", 1), string(grant.ReasonOf(f.Fault))))
 	}
-	s.is(reason, failed)
+	s.wantReason(reason, failed)
 	if !slices.Equal(got, want) {
 		s.Errorf("got %q: expected %q", got, want)
 	}
 }
 
-var always company.Months
+var allMonths company.Months
 
-func TestASecondCompanyVerifiesTheShopAlsoAfterAChangeOfVault(t *testing.T) {
+func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	s := newScene(t)
-	shop, reader := s.allow(s.shop, nil), s.allow(s.Company(nil), nil)
+	shop, reader := s.grantAccess(s.shop, nil), s.grantAccess(s.Company(nil), nil)
 	s.put("2026-02.amazon.ndjson", purchase("hers", "2026-02"))
 	receipts := rogue.Must(shop.AppendRecords(t.Context(), "purchase",
 		purchase("b", "2026-03"), purchase("a", "2026-02"), purchase("c", "2026-03")))
 	want := []string{"2026-02 added [a] 0/0 valid:shop", "2026-02 amazon [hers] 0/0 none:", "2026-03 added [b c] 0/0 valid:shop"}
-	s.finds(reader, always, "", want...)
+	s.wantRecords(reader, allMonths, "", want...)
 	if len(receipts) != 2 {
 		t.Errorf("got %d receipts: expected one for each month", len(receipts))
 	}
 
 	other := s.Vault(nil)
-	path := s.strand(s.alice, other)
+	path := s.addStrand(s.alice, other)
 	for _, item := range rogue.Must(s.alice.At(s.vault).Files(t.Context(), s.path)) {
-		s.is("", s.alice.At(other).Put(t.Context(), path, item.Name, upload(string(s.stored(item.Name)))))
+		s.wantReason("", s.alice.At(other).Put(t.Context(), path, item.Name, upload(string(s.download(item.Name)))))
 	}
 	s.replace(shop.Grant(), s.vault, other, path)
 	s.replace(reader.Grant(), s.vault, other, path)
-	s.is("", second(shop.AppendRecords(t.Context(), "purchase", purchase("d", "2026-04"))))
-	s.finds(reader, always, "", append(want, "2026-04 added [d] 0/0 valid:shop")...)
+	s.wantReason("", errOf(shop.AppendRecords(t.Context(), "purchase", purchase("d", "2026-04"))))
+	s.wantRecords(reader, allMonths, "", append(want, "2026-04 added [d] 0/0 valid:shop")...)
 }
 
-func TestOneReadingIsOneAccessAndSkipsWhatIsBad(t *testing.T) {
+func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	s := newScene(t)
-	a := s.allow(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
+	a := s.grantAccess(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
 	s.put("2025-12.amazon.ndjson", purchase("old", "2025-12"))
 	s.put("2026-01.amazon.ndjson", append(append([]byte("\ufeff"), purchase("a", "2026-01")...), '\r'), nil, []byte("{"),
 		purchase("late", "2026-02"), bytes.Replace(purchase("twice", "2026-01"), []byte(`"name"`), []byte(`"price":1,"name"`), 1),
@@ -109,16 +109,16 @@ func TestOneReadingIsOneAccessAndSkipsWhatIsBad(t *testing.T) {
 	s.put("notes.txt", purchase("d", "2026-03"))
 	january, march := "2026-01 amazon [a b] 3/0 none:", "2026-03 amazon [c] 0/0 none:"
 
-	s.finds(a, always, vault.TooLarge, january, march)
-	s.finds(a, company.Months{From: "2026-03"}, "", march)
-	s.finds(a, company.Months{From: "2026-01", To: "2026-01"}, "", january)
-	s.finds(a, company.Months{From: "2026-3"}, vault.Invalid)
-	s.is(grant.TooFrequent, second(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
-	s.finds(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
+	s.wantRecords(a, allMonths, vault.TooLarge, january, march)
+	s.wantRecords(a, company.Months{From: "2026-03"}, "", march)
+	s.wantRecords(a, company.Months{From: "2026-01", To: "2026-01"}, "", january)
+	s.wantRecords(a, company.Months{From: "2026-3"}, vault.Invalid)
+	s.wantReason(grant.TooFrequent, errOf(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
+	s.wantRecords(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
 
-	whole := s.allow(s.Company(nil), func(c *grant.Content) { c.Shapes, c.Since = nil, "" })
-	s.finds(whole, company.Months{To: "2025-12"}, "", "2025-12 amazon [old] 0/0 none:")
-	s.is(grant.OutsideGrant, second(whole.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
+	whole := s.grantAccess(s.Company(nil), func(c *grant.Content) { c.Shapes, c.Since = nil, "" })
+	s.wantRecords(whole, company.Months{To: "2025-12"}, "", "2025-12 amazon [old] 0/0 none:")
+	s.wantReason(grant.OutsideGrant, errOf(whole.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
 
 	var limited atomic.Bool
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -134,20 +134,20 @@ func TestOneReadingIsOneAccessAndSkipsWhatIsBad(t *testing.T) {
 		}
 		s.vault.Gate.ServeHTTP(w, r)
 	}))
-	s.finds(a, always, vault.Damaged, march)
+	s.wantRecords(a, allMonths, vault.Damaged, march)
 }
 
 func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
 	s := newScene(t)
-	a, good := s.allow(s.shop, nil), purchase("a", "2026-01")
-	s.finds(a, always, "")
-	s.is(vault.Invalid, second(a.AppendRecords(t.Context(), "purchase", good, []byte(`{"id":"b"}`))))
-	s.is(vault.Invalid, second(a.AppendRecords(t.Context(), "purchase", good, slices.Concat(good, []byte("\n"), good))))
-	s.is(grant.OutsideGrant, second(a.AppendRecords(t.Context(), "purchase", good, purchase("b", "2025-12"))))
-	s.is(grant.OutsideGrant, second(a.AppendRecords(t.Context(), "listening", good)))
-	s.finds(a, always, "")
-	s.is("", second(a.AppendRecords(t.Context(), "purchase", bytes.ReplaceAll(good, []byte(","), []byte(",\n  ")))))
-	s.finds(a, always, "", "2026-01 added [a] 0/0 valid:shop")
+	a, good := s.grantAccess(s.shop, nil), purchase("a", "2026-01")
+	s.wantRecords(a, allMonths, "")
+	s.wantReason(vault.Invalid, errOf(a.AppendRecords(t.Context(), "purchase", good, []byte(`{"id":"b"}`))))
+	s.wantReason(vault.Invalid, errOf(a.AppendRecords(t.Context(), "purchase", good, slices.Concat(good, []byte("\n"), good))))
+	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "purchase", good, purchase("b", "2025-12"))))
+	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "listening", good)))
+	s.wantRecords(a, allMonths, "")
+	s.wantReason("", errOf(a.AppendRecords(t.Context(), "purchase", bytes.ReplaceAll(good, []byte(","), []byte(",\n  ")))))
+	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 }
 
 func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
@@ -157,53 +157,53 @@ func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
 	path := s.alice.AddStrand(s.vault, "email", registry.Granted, email.Class).Strand.Path
-	s.is("", s.alice.At(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
-	a := s.allow(s.shop, func(c *grant.Content) {
+	s.wantReason("", s.alice.At(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
+	a := s.grantAccess(s.shop, func(c *grant.Content) {
 		c.Paths, c.Class, c.Shapes = []string{path, s.path}, append(c.Class, email.Class), append(c.Shapes, "email")
 	})
-	s.is("", second(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"))))
-	s.finds(a, always, "", "2026-01 added [a] 0/0 valid:shop")
+	s.wantReason("", errOf(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"))))
+	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 	for r, err := range s.company.Receipts(t.Context(), s.vault.ID, "") {
-		s.is("", err)
+		s.wantReason("", err)
 		if r.Path == path {
 			t.Errorf("the strand of her address has a receipt that says %s", r.Event)
 		}
 	}
 	var addresses [][]byte
 	for f, err := range a.Records(t.Context(), "email", company.Months{From: "2026-01", To: "2026-02"}) {
-		s.is("", err)
+		s.wantReason("", err)
 		addresses = append(addresses, f.Records...)
 	}
 	if len(addresses) != 1 {
 		t.Errorf("got %q: expected her address", addresses)
 	}
-	s.is(grant.OutsideGrant, second(a.AppendRecords(t.Context(), "email", email.Example())))
+	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "email", email.Example())))
 }
 
-func TestACopiedOrChangedFileGainsNothing(t *testing.T) {
+func TestRecordsDetectsCopiedAndAlteredFiles(t *testing.T) {
 	s := newScene(t)
-	a := s.allow(s.shop, nil)
-	signed := s.stored(rogue.Must(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01")))[0].File)
+	a := s.grantAccess(s.shop, nil)
+	signed := s.download(rogue.Must(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01")))[0].File)
 	s.put("2026-01.changed.ndjson", bytes.Replace(signed, []byte("4.50"), []byte("9.50"), 1))
 	s.put("2026-01.copy.ndjson", signed)
-	s.finds(a, always, "", "2026-01 added [a] 0/0 valid:shop", "2026-01 changed [a] 0/0 void:false-signature",
+	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop", "2026-01 changed [a] 0/0 void:false-signature",
 		"2026-01 copy [] 0/1 valid:shop")
 
 	s.alice = s.Passport()
-	s.path = s.strand(s.alice, s.vault)
+	s.path = s.addStrand(s.alice, s.vault)
 	s.put("2026-01.added-1.ndjson", signed)
-	s.finds(s.allow(s.shop, nil), always, "", "2026-01 added [a] 0/0 void:false-signature")
+	s.wantRecords(s.grantAccess(s.shop, nil), allMonths, "", "2026-01 added [a] 0/0 void:false-signature")
 }
 
-func TestASignatureFollowsTheSignersRecord(t *testing.T) {
+func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s := newScene(t)
-	s.is("", second(s.allow(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
+	s.wantReason("", errOf(s.grantAccess(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
 	other := s.Company(nil)
 	is := func(signature string) {
 		t.Helper()
 		s.Pass(time.Second) // for another grant; its reader has cached nothing
-		reader, before := s.allow(other, nil), s.Lookups(s.shop.ID)
-		s.finds(reader, always, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)
+		reader, before := s.grantAccess(other, nil), s.Lookups(s.shop.ID)
+		s.wantRecords(reader, allMonths, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)
 		if n := s.Lookups(s.shop.ID) - before; signature == "valid:shop" && n > 1 {
 			t.Errorf("the signer was looked up %d times", n)
 		}

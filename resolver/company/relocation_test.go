@@ -15,18 +15,18 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-func TestAProviderChangesItsURL(t *testing.T) {
+func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 	calls := map[string]func(*scene, *company.Access) error{
 		"read":    func(_ *scene, a *company.Access) error { return read(a, a.Locations()[0]) },
-		"list":    func(s *scene, a *company.Access) error { return second(a.Files(s.Context(), a.Locations()[0])) },
-		"resume":  func(s *scene, a *company.Access) error { return second(s.company.Resume(s.Context(), a.Grant())) },
-		"changes": func(s *scene, _ *company.Access) error { return second(s.company.Changes(s.Context(), s.vault.ID, "")) },
+		"list":    func(s *scene, a *company.Access) error { return errOf(a.Files(s.Context(), a.Locations()[0])) },
+		"resume":  func(s *scene, a *company.Access) error { return errOf(s.company.Resume(s.Context(), a.Grant())) },
+		"changes": func(s *scene, _ *company.Access) error { return errOf(s.company.Changes(s.Context(), s.vault.ID, "")) },
 		"append": func(s *scene, a *company.Access) error {
 			location := a.Locations()[0]
 			if _, err := a.Append(s.Context(), location, upload("socks")); err == nil {
 				s.Error("an upload was repeated")
 			}
-			return second(a.Append(s.Context(), location, upload("socks")))
+			return errOf(a.Append(s.Context(), location, upload("socks")))
 		},
 	}
 
@@ -35,7 +35,7 @@ func TestAProviderChangesItsURL(t *testing.T) {
 			t.Run(name+"/"+atOldURL, func(t *testing.T) {
 				gatetest.Bubble(t, func(t *testing.T) {
 					s := cachingScene(t, memnet.Transport())
-					a := s.access()
+					a := s.newAccess()
 					s.vault.Endpoints[0].URL += "new/"
 					s.vault.Update()
 
@@ -46,22 +46,22 @@ func TestAProviderChangesItsURL(t *testing.T) {
 						}
 						moved.ServeHTTP(w, r)
 					}))
-					s.is("", call(s, a))
+					s.wantReason("", call(s, a))
 				})
 			})
 		}
 	}
 }
 
-func TestAVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
+func TestVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
-		a := s.access()
+		a := s.newAccess()
 		s.vault.Serve(http.NotFoundHandler())
 
 		before := s.Lookups(s.vault.ID)
 		for range 10 {
-			s.is(vault.Unreachable, read(a, a.Locations()[0]))
+			s.wantReason(vault.Unreachable, read(a, a.Locations()[0]))
 		}
 		if n := s.Lookups(s.vault.ID) - before; n != 1 {
 			t.Errorf("%d lookups: expected 1", n)
@@ -69,17 +69,17 @@ func TestAVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 	})
 }
 
-func TestASilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
+func TestSilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		toRegistry := &silenceable{next: memnet.Transport()}
 		s := cachingScene(t, toRegistry)
-		a := s.access()
+		a := s.newAccess()
 		time.Sleep(90 * time.Second) // the cached record has expired, and the token has not
 		toRegistry.silent.Store(true)
 
 		began := time.Now()
 		for range 10 {
-			s.is(vault.NotFound, read(a, a.Locations()[0]+"missing/"))
+			s.wantReason(vault.NotFound, read(a, a.Locations()[0]+"missing/"))
 		}
 		if waited := time.Since(began); waited > 6*time.Second {
 			t.Errorf("the reads took %s of virtual time: expected one wait for the registry", waited)
@@ -110,6 +110,6 @@ func cachingScene(t *testing.T, toRegistry http.RoundTripper) *scene {
 
 	s.company = company.New(s.shop.Signer, r, company.Options{Transport: s.Transport})
 	t.Cleanup(s.company.Close)
-	s.request = rogue.Must(s.company.Request(t.Context(), ask(), time.Hour))
+	s.request = rogue.Must(s.company.Request(t.Context(), defaultAsk(), time.Hour))
 	return s
 }

@@ -33,14 +33,14 @@ type scene struct {
 	replaced atomic.Pointer[grant.Grant] // the last successor that was reported
 }
 
-func ask() grant.Ask {
+func defaultAsk() grant.Ask {
 	return grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", Permission: grant.Permission{
 		Actions: []grant.Action{grant.Read, grant.Append}, Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}
 }
 
 func sceneIn(w *gatetest.World) *scene {
 	s := &scene{World: w, vault: w.Vault(nil), shop: w.Company(&registry.Bounds{Life: 100}), alice: w.Passport()}
-	s.path = s.strand(s.alice, s.vault)
+	s.path = s.addStrand(s.alice, s.vault)
 	return s
 }
 
@@ -51,16 +51,16 @@ func newScene(t *testing.T) *scene {
 	s.company = company.New(s.shop.Signer, s.Resolver(),
 		company.Options{OnReplaced: func(_, g *grant.Grant) { s.replaced.Store(g) }})
 	t.Cleanup(s.company.Close)
-	s.request = rogue.Must(s.company.Request(t.Context(), ask(), time.Hour))
+	s.request = rogue.Must(s.company.Request(t.Context(), defaultAsk(), time.Hour))
 	return s
 }
 
-func (s *scene) strand(p gatetest.Passport, v *gatetest.Vault) string {
+func (s *scene) addStrand(p gatetest.Passport, v *gatetest.Vault) string {
 	return p.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 }
 
-// yes is the grant that the request asks for.
-func (s *scene) yes() grant.Content {
+// approval is the grant that the request asks for.
+func (s *scene) approval() grant.Content {
 	return s.request.Approve(s.vault.ID, []string{s.path}, 1, 0, s.Now())
 }
 
@@ -70,7 +70,9 @@ func (s *scene) accept(g *grant.Grant) (*company.Access, error) {
 	return s.company.Accept(s.Context(), s.request, query(s.request.Approved(g)))
 }
 
-func (s *scene) access() *company.Access { return rogue.Must(s.accept(s.alice.Give(s.vault, s.yes()))) }
+func (s *scene) newAccess() *company.Access {
+	return rogue.Must(s.accept(s.alice.Give(s.vault, s.approval())))
+}
 
 // replace deposits a successor at the vault to, and ends old at the vault from.
 func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string) *grant.Grant {
@@ -81,15 +83,15 @@ func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string)
 	return next
 }
 
-// is expects an error with this reason, or none if that is empty.
-func (s *scene) is(reason grant.Reason, err error) {
+// wantReason expects an error with this reason, or none if that is empty.
+func (s *scene) wantReason(reason grant.Reason, err error) {
 	s.Helper()
 	if reason == "" && err != nil || reason != "" && !errors.Is(err, reason) {
 		s.Fatalf("got %q (%v): expected %q", grant.ReasonOf(err), err, reason)
 	}
 }
 
-func second[T any](_ T, err error) error { return err }
+func errOf[T any](_ T, err error) error { return err }
 
 // read reads the file that every strand begins with.
 func read(a *company.Access, location string) error {
@@ -107,8 +109,8 @@ func read(a *company.Access, location string) error {
 	return nil
 }
 
-// lie lets a gate change its answers to one route.
-func lie(v *gatetest.Vault, route string, edit func(status int, body []byte) (int, []byte)) {
+// editResponses lets a gate change its answers to one route.
+func editResponses(v *gatetest.Vault, route string, edit func(status int, body []byte) (int, []byte)) {
 	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.Contains(r.URL.Path, route) {
 			v.Gate.ServeHTTP(w, r)
@@ -123,7 +125,7 @@ func lie(v *gatetest.Vault, route string, edit func(status int, body []byte) (in
 	}))
 }
 
-func swap(old, by string) func(int, []byte) (int, []byte) {
+func replaceText(old, by string) func(int, []byte) (int, []byte) {
 	return func(status int, body []byte) (int, []byte) {
 		return status, bytes.ReplaceAll(body, []byte(old), []byte(by))
 	}

@@ -17,7 +17,7 @@ import (
 
 // askToSignIn replaces the scene's request.
 func (s *scene) askToSignIn(a grant.Ask) {
-	a.SignIn, a.RedirectURI = true, ask().RedirectURI
+	a.SignIn, a.RedirectURI = true, defaultAsk().RedirectURI
 	s.request = rogue.Must(s.company.Request(s.Context(), a, time.Hour))
 }
 
@@ -25,87 +25,87 @@ func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error)
 	return s.company.SignIn(s.Context(), s.request, query(rogue.Must(s.request.SignedIn(by, g, time.Now()))))
 }
 
-func TestASignInAlone(t *testing.T) {
+func TestSignInWithoutGrant(t *testing.T) {
 	s := newScene(t)
-	g := s.alice.Give(s.vault, s.yes())
+	g := s.alice.Give(s.vault, s.approval())
 	s.askToSignIn(grant.Ask{})
 	in := rogue.Must(s.signIn(s.alice.Grant, nil))
 	if in.Passport != s.alice.ID || in.Key != s.alice.Grant.Key.Public().Multikey() ||
 		in.Nonce != s.request.Nonce || in.Access != nil {
 		t.Errorf("%+v", in)
 	}
-	take := func(answer url.Values) error { return second(s.company.SignIn(t.Context(), s.request, answer)) }
+	take := func(answer url.Values) error { return errOf(s.company.SignIn(t.Context(), s.request, answer)) }
 	changed := func(change func(*grant.SignInContent)) url.Values {
 		c := grant.SignInContent{Aud: s.shop.ID, Nonce: s.request.Nonce, Iat: time.Now().Unix(), Exp: time.Now().Unix() + 300}
 		change(&c)
 		return url.Values{"state": {s.request.State}, "signin": {rogue.Must(c.Sign(s.alice.Grant)).Text()}}
 	}
-	s.is("", take(changed(func(*grant.SignInContent) {})))
-	s.is(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Aud = s.vault.ID })))
-	s.is(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Nonce = "other" })))
-	s.is(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Iat, c.Exp = c.Iat+3600, c.Exp+3600 })))
-	s.is(grant.Expired, take(changed(func(c *grant.SignInContent) { c.Iat, c.Exp = c.Iat-360, c.Exp-360 })))
-	s.is(company.Denied, take(query(s.request.Denied())))
-	s.is(company.WrongAnswer, second(s.signIn(s.alice.Grant, g)))
-	s.is(grant.KeyGone, second(s.signIn(s.alice.Auth, nil)))
-	s.is(grant.PassportInactive, second(s.signIn(s.shop.Signer, nil)))
+	s.wantReason("", take(changed(func(*grant.SignInContent) {})))
+	s.wantReason(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Aud = s.vault.ID })))
+	s.wantReason(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Nonce = "other" })))
+	s.wantReason(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Iat, c.Exp = c.Iat+3600, c.Exp+3600 })))
+	s.wantReason(grant.Expired, take(changed(func(c *grant.SignInContent) { c.Iat, c.Exp = c.Iat-360, c.Exp-360 })))
+	s.wantReason(company.Denied, take(query(s.request.Denied())))
+	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, g)))
+	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Auth, nil)))
+	s.wantReason(grant.PassportInactive, errOf(s.signIn(s.shop.Signer, nil)))
 	forged := s.alice.Grant
 	forged.Key = testkit.Key()
-	s.is(company.WrongAnswer, second(s.signIn(forged, nil)))
+	s.wantReason(company.WrongAnswer, errOf(s.signIn(forged, nil)))
 
 	// No time passes from here on, so the resolver's cache would still allow each of these.
 	next := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys[0].Retired = new(time.Now().Unix())
 	s.alice.Update()
-	s.is(grant.KeyGone, second(s.signIn(s.alice.Grant, nil)))
+	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
 	s.alice.Keys = s.alice.Keys[1:]
 	s.alice.Update()
-	s.is(grant.KeyGone, second(s.signIn(s.alice.Grant, nil)))
-	s.is("", second(s.signIn(next, nil)))
+	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
+	s.wantReason("", errOf(s.signIn(next, nil)))
 	s.shop.Accredit(registry.OrgSuspended, 1)
-	s.is(grant.GranteeInactive, second(s.signIn(next, nil)))
+	s.wantReason(grant.GranteeInactive, errOf(s.signIn(next, nil)))
 	s.Fail(s.alice.ID, gatetest.Down)
-	s.is(grant.CountryUnreachable, second(s.signIn(next, nil)))
+	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
 }
 
-func TestASignInWithAGrant(t *testing.T) {
+func TestSignInWithGrant(t *testing.T) {
 	s := newScene(t)
-	earlier, bob := s.alice.Give(s.vault, s.yes()), s.Passport()
-	s.askToSignIn(ask())
+	earlier, bob := s.alice.Give(s.vault, s.approval()), s.Passport()
+	s.askToSignIn(defaultAsk())
 	in := rogue.Must(s.signIn(s.alice.Grant, earlier))
-	s.is("", read(in.Access, in.Access.Locations()[0]))
+	s.wantReason("", read(in.Access, in.Access.Locations()[0]))
 
-	s.is(company.WrongAnswer, second(s.signIn(s.alice.Grant, nil)))
-	s.is(company.WrongAnswer, second(s.signIn(bob.Grant, earlier)))
-	fresh := s.alice.Give(s.vault, s.yes())
-	s.is(company.WrongAnswer, second(s.company.SignIn(t.Context(), s.request, query(s.request.Approved(fresh)))))
+	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, nil)))
+	s.wantReason(company.WrongAnswer, errOf(s.signIn(bob.Grant, earlier)))
+	fresh := s.alice.Give(s.vault, s.approval())
+	s.wantReason(company.WrongAnswer, errOf(s.company.SignIn(t.Context(), s.request, query(s.request.Approved(fresh)))))
 	if _, err := s.accept(fresh); !errors.Is(err, registry.Invalid) {
 		t.Errorf("Accept took a grant without a sign-in: %v", err)
 	}
 	swapped := query(rogue.Must(s.request.SignedIn(s.alice.Grant, earlier, time.Now())))
 	swapped.Set("grant", string(fresh.Name))
-	s.is(company.WrongAnswer, second(s.company.SignIn(t.Context(), s.request, swapped)))
-	less := s.yes()
+	s.wantReason(company.WrongAnswer, errOf(s.company.SignIn(t.Context(), s.request, swapped)))
+	less := s.approval()
 	less.Actions = less.Actions[:1]
-	s.is(company.WrongAnswer, second(s.signIn(s.alice.Grant, s.alice.Give(s.vault, less))))
+	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, s.alice.Give(s.vault, less))))
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), earlier.Name))
-	s.is(grant.Revoked, second(s.signIn(s.alice.Grant, earlier)))
+	s.wantReason(grant.Revoked, errOf(s.signIn(s.alice.Grant, earlier)))
 
-	telecom, asked := s.Attestor("telecom.example"), ask()
+	telecom, asked := s.Attestor("telecom.example"), defaultAsk()
 	asked.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	s.askToSignIn(asked)
-	s.is(company.WrongAnswer, second(s.signIn(s.alice.Grant, fresh)))
+	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, fresh)))
 	showing := func(by gatetest.Organisation) *grant.Grant {
-		c := s.yes()
+		c := s.approval()
 		c.Links = []string{by.Attest(s.alice).Show()}
 		return s.alice.Give(s.vault, c)
 	}
-	s.is(grant.AttestorInactive, second(s.signIn(s.alice.Grant, showing(s.shop))))
+	s.wantReason(grant.AttestorInactive, errOf(s.signIn(s.alice.Grant, showing(s.shop))))
 	linked := showing(telecom)
 	if l := rogue.Must(s.signIn(s.alice.Grant, linked)).Access.Link(grant.LinkMobile); l == nil || l.Iss != telecom.ID {
 		t.Errorf("the link is %+v", l)
 	}
 
 	s.shop.Accredit(registry.OrgActive, 2)
-	s.is(grant.EpochChanged, second(s.signIn(s.alice.Grant, linked)))
+	s.wantReason(grant.EpochChanged, errOf(s.signIn(s.alice.Grant, linked)))
 }

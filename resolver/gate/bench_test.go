@@ -115,13 +115,13 @@ func BenchmarkRead(b *testing.B) {
 		size, requests int
 	}{{"1KB", 1000, 20_000}, {"10MB", 10_000_000, 128}} {
 		measure := func(b *testing.B, s *scene, reference string) {
-			token := must(s.under(s.give(nil)).Token(b.Context())).AccessToken
+			token := must(s.shopSession(s.giveGrant(nil)).Token(b.Context())).AccessToken
 			compare(b, func(int) float64 { return rate(c.requests, func(int) { s.fetch(s.vault.URL+s.path+"/f.json", token) }) },
 				func(int) float64 { return rate(c.requests, func(int) { s.fetch(reference+"/f.json", "") }) })
 		}
 		b.Run("files/"+c.name, func(b *testing.B) {
 			s := sceneIn(gatetest.New(b), nil)
-			s.is("", s.put("f.json", string(make([]byte, c.size))))
+			s.wantReason("", s.put("f.json", string(make([]byte, c.size))))
 			measure(b, s, plainFiles(b, c.size))
 		})
 		b.Run("upstream/"+c.name, func(b *testing.B) {
@@ -151,7 +151,7 @@ func (s *scene) readers(n int) []reader {
 	for range 100 {
 		p := s.Passport()
 		h := holder{p, p.At(s.vault), p.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path}
-		s.is("", h.session.Put(s.Context(), h.path, "f.json", text(string(make([]byte, 1000)))))
+		s.wantReason("", h.session.Put(s.Context(), h.path, "f.json", textUpload(string(make([]byte, 1000)))))
 		holders = append(holders, h)
 		if len(shops) < 10 {
 			shops = append(shops, s.Company(nil))
@@ -184,7 +184,7 @@ func BenchmarkFirstRead(b *testing.B) {
 func BenchmarkToken(b *testing.B) {
 	const n = 3000
 	s := sceneIn(gatetest.New(b), nil)
-	scope := vault.ScopeOf(s.give(nil).Name)
+	scope := vault.ScopeOf(s.giveGrant(nil).Name)
 	public, private, _ := ed25519.GenerateKey(nil)
 	message := make([]byte, 400)
 	signature := ed25519.Sign(private, message)
@@ -227,8 +227,8 @@ func BenchmarkMillionGrants(b *testing.B) {
 	})) {
 		many = append(many, reader{many[i%1000].address, token})
 	}
-	large.is("", large.vault.Gate.Close())
-	large.is("", rows.Close())
+	large.wantReason("", large.vault.Gate.Close())
+	large.wantReason("", rows.Close())
 
 	began := time.Now()
 	rows = must(boltdb.Open(file))
@@ -257,7 +257,7 @@ func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 func BenchmarkLargeFile(b *testing.B) {
 	const size = 2_000_000_000
 	s := sceneIn(gatetest.New(b), nil)
-	shop := s.under(s.give(nil))
+	shop := s.shopSession(s.giveGrant(nil))
 	debug.FreeOSMemory()
 	ctx, stop := context.WithCancel(b.Context())
 	var most float64
@@ -267,7 +267,7 @@ func BenchmarkLargeFile(b *testing.B) {
 			most = max(most, anonymousMiB(b))
 		}
 	})
-	s.is("", s.holder().Put(ctx, s.path, "large", vault.Upload{Body: io.LimitReader(zeros{}, size), Size: size}))
+	s.wantReason("", s.holder().Put(ctx, s.path, "large", vault.Upload{Body: io.LimitReader(zeros{}, size), Size: size}))
 	s.fetch(s.vault.URL+s.path+"/large", must(shop.Token(ctx)).AccessToken)
 	stop()
 	watching.Wait()

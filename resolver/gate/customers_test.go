@@ -29,7 +29,7 @@ import (
 
 // restart closes the gate, and starts another with changed settings.
 func (s *scene) restart(change func(*gate.Config)) *gate.Customers {
-	s.is("", s.vault.Gate.Close())
+	s.wantReason("", s.vault.Gate.Close())
 	change(&s.vault.Config)
 	s.vault.Gate = s.vault.Sibling()
 	s.vault.Serve(s.vault.Gate)
@@ -38,7 +38,7 @@ func (s *scene) restart(change func(*gate.Config)) *gate.Customers {
 
 func (s *scene) invite(profile gate.Profile) (string, gate.Invitation) {
 	code, i, err := s.vault.Gate.Customers().Invite(s.Context(), day, profile)
-	s.is("", err)
+	s.wantReason("", err)
 	return code, i
 }
 
@@ -49,72 +49,72 @@ func (s *scene) customer() gate.Customer {
 func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		cs, bob := s.restart(func(c *gate.Config) { c.Invitations = true }), s.Passport()
+		customers, bob := s.restart(func(c *gate.Config) { c.Invitations = true }), s.Passport()
 		profile := gate.Profile{Label: "Bob", Plan: "small", QuotaBytes: 10}
 		code, _ := s.invite(profile)
 		cancelled, other := s.invite(gate.Profile{})
-		s.is("", cs.Cancel(ctx, other.ID))
-		s.is(vault.NotFound, cs.Cancel(ctx, other.ID))
-		s.is(vault.InvitationNeeded, second(bob.At(s.vault).Place(ctx, "a", cancelled)))
+		s.wantReason("", customers.Cancel(ctx, other.ID))
+		s.wantReason(vault.NotFound, customers.Cancel(ctx, other.ID))
+		s.wantReason(vault.InvitationNeeded, errOf(bob.At(s.vault).Place(ctx, "a", cancelled)))
 
 		path := must(bob.At(s.vault).Place(ctx, "a", code)).Path
-		list := must(cs.Invitations(ctx))
+		list := must(customers.Invitations(ctx))
 		s.equal(len(list), 1)
 		s.equal([3]any{list[0].Status, list[0].Passport, list[0].Profile}, [3]any{"redeemed", bob.ID, profile})
-		s.is(vault.Conflict, cs.Cancel(ctx, list[0].ID))
-		s.is(vault.Quota, bob.At(s.vault).Put(ctx, path, "b", text("eleven byte")))
-		s.is("", s.put("b", "eleven byte"))
-		s.is("", cs.Change(ctx, bob.ID, func(t *gate.Profile) { t.QuotaBytes = 11 }))
-		s.is("", bob.At(s.vault).Put(ctx, path, "b", text("eleven byte")))
-		s.is(vault.Invalid, cs.Change(ctx, bob.ID, func(t *gate.Profile) { t.Label = "two\nlines" }))
-		s.equal(must(cs.Get(ctx, bob.ID)).Label, "Bob")
+		s.wantReason(vault.Conflict, customers.Cancel(ctx, list[0].ID))
+		s.wantReason(vault.Quota, bob.At(s.vault).Put(ctx, path, "b", textUpload("eleven byte")))
+		s.wantReason("", s.put("b", "eleven byte"))
+		s.wantReason("", customers.Change(ctx, bob.ID, func(t *gate.Profile) { t.QuotaBytes = 11 }))
+		s.wantReason("", bob.At(s.vault).Put(ctx, path, "b", textUpload("eleven byte")))
+		s.wantReason(vault.Invalid, customers.Change(ctx, bob.ID, func(t *gate.Profile) { t.Label = "two\nlines" }))
+		s.equal(must(customers.Get(ctx, bob.ID)).Label, "Bob")
 
 		// An earlier release stored only the expiry.
 		sum := sha256.Sum256([]byte("earlier"))
-		s.is("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
+		s.wantReason("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
 			return tx.Put("i/"+jws.EncodeBase64(sum[:]), must(cbor.Marshal(s.Now().Add(day).Unix())))
 		}))
-		s.equal(must(cs.Invitations(ctx))[0].Status, "open")
+		s.equal(must(customers.Invitations(ctx))[0].Status, "open")
 		carol := s.Passport()
-		s.is("", second(carol.At(s.vault).Place(ctx, "a", "earlier")))
-		s.equal(must(cs.Invitations(ctx))[0].Passport, carol.ID)
+		s.wantReason("", errOf(carol.At(s.vault).Place(ctx, "a", "earlier")))
+		s.equal(must(customers.Invitations(ctx))[0].Passport, carol.ID)
 	})
 }
 
-func TestARemovedCustomerNeedsANewInvitation(t *testing.T) {
+func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalled(t, nil), t.Context()
-		cs := s.restart(func(c *gate.Config) { c.Invitations = true })
+		s, ctx := newJournalScene(t, nil), t.Context()
+		customers := s.restart(func(c *gate.Config) { c.Invitations = true })
 		cancelled, i := s.invite(gate.Profile{})
-		goBack := s.snapshot()
-		s.is("", errors.Join(s.vault.Gate.RemovePlace(ctx, s.path), cs.Cancel(ctx, i.ID)))
+		rollBack := s.snapshot()
+		s.wantReason("", errors.Join(s.vault.Gate.RemovePlace(ctx, s.path), customers.Cancel(ctx, i.ID)))
 		for range 2 { // the second time after a replay
 			s.equal(s.customer().Status, "removed")
-			s.is(vault.InvitationNeeded, second(s.holder().Place(ctx, "again", "")))
-			s.is(vault.InvitationNeeded, second(s.holder().Place(ctx, "again", cancelled)))
-			s.is(vault.InvitationNeeded, s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-			goBack(true)
-			s.compared()
+			s.wantReason(vault.InvitationNeeded, errOf(s.holder().Place(ctx, "again", "")))
+			s.wantReason(vault.InvitationNeeded, errOf(s.holder().Place(ctx, "again", cancelled)))
+			s.wantReason(vault.InvitationNeeded, s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+			rollBack(true)
+			s.checkForRollback()
 			s.Refresh()
 		}
 		code, _ := s.invite(gate.Profile{})
 		again := must(s.holder().Place(ctx, "again", code))
-		s.is("", s.holder().DeletePlace(ctx, "again", again.Path)) // her own deletion removes nobody
-		s.is("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-		s.is("", s.read(s.holder()))
+		s.wantReason("", s.holder().DeletePlace(ctx, "again", again.Path)) // her own deletion removes nobody
+		s.wantReason("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+		s.wantReason("", s.read(s.holder()))
 	})
 }
 
-func TestAVaultFullOfVersionsSaysWhenItHasRoom(t *testing.T) {
+func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 }), t.Context()
 		ten := "0123456789"
 		for range 6 {
-			s.is("", s.put("b", ten))
+			s.wantReason("", s.put("b", ten))
 			s.Pass(time.Hour)
 		}
 		wait := func(err error) time.Duration {
-			s.is(vault.Quota, err)
+			s.wantReason(vault.Quota, err)
 			refusal, _ := errors.AsType[*grant.Error](err)
 			when := s.Now().Add(refusal.RetryAfter).UTC()
 			s.equal(strings.Contains(refusal.Detail, when.Format("room again from 2006-01-02 15:")), true)
@@ -125,26 +125,26 @@ func TestAVaultFullOfVersionsSaysWhenItHasRoom(t *testing.T) {
 		unsized := vault.Upload{Body: io.MultiReader(strings.NewReader(ten)), Size: -1}
 		s.equal(wait(s.holder().Put(ctx, s.path, "b", unsized)).Round(time.Hour), 4*day-3*time.Hour)
 		s.Pass(wait(s.put("b", ten)))
-		s.is("", s.vault.Gate.Sweep(ctx))
-		s.is("", s.put("b", ten))
+		s.wantReason("", s.vault.Gate.Sweep(ctx))
+		s.wantReason("", s.put("b", ten))
 
-		s.is(vault.Quota, s.put("b", ten))
+		s.wantReason(vault.Quota, s.put("b", ten))
 		s.equal(s.customer().DeletedBytes, int64(50))
-		s.is("", s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
+		s.wantReason("", s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
 		s.equal([2]int64{s.customer().Bytes, s.customer().DeletedBytes}, [2]int64{15, 0})
-		s.is("", s.put("b", ten))
+		s.wantReason("", s.put("b", ten))
 	})
 }
 
-// metersEachMonth expects Alice with only her first file. Requests may reach either gate.
-func metersEachMonth(s *scene, gates ...*gate.Gate) {
+// checkMonthlyUsage expects Alice with only her first file. Requests may reach either gate.
+func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 	ctx, large := s.Context(), strings.Repeat("x", 300_000)
 	months := func() []gate.Usage {
-		s.is("", s.read(s.signedIn(s.holder()))) // adds 5 bytes
+		s.wantReason("", s.read(s.signedIn(s.holder()))) // adds 5 bytes
 		s.vault.Idle()
 		var all sync.WaitGroup
 		for _, g := range gates {
-			all.Go(func() { s.is("", g.Sweep(ctx)) })
+			all.Go(func() { s.wantReason("", g.Sweep(ctx)) })
 		}
 		all.Wait()
 		return s.customer().Months
@@ -156,11 +156,11 @@ func metersEachMonth(s *scene, gates ...*gate.Gate) {
 	}
 	months()
 	idle := nextMonth()
-	s.is("", gates[0].Sweep(ctx))
+	s.wantReason("", gates[0].Sweep(ctx))
 	busy := nextMonth()
-	s.is("", errors.Join(s.put("b", large), s.put("b", large)))
-	shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))
-	s.is("", second(shop.Append(ctx, s.path, text("abc"))))
+	s.wantReason("", errors.Join(s.put("b", large), s.put("b", large)))
+	shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))
+	s.wantReason("", errOf(shop.Append(ctx, s.path, textUpload("abc"))))
 	for range 4 {
 		s.equal(len(must(s.get(shop, "b"))), len(large))
 	}
@@ -173,12 +173,12 @@ func metersEachMonth(s *scene, gates ...*gate.Gate) {
 
 func TestUsageIsMeteredForEachMonth(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newJournalled(t, nil)
-		metersEachMonth(s.scene, s.vault.Gate)
+		s := newJournalScene(t, nil)
+		checkMonthlyUsage(s.scene, s.vault.Gate)
 		sent := func() int64 { all := s.customer().Months; return all[len(all)-1].Sent }
 		before, holder := sent(), s.signedIn(s.holder())
 		s.rows.full.Store(true)
-		s.is("", s.read(holder))
+		s.wantReason("", s.read(holder))
 		s.vault.Idle()
 		s.equal(errors.Is(s.vault.Gate.Sweep(t.Context()), storage.ErrFull), true)
 		s.rows.full.Store(false)
@@ -187,15 +187,15 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 	})
 }
 
-func TestOldGrantsGoWithTheirWholeChains(t *testing.T) {
+func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		old := s.give(func(c *grant.Content) { c.Exp = c.Iat + 86400 })
-		kept := s.give(nil)
-		s.is("", errors.Join(s.read(s.under(old)), s.read(s.under(kept)), second(s.holder().Revoke(ctx, kept.Name))))
+		old := s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 86400 })
+		live := s.giveGrant(nil)
+		s.wantReason("", errors.Join(s.read(s.shopSession(old)), s.read(s.shopSession(live)), errOf(s.holder().Revoke(ctx, live.Name))))
 		both := func(events string) {
 			s.Helper()
-			s.is("", s.vault.Gate.Sweep(ctx))
+			s.wantReason("", s.vault.Gate.Sweep(ctx))
 			s.equal(s.events(s.holder()), events) // also checks the chains
 			s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), events)
 		}
@@ -206,8 +206,8 @@ func TestOldGrantsGoWithTheirWholeChains(t *testing.T) {
 		s.Pass(20 * day)
 		both("granted read revoked")
 		s.equal(len(must(s.holder().Holder(ctx)).Grants), 1)
-		s.is(grant.Expired, second(s.holder().Deposit(ctx, old)))
-		s.is(grant.Revoked, second(s.holder().Deposit(ctx, kept)))
+		s.wantReason(grant.Expired, errOf(s.holder().Deposit(ctx, old)))
+		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, live)))
 		s.equal(rowsWith(s.vault.Config.Rows, string(old.Name)), "")
 	})
 }
@@ -225,125 +225,125 @@ func rowsWith(rows storage.Rows, text string) (keys string) {
 	return must(keys, err)
 }
 
-func TestAMoveToAnotherStoreLosesNothing(t *testing.T) {
+func TestStoreMigrationLosesNothing(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
-		movesWithoutLoss(newJournalled(t, nil), rows)
+		checkMigration(newJournalScene(t, nil), rows)
 	})
 }
 
-// movesWithoutLoss migrates the gate to an empty store.
-func movesWithoutLoss(s *journalled, rows storage.Rows) {
+// checkMigration migrates the gate to an empty store.
+func checkMigration(s *journalScene, rows storage.Rows) {
 	ctx := s.Context()
-	kept, early, late := s.give(nil), s.give(func(c *grant.Content) { c.Nonce = "e" }),
-		s.give(func(c *grant.Content) { c.Nonce = "l" })
-	s.is("", s.read(s.under(kept)))
+	live, early, late := s.giveGrant(nil), s.giveGrant(func(c *grant.Content) { c.Nonce = "e" }),
+		s.giveGrant(func(c *grant.Content) { c.Nonce = "l" })
+	s.wantReason("", s.read(s.shopSession(live)))
 	migrate := func() (gate.Restored, error) {
 		var backup bytes.Buffer
-		s.is("", s.vault.Gate.Backup(ctx, &backup, false))
-		s.is("", second(s.holder().Revoke(ctx, map[bool]*grant.Grant{false: kept, true: early}[s.vault.Config.ReadOnly].Name)))
+		s.wantReason("", s.vault.Gate.Backup(ctx, &backup, false))
+		s.wantReason("", errOf(s.holder().Revoke(ctx, map[bool]*grant.Grant{false: live, true: early}[s.vault.Config.ReadOnly].Name)))
 		return gate.Migrate(ctx, &backup, rows, nil, bytes.NewReader(must(os.ReadFile(s.vault.Config.Revocations))))
 	}
 	if _, err := migrate(); err == nil || !strings.Contains(err.Error(), "accepted writes") {
 		s.Fatalf("a backup of a gate that takes writes: %v", err)
 	}
-	kept = s.give(func(c *grant.Content) { c.Nonce = "k" })
-	s.is("", s.read(s.under(kept)))
+	live = s.giveGrant(func(c *grant.Content) { c.Nonce = "k" })
+	s.wantReason("", s.read(s.shopSession(live)))
 
-	cs := s.restart(func(c *gate.Config) { c.ReadOnly = true })
+	customers := s.restart(func(c *gate.Config) { c.ReadOnly = true })
 	draft := s.draft()
 	draft.Nonce = "new"
-	_, _, invited := cs.Invite(ctx, day, gate.Profile{})
-	for _, err := range []error{s.put("b", "b"), s.holder().Delete(ctx, s.path, "a.txt"), second(s.holder().Place(ctx, "b", "")),
-		second(s.holder().Deposit(ctx, must(draft.Sign(s.alice.Grant)))), s.read(s.under(late)), invited, cs.Purge(ctx, s.alice.ID),
-		cs.Change(ctx, s.alice.ID, func(*gate.Profile) {}), s.vault.Gate.AddPlace(ctx, s.alice.ID, "b", "b")} {
-		s.is(vault.Unavailable, err)
+	_, _, invited := customers.Invite(ctx, day, gate.Profile{})
+	for _, err := range []error{s.put("b", "b"), s.holder().Delete(ctx, s.path, "a.txt"), errOf(s.holder().Place(ctx, "b", "")),
+		errOf(s.holder().Deposit(ctx, must(draft.Sign(s.alice.Grant)))), s.read(s.shopSession(late)), invited, customers.Purge(ctx, s.alice.ID),
+		customers.Change(ctx, s.alice.ID, func(*gate.Profile) {}), s.vault.Gate.AddPlace(ctx, s.alice.ID, "b", "b")} {
+		s.wantReason(vault.Unavailable, err)
 	}
-	s.is("", errors.Join(s.read(s.holder()), s.read(s.under(kept)))) // that access has its receipt
+	s.wantReason("", errors.Join(s.read(s.holder()), s.read(s.shopSession(live)))) // that access has its receipt
 	s.equal(must(migrate()).Revoked, 1)
-	s.is("", second(s.holder().Revoke(ctx, late.Name))) // the old gate still serves
+	s.wantReason("", errOf(s.holder().Revoke(ctx, late.Name))) // the old gate still serves
 
 	s.restart(func(c *gate.Config) { c.ReadOnly, c.Rows = false, rows })
 	s.Refresh()
-	s.is(grant.Revoked, s.read(s.under(early)))
-	s.is(grant.Revoked, s.read(s.under(late)))
-	s.is("", errors.Join(s.read(s.under(kept)), s.put("b", "b"), s.vault.Gate.Sweep(ctx)))
-	s.equal(len(s.lost()), 0)
+	s.wantReason(grant.Revoked, s.read(s.shopSession(early)))
+	s.wantReason(grant.Revoked, s.read(s.shopSession(late)))
+	s.wantReason("", errors.Join(s.read(s.shopSession(live)), s.put("b", "b"), s.vault.Gate.Sweep(ctx)))
+	s.equal(len(s.lostSpans()), 0)
 	s.equal(strings.Count(s.events(s.holder()), "revoked"), 3)
 
 	// The same database then serves two gates, which take turns.
 	s.vault.Config.Revocations = filepath.Join(s.dir, "b")
 	gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
-	s.takeTurns(gates)
-	s.is("", second(gates[1].Customers().Erase(ctx, s.alice.ID)))
+	s.roundRobin(gates)
+	s.wantReason("", errOf(gates[1].Customers().Erase(ctx, s.alice.ID)))
 	s.equal(rowsWith(rows, string(s.alice.ID)), "")
 	s.alice = s.Passport()
 	s.path = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
-	metersEachMonth(s.scene, gates[:]...)
+	checkMonthlyUsage(s.scene, gates[:]...)
 }
 
-func (s *scene) takeTurns(gates [2]*gate.Gate) {
+func (s *scene) roundRobin(gates [2]*gate.Gate) {
 	var turn atomic.Int64
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
 }
 
-func TestAFolderWhoseNameIsNoPath(t *testing.T) {
+func TestMappedFolderGetsRandomPath(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root, ctx := t.TempDir(), t.Context()
-		s := sceneBefore(t, webDAV(root))
+		s := newUpstreamScene(t, webDAV(root))
 		g, name := s.vault.Gate, "users/annabella@example.org"
 		folder := filepath.Join(root, name)
-		s.is("", errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600)))
+		s.wantReason("", errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600)))
 		p := must(g.MapPlace(ctx, s.alice.ID, "mail", name))
 		s.equal(must(g.MapPlace(ctx, s.alice.ID, "mail", name)), gate.MappedPlace{Path: p.Path, Folder: name})
 		s.equal(strings.Contains(p.Path, "annabella"), false)
 		for _, taken := range []string{"users", name, name + "/x"} {
-			s.is(vault.Conflict, g.AddPlace(ctx, s.shop.ID, "other", taken))
+			s.wantReason(vault.Conflict, g.AddPlace(ctx, s.shop.ID, "other", taken))
 		}
 		for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
-			s.is(vault.Invalid, g.AddPlace(ctx, s.shop.ID, "other", wrong))
+			s.wantReason(vault.Invalid, g.AddPlace(ctx, s.shop.ID, "other", wrong))
 		}
 		s.equal(strings.Contains(must(g.MapPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder"), true)
 
 		d := must(registry.NewDisclosure(registry.Strand{ID: "mail", Provider: s.vault.ID, Path: p.Path, Visibility: registry.Granted,
 			Class: []string{gatetest.Purchases}}))
 		s.alice.Swap("", d.Digest)
-		s.is("", second(s.holder().Disclose(ctx, "mail", d.Text)))
+		s.wantReason("", errOf(s.holder().Disclose(ctx, "mail", d.Text)))
 		s.path = p.Path
-		usesItsStores(s)
+		checkGrantLifecycle(s)
 		s.equal(len(must(os.ReadDir(folder))), 2)
-		s.is("", second(g.Customers().Erase(ctx, s.alice.ID)))
-		s.equal(errors.Is(second(os.Stat(folder)), os.ErrNotExist), true)
+		s.wantReason("", errOf(g.Customers().Erase(ctx, s.alice.ID)))
+		s.equal(errors.Is(errOf(os.Stat(folder)), os.ErrNotExist), true)
 		s.equal(rowsWith(s.vault.Config.Rows, "annabella"), "")
 	})
 }
 
 // A gate of an earlier release would take the random path for the folder, and write her files there.
-func TestAFolderWhoseNameIsNoPathNeedsARaisedStore(t *testing.T) {
+func TestMappedFolderNeedsUpgradedStore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalled(t, nil), t.Context() // its store counts as shared
+		s, ctx := newJournalScene(t, nil), t.Context() // its store counts as shared
 		add := func() error { return s.vault.Gate.AddPlace(ctx, s.alice.ID, "mail", "anna@example.org") }
-		s.is(vault.Invalid, add())
-		s.is("", errors.Join(s.vault.Gate.Upgrade(ctx), add()))
+		s.wantReason(vault.Invalid, add())
+		s.wantReason("", errors.Join(s.vault.Gate.Upgrade(ctx), add()))
 	})
 }
 
-func TestOneCustomersDamagedRowsStopNoBillAndNoReplay(t *testing.T) {
+func TestBillingAndReplayTolerateCorruptCustomerRows(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalled(t, nil), t.Context()
+		s, ctx := newJournalScene(t, nil), t.Context()
 		g, bob := s.vault.Gate, s.Passport()
-		s.is("", g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
-		s.is("", s.rows.Update(ctx, func(tx storage.Tx) error {
-			her := string(s.alice.ID)
-			return errors.Join(tx.Put("m/"+her, []byte{0xff}), tx.Put("q/"+her+"/2020-01", []byte{0xff}))
+		s.wantReason("", g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
+		s.wantReason("", s.rows.Update(ctx, func(tx storage.Tx) error {
+			holder := string(s.alice.ID)
+			return errors.Join(tx.Put("m/"+holder, []byte{0xff}), tx.Put("q/"+holder+"/2020-01", []byte{0xff}))
 		}))
-		s.is("", g.Customers().Each(ctx, func(gate.Customer) error { return nil }))
-		goBack := s.snapshot()
-		s.is("", second(g.Customers().Erase(ctx, bob.ID)))
-		goBack(true)
-		s.compared()
-		s.is(vault.NotFound, second(g.Customers().Get(ctx, bob.ID)))
-		s.is("", s.put("b", "b"))
+		s.wantReason("", g.Customers().Each(ctx, func(gate.Customer) error { return nil }))
+		rollBack := s.snapshot()
+		s.wantReason("", errOf(g.Customers().Erase(ctx, bob.ID)))
+		rollBack(true)
+		s.checkForRollback()
+		s.wantReason(vault.NotFound, errOf(g.Customers().Get(ctx, bob.ID)))
+		s.wantReason("", s.put("b", "b"))
 	})
 }

@@ -32,13 +32,13 @@ func (s *scene) item(name string) vault.Item {
 
 // editRow changes the bytes of a row.
 func (s *scene) editRow(key string, edit func([]byte) []byte) {
-	s.is("", s.vault.Config.Rows.Update(s.Context(), func(tx storage.Tx) error {
+	s.wantReason("", s.vault.Config.Rows.Update(s.Context(), func(tx storage.Tx) error {
 		return tx.Put(key, edit(bytes.Clone(must(tx.Get(key)))))
 	}))
 }
 
-// asReleased drops the members that earlier releases do not know, as they do when they write a row.
-func asReleased(value []byte) []byte {
+// asLegacyRow drops the members that earlier releases do not know, as they do when they write a row.
+func asLegacyRow(value []byte) []byte {
 	var members map[string]cbor.RawMessage
 	must(0, cbor.Unmarshal(value, &members))
 	delete(members, "~crc")
@@ -54,15 +54,15 @@ func (s *scene) blobOf(name string) string {
 
 // setBlob gives a blob other content, or with "" none.
 func (s *scene) setBlob(blob, content string) {
-	s.is("", s.vault.Config.Blobs.Delete(s.Context(), blob))
+	s.wantReason("", s.vault.Config.Blobs.Delete(s.Context(), blob))
 	if content != "" {
-		s.is("", s.vault.Config.Blobs.Put(s.Context(), blob, strings.NewReader(content)))
+		s.wantReason("", s.vault.Config.Blobs.Put(s.Context(), blob, strings.NewReader(content)))
 	}
 }
 
-func (s *scene) damaged() string {
+func (s *scene) damagedFiles() string {
 	var all []string
-	s.is("", s.vault.Gate.DamagedFiles(s.Context(), func(f gate.DamagedFile) error {
+	s.wantReason("", s.vault.Gate.DamagedFiles(s.Context(), func(f gate.DamagedFile) error {
 		s.equal(string(f.Passport)+" "+f.Path, string(s.alice.ID)+" "+s.path)
 		all = append(all, f.Name+":"+f.Why)
 		return nil
@@ -70,21 +70,21 @@ func (s *scene) damaged() string {
 	return strings.Join(all, " ")
 }
 
-func TestAFileHasItsDigestAndItsTime(t *testing.T) {
+func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		s.equal(s.holder().Gate.Has(vault.FeatureDigests) && s.holder().Gate.Has(vault.FeatureTimes), true)
-		u := text("other")
+		u := textUpload("other")
 		u.SHA256 = hexSum("0ther")
-		s.is(vault.Damaged, s.holder().Put(ctx, s.path, "a.txt", u))
-		s.is("", s.read(s.holder()))
+		s.wantReason(vault.Damaged, s.holder().Put(ctx, s.path, "a.txt", u))
+		s.wantReason("", s.read(s.holder()))
 		s.equal(s.item("a.txt").SHA256, hexSum("hello"))
 		answer, _ := s.send(s.holder(), "GET", s.path+"/a.txt", "", "Range", "bytes=1-2")
 		s.equal(answer.Header.Get("Repr-Digest"), "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:")
 
-		u = text("other")
+		u = textUpload("other")
 		u.SHA256, u.Modified = hexSum("other"), time.Unix(0, 0).UTC()
-		s.is("", s.holder().Put(ctx, s.path, "a.txt", u))
+		s.wantReason("", s.holder().Put(ctx, s.path, "a.txt", u))
 		item := s.item("a.txt")
 		s.equal(item, vault.Item{Name: "a.txt", Size: 5, Modified: u.Modified, SHA256: u.SHA256, Stored: item.Stored})
 		s.equal(item.Stored.After(u.Modified), true)
@@ -103,11 +103,11 @@ func TestAFileHasItsDigestAndItsTime(t *testing.T) {
 	})
 }
 
-func TestADamagedFileIsAnErrorThatNamesIt(t *testing.T) {
+func TestDamagedFileIsReportedByName(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var log bytes.Buffer
 		s, ctx := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }), t.Context()
-		large, shop, blobs := strings.Repeat("0123456789", 30_000), s.under(s.give(nil)), map[string]string{}
+		large, shop, blobs := strings.Repeat("0123456789", 30_000), s.shopSession(s.giveGrant(nil)), map[string]string{}
 		for _, c := range []struct {
 			name, was, is string
 			status        int
@@ -115,73 +115,73 @@ func TestADamagedFileIsAnErrorThatNamesIt(t *testing.T) {
 			{"changed", "38", "98", 409}, {"gone", "38", "", 409}, {"grown", "38", "388", 409},
 			{"large-changed", large, "x" + large[1:], 200}, {"large-cut", large, large[:4096], 409},
 		} {
-			s.is("", s.put(c.name, c.was))
+			s.wantReason("", s.put(c.name, c.was))
 			blobs[c.name] = s.blobOf(c.name)
 			s.setBlob(blobs[c.name], c.is)
 			answer, _ := s.send(shop, "GET", s.path+"/"+c.name, "")
 			s.equal(answer.StatusCode, c.status)
 			for _, as := range []*vault.Session{s.holder(), shop} {
 				got, err := s.get(as, c.name)
-				s.is(vault.Damaged, err)
+				s.wantReason(vault.Damaged, err)
 				s.equal(strings.Contains(err.Error(), `"`+c.name+`"`) && len(got) < len(c.was), true)
 			}
 		}
 		large200 := must(s.holder().Get(ctx, s.path, "large-changed"))
 		defer large200.Body.Close()
-		s.is(vault.Damaged, s.holder().Put(ctx, s.path, "copy", vault.Upload{Body: large200.Body, Size: large200.ContentLength}))
-		s.is(vault.NotFound, second(s.get(s.holder(), "copy")))
-		s.equal(s.damaged(), "changed:digest gone:missing grown:size large-cut:size")
+		s.wantReason(vault.Damaged, s.holder().Put(ctx, s.path, "copy", vault.Upload{Body: large200.Body, Size: large200.ContentLength}))
+		s.wantReason(vault.NotFound, errOf(s.get(s.holder(), "copy")))
+		s.equal(s.damagedFiles(), "changed:digest gone:missing grown:size large-cut:size")
 
-		s.is("", s.vault.Gate.Scrub(ctx))
-		s.equal(s.damaged(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
-		s.is(vault.Damaged, second(s.holder().Get(ctx, s.path, "large-changed")))
+		s.wantReason("", s.vault.Gate.Scrub(ctx))
+		s.equal(s.damagedFiles(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
+		s.wantReason(vault.Damaged, errOf(s.holder().Get(ctx, s.path, "large-changed")))
 		s.equal([2]bool{s.item("gone").Damaged, s.item("a.txt").Damaged}, [2]bool{true, false})
 		s.equal(strings.Contains(strings.Join(must(s.vault.Gate.Ready(ctx)), " "), "damaged files: 5"), true)
 
 		s.setBlob(blobs["large-changed"], large)
-		s.is("", s.put("changed", "39"))
+		s.wantReason("", s.put("changed", "39"))
 		s.equal(s.item("changed").Damaged, false)
-		s.is("", s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
-		s.is("", s.vault.Gate.Scrub(ctx))
-		s.equal(s.damaged(), "grown:size large-cut:size changed:digest") // the last is the deleted version
+		s.wantReason("", s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
+		s.wantReason("", s.vault.Gate.Scrub(ctx))
+		s.equal(s.damagedFiles(), "grown:size large-cut:size changed:digest") // the last is the deleted version
 		s.equal(must(s.get(shop, "large-changed")) == large && s.vault.Gate.DamagedCount() == 3, true)
 		s.equal(strings.Contains(log.String(), blobs["gone"]) && !strings.Contains(log.String(), "large-cut"), true)
 	})
 }
 
-func TestDamageStopsNoBackup(t *testing.T) {
+func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		s.is("", errors.Join(s.put("gone", "1"), s.put("changed", "2"), s.put("row", "3"), s.put("z", "4")))
+		s.wantReason("", errors.Join(s.put("gone", "1"), s.put("changed", "2"), s.put("row", "3"), s.put("z", "4")))
 		s.setBlob(s.blobOf("gone"), "")
 		s.setBlob(s.blobOf("changed"), "7")
 		s.editRow("f/"+s.path+"/row", func(b []byte) []byte { return b[:9] })
 		var backup bytes.Buffer
-		s.is("", s.vault.Gate.Backup(ctx, &backup, true))
+		s.wantReason("", s.vault.Gate.Backup(ctx, &backup, true))
 		const want = "changed:digest gone:missing row:missing"
-		s.equal(s.damaged(), want)
+		s.equal(s.damagedFiles(), want)
 
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
 		s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs)).Damaged, 3)
 		s.vault.Gate = s.vault.Sibling()
 		s.vault.Serve(s.vault.Gate)
-		s.equal(s.damaged(), want)
+		s.equal(s.damagedFiles(), want)
 		s.equal(must(s.get(s.holder(), "z")), "4")
 		s.equal(s.item("row").Damaged, true)
-		s.is(vault.Damaged, second(s.get(s.holder(), "changed")))
-		s.is("", s.holder().Delete(ctx, s.path, "row"))
+		s.wantReason(vault.Damaged, errOf(s.get(s.holder(), "changed")))
+		s.wantReason("", s.holder().Delete(ctx, s.path, "row"))
 	})
 }
 
-func TestARestoreKeepsAMendedBlob(t *testing.T) {
+func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		s.is("", s.put("changed", "2"))
+		s.wantReason("", s.put("changed", "2"))
 		blob := s.blobOf("changed")
 		s.setBlob(blob, "7")
 		var backup bytes.Buffer
-		s.is("", s.vault.Gate.Backup(ctx, &backup, true))
+		s.wantReason("", s.vault.Gate.Backup(ctx, &backup, true))
 		s.setBlob(blob, "2")
 
 		blobs := s.vault.Config.Blobs
@@ -194,46 +194,46 @@ func TestARestoreKeepsAMendedBlob(t *testing.T) {
 	})
 }
 
-func TestTheScrubCompletesWhatAReleaseStored(t *testing.T) {
+func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		s.is("", s.vault.Gate.StopBackground(ctx)) // its scrub would run while this one pauses
-		g := s.give(nil)
-		s.is("", s.put("cut", "12"))
+		s.wantReason("", s.vault.Gate.StopBackground(ctx)) // its scrub would run while this one pauses
+		g := s.giveGrant(nil)
+		s.wantReason("", s.put("cut", "12"))
 		s.setBlob(s.blobOf("cut"), "1")
 		checked := []string{"g/" + string(g.Name), "a/" + string(s.alice.ID)}
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 		for _, key := range append(checked, "f/"+s.path+"/a.txt", "f/"+s.path+"/cut") {
-			s.editRow(key, asReleased)
+			s.editRow(key, asLegacyRow)
 		}
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 		s.equal(s.item("a.txt").SHA256, "")
-		s.is("", s.vault.Gate.ResumeScrub(ctx))
-		s.equal([3]string{s.item("a.txt").SHA256, s.item("cut").SHA256, s.damaged()}, [3]string{hexSum("hello"), "", "cut:size"})
+		s.wantReason("", s.vault.Gate.ResumeScrub(ctx))
+		s.equal([3]string{s.item("a.txt").SHA256, s.item("cut").SHA256, s.damagedFiles()}, [3]string{hexSum("hello"), "", "cut:size"})
 		for _, key := range checked {
 			s.editRow(key, func(b []byte) []byte { s.equal(bytes.Contains(b, []byte("~crc")), true); return b })
 		}
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 
 		s.setBlob(s.blobOf("a.txt"), "hallo")
-		s.is("", s.vault.Gate.ResumeScrub(ctx))
-		s.equal(s.damaged(), "cut:size")
+		s.wantReason("", s.vault.Gate.ResumeScrub(ctx))
+		s.equal(s.damagedFiles(), "cut:size")
 		s.Pass(8 * 24 * time.Hour)
-		s.is("", s.vault.Gate.ResumeScrub(ctx))
-		s.equal(s.damaged(), "a.txt:digest cut:size")
+		s.wantReason("", s.vault.Gate.ResumeScrub(ctx))
+		s.equal(s.damagedFiles(), "a.txt:digest cut:size")
 	})
 }
 
-func TestAFlippedBitRevivesNoGrant(t *testing.T) {
+func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		g, other := s.give(nil), s.give(nil)
-		shop, key := s.under(g), "g/"+string(g.Name)
-		s.is("", s.read(shop))
+		g, other := s.giveGrant(nil), s.giveGrant(nil)
+		shop, key := s.shopSession(g), "g/"+string(g.Name)
+		s.wantReason("", s.read(shop))
 		must(s.holder().Revoke(ctx, g.Name))
 		var row []byte
 		s.editRow(key, func(b []byte) []byte { row = b; return b })
-		for _, value := range [][]byte{row, asReleased(row)} {
+		for _, value := range [][]byte{row, asLegacyRow(row)} {
 			for bit := range 8 * len(value) {
 				flipped := bytes.Clone(value)
 				flipped[bit/8] ^= 1 << (bit % 8)
@@ -243,16 +243,16 @@ func TestAFlippedBitRevivesNoGrant(t *testing.T) {
 			}
 		}
 		s.editRow(key, func(b []byte) []byte { return bytes.Replace(b, []byte("\x67revoked"), []byte("\x60"), 1) })
-		s.is(grant.Revoked, s.read(shop))
-		s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
+		s.wantReason(grant.Revoked, s.read(shop))
+		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 		s.equal(len(must(s.holder().Holder(ctx)).Grants), 2)
-		s.is("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // as a flip in the key would
-		s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
+		s.wantReason("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // as a flip in the key would
+		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 
-		s.is("", s.vault.Gate.Block(ctx, s.alice.ID, true))
+		s.wantReason("", s.vault.Gate.Block(ctx, s.alice.ID, true))
 		s.editRow("a/"+string(s.alice.ID), func(b []byte) []byte { return bytes.Replace(b, []byte("Blocked\xf5"), []byte("Blocked\xf4"), 1) })
-		s.equal(s.read(s.under(other)) != nil, true)
-		s.is("", s.vault.Gate.Block(ctx, s.alice.ID, false))
-		s.is("", s.read(s.under(other)))
+		s.equal(s.read(s.shopSession(other)) != nil, true)
+		s.wantReason("", s.vault.Gate.Block(ctx, s.alice.ID, false))
+		s.wantReason("", s.read(s.shopSession(other)))
 	})
 }

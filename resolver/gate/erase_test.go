@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
-// keepIn gives a gate its store, files, cache and log in one directory.
-func keepIn(t *testing.T, data string, c *gate.Config) {
+// storeAllIn gives a gate its store, files, cache and log in one directory.
+func storeAllIn(t *testing.T, data string, c *gate.Config) {
 	rows, blobs := must(boltdb.Open(filepath.Join(data, "gate.db"))), must(dir.Open(filepath.Join(data, "files")))
 	log := must(os.Create(filepath.Join(data, "log")))
 	t.Cleanup(func() { rows.Close(); blobs.Close(); log.Close() })
@@ -56,35 +56,35 @@ func filesWith(root string, texts ...string) (found string) {
 	return must(found, err)
 }
 
-func TestAnErasedCustomerIsInNoFile(t *testing.T) {
+func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		data, ctx := t.TempDir(), t.Context()
 		journal := filepath.Join(data, "revocations")
-		s := newScene(t, func(c *gate.Config) { keepIn(t, data, c); c.Revocations = journal })
-		g, cs, bob, bobs := s.vault.Gate, s.vault.Gate.Customers(), s.alice, s.path
-		his := s.give(nil)
+		s := newScene(t, func(c *gate.Config) { storeAllIn(t, data, c); c.Revocations = journal })
+		g, customers, bob, bobPath := s.vault.Gate, s.vault.Gate.Customers(), s.alice, s.path
+		bobGrant := s.giveGrant(nil)
 		code, _ := s.invite(gate.Profile{Label: "Alice Andersson"})
 		var before, after bytes.Buffer
 		s.alice = s.Passport()
-		s.is("", second(s.holder().Place(ctx, "purchases", code)))
+		s.wantReason("", errOf(s.holder().Place(ctx, "purchases", code)))
 		s.path = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 		gone := s.alice.AddStrand(s.vault, "gone", registry.Granted, gatetest.Purchases).Strand.Path
-		live := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Subscribe} })
-		revoked := s.give(nil)
-		s.give(func(c *grant.Content) { c.Exp = c.Iat + 3600 })
-		s.is("", errors.Join(s.read(s.under(live)), second(s.holder().Revoke(ctx, revoked.Name)),
+		live := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Subscribe} })
+		revoked := s.giveGrant(nil)
+		s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 3600 })
+		s.wantReason("", errors.Join(s.read(s.shopSession(live)), errOf(s.holder().Revoke(ctx, revoked.Name)),
 			s.holder().DeletePlace(ctx, "gone", gone)))
 		for _, content := range []string{"her first diary", "her second diary", "a damaged diary"} {
-			s.is("", s.put("her-own-diary.txt", content))
+			s.wantReason("", s.put("her-own-diary.txt", content))
 		}
-		s.is("", s.put("her-own-diary.txt", "her last diary"))
-		s.is("", os.Remove(data+strings.Fields(filesWith(data, "a damaged diary"))[0]))
+		s.wantReason("", s.put("her-own-diary.txt", "her last diary"))
+		s.wantReason("", os.Remove(data+strings.Fields(filesWith(data, "a damaged diary"))[0]))
 		s.World.Fail(s.alice.ID, gatetest.Down) // the log gets an error about her
 		s.Pass(2 * time.Hour)                   // only now, or the counting of her changes could prove her record anew
-		s.is(grant.CountryUnreachable, s.read(s.under(live)))
+		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 		s.World.Fail(s.alice.ID, nil)
 		s.Refresh()
-		s.is("", errors.Join(g.Scrub(ctx), g.Sweep(ctx), g.Backup(ctx, &before, true), g.Block(ctx, s.alice.ID, true)))
+		s.wantReason("", errors.Join(g.Scrub(ctx), g.Sweep(ctx), g.Backup(ctx, &before, true), g.Block(ctx, s.alice.ID, true)))
 
 		traces := []string{string(s.alice.ID)[len("did:dcann:xz:"):], "Alice Andersson", "her-own-diary",
 			"her first diary", "her last diary"}
@@ -92,48 +92,48 @@ func TestAnErasedCustomerIsInNoFile(t *testing.T) {
 			s.equal(filesWith(data, trace) != "", true)
 		}
 		// Later writes overwrite a few free pages of the store anyway, but not this many.
-		s.is("", g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
+		s.wantReason("", g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
 		cached := func() bool { // compressed, so filesWith cannot see it
 			key := resolver.SubjectKey(s.alice.ID.Country(), merkle.RecordKey(string(s.alice.ID)))
 			return must(s.vault.Config.Resolver.Cache.Get(resolver.Answers, key)) != nil
 		}
 		s.equal(cached(), true)
-		s.equal(must(cs.Erase(ctx, s.alice.ID)), true)
+		s.equal(must(customers.Erase(ctx, s.alice.ID)), true)
 		s.equal(cached(), false)
-		s.equal(must(cs.Erase(ctx, s.alice.ID)), false)
-		s.is("", errors.Join(g.Backup(ctx, &after, true), os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600)))
+		s.equal(must(customers.Erase(ctx, s.alice.ID)), false)
+		s.wantReason("", errors.Join(g.Backup(ctx, &after, true), os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600)))
 		isErased := func(data string) {
 			s.Helper()
-			s.is(grant.Revoked, s.read(s.under(live)))
+			s.wantReason(grant.Revoked, s.read(s.shopSession(live)))
 			s.equal(strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "revoked"), 2)
 			s.equal(filesWith(data, traces...), "")
 			s.equal(len(must(filepath.Glob(filepath.Join(data, "files/*/*")))), 1)
-			s.is("", second(s.under(his).Get(ctx, bobs, "a.txt")))
+			s.wantReason("", errOf(s.shopSession(bobGrant).Get(ctx, bobPath, "a.txt")))
 			s.equal(must(s.vault.Gate.Customers().Get(ctx, bob.ID)).Bytes, int64(5))
 		}
 		isErased(data)
 
 		restored := t.TempDir()
 		s.restart(func(c *gate.Config) {
-			keepIn(t, restored, c)
-			s.is("", second(gate.Restore(ctx, &before, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
+			storeAllIn(t, restored, c)
+			s.wantReason("", errOf(gate.Restore(ctx, &before, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
 		})
-		s.is("", s.vault.Gate.Sweep(ctx))
+		s.wantReason("", s.vault.Gate.Sweep(ctx))
 		isErased(restored)
 
 		// She joins again. Neither her erase nor her block is replayed on that, and her old grant stays ended.
 		s.path = s.alice.AddStrand(s.vault, "new", registry.Granted, gatetest.Purchases).Strand.Path
 		after.Reset()
-		s.is("", s.vault.Gate.Backup(ctx, &after, true))
+		s.wantReason("", s.vault.Gate.Backup(ctx, &after, true))
 		s.restart(func(c *gate.Config) {
-			keepIn(t, t.TempDir(), c)
-			s.is("", second(gate.Restore(ctx, &after, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
+			storeAllIn(t, t.TempDir(), c)
+			s.wantReason("", errOf(gate.Restore(ctx, &after, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
 		})
-		s.is("", errors.Join(s.read(s.holder()), s.put("b", "b")))
+		s.wantReason("", errors.Join(s.read(s.holder()), s.put("b", "b")))
 		for _, rest := range []time.Duration{31 * day, 61 * day} {
-			s.is(grant.Revoked, second(s.holder().Deposit(ctx, live)))
+			s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, live)))
 			s.Pass(rest)
-			s.is("", s.vault.Gate.Sweep(ctx))
+			s.wantReason("", s.vault.Gate.Sweep(ctx))
 			s.equal(strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted"), 1)
 		}
 		s.equal(rowsWith(s.vault.Config.Rows, string(live.Name)), "")
@@ -152,25 +152,25 @@ func TestSweepFinishesAnErase(t *testing.T) {
 			}
 			dav.ServeHTTP(w, r)
 		}))
-		s := newJournalled(t, behind)
+		s := newJournalScene(t, behind)
 		down.Store(true)
-		s.is(vault.UpstreamFailed, second(s.vault.Gate.Customers().Erase(ctx, s.alice.ID)))
+		s.wantReason(vault.UpstreamFailed, errOf(s.vault.Gate.Customers().Erase(ctx, s.alice.ID)))
 		s.restart(func(*gate.Config) {})
 		s.equal(s.customer().Status, "erasing")
-		s.is(vault.Blocked, s.put("b", "b"))
+		s.wantReason(vault.Blocked, s.put("b", "b"))
 		down.Store(false)
 		s.Pass(time.Hour)
-		s.is("", s.vault.Gate.Sweep(ctx))
+		s.wantReason("", s.vault.Gate.Sweep(ctx))
 		s.equal(rowsWith(s.rows, string(s.alice.ID))+filesWith(root, "hello"), "")
 	})
 }
 
 // An erase removes her places before her trash, and can be interrupted between the two.
-func TestAPurgeLeavesTheNextHolderOfAPathAlone(t *testing.T) {
+func TestPurgeSparesReassignedPath(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g, rows, bob := s.vault.Gate, s.vault.Config.Rows, s.Passport()
-		s.is("", errors.Join(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"), g.RemovePlace(ctx, "accounts/1"),
+		s.wantReason("", errors.Join(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"), g.RemovePlace(ctx, "accounts/1"),
 			rows.Update(ctx, func(tx storage.Tx) error {
 				return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 			}), g.AddPlace(ctx, bob.ID, "mail", "accounts/1"), g.Customers().Purge(ctx, s.alice.ID)))
@@ -181,10 +181,10 @@ func TestAPurgeLeavesTheNextHolderOfAPathAlone(t *testing.T) {
 func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		given := s.give(nil)
-		s.is("", errors.Join(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1"),
-			second(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)), s.read(s.under(given))))
+		deposited := s.giveGrant(nil)
+		s.wantReason("", errors.Join(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1"),
+			errOf(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)), s.read(s.shopSession(deposited))))
 		s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")
-		s.is(vault.NotFound, second(s.vault.Gate.Customers().Get(ctx, s.shop.ID)))
+		s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.shop.ID)))
 	})
 }

@@ -26,21 +26,21 @@ const day = 24 * time.Hour
 func TestGrantReadRevoke(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		g := s.give(nil)
-		shop := s.under(g)
+		g := s.giveGrant(nil)
+		shop := s.shopSession(g)
 		token := must(shop.Token(ctx))
 		s.equal(token.Grant, g.Text())
 		s.equal(token.Details[0].Locations[0], s.vault.URL+s.path+"/")
-		s.is(vault.NotFound, second(s.get(shop, "none.txt")))
+		s.wantReason(vault.NotFound, errOf(s.get(shop, "none.txt")))
 		s.equal(s.events(s.holder()), "granted") // tokens and failures cost nothing
 
-		s.is("", s.read(shop))
-		s.is("", s.read(shop))
+		s.wantReason("", s.read(shop))
+		s.wantReason("", s.read(shop))
 		s.equal(must(shop.List(ctx, s.path, ""))[0].Name, "a.txt")
 		first := must(s.holder().Revoke(ctx, g.Name))
-		s.is(grant.Revoked, s.read(shop)) // with the same token
-		s.is(grant.Revoked, s.read(s.under(g)))
-		s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
+		s.wantReason(grant.Revoked, s.read(shop)) // with the same token
+		s.wantReason(grant.Revoked, s.read(s.shopSession(g)))
+		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 		s.equal(must(s.holder().Revoke(ctx, g.Name)).Name, first.Name)
 		s.equal(s.events(s.holder()), "granted read revoked")
 		s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read revoked")
@@ -48,7 +48,7 @@ func TestGrantReadRevoke(t *testing.T) {
 	})
 }
 
-func TestADepositCanBeRepeated(t *testing.T) {
+func TestDepositCanBeRepeated(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := must(s.draft().Sign(s.alice.Grant))
@@ -63,25 +63,25 @@ func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
-		g := s.give(func(c *grant.Content) {
+		g := s.giveGrant(func(c *grant.Content) {
 			c.Frequency, c.Paths = registry.Frequency{N: 2, Per: 30}, []string{s.path, other}
 		})
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 		s.Pass(50 * time.Minute)
-		s.is("", s.read(s.under(g))) // the same access
+		s.wantReason("", s.read(s.shopSession(g))) // the same access
 		s.Pass(10 * day)
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 		s.Pass(day)
-		err := s.read(s.under(g))
-		s.is(grant.TooFrequent, err)
+		err := s.read(s.shopSession(g))
+		s.wantReason(grant.TooFrequent, err)
 		if e, _ := errors.AsType[*grant.Error](err); (e.RetryAfter - 19*day + 50*time.Minute).Abs() > 5*time.Minute {
 			t.Fatalf("retry after %s: expected the time until the first access leaves the window", e.RetryAfter)
 		}
-		s.is("", second(s.under(g).List(t.Context(), other, ""))) // each strand has its own count
+		s.wantReason("", errOf(s.shopSession(g).List(t.Context(), other, ""))) // each strand has its own count
 		s.Pass(19 * day)
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 		s.Pass(2 * time.Hour)
-		s.is(grant.TooFrequent, s.read(s.under(g)))
+		s.wantReason(grant.TooFrequent, s.read(s.shopSession(g)))
 		s.equal(s.events(s.holder()), "granted read read read read")
 	})
 }
@@ -89,7 +89,7 @@ func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
 func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		shop := s.under(s.give(func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 1} }))
+		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 1} }))
 		var all sync.WaitGroup
 		for range 16 {
 			all.Go(func() {
@@ -106,17 +106,17 @@ func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
 func TestAppend(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.AppendFiles, c.Limits.AppendBytes = 2, 10 }), t.Context()
-		shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
-		r := must(shop.Append(ctx, s.path, text("bicycle")))
+		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
+		r := must(shop.Append(ctx, s.path, textUpload("bicycle")))
 		s.equal(r.S256, registry.DigestOf(sha256.Sum256([]byte("bicycle"))))
 		s.equal(must(s.get(s.holder(), r.File)), "bicycle")
-		s.is(grant.OutsideGrant, second(s.get(shop, r.File)))
-		s.is(grant.OutsideGrant, shop.Put(ctx, s.path, "a.txt", text("x")))
-		s.is(grant.OutsideGrant, shop.Delete(ctx, s.path, "a.txt"))
-		s.is(vault.Quota, second(shop.Append(ctx, s.path, text("bell"))))
-		s.is(vault.Quota, second(shop.Append(ctx, s.path, vault.Upload{Body: io.MultiReader(strings.NewReader("bell")), Size: -1})))
-		s.is("", second(shop.Append(ctx, s.path, text("a"))))
-		s.is(vault.Quota, second(shop.Append(ctx, s.path, text("b"))))
+		s.wantReason(grant.OutsideGrant, errOf(s.get(shop, r.File)))
+		s.wantReason(grant.OutsideGrant, shop.Put(ctx, s.path, "a.txt", textUpload("x")))
+		s.wantReason(grant.OutsideGrant, shop.Delete(ctx, s.path, "a.txt"))
+		s.wantReason(vault.Quota, errOf(shop.Append(ctx, s.path, textUpload("bell"))))
+		s.wantReason(vault.Quota, errOf(shop.Append(ctx, s.path, vault.Upload{Body: io.MultiReader(strings.NewReader("bell")), Size: -1})))
+		s.wantReason("", errOf(shop.Append(ctx, s.path, textUpload("a"))))
+		s.wantReason(vault.Quota, errOf(shop.Append(ctx, s.path, textUpload("b"))))
 		s.equal(len(must(s.holder().Files(ctx, s.path))), 3)
 		s.equal(s.events(s.holder()), "granted appended appended")
 	})
@@ -131,7 +131,7 @@ func TestOpenGrant(t *testing.T) {
 			c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: licence}
 			return c
 		}
-		s.is(grant.StrandGone, second(s.holder().Deposit(t.Context(), must(open(s.path).Sign(s.alice.Grant)))))
+		s.wantReason(grant.StrandGone, errOf(s.holder().Deposit(t.Context(), must(open(s.path).Sign(s.alice.Grant)))))
 		public := s.alice.AddStrand(s.vault, "public", registry.Public, gatetest.Purchases)
 		status := func(route string) int { answer, _ := s.send(nil, "GET", route+"/a.txt", ""); return answer.StatusCode }
 		s.equal(status(public.Strand.Path), 401) // what is public is the pointer, and not the data
@@ -146,7 +146,7 @@ func TestOpenGrant(t *testing.T) {
 		for range 7 {
 			more = append(more, s.alice.Give(s.vault, open(public.Strand.Path)))
 		}
-		s.is(vault.Quota, second(s.holder().Deposit(t.Context(), must(open(public.Strand.Path).Sign(s.alice.Grant)))))
+		s.wantReason(vault.Quota, errOf(s.holder().Deposit(t.Context(), must(open(public.Strand.Path).Sign(s.alice.Grant)))))
 		for _, g := range more {
 			must(s.holder().Revoke(t.Context(), g.Name))
 		}
@@ -166,39 +166,39 @@ func TestOpenGrant(t *testing.T) {
 func TestSuccessors(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 }), t.Context()
-		old, stranger := s.give(nil), s.give(nil)
+		old, stranger := s.giveGrant(nil), s.giveGrant(nil)
 		next := must(old.Successor(s.Now()).Sign(s.alice.Grant))
-		s.is(vault.Conflict, second(s.holder().Replace(ctx, old.Name, next))) // not deposited
-		s.is(vault.Conflict, second(s.holder().Replace(ctx, old.Name, stranger)))
-		s.is("", second(s.holder().Deposit(ctx, next))) // although she is at her quota
-		s.is(vault.WrongScope, second(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Replace(ctx, old.Name, next)))
+		s.wantReason(vault.Conflict, errOf(s.holder().Replace(ctx, old.Name, next))) // not deposited
+		s.wantReason(vault.Conflict, errOf(s.holder().Replace(ctx, old.Name, stranger)))
+		s.wantReason("", errOf(s.holder().Deposit(ctx, next))) // although she is at her quota
+		s.wantReason(vault.WrongScope, errOf(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Replace(ctx, old.Name, next)))
 		s.equal(must(s.holder().Replace(ctx, old.Name, next)).Successor, next.Name)
-		e, _ := errors.AsType[*grant.Error](s.read(s.under(old)))
+		e, _ := errors.AsType[*grant.Error](s.read(s.shopSession(old)))
 		s.equal(*e, grant.Error{Reason: grant.Replaced, Detail: e.Detail, Provider: s.vault.ID, Successor: next.Name})
-		s.is("", s.read(s.under(next)))
-		s.is(vault.Quota, second(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant)))))
+		s.wantReason("", s.read(s.shopSession(next)))
+		s.wantReason(vault.Quota, errOf(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant)))))
 
 		s.Pass(91 * day)
-		s.is("", s.vault.Gate.Sweep(ctx))
-		s.is(grant.Expired, s.read(s.under(next)))
-		s.give(nil) // expired grants do not count
+		s.wantReason("", s.vault.Gate.Sweep(ctx))
+		s.wantReason(grant.Expired, s.read(s.shopSession(next)))
+		s.giveGrant(nil) // expired grants do not count
 	})
 }
 
 func TestOnlyHolderAndGranteeEndAGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		g := s.give(nil)
-		s.is(vault.NotFound, second(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
-		s.is(vault.NotFound, second(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
-		s.is(vault.WrongScope, second(s.under(g).Revoke(t.Context(), g.Name)))
-		s.is("", second(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
-		s.is(grant.Revoked, s.read(s.under(g)))
+		g := s.giveGrant(nil)
+		s.wantReason(vault.NotFound, errOf(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
+		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
+		s.wantReason(vault.WrongScope, errOf(s.shopSession(g).Revoke(t.Context(), g.Name)))
+		s.wantReason("", errOf(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
+		s.wantReason(grant.Revoked, s.read(s.shopSession(g)))
 	})
 }
 
-// spread lets requests go to the vault's gate and a sibling in turn.
-func (s *scene) spread() {
+// addSiblingGate lets requests go to the vault's gate and a sibling in turn.
+func (s *scene) addSiblingGate() {
 	var turn atomic.Int64
 	gates := []*gate.Gate{s.vault.Gate, s.vault.Sibling()}
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
@@ -207,10 +207,10 @@ func (s *scene) spread() {
 func TestNoReadSucceedsAfterARevocationIsAnswered(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		s.spread()
+		s.addSiblingGate()
 		for range 5 {
-			g := s.give(nil)
-			shop := s.under(g)
+			g := s.giveGrant(nil)
+			shop := s.shopSession(g)
 			var revoked atomic.Bool
 			var reading, all sync.WaitGroup
 			for range 8 {
@@ -238,17 +238,17 @@ func TestNoReadSucceedsAfterARevocationIsAnswered(t *testing.T) {
 	})
 }
 
-func TestARevocationCutsTransfers(t *testing.T) {
+func TestRevocationCutsTransfers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		const size = 1 << 20 // several parts of a transfer
-		s.is("", s.put("big", strings.Repeat("x", size)))
-		g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
-		download := must(s.under(g).Get(ctx, s.path, "big"))
+		s.wantReason("", s.put("big", strings.Repeat("x", size)))
+		g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
+		download := must(s.shopSession(g).Get(ctx, s.path, "big"))
 		defer download.Body.Close()
 		content, sender := io.Pipe()
-		appended, shop := make(chan error), s.under(g)
-		go func() { appended <- second(shop.Append(ctx, s.path, vault.Upload{Body: content, Size: -1})) }()
+		appended, shop := make(chan error), s.shopSession(g)
+		go func() { appended <- errOf(shop.Append(ctx, s.path, vault.Upload{Body: content, Size: -1})) }()
 		must(sender.Write([]byte("the beginning")))
 		synctest.Wait() // the gate is reading
 
@@ -258,27 +258,27 @@ func TestARevocationCutsTransfers(t *testing.T) {
 			t.Fatalf("got %d bytes, and %v: expected a transfer that breaks off", n, err)
 		}
 		sender.Close()
-		s.is(grant.Revoked, <-appended)
+		s.wantReason(grant.Revoked, <-appended)
 		s.equal(len(must(s.holder().Files(ctx, s.path))), 2)
 	})
 }
 
-// revoking is an answer whose first bytes make the holder revoke.
-type revoking struct {
+// revokingWriter is an answer whose first bytes make the holder revoke.
+type revokingWriter struct {
 	*httptest.ResponseRecorder
 	revoke func()
 }
 
-func (w revoking) Write(b []byte) (int, error) { w.revoke(); return w.ResponseRecorder.Write(b) }
+func (w revokingWriter) Write(b []byte) (int, error) { w.revoke(); return w.ResponseRecorder.Write(b) }
 
-func TestATransferEndsWithinOnePart(t *testing.T) {
+func TestRevocationAbortsDownloadWithinOneChunk(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		s.is("", s.put("big", strings.Repeat("x", 1<<20)))
-		g := s.give(nil)
+		s.wantReason("", s.put("big", strings.Repeat("x", 1<<20)))
+		g := s.giveGrant(nil)
 		r := httptest.NewRequest("GET", s.vault.URL+s.path+"/big", nil)
-		r.Header.Set("Authorization", "Bearer "+must(s.under(g).Token(t.Context())).AccessToken)
-		w := revoking{httptest.NewRecorder(), sync.OnceFunc(func() { must(s.holder().Revoke(t.Context(), g.Name)) })}
+		r.Header.Set("Authorization", "Bearer "+must(s.shopSession(g).Token(t.Context())).AccessToken)
+		w := revokingWriter{httptest.NewRecorder(), sync.OnceFunc(func() { must(s.holder().Revoke(t.Context(), g.Name)) })}
 		defer func() {
 			if cut := recover(); cut != any(http.ErrAbortHandler) || w.Body.Len() > 256<<10 {
 				t.Errorf("%d bytes have left, and then %v: expected at most 256 KiB, and an aborted answer", w.Body.Len(), cut)
@@ -288,22 +288,22 @@ func TestATransferEndsWithinOnePart(t *testing.T) {
 	})
 }
 
-// TestASiblingActsOnWhatAnotherGateHasProved: a strand or a key that one gate has seen is known to all.
-func TestASiblingActsOnWhatAnotherGateHasProved(t *testing.T) {
+// TestSiblingGatesShareVerifiedRecords: a strand or a key that one gate has seen is known to all.
+func TestSiblingGatesShareVerifiedRecords(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		sibling, thief := s.vault.Sibling(), s.holder()
 		s.vault.Serve(sibling)
-		s.is("", s.read(thief))
+		s.wantReason("", s.read(thief))
 
 		s.vault.Serve(s.vault.Gate)
 		s.alice.Keys = s.alice.Keys[:1]
 		s.alice.Auth = s.alice.AddKey("auth-1", registry.UseAuth, jws.ES256)
 		s.path = s.alice.AddStrand(s.vault, "new", registry.Granted, gatetest.Purchases).Strand.Path
-		g := s.give(nil)
+		g := s.giveGrant(nil)
 
 		s.vault.Serve(sibling)
-		s.is(grant.KeyGone, s.read(thief))
-		s.is("", s.read(s.under(g)))
+		s.wantReason(grant.KeyGone, s.read(thief))
+		s.wantReason("", s.read(s.shopSession(g)))
 	})
 }

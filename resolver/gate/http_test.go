@@ -18,15 +18,15 @@ import (
 func TestHeadersOfRefusals(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
-		shop, file := s.under(s.give(nil)), s.path+"/a.txt"
+		shop, file := s.shopSession(s.giveGrant(nil)), s.path+"/a.txt"
 		const challenge, bearer, basic = "WWW-Authenticate", `Bearer realm="dcann"`, "Basic bWFkZTp1cA=="
 		const form, noClient = "application/x-www-form-urlencoded", "grant_type=client_credentials&scope=holder"
 		for _, c := range []struct {
-			as                  *vault.Session
-			method, route, body string
-			header              []string
-			status              int
-			name, value, says   string
+			as                    *vault.Session
+			method, route, body   string
+			header                []string
+			status                int
+			name, value, wantText string
 		}{
 			{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form}, 401, challenge, bearer, "invalid_client"},
 			{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form, "Authorization", basic}, 401,
@@ -40,7 +40,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 			{shop, "GET", file, "", []string{"Range", "bytes=9-"}, 416, "Content-Range", "bytes */5", ""},
 		} {
 			answer, body := s.send(c.as, c.method, c.route, c.body, c.header...)
-			if got := answer.Header.Get(c.name); answer.StatusCode != c.status || got != c.value || !strings.Contains(body, c.says) {
+			if got := answer.Header.Get(c.name); answer.StatusCode != c.status || got != c.value || !strings.Contains(body, c.wantText) {
 				t.Errorf("%s %s %v: %d, %s: %s, %s", c.method, c.route, c.header, answer.StatusCode, c.name, got, body)
 			}
 		}
@@ -67,7 +67,7 @@ func (b *failingBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser
 	return b.Blobs.Open(ctx, name)
 }
 
-func TestDeadBucket(t *testing.T) {
+func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		blobs := &failingBlobs{Blobs: s.vault.Config.Blobs}

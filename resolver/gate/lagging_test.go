@@ -25,14 +25,14 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 				w := gatetest.InBubble(t)
 				lagging := w.Lagging(c.catchesUp)
 				s := sceneIn(w, nil)
-				g := s.give(nil)
+				g := s.giveGrant(nil)
 
 				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
 					w.Fail(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
 					sibling := s.vault.Sibling()
 					s.vault.Serve(sibling)
-					s.is(c.want, s.read(s.under(g)))
+					s.wantReason(c.want, s.read(s.shopSession(g)))
 
 					_ = sibling.Places(t.Context(), gate.PlaceFilter{Gone: true}, func(p gate.PlaceInfo) error {
 						t.Errorf("the living passport %s is listed as gone", p.Passport)
@@ -40,7 +40,7 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 					})
 
 					w.Fail(id, nil)
-					s.is("", s.read(s.under(g)))
+					s.wantReason("", s.read(s.shopSession(g)))
 				}
 			})
 		})

@@ -50,7 +50,7 @@ func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
 func (s *scene) counts() func() string {
 	var after string
 	return func() string {
-		s.is("", s.vault.Gate.CountChanges(s.Context()))
+		s.wantReason("", s.vault.Gate.CountChanges(s.Context()))
 		news, counts := must(s.grantee().News(s.Context(), after)), []int64{}
 		for _, c := range news.Changed {
 			counts = append(counts, c.Count)
@@ -61,7 +61,7 @@ func (s *scene) counts() func() string {
 	}
 }
 
-func TestNoticesFollowWhatTheCompanyHasNotCaused(t *testing.T) {
+func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, off := range []bool{false, true} {
 			var s *scene
@@ -80,14 +80,14 @@ func TestNoticesFollowWhatTheCompanyHasNotCaused(t *testing.T) {
 				synctest.Wait()
 				s.equal(posts.Swap(0) > 0, want && !off)
 			}
-			g, other := s.give(subscribed), s.give(nil)
+			g, other := s.giveGrant(subscribed), s.giveGrant(nil)
 			noticed(true)
-			s.is("", s.read(s.under(other)))
+			s.wantReason("", s.read(s.shopSession(other)))
 			must(s.grantee().Revoke(t.Context(), other.Name))
-			s.is("", s.put("purchase/2025-12.a.ndjson", "{}"))
-			s.is("", s.vault.Gate.CountChanges(t.Context()))
+			s.wantReason("", s.put("purchase/2025-12.a.ndjson", "{}"))
+			s.wantReason("", s.vault.Gate.CountChanges(t.Context()))
 			noticed(false)
-			s.is("", s.put("address/current.ndjson", "{}"))
+			s.wantReason("", s.put("address/current.ndjson", "{}"))
 			noticed(true)
 			must(s.holder().Revoke(t.Context(), g.Name))
 			noticed(true)
@@ -95,7 +95,7 @@ func TestNoticesFollowWhatTheCompanyHasNotCaused(t *testing.T) {
 	})
 }
 
-func TestASilentCompanyDelaysNoRevocation(t *testing.T) {
+func TestSilentCompanyDelaysNoRevocation(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var began, ended atomic.Int64
 		s := listeningScene(t, false, func(_ http.ResponseWriter, r *http.Request) {
@@ -103,58 +103,58 @@ func TestASilentCompanyDelaysNoRevocation(t *testing.T) {
 			defer ended.Add(1)
 			<-r.Context().Done()
 		})
-		g := s.give(nil)
+		g := s.giveGrant(nil)
 		synctest.Wait()
 		must(s.holder().Revoke(t.Context(), g.Name))
 		s.equal([2]int64{began.Load(), ended.Load()}, [2]int64{1, 0})
 	})
 }
 
-func TestChangesAreThoseThatTheGrantShows(t *testing.T) {
+func TestChangeFeedCountsOnlyGrantedFiles(t *testing.T) {
 	withEachStore(t, func(s *scene) {
-		g, counts := s.give(subscribed), s.counts()
-		s.give(oneYear)
+		g, counts := s.giveGrant(subscribed), s.counts()
+		s.giveGrant(limitToShapes)
 		elsewhere := s.alice.AddStrand(s.vault, "more", registry.Granted, gatetest.Purchases).Strand.Path
-		s.is("", s.holder().Put(s.Context(), elsewhere, "address/current.ndjson", text("{}")))
+		s.wantReason("", s.holder().Put(s.Context(), elsewhere, "address/current.ndjson", textUpload("{}")))
 		for _, name := range []string{"a.txt", "purchase/2025-12.a.ndjson", "purchase/notes.txt", "name/current.ndjson"} {
-			s.is("", s.put(name, "hers"))
+			s.wantReason("", s.put(name, "hers"))
 		}
 		answer, _ := s.send(s.holder(), "PUT", s.path+"/address/current.ndjson", "{}", "If-Match", `"other"`)
 		s.equal(answer.StatusCode, http.StatusPreconditionFailed)
 		s.equal(counts(), "[]")
 
-		s.is("", s.put("address/current.ndjson", "{}"))
+		s.wantReason("", s.put("address/current.ndjson", "{}"))
 		s.equal(counts()+counts(), "[1][]")
-		s.is("", s.put("purchase/2026-01.a.ndjson", "{}"))
+		s.wantReason("", s.put("purchase/2026-01.a.ndjson", "{}"))
 		s.send(s.holder(), "DELETE", s.path+"/address/current.ndjson", "")
-		s.is("", s.vault.Gate.RemoveFile(s.Context(), s.path+"/purchase/2026-01.a.ndjson"))
+		s.wantReason("", s.vault.Gate.RemoveFile(s.Context(), s.path+"/purchase/2026-01.a.ndjson"))
 		s.equal(counts(), "[4]")
 		s.equal(s.events(s.grantee()), "granted granted")
-		s.send(s.under(g), "POST", s.path+"/?shape=purchase&month=2026-02", "{}")
+		s.send(s.shopSession(g), "POST", s.path+"/?shape=purchase&month=2026-02", "{}")
 		s.equal(counts(), "[5]")
 
 		must(s.holder().Revoke(s.Context(), g.Name))
-		s.is("", s.put("address/current.ndjson", "{}"))
+		s.wantReason("", s.put("address/current.ndjson", "{}"))
 		s.equal(counts(), "[]")
 	})
 }
 
-func TestChangesCountOnlyWhileTheCheckPasses(t *testing.T) {
+func TestChangeFeedCountsOnlyWhileGrantIsValid(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		s.give(subscribed)
+		s.giveGrant(subscribed)
 		counts := s.counts()
 		s.shop.Accredit(registry.OrgSuspended, 1)
 		s.Refresh()
-		s.is("", s.put("address/current.ndjson", "hidden"))
-		s.is("", s.vault.Gate.CountChanges(t.Context()))
+		s.wantReason("", s.put("address/current.ndjson", "hidden"))
+		s.wantReason("", s.vault.Gate.CountChanges(t.Context()))
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.Refresh()
 		s.equal(counts(), "[]")
 
 		s.World.Fail(s.shop.ID, gatetest.Down)
 		s.Pass(2 * time.Hour)
-		s.is("", s.put("address/current.ndjson", "waits"))
+		s.wantReason("", s.put("address/current.ndjson", "waits"))
 		s.equal(counts(), "[]")
 		s.World.Fail(s.shop.ID, nil)
 		s.Pass(time.Hour)
@@ -163,20 +163,20 @@ func TestChangesCountOnlyWhileTheCheckPasses(t *testing.T) {
 	})
 }
 
-func TestNewsSayResetAfterARestore(t *testing.T) {
+func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		s.give(subscribed)
+		s.giveGrant(subscribed)
 		var backup bytes.Buffer
-		s.is("", s.vault.Gate.Backup(t.Context(), &backup, true))
+		s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, true))
 		seen := must(s.grantee().News(t.Context(), ""))
 		for after, reset := range map[string]bool{seen.Next: false, seen.Receipts[0].Cursor: false,
 			"ffffffffffffff..0": true, ".ffffffffffffff.0": true} {
 			news := must(s.grantee().News(t.Context(), after))
 			s.equal([2]bool{news.Reset, len(news.Receipts) == 1}, [2]bool{reset, reset})
 		}
-		s.is(vault.Invalid, second(s.grantee().News(t.Context(), "yesterday")))
-		s.is(vault.WrongScope, second(s.holder().News(t.Context(), "")))
+		s.wantReason(vault.Invalid, errOf(s.grantee().News(t.Context(), "yesterday")))
+		s.wantReason(vault.WrongScope, errOf(s.holder().News(t.Context(), "")))
 
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
@@ -197,9 +197,9 @@ func TestSharedStoreNeedsAnUpgradeForSubscribe(t *testing.T) {
 		c.Actions = append(c.Actions, grant.Subscribe)
 		g := must(c.Sign(s.alice.Grant))
 		s.equal(s.vault.Client().Has(vault.FeatureSubscribe), false)
-		s.is(vault.Invalid, second(s.holder().Deposit(t.Context(), g)))
-		s.is("", s.vault.Gate.Upgrade(t.Context()))
+		s.wantReason(vault.Invalid, errOf(s.holder().Deposit(t.Context(), g)))
+		s.wantReason("", s.vault.Gate.Upgrade(t.Context()))
 		s.equal(s.vault.Client().Has(vault.FeatureSubscribe), true)
-		s.is("", second(s.holder().Deposit(t.Context(), g)))
+		s.wantReason("", errOf(s.holder().Deposit(t.Context(), g)))
 	})
 }

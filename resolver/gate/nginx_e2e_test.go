@@ -66,7 +66,7 @@ func TestBehindNginx(t *testing.T) {
 
 			holder, large := s.holder(), strings.Repeat("x", 12<<20)
 			for i := range 4 {
-				upload := text(large)
+				upload := textUpload(large)
 				if i%2 == 1 {
 					upload.Size = -1
 				}
@@ -75,8 +75,8 @@ func TestBehindNginx(t *testing.T) {
 				}
 			}
 			const name = "a folder/über 100%?.txt"
-			s.is("", s.put(name, large[:2<<20]))
-			s.equal(must(s.get(s.under(s.give(nil)), name)) == large[:2<<20], true)
+			s.wantReason("", s.put(name, large[:2<<20]))
+			s.equal(must(s.get(s.shopSession(s.giveGrant(nil)), name)) == large[:2<<20], true)
 			if failures := must(os.ReadFile(log)); len(failures) > 0 {
 				t.Errorf("nginx has logged:\n%s", failures)
 			}

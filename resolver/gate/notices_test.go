@@ -47,7 +47,7 @@ func (d *fakeDomain) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: d.status, Header: d.header, Body: http.NoBody}, nil
 }
 
-func TestWhenNoticesAreSent(t *testing.T) {
+func TestNoticesAreBatchedAndRetried(t *testing.T) {
 	type step struct {
 		status, news int // the domain's answer from now on, and the receipts that come now
 		wait         time.Duration

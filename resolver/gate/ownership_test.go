@@ -38,9 +38,9 @@ func (d *markedDir) WriteMark(_ context.Context, owner, text string) error {
 	return nil
 }
 
-func onMarkedDir(t *testing.T) hosted {
+func onMarkedDir(t *testing.T) storeScene {
 	w := gatetest.InBubble(t)
-	return hostedIn(w, func(c *gate.Config) {
+	return storeSceneIn(w, func(c *gate.Config) {
 		w.Stores(c)
 		if own, ok := c.Blobs.(*dir.Store); ok {
 			c.Blobs = &markedDir{Store: own}
@@ -48,27 +48,27 @@ func onMarkedDir(t *testing.T) hosted {
 	})
 }
 
-func (s *scene) warns(g *gate.Gate, text string, want bool) {
+func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
 	s.Helper()
 	if got := strings.Join(must(g.Ready(s.Context())), "\n"); strings.Contains(got, text) != want {
 		s.Fatalf("the warnings are %q: one with %q is expected: %v", got, text, want)
 	}
 }
 
-// elsewhere returns the gate's settings on another machine: with an empty store, and a copy of the journal.
-func (s hosted) elsewhere() gate.Config {
-	c := s.with(noRows)
+// configOfCopy returns the gate's settings on another machine: with an empty store, and a copy of the journal.
+func (s storeScene) configOfCopy() gate.Config {
+	c := s.configWith(noRows)
 	c.Revocations = filepath.Join(s.TempDir(), "journal")
-	s.is("", os.WriteFile(c.Revocations, must(os.ReadFile(s.vault.Config.Revocations)), 0o600))
+	s.wantReason("", os.WriteFile(c.Revocations, must(os.ReadFile(s.vault.Config.Revocations)), 0o600))
 	return c
 }
 
-func (s hosted) fillFrom(backup []byte, c gate.Config) error {
-	return second(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
+func (s storeScene) restoreInto(backup []byte, c gate.Config) error {
+	return errOf(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
 }
 
-// beside starts a gate that gets no requests.
-func (s hosted) beside(c gate.Config) *gate.Gate {
+// startIdleGate starts a gate that gets no requests.
+func (s storeScene) startIdleGate(c gate.Config) *gate.Gate {
 	own := s.vault.Config
 	defer func() { s.vault.Config = own }()
 	s.vault.Config = c
@@ -76,7 +76,7 @@ func (s hosted) beside(c gate.Config) *gate.Gate {
 }
 
 // backupDuringUpload makes a backup while the file "late" is on its way.
-func (s hosted) backupDuringUpload() []byte {
+func (s storeScene) backupDuringUpload() []byte {
 	body, sender := io.Pipe()
 	holder := s.holder()
 	uploaded := make(chan error)
@@ -86,76 +86,76 @@ func (s hosted) backupDuringUpload() []byte {
 
 	backup := s.backup(true)
 	must(sender.Write([]byte("te")))
-	s.is("", sender.Close())
-	s.is("", <-uploaded)
+	s.wantReason("", sender.Close())
+	s.wantReason("", <-uploaded)
 	return backup
 }
 
 func TestRestoredCopyLosesNoFile(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) { copyLosesNoFile(onMarkedDir(t)) })
+	gatetest.Bubble(t, func(t *testing.T) { checkCopyLosesNoFile(onMarkedDir(t)) })
 }
 
-// copyLosesNoFile runs a copy on the original's bucket. Its store has one file as an unfinished upload, and one as deleted.
-func copyLosesNoFile(s hosted) {
+// checkCopyLosesNoFile runs a copy on the original's bucket. Its store has one file as an unfinished upload, and one as deleted.
+func checkCopyLosesNoFile(s storeScene) {
 	ctx := s.Context()
-	s.is("", s.put("undeleted", "undeleted"))
-	s.is("", s.holder().Delete(ctx, s.path, "undeleted"))
+	s.wantReason("", s.put("undeleted", "undeleted"))
+	s.wantReason("", s.holder().Delete(ctx, s.path, "undeleted"))
 	backup := s.backupDuringUpload()
-	c := s.elsewhere()
-	s.is("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+	c := s.configOfCopy()
+	s.wantReason("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
 
-	if err := s.fillFrom(backup, c); !errors.Is(err, gate.ErrBucketInUse) {
+	if err := s.restoreInto(backup, c); !errors.Is(err, gate.ErrBucketInUse) {
 		s.Fatalf("a restore beside the running gate: got %v, expected %v", err, gate.ErrBucketInUse)
 	}
 	s.equal(rowsWith(c.Rows, ""), "")
 	s.stop()
-	s.is("", s.fillFrom(backup, c))
+	s.wantReason("", s.restoreInto(backup, c))
 	s.start(s.vault.Config)
 
 	s.Pass(day + time.Hour)
-	restored := s.beside(c)
+	restored := s.startIdleGate(c)
 	for range 2 {
-		s.is("", restored.Sweep(ctx))
+		s.wantReason("", restored.Sweep(ctx))
 		s.equal(must(s.get(s.holder(), "late")), "late")
 		s.equal(must(s.get(s.holder(), "undeleted")), "undeleted")
 		s.Pass(gate.KeepDeleted)
 	}
-	s.warns(restored, "dcann gate promote", true)
-	s.warns(s.vault.Gate, "bucket", false)
+	s.wantWarning(restored, "dcann gate promote", true)
+	s.wantWarning(s.vault.Gate, "bucket", false)
 	if err := restored.Promote(ctx); !errors.Is(err, gate.ErrBucketInUse) {
 		s.Fatalf("a promotion beside the running gate: got %v, expected %v", err, gate.ErrBucketInUse)
 	}
 
 	s.stop()
-	s.is("", restored.Promote(ctx))
-	s.is("", restored.Sweep(ctx))
-	s.warns(restored, "dcann gate promote", false)
-	s.equal(s.kept(), "late") // an orphan now, and her only copy
+	s.wantReason("", restored.Promote(ctx))
+	s.wantReason("", restored.Sweep(ctx))
+	s.wantWarning(restored, "dcann gate promote", false)
+	s.equal(s.storedFiles(), "late") // an orphan now, and her only copy
 }
 
 func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
-		s.is("", s.put("hers", "hers"))
+		s.wantReason("", s.put("hers", "hers"))
 		backup := s.backup(false)
-		s.is("", s.put("orphan", "orphan"))
-		c := s.elsewhere()
+		s.wantReason("", s.put("orphan", "orphan"))
+		c := s.configOfCopy()
 		s.stop()
-		s.is("", s.fillFrom(backup, c))
+		s.wantReason("", s.restoreInto(backup, c))
 		s.start(c)
 
 		if done := must(s.vault.Gate.Customers().BeginErase(t.Context(), s.alice.ID)); done.Held == nil {
 			t.Errorf("got %+v: expected that her files are held", done)
 		}
 		time.Sleep(2 * time.Minute)
-		s.equal(s.kept(), "hers orphan")
+		s.equal(s.storedFiles(), "hers orphan")
 		s.Pass(8 * day)
-		s.warns(s.vault.Gate, "within a week", true)
+		s.wantWarning(s.vault.Gate, "within a week", true)
 
 		c.Revocations += "-sibling"
-		s.is("", s.beside(c).Promote(t.Context()))
+		s.wantReason("", s.startIdleGate(c).Promote(t.Context()))
 		time.Sleep(2 * time.Minute)
-		s.equal(s.kept(), "")
+		s.equal(s.storedFiles(), "")
 		s.equal(len(must(s.vault.Gate.Ready(t.Context()))), 0) // two gates on one store are one original
 	})
 }
@@ -164,22 +164,22 @@ func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.InBubble(t)
 		behind := upstreamOf(t, webDAV(t.TempDir()))
-		s := hostedIn(w, func(c *gate.Config) {
+		s := storeSceneIn(w, func(c *gate.Config) {
 			c.Upstream = behind
 			w.Stores(c)
 		})
-		s.is("", s.put("hers", "hers"))
-		s.is("", s.vault.Gate.MarkErasing(t.Context(), s.alice.ID))
-		c := s.elsewhere()
-		s.is("", s.fillFrom(s.backup(false), c))
+		s.wantReason("", s.put("hers", "hers"))
+		s.wantReason("", s.vault.Gate.MarkErasing(t.Context(), s.alice.ID))
+		c := s.configOfCopy()
+		s.wantReason("", s.restoreInto(s.backup(false), c))
 		s.start(c)
 
 		s.Pass(day)
-		s.is("", s.vault.Gate.Sweep(t.Context()))
-		s.equal(s.kept(), "hers")
-		s.is("", s.vault.Gate.Promote(t.Context()))
-		s.is("", s.vault.Gate.Sweep(t.Context()))
-		s.equal(s.kept(), "")
+		s.wantReason("", s.vault.Gate.Sweep(t.Context()))
+		s.equal(s.storedFiles(), "hers")
+		s.wantReason("", s.vault.Gate.Promote(t.Context()))
+		s.wantReason("", s.vault.Gate.Sweep(t.Context()))
+		s.equal(s.storedFiles(), "")
 	})
 }
 
@@ -187,32 +187,32 @@ func TestReturnedOriginalIsNoticed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
 		original := s.vault.Config
-		s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
-		s.restore(s.backup(false), s.elsewhere())
-		s.is("", s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
+		s.wantReason("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.restore(s.backup(false), s.configOfCopy())
+		s.wantReason("", s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
 		s.Pass(5 * day)
 		time.Sleep(13 * time.Second)
 
-		returned := s.beside(original)
+		returned := s.startIdleGate(original)
 		time.Sleep(30 * time.Second)
-		s.is("", s.read(s.holder()))
-		s.warns(returned, "stop one of the two", true)
-		s.warns(s.vault.Gate, "stop one of the two", true)
+		s.wantReason("", s.read(s.holder()))
+		s.wantWarning(returned, "stop one of the two", true)
+		s.wantWarning(s.vault.Gate, "stop one of the two", true)
 
-		s.is("", returned.Close())
+		s.wantReason("", returned.Close())
 		time.Sleep(6 * time.Minute)
-		s.warns(s.vault.Gate, "stop one of the two", false)
+		s.wantWarning(s.vault.Gate, "stop one of the two", false)
 	})
 }
 
 func TestMigrationNeedsNoPromotion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
-		c := s.with(noRows)
+		c := s.configWith(noRows)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
 		must(gate.MigrateJournal(t.Context(), bytes.NewReader(s.backup(false)), c.Rows, c.Blobs, c.Revocations))
 		s.start(c)
-		s.warns(s.vault.Gate, "promote", false)
+		s.wantWarning(s.vault.Gate, "promote", false)
 	})
 }
 
@@ -223,40 +223,40 @@ func TestRestoreWritesNoErasedFile(t *testing.T) {
 		g := s.vault.Gate
 		erased := s.Passport()
 		erasing := s.Passport()
-		s.store(erased, "erased")
-		s.store(erasing, "erasing")
+		s.addPlaceWithFile(erased, "erased")
+		s.addPlaceWithFile(erasing, "erasing")
 		for _, name := range []string{"kept", "purged", "removed"} {
-			s.is("", s.put(name, name))
+			s.wantReason("", s.put(name, name))
 		}
-		s.is("", g.MarkErasing(ctx, erasing.ID))
+		s.wantReason("", g.MarkErasing(ctx, erasing.ID))
 		backup := s.backup(true)
 
 		must(g.Customers().Erase(ctx, erased.ID))
-		s.is("", s.holder().Delete(ctx, s.path, "purged"))
-		s.is("", g.Customers().Purge(ctx, s.alice.ID))
-		s.is("", g.RemoveFile(ctx, s.path+"/removed"))
+		s.wantReason("", s.holder().Delete(ctx, s.path, "purged"))
+		s.wantReason("", g.Customers().Purge(ctx, s.alice.ID))
+		s.wantReason("", g.RemoveFile(ctx, s.path+"/removed"))
 
-		s.vault.Config = s.with(noStores)
-		s.is("", s.fillFrom(backup, s.vault.Config))
-		s.equal(s.kept(), "kept")
+		s.vault.Config = s.configWith(noStores)
+		s.wantReason("", s.restoreInto(backup, s.vault.Config))
+		s.equal(s.storedFiles(), "kept")
 	})
 }
 
 func TestRestoreOverwritesOnlyWithCheckedContent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
-		s.is("", s.put("b", "precious"))
+		s.wantReason("", s.put("b", "precious"))
 		blob := s.blobOf("b")
 		backup := s.backup(true)
 		s.stop()
 
-		if s.fillFrom(bytes.Replace(backup, []byte("precious"), []byte("previous"), 1), s.elsewhere()) == nil {
+		if s.restoreInto(bytes.Replace(backup, []byte("precious"), []byte("previous"), 1), s.configOfCopy()) == nil {
 			t.Fatal("a damaged backup was restored")
 		}
-		s.equal(s.kept(), "precious")
+		s.equal(s.storedFiles(), "precious")
 
 		s.setBlob(blob, "rotten")
-		s.is("", s.fillFrom(backup, s.elsewhere()))
-		s.equal(s.kept(), "precious")
+		s.wantReason("", s.restoreInto(backup, s.configOfCopy()))
+		s.equal(s.storedFiles(), "precious")
 	})
 }

@@ -36,8 +36,8 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 
 func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
-		kept := s.give(nil)
-		revoked := s.give(func(c *grant.Content) { c.Nonce = "other" })
+		live := s.giveGrant(nil)
+		revoked := s.giveGrant(func(c *grant.Content) { c.Nonce = "other" })
 		own := *s.alice.Clone()
 		phone := testkit.Key()
 		s.alice.Rotation = append(s.alice.Rotation, phone.Public().Multikey())
@@ -47,58 +47,58 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 
 		s.alice.Record.Record = own
 		s.alice.Update()
-		s.is("", s.read(s.holder()))
+		s.wantReason("", s.read(s.holder()))
 		restore()
 
 		s.alice.Record.Record = withPhone
 		for range 3 {
 			s.alice.UpdateBy(phone)
 		}
-		s.is(grant.Unverifiable, second(s.vault.Client().As(stolen, vault.ScopeHolder).Token(s.Context())))
-		s.is(grant.Unverifiable, s.read(s.under(kept)))
-		s.is("", second(s.holder().Revoke(s.Context(), revoked.Name)))
+		s.wantReason(grant.Unverifiable, errOf(s.vault.Client().As(stolen, vault.ScopeHolder).Token(s.Context())))
+		s.wantReason(grant.Unverifiable, s.read(s.shopSession(live)))
+		s.wantReason("", errOf(s.holder().Revoke(s.Context(), revoked.Name)))
 
 		s.alice.Record.Record = own
 		s.alice.Update()
 		s.Refresh()
-		s.is("", s.read(s.under(kept)))
+		s.wantReason("", s.read(s.shopSession(live)))
 	})
 }
 
 func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
-		g := s.give(nil)
+		g := s.giveGrant(nil)
 		restore := backUp()
 		for range 3 {
 			s.alice.Update()
 		}
-		s.is("", s.read(s.holder()))
+		s.wantReason("", s.read(s.holder()))
 		restore()
-		s.is(grant.Unverifiable, s.read(s.under(g)))
+		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
 		s.alice.Update()
 		s.Refresh()
-		s.is("", s.read(s.under(g)))
-		s.is("", s.read(s.holder()))
+		s.wantReason("", s.read(s.shopSession(g)))
+		s.wantReason("", s.read(s.holder()))
 	})
 }
 
 func TestSuspensionHoldsAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
-		g := s.give(nil)
+		g := s.giveGrant(nil)
 		restore := backUp()
 		s.Pass(time.Minute)
 		s.shop.Accredit(registry.OrgSuspended, 1)
 		s.Refresh()
-		s.is(grant.GranteeInactive, s.read(s.under(g)))
+		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
 		restore()
 
 		s.shop.Update()
 		s.Refresh()
-		s.is(grant.Unverifiable, s.read(s.under(g)))
+		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.Refresh()
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 	})
 }

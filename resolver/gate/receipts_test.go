@@ -22,13 +22,13 @@ func TestReceiptsNewestFirst(t *testing.T) {
 		for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts, with long silences between them
 			s.Pass(gap)
 			for range 8 {
-				s.give(nil)
+				s.giveGrant(nil)
 			}
 		}
 		as := s.holder()
 		var want []vault.ReceiptLine
 		for line, err := range as.Receipts(s.Context(), "") {
-			s.is("", err)
+			s.wantReason("", err)
 			want = append(want, line)
 		}
 		slices.Reverse(want)
@@ -40,7 +40,7 @@ func TestReceiptsNewestFirst(t *testing.T) {
 				more = body != ""
 				for text := range strings.Lines(body) {
 					var line vault.ReceiptLine
-					s.is("", json.Unmarshal([]byte(text), &line))
+					s.wantReason("", json.Unmarshal([]byte(text), &line))
 					got, before = append(got, line), line.Cursor
 				}
 			}
@@ -53,10 +53,10 @@ func TestReceiptsNewestFirst(t *testing.T) {
 	})
 }
 
-func TestTheListOfGrantsHasTheReceiptOfAnEnd(t *testing.T) {
+func TestGrantListIncludesRevocationReceipt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		name := s.give(nil).Name
+		name := s.giveGrant(nil).Name
 		s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")
 		ended := must(s.holder().Revoke(s.Context(), name))
 		s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, ended.Text())

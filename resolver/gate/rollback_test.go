@@ -17,92 +17,92 @@ import (
 func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
-			s, ctx := newJournalled(t, nil), t.Context()
+			s, ctx := newJournalScene(t, nil), t.Context()
 			a := s.vault.Gate
 			b := s.start("b")
-			s.is("", errors.Join(s.put("back", "x"), s.holder().Delete(ctx, s.path, "back")))
-			goBack := s.snapshot()
-			s.bringBack("back")
-			s.is("", errors.Join(b.Close(), s.use(a).Block(ctx, s.alice.ID, false), a.Close()))
+			s.wantReason("", errors.Join(s.put("back", "x"), s.holder().Delete(ctx, s.path, "back")))
+			rollBack := s.snapshot()
+			s.undelete("back")
+			s.wantReason("", errors.Join(b.Close(), s.routeTo(a).Block(ctx, s.alice.ID, false), a.Close()))
 			s.Pass(gate.KeepDeleted + time.Hour)
-			goBack(false)
-			s.is("", s.start("a").Sweep(ctx))
-			s.compared()
+			rollBack(false)
+			s.wantReason("", s.start("a").Sweep(ctx))
+			s.checkForRollback()
 			if replayed {
 				s.start("b")
 				s.equal(must(s.get(s.holder(), "back")), "x")
 				continue
 			}
 			s.Pass(gate.KeepDeleted)
-			s.is("", s.vault.Gate.Sweep(ctx))
-			s.compared()
+			s.wantReason("", s.vault.Gate.Sweep(ctx))
+			s.checkForRollback()
 			s.equal(len(must(s.holder().Deleted(ctx))), 0)
 		}
 	})
 }
 
-func TestAnUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
+func TestUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalled(t, nil), t.Context()
-		s.is("", errors.Join(s.put("overwritten", "first"), s.put("deleted", "first")))
-		goBack := s.snapshot()
-		s.is("", s.holder().Delete(ctx, s.path, "deleted"))
+		s, ctx := newJournalScene(t, nil), t.Context()
+		s.wantReason("", errors.Join(s.put("overwritten", "first"), s.put("deleted", "first")))
+		rollBack := s.snapshot()
+		s.wantReason("", s.holder().Delete(ctx, s.path, "deleted"))
 		for _, name := range []string{"overwritten", "deleted"} {
-			s.is("", errors.Join(s.put(name, "second"), s.holder().Delete(ctx, s.path, name)))
-			s.bringBack(name)
+			s.wantReason("", errors.Join(s.put(name, "second"), s.holder().Delete(ctx, s.path, name)))
+			s.undelete(name)
 		}
-		goBack(true)
-		s.compared()
+		rollBack(true)
+		s.checkForRollback()
 		s.equal(s.fileNames(), "a.txt overwritten")
 	})
 }
 
 // Earlier releases wrote the journal first, kept no stamps, and noted no offset.
-func TestAnUnansweredRevocationOfAnEarlierReleaseIsNoRollback(t *testing.T) {
+func TestUncommittedLegacyRevocationIsNotMistakenForRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newJournalled(t, nil)
-		revoked, kept := s.give(nil), s.give(nil)
-		s.is("", s.vault.Gate.Close())
-		goBack := s.snapshot()
+		s := newJournalScene(t, nil)
+		revoked, live := s.giveGrant(nil), s.giveGrant(nil)
+		s.wantReason("", s.vault.Gate.Close())
+		rollBack := s.snapshot()
 		s.start("old")
 		must(s.holder().Revoke(t.Context(), revoked.Name))
-		s.is("", errors.Join(s.vault.Gate.Close(), os.Remove(filepath.Join(s.dir, "old.seen"))))
-		goBack(false)
+		s.wantReason("", errors.Join(s.vault.Gate.Close(), os.Remove(filepath.Join(s.dir, "old.seen"))))
+		rollBack(false)
 		s.start("old")
-		s.compared()
-		s.is(grant.Revoked, s.read(s.under(revoked)))
-		s.is("", s.read(s.under(kept)))
-		s.equal(len(s.lost()), 0)
+		s.checkForRollback()
+		s.wantReason(grant.Revoked, s.read(s.shopSession(revoked)))
+		s.wantReason("", s.read(s.shopSession(live)))
+		s.equal(len(s.lostSpans()), 0)
 	})
 }
 
 // loseAFile takes the store back by one upload.
-func (s *journalled) loseAFile() {
+func (s *journalScene) loseAFile() {
 	s.Pass(time.Minute)
-	s.compared()
-	goBack := s.snapshot()
-	s.is("", s.put("lost", "x"))
-	goBack(true)
-	s.compared()
+	s.checkForRollback()
+	rollBack := s.snapshot()
+	s.wantReason("", s.put("lost", "x"))
+	rollBack(true)
+	s.checkForRollback()
 }
 
-func TestAGateThatMissedARollbackNoticesTheNext(t *testing.T) {
+func TestGateThatMissedARollbackNoticesTheNext(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newJournalled(t, nil)
+		s := newJournalScene(t, nil)
 		a := s.vault.Gate
-		s.is("", s.start("b").Close())
-		s.use(a)
+		s.wantReason("", s.start("b").Close())
+		s.routeTo(a)
 		s.loseAFile()
-		s.is("", a.Close())
+		s.wantReason("", a.Close())
 		s.start("b")
 		s.loseAFile()
-		s.equal(len(s.lost()), 2)
+		s.equal(len(s.lostSpans()), 2)
 	})
 }
 
-func TestAJournalServesOneGate(t *testing.T) {
+func TestSecondGateCannotOpenSameJournal(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newJournalled(t, nil)
+		s := newJournalScene(t, nil)
 		g, err := gate.New(t.Context(), s.vault.Config)
 		if err == nil {
 			g.Close()
@@ -113,17 +113,17 @@ func TestAJournalServesOneGate(t *testing.T) {
 	})
 }
 
-func TestLostSpansAreShownToThoseWhomTheyConcern(t *testing.T) {
+func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalled(t, nil), t.Context()
+		s, ctx := newJournalScene(t, nil), t.Context()
 		bob := s.Passport()
 		s.loseAFile()
 		s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 1) // his only place may be what was lost
 		bob.AddStrand(s.vault, "his", registry.Granted)
 		s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
-		s.equal(len(s.lost()), 1)
+		s.equal(len(s.lostSpans()), 1)
 		s.Pass(91 * 24 * time.Hour)
-		s.compared()
-		s.equal(len(s.lost()), 0)
+		s.checkForRollback()
+		s.equal(len(s.lostSpans()), 0)
 	})
 }

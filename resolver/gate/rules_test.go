@@ -41,10 +41,10 @@ type rule struct {
 // rulesScene has all that the cases name.
 type rulesScene struct {
 	*scene
-	values   *strings.Replacer
-	keys     map[string]jws.Signer
-	sessions map[string]*vault.Session
-	given    *grant.Grant
+	values    *strings.Replacer
+	keys      map[string]jws.Signer
+	sessions  map[string]*vault.Session
+	deposited *grant.Grant
 }
 
 func newRulesScene(t *testing.T) *rulesScene {
@@ -55,10 +55,10 @@ func newRulesScene(t *testing.T) *rulesScene {
 		"bounded": bounded.Signer.Key, "retired": s.alice.AddKey("old", registry.UseGrant, jws.Ed25519).Key,
 		"p256-high": highS{s.shop.AddKey("p256", registry.UseSign, jws.ES256).Key}}
 	s.alice.Keys[2].Retired = new(s.Now().Unix() - 1)
-	s.given = s.give(nil)
+	s.deposited = s.giveGrant(nil)
 	elsewhere := s.strand.Strand
 	elsewhere.Provider = other.ID
-	request := must(grant.Ask{Permission: s.given.Permission, Life: 1, RedirectURI: "https://shop.example/", State: "s", Nonce: "n"}.
+	request := must(grant.Ask{Permission: s.deposited.Permission, Life: 1, RedirectURI: "https://shop.example/", State: "s", Nonce: "n"}.
 		Sign(s.shop.Signer, s.Now(), time.Minute))
 	path := func(p gatetest.Passport, id string, class ...string) string {
 		return p.AddStrand(s.vault, id, registry.Granted, class...).Strand.Path
@@ -69,9 +69,9 @@ func newRulesScene(t *testing.T) *rulesScene {
 		"$WAITING", must(s.holder().Place(t.Context(), "waiting", "")).Path, "$ISSUER", s.vault.URL,
 		"$PURCHASES", gatetest.Purchases, "$INTEREST", gatetest.Interest, "$HEALTH", gatetest.Health,
 		"$LONG", strings.Repeat("x", 9000), "$DIGEST", string(s.strand.Digest), "$NONAME", jws.NameOf(nil),
-		"$GRANTTEXT", s.given.Text(), "$REQUEST", request.Text(),
+		"$GRANTTEXT", s.deposited.Text(), "$REQUEST", request.Text(),
 		"$DISCLOSURE", s.strand.Text, "$ELSEWHERE", must(registry.NewDisclosure(elsewhere)).Text)
-	s.sessions = map[string]*vault.Session{"alice": s.holder(), "bob": bob.At(s.vault), "shop": s.under(s.given),
+	s.sessions = map[string]*vault.Session{"alice": s.holder(), "bob": bob.At(s.vault), "shop": s.shopSession(s.deposited),
 		"grantee": s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)}
 	return s
 }
@@ -113,7 +113,7 @@ func (s *rulesScene) deposit(r rule) (*http.Response, string) {
 }
 
 func (s *rulesScene) token(r rule) (*http.Response, string) {
-	form := tokenForm(vault.ScopeOf(s.given.Name), s.sign(r, "shop", map[string]any{"alg": "Ed25519", "kid": "$SHOP#sign-1", "typ": "JWT"},
+	form := tokenForm(vault.ScopeOf(s.deposited.Name), s.sign(r, "shop", map[string]any{"alg": "Ed25519", "kid": "$SHOP#sign-1", "typ": "JWT"},
 		map[string]any{"iss": "$SHOP", "sub": "$SHOP", "aud": "$ISSUER", "jti": rand.Text(), "iat": "$NOW", "exp": "$NOW+300"}))
 	for name, value := range r.Form {
 		form.Set(name, s.values.Replace(value))

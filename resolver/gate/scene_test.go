@@ -51,7 +51,7 @@ func webDAV(root string) http.Handler {
 	return &webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}
 }
 
-func sceneBefore(t testing.TB, h http.Handler) *scene {
+func newUpstreamScene(t testing.TB, h http.Handler) *scene {
 	return newScene(t, func(c *gate.Config) { c.Upstream = upstreamOf(t, h) })
 }
 
@@ -60,7 +60,7 @@ func withEachStore(t *testing.T, test func(*scene)) {
 	t.Parallel()
 	t.Run("own store", func(t *testing.T) { gatetest.Bubble(t, func(t *testing.T) { test(newScene(t, nil)) }) })
 	t.Run("upstream", func(t *testing.T) {
-		gatetest.Bubble(t, func(t *testing.T) { test(sceneBefore(t, webDAV(t.TempDir()))) })
+		gatetest.Bubble(t, func(t *testing.T) { test(newUpstreamScene(t, webDAV(t.TempDir()))) })
 	})
 }
 
@@ -71,10 +71,10 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func second[T any](_ T, err error) error { return err }
+func errOf[T any](_ T, err error) error { return err }
 
-// is expects an error with this reason, or none if that is empty.
-func (s *scene) is(reason grant.Reason, err error) {
+// wantReason expects an error with this reason, or none if that is empty.
+func (s *scene) wantReason(reason grant.Reason, err error) {
 	s.Helper()
 	if reason == "" && err != nil || reason != "" && !errors.Is(err, reason) {
 		s.Fatalf("got %q (%v): expected %q", grant.ReasonOf(err), err, reason)
@@ -83,8 +83,8 @@ func (s *scene) is(reason grant.Reason, err error) {
 
 func (s *scene) draft() grant.Content { return s.Draft(s.vault, s.shop, s.path) }
 
-// give deposits the usual grant, after an edit that may be nil.
-func (s *scene) give(edit func(*grant.Content)) *grant.Grant {
+// giveGrant deposits the usual grant, after an edit that may be nil.
+func (s *scene) giveGrant(edit func(*grant.Content)) *grant.Grant {
 	s.Helper()
 	c := s.draft()
 	if edit != nil {
@@ -95,7 +95,7 @@ func (s *scene) give(edit func(*grant.Content)) *grant.Grant {
 
 func (s *scene) holder() *vault.Session { return s.alice.At(s.vault) }
 
-func (s *scene) under(g *grant.Grant) *vault.Session {
+func (s *scene) shopSession(g *grant.Grant) *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeOf(g.Name))
 }
 
@@ -118,12 +118,12 @@ func (s *scene) read(as *vault.Session) error {
 	return err
 }
 
-func text(content string) vault.Upload {
+func textUpload(content string) vault.Upload {
 	return vault.Upload{Body: strings.NewReader(content), Size: int64(len(content)), Type: "text/plain"}
 }
 
 func (s *scene) put(name, content string) error {
-	return s.holder().Put(s.Context(), s.path, name, text(content))
+	return s.holder().Put(s.Context(), s.path, name, textUpload(content))
 }
 
 // send makes a request as any HTTP client could. header has names and values in turn. as may be nil.
@@ -147,10 +147,10 @@ func (s *scene) events(as *vault.Session) string {
 	var all []string
 	chains := grant.Chains{}
 	for line, err := range as.Receipts(s.Context(), "") {
-		s.is("", err)
+		s.wantReason("", err)
 		r := must(grant.ParseReceipt(line.Receipt))
-		s.is("", r.Verify(&s.vault.Record.Record))
-		s.is("", chains.Add(r))
+		s.wantReason("", r.Verify(&s.vault.Record.Record))
+		s.wantReason("", chains.Add(r))
 		all = append(all, string(r.Event))
 	}
 	return strings.Join(all, " ")

@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-func oneYear(c *grant.Content) {
+func limitToShapes(c *grant.Content) {
 	c.Actions, c.Shapes, c.Since = []grant.Action{grant.Read, grant.Append}, []string{"viewing", "purchase", "name"}, "2026-01"
 }
 
@@ -38,20 +38,20 @@ func namesOf(items []vault.Item, err error) string {
 	return strings.Join(all, " ")
 }
 
-func TestShapes(t *testing.T) { withEachStore(t, enforcesShapes) }
+func TestShapes(t *testing.T) { withEachStore(t, checkShapes) }
 
-// enforcesShapes also runs on PostgreSQL with a bucket, and before each real upstream.
-func enforcesShapes(s *scene) {
-	s.is("", s.vault.Gate.Upgrade(s.Context()))
+// checkShapes also runs on PostgreSQL with a bucket, and before each real upstream.
+func checkShapes(s *scene) {
+	s.wantReason("", s.vault.Gate.Upgrade(s.Context()))
 	shown := []string{"name/current.ndjson", "purchase/2026-01.amazon.ndjson", "purchase/2026-03.bank-2.ndjson"}
 	hidden := []string{"purchase/2025-12.amazon.ndjson", "purchase/2026-13.amazon.ndjson", "purchase/2026-02.Amazon.ndjson",
 		"purchase/2026-02.ndjson", "purchase/2026-04.amazon.ndjson.bak", "purchase/2026-05.amazon.ndjson/secret", "purchase/notes.txt",
 		"purchase/2026-02.caf\u00e9.ndjson", "purchases/2026-01.amazon.ndjson", "viewing/2025-01.netflix.ndjson",
 		"transaction/2026-01.bank.ndjson", "old/purchase/2026-01.amazon.ndjson"}
 	for _, name := range slices.Concat(shown, hidden) {
-		s.is("", s.put(name, "of "+name))
+		s.wantReason("", s.put(name, "of "+name))
 	}
-	shop := s.under(s.give(oneYear))
+	shop := s.shopSession(s.giveGrant(limitToShapes))
 	s.equal(namesOf(shop.Files(s.Context(), s.path)), strings.Join(shown, " "))
 	s.equal(namesOf(shop.List(s.Context(), s.path, "")), "name/ purchase/")
 	s.equal(namesOf(shop.FilesWithPrefix(s.Context(), s.path, "purchase/2026-03.")), shown[2])
@@ -60,13 +60,13 @@ func enforcesShapes(s *scene) {
 	}
 	_, part := s.send(shop, "GET", s.path+"/"+shown[1], "", "Range", "bytes=0-1")
 	s.equal(part, "of")
-	hidesOtherNames(s, shop, append(hidden, "a.txt", "purchase", "purchase/2026-04.amazon.ndjson", "purchase/2026-05.amazon.ndjson",
+	checkHiddenNames(s, shop, append(hidden, "a.txt", "purchase", "purchase/2026-04.amazon.ndjson", "purchase/2026-05.amazon.ndjson",
 		"purchase/2026-02.amazon.ndjson", "Purchase/2026-01.amazon.ndjson", "purchase/2026-01.AMAZON.ndjson",
 		"purchase/2025%2D12.amazon.ndjson", "purchase/2026-02.cafe\u0301.ndjson", "purchase/2026-01.amazon.ndjson."))
-	appendsRecords(s, shop)
+	checkRecordAppends(s, shop)
 }
 
-func hidesOtherNames(s *scene, shop *vault.Session, names []string) {
+func checkHiddenNames(s *scene, shop *vault.Session, names []string) {
 	for _, how := range [][]string{{"GET"}, {"HEAD"}, {"GET", "Range", "bytes=999-"}, {"GET", "If-None-Match", "*"}} {
 		describe := func(name string) string {
 			answer, body := s.send(shop, how[0], s.path+"/"+name, "", how[1:]...)
@@ -94,9 +94,9 @@ func hidesOtherNames(s *scene, shop *vault.Session, names []string) {
 	}
 }
 
-func appendsRecords(s *scene, shop *vault.Session) {
+func checkRecordAppends(s *scene, shop *vault.Session) {
 	add := func(shape, month string) (*grant.Receipt, error) {
-		u := text("{}\n")
+		u := textUpload("{}\n")
 		u.Shape, u.Month = shape, month
 		return shop.Append(s.Context(), s.path, u)
 	}
@@ -105,11 +105,11 @@ func appendsRecords(s *scene, shop *vault.Session) {
 		s.equal(regexp.MustCompile(`^`+shape+`/2026-07\.added-[a-z2-7]{26}\.ndjson$`).MatchString(added.File), true)
 		s.equal(must(s.get(shop, added.File)), "{}\n")
 	}
-	s.is(grant.OutsideGrant, second(add("purchase", "2025-12")))
-	s.is(grant.OutsideGrant, second(add("transaction", "2026-07")))
+	s.wantReason(grant.OutsideGrant, errOf(add("purchase", "2025-12")))
+	s.wantReason(grant.OutsideGrant, errOf(add("transaction", "2026-07")))
 	for _, bad := range [][2]string{{"", ""}, {"name", ""}, {"name", "current"}, {"name", "current.ndjson"}, {"", "2026-07"},
 		{"purchase/..", "2026-07"}, {"purchase", "2026-7"}, {"purchase", "2026-07\n"}} {
-		s.is(vault.Invalid, second(add(bad[0], bad[1])))
+		s.wantReason(vault.Invalid, errOf(add(bad[0], bad[1])))
 	}
 	for _, method := range []string{"POST", "PUT"} {
 		answer, _ := s.send(shop, method, s.path+"/name/current.ndjson?shape=name&month=2026-07", "{}")
@@ -117,10 +117,10 @@ func appendsRecords(s *scene, shop *vault.Session) {
 	}
 }
 
-// caseBlind is a directory that finds a name in any case, as the disks of Windows and macOS do.
-type caseBlind struct{ webdav.Dir }
+// caseInsensitiveDir is a directory that finds a name in any case, as the disks of Windows and macOS do.
+type caseInsensitiveDir struct{ webdav.Dir }
 
-func (d caseBlind) find(name string) (found string) {
+func (d caseInsensitiveDir) find(name string) (found string) {
 	for part := range strings.SplitSeq(name, "/") {
 		entries, _ := os.ReadDir(filepath.Join(string(d.Dir), found))
 		if i := slices.IndexFunc(entries, func(e os.DirEntry) bool { return strings.EqualFold(e.Name(), part) }); i >= 0 {
@@ -131,22 +131,22 @@ func (d caseBlind) find(name string) (found string) {
 	return found
 }
 
-func (d caseBlind) Stat(ctx context.Context, name string) (os.FileInfo, error) {
+func (d caseInsensitiveDir) Stat(ctx context.Context, name string) (os.FileInfo, error) {
 	return d.Dir.Stat(ctx, d.find(name))
 }
 
-func (d caseBlind) OpenFile(ctx context.Context, name string, flag int, perm os.FileMode) (webdav.File, error) {
+func (d caseInsensitiveDir) OpenFile(ctx context.Context, name string, flag int, perm os.FileMode) (webdav.File, error) {
 	return d.Dir.OpenFile(ctx, d.find(name), flag, perm)
 }
 
-func TestShapesAtACaseBlindUpstream(t *testing.T) {
+func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := sceneBefore(t, &webdav.Handler{FileSystem: caseBlind{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
-		shop := s.under(s.give(oneYear))
+		s := newUpstreamScene(t, &webdav.Handler{FileSystem: caseInsensitiveDir{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
+		shop := s.shopSession(s.giveGrant(limitToShapes))
 		for _, name := range []string{"purchase/2026-01.Private.ndjson", "Viewing/2026-01.netflix.ndjson"} {
-			s.is("", s.put(name, "hers"))
+			s.wantReason("", s.put(name, "hers"))
 			s.equal(must(s.get(s.holder(), strings.ToLower(name))), "hers")
-			s.is(vault.NotFound, second(s.get(shop, strings.ToLower(name))))
+			s.wantReason(vault.NotFound, errOf(s.get(shop, strings.ToLower(name))))
 		}
 		s.equal(namesOf(shop.Files(t.Context(), s.path))+namesOf(shop.List(t.Context(), s.path, "viewing")), "")
 		answer, refusal := s.send(shop, "POST", s.path+"/?shape=viewing&month=2026-02", "{}")
@@ -157,16 +157,16 @@ func TestShapesAtACaseBlindUpstream(t *testing.T) {
 func TestListingsByPrefixAndInPages(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		s.is("", s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
+		s.wantReason("", s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
 			return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
 		}))
-		shop := s.under(s.give(oneYear))
+		shop := s.shopSession(s.giveGrant(limitToShapes))
 		s.equal(len(must(shop.Files(t.Context(), s.path))), 1100)
 		_, page := s.send(shop, "GET", s.path+"/purchase/", "")
 		s.equal(strings.Contains(page, `"next":"2026-01.s1998.ndjson"`) && !strings.Contains(page, "txt"), true)
 
 		for _, name := range []string{"a", "a.txt2/b", "b"} {
-			s.is("", s.put(name, "x"))
+			s.wantReason("", s.put(name, "x"))
 		}
 		for query, want := range map[string]string{"prefix=a": "a a.txt a.txt2/", "prefix=a&after=a": "a.txt a.txt2/", "prefix=a&after=b": "",
 			"prefix=b&after=a": "b", "prefix=%00": ""} {
@@ -184,12 +184,12 @@ func TestOpenGrantWithShapes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
-		s.give(func(c *grant.Content) {
+		s.giveGrant(func(c *grant.Content) {
 			c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: "https://licence.example/"}
 			c.Shapes, c.Since = []string{"purchase"}, "2026-01"
 		})
 		for name, status := range map[string]int{"purchase/2026-01.a.ndjson": 200, "purchase/2025-12.a.ndjson": 404, "a.txt": 404} {
-			s.is("", s.put(name, "x"))
+			s.wantReason("", s.put(name, "x"))
 			answer, _ := s.send(nil, "GET", s.path+"/"+name, "")
 			s.equal(answer.StatusCode, status)
 		}
@@ -199,28 +199,28 @@ func TestOpenGrantWithShapes(t *testing.T) {
 func TestSuccessorNeverWidensShapes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		old := s.give(oneYear)
+		old := s.giveGrant(limitToShapes)
 		replace := func(since string, shapes ...string) error {
 			c := old.Successor(s.Now())
 			c.Shapes, c.Since = shapes, since
-			return second(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
+			return errOf(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
 		}
-		s.is(vault.Conflict, replace(""))
-		s.is(vault.Conflict, replace("", "purchase"))
-		s.is(vault.Conflict, replace("2025-12", "purchase"))
-		s.is(vault.Conflict, replace("2026-01", "purchase", "transaction"))
-		s.is("", replace("2026-02", old.Shapes...))
+		s.wantReason(vault.Conflict, replace(""))
+		s.wantReason(vault.Conflict, replace("", "purchase"))
+		s.wantReason(vault.Conflict, replace("2025-12", "purchase"))
+		s.wantReason(vault.Conflict, replace("2026-01", "purchase", "transaction"))
+		s.wantReason("", replace("2026-02", old.Shapes...))
 	})
 }
 
-// earlierView decodes a row as a gate of an earlier release does.
-func earlierView[T any](s *scene, rows storage.Rows, key string) (row T) {
-	s.is("", rows.View(s.Context(), func(r storage.Reader) error { return cbor.Unmarshal(must(r.Get(key)), &row) }))
+// decodeAsLegacy decodes a row as a gate of an earlier release does.
+func decodeAsLegacy[T any](s *scene, rows storage.Rows, key string) (row T) {
+	s.wantReason("", rows.View(s.Context(), func(r storage.Reader) error { return cbor.Unmarshal(must(r.Get(key)), &row) }))
 	return row
 }
 
 func formatOf(s *scene, rows storage.Rows) int {
-	return earlierView[struct{ Format int }](s, rows, "!gate").Format
+	return decodeAsLegacy[struct{ Format int }](s, rows, "!gate").Format
 }
 
 func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
@@ -228,23 +228,23 @@ func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
 		s := newScene(t, nil)
 		restoredFormat := func() int {
 			var backup bytes.Buffer
-			s.is("", s.vault.Gate.Backup(t.Context(), &backup, false))
+			s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, false))
 			rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 			defer rows.Close()
-			s.is("", second(gate.Restore(t.Context(), &backup, rows, nil)))
+			s.wantReason("", errOf(gate.Restore(t.Context(), &backup, rows, nil)))
 			return formatOf(s, rows)
 		}
-		s.give(nil)
+		s.giveGrant(nil)
 		s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
 		s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{1, 1})
-		g := s.give(oneYear)
+		g := s.giveGrant(limitToShapes)
 		s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{2, 2})
 
 		s.vault.Serve(s.vault.Sibling())
-		s.is(vault.NotFound, s.read(s.under(g)))
-		detail := must(s.under(g).Token(t.Context())).Details[0]
+		s.wantReason(vault.NotFound, s.read(s.shopSession(g)))
+		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal(fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
-		row := earlierView[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
+		row := decodeAsLegacy[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
 		s.equal(row.Content.Iss == s.alice.ID && len(row.Content.Actions) == 0, true)
 	})
 }
@@ -255,15 +255,15 @@ func TestSharedStoreNeedsAnUpgradeForShapes(t *testing.T) {
 		t.Cleanup(func() { rows.Close() })
 		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
 		c := s.draft()
-		oneYear(&c)
+		limitToShapes(&c)
 		g := must(c.Sign(s.alice.Grant))
 		s.equal(s.vault.Client().Has(vault.FeatureShapes), false)
-		s.is(vault.Invalid, second(s.holder().Deposit(t.Context(), g)))
+		s.wantReason(vault.Invalid, errOf(s.holder().Deposit(t.Context(), g)))
 		s.equal(formatOf(s, rows), 1)
 
-		s.is("", s.vault.Sibling().Upgrade(t.Context()))
+		s.wantReason("", s.vault.Sibling().Upgrade(t.Context()))
 		s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
-		s.is("", second(s.holder().Deposit(t.Context(), g)))
+		s.wantReason("", errOf(s.holder().Deposit(t.Context(), g)))
 		s.equal(formatOf(s, rows), 2)
 	})
 }
@@ -276,10 +276,10 @@ func BenchmarkListMonth(b *testing.B) {
 		month := func(i int) string {
 			return time.Date(2026, time.Month(1+i/10), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 		}
-		s.is("", s.vault.Gate.AddFiles(b.Context(), s.path, files, func(i int) string {
+		s.wantReason("", s.vault.Gate.AddFiles(b.Context(), s.path, files, func(i int) string {
 			return fmt.Sprintf("purchase/%s.s%d.ndjson", month(i), i%10)
 		}))
-		shop := s.under(s.give(oneYear))
+		shop := s.shopSession(s.giveGrant(limitToShapes))
 		return func(int) float64 {
 			return rate(2000, func(i int) {
 				if n := len(must(shop.FilesWithPrefix(b.Context(), s.path, "purchase/"+month(i*7919%files)+"."))); n != 10 {

@@ -37,8 +37,8 @@ func (z *suspendable) Registry(ctx context.Context, c registry.Country) (resolve
 // outcomes has the reason that each action gets. An empty one is a success.
 type outcomes struct{ token, read, add, deposit, place, own, list, revoke grant.Reason }
 
-// granted has one reason for all that needs a grant.
-func granted(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
+// grantRefused has one reason for all that needs a grant.
+func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
 
 func (o outcomes) and(more outcomes) outcomes {
 	return outcomes{cmp.Or(more.token, o.token), cmp.Or(more.read, o.read), cmp.Or(more.add, o.add), cmp.Or(more.deposit, o.deposit),
@@ -46,14 +46,14 @@ func (o outcomes) and(more outcomes) outcomes {
 }
 
 // allButRevoking has one reason for all that needs the passport's proof.
-func allButRevoking(r grant.Reason) outcomes { return granted(r).and(outcomes{place: r, own: r}) }
+func allButRevoking(r grant.Reason) outcomes { return grantRefused(r).and(outcomes{place: r, own: r}) }
 
 // lockedOut has one reason for all that the holder does.
 func lockedOut(r grant.Reason) outcomes {
 	return outcomes{deposit: r, place: r, own: r, list: r, revoke: r}
 }
 
-func (s *scene) edit(change func(*registry.Strand)) {
+func (s *scene) editStrand(change func(*registry.Strand)) {
 	strand := s.strand.Strand
 	change(&strand)
 	d := must(registry.NewDisclosure(strand))
@@ -88,9 +88,9 @@ var states = []struct {
 	want  outcomes
 }{
 	{"all is well", func(*scene) {}, outcomes{}},
-	{"passport deactivated", func(s *scene) { s.alice.Deactivate() }, granted(grant.PassportInactive).and(lockedOut(unauthorised))},
+	{"passport deactivated", func(s *scene) { s.alice.Deactivate() }, grantRefused(grant.PassportInactive).and(lockedOut(unauthorised))},
 
-	{"grant key removed", func(s *scene) { s.alice.Keys = s.alice.Keys[1:]; s.alice.Update() }, granted(grant.KeyGone)},
+	{"grant key removed", func(s *scene) { s.alice.Keys = s.alice.Keys[1:]; s.alice.Update() }, grantRefused(grant.KeyGone)},
 	{"another key under its id", func(s *scene) {
 		s.alice.Keys = s.alice.Keys[1:]
 		s.alice.Grant = s.alice.AddKey("grant-1", registry.UseGrant, jws.Ed25519)
@@ -99,43 +99,43 @@ var states = []struct {
 		s.alice.Keys[0].ID, s.alice.Grant.KeyID = "new", "new"
 		s.alice.Update()
 	}, outcomes{}},
-	{"grant key retired before the deposit", func(s *scene) { s.retire(s.alice.Record, 0, time.Hour) }, granted(grant.KeyGone)},
+	{"grant key retired before the deposit", func(s *scene) { s.retire(s.alice.Record, 0, time.Hour) }, grantRefused(grant.KeyGone)},
 	{"grant key retired after the deposit", func(s *scene) { s.retire(s.alice.Record, 0, 0) }, outcomes{deposit: grant.KeyGone}},
 	{"auth key retired", func(s *scene) { s.retire(s.alice.Record, 1, 0) }, lockedOut(unauthorised)},
 	{"grantee's key retired", func(s *scene) { s.retire(s.shop.Record, 0, 0) },
 		outcomes{token: unauthorised, read: grant.KeyGone, add: grant.KeyGone}},
 
 	{"strand removed", func(s *scene) { s.alice.Swap(s.strand.Digest, "") },
-		granted(grant.StrandGone).and(outcomes{deposit: grant.NotYours})},
-	{"strand with a new tag", func(s *scene) { s.edit(func(d *registry.Strand) { d.Tags = []string{"new"} }) }, outcomes{}},
+		grantRefused(grant.StrandGone).and(outcomes{deposit: grant.NotYours})},
+	{"strand with a new tag", func(s *scene) { s.editStrand(func(d *registry.Strand) { d.Tags = []string{"new"} }) }, outcomes{}},
 	{"strand with one more class", func(s *scene) {
-		s.edit(func(d *registry.Strand) { d.Class = []string{gatetest.Purchases, gatetest.Health} })
-	}, granted(grant.ClassChanged)},
+		s.editStrand(func(d *registry.Strand) { d.Class = []string{gatetest.Purchases, gatetest.Health} })
+	}, grantRefused(grant.ClassChanged)},
 	{"edit undone", func(s *scene) {
 		before := s.strand
-		s.edit(func(d *registry.Strand) { d.Class = nil })
+		s.editStrand(func(d *registry.Strand) { d.Class = nil })
 		s.alice.Swap(s.strand.Digest, before.Digest)
 	}, outcomes{}},
-	{"customer blocked", func(s *scene) { s.is("", s.vault.Gate.Block(s.Context(), s.alice.ID, true)) },
-		granted(grant.StrandGone).and(outcomes{deposit: vault.Blocked, place: vault.Blocked})},
+	{"customer blocked", func(s *scene) { s.wantReason("", s.vault.Gate.Block(s.Context(), s.alice.ID, true)) },
+		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, place: vault.Blocked})},
 
 	{"provider suspended", func(s *scene) { s.vault.Accredit(registry.OrgSuspended, 1) },
-		granted(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
 	{"provider revoked", func(s *scene) { s.vault.Accredit(registry.OrgRevoked, 1) },
-		granted(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
 	{"provider deactivated", func(s *scene) { s.vault.Deactivate() },
-		granted(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
 	{"provider's key retired", func(s *scene) { s.retire(s.vault.Record, 0, 0) },
-		granted(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
 
-	{"grantee suspended", func(s *scene) { s.shop.Accredit(registry.OrgSuspended, 1) }, granted(grant.GranteeInactive)},
-	{"grantee revoked", func(s *scene) { s.shop.Accredit(registry.OrgRevoked, 1) }, granted(grant.GranteeInactive)},
-	{"grantee deactivated", func(s *scene) { s.shop.Deactivate() }, granted(grant.GranteeInactive).and(outcomes{token: unauthorised})},
-	{"grantee sold", func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) }, granted(grant.EpochChanged)},
+	{"grantee suspended", func(s *scene) { s.shop.Accredit(registry.OrgSuspended, 1) }, grantRefused(grant.GranteeInactive)},
+	{"grantee revoked", func(s *scene) { s.shop.Accredit(registry.OrgRevoked, 1) }, grantRefused(grant.GranteeInactive)},
+	{"grantee deactivated", func(s *scene) { s.shop.Deactivate() }, grantRefused(grant.GranteeInactive).and(outcomes{token: unauthorised})},
+	{"grantee sold", func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) }, grantRefused(grant.EpochChanged)},
 	{"grantee has changed its use", func(s *scene) {
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, gatetest.Health)
 		s.shop.Update()
-	}, granted(grant.UseNotAccredited)},
+	}, grantRefused(grant.UseNotAccredited)},
 	{"grantee has added a use", func(s *scene) {
 		s.shop.Uses = append(s.shop.Uses, registry.Purpose{Purpose: []string{gatetest.Purpose}, Class: []string{gatetest.Health}})
 		s.shop.Update()
@@ -145,12 +145,12 @@ var states = []struct {
 	{"holder's country away for 10 minutes", down(alice, 10*time.Minute),
 		outcomes{add: unreachable, deposit: unreachable, place: unreachable, own: unreachable}},
 	{"holder's country away for 2 hours", down(alice, 2*time.Hour), allButRevoking(unreachable)},
-	{"holder's country away for 25 hours", down(alice, 25*time.Hour), granted(unreachable).and(lockedOut(unreachable))},
+	{"holder's country away for 25 hours", down(alice, 25*time.Hour), grantRefused(unreachable).and(lockedOut(unreachable))},
 	{"grantee's country away for 10 minutes", down(shop, 10*time.Minute), outcomes{add: unreachable, deposit: unreachable}},
-	{"grantee's country away for 2 hours", down(shop, 2*time.Hour), granted(unreachable)},
+	{"grantee's country away for 2 hours", down(shop, 2*time.Hour), grantRefused(unreachable)},
 	{"provider's country away for 10 minutes", down(provider, 10*time.Minute),
 		outcomes{add: unreachable, deposit: unreachable, place: unreachable}},
-	{"provider's country away for 2 hours", down(provider, 2*time.Hour), granted(unreachable).and(outcomes{place: unreachable})},
+	{"provider's country away for 2 hours", down(provider, 2*time.Hour), grantRefused(unreachable).and(outcomes{place: unreachable})},
 	{"holder's country lies", func(s *scene) { s.World.Fail(s.alice.ID, gatetest.Lying) }, allButRevoking(grant.Unverifiable)},
 	{"country suspended", func(s *scene) { s.vault.Config.Trust.(*suspendable).suspended.Store(true) },
 		allButRevoking(grant.CountrySuspended)},
@@ -168,13 +168,13 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 		t.Run(state.name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s, ctx := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} }), t.Context()
-				g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
-				shop, began := s.under(g), s.Now()
+				g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
+				shop, began := s.shopSession(g), s.Now()
 				must(shop.Token(ctx))
 				state.enter(s)
 				s.Refresh()
 				if s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
-					shop = s.under(g)
+					shop = s.shopSession(g)
 				}
 				reason := func(err error) grant.Reason {
 					if err != nil && grant.ReasonOf(err) == "" {
@@ -183,14 +183,14 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 					return grant.ReasonOf(err)
 				}
 				got := outcomes{
-					token:   reason(second(s.under(g).Token(ctx))),
+					token:   reason(errOf(s.shopSession(g).Token(ctx))),
 					read:    reason(s.read(shop)),
-					add:     reason(second(shop.Append(ctx, s.path, text("more")))),
-					deposit: reason(second(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant))))),
-					place:   reason(second(s.holder().Place(ctx, "new", ""))),
+					add:     reason(errOf(shop.Append(ctx, s.path, textUpload("more")))),
+					deposit: reason(errOf(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant))))),
+					place:   reason(errOf(s.holder().Place(ctx, "new", ""))),
 					own:     reason(s.read(s.holder())),
-					list:    reason(second(s.holder().Holder(ctx))),
-					revoke:  reason(second(s.holder().Revoke(ctx, g.Name))),
+					list:    reason(errOf(s.holder().Holder(ctx))),
+					revoke:  reason(errOf(s.holder().Revoke(ctx, g.Name))),
 				}
 				if got != state.want {
 					t.Errorf("\ngot      %+v\nexpected %+v", got, state.want)
@@ -205,20 +205,20 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 func TestTheftAndRecovery(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		g, hers := s.give(nil), slices.Clone(s.alice.Keys)
+		g, ownKeys := s.giveGrant(nil), slices.Clone(s.alice.Keys)
 		health := s.alice.AddStrand(s.vault, "health", registry.Granted, gatetest.Health).Strand.Path
-		s.is("", s.put("b.txt", "hers"))
+		s.wantReason("", s.put("b.txt", "hers"))
 
 		s.alice.Keys = nil
 		stolen := s.alice.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
 		thief := s.vault.Client().As(stolen, vault.ScopeHolder)
-		s.is("", thief.Delete(ctx, s.path, "a.txt"))
-		s.is("", thief.Put(ctx, s.path, "b.txt", text("ruined")))
-		s.is("", thief.DeletePlace(ctx, "health", health))
-		s.is(grant.KeyGone, s.read(s.under(g)))
+		s.wantReason("", thief.Delete(ctx, s.path, "a.txt"))
+		s.wantReason("", thief.Put(ctx, s.path, "b.txt", textUpload("ruined")))
+		s.wantReason("", thief.DeletePlace(ctx, "health", health))
+		s.wantReason(grant.KeyGone, s.read(s.shopSession(g)))
 
 		s.Pass(3 * day)
-		s.is("", s.vault.Gate.Sweep(ctx))
+		s.wantReason("", s.vault.Gate.Sweep(ctx))
 		thief = s.vault.Client().As(stolen, vault.ScopeHolder)
 		content, sender := io.Pipe()
 		late := make(chan error)
@@ -226,44 +226,44 @@ func TestTheftAndRecovery(t *testing.T) {
 		go func() { late <- thief.Put(ctx, s.path, "b.txt", vault.Upload{Body: content, Size: -1}) }()
 		must(sender.Write(make([]byte, 1000)))
 		synctest.Wait() // the gate is reading
-		s.alice.Keys = hers
+		s.alice.Keys = ownKeys
 		s.alice.Update()
-		her := s.holder()
-		for _, d := range must(her.Deleted(ctx)) {
-			s.is("", her.Undelete(ctx, d.ID))
+		holder := s.holder()
+		for _, d := range must(holder.Deleted(ctx)) {
+			s.wantReason("", holder.Undelete(ctx, d.ID))
 		}
-		s.is(grant.KeyGone, second(thief.Holder(ctx))) // at once, since she has signed in
+		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // at once, since she has signed in
 		sender.Close()
 		if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
 			t.Fatalf("an upload that the thief began before: %v", err)
 		}
-		s.is("", s.read(s.under(g)))
-		s.equal(must(s.get(her, "b.txt")), "hers")
-		s.equal(must(her.Files(ctx, health))[0].Name, "a.txt")
+		s.wantReason("", s.read(s.shopSession(g)))
+		s.equal(must(s.get(holder, "b.txt")), "hers")
+		s.equal(must(holder.Files(ctx, health))[0].Name, "a.txt")
 	})
 }
 
-func TestAnAssertionCountsOnce(t *testing.T) {
+func TestClientAssertionCannotBeReplayed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		form := tokenForm(vault.ScopeOf(s.give(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
+		form := tokenForm(vault.ScopeOf(s.giveGrant(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
 		status := func() int { answer, _ := s.post(form); return answer.StatusCode }
 		s.equal(status(), http.StatusOK)
 		s.equal(status(), http.StatusUnauthorized)
 		sibling := s.vault.Sibling()
 		s.vault.Serve(sibling)
 		for range 4 { // until well after its end
-			s.is("", sibling.Sweep(t.Context()))
+			s.wantReason("", sibling.Sweep(t.Context()))
 			s.equal(status(), http.StatusUnauthorized)
 			s.Pass(55 * time.Second)
 		}
 	})
 }
 
-func TestATokenExpires(t *testing.T) {
+func TestTokenExpires(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		shop := s.under(s.give(nil))
+		shop := s.shopSession(s.giveGrant(nil))
 		must(shop.Token(t.Context()))
 		s.Pass(gate.TokenLife)
 		answer, _ := s.send(shop, "GET", s.path+"/a.txt", "")
@@ -275,7 +275,7 @@ func TestATokenExpires(t *testing.T) {
 func TestUnknownGrantsCauseNoLookup(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		g, stranger := s.give(nil), s.Company(nil)
+		g, stranger := s.giveGrant(nil), s.Company(nil)
 		var answers []string
 		for _, name := range []grant.Name{g.Name, grant.Name(jws.NameOf(nil))} {
 			_, body := s.post(tokenForm(vault.ScopeOf(name), must(grant.Assert(stranger.Signer, s.vault.URL, s.Now()))))
@@ -286,46 +286,46 @@ func TestUnknownGrantsCauseNoLookup(t *testing.T) {
 	})
 }
 
-func TestLimitsOfAnAddress(t *testing.T) {
+func TestRateLimitsPerClientAddress(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
-		g := s.give(nil)
+		g := s.giveGrant(nil)
 		s.vault.Config.LimitLoopback, s.vault.Config.Limits.LookupsPerSecond = true, 1e-6
 		s.vault.Serve(s.vault.Sibling())
 		must(s.Passport().At(s.vault).Token(ctx))
 		stranger := s.Passport()
-		s.is(vault.RateLimited, second(stranger.At(s.vault).Token(ctx)))
+		s.wantReason(vault.RateLimited, errOf(stranger.At(s.vault).Token(ctx)))
 		s.equal(s.Lookups(stranger.ID), 0)
-		her := s.holder()
-		s.is("", s.read(her)) // a customer gets the cached record
+		holder := s.holder()
+		s.wantReason("", s.read(holder)) // a customer gets the cached record
 		forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
-		s.is(vault.RateLimited, second(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // and that does not show
+		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // and that does not show
 
 		s.vault.Config.Limits.RequestsPerSecond = 1e-6
 		s.vault.Serve(s.vault.Sibling())
-		s.is("", s.read(her))
-		s.is(vault.RateLimited, s.read(her))
-		s.is("", second(her.Revoke(ctx, g.Name)))
+		s.wantReason("", s.read(holder))
+		s.wantReason(vault.RateLimited, s.read(holder))
+		s.wantReason("", errOf(holder.Revoke(ctx, g.Name)))
 	})
 }
 
-func TestAProviderThatRegistersAnothersURL(t *testing.T) {
+func TestDiscoverRejectsGateOfAnotherProvider(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		impostor := s.Provider(s.vault.URL)
-		s.is(vault.WrongGate, second(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
+		s.wantReason(vault.WrongGate, errOf(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
 	})
 }
 
-func TestTheGateFollowsItsEndpoint(t *testing.T) {
+func TestGateFollowsItsEndpoint(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		g := s.give(nil)
+		g := s.giveGrant(nil)
 		s.vault.URL += "people/data/"
 		s.vault.Endpoints[0].URL = s.vault.URL
 		s.vault.Update()
 		s.Refresh()
-		s.is("", s.read(s.under(g)))
+		s.wantReason("", s.read(s.shopSession(g)))
 		s.equal(s.vault.Gate.Issuer(), s.vault.URL)
 	})
 }

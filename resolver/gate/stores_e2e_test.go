@@ -37,16 +37,16 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 		c.Rows, c.Blobs = rows, blobs
 	}
 	for name, test := range map[string]func(*scene, [2]*gate.Gate){
-		"files": func(s *scene, _ [2]*gate.Gate) { usesItsStores(s) }, "replay": replayAtTheSibling,
-		"revocation": revocationAtTheSibling, "backup": backupIntoAFile,
-		"shapes": func(s *scene, _ [2]*gate.Gate) { enforcesShapes(s) },
+		"files": func(s *scene, _ [2]*gate.Gate) { checkGrantLifecycle(s) }, "replay": checkReplayAtSibling,
+		"revocation": checkRevocationAtSibling, "backup": checkRestoreToLocalStores,
+		"shapes": func(s *scene, _ [2]*gate.Gate) { checkShapes(s) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			url := database(t)
 			s := sceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
 			connect(t, &s.vault.Config, url)
 			gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
-			s.takeTurns(gates)
+			s.roundRobin(gates)
 			test(s, gates)
 		})
 	}
@@ -55,10 +55,10 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	rules := maps.Clone(storeRules)
-	rules["restored copy"] = copyLosesNoFile
+	rules["restored copy"] = checkCopyLosesNoFile
 	for name, rule := range rules {
 		test := func(t *testing.T) {
-			rule(hostedIn(gatetest.New(t), func(c *gate.Config) {
+			rule(storeSceneIn(gatetest.New(t), func(c *gate.Config) {
 				if c.Rows == nil {
 					rows := must(postgres.Open(t.Context(), database(t)+"&pool_max_conns=3"))
 					t.Cleanup(func() { rows.Close() })
@@ -76,12 +76,12 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	t.Run("move", func(t *testing.T) {
 		rows := must(postgres.Open(t.Context(), database(t)))
 		t.Cleanup(func() { rows.Close() })
-		movesWithoutLoss(journalledIn(gatetest.New(t), nil), rows)
+		checkMigration(journalSceneIn(gatetest.New(t), nil), rows)
 	})
 }
 
-func replayAtTheSibling(s *scene, gates [2]*gate.Gate) {
-	g := s.give(nil)
+func checkReplayAtSibling(s *scene, gates [2]*gate.Gate) {
+	g := s.giveGrant(nil)
 	for range 5 {
 		form := url.Values{"grant_type": {"client_credentials"}, "scope": {string(vault.ScopeOf(g.Name))},
 			"client_assertion_type": {vault.AssertionType}, "client_assertion": {must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now()))}}
@@ -104,10 +104,10 @@ func replayAtTheSibling(s *scene, gates [2]*gate.Gate) {
 	}
 }
 
-// revocationAtTheSibling lets each client stay with one gate, and read until it has been refused after the answer.
-func revocationAtTheSibling(s *scene, gates [2]*gate.Gate) {
-	g := s.give(nil)
-	token := must(s.under(g).Token(s.Context())).AccessToken
+// checkRevocationAtSibling lets each client stay with one gate, and read until it has been refused after the answer.
+func checkRevocationAtSibling(s *scene, gates [2]*gate.Gate) {
+	g := s.giveGrant(nil)
+	token := must(s.shopSession(g).Token(s.Context())).AccessToken
 	var answered atomic.Bool
 	var reading, clients sync.WaitGroup
 	for i := range 8 {
@@ -131,7 +131,7 @@ func revocationAtTheSibling(s *scene, gates [2]*gate.Gate) {
 	_, err := s.holder().Revoke(s.Context(), g.Name)
 	answered.Store(true)
 	clients.Wait()
-	s.is("", err)
+	s.wantReason("", err)
 	s.equal(s.events(s.holder()), "granted read revoked")
 }
 
@@ -145,27 +145,27 @@ func serveOrAbort(h http.Handler, w http.ResponseWriter, r *http.Request) {
 	h.ServeHTTP(w, r)
 }
 
-// backupIntoAFile moves the provider from the servers to a file and a directory.
-func backupIntoAFile(s *scene, gates [2]*gate.Gate) {
+// checkRestoreToLocalStores moves the provider from the servers to a file and a directory.
+func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	var backup bytes.Buffer
-	s.is("", gates[1].Backup(s.Context(), &backup, true))
+	s.wantReason("", gates[1].Backup(s.Context(), &backup, true))
 	c := &s.vault.Config
 	c.Rows, c.Blobs = nil, nil
 	s.Stores(c)
-	s.is("", second(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs)))
+	s.wantReason("", errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs)))
 	s.vault.Serve(s.vault.Sibling())
 	s.Refresh() // assertions from before a restore are refused
-	s.is("", s.read(s.holder()))
+	s.wantReason("", s.read(s.holder()))
 }
 
-func TestAFailoverRevivesNoGrant(t *testing.T) {
+func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	pair := storagetest.PostgresPair(t)
 	rows := must(postgres.Open(t.Context(), pair.URL))
 	t.Cleanup(func() { rows.Close() })
 	s := sceneIn(gatetest.New(t), func(c *gate.Config) { c.Rows, c.Revocations = rows, filepath.Join(t.TempDir(), "journal") })
-	g := s.give(nil)
-	shop := s.signedIn(s.under(g))
-	s.is("", s.read(shop))
+	g := s.giveGrant(nil)
+	shop := s.signedIn(s.shopSession(g))
+	s.wantReason("", s.read(shop))
 	pair.Lag(t)
 	must(s.holder().Revoke(t.Context(), g.Name))
 	pair.Failover(t)
@@ -174,7 +174,7 @@ func TestAFailoverRevivesNoGrant(t *testing.T) {
 		err = s.read(shop)
 		return err == nil || errors.Is(err, grant.Revoked)
 	})
-	s.is(grant.Revoked, err)
+	s.wantReason(grant.Revoked, err)
 	s.Pass(3 * time.Second)
-	s.equal(len(s.lost()), 1)
+	s.equal(len(s.lostSpans()), 1)
 }

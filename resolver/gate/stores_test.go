@@ -15,14 +15,14 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-func TestBeforeAWebDAVServer(t *testing.T) {
+func TestGateInFrontOfWebDAVServer(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
 		behind := upstreamOf(t, webDAV(root))
 		habitsOf(t, behind)
-		s := guardsAnUpstream(gatetest.InBubble(t), behind)
+		s := checkUpstream(gatetest.InBubble(t), behind)
 		for _, name := range []string{"report%202026.pdf", "notes.meta"} {
-			s.is("", os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
+			s.wantReason("", os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
 		}
 		if _, omitted, err := s.holder().Walk(t.Context(), s.path); omitted != 2 {
 			t.Errorf("%d omitted, %v: expected that a listing counts the two names that it cannot show", omitted, err)
@@ -41,20 +41,20 @@ func habitsOf(t *testing.T, v *upstream.Vault) (habits string) {
 	return habits
 }
 
-// guardsAnUpstream puts a gate before a server. Each file comes back whole under its name, or was refused.
-func guardsAnUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
+// checkUpstream puts a gate before a server. Each file comes back whole under its name, or was refused.
+func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	s, t := sceneIn(w, func(c *gate.Config) { c.Upstream = behind }), w.T
-	usesItsStores(s)
-	s.is(vault.Invalid, s.put(".acl", "anybody may read"))
-	s.is(vault.Invalid, second(s.get(s.holder(), "a.txt.meta")))
+	checkGrantLifecycle(s)
+	s.wantReason(vault.Invalid, s.put(".acl", "anybody may read"))
+	s.wantReason(vault.Invalid, errOf(s.get(s.holder(), "a.txt.meta")))
 
 	other := must(s.holder().Place(t.Context(), "other", ""))
-	s.is("", s.holder().Put(t.Context(), other.Path, "folder/b.txt", text("b")))
+	s.wantReason("", s.holder().Put(t.Context(), other.Path, "folder/b.txt", textUpload("b")))
 	s.equal(len(must(behind.List(t.Context(), other.Path))), 1)
-	s.is("", s.holder().DeletePlace(t.Context(), "other", other.Path))
+	s.wantReason("", s.holder().DeletePlace(t.Context(), "other", other.Path))
 	s.equal(len(must(behind.List(t.Context(), other.Path))), 0)
 	for _, step := range []func(*scene){
-		keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders, countsRevisions,
+		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
 	} {
 		s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
 		step(s)
@@ -63,29 +63,29 @@ func guardsAnUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	return s
 }
 
-// usesItsStores takes a grant through its life, with each kind of request that reaches the contents.
-func usesItsStores(s *scene) {
+// checkGrantLifecycle takes a grant through its life, with each kind of request that reaches the contents.
+func checkGrantLifecycle(s *scene) {
 	const name = "2026/märz; 5%.txt"
 	ctx, large := s.Context(), strings.Repeat("0123456789", 150_000)
-	s.is("", s.put(name, large))
-	g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
-	shop := s.under(g)
-	s.is(vault.NotFound, second(s.get(shop, "none.txt")))
+	s.wantReason("", s.put(name, large))
+	g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
+	shop := s.shopSession(g)
+	s.wantReason(vault.NotFound, errOf(s.get(shop, "none.txt")))
 	s.equal(must(s.get(shop, name)) == large, true)
 	answer, part := s.send(shop, "GET", s.path+"/a.txt", "", "Range", "bytes=1-3")
 	s.equal(answer.StatusCode, http.StatusPartialContent)
 	s.equal(part, "ell")
 	s.equal(answer.Header.Get("Content-Security-Policy"), "sandbox")
 
-	added := must(shop.Append(ctx, s.path, text("an invoice"))).File
+	added := must(shop.Append(ctx, s.path, textUpload("an invoice"))).File
 	s.equal(must(s.get(s.holder(), added)), "an invoice")
-	s.is("", s.holder().Delete(ctx, s.path, added))
-	s.is("", s.put(name, "shorter"))
+	s.wantReason("", s.holder().Delete(ctx, s.path, added))
+	s.wantReason("", s.put(name, "shorter"))
 	files := must(shop.Files(ctx, s.path))
 	s.equal(len(files), 2)
 	s.equal(slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == name && f.Size == 7 }), true)
 
-	s.is("", second(s.holder().Revoke(ctx, g.Name)))
-	s.is(grant.Revoked, s.read(shop))
+	s.wantReason("", errOf(s.holder().Revoke(ctx, g.Name)))
+	s.wantReason(grant.Revoked, s.read(shop))
 	s.equal(s.events(s.holder()), "granted read appended revoked")
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestNamesAsPeopleHaveThem(t *testing.T) {
+func TestFileNamesWithAccentsAndPercentSigns(t *testing.T) {
 	withEachStore(t, func(s *scene) {
-		s.is("", s.holder().Delete(s.Context(), s.path, "a.txt"))
+		s.wantReason("", s.holder().Delete(s.Context(), s.path, "a.txt"))
 		checkSpellings(s)
 		checkPercent(s)
 	})
@@ -26,34 +26,34 @@ func (s *scene) names() string {
 
 func checkSpellings(s *scene) {
 	const typed, mac = "caf\u00e9", "cafe\u0301"
-	ctx, shop := s.Context(), s.under(s.give(nil))
-	s.is("", s.put(mac+"/"+mac, "first"))
+	ctx, shop := s.Context(), s.shopSession(s.giveGrant(nil))
+	s.wantReason("", s.put(mac+"/"+mac, "first"))
 	s.equal(must(s.get(shop, typed+"/"+typed)), "first")
-	s.is("", errors.Join(s.put(typed+"/"+typed, "second"), s.put(typed+"/b", "b")))
+	s.wantReason("", errors.Join(s.put(typed+"/"+typed, "second"), s.put(typed+"/b", "b")))
 	s.equal(s.names(), mac+"/b "+mac+"/"+mac)
 	s.equal(must(s.get(shop, mac+"/"+mac)), "second")
 	s.equal(len(must(shop.List(ctx, s.path, typed))), 2)
-	s.is("", errors.Join(s.holder().Delete(ctx, s.path, typed+"/b"), s.holder().Delete(ctx, s.path, typed+"/"+typed)))
+	s.wantReason("", errors.Join(s.holder().Delete(ctx, s.path, typed+"/b"), s.holder().Delete(ctx, s.path, typed+"/"+typed)))
 
-	s.is("", s.put(typed+mac, "mixed"))
+	s.wantReason("", s.put(typed+mac, "mixed"))
 	s.equal(must(s.get(shop, mac+typed)), "mixed")
-	s.is("", s.holder().Delete(ctx, s.path, mac+mac))
+	s.wantReason("", s.holder().Delete(ctx, s.path, mac+mac))
 
 	// An earlier wallet, or a move, stores both spellings.
 	s.send(s.holder(), "PUT", s.path+"/"+mac+".txt", "mac")
 	s.send(s.holder(), "PUT", s.path+"/"+typed+".txt", "typed")
-	s.is("", s.put(typed+".txt", "typed again"))
+	s.wantReason("", s.put(typed+".txt", "typed again"))
 	s.equal(must(s.get(shop, mac+".txt"))+", "+must(s.get(shop, typed+".txt")), "mac, typed again")
-	s.is("", s.holder().Delete(ctx, s.path, typed+".txt"))
-	exact := text("copied")
+	s.wantReason("", s.holder().Delete(ctx, s.path, typed+".txt"))
+	exact := textUpload("copied")
 	exact.Exact = true
-	s.is("", s.holder().Put(ctx, s.path, typed+".txt", exact))
+	s.wantReason("", s.holder().Put(ctx, s.path, typed+".txt", exact))
 	s.equal(s.names(), mac+".txt "+typed+".txt")
-	s.is("", errors.Join(s.holder().Delete(ctx, s.path, mac+".txt"), s.holder().Delete(ctx, s.path, typed+".txt")))
+	s.wantReason("", errors.Join(s.holder().Delete(ctx, s.path, mac+".txt"), s.holder().Delete(ctx, s.path, typed+".txt")))
 }
 
 func checkPercent(s *scene) {
-	s.is("", errors.Join(s.put("Annual%20Report.pdf", "encoded"), s.put("Annual Report.pdf", "plain")))
+	s.wantReason("", errors.Join(s.put("Annual%20Report.pdf", "encoded"), s.put("Annual Report.pdf", "plain")))
 	s.equal(s.names(), "Annual Report.pdf Annual%20Report.pdf")
 	s.equal(must(s.get(s.holder(), "Annual%20Report.pdf")), "encoded")
 	_, got := s.send(s.holder(), "GET", s.path+"/Annual%2520Report.pdf", "")
@@ -62,5 +62,5 @@ func checkPercent(s *scene) {
 	_, listing := s.send(s.holder(), "GET", s.path+"/", "")
 	s.equal(strings.Contains(listing, `"Annual⁒20Report.pdf"`) && !strings.Contains(listing, "%"), true)
 	s.equal(must(s.get(s.holder(), "Annual⁒20Report.pdf")), "encoded")
-	s.is(vault.Invalid, s.put("%2e%2E/x", "x"))
+	s.wantReason(vault.Invalid, s.put("%2e%2E/x", "x"))
 }

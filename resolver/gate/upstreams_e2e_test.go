@@ -37,22 +37,22 @@ func TestUpstreamContract(t *testing.T) {
 				t.Errorf("expected the habits %q", server.habits)
 			}
 			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
-			s := guardsAnUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
+			s := checkUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
 			if server.name != "Solid" { // the gate alone judges shapes, and Solid is slow to answer so many requests
-				enforcesShapes(s)
+				checkShapes(s)
 				s.Refresh()
 			} else {
-				answer, listing := s.send(s.under(s.give(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
+				answer, listing := s.send(s.shopSession(s.giveGrant(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
 				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
 					t.Errorf("the container: %s %v\n%s", answer.Status, answer.Header, listing)
 				}
 			}
-			s.is("", whole.RemoveAll(t.Context(), "vault/s/"))
+			s.wantReason("", whole.RemoveAll(t.Context(), "vault/s/"))
 			s.Refresh()
-			servesNoFiles(s)
+			checkUpstreamDataLoss(s)
 			s.Refresh()
-			s.is("", whole.RemoveAll(t.Context(), "vault/"))
-			hasAnOutage(s)
+			s.wantReason("", whole.RemoveAll(t.Context(), "vault/"))
+			checkUpstreamOutage(s)
 			s.equal(len(must(whole.ListAll(t.Context(), "vault/"))), 0)
 		})
 	}

@@ -32,7 +32,7 @@ func (s *scene) files(folder string) map[string]string {
 	s.Helper()
 	holder, all := s.holder(), map[string]string{}
 	items, omitted, err := holder.Walk(s.Context(), s.path)
-	s.is("", err)
+	s.wantReason("", err)
 	s.equal(omitted, 0)
 	for _, item := range items {
 		if name, ok := strings.CutPrefix(item.Name, folder); ok {
@@ -43,7 +43,7 @@ func (s *scene) files(folder string) map[string]string {
 	return all
 }
 
-func keepsOrRefusesNames(s *scene) {
+func checkFileNames(s *scene) {
 	everywhere := []string{"Notes.txt", "Docs/a.txt", "日本 caf\u00e9.txt", "Annual%20Report.pdf", "Annual Report.pdf"}
 	stored := map[string]string{}
 	for _, name := range append(everywhere, "notes.txt", "docs/b.txt", "日本 CAF\u00c9.txt", ".git/config", ".sabredav", "a:b", "a%3Ab",
@@ -63,11 +63,11 @@ func keepsOrRefusesNames(s *scene) {
 	}
 }
 
-func passesBytesUnchanged(s *scene) {
+func checkBytesUnchanged(s *scene) {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, _ = w.Write([]byte("unpacked"))
-	s.is("", w.Close())
+	s.wantReason("", w.Close())
 	large, holder, stored := strings.Repeat("\x00\xff\r\n", 50_000), s.holder(), map[string]string{}
 	for _, f := range []struct{ name, mediaType, content string }{
 		{"a.gz", "application/gzip", packed.String()}, {"empty", "", ""}, {"large", "", large},
@@ -75,7 +75,7 @@ func passesBytesUnchanged(s *scene) {
 	} {
 		for prefix, size := range map[string]int64{"known-": int64(len(f.content)), "unknown-": -1} {
 			u := vault.Upload{Body: strings.NewReader(f.content), Size: size, Type: f.mediaType}
-			s.is("", holder.Put(s.Context(), s.path, "bytes/"+prefix+f.name, u))
+			s.wantReason("", holder.Put(s.Context(), s.path, "bytes/"+prefix+f.name, u))
 			stored[prefix+f.name] = f.content
 		}
 	}
@@ -83,12 +83,12 @@ func passesBytesUnchanged(s *scene) {
 	answer, _ := s.send(holder, "GET", s.path+"/bytes/known-a.gz", "", "Accept-Encoding", "gzip")
 	s.equal(answer.Header.Get("Content-Encoding"), "")
 
-	shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
+	shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
 	added := must(shop.Append(s.Context(), s.path, vault.Upload{Body: strings.NewReader(large), Size: -1}))
 	s.equal(must(s.get(holder, added.File)) == large, true)
 }
 
-func keepsTheOldVersion(s *scene) {
+func checkFailedUploadKeepsFile(s *scene) {
 	holder := s.holder()
 	before := len(must(holder.List(s.Context(), s.path, "")))
 	token := must(holder.Token(s.Context())).AccessToken
@@ -109,11 +109,11 @@ func keepsTheOldVersion(s *scene) {
 			s.equal(answer.StatusCode/100 == 4 && strings.Contains(problem, "digest"), true)
 		}
 	}
-	s.is("", s.read(holder))
+	s.wantReason("", s.read(holder))
 	s.equal(len(must(holder.List(s.Context(), s.path, ""))), before)
 }
 
-func keepsPreconditions(s *scene) {
+func checkPreconditions(s *scene) {
 	holder := s.holder()
 	expect := func(status int, method, content string, header ...string) (etag string) {
 		s.Helper()
@@ -126,7 +126,7 @@ func keepsPreconditions(s *scene) {
 	var winners atomic.Int32
 	for range 4 {
 		wg.Go(func() {
-			u := text("1")
+			u := textUpload("1")
 			u.New = true
 			if err := holder.Put(s.Context(), s.path, "guarded", u); err == nil {
 				winners.Add(1)
@@ -146,48 +146,48 @@ func keepsPreconditions(s *scene) {
 	expect(404, "DELETE", "")
 }
 
-func tellsFilesFromFolders(s *scene) {
-	s.is("", s.put("folder/file", "kept"))
-	s.is(vault.Conflict, s.holder().Delete(s.Context(), s.path, "folder"))
-	s.is(vault.Conflict, s.put("folder", "x"))
-	s.is(vault.Conflict, s.put("folder/file/below", "x"))
-	s.is(vault.NotFound, second(s.get(s.holder(), "folder")))
+func checkFileFolderConflicts(s *scene) {
+	s.wantReason("", s.put("folder/file", "kept"))
+	s.wantReason(vault.Conflict, s.holder().Delete(s.Context(), s.path, "folder"))
+	s.wantReason(vault.Conflict, s.put("folder", "x"))
+	s.wantReason(vault.Conflict, s.put("folder/file/below", "x"))
+	s.wantReason(vault.NotFound, errOf(s.get(s.holder(), "folder")))
 	s.equal(must(s.get(s.holder(), "folder/file")), "kept")
 }
 
-// hasAnOutage expects that the gate believes no 404.
+// checkUpstreamOutage expects that the gate believes no 404.
 func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	answer := must(as.Get(s.Context(), s.path, name))
 	defer answer.Body.Close()
 	return vault.RevisionIn(answer.Header)
 }
 
-func countsRevisions(s *scene) {
-	s.is("", s.put("revised.txt", "first"))
+func checkRevisions(s *scene) {
+	s.wantReason("", s.put("revised.txt", "first"))
 	first := s.revision(s.holder(), "revised.txt")
-	s.is("", s.put("revised.txt", "second"))
+	s.wantReason("", s.put("revised.txt", "second"))
 	s.equal(s.revision(s.holder(), "revised.txt"),
 		vault.Revision{Series: first.Series, Number: 2, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte("second")))})
-	s.is("", s.holder().Delete(s.Context(), s.path, "revised.txt"))
+	s.wantReason("", s.holder().Delete(s.Context(), s.path, "revised.txt"))
 	s.equal(rowsWith(s.vault.Config.Rows, first.Series), "")
 }
 
 func TestOnlyTheHolderGetsARevisionAndAnEraseRemovesIt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := sceneBefore(t, webDAV(t.TempDir()))
-		hers := s.revision(s.holder(), "a.txt")
-		s.equal(hers.Number == 1 && rowsWith(s.vault.Config.Rows, hers.Series) != "", true)
-		s.equal(s.revision(s.under(s.give(nil)), "a.txt"), vault.Revision{})
+		s := newUpstreamScene(t, webDAV(t.TempDir()))
+		revision := s.revision(s.holder(), "a.txt")
+		s.equal(revision.Number == 1 && rowsWith(s.vault.Config.Rows, revision.Series) != "", true)
+		s.equal(s.revision(s.shopSession(s.giveGrant(nil)), "a.txt"), vault.Revision{})
 		must(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID))
-		s.equal(rowsWith(s.vault.Config.Rows, hers.Series), "")
+		s.equal(rowsWith(s.vault.Config.Rows, revision.Series), "")
 	})
 }
 
-func TestAnEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
+func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root, edits := t.TempDir(), make(chan string, 1)
 		server := webDAV(root)
-		s := sceneBefore(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s := newUpstreamScene(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut && len(edits) > 0 {
 				if err := os.WriteFile(<-edits, []byte("edited at the upstream"), 0o600); err != nil {
 					t.Error(err)
@@ -196,7 +196,7 @@ func TestAnEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 			server.ServeHTTP(w, r)
 		}))
 		overwrite := func() int64 {
-			s.is("", s.put("a.txt", "new"))
+			s.wantReason("", s.put("a.txt", "new"))
 			return s.revision(s.holder(), "a.txt").Number
 		}
 		edits <- filepath.Join(root, s.path, "a.txt")
@@ -204,7 +204,7 @@ func TestAnEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 		s.equal(overwrite(), int64(2))
 
 		var backup bytes.Buffer
-		s.is("", s.vault.Gate.Backup(t.Context(), &backup, false))
+		s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, false))
 		s.restart(func(c *gate.Config) {
 			empty := gate.Config{}
 			s.Stores(&empty)
@@ -216,29 +216,29 @@ func TestAnEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 	})
 }
 
-func hasAnOutage(s *scene) {
+func checkUpstreamOutage(s *scene) {
 	holder := s.holder()
-	s.is(vault.UpstreamFailed, second(holder.List(s.Context(), s.path, "")))
-	s.is(vault.UpstreamFailed, s.read(holder))
-	s.is(vault.UpstreamFailed, s.put("a.txt", "x"))
-	s.is(vault.UpstreamFailed, holder.Delete(s.Context(), s.path, "a.txt"))
-	s.is(vault.UpstreamFailed, holder.DeletePlace(s.Context(), "purchases", s.path))
+	s.wantReason(vault.UpstreamFailed, errOf(holder.List(s.Context(), s.path, "")))
+	s.wantReason(vault.UpstreamFailed, s.read(holder))
+	s.wantReason(vault.UpstreamFailed, s.put("a.txt", "x"))
+	s.wantReason(vault.UpstreamFailed, holder.Delete(s.Context(), s.path, "a.txt"))
+	s.wantReason(vault.UpstreamFailed, holder.DeletePlace(s.Context(), "purchases", s.path))
 	s.Pass(10 * time.Second)
 	if warnings := must(s.vault.Gate.Ready(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
 		s.Errorf("the warnings are %q: expected one of the upstream", warnings)
 	}
 }
 
-// beforeHandler returns a scene with a WebDAV server, whose requests go through a function.
-func beforeHandler(t *testing.T, through func(w http.ResponseWriter, r *http.Request, dav http.Handler)) *scene {
+// newInterceptedScene returns a scene with a WebDAV server, whose requests go through a function.
+func newInterceptedScene(t *testing.T, through func(w http.ResponseWriter, r *http.Request, dav http.Handler)) *scene {
 	dav := webDAV(t.TempDir())
-	return sceneBefore(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { through(w, r, dav) }))
+	return newUpstreamScene(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { through(w, r, dav) }))
 }
 
-func TestAProxyAnswers404ForADeadUpstream(t *testing.T) {
+func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var down atomic.Bool
-		s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+		s := newInterceptedScene(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
 			if down.Load() {
 				dav = http.NotFoundHandler()
 			}
@@ -246,17 +246,17 @@ func TestAProxyAnswers404ForADeadUpstream(t *testing.T) {
 		})
 		s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
 		down.Store(true)
-		hasAnOutage(s)
+		checkUpstreamOutage(s)
 		down.Store(false)
 		s.Pass(10 * time.Second)
 		s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
 	})
 }
 
-func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
+func TestUploadFailsIfUpstreamTruncatesIt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, moves := range []bool{true, false} {
-			s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+			s := newInterceptedScene(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
 				if r.Method == "MOVE" && !moves {
 					w.WriteHeader(http.StatusMethodNotAllowed)
 					return
@@ -267,11 +267,11 @@ func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
 				}
 				dav.ServeHTTP(w, r)
 			})
-			shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
-			s.is(vault.UpstreamFailed, second(shop.Append(s.Context(), s.path, text("an invoice"))))
-			s.is(vault.UpstreamFailed, s.put("new.txt", "a longer text"))
+			shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
+			s.wantReason(vault.UpstreamFailed, errOf(shop.Append(s.Context(), s.path, textUpload("an invoice"))))
+			s.wantReason(vault.UpstreamFailed, s.put("new.txt", "a longer text"))
 			if moves {
-				s.is(vault.UpstreamFailed, s.put("a.txt", "a longer text"))
+				s.wantReason(vault.UpstreamFailed, s.put("a.txt", "a longer text"))
 			}
 			s.equal(s.events(s.holder()), "granted")
 			s.equal(fmt.Sprint(s.files("")), "map[a.txt:hello]")
@@ -279,10 +279,10 @@ func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
 	})
 }
 
-func TestOnlyAGateThatKeepsDeletedFilesSaysSo(t *testing.T) {
+func TestUndeleteIsAdvertisedOnlyWithOwnStore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		own := newScene(t, nil).vault.Client()
-		before := sceneBefore(t, webDAV(t.TempDir())).vault.Client()
+		before := newUpstreamScene(t, webDAV(t.TempDir())).vault.Client()
 		if !own.Has(vault.FeatureDeleted) || before.Has(vault.FeatureDeleted) {
 			t.Error("expected the feature deleted only at the gate with its own files")
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// packed returns an archive of names and contents.
-func packed(t *testing.T, files ...string) []byte {
+// packArchive returns an archive of names and contents.
+func packArchive(t *testing.T, files ...string) []byte {
 	var out bytes.Buffer
 	zip := gzip.NewWriter(&out)
 	w := tar.NewWriter(zip)
@@ -31,21 +31,21 @@ func packed(t *testing.T, files ...string) []byte {
 	return out.Bytes()
 }
 
-func TestAnImportIsWholeOrNothing(t *testing.T) {
+func TestImportIsAtomic(t *testing.T) {
 	t.Parallel()
 	const mark = `{"v":1}`
-	good := packed(t, archiveMark, mark, "keys/a.pem", "key", "resolver/cache", "x")
+	good := packArchive(t, archiveMark, mark, "keys/a.pem", "key", "resolver/cache", "x")
 	flipped := bytes.Clone(good)
 	flipped[len(flipped)-6]++ // in the checksum
 	for want, archive := range map[string][]byte{
 		"is not a wallet export":                []byte("hello"),
-		"not a wallet export":                   packed(t, "keys/a.pem", "key"),
+		"not a wallet export":                   packArchive(t, "keys/a.pem", "key"),
 		"cut short":                             good[:len(good)-12],
 		"checksum":                              flipped,
-		"export has format version 2":           packed(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),
-		"json has format version 2":             packed(t, archiveMark, mark, "owner.json", `{"v":2}`),
-		"does not belong in a wallet directory": packed(t, archiveMark, mark, "keys/a.pem", "key", "../outside", "x"),
-		"exists":                                packed(t, archiveMark, mark, "a", "1", "a", "2"),
+		"export has format version 2":           packArchive(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),
+		"json has format version 2":             packArchive(t, archiveMark, mark, "owner.json", `{"v":2}`),
+		"does not belong in a wallet directory": packArchive(t, archiveMark, mark, "keys/a.pem", "key", "../outside", "x"),
+		"exists":                                packArchive(t, archiveMark, mark, "a", "1", "a", "2"),
 	} {
 		parent := t.TempDir()
 		_, err := Import(wallet.Dir(filepath.Join(parent, "wallet")), archive)

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestOnlyTheGateShowsThatAVersionSucceedsAnother(t *testing.T) {
+func TestLacksTrustsOnlyStoredTimeAndRevision(t *testing.T) {
 	monday := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	tuesday := monday.AddDate(0, 0, 1)
 	revised := func(series string, number int64, sum string) File {

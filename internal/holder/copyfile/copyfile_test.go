@@ -34,8 +34,8 @@ func must[T any](v T, err error) T {
 
 var files = map[string]string{"café.txt": "coffee", "a/b": "bbbbbb", "empty": "", "old/dcann.copy/index.json": "{}"}
 
-// written returns a copy whose strand s has files.
-func written(t *testing.T) string {
+// writeCopy returns a copy whose strand s has files.
+func writeCopy(t *testing.T) string {
 	path := filepath.Join(t.TempDir(), "copy.zip")
 	w := must(Create(path, passport, time.Now()))
 	defer w.Close()
@@ -109,8 +109,8 @@ func read(t *testing.T, path string) (map[string]string, error) {
 	return got, nil
 }
 
-func TestACopyThatWasPackedAgain(t *testing.T) {
-	clean := unpack(written(t))
+func TestOpenAcceptsRepackedCopyAndRejectsUnsafeOne(t *testing.T) {
+	clean := unpack(writeCopy(t))
 	renamed := func(to func(string) string, more ...entry) []entry {
 		for _, e := range clean {
 			more = append(more, plain(to(e.Name), e.content))
@@ -164,8 +164,8 @@ func TestACopyThatWasPackedAgain(t *testing.T) {
 	}
 }
 
-func TestACutOrFlippedCopyGivesNoWrongFile(t *testing.T) {
-	path := written(t)
+func TestCorruptCopyNeverYieldsWrongContent(t *testing.T) {
+	path := writeCopy(t)
 	whole := must(os.ReadFile(path))
 	for at := 0; at < len(whole); at += 7 {
 		must(0, os.WriteFile(path, whole[:at], 0o600))
@@ -186,7 +186,7 @@ func TestACutOrFlippedCopyGivesNoWrongFile(t *testing.T) {
 	}
 }
 
-func TestAnArchiveOfAnEarlierBrowser(t *testing.T) {
+func TestOpenReadsLegacyArchiveWithoutIndex(t *testing.T) {
 	saved := entry{zip.FileHeader{Name: "s/a/café", Flags: flagUTF8}, "coffee"}
 	if got, err := read(t, pack(t, []entry{saved})); got["a/café"] != "coffee" {
 		t.Errorf("it has %q, %v", got, err)

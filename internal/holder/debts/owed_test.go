@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestWhatSheIsOwed(t *testing.T) {
+func TestOwedAmountFollowsPaymentTerms(t *testing.T) {
 	t.Parallel()
 	on := func(days int64, e grant.Event) *grant.Receipt {
 		return &grant.Receipt{ReceiptContent: grant.ReceiptContent{Event: e, Iat: days * day}}

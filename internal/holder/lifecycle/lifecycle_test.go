@@ -62,8 +62,8 @@ func readVectors(t *testing.T) *vectors {
 	return decode[vectors](t, text, err)
 }
 
-// with decodes base, with the members of changes in place of its own.
-func with[T any](t *testing.T, base, changes object) *T {
+// decodePatched decodes base, with the members of changes in place of its own.
+func decodePatched[T any](t *testing.T, base, changes object) *T {
 	all := maps.Clone(base)
 	maps.Copy(all, changes)
 	text, err := json.Marshal(all)
@@ -97,7 +97,7 @@ type facts struct {
 func TestJudge(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {
-		in := with[facts](t, all.Facts, v.Facts)
+		in := decodePatched[facts](t, all.Facts, v.Facts)
 		f := Facts{Now: time.Unix(in.Now, 0), Held: in.Held, End: in.End, Dropped: in.Dropped, Key: in.Key, Offline: in.Offline,
 			Passport: &registry.Record{Keys: in.Keys}, Provider: in.Provider.party(registry.RoleProvider),
 			Company: in.Company.party(registry.RoleRecipient)}
@@ -105,7 +105,7 @@ func TestJudge(t *testing.T) {
 			d := registry.Disclosure{Strand: s, Digest: registry.Digest(s.Path)}
 			f.Strands, f.Passport.Strands = append(f.Strands, d), append(f.Passport.Strands, d.Digest)
 		}
-		if got := Judge(with[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
+		if got := Judge(decodePatched[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
 			t.Errorf("%s: %+v: expected %+v", v.Name, got, v.Want)
 		}
 	}
@@ -114,7 +114,7 @@ func TestJudge(t *testing.T) {
 func TestExpiry(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Expiries {
-		if exp, ok := Expiry(with[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
+		if exp, ok := Expiry(decodePatched[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
 			t.Errorf("%s: %d, %v: expected %d, %v", v.Name, exp, ok, v.Exp, v.OK)
 		}
 	}
@@ -125,9 +125,9 @@ func TestSuccession(t *testing.T) {
 	for _, v := range all.Successions {
 		var successors []Successor
 		for _, s := range v.Successors {
-			successors = append(successors, Successor{s.Name, with[grant.Content](t, all.Successor, s.Content), s.Status})
+			successors = append(successors, Successor{s.Name, decodePatched[grant.Content](t, all.Successor, s.Content), s.Status})
 		}
-		step, next := Next(v.End, with[grant.Content](t, all.Successor, nil), successors)
+		step, next := Next(v.End, decodePatched[grant.Content](t, all.Successor, nil), successors)
 		if strays := Strays(v.End, successors); step != v.Step || next != v.Next || !slices.Equal(strays, v.Strays) {
 			t.Errorf("%s: %s %q, strays %v: expected %s %q, strays %v", v.Name, step, next, strays, v.Step, v.Next, v.Strays)
 		}

@@ -47,7 +47,7 @@ func inUTF16(text string, order binary.AppendByteOrder) string {
 	return string(b)
 }
 
-func TestSheetsAsPeopleSaveAndTypeThem(t *testing.T) {
+func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 	t.Parallel()
 	text, id := exampleText(t), string(example.Passport)
 	var columns, short string
@@ -79,7 +79,7 @@ func TestSheetsAsPeopleSaveAndTypeThem(t *testing.T) {
 	}
 }
 
-func TestTheFaultOfASheetIsNamed(t *testing.T) {
+func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
 	t.Parallel()
 	text := exampleText(t)
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(text) }

@@ -20,7 +20,7 @@ func BenchmarkForward(b *testing.B) {
 		})
 		target, err := url.Parse(base)
 		must(b, err)
-		proxy, v := httputil.NewSingleHostReverseProxy(target), at(b, base, Options{})
+		proxy, v := httputil.NewSingleHostReverseProxy(target), newVault(b, base, Options{})
 		proxy.Transport = &http.Transport{MaxIdleConnsPerHost: 256}
 		b.Run(fmt.Sprint(size, "/ReverseProxy"), func(b *testing.B) { read(b, serve(b, proxy.ServeHTTP), size) })
 		b.Run(fmt.Sprint(size, "/Forward"), func(b *testing.B) {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
-func TestTheCredentialsFileIsReloaded(t *testing.T) {
+func TestCredentialsFileIsReloaded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Header.Get("Authorization") != "Bearer new" {

@@ -28,7 +28,7 @@ func serve(t testing.TB, h http.HandlerFunc) string {
 	return server.URL
 }
 
-func at(t testing.TB, base string, o Options) *Vault {
+func newVault(t testing.TB, base string, o Options) *Vault {
 	v, err := New(base, o)
 	must(t, err)
 	return v
@@ -43,7 +43,7 @@ func forward(v *Vault, method, path, body string, headers ...string) (*httptest.
 	return w, v.Forward(w, r, path)
 }
 
-func expect(t *testing.T, v *Vault, status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func wantStatus(t *testing.T, v *Vault, status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	w, err := forward(v, method, path, body, headers...)
 	if err != nil || w.Code != status {
@@ -61,15 +61,15 @@ func TestWebDAV(t *testing.T) {
 		}
 		dav.ServeHTTP(w, r)
 	})
-	works(t, at(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
-	if _, err := at(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
+	checkAllOperations(t, newVault(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
+	if _, err := newVault(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
 		t.Errorf("List without the credential: %v", err)
 	}
 }
 
-// TestOutageDuringAWrite has a proxy answer 404 from the look-up of a file until its PUT.
-func TestOutageDuringAWrite(t *testing.T) {
-	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+// TestFailedPutDeletesNothingDuringOutage has a proxy answer 404 from the look-up of a file until its PUT.
+func TestFailedPutDeletesNothingDuringOutage(t *testing.T) {
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == "DELETE":
 			t.Error("a file that only seemed to be new was deleted")
@@ -82,9 +82,9 @@ func TestOutageDuringAWrite(t *testing.T) {
 	}
 }
 
-func TestScratchFilesOfAKilledGate(t *testing.T) {
+func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
 	root := t.TempDir()
-	v := at(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})
+	v := newVault(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})
 	must(t, os.Mkdir(filepath.Join(root, "s"), 0o700))
 	old, recent := scratchName(), scratchName()
 	for name, age := range map[string]time.Duration{old: 2 * scratchMaxAge, recent: time.Hour} {
@@ -102,8 +102,8 @@ func TestScratchFilesOfAKilledGate(t *testing.T) {
 	}
 }
 
-// works does all that a gate does with a vault.
-func works(t *testing.T, v *Vault) {
+// checkAllOperations does all that a gate does with a vault.
+func checkAllOperations(t *testing.T, v *Vault) {
 	list := func(dir string, want ...string) {
 		t.Helper()
 		items, err := v.List(t.Context(), dir)
@@ -120,20 +120,20 @@ func works(t *testing.T, v *Vault) {
 	}
 	const odd = "a b;c?d#e%2Ff+ü&:.txt"
 	list("s/k/")
-	expect(t, v, 404, "GET", "s/k/"+odd, "")
-	expect(t, v, 201, "PUT", "s/k/"+odd, "0123456789", "Content-Type", "text/plain")
-	expect(t, v, 201, "PUT", "s/k/x y/z/empty", "")
-	expect(t, v, 201, "PUT", "s/other/kept", "1")
+	wantStatus(t, v, 404, "GET", "s/k/"+odd, "")
+	wantStatus(t, v, 201, "PUT", "s/k/"+odd, "0123456789", "Content-Type", "text/plain")
+	wantStatus(t, v, 201, "PUT", "s/k/x y/z/empty", "")
+	wantStatus(t, v, 201, "PUT", "s/other/kept", "1")
 	list("s/k/", odd+" 10", "x y/ 0")
 	list("s/k/x y/z", "empty 0")
 
-	w := expect(t, v, 200, "GET", "s/k/"+odd, "")
+	w := wantStatus(t, v, 200, "GET", "s/k/"+odd, "")
 	if w.Body.String() != "0123456789" || !strings.HasPrefix(w.Header().Get("Content-Type"), "text/plain") {
 		t.Errorf("GET: %q, %v", w.Body, w.Header())
 	}
-	expect(t, v, 304, "GET", "s/k/"+odd, "", "If-None-Match", w.Header().Get("ETag"))
-	expect(t, v, 200, "HEAD", "s/k/"+odd, "")
-	w = expect(t, v, 206, "GET", "s/k/"+odd, "", "Range", "bytes=2-4")
+	wantStatus(t, v, 304, "GET", "s/k/"+odd, "", "If-None-Match", w.Header().Get("ETag"))
+	wantStatus(t, v, 200, "HEAD", "s/k/"+odd, "")
+	w = wantStatus(t, v, 206, "GET", "s/k/"+odd, "", "Range", "bytes=2-4")
 	if w.Body.String() != "234" || w.Header().Get("Content-Range") != "bytes 2-4/10" {
 		t.Errorf("GET of a range: %q, %v", w.Body, w.Header())
 	}
@@ -141,7 +141,7 @@ func works(t *testing.T, v *Vault) {
 		t.Errorf("Create of a file that exists: %v", err)
 	}
 	list("s/k/", odd+" 10", "x y/ 0")
-	expect(t, v, 204, "DELETE", "s/k/"+odd, "")
+	wantStatus(t, v, 204, "DELETE", "s/k/"+odd, "")
 
 	var wg sync.WaitGroup
 	for _, name := range []string{"a", "b", "c", "d"} {
@@ -163,6 +163,6 @@ func works(t *testing.T, v *Vault) {
 	must(t, v.RemoveAll(t.Context(), "s/k/new/"))
 	list("s/k/new/")
 	must(t, v.RemoveAll(t.Context(), "s/k/x y"))
-	expect(t, v, 404, "GET", "s/k/x y/z/empty", "")
+	wantStatus(t, v, 404, "GET", "s/k/x y/z/empty", "")
 	list("s/other/", "kept 1")
 }

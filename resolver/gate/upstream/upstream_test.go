@@ -21,7 +21,7 @@ import (
 
 func TestOnlyListedHeadersPass(t *testing.T) {
 	seen := make(chan *http.Request, 1)
-	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		seen <- r
 		for _, name := range []string{
 			"Set-Cookie", "Access-Control-Allow-Origin", "WWW-Authenticate", "Link", "Location", "Content-Location", "Refresh",
@@ -39,7 +39,7 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 	} {
 		headers = append(headers, name, "caller")
 	}
-	w := expect(t, v, 200, "GET", "s/%2e%2e/a b;c", "a body", append(headers, "Connection", "Authorization")...)
+	w := wantStatus(t, v, 200, "GET", "s/%2e%2e/a b;c", "a body", append(headers, "Connection", "Authorization")...)
 	r := <-seen
 	want := "map[Accept-Encoding:[identity] Authorization:[Bearer gate] If-Match:[caller] User-Agent:[dcann-gate]]"
 	if got := fmt.Sprint(r.Header); got != want || r.RequestURI != "/root/s/%252e%252e/a%20b%3Bc" || r.ContentLength != 0 {
@@ -51,7 +51,7 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 }
 
 func TestRefusedPaths(t *testing.T) {
-	v := at(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
+	v := newVault(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
 	for _, path := range []string{
 		"", "/", ".", "/s", "s//a", "s/..", "s/../a", "s/./a", "s/.. /a", `s/..\a`, "s/a\x00", "s/a\r\nX: y", "s/\xc0\xae",
 		"s/.acl", "s/a.acl", "s/a.ACL", "s/a.acr", "s/.meta", "s/a.meta/b", "s/.acl/", "s/a.acl. ", "s/a.acl$.ttl", "s/.acl::$DATA",
@@ -85,10 +85,10 @@ func TestRefusedSettings(t *testing.T) {
 	}
 }
 
-func TestStatuses(t *testing.T) {
+func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 	var status atomic.Int64
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
-	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/" {
 			return
 		}
@@ -111,8 +111,8 @@ func TestStatuses(t *testing.T) {
 	}
 }
 
-func TestBrokenAnswerIsNotWhole(t *testing.T) {
-	v := at(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+func TestForwardAbortsTruncatedResponse(t *testing.T) {
+	v := newVault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no length shows what is missing
 		panic(http.ErrAbortHandler)
 	}), Options{})
@@ -136,7 +136,7 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 // keeps the beginning of a file for which it has no space.
 func TestPlainStore(t *testing.T) {
 	var files sync.Map
-	v := at(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		content, exists := files.Load(r.URL.Path)
 		switch {
 		case r.Method == "PUT":
@@ -161,12 +161,12 @@ func TestPlainStore(t *testing.T) {
 	if err := v.Create(t.Context(), "s/b", "", strings.NewReader(strings.Repeat("b", 2*inMemory))); !errors.Is(err, storage.ErrFull) {
 		t.Errorf("Create in a full store: %v", err)
 	}
-	expect(t, v, 404, "GET", "s/b", "")
+	wantStatus(t, v, 404, "GET", "s/b", "")
 	if items, err := v.List(t.Context(), "s/"); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("List: %v, %v; want no empty listing of a folder with a file", items, err)
 	}
 	must(t, v.Delete(t.Context(), "s/", "a", nil))
-	expect(t, v, 404, "GET", "s/a", "")
+	wantStatus(t, v, 404, "GET", "s/a", "")
 }
 
 // The clock in this test is synctest's.
@@ -183,7 +183,7 @@ func TestTimeout(t *testing.T) {
 				}
 			})
 		}
-		v := at(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
+		v := newVault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
 			if r.Body != nil {
 				_, _ = io.ReadAll(r.Body)
 			}
@@ -200,7 +200,7 @@ func TestTimeout(t *testing.T) {
 		if w, err := forward(v, "GET", "stalled", ""); err == nil || len(w.Header()) > 0 {
 			t.Errorf("a vault that stalls after its headers: %v, %v", err, w.Header())
 		}
-		if w := expect(t, v, 200, "GET", "slow", ""); w.Body.Len() != 10 {
+		if w := wantStatus(t, v, 200, "GET", "slow", ""); w.Body.Len() != 10 {
 			t.Errorf("a slow vault: %q", w.Body)
 		}
 		r := httptest.NewRequest("PUT", "/", nil)

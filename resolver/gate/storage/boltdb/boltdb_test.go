@@ -34,8 +34,8 @@ func TestContract(t *testing.T) {
 	})
 }
 
-// together runs first, and then n more Updates that all waited for it.
-func together(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
+// updateInOneGroup runs first, and then n more Updates that all waited for it.
+func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
 	results := make(chan error, n)
 	errs = append(errs, s.Update(t.Context(), func(tx storage.Tx) error {
 		for range n {
@@ -56,7 +56,7 @@ func TestUpdatesShareOneCommit(t *testing.T) {
 	s, refused := open(t, t.TempDir()), errors.New("refused")
 	must(t, storagetest.Put(t.Context(), s, "kept", "0"))
 	before, turn := s.committing.Load().id, 0
-	errs := together(t, s, 20, func(tx storage.Tx) error { return tx.Put("kept", []byte("1")) }, func(tx storage.Tx) error {
+	errs := updateInOneGroup(t, s, 20, func(tx storage.Tx) error { return tx.Put("kept", []byte("1")) }, func(tx storage.Tx) error {
 		turn++
 		if err := tx.Put(fmt.Sprint("n", turn), nil); err != nil || turn%2 == 0 {
 			return err
@@ -99,7 +99,7 @@ func TestViewWaitsForTheLastSync(t *testing.T) {
 	})
 }
 
-func TestRefusedFiles(t *testing.T) {
+func TestOpenRefusesLockedNewerOrForeignFile(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	refused := func(want string) {

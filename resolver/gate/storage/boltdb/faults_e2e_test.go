@@ -25,7 +25,7 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal("the disk is not full")
 	}
 	// The second Update fails for what the first wrote. That is never stored, so its error must not be believed.
-	for _, err := range together(t, s, 1,
+	for _, err := range updateInOneGroup(t, s, 1,
 		func(tx storage.Tx) error { return tx.Put("revoked", make([]byte, 1<<20)) },
 		func(storage.Tx) error { return errors.New("revoked already") },
 	) {
@@ -47,8 +47,8 @@ func TestFullDisk(t *testing.T) {
 	must(t, err)
 }
 
-// TestKilled starts itself as a writer that prints each key once it is acknowledged.
-func TestKilled(t *testing.T) {
+// TestAcknowledgedWritesSurviveKill starts itself as a writer that prints each key once it is acknowledged.
+func TestAcknowledgedWritesSurviveKill(t *testing.T) {
 	if dir := os.Getenv("BOLTDB_TEST_WRITER"); dir != "" {
 		s := open(t, dir)
 		for client := range 8 {
@@ -62,7 +62,7 @@ func TestKilled(t *testing.T) {
 		}
 		select {}
 	}
-	dir, cmd := t.TempDir(), exec.Command(os.Args[0], "-test.run=^TestKilled$")
+	dir, cmd := t.TempDir(), exec.Command(os.Args[0], "-test.run=^TestAcknowledgedWritesSurviveKill$")
 	cmd.Env = append(os.Environ(), "BOLTDB_TEST_WRITER="+dir)
 	writer := proc.Start(t, cmd)
 	must(t, writer.Await(t.Context(), testkit.Condition("200 keys", func() bool { return strings.Count(writer.Log(), "\n") >= 200 })))

@@ -28,7 +28,7 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 			return err
 		}))
 	}
-	whole := func(r storage.Reader, kind string) error {
+	checkRows := func(r storage.Reader, kind string) error {
 		for i := range n {
 			if got, err := r.Get(fmt.Sprint(i, kind)); !bytes.Equal(got, value(kind)) {
 				return fmt.Errorf("row %d%s has changed: %v", i, kind, err)
@@ -45,11 +45,11 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 		err := s.View(ctx, func(r storage.Reader) error {
 			for close(began); s.views.TryRLock(); { // until Wipe waits for this View
 				s.views.RUnlock()
-				if err := whole(r, "secret"); err != nil {
+				if err := checkRows(r, "secret"); err != nil {
 					return err
 				}
 			}
-			return whole(r, "secret")
+			return checkRows(r, "secret")
 		})
 		if err != nil {
 			t.Error(err)
@@ -68,5 +68,5 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 	if !before || hasSecret() {
 		t.Errorf("the file has deleted rows: %v before the wipe, and %v after it", before, hasSecret())
 	}
-	storagetest.Must(t, s.View(ctx, func(r storage.Reader) error { return whole(r, "kept") }))
+	storagetest.Must(t, s.View(ctx, func(r storage.Reader) error { return checkRows(r, "kept") }))
 }

@@ -49,7 +49,7 @@ func TestWithServer(t *testing.T) {
 		_, err := s.client.StatObject(t.Context(), "vault", "some/prefix/"+name, minio.StatObjectOptions{})
 		must(t, err)
 	})
-	t.Run("memory", func(t *testing.T) { memory(t, s) })
+	t.Run("memory", func(t *testing.T) { checkMemoryUse(t, s) })
 	t.Run("refusals", func(t *testing.T) {
 		refused := func(location, want string) {
 			t.Helper()
@@ -78,8 +78,8 @@ func TestWithServer(t *testing.T) {
 	})
 }
 
-// memory counts all that is allocated on the way up and down, which is more than is ever held.
-func memory(t *testing.T, s *Store) {
+// checkMemoryUse counts all that is allocated on the way up and down, which is more than is ever held.
+func checkMemoryUse(t *testing.T, s *Store) {
 	size, name := int64(96<<20), storagetest.Name()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -57,7 +57,7 @@ func TestLinksAreNotFollowed(t *testing.T) {
 	}
 }
 
-func TestLeftoversGoAndRunningUploadsStay(t *testing.T) {
+func TestOpenRemovesOnlyAbandonedUploads(t *testing.T) {
 	dir := t.TempDir()
 	s, done := open(t, dir), make(chan error)
 	r, w := io.Pipe()
@@ -66,10 +66,10 @@ func TestLeftoversGoAndRunningUploadsStay(t *testing.T) {
 	must(t, errors.Join(err, os.WriteFile(filepath.Join(dir, uploads, "crashed"), []byte("half"), 0o600)))
 	open(t, dir)
 	must(t, errors.Join(w.Close(), <-done))
-	noUploads(t, dir)
+	wantNoUploads(t, dir)
 }
 
-func noUploads(t *testing.T, dir string) {
+func wantNoUploads(t *testing.T, dir string) {
 	t.Helper()
 	if left, err := os.ReadDir(filepath.Join(dir, uploads)); err != nil || len(left) > 0 {
 		t.Errorf("uploads has %v, %v", left, err)

@@ -22,7 +22,7 @@ func TestFullDisk(t *testing.T) {
 	if err := put(17 << 20); !errors.Is(err, storage.ErrFull) {
 		t.Errorf("Put of more than the disk: %v", err)
 	}
-	noUploads(t, dir)
+	wantNoUploads(t, dir)
 	var err error
 	for err == nil {
 		err = put(100 << 10)

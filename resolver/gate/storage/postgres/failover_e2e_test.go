@@ -34,7 +34,7 @@ func newRelay(t *testing.T, url string) *relay {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	r := new(relay)
-	r.lead(t, url)
+	r.routeTo(t, url)
 	r.url = strings.Replace(url, r.to, l.Addr().String(), 1)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -66,8 +66,8 @@ func newRelay(t *testing.T, url string) *relay {
 	return r
 }
 
-// lead sends new connections to the server of url.
-func (r *relay) lead(t *testing.T, url string) {
+// routeTo sends new connections to the server of url.
+func (r *relay) routeTo(t *testing.T, url string) {
 	u, err := neturl.Parse(url)
 	must(t, err)
 	r.mu.Lock()
@@ -84,7 +84,7 @@ func (r *relay) silence() {
 	}
 }
 
-func silentConnections(t *testing.T, url string) {
+func checkSilentConnections(t *testing.T, url string) {
 	r := newRelay(t, url)
 	s := open(t, r.url+"&pool_max_conns=2")
 	s.pool.responseTimeout = 3 * time.Second
@@ -135,7 +135,7 @@ func TestFailover(t *testing.T) {
 	must(t, get(t, direct, "kept"))
 
 	// The connection to the pooler stays open while the server behind it changes.
-	address.lead(t, pair.Standby.URL())
+	address.routeTo(t, pair.Standby.URL())
 	pair.Primary.Crash()
 	testkit.Until(t, func() error { return get(t, pooled, "kept") })
 	for s, before := range epochs {

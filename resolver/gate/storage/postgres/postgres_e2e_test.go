@@ -44,7 +44,7 @@ func TestWithServer(t *testing.T) {
 		})
 	})
 	url := database(t)
-	t.Run("silent connections", func(t *testing.T) { silentConnections(t, url) })
+	t.Run("silent connections", func(t *testing.T) { checkSilentConnections(t, url) })
 	t.Run("parameters of libpq", func(t *testing.T) {
 		s := open(t, strings.Replace(url, "127.0.0.1", "localhost", 1)+"&keepalives=1&keepalives_idle=30&keepalives_interval=10"+
 			"&keepalives_count=3&tcp_user_timeout=9000&fallback_application_name=gate&gssencmode=disable&sslcompression=0"+

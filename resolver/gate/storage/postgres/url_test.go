@@ -54,7 +54,7 @@ func TestParametersOfLibpq(t *testing.T) {
 	}
 }
 
-func TestEachConnectionReadsTheAuthorities(t *testing.T) {
+func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "root.crt")
 	c := &credentials{url: "host=db.example sslmode=verify-full sslrootcert=" + file, last: new(pgx.ConnConfig)}
 	authorities := func() *x509.CertPool {

@@ -27,8 +27,8 @@ import (
 
 var must = storagetest.Must
 
-// atGoogle returns a store that takes h, in memory, for Google's storage. The S3 client goes by the host's name.
-func atGoogle(t *testing.T, h http.HandlerFunc) *Store {
+// newFakeGoogleStore returns a store that takes h, in memory, for Google's storage. The S3 client goes by the host's name.
+func newFakeGoogleStore(t *testing.T, h http.HandlerFunc) *Store {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")
 	server := memnet.Serve(t, h)
@@ -41,8 +41,8 @@ func atGoogle(t *testing.T, h http.HandlerFunc) *Store {
 	return s
 }
 
-// uploads takes uploads that have a length, a right MD5 and no streaming signature, and counts their bytes.
-func uploads(got *atomic.Int64) http.HandlerFunc {
+// acceptUploads takes uploads that have a length, a right MD5 and no streaming signature, and counts their bytes.
+func acceptUploads(got *atomic.Int64) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		sum := md5.New()
 		n, _ := io.Copy(sum, r.Body)
@@ -65,7 +65,7 @@ func random(size int64) io.Reader { return io.LimitReader(rand.NewChaCha8([32]by
 
 func TestLargeFilesAtGoogle(t *testing.T) {
 	var got atomic.Int64
-	s := atGoogle(t, uploads(&got))
+	s := newFakeGoogleStore(t, acceptUploads(&got))
 	for _, size := range []int64{1, 2 << 20, partSize + 1} {
 		if err := s.Put(t.Context(), storagetest.Name(), random(size)); err != nil || got.Swap(0) != size {
 			t.Errorf("%d bytes: %v", size, err)
@@ -80,18 +80,18 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 func TestUploadsShareTheirMemory(t *testing.T) {
 	const clients, size = 40, 1<<20 + 1
 	var got atomic.Int64
-	s := atGoogle(t, uploads(&got))
+	s := newFakeGoogleStore(t, acceptUploads(&got))
 	var before, during runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
 	var stalled, done sync.WaitGroup
-	goOn := make(chan struct{})
+	release := make(chan struct{})
 	for range clients {
 		stalled.Add(1)
 		stall := sync.OnceFunc(stalled.Done)
 		done.Go(func() {
 			defer stall()
-			end := readerFunc(func([]byte) (int, error) { stall(); <-goOn; return 0, io.EOF })
+			end := readerFunc(func([]byte) (int, error) { stall(); <-release; return 0, io.EOF })
 			if err := s.Put(t.Context(), storagetest.Name(), io.MultiReader(random(size), end)); err != nil {
 				t.Error(err)
 			}
@@ -103,7 +103,7 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 	if err := s.Put(t.Context(), storagetest.Name(), bytes.NewReader(make([]byte, size))); err != nil {
 		t.Errorf("beside slow uploads: %v", err)
 	}
-	close(goOn)
+	close(release)
 	done.Wait()
 	if used := (int64(during.HeapAlloc) - int64(before.HeapAlloc)) >> 20; used > 72 || got.Load() != (clients+1)*size {
 		t.Errorf("%d uploads took %d MiB, and sent %d bytes", clients, used, got.Load())
@@ -132,7 +132,7 @@ func TestCheck(t *testing.T) {
 		{"versions that expire", versioned, rule("files/"), 0},
 		{"versions that expire elsewhere", versioned, rule("logs/"), 1},
 	} {
-		s := atGoogle(t, func(w http.ResponseWriter, r *http.Request) {
+		s := newFakeGoogleStore(t, func(w http.ResponseWriter, r *http.Request) {
 			answer := c.versioning
 			if r.URL.Query().Has("lifecycle") {
 				answer = c.lifecycle
@@ -154,7 +154,7 @@ func TestOutage(t *testing.T) {
 		"no answer": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
 	} {
 		synctest.Test(t, func(t *testing.T) { // the client pauses between its tries
-			s := atGoogle(t, h)
+			s := newFakeGoogleStore(t, h)
 			var wg sync.WaitGroup
 			wg.Go(func() {
 				if _, err := s.Check(t.Context()); err == nil {

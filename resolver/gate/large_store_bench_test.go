@@ -67,10 +67,10 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	s := sceneIn(gatetest.New(b), func(c *gate.Config) { c.Revocations = filepath.Join(b.TempDir(), "journal") })
 	g := s.vault.Gate
 	var backup bytes.Buffer
-	s.is("", g.StopBackground(b.Context()))
-	s.is("", g.AddCustomers(b.Context(), customers, 0, nil))
-	s.is("", g.Backup(b.Context(), &backup, false))
-	s.is("", g.Close())
+	s.wantReason("", g.StopBackground(b.Context()))
+	s.wantReason("", g.AddCustomers(b.Context(), customers, 0, nil))
+	s.wantReason("", g.Backup(b.Context(), &backup, false))
+	s.wantReason("", g.Close())
 
 	journal := must(os.OpenFile(s.vault.Config.Revocations, os.O_WRONLY|os.O_APPEND, 0))
 	out := bufio.NewWriter(journal)
@@ -80,7 +80,7 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	for i := 0; i < customers; i += 1000 {
 		must(out.WriteString(gate.EraseLine(i)))
 	}
-	s.is("", errors.Join(out.Flush(), journal.Close()))
+	s.wantReason("", errors.Join(out.Flush(), journal.Close()))
 	return oldVault{s, backup.Bytes()}
 }
 
@@ -115,7 +115,7 @@ func BenchmarkOldGateFirstStart(b *testing.B) {
 	first := costs{}
 	for range rounds {
 		path := filepath.Join(b.TempDir(), "rows")
-		v.is("", os.WriteFile(path, restored, 0o600))
+		v.wantReason("", os.WriteFile(path, restored, 0o600))
 		c := v.vault.Config
 		c.Rows = must(boltdb.Open(path))
 		for _, start := range []costs{first, ordinary} {
@@ -124,9 +124,9 @@ func BenchmarkOldGateFirstStart(b *testing.B) {
 				g = must(gate.New(b.Context(), c))
 				must(g.Ready(b.Context()))
 			})
-			v.is("", g.Close())
+			v.wantReason("", g.Close())
 		}
-		v.is("", c.Rows.Close())
+		v.wantReason("", c.Rows.Close())
 	}
 	reportRatios(b, [2]costs{ordinary, first})
 }
@@ -140,14 +140,14 @@ func vaultWithFiles(b *testing.B, files int) *gate.Gate {
 		c.Blobs = blobs
 		c.Revocations = filepath.Join(b.TempDir(), "journal")
 	})
-	s.is("", s.vault.Gate.StopBackground(b.Context()))
+	s.wantReason("", s.vault.Gate.StopBackground(b.Context()))
 
 	original := ""
-	s.is("", s.vault.Gate.AddCustomers(b.Context(), files/100, 100, func(name string) {
+	s.wantReason("", s.vault.Gate.AddCustomers(b.Context(), files/100, 100, func(name string) {
 		path := filepath.Join(root, name[:1], name)
 		if os.Link(original, path) != nil { // the first file, or one with too many links
 			original = path
-			s.is("", os.WriteFile(path, nil, 0o600))
+			s.wantReason("", os.WriteFile(path, nil, 0o600))
 		}
 	}))
 	return s.vault.Gate

@@ -44,13 +44,13 @@ func (r countedReader) Scan(prefix, after string, fn func(string, []byte) bool) 
 	return r.Reader.Scan(prefix, after, fn)
 }
 
-func onDirectory(t *testing.T) hosted {
+func onDirectory(t *testing.T) storeScene {
 	w := gatetest.InBubble(t)
-	return hostedIn(w, w.Stores)
+	return storeSceneIn(w, w.Stores)
 }
 
 // scansAtStart starts the gate, and returns how often it has walked through the accounts.
-func (s hosted) scansAtStart(c gate.Config) int64 {
+func (s storeScene) scansAtStart(c gate.Config) int64 {
 	counter := &scanCounter{Rows: c.Rows}
 	c.Rows = counter
 	s.start(c)
@@ -74,14 +74,14 @@ func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s := onDirectory(t)
 				backup := s.backup(true)
-				s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+				s.wantReason("", s.holder().Delete(t.Context(), s.path, "a.txt"))
 				s.stop()
 
-				to := s.with(noStores)
+				to := s.configWith(noStores)
 				journal := c.copyOf(string(must(os.ReadFile(to.Revocations))))
 				must(gate.Restore(t.Context(), bytes.NewReader(backup), to.Rows, to.Blobs, strings.NewReader(journal)))
 				s.equal(s.scansAtStart(to), c.scans)
-				s.is(vault.NotFound, s.read(s.holder()))
+				s.wantReason(vault.NotFound, s.read(s.holder()))
 			})
 		})
 	}
@@ -90,8 +90,8 @@ func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
 func TestStartAfterCrashScansNoAccounts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
-		s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
-		s.is("", s.vault.Gate.Crash())
+		s.wantReason("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.wantReason("", s.vault.Gate.Crash())
 		s.equal(s.scansAtStart(s.vault.Config), int64(0))
 	})
 }
@@ -100,9 +100,9 @@ func TestStartAfterCrashScansNoAccounts(t *testing.T) {
 func TestLongJournalScansAccountsOnce(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
-		s.is("", s.vault.Gate.AddCustomers(t.Context(), 3, 2, func(string) {}))
+		s.wantReason("", s.vault.Gate.AddCustomers(t.Context(), 3, 2, func(string) {}))
 		backup := s.backup(false)
-		to := s.with(noRows)
+		to := s.configWith(noRows)
 		journal := string(must(os.ReadFile(to.Revocations))) + gate.EraseLine(1) + gate.DeletionLine(0, "0") +
 			strings.Repeat(gate.DeletionLine(0, "gone"), 100_000) + gate.DeletionLine(0, "1") + gate.DeletionLine(2, "0")
 
@@ -126,37 +126,37 @@ func (c *listCounter) ListFrom(ctx context.Context, position string, fn func(nam
 	return c.Store.ListFrom(ctx, position, fn)
 }
 
-func TestOnePassServesAllErasures(t *testing.T) {
+func TestErasuresShareOneBlobListing(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()
 		blobs := &listCounter{Store: s.vault.Config.Blobs.(*dir.Store)}
-		cs := s.restart(func(c *gate.Config) { c.Blobs = blobs })
+		customers := s.restart(func(c *gate.Config) { c.Blobs = blobs })
 		g := s.vault.Gate
-		s.is("", g.AddCustomers(ctx, 500, 0, nil))
+		s.wantReason("", g.AddCustomers(ctx, 500, 0, nil))
 		sibling := s.vault.Config
 		sibling.Revocations += "-sibling"
-		s.beside(sibling)
+		s.startIdleGate(sibling)
 
 		bob := s.Passport()
 		code, _ := s.invite(gate.Profile{Label: "Bob Berg"})
 		must(bob.At(s.vault).Place(ctx, "bob", code))
-		s.is("", bob.At(s.vault).Delete(ctx, s.store(bob, "bob"), "bob"))
-		s.is("", blobs.Put(ctx, g.OrphanName(gate.CustomerID(0)), strings.NewReader("another's")))
+		s.wantReason("", bob.At(s.vault).Delete(ctx, s.addPlaceWithFile(bob, "bob"), "bob"))
+		s.wantReason("", blobs.Put(ctx, g.OrphanName(gate.CustomerID(0)), strings.NewReader("another's")))
 		unknown := gate.CustomerID(-1)
 		for _, id := range []registry.ID{s.alice.ID, bob.ID, unknown} {
-			s.is("", blobs.Put(ctx, g.OrphanName(id), strings.NewReader("orphan")))
-			s.equal(must(cs.BeginErase(ctx, id)), gate.Erased{Known: id != unknown, Searching: true})
+			s.wantReason("", blobs.Put(ctx, g.OrphanName(id), strings.NewReader("orphan")))
+			s.equal(must(customers.BeginErase(ctx, id)), gate.Erased{Known: id != unknown, Searching: true})
 		}
 		s.equal(blobs.listings.Load(), int64(0))
-		s.equal(s.kept(), "another's orphan orphan orphan")
+		s.equal(s.storedFiles(), "another's orphan orphan orphan")
 		s.equal(must(g.Backlog(ctx)).Erasures, 3)
 
 		// Alice joins again before the pass.
-		s.is("", s.holder().Delete(ctx, s.store(s.alice, "again"), "again"))
+		s.wantReason("", s.holder().Delete(ctx, s.addPlaceWithFile(s.alice, "again"), "again"))
 		time.Sleep(2 * time.Minute)
 		s.equal(blobs.listings.Load(), int64(1))
-		s.equal(s.kept(), "again another's")
+		s.equal(s.storedFiles(), "again another's")
 		s.equal(must(g.Backlog(ctx)).Erasures, 0)
 		s.equal(rowsWith(sibling.Rows, string(bob.ID))+rowsWith(sibling.Rows, "Bob Berg"), "")
 		s.equal(strings.Count(rowsWith(sibling.Rows, "/purge/"+string(s.alice.ID)), "\n"), 1)
@@ -168,15 +168,15 @@ func TestEraseJobsOfEarlierReleaseAreFinished(t *testing.T) {
 		s := onDirectory(t)
 		c := s.vault.Config
 		erased := gate.CustomerID(0)
-		s.is("", c.Blobs.Put(t.Context(), s.vault.Gate.OrphanName(erased), strings.NewReader("orphan")))
-		s.is("", c.Rows.Update(t.Context(), func(tx storage.Tx) error {
+		s.wantReason("", c.Blobs.Put(t.Context(), s.vault.Gate.OrphanName(erased), strings.NewReader("orphan")))
+		s.wantReason("", c.Rows.Update(t.Context(), func(tx storage.Tx) error {
 			const due = "d/00000000000001/"
 			value := must(cbor.Marshal(true))
 			return errors.Join(tx.Put(due+"orphans/"+gate.Alias(erased), value), tx.Put(due+"wipe/", value))
 		}))
 
-		s.is("", s.vault.Gate.Sweep(t.Context()))
-		s.equal(s.kept(), "")
+		s.wantReason("", s.vault.Gate.Sweep(t.Context()))
+		s.equal(s.storedFiles(), "")
 		s.equal(must(s.vault.Gate.Backlog(t.Context())).Erasures, 0)
 	})
 }
@@ -193,20 +193,20 @@ func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()
-		s.is("", s.put("cut", "12"))
+		s.wantReason("", s.put("cut", "12"))
 		s.setBlob(s.blobOf("cut"), "1")
 		s.restart(func(c *gate.Config) { c.Blobs = slowBlobs{c.Blobs} })
 		g := s.vault.Gate
-		s.is("", g.StopBackground(ctx))
-		s.is("", g.AddFiles(ctx, s.path, 120, func(i int) string { return fmt.Sprint(i) }))
-		s.is("", g.SetHeldFiles(ctx, s.alice.ID, 1e9))
+		s.wantReason("", g.StopBackground(ctx))
+		s.wantReason("", g.AddFiles(ctx, s.path, 120, func(i int) string { return fmt.Sprint(i) }))
+		s.wantReason("", g.SetHeldFiles(ctx, s.alice.ID, 1e9))
 
 		began := time.Now()
-		s.is("", g.ResumeScrub(ctx))
+		s.wantReason("", g.ResumeScrub(ctx))
 		if took := time.Since(began); took > 3*time.Second {
 			t.Errorf("122 files took %s on the virtual clock: expected two rounds of 64", took)
 		}
-		s.equal(s.damaged(), "cut:size")
+		s.equal(s.damagedFiles(), "cut:size")
 		passes := must(g.Backlog(ctx)).Passes
 		s.equal(passes[len(passes)-1].Items, int64(122))
 	})
