@@ -13,11 +13,14 @@ import (
 // rewriteAnswer replaces texts in the JSON of a stored answer. pairs has each old text before its new one.
 func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 	f.Helper()
+
+	// A stored answer is a header, followed by compressed JSON.
 	s := f.resolver.store.forCountry(id.Country(), nil)
 	encoder, decoder := coders()
 	raw := s.rawAnswer(id)
 	at := bytes.Index(raw[fingerprintSize:], []byte("\x28\xb5\x2f\xfd")) + fingerprintSize // where a frame of zstd begins
 	text := rogue.Must(decoder.DecodeAll(raw[at:], nil))
+
 	for i := 0; i < len(pairs); i += 2 {
 		if !bytes.Contains(text, []byte(pairs[i])) {
 			f.Fatalf("the stored answer lacks %s: %s", pairs[i], text)
@@ -32,32 +35,39 @@ func TestLegacyCachedAnswerIsUsedOnlyDuringOutage(t *testing.T) {
 	t.Parallel()
 	const use = `"uses":[{"purpose":["https://w3id.org/dpv#Marketing"],"class":["https://w3id.org/dpv/pd#Age"]}],`
 	for name, c := range map[string]struct {
-		uses       string
-		seq        int
-		accredited int
-		unproved   bool
+		uses       string // JSON to insert into the cached record
+		seq        int    // of the cached record
+		accredited int    // wanted number of accredited uses
+		unproved   bool   // whether the party must count as unproved
 	}{
-		"no uses":                       {"", 1, 0, false},
-		"its first record":              {use, 0, 1, false},
-		"a use that may have come late": {use, 1, 0, true},
+		"no uses":                       {uses: "", seq: 1, accredited: 0, unproved: false},
+		"its first record":              {uses: use, seq: 0, accredited: 1, unproved: false},
+		"a use that may have come late": {uses: use, seq: 1, accredited: 0, unproved: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := newFixture(t, NewMemory(100))
 			seq := f.mustResolve(f.Vault).Seq
+
+			// Convert the cached answer to the old format, and begin an outage.
 			f.rewriteAnswer(f.Vault, `,"v":1`, ``, `"roles"`, c.uses+`"roles"`, fmt.Sprint(`"seq":`, seq), fmt.Sprint(`"seq":`, c.seq))
 			f.node.Fail(registry.Unavailable)
 			r := f.mustResolve(f.Vault)
 			if !r.Proof.Stale || len(r.AccreditedUses) != c.accredited {
-				t.Errorf("stale: %v, with the accredited uses %v: expected a stale answer with %d", r.Proof.Stale, r.AccreditedUses, c.accredited)
+				t.Errorf("during the outage: got stale %t, uses %v; want stale, %d uses", r.Proof.Stale, r.AccreditedUses, c.accredited)
 			}
+
 			// Without this, a gate would tell an accredited company that its use is not accredited.
-			if e := Party(r, nil).Unproved; (e != nil && e.Reason == grant.CountryUnreachable) != c.unproved {
-				t.Errorf("the party is unproved: %v, expected %v", e, c.unproved)
+			reason := Party(r, nil).Unproved
+			unproved := reason != nil && reason.Reason == grant.CountryUnreachable
+			if unproved != c.unproved {
+				t.Errorf("Party.Unproved = %v, want unproved: %t", reason, c.unproved)
 			}
+
+			// Once the node is back, the old answer is replaced.
 			f.publish()
 			if r := f.mustResolve(f.Vault); r.Proof.Stale || r.Seq != seq || len(r.Content().Uses) > 0 {
-				t.Errorf("after the outage: %+v: expected a new answer", r)
+				t.Errorf("after the outage: %+v, want a new answer", r)
 			}
 		})
 	}

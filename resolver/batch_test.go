@@ -21,29 +21,41 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// createBatch makes passports, and returns them with Alice, an absent one, and one twice. The first is never fetched
-// ahead. Alice is the first of the third group, which has four. From now on, only the test moves the resolver's clock.
+// A batch prefetches bundles (the proofs of records) in groups of growing size; the first identifier is never prefetched.
+// In the list of createBatch, the third group has four identifiers, and begins with Alice.
+const (
+	aliceIndex = 5
+	groupEnd   = 8 // the last index of that group
+)
+
+// createBatch creates ten passports. It returns their identifiers, with Alice's, an unknown one, a duplicate and an invalid
+// one. It also stops the resolver's clock, so that only the test advances it.
 func (f *fixture) createBatch() (dids []string) {
 	now := time.Now()
 	f.options.Now = func() time.Time { return now.Add(time.Duration(f.ahead.Load())) }
 	f.restart()
 	for i := range 10 {
-		key := registry.Key{ID: fmt.Sprint("grant-", i), Key: testkit.Key().Public().Multikey(),
-			Use: []registry.Use{registry.UseGrant}}
+		key := registry.Key{
+			ID:  fmt.Sprint("grant-", i),
+			Key: testkit.Key().Public().Multikey(),
+			Use: []registry.Use{registry.UseGrant},
+		}
 		dids = append(dids, string(f.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
 	}
+
 	f.publish()
-	nobody := registry.NewID(rogue.Country, registry.OpIDOf([32]byte{1}))
-	return append(slices.Insert(dids, 5, string(f.Alice)), string(nobody), dids[1], "nonsense")
+	unknown := registry.NewID(rogue.Country, registry.OpIDOf([32]byte{1}))
+	return append(slices.Insert(dids, aliceIndex, string(f.Alice)), string(unknown), dids[1], "nonsense")
 }
 
-// resolveAll resolves one identifier after the other. before is called with each, and can be nil.
+// resolveAll looks up each identifier, and returns the results or errors as text. before, if not nil, runs before each lookup.
 func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before func(did string)) (all []string) {
 	var q Query
 	if inBatch {
 		q.Batch = r.NewBatch(dids)
 		defer q.Batch.Close()
 	}
+
 	for _, did := range dids {
 		if before != nil {
 			before(did)
@@ -58,7 +70,7 @@ func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before fu
 	return all
 }
 
-// editBatchLines shows v, with the lines of each answer for many bundles changed by edit. alone counts the other bundles.
+// editBatchLines serves v, and passes the lines of each batch response through edit. alone counts requests for single bundles.
 func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
@@ -68,6 +80,7 @@ func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte)
 			v.ServeHTTP(w, r)
 			return
 		}
+
 		honest := httptest.NewRecorder()
 		v.ServeHTTP(honest, r)
 		respondWith(wire.TypeNDJSON, string(bytes.Join(edit(slices.Collect(bytes.Lines(honest.Body.Bytes()))), nil)))(w, r)
@@ -77,18 +90,37 @@ func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte)
 func TestBatchMatchesSingleLookups(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		happens func(f *fixture, backup *rogue.Registry)
-		alice   string
+		happens func(f *fixture, backup *rogue.Registry) // between the two rounds of lookups
+		alice   string                                   // part of Alice's result in the second round
 	}{
-		"nothing":            {func(f *fixture, _ *rogue.Registry) { f.publish() }, endpoint},
-		"a withdrawal":       {func(f *fixture, _ *rogue.Registry) { f.Accept(false); f.publish() }, `"withheld"`},
-		"a new endpoint":     {func(f *fixture, _ *rogue.Registry) { f.MoveVault("https://new.example/"); f.publish() }, "new.example"},
-		"an erasure":         {func(f *fixture, _ *rogue.Registry) { f.Deactivate(); f.Erase(); f.publish() }, "is erased"},
-		"an outage":          {func(f *fixture, _ *rogue.Registry) { f.node.Fail(registry.Unavailable) }, `"stale":true`},
-		"an old seal":        {func(f *fixture, _ *rogue.Registry) { f.advance(proof.MaxAge) }, `"stale":true`},
-		"a rollback":         {func(f *fixture, backup *rogue.Registry) { f.TakeMap(backup); f.publish() }, "hides a change"},
-		"a fork":             {func(f *fixture, backup *rogue.Registry) { backup.Grow(9); f.node.Show(backup.Seal()) }, "lie=true"},
-		"a replayed consent": {func(f *fixture, _ *rogue.Registry) { f.RepeatAcceptance(); f.publish() }, "logged an outdated statement again"},
+		"nothing": {func(f *fixture, _ *rogue.Registry) { f.publish() }, endpoint},
+		"a withdrawal": {func(f *fixture, _ *rogue.Registry) {
+			f.Accept(false)
+			f.publish()
+		}, `"withheld"`},
+		"a new endpoint": {func(f *fixture, _ *rogue.Registry) {
+			f.MoveVault("https://new.example/")
+			f.publish()
+		}, "new.example"},
+		"an erasure": {func(f *fixture, _ *rogue.Registry) {
+			f.Deactivate()
+			f.Erase()
+			f.publish()
+		}, "is erased"},
+		"an outage":   {func(f *fixture, _ *rogue.Registry) { f.node.Fail(registry.Unavailable) }, `"stale":true`},
+		"an old seal": {func(f *fixture, _ *rogue.Registry) { f.advance(proof.MaxAge) }, `"stale":true`},
+		"a rollback": {func(f *fixture, backup *rogue.Registry) {
+			f.TakeMap(backup)
+			f.publish()
+		}, "hides a change"},
+		"a fork": {func(f *fixture, backup *rogue.Registry) {
+			backup.Grow(9)
+			f.node.Show(backup.Seal())
+		}, "lie=true"},
+		"a replayed consent": {func(f *fixture, _ *rogue.Registry) {
+			f.RepeatAcceptance()
+			f.publish()
+		}, "logged an outdated statement again"},
 		"a revoked provider": {func(f *fixture, _ *rogue.Registry) {
 			f.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
 			f.publish()
@@ -96,27 +128,33 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, nil)
-			dids, backup := f.createBatch(), f.Fork()
+			dids := f.createBatch()
+			backup := f.Fork()
 			f.advance(time.Minute)
 			f.Update()
 			f.Accept(true)
 			f.publish()
+
+			// Two resolvers with separate caches: one for single lookups, and one for batches.
 			f.options.MaxStale = time.Hour
 			f.restart()
 			singly := f.resolver
 			f.restart()
+
 			for round := range 2 {
-				want, got := f.resolveAll(singly, dids, false, nil), f.resolveAll(f.resolver, dids, true, nil)
+				want := f.resolveAll(singly, dids, false, nil)
+				got := f.resolveAll(f.resolver, dids, true, nil)
 				for i := range want {
 					if got[i] != want[i] {
-						t.Errorf("round %d, line %d: %s\nexpected %s", round, i, got[i], want[i])
+						t.Errorf("round %d, lookup %d: got %s\nwant %s", round, i, got[i], want[i])
 					}
 				}
+
 				if round == 0 {
 					f.advance(DefaultRefresh)
 					c.happens(f, backup)
-				} else if !strings.Contains(got[5], c.alice) {
-					t.Errorf("%s: expected %s", got[5], c.alice)
+				} else if !strings.Contains(got[aliceIndex], c.alice) {
+					t.Errorf("Alice's result: got %s, want it to contain %s", got[aliceIndex], c.alice)
 				}
 			}
 		})
@@ -129,20 +167,39 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 	dids := f.createBatch()
 	v := f.publish()
 	want := f.resolveAll(f.resolver, dids, false, nil)
+
 	for name, c := range map[string]struct {
 		edit    func([][]byte) [][]byte // of the group that begins with Alice
-		alone   int64                   // bundles that are asked for alone, beside the first and the provider's
-		refused bool
+		alone   int64                   // wanted single requests, besides those for the first identifier and the provider
+		refused bool                    // whether Alice's lookup must fail
 	}{
-		"honest":  {func(l [][]byte) [][]byte { return l }, 0, false},
-		"empty":   {func(l [][]byte) [][]byte { l[1] = []byte("{}\n"); return l }, 1, false},
-		"swapped": {func(l [][]byte) [][]byte { l[1], l[2] = l[2], l[1]; return l }, 2, false},
-		"missing": {func(l [][]byte) [][]byte { return slices.Delete(l, 1, 2) }, 4, false},
-		"doubled": {func(l [][]byte) [][]byte { return slices.Insert(l, 1, l[1]) }, 3, false},
-		"altered": {func(l [][]byte) [][]byte {
-			l[1] = bytes.Replace(l[1], []byte(`"time":1`), []byte(`"time":2`), 1)
-			return l
-		}, 0, true},
+		"honest": {edit: func(l [][]byte) [][]byte { return l }, alone: 0, refused: false},
+		"empty": {
+			edit: func(l [][]byte) [][]byte {
+				l[1] = []byte("{}\n")
+				return l
+			},
+			alone:   1,
+			refused: false,
+		},
+		"swapped": {
+			edit: func(l [][]byte) [][]byte {
+				l[1], l[2] = l[2], l[1]
+				return l
+			},
+			alone:   2,
+			refused: false,
+		},
+		"missing": {edit: func(l [][]byte) [][]byte { return slices.Delete(l, 1, 2) }, alone: 4, refused: false},
+		"doubled": {edit: func(l [][]byte) [][]byte { return slices.Insert(l, 1, l[1]) }, alone: 3, refused: false},
+		"altered": {
+			edit: func(l [][]byte) [][]byte {
+				l[1] = bytes.Replace(l[1], []byte(`"time":1`), []byte(`"time":2`), 1)
+				return l
+			},
+			alone:   0,
+			refused: true,
+		},
 	} {
 		var alone atomic.Int64
 		f.node.Show(editBatchLines(v, &alone, func(lines [][]byte) [][]byte {
@@ -151,19 +208,26 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 			}
 			return lines
 		}))
+
 		f.restart()
 		for i, got := range f.resolveAll(f.resolver, dids, true, nil) {
-			if refused := c.refused && i == 5; refused != strings.HasPrefix(got, string(Unverifiable)) || !refused && got != want[i] {
-				t.Errorf("%s, line %d: %s", name, i, got)
+			mustFail := c.refused && i == aliceIndex
+			if strings.HasPrefix(got, string(Unverifiable)) != mustFail {
+				t.Errorf("%s, lookup %d: got %s, want refused: %t", name, i, got, mustFail)
+			}
+			if !mustFail && got != want[i] {
+				t.Errorf("%s, lookup %d: got %s, want %s", name, i, got, want[i])
 			}
 		}
+
 		if n := alone.Load() - 2; n != c.alone && !c.refused {
-			t.Errorf("%s: %d bundles were asked for alone: expected %d", name, n, c.alone)
+			t.Errorf("%s: got %d requests for single bundles, want %d", name, n, c.alone)
 		}
 	}
 
+	// A node of an earlier release has no batch route. The resolver falls back to single requests.
 	var refusals atomic.Int64
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) { // of an earlier release
+	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == wire.PathBundles {
 			refusals.Add(1)
 			http.NotFound(out, r)
@@ -171,23 +235,40 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 		}
 		v.ServeHTTP(out, r)
 	})
+
 	f.restart()
-	if got := f.resolveAll(f.resolver, dids, true, nil); !slices.Equal(got, want) || refusals.Load() > 2 {
-		t.Errorf("without the route, which was tried %d times: %q", refusals.Load(), got)
+	if got := f.resolveAll(f.resolver, dids, true, nil); !slices.Equal(got, want) {
+		t.Errorf("without the batch route: got %q, want %q", got, want)
+	}
+	if n := refusals.Load(); n > 2 {
+		t.Errorf("the missing batch route was tried %d times, want at most 2", n)
 	}
 }
 
-// What the resolver learns after a bundle was fetched ahead counts as it does for a single resolve.
+// Something changes after Alice's bundle was prefetched, and before it is used.
 func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 	t.Parallel()
-	withdraw := func(f *fixture) { f.Accept(false); f.publish() }
+	withdraw := func(f *fixture) {
+		f.Accept(false)
+		f.publish()
+	}
+
 	for name, c := range map[string]struct {
 		meanwhile func(f *fixture, fork *rogue.Registry)
 		want      string
 	}{
-		"proved more": {func(f *fixture, _ *rogue.Registry) { withdraw(f); f.mustResolve(f.Alice) }, `"withheld"`},
-		"forgotten":   {func(f *fixture, _ *rogue.Registry) { withdraw(f); _ = f.resolver.Forget(f.Alice) }, `"withheld"`},
-		"aged":        {func(f *fixture, _ *rogue.Registry) { withdraw(f); f.advance(groupMaxAge) }, `"withheld"`},
+		"proved more": {func(f *fixture, _ *rogue.Registry) {
+			withdraw(f)
+			f.mustResolve(f.Alice)
+		}, `"withheld"`},
+		"forgotten": {func(f *fixture, _ *rogue.Registry) {
+			withdraw(f)
+			_ = f.resolver.Forget(f.Alice)
+		}, `"withheld"`},
+		"aged": {func(f *fixture, _ *rogue.Registry) {
+			withdraw(f)
+			f.advance(groupMaxAge)
+		}, `"withheld"`},
 		"a fork": {func(f *fixture, fork *rogue.Registry) {
 			v := f.publish()
 			fork.Grow(9)
@@ -198,19 +279,23 @@ func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 	} {
 		f := newFixture(t, nil)
 		dids := f.createBatch()
-		dids[5], dids[8] = dids[8], dids[5] // the last of its group, whose checks have been passed by then
+
+		// Put Alice last in the group, so that the group's checkpoint is verified before the change.
+		dids[aliceIndex], dids[groupEnd] = dids[groupEnd], dids[aliceIndex]
 		fork := f.Fork()
 		f.publish()
 		f.options.Refresh = -1
 		f.restart()
-		f.mustResolve(f.Vault) // or its own bundle would show what has happened
+		f.mustResolve(f.Vault) // cache the provider: fetching it later would reveal the change
+
 		got := f.resolveAll(f.resolver, dids, true, func(did string) {
 			if did == string(f.Alice) {
 				c.meanwhile(f, fork)
 			}
 		})
-		if !strings.Contains(got[8], c.want) {
-			t.Errorf("%s: %s: expected %s", name, got[8], c.want)
+
+		if !strings.Contains(got[groupEnd], c.want) {
+			t.Errorf("%s: got %s, want it to contain %s", name, got[groupEnd], c.want)
 		}
 	}
 }
@@ -221,18 +306,20 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 		f := newFixture(t, nil)
 		f.options.Refresh = time.Second
 		dids := f.createBatch()
-		f.mustResolve(f.Vault) // or its own bundle would show what has happened
+		f.mustResolve(f.Vault) // cache the provider: fetching it later would reveal the change
 		q := Query{Batch: f.resolver.NewBatch(dids), Fresh: fresh}
 		defer q.Batch.Close()
-		for _, did := range dids[:5] {
+		for _, did := range dids[:aliceIndex] {
 			rogue.Must(f.resolver.Find(t.Context(), did, q))
 		}
 		q.Batch.ahead.running.Wait()
+
+		// Alice's bundle is prefetched. Now the provider withdraws its acceptance of her strand.
 		f.Accept(false)
 		f.publish()
 		f.advance(time.Second)
 		if s := rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), q)).Strands[0]; s.Withheld == "" {
-			t.Errorf("fresh=%v: the strand is %+v a second after its withdrawal", fresh, s)
+			t.Errorf("fresh=%t: got the strand %+v, want it withheld", fresh, s)
 		}
 	}
 }
@@ -240,21 +327,21 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 func TestBatchCachesEntryCountsBeforeAnswering(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
-	dids := f.createBatch()[:11]
+	dids := f.createBatch()[:11] // the passports that exist
 	batch := f.resolver.NewBatch(dids)
 	var work sync.WaitGroup
 	for _, did := range dids {
 		work.Go(func() {
 			_, err := f.resolver.Find(t.Context(), did, Query{Batch: batch})
 			if count, _ := f.options.Cache.Get(Counts, SubjectKey(rogue.Country, merkle.RecordKey(did))); err != nil || count == nil {
-				t.Errorf("%s: error %v, count %x", did, err, count)
+				t.Errorf("%s: got error %v, cached count %x; want no error, and a count", did, err, count)
 			}
 		})
 	}
 	work.Wait()
 	batch.Close()
 	if n := f.resolver.fetcher.guardOf(rogue.Country).groups.Load(); n != 0 {
-		t.Errorf("%d groups are held after the batch", n)
+		t.Errorf("got %d groups in memory after Close, want 0", n)
 	}
 }
 
@@ -267,20 +354,25 @@ func TestBatchPrefetchIsLimitedByAllowedMisses(t *testing.T) {
 		ahead.Add(int64(len(lines) - 1))
 		return lines
 	}))
+
 	allowed := 2
-	q := Query{Batch: f.resolver.NewBatch(dids), Miss: func(registry.Country) error {
-		allowed--
-		if allowed < 0 {
-			return registry.Quota
-		}
-		return nil
-	}}
+	q := Query{
+		Batch: f.resolver.NewBatch(dids),
+		Miss: func(registry.Country) error {
+			allowed--
+			if allowed < 0 {
+				return registry.Quota
+			}
+			return nil
+		},
+	}
+
 	for _, did := range dids {
 		_, _ = f.resolver.Find(t.Context(), did, q)
 	}
 	q.Batch.ahead.running.Wait()
 	q.Batch.Close()
 	if ahead.Load() != 2*creditPerMiss {
-		t.Errorf("%d bundles were fetched ahead for 2 misses", ahead.Load())
+		t.Errorf("got %d prefetched bundles for 2 misses, want %d", ahead.Load(), 2*creditPerMiss)
 	}
 }

@@ -31,22 +31,40 @@ import (
 // witnessedNode runs a real node with two real witnesses in this process. It returns a trust file that
 // demands both.
 func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditation jws.PrivateKey) {
-	key, quiet, data := testkit.Key(), slog.New(slog.DiscardHandler), b.TempDir()
+	key := testkit.Key()
+	quiet := slog.New(slog.DiscardHandler)
+	data := b.TempDir()
 	trustFile = fmt.Appendf(nil, "log %s\n", rogue.Must(notary.VerifierKey("localhost/xz", key.Public())))
+
 	for _, name := range []string{"one", "two"} {
 		cosigner := rogue.Must(witness.NewCosigner(name+".example", testkit.Key()))
-		config := witness.Config{Data: b.TempDir(), Trust: rogue.Must(proof.ParseLogs(trustFile)), Cosigner: cosigner, Now: time.Now,
-			Log: quiet}
+		config := witness.Config{
+			Data:     b.TempDir(),
+			Trust:    rogue.Must(proof.ParseLogs(trustFile)),
+			Cosigner: cosigner,
+			Now:      time.Now,
+			Log:      quiet,
+		}
+
 		server := httptest.NewServer(rogue.Must(witness.Open(config)).Handler())
 		b.Cleanup(server.Close)
 		trustFile = fmt.Appendf(trustFile, "witness %s %s %s\n", name, cosigner.Key(), server.URL)
 	}
 	trustFile = append(trustFile, "group both all one two\nquorum both\n"...)
-	config := node.Config{Data: data, Dev: true, HTTP: "127.0.0.1:0", Admin: node.AdminOff,
-		Witnesses: filepath.Join(data, "trust.txt")}
+
+	// Start the node.
+	config := node.Config{
+		Data:      data,
+		Dev:       true,
+		HTTP:      "127.0.0.1:0",
+		Admin:     node.AdminOff,
+		Witnesses: filepath.Join(data, "trust.txt"),
+	}
+
 	config.CheckpointSigner = key
 	rogue.Must(0, os.WriteFile(config.Witnesses, trustFile, 0o600))
-	n, ended := rogue.Must(node.Open(b.Context(), config, "bench", quiet)), make(chan error)
+	n := rogue.Must(node.Open(b.Context(), config, "bench", quiet))
+	ended := make(chan error)
 	go func() { ended <- n.Run(b.Context()) }()
 	b.Cleanup(func() { rogue.Must(0, errors.Join(<-ended, n.Close())) })
 	<-n.Ready()
@@ -58,30 +76,61 @@ func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditat
 // (cold), and from the cache (warm).
 func BenchmarkResolve(b *testing.B) {
 	trustFile, c, accreditation := witnessedNode(b)
-	ctx, key, now := b.Context(), testkit.Key(), time.Now().Unix()
+	ctx := b.Context()
+	key := testkit.Key()
+	now := time.Now().Unix()
 	submit := func(object string) registry.ID { return rogue.Must(c.Submit(ctx, []byte(object))).ID }
+
+	// Register and accredit a provider.
 	owner := testkit.Key()
-	vault := submit(string(rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: now,
+	vault := submit(string(rogue.Must(registry.Content{
+		Act:     registry.Create,
+		Country: rogue.Country,
+		Iat:     now,
 		Record: &registry.Record{
-			Kind: registry.Organisation, Name: "Vault", Jurisdiction: rogue.Country, Roles: []registry.Role{registry.RoleProvider},
-			Rotation:  []jws.Multikey{owner.Public().Multikey()},
-			Keys:      []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
-			Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: "https://vault.example/"}},
-		}}.Sign(owner)).Bytes()))
-	submit(rogue.Must(registry.StatusContent{Sub: vault, Head: vault.Create(), Status: registry.OrgActive, Epoch: 1,
-		Iat: now}.Sign(accreditation)).Compact())
+			Kind:         registry.Organisation,
+			Name:         "Vault",
+			Jurisdiction: rogue.Country,
+			Roles:        []registry.Role{registry.RoleProvider},
+			Rotation:     []jws.Multikey{owner.Public().Multikey()},
+			Keys:         []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
+			Endpoints:    []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: "https://vault.example/"}},
+		},
+	}.Sign(owner)).Bytes()))
+
+	submit(rogue.Must(registry.StatusContent{
+		Sub:    vault,
+		Head:   vault.Create(),
+		Status: registry.OrgActive,
+		Epoch:  1,
+		Iat:    now,
+	}.Sign(accreditation)).Compact())
+
+	// Create the passports, each with a strand that the provider accepts.
 	var ids []registry.ID
 	for range b.N {
 		op, d := resolver.UsualPassport(vault)
 		ids = append(ids, submit(string(op.Bytes())))
-		submit(rogue.Must(registry.AcceptanceContent{Iss: vault, Sub: op.ID, Strand: d.Digest, Accepted: new(true),
-			Iat: op.Iat}.Sign(key, "sign-1")).Compact())
+		submit(rogue.Must(registry.AcceptanceContent{
+			Iss:      vault,
+			Sub:      op.ID,
+			Strand:   d.Digest,
+			Accepted: new(true),
+			Iat:      op.Iat,
+		}.Sign(key, "sign-1")).Compact())
 		rogue.Must(c.Record(ctx, op.ID)) // the node has it in its cache
 	}
+
+	// Wait until all of that is published.
 	rogue.Must(c.SubjectBundle(ctx, resolver.Key{}, true))
-	trust, took := rogue.Must(resolver.Pinned(trustFile, c.Base())), map[string]time.Duration{}
-	resolvers := map[string]*resolver.Resolver{"memory": resolver.New(trust, resolver.Options{}),
-		"disk": resolver.New(trust, resolver.Options{Cache: resolver.Dir(b.TempDir())})}
+	trust := rogue.Must(resolver.Pinned(trustFile, c.Base()))
+	took := map[string]time.Duration{}
+	resolvers := map[string]*resolver.Resolver{
+		"memory": resolver.New(trust, resolver.Options{}),
+		"disk":   resolver.New(trust, resolver.Options{Cache: resolver.Dir(b.TempDir())}),
+	}
+
+	// Alternate between the ways, so that a change in the machine's load affects them alike.
 	for some := range slices.Chunk(ids, 50) {
 		measure := func(name string, resolve func(registry.ID)) {
 			began := time.Now()
@@ -90,6 +139,7 @@ func BenchmarkResolve(b *testing.B) {
 			}
 			took[name] += time.Since(began)
 		}
+
 		measure("plain", func(id registry.ID) { rogue.Must(c.Record(ctx, id)) })
 		for name, r := range resolvers {
 			for _, state := range []string{"cold-", "warm-"} {
@@ -97,6 +147,7 @@ func BenchmarkResolve(b *testing.B) {
 			}
 		}
 	}
+
 	for name, all := range took {
 		b.ReportMetric(float64(all.Microseconds())/float64(b.N), name+"-µs")
 	}
@@ -107,7 +158,9 @@ func BenchmarkResolve(b *testing.B) {
 // second.
 func BenchmarkPublish(b *testing.B) {
 	trustFile, c, _ := witnessedNode(b)
-	trust, took, provider := rogue.Must(proof.ParseTrust(trustFile)), make([]time.Duration, b.N), rogue.New().Vault
+	trust := rogue.Must(proof.ParseTrust(trustFile))
+	took := make([]time.Duration, b.N)
+	provider := rogue.New().Vault
 	var work sync.WaitGroup
 	for i := range took {
 		<-time.After(mathrand.N(20 * time.Millisecond))
@@ -116,8 +169,9 @@ func BenchmarkPublish(b *testing.B) {
 			began := time.Now()
 			rogue.Must(c.Submit(b.Context(), op.Bytes()))
 			bundle, _, err := c.Bundle(b.Context(), op.ID, proof.Query{}, true)
-			if rogue.Must(proof.Verify(rogue.Must(bundle, err), trust, nil, time.Now())).Record(op.ID).Status() != registry.Active {
-				b.Error("the write is not proved")
+			verified := rogue.Must(proof.Verify(rogue.Must(bundle, err), trust, nil, time.Now()))
+			if status := verified.Record(op.ID).Status(); status != registry.Active {
+				b.Errorf("new passport: got the proved status %q, want active", status)
 			}
 			took[i] = time.Since(began)
 		})

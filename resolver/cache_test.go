@@ -19,30 +19,36 @@ func TestUpdatesAreAtomic(t *testing.T) {
 		for range 20 {
 			work.Go(func() {
 				if err := f.options.Cache.Update(Counts, Key{}, func(old []byte) []byte { return append(old, 1) }); err != nil {
-					f.Error(err)
+					f.Errorf("concurrent Update: %v", err)
 				}
 			})
 		}
 		work.Wait()
 		if got := rogue.Must(f.options.Cache.Get(Counts, Key{})); len(got) != 20 {
-			f.Errorf("%d of 20 updates count", len(got))
+			f.Errorf("got %d appended bytes, want one from each of the 20 updates", len(got))
 		}
 	})
 }
 
+// The memory cache evicts by size, and the disk cache by age. Counts detect a rollback of the registry, so they must stay.
 func TestCacheEvictsAnswersButNotCounts(t *testing.T) {
 	t.Parallel()
-	memory, dir := NewMemory(1), Dir(t.TempDir())
+	memory := NewMemory(1)
+	dir := Dir(t.TempDir())
 	for _, cache := range []Cache{memory, dir} {
 		for shelf, want := range map[Shelf]int{Answers: 1, Counts: 2} {
 			for i := range byte(2) {
+				// Make all files old enough for eviction, and then store a value of one byte.
 				for _, path := range rogue.Must(filepath.Glob(filepath.Join(string(dir), "*", "*", "*"))) {
 					rogue.Must(0, os.Chtimes(path, time.Time{}, time.Now().Add(-LongestStale-time.Hour)))
 				}
 				rogue.Must(0, cache.Update(shelf, Key{0, i}, func([]byte) []byte { return []byte{1} }))
 			}
-			if n := len(rogue.Must(cache.Get(shelf, Key{0, 0}))) + len(rogue.Must(cache.Get(shelf, Key{0, 1}))); n != want {
-				t.Errorf("%T has %d %s: expected %d", cache, n, shelf, want)
+
+			first := rogue.Must(cache.Get(shelf, Key{0, 0}))
+			second := rogue.Must(cache.Get(shelf, Key{0, 1}))
+			if got := len(first) + len(second); got != want {
+				t.Errorf("%T: got %d %s, want %d", cache, got, shelf, want)
 			}
 		}
 	}
@@ -53,9 +59,13 @@ func TestTruncatedCountOrCheckpointFailsLookup(t *testing.T) {
 	dir := Dir(t.TempDir())
 	f := newFixture(t, dir)
 	f.wantEndpoint(endpoint)
+
+	// A truncated answer is simply fetched again.
 	alice := merkle.RecordKey(string(f.Alice))
 	rogue.Must(0, os.Truncate(dir.Path(Answers, SubjectKey(rogue.Country, alice)), 100))
 	f.wantEndpoint(endpoint)
+
+	// A truncated count or checkpoint is an error until the operator removes the file.
 	for _, path := range []string{dir.Path(Counts, SubjectKey(rogue.Country, alice)), dir.Path(Logs, keyOf(f.Origin))} {
 		f.advance(DefaultRefresh)
 		rogue.Must(0, os.Truncate(path, 0))
@@ -65,18 +75,21 @@ func TestTruncatedCountOrCheckpointFailsLookup(t *testing.T) {
 	}
 }
 
-// So many keys share buckets.
+// The test uses enough keys for hash buckets to collide. A nil value deletes a key.
 func TestMemoryCacheBehavesLikeMap(t *testing.T) {
 	t.Parallel()
-	m, model := NewMemory(5000), map[Key][]byte{}
+	m := NewMemory(5000)
+	model := map[Key][]byte{}
 	for i := range 30_000 {
-		k, value := keyOf(strconv.Itoa(i%4999)), bytes.Repeat([]byte{byte(i)}, i%7)
+		k := keyOf(strconv.Itoa(i % 4999))
+		value := bytes.Repeat([]byte{byte(i)}, i%7)
 		if len(value) == 0 {
 			value = nil
 		}
 		if got := rogue.Must(m.Get(Answers, k)); !bytes.Equal(got, model[k]) {
-			t.Fatalf("step %d: %x: expected %x", i, got, model[k])
+			t.Fatalf("step %d: Get = %x, want %x", i, got, model[k])
 		}
-		model[k] = rogue.Must(value, m.Update(Answers, k, func([]byte) []byte { return value }))
+		rogue.Must(0, m.Update(Answers, k, func([]byte) []byte { return value }))
+		model[k] = value
 	}
 }

@@ -22,14 +22,14 @@ import (
 
 func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	for name, c := range map[string]struct {
-		grow  int
-		epoch uint64
-		claim audit.Claim
+		grow  int         // entries on the forked branch; the honest one gets 300
+		epoch uint64      // of the forked branch
+		claim audit.Claim // what the evidence must prove
 	}{
-		"two checkpoints of one size":    {300, 1, audit.Fork},
-		"a longer branch":                {700, 1, audit.Fork},
-		"a checkpoint that shrinks":      {5, 1, audit.Shrink},
-		"a restart under the old origin": {700, 2, audit.Restart},
+		"two checkpoints of one size":    {grow: 300, epoch: 1, claim: audit.Fork},
+		"a longer branch":                {grow: 700, epoch: 1, claim: audit.Fork},
+		"a checkpoint that shrinks":      {grow: 5, epoch: 1, claim: audit.Shrink},
+		"a restart under the old origin": {grow: 700, epoch: 2, claim: audit.Restart},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withEachCache(t, func(f *fixture) {
@@ -38,15 +38,22 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 				f.publish()
 				f.mustResolve(f.Vault)
 				f.restart()
-				other.Epoch, other.Skew = c.epoch, time.Second
+
+				// The node switches to the forked branch.
+				other.Epoch = c.epoch
+				other.Skew = time.Second
 				other.Grow(c.grow)
 				f.node.Show(other.Seal())
 				e := f.wantError(f.Alice, Unverifiable, "the log "+f.Origin)
+
+				// An auditor can check the stored evidence.
 				evidence := rogue.Must(f.options.Cache.Get(Evidence, EvidenceKey(f.Origin, c.claim)))
 				lie, err := audit.Check(bytes.NewReader(evidence), rogue.Must(proof.ParseTrust([]byte(f.trustFile))))
 				if err != nil || lie.Evidence.Claim != c.claim || !reflect.DeepEqual(lie, e.Lie) {
-					f.Fatalf("the evidence proves %+v, %v: expected %+v", lie, err, e.Lie)
+					f.Fatalf("the evidence proves %+v, %v, want %+v", lie, err, e.Lie)
 				}
+
+				// The log stays distrusted, even back on the honest branch and after a restart.
 				f.publish()
 				f.restart()
 				f.wantError(f.Vault, Unverifiable, lie.Detail)
@@ -60,16 +67,16 @@ func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 		f.mustResolve(f.Vault)
 		other := rogue.New()
 		other.Grow(10)
-		v, wrong := f.Seal(), other.Seal()
-		f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-			map[bool]rogue.View{false: v, true: wrong}[strings.HasPrefix(r.URL.Path, wire.PathTiles)].ServeHTTP(out, r)
-		})
+		v := f.Seal()
+		wrong := other.Seal()
+		f.node.Show(routeIf(isTileRequest, wrong, v))
 		f.wantError(f.Alice, Unverifiable, "do not fit")
 		f.node.Show(v)
 		f.wantEndpoint(endpoint)
 	})
 }
 
+// The provider withdraws its acceptance of Alice's strand. The registry then tries to bring the acceptance back.
 func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup, again := f.Fork(), f.Fork()
@@ -80,6 +87,7 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		f.advance(DefaultRefresh)
 		f.restart()
 
+		// It serves an older map, then a rewritten history, and then logs the old acceptance again.
 		f.TakeMap(backup)
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "hides a change")
@@ -87,20 +95,25 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		f.TakeMap(again)
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "rewritten")
+
 		f.TakeMap(withdrawn)
 		f.RepeatAcceptance()
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "logged an outdated statement again")
 
-		backup.Origin, backup.Epoch = f.Origin+"/2", 2
+		// It restores a backup under a new log. Even once that log is trusted, the strand stays withheld.
+		backup.Origin = f.Origin + "/2"
+		backup.Epoch = 2
 		f.node.Show(backup.Seal())
 		f.wantError(f.Vault, Unreachable, "new trust file")
 		f.trustFile += "log " + backup.Key() + "\n"
 		f.restart()
 		if p := f.mustResolve(f.Vault).Proof; p.Restarted != f.Origin || p.Origin != backup.Origin {
-			f.Errorf("after a restore: %+v", p)
+			f.Errorf("after the restore: got proof %+v, want origin %s, restarted from %s", p, backup.Origin, f.Origin)
 		}
 		f.wantEndpoint(string(registry.CountryUnverifiable))
+
+		// The old log is no longer accepted.
 		f.advance(DefaultRefresh)
 		f.publish()
 		f.wantFreshError(f.Vault, Stale, "which has ended")
@@ -128,11 +141,15 @@ func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
 		f.Update()
 		newer := f.publish()
 		f.mustResolve(f.Alice)
+
+		// The node serves older bundles. Once catchesUp is set, it serves a current one if the resolver insists.
 		var catchesUp atomic.Bool
-		f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-			current := strings.HasPrefix(r.URL.Path, wire.PathTiles) || catchesUp.Load() && r.FormValue(wire.ParamConsistency) != ""
-			map[bool]rogue.View{false: older, true: newer}[current].ServeHTTP(out, r)
-		})
+		getsCurrent := func(r *http.Request) bool {
+			insists := r.FormValue(wire.ParamConsistency) != ""
+			return isTileRequest(r) || (catchesUp.Load() && insists)
+		}
+
+		f.node.Show(routeIf(getsCurrent, newer, older))
 		f.advance(DefaultRefresh)
 		f.mustResolve(f.Vault)
 		f.wantFreshError(f.Alice, Stale, "older than one that was proved")
@@ -143,15 +160,18 @@ func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
 
 func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, nil) // so each restart is a newcomer
+	f := newFixture(t, nil) // no shared cache, so a restart forgets all checkpoints
 	_, one := f.addWitness("one")
 	_, two := f.addWitness("two")
+
+	// While witness one is down, witness two can neither frame the log nor cover for it.
 	one.Fail(registry.Unavailable)
-	two.Show(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note)) // it cannot frame the log
+	two.Show(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")
-	two.Fail(registry.NotFound) // it is in league with the registry
+	two.Fail(registry.NotFound)
 	f.wantError(f.Alice, Unreachable, "no witness has one")
 
+	// One consistent checkpoint is enough, and only the first lookup needs it.
 	public := f.Fork()
 	one.Show(respondWith(wire.TypeCheckpoint, f.Seal().Note))
 	f.Grow(5)
@@ -159,20 +179,23 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	f.mustResolve(f.Alice)
 	one.Fail(registry.Unavailable)
 	f.publish()
-	f.mustResolve(f.Vault) // only the first time
+	f.mustResolve(f.Vault)
 
+	// The witness has seen another branch than the one that the node serves.
 	public.Accept(false)
 	one.Show(respondWith(wire.TypeCheckpoint, public.Seal().Note))
 	f.restart()
 	if e := f.wantError(f.Alice, Unverifiable, "has forked"); e.Lie == nil {
-		t.Error("there is no evidence")
+		t.Error("fork against the witness's checkpoint: got no evidence, want some")
 	}
+
 	public.Grow(100)
 	one.Show(respondWith(wire.TypeCheckpoint, public.Seal().Note))
 	f.restart()
 	f.wantError(f.Alice, Unverifiable, "witness one has a checkpoint")
 }
 
+// Either of two witnesses is a quorum. Neither serves checkpoints: they answer 404 until they go down.
 func TestFirstLookupNeedsReachableWitnessQuorum(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
@@ -191,7 +214,7 @@ func TestFirstLookupNeedsReachableWitnessQuorum(t *testing.T) {
 	f.wantError(f.Alice, Unreachable, "no witness has one")
 }
 
-// Two resolvers share a cache while an honest registry changes. Neither accuses it, and no count falls.
+// Two resolvers share a cache while an honest registry changes. The only error allowed is Stale.
 func TestConcurrentLookupsNeverGoBackwards(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Refresh = -1
@@ -199,19 +222,22 @@ func TestConcurrentLookupsNeverGoBackwards(t *testing.T) {
 		var done atomic.Bool
 		var proved atomic.Uint64
 		tried := make(chan struct{}, 1)
+
 		for i := range 4 {
 			if i%2 == 0 {
 				f.restart()
 			}
 			resolver := f.resolver
+
 			work.Go(func() {
 				for !done.Load() {
 					before := proved.Load()
 					if r, err := resolver.Resolve(f.Context(), string(f.Alice)); err == nil && r.Seq >= before {
 						proved.Store(r.Seq)
 					} else if !errors.Is(err, Stale) {
-						f.Errorf("after seq %d: %+v, %v", before, r, err)
+						f.Errorf("Resolve = %+v, %v; want seq %d or later, or the error Stale", r, err, before)
 					}
+
 					select {
 					case tried <- struct{}{}:
 					default:
@@ -219,12 +245,14 @@ func TestConcurrentLookupsNeverGoBackwards(t *testing.T) {
 				}
 			})
 		}
+
 		for i := range 6 {
 			f.Update()
 			f.MoveVault(fmt.Sprintf("https://v%d.example/", i))
 			f.publish()
 			<-tried
 		}
+
 		done.Store(true)
 		work.Wait()
 		f.wantEndpoint("https://v5.example/s/8f3c/")

@@ -21,18 +21,27 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 		return func(raw []byte) []byte { return bytes.Replace(raw, []byte(old), []byte(with), 1) }
 	}
 	origin := rogue.New().Origin
+
 	for name, c := range map[string]struct {
 		shelf  Shelf
 		key    Key
 		damage func([]byte) []byte
 	}{
-		"half a checkpoint":           {Logs, keyOf(origin), cut},
-		"a checkpoint's size":         {Logs, keyOf(origin), replace(origin+`\n`, origin+`\n9`)},
-		"half of the present log":     {Logs, keyOf(string(rogue.Country)), cut},
-		"a letter of the present log": {Logs, keyOf(string(rogue.Country)), replace(`"origin":"`, `"origin":"x`)},
-		"empty removed keys":          {Logs, keyOf(string(rogue.Country) + "\nremoved"), cut},
-		"empty evidence":              {Evidence, EvidenceKey(origin, audit.Fork), cut},
-		"half of the policy's count":  {Counts, SubjectKey(rogue.Country, merkle.PolicyKey(string(rogue.Country))), cut},
+		"half a checkpoint":       {shelf: Logs, key: keyOf(origin), damage: cut},
+		"a checkpoint's size":     {shelf: Logs, key: keyOf(origin), damage: replace(origin+`\n`, origin+`\n9`)},
+		"half of the present log": {shelf: Logs, key: keyOf(string(rogue.Country)), damage: cut},
+		"a letter of the present log": {
+			shelf:  Logs,
+			key:    keyOf(string(rogue.Country)),
+			damage: replace(`"origin":"`, `"origin":"x`),
+		},
+		"empty removed keys": {shelf: Logs, key: keyOf(string(rogue.Country) + "\nremoved"), damage: cut},
+		"empty evidence":     {shelf: Evidence, key: EvidenceKey(origin, audit.Fork), damage: cut},
+		"half of the policy's count": {
+			shelf:  Counts,
+			key:    SubjectKey(rogue.Country, merkle.PolicyKey(string(rogue.Country))),
+			damage: cut,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -40,31 +49,39 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 			f := newFixture(t, dir)
 			f.wantEndpoint(endpoint)
 			rogue.Must(0, dir.Check())
-			path, damaged := dir.Path(c.shelf, c.key), c.damage(rogue.Must(dir.Get(c.shelf, c.key)))
+
+			// Damage one file of the cache.
+			path := dir.Path(c.shelf, c.key)
+			damaged := c.damage(rogue.Must(dir.Get(c.shelf, c.key)))
 			rogue.Must(0, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, damaged, 0o600)))
 			f.restart()
+
+			// Both Check and a lookup name the file, and leave it as it is.
 			if err := dir.Check(); !errors.Is(err, CacheFailed) || !strings.Contains(err.Error(), filepath.Base(path)) {
-				t.Errorf("Check: %v: expected it to name %s", err, path)
+				t.Errorf("Check: %v, want it to name %s", err, path)
 			}
 			f.wantFreshError(f.Alice, CacheFailed, filepath.Base(path))
 			if !bytes.Equal(rogue.Must(os.ReadFile(path)), damaged) {
 				t.Error("the damaged file was replaced")
 			}
+
+			// The operator moves the file away.
 			rogue.Must(0, os.Rename(path, path+".damaged"))
 			f.wantEndpoint(endpoint)
 			if dir.Check() != nil {
-				t.Errorf("after the file was moved away: %v", dir.Check())
+				t.Errorf("Check after the file was moved away: got %v, want nil", dir.Check())
 			}
 		})
 	}
 }
 
-// A passport's old country could otherwise answer for it again.
+// The cache remembers to which country a passport has moved. If it ignored damage there, the old country could answer again.
 func TestCorruptHomeCountryFailsLookup(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
 	f := newFixture(t, dir)
 	path := dir.Path(Homes, keyOf(string(f.Alice)))
+
 	for _, home := range []string{"", "\x00\x00"} {
 		rogue.Must(0, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(home), 0o600)))
 		f.wantError(f.Alice, CacheFailed, filepath.Base(path))

@@ -13,7 +13,8 @@ import (
 
 // exampleRegistry starts a registry for the examples. A company gets the trust file from the operator.
 func exampleRegistry() (trustFile []byte, registry *rogue.Registry, node *rogue.Node) {
-	registry, node = rogue.New(), rogue.NewNode()
+	registry = rogue.New()
+	node = rogue.NewNode()
 	node.Show(registry.Seal())
 	return fmt.Appendf(nil, "log %s %s\nquorum none\n", registry.Key(), node.URL), registry, node
 }

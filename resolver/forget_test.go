@@ -21,42 +21,52 @@ func (f *fixture) forget(id registry.ID) {
 
 func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
-		before, seq := f.publish(), f.mustResolve(f.Alice).Seq
+		before := f.publish()
+		seq := f.mustResolve(f.Alice).Seq
 		f.Update()
 		f.publish()
 		f.restart() // an earlier process has stored the answer
 		if f.mustResolve(f.Alice).Seq != seq {
 			f.Fatal("the answer was not cached")
 		}
+
+		// After Forget, the update is visible.
 		f.forget(f.Alice)
 		if got := f.mustResolve(f.Alice).Seq; got != seq+1 {
-			f.Errorf("seq %d: expected %d", got, seq+1)
+			f.Errorf("after Forget: got seq %d, want %d", got, seq+1)
 		}
+
+		// A rollback of the registry is still detected.
 		f.forget(f.Alice)
 		f.node.Show(before)
 		f.wantError(f.Alice, Unverifiable, "this resolver has a checkpoint")
 		if err := f.resolver.Forget("alice"); !errors.Is(err, Invalid) {
-			f.Errorf("no identifier: %v", err)
+			f.Errorf("Forget of a malformed identifier: got %v, want %v", err, Invalid)
 		}
 	})
 }
 
 func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
-		id, stamp := unknownID("xz", 0), new(Stamp)
+		// A cached absence. The stamp tells a caller whether a result that it holds is still current.
+		id := unknownID("xz", 0)
+		stamp := new(Stamp)
 		f.wantError(id, Absent, "")
 		_, _ = f.resolver.Find(f.Context(), string(id), Query{Stamp: stamp})
 		if !f.resolver.Current(stamp) {
 			f.Fatal("the absence was not cached")
 		}
+
 		f.forget(id)
 		if f.resolver.Current(stamp) {
-			f.Error("what was rendered of the absence stays current")
+			f.Error("Current after Forget = true, want false")
 		}
 		f.wantError(id, Absent, "")
 		if requests.Load() != 2 {
-			f.Errorf("%d requests: expected one before Forget and one after it", requests.Load())
+			f.Errorf("%d requests, want one before Forget and one after it", requests.Load())
 		}
+
+		// A cached failure outlasts the node's recovery, until Forget.
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
 		*node = f.Seal()
@@ -66,35 +76,44 @@ func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
 	})
 }
 
-// TestForgetDiscardsFetchInFlight holds up a fetch until after Forget. Its outcome must reach nobody who asks later.
+// A fetch begins before Forget, and ends after it. No later lookup may get its result.
 func TestForgetDiscardsFetchInFlight(t *testing.T) {
 	for name, c := range map[string]struct{ fails, overlaps bool }{
-		"an answer": {}, "a failure": {fails: true}, "a caller who comes meanwhile": {overlaps: true},
+		"an answer":                    {},
+		"a failure":                    {fails: true},
+		"a caller who comes meanwhile": {overlaps: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
-				seq, old, release := f.mustResolve(f.Alice).Seq, *node, make(chan struct{})
+				seq := f.mustResolve(f.Alice).Seq
+				old := *node
+				release := make(chan struct{})
 				if c.fails {
 					old = respondWith(wire.TypeJSON, `{"v":1}`)
 				}
+
 				*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 					<-release
 					old.ServeHTTP(out, r)
 				})
+
 				f.forget(f.Alice)
 				go func() { _, _ = f.resolver.Resolve(f.Context(), string(f.Alice)) }()
 				time.Sleep(time.Second) // the clock is that of synctest
 				synctest.Wait()
+
+				// The record changes while the fetch is blocked.
 				f.Update()
 				*node = f.Seal()
 				f.forget(f.Alice)
 				if c.overlaps {
 					f.mustResolve(f.Alice)
 				}
+
 				close(release)
 				time.Sleep(100 * time.Millisecond)
 				if got := f.mustResolve(f.Alice).Seq; got != seq+1 {
-					f.Errorf("seq %d: expected %d", got, seq+1)
+					f.Errorf("after the old fetch has ended: got seq %d, want %d", got, seq+1)
 				}
 			})
 		})

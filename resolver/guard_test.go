@@ -29,7 +29,8 @@ import (
 type inProcess func(*http.Request) http.Handler
 
 func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
-	h, out := f(r), httptest.NewRecorder()
+	h := f(r)
+	out := httptest.NewRecorder()
 	if h == nil || r.Context().Err() != nil {
 		return nil, io.EOF
 	}
@@ -37,17 +38,26 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-// withServerOptions runs a test with the settings of a server. Country xz answers with *node, or not at all; xa hangs.
+// withServerOptions runs a test on synctest's clock, with backoff and stale answers enabled as in a server.
+// Country xz answers with *node, and is down if that is nil. Country xa hangs. requests counts the requests to both.
 func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, requests *atomic.Int64)) {
 	t.Parallel()
+
+	// Use the shared encoder once outside synctest, so that its channels belong to no bubble.
 	encoder, _ := coders()
 	encoder.EncodeAll([]byte("its channels must not belong to one bubble"), nil)
 	synctest.Test(t, func(t *testing.T) {
-		f, other := &fixture{T: t, Registry: rogue.New()}, rogue.New()
-		node, requests := http.Handler(f.Seal()), new(atomic.Int64)
+		f := &fixture{T: t, Registry: rogue.New()}
+		other := rogue.New()
+		node := http.Handler(f.Seal())
+		requests := new(atomic.Int64)
 		other.Origin = "other.example/xa"
 		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", f.Key(), other.Key())))
-		f.resolver = New(trust, Options{Cache: NewMemory(10), Backoff: true, MaxStale: LongestStale,
+
+		f.resolver = New(trust, Options{
+			Cache:    NewMemory(10),
+			Backoff:  true,
+			MaxStale: LongestStale,
 			Transport: inProcess(func(r *http.Request) http.Handler {
 				requests.Add(1)
 				if r.URL.Host == "xa" {
@@ -56,12 +66,14 @@ func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, r
 				}
 				time.Sleep(time.Millisecond)
 				return node
-			})})
+			}),
+		})
 		defer f.resolver.Close()
 		test(f, &node, requests)
 	})
 }
 
+// unknownID returns a valid identifier, different for each i, that no registry has.
 func unknownID(c registry.Country, i int) registry.ID {
 	return registry.NewID(c, registry.OpIDOf(keyOf(strconv.Itoa(i))))
 }
@@ -71,8 +83,10 @@ func TestCallersShareOneFetch(t *testing.T) {
 		shortCtx, cancel := context.WithTimeout(f.Context(), time.Microsecond)
 		defer cancel()
 		if _, err := f.resolver.Resolve(shortCtx, string(f.Alice)); !errors.Is(err, Unreachable) {
-			f.Errorf("the first caller gives up: %v", err)
+			f.Errorf("caller with a short deadline: got %v, want %v", err, Unreachable)
 		}
+
+		// The fetch goes on for the other callers. Each gets a copy of the result, which it may change.
 		var all sync.WaitGroup
 		for range 50 {
 			all.Go(func() { f.mustResolve(f.Alice).Strands[0].Endpoint[0] = "each has its own" })
@@ -80,7 +94,7 @@ func TestCallersShareOneFetch(t *testing.T) {
 		all.Wait()
 		f.wantEndpoint(endpoint)
 		if requests.Load() != 2 {
-			f.Errorf("%d requests: expected one for the passport, and one for its provider", requests.Load())
+			f.Errorf("%d requests, want one for the passport, and one for its provider", requests.Load())
 		}
 	})
 }
@@ -92,15 +106,17 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 			all.Go(func() { f.wantError(unknownID("xa", i), Unreachable, "") })
 		}
 		synctest.Wait()
+
+		// The queue of xa is full. One more lookup there fails at once, and one in xz succeeds.
 		began := time.Now()
 		f.wantError(unknownID("xa", -1), Unreachable, "requests are waiting")
 		f.wantEndpoint(endpoint)
 		if requests.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
-			f.Errorf("%d requests, after %s", requests.Load(), time.Since(began))
+			f.Errorf("got %d requests in %s, want %d within a second", requests.Load(), time.Since(began), fetchesAtOnce+2)
 		}
 		all.Wait()
 		if requests.Load() > fetchesAtOnce+2+breakAfter {
-			f.Errorf("%d requests: the breaker has not opened", requests.Load())
+			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), fetchesAtOnce+2+breakAfter)
 		}
 	})
 }
@@ -113,23 +129,26 @@ func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 		for i := range int(LongestStale/time.Minute) - 1 {
 			time.Sleep(time.Minute)
 			if !f.mustResolve(f.Alice).Proof.Stale {
-				f.Fatalf("minute %d: the answer is not marked", i)
+				f.Fatalf("minute %d: got a fresh answer, want a stale one", i)
 			}
 			f.wantError(unknownID("xz", i), Unreachable, "")
 		}
+
 		if n := requests.Load(); n > 1450 || n < 1400 {
-			f.Errorf("%d requests: expected about one for the two lookups of each minute", n)
+			f.Errorf("%d requests, want about one for the two lookups of each minute", n)
 		}
-		if _, err := f.resolver.Find(f.Context(), string(f.Alice),
-			Query{Miss: func(registry.Country) error { return io.EOF }}); err != nil {
-			f.Errorf("nobody is asked, and that counts as a miss: %v", err)
+		refuseMisses := Query{Miss: func(registry.Country) error { return io.EOF }}
+		if _, err := f.resolver.Find(f.Context(), string(f.Alice), refuseMisses); err != nil {
+			f.Errorf("lookup while the breaker is open: got %v, want the stale answer without a cache miss", err)
 		}
+
+		// After a day, the stale answer expires.
 		time.Sleep(time.Minute)
 		f.wantError(f.Alice, Unreachable, "")
 		time.Sleep(longestPause)
 		*node = f.Seal()
 		if f.mustResolve(f.Alice).Proof.Stale {
-			f.Error("the country is back, and the answer is stale")
+			f.Error("after the outage: got a stale answer, want a fresh one")
 		}
 	})
 }
@@ -140,11 +159,12 @@ func TestBackoffIsCappedAt30Seconds(t *testing.T) {
 		for i := range 600 {
 			time.Sleep(time.Second)
 			if e := f.wantError(unknownID("xz", i), Unreachable, ""); e.RetryAfter > 30*time.Second {
-				f.Fatalf("second %d: the failure is kept for %s", i, e.RetryAfter)
+				f.Fatalf("second %d: RetryAfter = %s, want at most 30s", i, e.RetryAfter)
 			}
 		}
+
 		if n := requests.Load(); n > 60 {
-			f.Errorf("%d requests in ten minutes: expected a backoff", n)
+			f.Errorf("%d requests in ten minutes, want a backoff", n)
 		}
 
 		*node = f.Seal()
@@ -159,8 +179,9 @@ func TestWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
 		f.wantError(f.Alice, Unverifiable, "")
 		*node = f.Seal()
 		if e := f.wantError(f.Alice, Unverifiable, ""); requests.Load() != 1 || e.RetryAfter != shortestPause {
-			f.Errorf("%d requests; %+v", requests.Load(), e)
+			f.Errorf("repeated lookup: got %d requests, RetryAfter %s; want 1, %s", requests.Load(), e.RetryAfter, shortestPause)
 		}
+
 		f.mustResolve(f.Vault)
 		time.Sleep(shortestPause)
 		f.wantEndpoint(endpoint)
@@ -178,10 +199,16 @@ func TestUnknownIdentifiersDoNotFillCache(t *testing.T) {
 				f.wantError(unknownID("xz", i), Absent, "")
 			}
 		}
+
 		f.wantEndpoint(endpoint)
-		if requests.Load() != 102 || len(f.resolver.store.absent.shelves[Answers]) > 20 ||
-			!reflect.DeepEqual(stored, f.resolver.options.Cache.(*Memory).shelves[Counts]) {
-			f.Errorf("%d requests, %d absences kept", requests.Load(), len(f.resolver.store.absent.shelves[Answers]))
+		if got := requests.Load(); got != 102 {
+			f.Errorf("got %d requests, want 102: Alice, her provider, and each unknown identifier once", got)
+		}
+		if got := len(f.resolver.store.absent.shelves[Answers]); got > 20 {
+			f.Errorf("got %d cached absences, want at most 20", got)
+		}
+		if got := f.resolver.options.Cache.(*Memory).shelves[Counts]; !reflect.DeepEqual(got, stored) {
+			f.Errorf("cached counts: got %v, want them unchanged: %v", got, stored)
 		}
 	})
 }
@@ -189,10 +216,14 @@ func TestUnknownIdentifiersDoNotFillCache(t *testing.T) {
 func TestOlderPolicyAndForeignBundleAreRejected(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
+
+		// Pretend that a second policy was proved. That counts only if the country's own log has proved it.
 		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: f.Epoch}))
-		f.mustResolve(f.Vault) // what the log of xa says of that subject is its own affair
+		f.mustResolve(f.Vault)
 		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: f.Epoch}))
 		f.wantError(f.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
+
+		// The node of xz answers from a log of xa.
 		f.Origin = "other.example/xa"
 		*node = f.Seal()
 		f.wantError(unknownID("xz", 1), Unverifiable, "not a log of country xz")
@@ -214,11 +245,13 @@ func TestOutdatedProofDoesNotEvictCachedAnswer(t *testing.T) {
 func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, _ *atomic.Int64) {
 		f.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+f.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
+
+		// The first lookup times out at the two hanging nodes. The second goes on with the third node.
 		for _, want := range []error{Unreachable, nil} {
 			ctx, cancel := context.WithTimeout(f.Context(), 3*time.Second)
 			defer cancel()
 			if _, err := f.resolver.Find(ctx, string(f.Alice), Query{Fresh: true}); !errors.Is(err, want) {
-				f.Errorf("%v: expected %v", err, want)
+				f.Errorf("lookup with a deadline of 3s: got %v, want %v", err, want)
 			}
 			time.Sleep(shortestPause)
 		}
@@ -227,24 +260,33 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 
 func TestOnlyOneLargeHistoryIsFetchedAtATime(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
+		// The node serves large pages, each of which promises another.
 		*node = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			from, _ := strconv.ParseUint(r.URL.Query().Get(wire.ParamFrom), 10, 64)
 			if from == 3 {
 				time.Sleep(2 * DefaultTimeout)
-				panic("and a defect ends no process")
+				panic("a panic in a fetch must not end the process")
 			}
-			b := proof.Bundle{V: 1,
-				Record: &proof.History{ID: registry.ID(path.Base(path.Dir(r.URL.Path))), From: from, More: true,
-					Entries: []proof.Entry{{JWS: strings.Repeat("x", proof.MaxBundle*2/3)}}}}
+
+			b := proof.Bundle{
+				V: 1,
+				Record: &proof.History{
+					ID:      registry.ID(path.Base(path.Dir(r.URL.Path))),
+					From:    from,
+					More:    true,
+					Entries: []proof.Entry{{JWS: strings.Repeat("x", proof.MaxBundle*2/3)}},
+				},
+			}
 			respondWith(wire.TypeJSON, string(b.JSON()))(out, r)
 		})
+
 		var all sync.WaitGroup
 		for i := range 4 {
 			all.Go(func() { _, _ = f.resolver.Resolve(f.Context(), string(unknownID("xz", i))) })
 		}
 		all.Wait()
 		if requests.Load() != 4+3*2 {
-			f.Errorf("%d pages: expected four for one fetch, and two for the others", requests.Load())
+			f.Errorf("%d pages, want four for one fetch, and two for the others", requests.Load())
 		}
 	})
 }
@@ -261,15 +303,21 @@ func (w withoutXA) Registry(ctx context.Context, c registry.Country) (Registry, 
 
 func (withoutXA) Remaining(registry.Country) []registry.Country { return []registry.Country{"xz"} }
 
+// A passport of a country that has left is searched for in the remaining countries.
 func TestSearchesHaveABudget(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		f.resolver.trust = withoutXA{f.resolver.trust}
-		f.resolver.answers.trust, *node = f.resolver.trust, nil
+		f.resolver.answers.trust = f.resolver.trust
+		*node = nil
+
+		// Use up this minute's budget.
 		f.resolver.searches.take(true, time.Now())
 		f.resolver.searches.spent = searchRequestsPerMinute
 		if e := f.wantError(unknownID("xa", 1), Unreachable, "too many searches"); e.RetryAfter != time.Minute || requests.Load() > 0 {
-			f.Errorf("%+v, after %d requests", e, requests.Load())
+			f.Errorf("over budget: got RetryAfter %s, %d requests; want 1m, none", e.RetryAfter, requests.Load())
 		}
+
+		// A lookup with a hint needs no budget, and the next minute has a new one.
 		f.wantQueryError(Query{Hint: "xz"}, unknownID("xa", 2), Unreachable, "did not answer")
 		time.Sleep(time.Minute)
 		f.wantError(unknownID("xa", 3), Unreachable, "did not answer")

@@ -11,14 +11,16 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Third parties compile all that go list names, also what our dependencies import.
+// A program that imports the resolver compiles all of its dependencies, so those must not include the server's.
 func TestNothingHeavyIsImported(t *testing.T) {
 	t.Parallel()
 	all := proc.Output(t, exec.Command("go", "list", "-deps", "."))
 	if !strings.Contains(all, "sumdb/note") {
 		t.Fatalf("go list names no sumdb/note: %s", all)
 	}
-	if heavy := regexp.MustCompile(`.*(raft|pebble|bbolt|labstack|theupdateframework|prometheus|dcann/node).*`).FindAllString(all, -1); heavy != nil {
-		t.Errorf("the resolver imports %s", heavy)
+
+	serverOnly := regexp.MustCompile(`.*(raft|pebble|bbolt|labstack|theupdateframework|prometheus|dcann/node).*`)
+	if heavy := serverOnly.FindAllString(all, -1); heavy != nil {
+		t.Errorf("the resolver depends on %s, want none of them", heavy)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// recordingCache is a Cache that keeps all writes, so that a test can end a process after any of them.
+// recordingCache records all writes, so that a test can simulate a crash after any of them.
 type recordingCache struct {
 	*Memory
 	writes []func(Cache)
@@ -41,32 +41,47 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	f := newFixture(t, j)
 	f.mustResolve(f.Vault)
 	f.mustResolve(f.Alice)
-	proved, backup := len(j.writes), f.Fork()
+	proved := len(j.writes)
+	backup := f.Fork()
+
+	// Record the writes of a lookup that finds an update (seq 1), a withdrawn strand and a new endpoint.
 	f.advance(DefaultRefresh)
 	f.Update()
 	f.Accept(false)
 	f.MoveVault("https://new.example/")
 	f.publish()
 	f.mustResolve(f.Alice)
+
+	// Prepare a view of the registry that hides these changes.
 	f.TakeMap(backup)
 	f.advance(DefaultRefresh)
-	hiding, seen := f.Seal(), uint64(0)
+	hiding := f.Seal()
+	seen := uint64(0)
+
+	// Restart from each prefix of the writes, during an outage.
 	for writes := proved; writes <= len(j.writes); writes++ {
 		f.options.Cache = j.after(writes)
 		f.restart()
 		f.node.Fail(registry.Unavailable)
 		f.mustResolve(f.Vault)
 		r := f.mustResolve(f.Alice)
-		if !r.Proof.Stale || r.Seq < seen || r.Seq == 1 && r.Strands[0].Endpoint != nil {
-			t.Fatalf("after %d writes: %+v", writes, r)
+		if !r.Proof.Stale || r.Seq < seen {
+			t.Fatalf("after %d writes: got %+v, want a stale answer with seq %d or later", writes, r, seen)
 		}
-		if seen = r.Seq; seen == 1 { // what was shown stays proved
+		if r.Seq == 1 && r.Strands[0].Endpoint != nil {
+			t.Fatalf("after %d writes: got the strand %+v, want it withheld", writes, r.Strands[0])
+		}
+
+		// Once a caller has seen the change, the registry cannot take it back.
+		seen = r.Seq
+		if seen == 1 {
 			f.node.Show(hiding)
 			f.wantFreshError(f.Alice, Unverifiable, "hides a change")
 		}
 	}
+
 	if seen != 1 {
-		t.Error("the change never shows")
+		t.Errorf("after all writes: got seq %d, want 1", seen)
 	}
 }
 
@@ -77,9 +92,10 @@ func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 		f.node.Fail(registry.Unavailable)
 		f.advance(DefaultRefresh)
 		if r, err := f.resolver.Resolve(t.Context(), string(f.Alice)); err != nil || r.Seq != seq {
-			t.Errorf("after %s: %+v, %v", after, r, err)
+			t.Errorf("outage after %s: got %+v, %v; want the cached seq %d", after, r, err, seq)
 		}
 	}
+
 	f.mustResolve(f.Alice)
 	f.Update()
 	f.publish()
@@ -88,15 +104,14 @@ func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 
 	f.Update()
 	v := f.Seal()
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-		map[bool]http.Handler{true: http.NotFoundHandler(), false: v}[r.URL.Query().Has(wire.ParamVersion)].ServeHTTP(out, r)
-	})
+	asksForVersion := func(r *http.Request) bool { return r.URL.Query().Has(wire.ParamVersion) }
+	f.node.Show(routeIf(asksForVersion, http.NotFoundHandler(), v))
 	f.wantQueryError(Query{Version: f.Alice.Create()}, f.Alice, Unreachable, "")
-	wantCached("a question about the past", 2)
+	wantCached("a failed lookup of an old version", 2)
 }
 
-// holdRequest makes the node show v, and hold the request for a record until the second function is called. The first
-// waits for that request. All other requests go to others once it has come.
+// holdRequest makes the node serve v, and block the request for one record. await waits for that request, and release lets it
+// go on. Once it has arrived, all further requests go to others.
 func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
 	came, released := make(chan struct{}), make(chan struct{})
 	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
@@ -133,6 +148,7 @@ func TestLaggingNodeWithoutTilesYieldsStaleAnswer(t *testing.T) {
 	f.Update()
 	f.publish()
 	f.mustResolve(f.Alice)
+
 	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, wire.PathTiles) {
 			rogue.Refuse(out, registry.Unavailable)
@@ -140,21 +156,31 @@ func TestLaggingNodeWithoutTilesYieldsStaleAnswer(t *testing.T) {
 		}
 		older.ServeHTTP(out, r)
 	})
+
 	f.advance(DefaultRefresh)
 	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
-		t.Errorf("expected the last answer, marked as stale: %+v", r)
+		t.Errorf("got %+v, want the cached seq 1, marked as stale", r)
 	}
 }
 
 func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
-	signers := func() Registry { f.restart(); return rogue.Must(f.resolver.trust.Registry(t.Context(), rogue.Country)) }
-	g, before, after, now := new(guard), signers().Signers, signers().Signers, time.Now()
+	signers := func() Registry {
+		f.restart()
+		return rogue.Must(f.resolver.trust.Registry(t.Context(), rogue.Country))
+	}
+
+	g := new(guard)
+	before := signers().Signers
+	after := signers().Signers
+	now := time.Now()
+
+	// A fetch begins under the old trust file, and fails after another has begun under the new one.
 	g.admit(f.Alice, before, now)
 	g.admit(f.Vault, after, now)
 	g.recordResult(f.Alice, before, errorf(Unverifiable, "the zone lacks its key"), now)
 	if failure := g.admit(f.Alice, after, now); failure != nil {
-		t.Error(failure)
+		t.Errorf("admit under the new trust file: got the old failure %v, want nil", failure)
 	}
 }

@@ -19,31 +19,64 @@ import (
 func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosure) {
 	key := testkit.Key()
 	d := rogue.Must(registry.NewDisclosure(registry.Strand{
-		ID: "purchases", Provider: provider, Path: "s/" + rand.Text()[:8], Visibility: registry.Public, Class: []string{"https://w3id.org/dpv/pd#Interest"},
+		ID:         "purchases",
+		Provider:   provider,
+		Path:       "s/" + rand.Text()[:8],
+		Visibility: registry.Public,
+		Class:      []string{"https://w3id.org/dpv/pd#Interest"},
 	}))
-	return rogue.Must(registry.Content{Act: registry.Create, Country: rogue.Country, Iat: time.Now().Unix(),
+	return rogue.Must(registry.Content{
+		Act:     registry.Create,
+		Country: rogue.Country,
+		Iat:     time.Now().Unix(),
 		Record: &registry.Record{
-			Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey(), testkit.Key().Public().Multikey()},
-			Keys:    []registry.Key{{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
+			Kind:     registry.Passport,
+			Rotation: []jws.Multikey{key.Public().Multikey(), testkit.Key().Public().Multikey()},
+			Keys: []registry.Key{{
+				ID:  "grant-1",
+				Key: testkit.Key().Public().Multikey(),
+				Use: []registry.Use{registry.UseGrant},
+			}},
 			Strands: registry.PadStrands([]registry.Digest{d.Digest}),
-		}}.Sign(key, d)), d
+		},
+	}.Sign(key, d)), d
 }
 
 // BenchmarkMemory stores what a resolver stores for b.N usual passports, without fetching them.
 func BenchmarkMemory(b *testing.B) {
 	r := rogue.New()
-	cache, signers := New(nil, Options{Cache: NewMemory(b.N)}).store.forCountry("xz",
-		nil), rogue.Must(proof.ParseLogs([]byte("log "+r.Key())))
+	cache := New(nil, Options{Cache: NewMemory(b.N)}).store.forCountry("xz", nil)
+	signers := rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
+
+	// A typical answer.
 	op, d := UsualPassport(r.Vault)
 	now := wire.Time(time.Now().UnixMilli())
-	a := &answer{fetched: time.Now(), counts: 4, strands: make([]Key, 1), Result: Result{
-		Kind: registry.Passport, Status: registry.Active, Head: op.Name, Seq: 2, Created: now - 9876543210, Updated: now - 123456789, Record: op.RecordJSON(),
-		Strands: []wire.Strand{{
-			ID: d.Strand.ID, Digest: d.Digest, Provider: r.Vault, Path: d.Strand.Path, Visibility: registry.Public, Class: d.Strand.Class,
-			Accepted: true, Endpoint: []string{"https://vault.example/" + d.Strand.Path + "/"},
-		}},
-		Proof: Proof{Origin: "registry.example/xz", Size: 12345678, AsOf: now, Quorum: "both"},
-	}}
+	a := &answer{
+		fetched: time.Now(),
+		counts:  4,
+		strands: make([]Key, 1),
+		Result: Result{
+			Kind:    registry.Passport,
+			Status:  registry.Active,
+			Head:    op.Name,
+			Seq:     2,
+			Created: now - 9876543210,
+			Updated: now - 123456789,
+			Record:  op.RecordJSON(),
+			Strands: []wire.Strand{{
+				ID:         d.Strand.ID,
+				Digest:     d.Digest,
+				Provider:   r.Vault,
+				Path:       d.Strand.Path,
+				Visibility: registry.Public,
+				Class:      d.Strand.Class,
+				Accepted:   true,
+				Endpoint:   []string{"https://vault.example/" + d.Strand.Path + "/"},
+			}},
+			Proof: Proof{Origin: "registry.example/xz", Size: 12345678, AsOf: now, Quorum: "both"},
+		},
+	}
+
 	for range b.N { // each answer is compressed by itself, so equal ones take as much room as different ones
 		a.ID = registry.ID(rand.Text())
 		cache.putAnswer(a, signers)
@@ -51,6 +84,7 @@ func BenchmarkMemory(b *testing.B) {
 			_ = cache.Update(Counts, k, func([]byte) []byte { return count{merkle.Opening{Count: 3}, uint64(now), uint64(op.Iat)}.bytes() })
 		}
 	}
+
 	var m runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&m)

@@ -18,24 +18,28 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// newAuditedFixture is a world whose resolver demands an auditor, and has proved Alice ten minutes ago.
+// newAuditedFixture returns a fixture whose resolver requires an auditor's cosignature, and cached Alice ten minutes ago.
+// cosigned returns the registry's current view with that cosignature.
 func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
 	f = newFixture(t, NewMemory(100))
 	auditor, _ := f.addWitness("auditor")
 	f.trustFile = strings.Replace(f.trustFile, "quorum none", "quorum auditor", 1)
 	f.options.MaxStale = time.Hour
 	f.restart()
+
 	cosigned = func() rogue.View {
 		v := f.Seal()
 		v.Note += rogue.Must(auditor.Cosign(v.Note, v.Time))
 		return v
 	}
+
 	f.node.Show(cosigned())
 	f.wantEndpoint(endpoint)
 	f.advance(10 * time.Minute)
 	return f, cosigned
 }
 
+// servePage returns a step that makes the node answer every request with this response.
 func servePage(status int, mediaType, text string) func(*fixture) {
 	return func(f *fixture) {
 		f.node.Answer(func(out http.ResponseWriter, _ *http.Request) {
@@ -52,6 +56,7 @@ func (f *fixture) replaceNode(url string) {
 	f.Cleanup(f.resolver.Close)
 }
 
+// None of these failures proves that the registry cheats, so the cached answer stays usable until MaxStale.
 func TestOutageServesStaleAnswer(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -69,10 +74,7 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 		"an empty answer":     {servePage(http.StatusOK, wire.TypeJSON, ""), Unreachable},
 		"a page in place of a tile": {func(f *fixture) {
 			v := f.Seal()
-			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-				isBundle := strings.HasSuffix(r.URL.Path, wire.SuffixBundle)
-				map[bool]http.Handler{true: v, false: respondWith("text/html", strings.Repeat("<p>", 9000))}[isBundle].ServeHTTP(out, r)
-			})
+			f.node.Show(routeIf(isBundleRequest, v, respondWith("text/html", strings.Repeat("<p>", 9000))))
 		}, Unreachable},
 		"a redirect":           {func(f *fixture) { f.node.Show(http.RedirectHandler("/login", http.StatusFound)) }, Unreachable},
 		"https to a plain one": {func(f *fixture) { f.replaceNode(strings.Replace(f.node.URL, "http", "https", 1)) }, Unreachable},
@@ -85,7 +87,8 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 		}, Unreachable},
 		"a restored log that is not named yet": {func(f *fixture) {
 			restored := f.Fork()
-			restored.Origin, restored.Epoch = f.Origin+"/2", 2
+			restored.Origin = f.Origin + "/2"
+			restored.Epoch = 2
 			f.node.Show(restored.Seal())
 		}, Unreachable},
 	} {
@@ -97,17 +100,20 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 				f.wantFreshError(f.Alice, c.kind, "")
 				f.wantEndpoint(endpoint)
 				if !f.mustResolve(f.Alice).Proof.Stale {
-					t.Error("the last answer is not marked")
+					t.Error("during the outage: got a fresh answer, want a stale one")
 				}
 			}
+
 			f.advance(time.Hour)
 			if _, err := f.resolver.Resolve(t.Context(), string(f.Alice)); !errors.Is(err, Unreachable) && !errors.Is(err, Stale) {
-				t.Errorf("after MaxStale: %v", err)
+				t.Errorf("after MaxStale: got %v, want Unreachable or Stale", err)
 			}
+
+			// The outage ends.
 			f.node.Show(cosigned())
 			f.restart()
 			if f.mustResolve(f.Alice).Proof.Stale {
-				t.Error("the outage is over, and the answer is stale")
+				t.Error("after the outage: got a stale answer, want a fresh one")
 			}
 		})
 	}
@@ -115,15 +121,14 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 
 func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 	t.Parallel()
+
+	// Each kind of tampering is listed under the text of its error.
 	for want, lie := range map[string]func(*fixture, *rogue.Registry){
 		"rewritten": func(f *fixture, _ *rogue.Registry) {
 			v := f.Seal()
 			b := v.Bundle(f.Alice, proof.Query{})
 			b.Record.Entries[0].Salt[0]++
-			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-				isBundle := strings.HasSuffix(r.URL.Path, wire.SuffixBundle)
-				map[bool]http.Handler{false: v, true: respondWith(wire.TypeJSON, string(b.JSON()))}[isBundle].ServeHTTP(out, r)
-			})
+			f.node.Show(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(b.JSON())), v))
 		},
 		"hides a change": func(f *fixture, earlier *rogue.Registry) {
 			f.TakeMap(earlier)
@@ -143,11 +148,13 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 			f.node.Show(cosigned())
 			f.mustResolve(f.Alice)
 			f.advance(DefaultRefresh)
+
+			// The missing cosignature must not make this look like an outage.
 			lie(f, earlier)
 			f.wantError(f.Alice, Unverifiable, want)
 			f.node.Close()
 			if r, err := f.resolver.Resolve(t.Context(), string(f.Alice)); err == nil {
-				t.Errorf("the answer of before the lie stands in: %+v", r)
+				t.Errorf("outage after the tampering: got the cached answer %+v, want an error", r)
 			}
 		})
 	}
@@ -163,7 +170,7 @@ func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	f.node.Fail(registry.Unavailable)
 	f.wantEndpoint(string(registry.CountryUnreachable))
 	if !f.mustResolve(f.Alice).Proof.Stale {
-		t.Error("the answer is not marked")
+		t.Error("during the outage: got a fresh answer, want a stale one")
 	}
 }
 
@@ -173,6 +180,7 @@ func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 	f.Update()
 	v := cosigned()
 	f.restart() // so that the provider is fetched again
+
 	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, string(f.Vault)) {
 			rogue.Refuse(out, registry.Unavailable)
@@ -180,11 +188,12 @@ func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 		}
 		v.ServeHTTP(out, r)
 	})
+
 	f.wantFreshError(f.Alice, Unreachable, "")
 	f.node.Fail(registry.Unavailable)
 	f.wantEndpoint(string(registry.CountryUnreachable))
 	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
-		t.Errorf("expected the newer passport, marked as stale: %+v", r)
+		t.Errorf("got %+v, want seq 1, marked as stale", r)
 	}
 	f.node.Show(v)
 	f.wantEndpoint(endpoint)
@@ -197,14 +206,14 @@ func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 	f.Update()
 	v, later := cosigned(), cosigned()
 	f.restart()
-	var requests atomic.Bool // for the provider
+	var providerFetched atomic.Bool
 	var tiles atomic.Int64
 	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.Contains(r.URL.Path, string(f.Vault)):
-			requests.Store(true)
+			providerFetched.Store(true)
 			later.ServeHTTP(out, r)
-		case !requests.Load():
+		case !providerFetched.Load():
 			v.ServeHTTP(out, r)
 		case tiles.Add(1) == 1:
 			later.ServeHTTP(out, r)
@@ -212,9 +221,10 @@ func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 			rogue.Refuse(out, registry.Unavailable)
 		}
 	})
+
 	f.wantFreshError(f.Alice, Unreachable, "does not prove that its own")
 	f.node.Fail(registry.Unavailable)
 	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
-		t.Errorf("expected the newer passport, marked as stale: %+v", r)
+		t.Errorf("got %+v, want seq 1, marked as stale", r)
 	}
 }

@@ -14,7 +14,10 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// repairFixture is a record with three rotation keys, in a registry that will lose changes.
+// A registry that is restored from a backup loses its latest changes. A resolver that has seen such a change refuses the record
+// until the change's author has signed again. These tests call that a repair.
+
+// repairFixture has a record with three rotation keys. The recovery sheet's key ranks highest, and the phone's lowest.
 type repairFixture struct {
 	*fixture
 	id                   registry.ID
@@ -39,12 +42,14 @@ func rotationOf(keys ...jws.PrivateKey) (rotation []jws.Multikey) {
 	return rotation
 }
 
+// sign submits an operation on the record, two seconds after the previous step.
 func (d *repairFixture) sign(key jws.PrivateKey, c registry.Content) {
 	d.advance(2 * time.Second)
 	c.ID = d.id
 	d.Submit(key, c)
 }
 
+// update submits the record as its owner wants it.
 func (d *repairFixture) update(key jws.PrivateKey) {
 	d.sign(key, registry.Content{Act: registry.Update, Record: d.record})
 }
@@ -54,11 +59,13 @@ func (d *repairFixture) signUnchanged(key jws.PrivateKey) {
 	d.sign(key, registry.Content{Act: registry.Update, Record: d.Head(d.id).Record})
 }
 
+// setStatus changes the organisation's accreditation, as the registry's operator.
 func (d *repairFixture) setStatus(s registry.OrgStatus) {
 	d.advance(2 * time.Second)
 	d.Accredit(d.id, s, d.epoch)
 }
 
+// steal uses the phone's key to remove the other two.
 func (d *repairFixture) steal() {
 	stolen := d.record.Clone()
 	stolen.Rotation = rotationOf(d.phone)
@@ -70,6 +77,12 @@ func (d *repairFixture) removePhone(key jws.PrivateKey) {
 	d.record.Rotation = rotationOf(d.sheet, d.laptop)
 	d.update(key)
 }
+
+// The arguments of expect.
+const (
+	wantAccepted = false
+	wantRefused  = true
+)
 
 // expect publishes, and checks whether the record is refused. For the provider, its customer's strand must agree.
 func (d *repairFixture) expect(refused bool) {
@@ -86,8 +99,11 @@ func (d *repairFixture) expect(refused bool) {
 	if errors.Is(err, Gone) {
 		err = nil
 	}
-	if (err != nil) != refused || refused && !classify(err).Refusal().Lost {
-		d.Fatalf("got %v: want refused for a lost change = %v", err, refused)
+	if (err != nil) != refused {
+		d.Fatalf("Resolve: got %v, want refused: %t", err, refused)
+	}
+	if refused && !classify(err).Refusal().Lost {
+		d.Fatalf("Resolve: got %v, want a refusal for a lost change", err)
 	}
 }
 
@@ -100,30 +116,54 @@ var lostChanges = []struct {
 	byOperator bool
 }{
 	{name: "key", change: func(d *repairFixture, key jws.PrivateKey, n int) { times(n, func() { d.removePhone(key) }) }},
-	{name: "strand", change: func(d *repairFixture, key jws.PrivateKey, n int) {
-		d.record.Strands = registry.PadStrands([]registry.Digest{d.Strand.Digest, registry.DigestOf([32]byte{1})})
-		times(n, func() { d.removePhone(key) })
-	}},
-	{name: "recovery", before: (*repairFixture).steal, change: func(d *repairFixture, key jws.PrivateKey, n int) {
-		d.record.Rotation = rotationOf(d.sheet, d.laptop)
-		d.sign(key, registry.Content{Act: registry.Recover, Undo: d.theft, Record: d.record})
-		times(n-1, func() { d.update(key) })
-	}},
-	{name: "deactivation", change: func(d *repairFixture, key jws.PrivateKey, n int) {
-		times(n-1, func() { d.removePhone(key) })
-		d.sign(key, registry.Content{Act: registry.Deactivate})
-	}},
-	{name: "endpoint", ofProvider: true, change: func(d *repairFixture, key jws.PrivateKey, n int) {
-		d.record.Endpoints[0].URL = "https://new.example/"
-		times(n, func() { d.removePhone(key) })
-	}},
-	{name: "suspension", ofProvider: true, byOperator: true, change: func(d *repairFixture, _ jws.PrivateKey, n int) {
-		times(n, func() { d.setStatus(registry.OrgSuspended) })
-	}},
-	{name: "sale", ofProvider: true, byOperator: true, change: func(d *repairFixture, _ jws.PrivateKey, n int) {
-		d.epoch = 2
-		times(n, func() { d.setStatus(registry.OrgActive) })
-	}},
+	{
+		name: "strand",
+		change: func(d *repairFixture, key jws.PrivateKey, n int) {
+			d.record.Strands = registry.PadStrands([]registry.Digest{d.Strand.Digest, registry.DigestOf([32]byte{1})})
+			times(n, func() { d.removePhone(key) })
+		},
+	},
+	{
+		name:   "recovery",
+		before: (*repairFixture).steal,
+		change: func(d *repairFixture, key jws.PrivateKey, n int) {
+			d.record.Rotation = rotationOf(d.sheet, d.laptop)
+			d.sign(key, registry.Content{Act: registry.Recover, Undo: d.theft, Record: d.record})
+			times(n-1, func() { d.update(key) })
+		},
+	},
+	{
+		name: "deactivation",
+		change: func(d *repairFixture, key jws.PrivateKey, n int) {
+			times(n-1, func() { d.removePhone(key) })
+			d.sign(key, registry.Content{Act: registry.Deactivate})
+		},
+	},
+	{
+		name:       "endpoint",
+		ofProvider: true,
+		change: func(d *repairFixture, key jws.PrivateKey, n int) {
+			d.record.Endpoints[0].URL = "https://new.example/"
+			times(n, func() { d.removePhone(key) })
+		},
+	},
+	{
+		name:       "suspension",
+		ofProvider: true,
+		byOperator: true,
+		change: func(d *repairFixture, _ jws.PrivateKey, n int) {
+			times(n, func() { d.setStatus(registry.OrgSuspended) })
+		},
+	},
+	{
+		name:       "sale",
+		ofProvider: true,
+		byOperator: true,
+		change: func(d *repairFixture, _ jws.PrivateKey, n int) {
+			d.epoch = 2
+			times(n, func() { d.setStatus(registry.OrgActive) })
+		},
+	},
 }
 
 func times(n int, do func()) {
@@ -151,16 +191,19 @@ func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 					if lost.ofProvider {
 						id = f.Vault
 					}
+
 					d := newRepairFixture(f, id)
 					if lost.before != nil {
 						lost.before(d)
 					}
 
+					// The resolver sees a change, which the registry then loses.
 					backup := d.Fork()
 					lost.change(d, d.laptop, lostEntries)
-					d.expect(false)
+					d.expect(wantAccepted)
 					d.restore(backup)
 
+					// The signer adds n entries. The keys are in the order of signers; the operator needs none.
 					key := []jws.PrivateKey{d.sheet, d.laptop, d.phone, {}}[who]
 					isAuthor := signer != "removed key" && (signer == "operator") == lost.byOperator
 					switch {
@@ -173,17 +216,19 @@ func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 					}
 					d.expect(!isAuthor)
 
+					// The author can still repair the record afterwards.
 					if !isAuthor {
 						lost.change(d, d.laptop, 2)
 					}
 					d.restart()
-					d.expect(false)
+					d.expect(wantAccepted)
 				})
 			}
 		}
 	}
 }
 
+// In each story, lose restores the registry to the story's start. The last step must repair the record.
 func TestRepairSpecialCases(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(d *repairFixture, lose func()){
@@ -193,7 +238,7 @@ func TestRepairSpecialCases(t *testing.T) {
 			d.update(d.sheet)
 			lose()
 			d.update(d.sheet)
-			d.expect(true)
+			d.expect(wantRefused)
 			d.wantError(d.id, Unverifiable, "must sign once more, with a key that it has now")
 			d.update(next)
 		},
@@ -201,21 +246,21 @@ func TestRepairSpecialCases(t *testing.T) {
 			d.steal()
 			lose()
 			d.signUnchanged(d.phone)
-			d.expect(true)
+			d.expect(wantRefused)
 			d.removePhone(d.sheet)
 		},
 		"a remaining key leaves the stolen one in": func(d *repairFixture, lose func()) {
 			d.removePhone(d.sheet)
 			lose()
 			d.signUnchanged(d.laptop)
-			d.expect(true)
+			d.expect(wantRefused)
 			d.removePhone(d.laptop)
 		},
 		"a weak key does not end a lost deactivation": func(d *repairFixture, lose func()) {
 			d.sign(d.sheet, registry.Content{Act: registry.Deactivate})
 			lose()
 			d.signUnchanged(d.phone)
-			d.expect(true)
+			d.expect(wantRefused)
 			d.signUnchanged(d.sheet)
 		},
 		"an earlier lost operation is logged again": func(d *repairFixture, lose func()) {
@@ -224,7 +269,7 @@ func TestRepairSpecialCases(t *testing.T) {
 			d.removePhone(d.sheet)
 			lose()
 			d.Submit(d.sheet, earlier.Content)
-			d.expect(true)
+			d.expect(wantRefused)
 			d.removePhone(d.laptop)
 		},
 		"a second restore loses the repair": func(d *repairFixture, lose func()) {
@@ -232,8 +277,9 @@ func TestRepairSpecialCases(t *testing.T) {
 				d.removePhone(d.laptop)
 				lose()
 			}
+
 			d.signUnchanged(d.phone)
-			d.expect(true)
+			d.expect(wantRefused)
 			d.removePhone(d.laptop)
 		},
 		"an erasure is final": func(d *repairFixture, lose func()) {
@@ -241,16 +287,16 @@ func TestRepairSpecialCases(t *testing.T) {
 			d.Erase()
 			lose()
 			times(3, func() { d.signUnchanged(d.sheet) })
-			d.expect(true)
+			d.expect(wantRefused)
 			d.Erase()
 		},
 		"a lookup gives an earlier release's count its mark": func(d *repairFixture, lose func()) {
 			d.removePhone(d.sheet)
-			d.expect(false)
+			d.expect(wantAccepted)
 			d.dropMark()
 			lose()
 			d.signUnchanged(d.phone)
-			d.expect(true)
+			d.expect(wantRefused)
 			d.removePhone(d.laptop)
 		},
 	} {
@@ -259,17 +305,17 @@ func TestRepairSpecialCases(t *testing.T) {
 				d := newRepairFixture(f, f.Alice)
 				backup := d.Fork()
 				story(d, func() {
-					d.expect(false)
+					d.expect(wantAccepted)
 					d.restore(backup)
-					d.expect(true)
+					d.expect(wantRefused)
 				})
-				d.expect(false)
+				d.expect(wantAccepted)
 			})
 		})
 	}
 }
 
-// dropMark leaves the cache as an earlier release writes it.
+// dropMark removes the cache's note on who may repair the record. Earlier releases wrote no such mark.
 func (d *repairFixture) dropMark() {
 	s := d.resolver.store.forCountry(rogue.Country, nil)
 	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))
@@ -280,15 +326,15 @@ func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
 		d.setStatus(registry.OrgSuspended)
-		d.expect(false)
+		d.expect(wantAccepted)
 		d.dropMark()
 		d.restore(backup)
 
 		times(2, func() { d.signUnchanged(d.sheet) })
-		d.expect(true)
+		d.expect(wantRefused)
 		d.setStatus(registry.OrgActive)
 		d.signUnchanged(d.sheet)
-		d.expect(false)
+		d.expect(wantAccepted)
 	})
 }
 
@@ -297,11 +343,11 @@ func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
 		d.Accredit(d.id, registry.OrgActive, 2)
-		d.expect(false)
+		d.expect(wantAccepted)
 		d.restore(backup)
 
 		d.setStatus(registry.OrgActive)
-		d.expect(true)
+		d.expect(wantRefused)
 		d.wantError(d.id, Unverifiable, "with epoch 2 or higher")
 	})
 }
@@ -309,17 +355,17 @@ func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
 func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
-		d.expect(false)
+		d.expect(wantAccepted)
 		d.restore(d.Fork())
 		d.steal()
-		d.expect(false)
+		d.expect(wantAccepted)
 	})
 }
 
 func TestDamagedMarkIsReportedAfterARestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()
-		newRepairFixture(f, f.Alice).expect(false)
+		newRepairFixture(f, f.Alice).expect(wantAccepted)
 		f.restore(backup)
 
 		s := f.resolver.store.forCountry(rogue.Country, nil)

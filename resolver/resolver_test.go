@@ -22,15 +22,21 @@ func TestEachFailureHasItsErrorKind(t *testing.T) {
 		f.wantError("did:web:example.org", Invalid, "did:dcann")
 		f.wantError(registry.ID(strings.Replace(string(f.Alice), ":xz:", ":xa:", 1)), Untrusted, "country xa")
 		if e := f.wantError(rogue.New().Alice, Absent, "does not exist"); e.Result.Proof.Origin != f.Origin {
-			f.Errorf("absence rests on %+v", e.Result.Proof)
+			f.Errorf("absent record: got the proof %+v, want one from %s", e.Result.Proof, f.Origin)
 		}
+
+		// An outdated proof.
 		f.advance(proof.MaxAge + time.Second)
 		f.wantError(f.Alice, Stale, "old")
+
+		// A deactivated passport.
 		f.Deactivate()
 		f.publish()
 		if e := f.wantError(f.Alice, Gone, "deactivated"); len(e.Result.Keys()) > 0 || e.Result.Seq != 1 {
-			f.Errorf("a deactivated passport is %+v", e.Result)
+			f.Errorf("deactivated passport: got %+v, want seq 1 without keys", e.Result)
 		}
+
+		// An erased passport, and one that has moved away.
 		f.advance(73 * time.Hour)
 		f.Erase()
 		moved := rogue.New().Alice
@@ -38,6 +44,8 @@ func TestEachFailureHasItsErrorKind(t *testing.T) {
 		f.publish()
 		f.wantError(f.Alice, Gone, "erased")
 		f.wantError(moved, Unverifiable, "another country") // it does not say where to
+
+		// An outage. The erasure is still known.
 		f.node.Close()
 		f.wantError(f.Alice, Gone, "erased")
 		f.wantError(f.Vault, Unreachable, "did not answer")
@@ -50,20 +58,24 @@ func TestCacheHonoursRefreshAndMaxAge(t *testing.T) {
 		requests := f.node.Requests.Load()
 		f.restart()
 		if warm := f.mustResolve(f.Alice); !reflect.DeepEqual(cold, warm) || f.node.Requests.Load() != requests {
-			f.Errorf("from the cache: %+v, expected %+v without a request", warm, cold)
+			f.Errorf("from the cache: %+v, want %+v without a request", warm, cold)
 		}
+
+		// A change shows only after the refresh interval.
 		f.MoveVault("https://new.example/")
 		f.publish()
 		f.wantEndpoint(endpoint)
 		f.advance(DefaultRefresh)
 		f.wantEndpoint("https://new.example/s/8f3c/")
 
+		// During an outage, the answer is served until MaxAge.
 		f.node.Fail(registry.Unavailable)
 		f.advance(DefaultRefresh)
 		f.mustResolve(f.Alice)
 		f.advance(proof.MaxAge - 2*DefaultRefresh + time.Second)
 		f.wantError(f.Alice, Unreachable, "")
 
+		// The caller can lower MaxAge.
 		f.options.MaxAge = 30 * time.Second
 		f.restart()
 		f.publish()
@@ -73,6 +85,7 @@ func TestCacheHonoursRefreshAndMaxAge(t *testing.T) {
 	})
 }
 
+// After each of these events, the cached answer must not be served, not even during an outage.
 func TestCachedAnswerIsNotServedOnceInDoubt(t *testing.T) {
 	for name, learn := range map[string]func(*fixture){
 		"a wrong answer": func(f *fixture) {
@@ -111,25 +124,32 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.wantEndpoint(endpoint)
 		f.MoveVault("https://new.example/")
-		v, queries := f.Seal(), make(chan string, 10)
+		v := f.Seal()
+		queries := make(chan string, 10)
+
 		f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 			if strings.Contains(r.URL.Path, string(f.Vault)) {
 				queries <- r.URL.RawQuery
 			}
 			v.ServeHTTP(out, r)
 		})
+
 		for range 2 {
 			f.advance(DefaultRefresh)
 			f.wantEndpoint("https://new.example/s/8f3c/")
 		}
-		if q := <-queries; q != "from=3&policy_from=1" || len(queries) > 0 {
-			f.Errorf("asked for the provider with %s, and %d more times", q, len(queries))
+
+		const want = "from=3&policy_from=1"
+		if got := <-queries; got != want || len(queries) > 0 {
+			f.Errorf("requests for the provider: got %q and %d more, want only %q", got, len(queries), want)
 		}
 	})
 }
 
 func TestHostileNodes(t *testing.T) {
 	t.Parallel()
+
+	// endless makes the node repeat a part of a body forever.
 	endless := func(part string, pause time.Duration) func(*fixture) {
 		return func(f *fixture) {
 			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
@@ -140,6 +160,8 @@ func TestHostileNodes(t *testing.T) {
 			})
 		}
 	}
+
+	// altered makes the node serve a changed bundle of Alice, with this media type.
 	altered := func(typ string, alter func(*fixture, *proof.Bundle)) func(*fixture) {
 		return func(f *fixture) {
 			b := f.Seal().Bundle(f.Alice, proof.Query{})
@@ -147,43 +169,80 @@ func TestHostileNodes(t *testing.T) {
 			f.node.Show(respondWith(typ, string(b.JSON())))
 		}
 	}
+
 	for name, c := range map[string]struct {
 		attack func(*fixture)
 		kind   Kind
 		text   string
 	}{
-		"slow loris": {func(f *fixture) {
-			f.options.Timeout = 200 * time.Millisecond
-			f.restart()
-			endless(" ", 10*time.Millisecond)(f)
-		}, Unreachable, "in time"},
-		"endless body": {endless(strings.Repeat(" ", 1<<16), time.Microsecond), Unverifiable, "longer than"},
-		"wrong type":   {altered("text/html", func(*fixture, *proof.Bundle) {}), Unreachable, "text/html"},
-		"a bundle for another subject": {altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
-			*b = *f.Seal().Bundle(f.Vault, proof.Query{})
-		}), Unverifiable, "something else"},
-		"the absence of another subject": {altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
-			*b = *f.Seal().Bundle(rogue.New().Alice, proof.Query{})
-			b.Record.ID = f.Alice
-		}), Unverifiable, "proof of absence"},
-		"a checkpoint too long for evidence": {altered(wire.TypeJSON, func(_ *fixture, b *proof.Bundle) {
-			b.Log += strings.Repeat("— x "+strings.Repeat("A", 50_000)+"\n", 3)
-		}), Unverifiable, "expected at most"},
-		"a page that repeats": {altered(wire.TypeJSON,
-			func(_ *fixture, b *proof.Bundle) { b.Record.More = true }), Unverifiable, "repeats"},
-		"a redirect":          {func(f *fixture) { f.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) }, Unreachable, "302"},
-		"404 without a proof": {func(f *fixture) { f.node.Fail(registry.NotFound) }, Unverifiable, "only says"},
-		"410 without a proof": {func(f *fixture) { f.node.Fail(registry.Gone) }, Unverifiable, "only says"},
-		"421 without a proof": {func(f *fixture) { f.node.Fail(registry.Misdirected) }, Unverifiable, "only says"},
-		"too many requests":   {func(f *fixture) { f.node.Fail(registry.Quota) }, Unreachable, ""},
-		"another key":         {func(f *fixture) { f.node.Show(rogue.New().Seal()) }, Unverifiable, "a key of the trust file"},
+		"slow loris": {
+			attack: func(f *fixture) {
+				f.options.Timeout = 200 * time.Millisecond
+				f.restart()
+				endless(" ", 10*time.Millisecond)(f)
+			},
+			kind: Unreachable,
+			text: "in time",
+		},
+		"endless body": {attack: endless(strings.Repeat(" ", 1<<16), time.Microsecond), kind: Unverifiable, text: "longer than"},
+		"wrong type":   {attack: altered("text/html", func(*fixture, *proof.Bundle) {}), kind: Unreachable, text: "text/html"},
+		"a bundle for another subject": {
+			attack: altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
+				*b = *f.Seal().Bundle(f.Vault, proof.Query{})
+			}),
+			kind: Unverifiable,
+			text: "something else",
+		},
+		"the absence of another subject": {
+			attack: altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
+				*b = *f.Seal().Bundle(rogue.New().Alice, proof.Query{})
+				b.Record.ID = f.Alice
+			}),
+			kind: Unverifiable,
+			text: "proof of absence",
+		},
+		"a checkpoint too long for evidence": {
+			attack: altered(wire.TypeJSON, func(_ *fixture, b *proof.Bundle) {
+				b.Log += strings.Repeat("— x "+strings.Repeat("A", 50_000)+"\n", 3)
+			}),
+			kind: Unverifiable,
+			text: "expected at most",
+		},
+		"a page that repeats": {
+			attack: altered(wire.TypeJSON,
+				func(_ *fixture, b *proof.Bundle) { b.Record.More = true }),
+			kind: Unverifiable,
+			text: "repeats",
+		},
+		"a redirect": {
+			attack: func(f *fixture) { f.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) },
+			kind:   Unreachable,
+			text:   "302",
+		},
+		"404 without a proof": {
+			attack: func(f *fixture) { f.node.Fail(registry.NotFound) },
+			kind:   Unverifiable,
+			text:   "only says",
+		},
+		"410 without a proof": {attack: func(f *fixture) { f.node.Fail(registry.Gone) }, kind: Unverifiable, text: "only says"},
+		"421 without a proof": {
+			attack: func(f *fixture) { f.node.Fail(registry.Misdirected) },
+			kind:   Unverifiable,
+			text:   "only says",
+		},
+		"too many requests": {attack: func(f *fixture) { f.node.Fail(registry.Quota) }, kind: Unreachable, text: ""},
+		"another key": {
+			attack: func(f *fixture) { f.node.Show(rogue.New().Seal()) },
+			kind:   Unverifiable,
+			text:   "a key of the trust file",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := newFixture(t, nil)
 			c.attack(f)
 			if e := f.wantError(f.Alice, c.kind, c.text); e.Lie != nil {
-				t.Errorf("the log is blamed for what a node did: %v", e.Lie)
+				t.Errorf("got evidence against the log, want none for a node's fault: %v", e.Lie)
 			}
 		})
 	}
@@ -192,17 +251,22 @@ func TestHostileNodes(t *testing.T) {
 func TestOneHonestNodeIsEnough(t *testing.T) {
 	withServerOptions(t, func(f *fixture, honest *http.Handler, _ *atomic.Int64) {
 		const liar = "http://liar"
-		nodes := map[string]http.Handler{"liar": rogue.New().Seal(), "honest": *honest,
-			"down": http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Unavailable) })}
+		nodes := map[string]http.Handler{
+			"liar":   rogue.New().Seal(),
+			"honest": *honest,
+			"down":   http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Unavailable) }),
+		}
+
 		trust := rogue.Must(Pinned([]byte("log "+f.Key()+"\nquorum none"), liar, "http://down", "http://honest"))
 		f.resolver = New(trust, Options{Transport: inProcess(func(r *http.Request) http.Handler { return nodes[r.URL.Host] })})
 		defer f.resolver.Close()
 		if r := f.mustResolve(f.Alice); len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Error(), liar) {
-			f.Errorf("refused: %v", r.Refused)
+			f.Errorf("first lookup: Refused = %v, want only %s", r.Refused, liar)
 		}
 		if r := f.mustResolve(f.Vault); len(r.Refused) > 0 {
-			f.Errorf("the liar was asked first again: %v", r.Refused)
+			f.Errorf("second lookup: Refused = %v, want the honest node to be asked first", r.Refused)
 		}
+
 		time.Sleep(DefaultRefresh)
 		delete(nodes, "honest")
 		f.wantError(f.Alice, Unverifiable, liar)
@@ -222,27 +286,39 @@ func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 	by := func(c *witness.Cosigner, later time.Duration) string {
 		return rogue.Must(c.Cosign(v.Note, v.Time.Add(later)))
 	}
+
+	// show serves the checkpoint with two of the three required cosignatures, and these lines.
 	show := func(lines string) {
 		shown := v
 		shown.Note += by(one, 0) + by(auditor, 0) + lines
 		f.node.Show(shown)
 	}
+
 	for name, c := range map[string]struct {
 		line, text string
 		kind       Kind
 	}{
-		"one cosigner twice":           {by(one, time.Second), "2 good cosignatures", Unreachable},
-		"the auditor as a witness":     {strings.Replace(by(auditor, 0), "auditor.example", "two.example", 1), "2 good cosignatures", Unreachable},
-		"another origin's cosignature": {rogue.Must(two.Cosign("other."+v.Note, v.Time)), "not for this text", Unverifiable},
-		"a late cosignature":           {by(two, 6*time.Minute), "that of two does not count", Unreachable},
+		"one cosigner twice": {line: by(one, time.Second), text: "2 good cosignatures", kind: Unreachable},
+		"the auditor as a witness": {
+			line: strings.Replace(by(auditor, 0), "auditor.example", "two.example", 1),
+			text: "2 good cosignatures",
+			kind: Unreachable,
+		},
+		"another origin's cosignature": {
+			line: rogue.Must(two.Cosign("other."+v.Note, v.Time)),
+			text: "not for this text",
+			kind: Unverifiable,
+		},
+		"a late cosignature": {line: by(two, 6*time.Minute), text: "that of two does not count", kind: Unreachable},
 	} {
 		t.Log(name)
 		show(c.line)
 		f.wantError(f.Alice, c.kind, c.text)
 	}
+
 	show(by(two, 0))
 	if p := f.mustResolve(f.Alice).Proof; p.Quorum != "both" {
-		t.Errorf("%+v", p)
+		t.Errorf("with all cosignatures: got the quorum %q, want both", p.Quorum)
 	}
 }
 
@@ -251,23 +327,24 @@ func TestBundleIsVerifiableOnItsOwn(t *testing.T) {
 	f := newFixture(t, nil)
 	f.wantEndpoint(endpoint) // the resolver holds the policy and the vault now
 	signers := rogue.Must(proof.ParseTrust([]byte(f.trustFile)))
+
 	for id, want := range map[registry.ID]registry.Status{f.Alice: registry.Active, f.Vault: registry.Active, rogue.New().Alice: ""} {
 		b := rogue.Must(proof.ParsePages(rogue.Must(f.resolver.Bundle(t.Context(), string(id), Query{}))))
 		if a, err := proof.Verify(b, signers, nil, time.Now()); err != nil || a.Record(id).Status() != want {
-			t.Errorf("%s: %v: expected a proof of the status %q", id, err, want)
+			t.Errorf("%s: %v, want a proof of the status %q", id, err, want)
 		}
 	}
+
+	// The node leaves out the entries that the resolver has cached. Nobody else could verify that bundle.
 	v := f.Seal()
 	partial := v.Bundle(f.Vault, proof.Query{From: 3, PolicyFrom: 1})
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-		isBundle := strings.HasSuffix(r.URL.Path, wire.SuffixBundle)
-		map[bool]http.Handler{false: v, true: respondWith(wire.TypeJSON, string(partial.JSON()))}[isBundle].ServeHTTP(out, r)
-	})
+	f.node.Show(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(partial.JSON())), v))
 	if _, err := f.resolver.Bundle(t.Context(), string(f.Vault), Query{}); !errors.Is(err, Unverifiable) {
-		t.Errorf("a bundle that only this resolver could verify: %v", err)
+		t.Errorf("partial bundle: got %v, want %v", err, Unverifiable)
 	}
+
 	f.node.Close()
 	if _, err := f.resolver.Bundle(t.Context(), string(f.Alice), Query{}); !errors.Is(err, Unreachable) {
-		t.Errorf("during an outage: %v", err)
+		t.Errorf("Bundle during an outage: got %v, want %v", err, Unreachable)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// restore goes on from a backup under a new log, which the trust file names.
+// restore restores the registry from a backup. That begins a new log, which is added to the trust file.
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Registry = f.Restore(backup)
 	f.trustFile += "log " + f.Key() + "\n"
@@ -25,18 +25,32 @@ func (f *fixture) restore(backup *rogue.Registry) {
 
 func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 	for name, c := range map[string]struct {
-		lost, again func(*fixture)
-		vault       Kind
-		then        string
+		lost  func(*fixture) // the change that the restore loses
+		again func(*fixture) // the attempt to repair it
+		vault Kind           // the error of the provider's lookup in between, if any
+		then  string         // the strand's endpoint at the end, or why it is withheld
 	}{
-		"an update of the provider": {func(f *fixture) { f.MoveVault("https://new.example/") },
-			func(f *fixture) { f.MoveVault("https://new.example/") }, Unverifiable, "https://new.example/s/8f3c/"},
-		"a withdrawal": {func(f *fixture) { f.Accept(false) },
-			func(f *fixture) { f.Accept(false) }, "", string(registry.Withdrawn)},
+		"an update of the provider": {
+			lost:  func(f *fixture) { f.MoveVault("https://new.example/") },
+			again: func(f *fixture) { f.MoveVault("https://new.example/") },
+			vault: Unverifiable,
+			then:  "https://new.example/s/8f3c/",
+		},
+		"a withdrawal": {
+			lost:  func(f *fixture) { f.Accept(false) },
+			again: func(f *fixture) { f.Accept(false) },
+			vault: "",
+			then:  string(registry.Withdrawn),
+		},
 		"a revocation, which more entries do not make up for": {
-			func(f *fixture) { f.SetStatus(merkle.TypeRevoked, registry.OrgRevoked) },
-			func(f *fixture) { f.MoveVault("https://a.example/"); f.MoveVault("https://b.example/") },
-			Unverifiable, string(registry.CountryUnverifiable)},
+			lost: func(f *fixture) { f.SetStatus(merkle.TypeRevoked, registry.OrgRevoked) },
+			again: func(f *fixture) {
+				f.MoveVault("https://a.example/")
+				f.MoveVault("https://b.example/")
+			},
+			vault: Unverifiable,
+			then:  string(registry.CountryUnverifiable),
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withEachCache(t, func(f *fixture) {
@@ -44,15 +58,21 @@ func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 				c.lost(f)
 				f.publish()
 				f.mustResolve(f.Alice)
+
+				// After the restore, the passport resolves, but its strand is withheld.
 				f.restore(backup)
 				f.wantEndpoint(string(registry.CountryUnverifiable))
 				requests := f.node.Requests.Load()
-				if r := f.mustResolve(f.Alice); r.Strands[0].Accepted || r.Proof.Restarted == "" || f.node.Requests.Load() != requests {
-					f.Errorf("expected a cached answer of the new log without an acceptance: %+v", r)
+				if r := f.mustResolve(f.Alice); r.Strands[0].Accepted || r.Proof.Restarted == "" {
+					f.Errorf("got %+v, want an answer from the new log, without an acceptance", r)
+				}
+				if got := f.node.Requests.Load() - requests; got != 0 {
+					f.Errorf("repeated lookup: got %d requests, want none", got)
 				}
 				if c.vault != "" {
 					f.wantError(f.Vault, c.vault, "restore")
 				}
+
 				f.advance(time.Minute)
 				c.again(f)
 				f.publish()
@@ -77,12 +97,15 @@ func TestRestoreRefusesTheRecordThatLostAChange(t *testing.T) {
 func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.mustResolve(f.Alice)
-		s, policy := f.resolver.store.forCountry(rogue.Country, nil), merkle.PolicyKey(string(rogue.Country))
+
+		// Pretend that the resolver has seen three policies. The restored registry has one.
+		s := f.resolver.store.forCountry(rogue.Country, nil)
+		policy := merkle.PolicyKey(string(rogue.Country))
 		rogue.Must(0, s.raise(policy, count{Opening: merkle.Opening{Count: 3}, epoch: f.Epoch}))
 		f.restore(f.Fork())
 		f.wantEndpoint(endpoint)
 		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.epoch != 2 {
-			f.Errorf("the count of the policy does not begin again: %+v", c)
+			f.Errorf("the policy's cached count: got %+v, want 1 in epoch 2", c)
 		}
 	})
 }
@@ -96,13 +119,17 @@ func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 		f.mustResolve(f.Alice)
 		f.restore(backup)
 		if _, err := f.resolver.Bundle(f.Context(), string(f.Alice), Query{}); !errors.Is(err, Unverifiable) {
-			f.Errorf("a bundle with the withdrawn acceptance: %v", err)
+			f.Errorf("Bundle with the withdrawn acceptance: got %v, want %v", err, Unverifiable)
 		}
+
+		// That refusal does not evict the passport's answer.
 		requests := f.node.Requests.Load()
 		f.wantEndpoint(string(registry.CountryUnverifiable))
 		if f.node.Requests.Load() != requests {
-			f.Error("the refusal has dropped the passport's answer")
+			f.Errorf("lookup after the refusal: got %d requests, want none", f.node.Requests.Load()-requests)
 		}
+
+		// The provider withdraws once more.
 		f.Accept(false)
 		f.publish()
 		if _, err := f.resolver.Bundle(f.Context(), string(f.Alice), Query{Fresh: true}); err != nil {
@@ -111,12 +138,15 @@ func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 	})
 }
 
-// proveRemoval lets the resolver remember a second policy, which has replaced the registry's key now.
+// proveRemoval makes the resolver remember a second policy, which removes the registry's accreditation key as of now.
 func (f *fixture) proveRemoval() {
-	history, key := new(proof.History), testkit.Key()
+	history := new(proof.History)
+	key := testkit.Key()
 	for i, keys := range [][]jws.Multikey{f.Accreditation(), {key.Public().Multikey()}} {
 		p := registry.DefaultPolicy(rogue.Country)
-		p.Version, p.Accreditation, p.Iat = uint64(i+1), keys, time.Now().Unix()
+		p.Version = uint64(i + 1)
+		p.Accreditation = keys
+		p.Iat = time.Now().Unix()
 		history.Entries = append(history.Entries,
 			proof.Entry{Time: registry.MillisOf(f.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
 	}
@@ -131,10 +161,11 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 		f.restore(backup)
 		f.wantEndpoint(endpoint) // the key has accredited the vault before its removal
 
+		// The restored registry signs with the removed key.
 		f.advance(DefaultRefresh)
 		f.SetStatus(merkle.TypeActive, registry.OrgActive)
 		f.publish()
-		for range 2 { // with the history that is held, and without
+		for range 2 { // before and after a restart
 			f.wantEndpoint(string(registry.CountryUnverifiable))
 			f.wantError(f.Vault, Unverifiable, "was removed by a policy")
 			f.advance(DefaultRefresh)
@@ -143,31 +174,40 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 	})
 }
 
+// Each policy has one accreditation key. The resolver sees three policies, and a restore then loses some. The removed keys are
+// refused until the restored registry has three policies again.
 func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 	t.Parallel()
-	s, signer := newStore(NewMemory(0)).forCountry(rogue.Country, nil), testkit.Key()
+	s := newStore(NewMemory(0)).forCountry(rogue.Country, nil)
+	signer := testkit.Key()
 	key := func() jws.Multikey { return testkit.Key().Public().Multikey() }
 	first, stolen, next, successor := key(), key(), key(), key()
+
 	for i, step := range []struct {
-		held     []jws.Multikey // one key for each policy
-		policies []jws.Multikey
+		held     []jws.Multikey // the keys of the policies that the resolver has already
+		policies []jws.Multikey // the keys of the policies in the node's response
 		refused  []jws.Multikey
 	}{
-		{nil, []jws.Multikey{first, stolen}, nil},
-		{[]jws.Multikey{first, stolen}, []jws.Multikey{next}, nil},
-		{nil, []jws.Multikey{first, stolen}, []jws.Multikey{first, stolen}},
-		{nil, []jws.Multikey{first, successor}, []jws.Multikey{first, stolen}},
-		{[]jws.Multikey{first, successor}, []jws.Multikey{successor}, nil},
+		{held: nil, policies: []jws.Multikey{first, stolen}, refused: nil},
+		{held: []jws.Multikey{first, stolen}, policies: []jws.Multikey{next}, refused: nil},
+		{held: nil, policies: []jws.Multikey{first, stolen}, refused: []jws.Multikey{first, stolen}},
+		{held: nil, policies: []jws.Multikey{first, successor}, refused: []jws.Multikey{first, stolen}},
+		{held: []jws.Multikey{first, successor}, policies: []jws.Multikey{successor}, refused: nil},
 	} {
-		h, p := &proof.History{From: uint64(len(step.held))}, registry.DefaultPolicy(rogue.Country)
+		h := &proof.History{From: uint64(len(step.held))}
+		p := registry.DefaultPolicy(rogue.Country)
 		for _, k := range step.policies {
-			p.Accreditation, p.Iat = []jws.Multikey{k}, time.Now().Unix()
+			p.Accreditation = []jws.Multikey{k}
+			p.Iat = time.Now().Unix()
 			h.Entries = append(h.Entries, proof.Entry{Time: 1, JWS: rogue.Must(p.Sign(signer)).Compact()})
 		}
-		got := slices.Sorted(maps.Keys(rogue.Must(s.recordRemovals(t.Context(), h, step.held[max(len(step.held)-1, 0):]))))
+
+		lastHeld := step.held[max(len(step.held)-1, 0):]
+		removed := rogue.Must(s.recordRemovals(t.Context(), h, lastHeld))
+		got := slices.Sorted(maps.Keys(removed))
 		slices.Sort(step.refused)
 		if !slices.Equal(got, step.refused) {
-			t.Errorf("step %d: %v are refused: expected %v", i, got, step.refused)
+			t.Errorf("step %d: %v are refused, want %v", i, got, step.refused)
 		}
 	}
 }

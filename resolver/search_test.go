@@ -27,40 +27,59 @@ func (shrunkFederation) Remaining(registry.Country) []registry.Country {
 	return []registry.Country{"xb", rogue.Country}
 }
 
+// Alice's country has left, so the resolver searches the others. It first asks a country for the hash of her identifier, and
+// for the record only if the country proves that it has that hash.
 func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 	t.Parallel()
 	garbage := func(*fixture, *rogue.Registry) http.Handler { return respondWith(wire.TypeJSON, `{"v":1}`) }
 	for name, c := range map[string]struct {
-		hasHash  bool
-		then     func(f *fixture, earlier *rogue.Registry) http.Handler
-		kind     Kind
-		evidence bool
+		hasHash  bool                                                   // whether the node proves that it has the hash
+		then     func(f *fixture, earlier *rogue.Registry) http.Handler // answers all other requests
+		kind     Kind                                                   // of the wanted error
+		evidence bool                                                   // whether the error must carry evidence
 	}{
-		"a false bundle":                  {true, garbage, Unverifiable, false},
-		"a false answer without the hash": {false, garbage, Unreachable, false},
-		"a fork": {true, func(_ *fixture, earlier *rogue.Registry) http.Handler {
-			earlier.Grow(1)
-			return earlier.Seal()
-		}, Unverifiable, true},
-		"an outage": {true, func(*fixture, *rogue.Registry) http.Handler { return respondWith("text/html", "<p>") }, Unreachable, false},
+		"a false bundle":                  {hasHash: true, then: garbage, kind: Unverifiable, evidence: false},
+		"a false answer without the hash": {hasHash: false, then: garbage, kind: Unreachable, evidence: false},
+		"a fork": {
+			hasHash: true,
+			then: func(_ *fixture, earlier *rogue.Registry) http.Handler {
+				earlier.Grow(1)
+				return earlier.Seal()
+			},
+			kind:     Unverifiable,
+			evidence: true,
+		},
+		"an outage": {
+			hasHash:  true,
+			then:     func(*fixture, *rogue.Registry) http.Handler { return respondWith("text/html", "<p>") },
+			kind:     Unreachable,
+			evidence: false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t, NewMemory(100))
 			f.resolver = New(shrunkFederation{f.resolver.trust}, f.options)
 			t.Cleanup(f.resolver.Close)
 			rogue.Must(0, f.resolver.saveHome(f.Alice, "xa"))
+
+			// Set up the node's answers.
 			earlier := f.Fork()
 			f.Grow(1)
-			whole, then := f.Seal().Bundle(f.Alice, proof.Query{}), c.then(f, earlier)
-			hash := proof.Bundle{V: 1, Log: whole.Log, Seal: whole.Seal,
-				Subject: &proof.Lookup{Key: proof.Bytes32(merkle.RecordKey(string(f.Alice))), Map: whole.Record.Map}}
-			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
-				byHash := c.hasHash && strings.HasPrefix(r.URL.Path, wire.PathSubjects)
-				map[bool]http.Handler{true: respondWith(wire.TypeJSON, string(hash.JSON())), false: then}[byHash].ServeHTTP(out, r)
-			})
+			whole := f.Seal().Bundle(f.Alice, proof.Query{})
+			then := c.then(f, earlier)
+
+			hash := proof.Bundle{
+				V:       1,
+				Log:     whole.Log,
+				Seal:    whole.Seal,
+				Subject: &proof.Lookup{Key: proof.Bytes32(merkle.RecordKey(string(f.Alice))), Map: whole.Record.Map},
+			}
+
+			byHash := func(r *http.Request) bool { return c.hasHash && strings.HasPrefix(r.URL.Path, wire.PathSubjects) }
+			f.node.Show(routeIf(byHash, respondWith(wire.TypeJSON, string(hash.JSON())), then))
 			for _, hint := range []registry.Country{"xb", ""} { // the failure of xb comes first, then last
 				if e := f.wantQueryError(Query{Hint: hint}, f.Alice, c.kind, "country xa has left"); (e.Lie != nil) != c.evidence {
-					t.Errorf("%v: the evidence is %v", e, e.Lie)
+					t.Errorf("hint %q: got %v with the evidence %v, want evidence: %t", hint, e, e.Lie, c.evidence)
 				}
 			}
 		})

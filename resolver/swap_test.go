@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// stalledDisk is a Cache whose updates wait until goOn is closed.
+// stalledDisk is a Cache whose updates wait until release is closed.
 type stalledDisk struct {
 	Cache
 	release chan struct{}
@@ -26,26 +26,32 @@ func TestCompareAndSwapWritesOnceAndHonoursDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &stalledDisk{Cache: NewMemory(1), release: make(chan struct{})}
 		s := newStore(disk).forCountry("xa", nil)
+
+		// Six swaps compete for one key while the disk is stalled.
 		var won atomic.Int64
 		for i := range 6 {
 			go func() {
 				if done, err := s.compareAndSwap(t.Context(), Logs, keyOf("xa"), nil, i); err != nil {
-					t.Error(err)
+					t.Errorf("swap %d: %v", i, err)
 				} else if done {
 					won.Add(1)
 				}
 			}()
 		}
 		synctest.Wait()
+
+		// A seventh gives up at its deadline.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := s.compareAndSwap(ctx, Logs, keyOf("xa"), nil, 6); !errors.Is(err, Unreachable) {
-			t.Errorf("past its deadline: %v", err)
+			t.Errorf("swap past its deadline: got %v, want %v", err, Unreachable)
 		}
+
+		// Only the winner writes to the disk.
 		close(disk.release)
 		synctest.Wait()
 		if won.Load() != 1 || disk.updates.Load() != 1 {
-			t.Errorf("%d swaps have won, with %d updates: expected 1 and 1", won.Load(), disk.updates.Load())
+			t.Errorf("%d swaps have won, with %d updates, want 1 and 1", won.Load(), disk.updates.Load())
 		}
 	})
 }

@@ -11,21 +11,43 @@ import (
 )
 
 func TestLookupSkipsSilentNodeButWaitsForSlowOne(t *testing.T) {
-	const s = time.Second
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
-		for _, tt := range []struct{ a, b, first, next time.Duration }{{time.Hour, 0, 2 * s, 0}, {7 * s, 7 * s, 7 * s, 7 * s}} {
+		for _, tt := range []struct {
+			name   string
+			delays map[string]time.Duration // of each node's responses
+			want   []time.Duration          // how long the first and the second lookup take
+		}{
+			{
+				name:   "one silent node",
+				delays: map[string]time.Duration{"a": time.Hour, "b": 0},
+				want:   []time.Duration{2 * time.Second, 0},
+			},
+			{
+				name:   "two slow nodes",
+				delays: map[string]time.Duration{"a": 7 * time.Second, "b": 7 * time.Second},
+				want:   []time.Duration{7 * time.Second, 7 * time.Second},
+			},
+		} {
 			trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s\nquorum none", f.Key()), "http://a", "http://b"))
-			f.resolver = New(trust, Options{Refresh: -1, Transport: inProcess(func(r *http.Request) http.Handler {
-				select {
-				case <-time.After(map[string]time.Duration{"a": tt.a, "b": tt.b}[r.URL.Host]):
-				case <-r.Context().Done():
-				}
-				return *node
-			})})
-			for _, want := range []time.Duration{tt.first, tt.next} {
+			f.resolver = New(trust, Options{
+				Refresh: -1,
+				Transport: inProcess(func(r *http.Request) http.Handler {
+					select {
+					case <-time.After(tt.delays[r.URL.Host]):
+					case <-r.Context().Done():
+					}
+					return *node
+				}),
+			})
+
+			for i, want := range tt.want {
 				began := time.Now()
-				if r := f.mustResolve(f.Vault); time.Since(began) != want || len(r.Refused) > 0 {
-					f.Errorf("%+v: proved after %s, and refused %v", tt, time.Since(began), r.Refused)
+				r := f.mustResolve(f.Vault)
+				if took := time.Since(began); took != want {
+					f.Errorf("%s: lookup %d took %s, want %s", tt.name, i, took, want)
+				}
+				if len(r.Refused) > 0 {
+					f.Errorf("%s: lookup %d refused %v, want no refusal", tt.name, i, r.Refused)
 				}
 			}
 		}
@@ -34,16 +56,19 @@ func TestLookupSkipsSilentNodeButWaitsForSlowOne(t *testing.T) {
 
 func TestCachedAbsenceExpiresQuickly(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
-		id, stamp := unknownID("xz", 0), new(Stamp)
+		id := unknownID("xz", 0)
+		stamp := new(Stamp)
 		f.wantError(id, Absent, "")
 		f.wantQueryError(Query{Stamp: stamp}, id, Absent, "")
+
+		// Two seconds later, the cached absence and its stamp have expired.
 		time.Sleep(2 * time.Second)
 		if f.resolver.Current(stamp) {
-			f.Error("what was rendered of the absence stays current")
+			f.Error("Current after 2s = true, want false")
 		}
 		f.wantError(id, Absent, "")
 		if requests.Load() != 2 {
-			f.Errorf("%d requests: expected 2", requests.Load())
+			f.Errorf("got %d requests for three lookups, want 2", requests.Load())
 		}
 	})
 }

@@ -7,11 +7,14 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// A grant of links (attested facts, such as a phone number) must not read as if it gave away the whole strand of links.
 func TestConsentTextForLinksNamesOnlyListedOnes(t *testing.T) {
 	for strand, want := range map[string]string{"health": "for your health at Vault.", LinksStrand: "for only what is listed"} {
-		got := inWords("Shop asks", []string{strand}, "Vault", grant.Words{}, strand == LinksStrand)[1]
+		linksOnly := strand == LinksStrand
+		lines := inWords("Shop asks", []string{strand}, "Vault", grant.Words{}, linksOnly)
+		got := lines[1]
 		if !strings.HasPrefix(got, want) {
-			t.Errorf("%s: got %q", strand, got)
+			t.Errorf("strand %s: got %q, want the prefix %q", strand, got, want)
 		}
 	}
 }

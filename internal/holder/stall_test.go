@@ -27,7 +27,7 @@ func (s slowReader) Read(p []byte) (int, error) {
 	}
 }
 
-// slowEcho takes and returns one byte in each of its pauses.
+// slowEcho is a transport that echoes the request's body. It pauses this long before each byte that it reads or sends.
 type slowEcho time.Duration
 
 func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -36,6 +36,7 @@ func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{Body: io.NopCloser(back)}, err
 }
 
+// The timeout is a minute. The caller's own pauses of an hour must not count towards it.
 func TestStallGuardTimesOutSilentGateButNotSlowCaller(t *testing.T) {
 	for gatePause, passes := range map[time.Duration]bool{59 * time.Second: true, 61 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -47,8 +48,10 @@ func TestStallGuardTimesOutSilentGateButNotSlowCaller(t *testing.T) {
 				defer answer.Body.Close()
 				text, err = io.ReadAll(pipe(answer.Body))
 			}
-			if (err == nil && string(text) == "shoes") != passes {
-				t.Errorf("with pauses of %v: %q, %v", gatePause, text, err)
+
+			completed := err == nil && string(text) == "shoes"
+			if completed != passes {
+				t.Errorf("gate pauses for %v: got %q, %v; want a complete transfer: %t", gatePause, text, err, passes)
 			}
 		})
 	}

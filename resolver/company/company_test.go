@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -26,22 +27,34 @@ func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	location := a.Locations()[0]
-	if location != s.vault.URL+s.path+"/" || a.Grant().Iss != s.alice.ID {
-		t.Fatalf("%s, %+v", location, a.Grant())
+	if want := s.vault.URL + s.path + "/"; location != want {
+		t.Fatalf("location: got %s, want %s", location, want)
 	}
-	s.wantReason("", read(a, location))
+	if got := a.Grant().Iss; got != s.alice.ID {
+		t.Fatalf("the grant's issuer: got %s, want %s", got, s.alice.ID)
+	}
+
+	// The company can read, append and list.
+	s.noError(read(a, location))
 	receipt, err := a.Append(t.Context(), location, upload("socks"))
-	s.wantReason("", err)
-	if files := rogue.Must(a.Files(t.Context(), location)); len(files) != 2 ||
-		files[0].Name != receipt.File && files[1].Name != receipt.File {
-		t.Errorf("files %+v after %+v", files, receipt)
+	s.noError(err)
+	files := rogue.Must(a.Files(t.Context(), location))
+	listed := slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == receipt.File })
+	if len(files) != 2 || !listed {
+		t.Errorf("files after Append: got %+v, want a.txt and %s", files, receipt.File)
 	}
-	s.wantReason("", read(rogue.Must(s.company.Resume(t.Context(), rogue.Must(grant.Parse(a.Grant().Text())))), location))
+
+	// It can resume from the grant's text.
+	stored := rogue.Must(grant.Parse(a.Grant().Text()))
+	resumed := rogue.Must(s.company.Resume(t.Context(), stored))
+	s.noError(read(resumed, location))
 
 	remove := rogue.Must(http.NewRequest(http.MethodDelete, location+"a.txt", nil))
 	if answer := rogue.Must(a.Client().Do(remove)); answer.StatusCode < 400 || vault.Refusal(answer) == nil {
-		t.Errorf("a company deletes: %s", answer.Status)
+		t.Errorf("DELETE by the company: got %s, want a refusal", answer.Status)
 	}
+
+	// A revocation ends all access.
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), a.Grant().Name))
 	s.wantReason(grant.Revoked, read(a, location))
 	s.wantReason(grant.Revoked, errOf(a.Files(t.Context(), location)))
@@ -50,16 +63,21 @@ func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
 
 func TestDownloadVerifiesDigest(t *testing.T) {
 	s := newScene(t)
-	a, content := s.newAccess(), strings.Repeat("x", 1<<20) // the gate checks only the size of such a file
-	s.wantReason("", s.alice.At(s.vault).Put(t.Context(), s.path, "a%20b", upload(content)))
+	a := s.newAccess()
+	content := strings.Repeat("x", 1<<20) // the gate checks only the size of such a file
+	s.noError(s.alice.At(s.vault).Put(t.Context(), s.path, "a%20b", upload(content)))
+
 	get := func() (blob string, _ error) {
 		answer := rogue.Must(a.Client().Get(a.Locations()[0] + "a%2520b"))
 		defer answer.Body.Close()
 		return strings.Trim(answer.Header.Get("Etag"), `"`), errOf(io.Copy(io.Discard, answer.Body))
 	}
+
 	blob, err := get()
-	s.wantReason("", err)
-	s.wantReason("", s.vault.Config.Blobs.Put(t.Context(), blob, strings.NewReader("y"+content[1:])))
+	s.noError(err)
+
+	// Change one byte in the gate's storage.
+	s.noError(s.vault.Config.Blobs.Put(t.Context(), blob, strings.NewReader("y"+content[1:])))
 	s.wantReason(vault.Damaged, errOf(get()))
 }
 
@@ -73,9 +91,10 @@ func TestRequestIsValidatedBeforeSigning(t *testing.T) {
 		a := defaultAsk()
 		edit(&a)
 		if _, err := s.company.Request(t.Context(), a, time.Hour); !errors.Is(err, kind) {
-			t.Errorf("%v: expected %v", err, kind)
+			t.Errorf("Request: got %v, want %v", err, kind)
 		}
 	}
+
 	if other := rogue.Must(s.company.Request(t.Context(), defaultAsk(), time.Hour)); other.State == s.request.State ||
 		other.Nonce == s.request.Nonce {
 		t.Error("two requests share state or nonce")
@@ -85,6 +104,8 @@ func TestRequestIsValidatedBeforeSigning(t *testing.T) {
 func TestOnlyTheAnswerToThisRequestIsAccepted(t *testing.T) {
 	s := newScene(t)
 	good := s.request.Approved(s.alice.Give(s.vault, s.approval()))
+
+	// Redirects that deny the request, or have a wrong parameter.
 	for answer, reason := range map[string]grant.Reason{
 		s.request.Denied(): company.Denied,
 		strings.Replace(s.request.Denied(), "state=", "state=x", 1): company.WrongAnswer,
@@ -97,6 +118,8 @@ func TestOnlyTheAnswerToThisRequestIsAccepted(t *testing.T) {
 	} {
 		s.wantReason(reason, errOf(s.company.Accept(t.Context(), s.request, query(answer))))
 	}
+
+	// Grants that differ from the request.
 	for _, edit := range []func(*grant.Content){
 		func(c *grant.Content) { c.Nonce = "of another request" },
 		func(c *grant.Content) { c.Exp++ },
@@ -106,6 +129,8 @@ func TestOnlyTheAnswerToThisRequestIsAccepted(t *testing.T) {
 		edit(&c)
 		s.wantReason(company.WrongAnswer, errOf(s.accept(s.alice.Give(s.vault, c))))
 	}
+
+	// A grant that is replaced already.
 	first := s.alice.Give(s.vault, s.approval())
 	s.replace(first, s.vault, s.vault, s.path)
 	s.wantReason(grant.Replaced, errOf(s.accept(first)))
@@ -115,15 +140,26 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 	s := newScene(t)
 	g := *s.alice.Give(s.vault, s.approval())
 	var asked atomic.Bool
-	editResponses(s.vault, vault.PathToken, func(status int, body []byte) (int, []byte) { asked.Store(true); return status, body })
+	editResponses(s.vault, vault.PathToken, func(status int, body []byte) (int, []byte) {
+		asked.Store(true)
+		return status, body
+	})
+
+	// Another provider has registered this gate's URL.
 	s.Pass(time.Second) // the same record in the same second would have the same identifier
 	g.Aud = s.Provider(s.vault.URL).ID
 	s.wantReason(vault.WrongGate, errOf(s.accept(&g)))
+
+	// The grant names an organisation that is no provider.
 	g.Aud = s.shop.ID
 	s.wantReason(grant.ProviderInactive, errOf(s.accept(&g)))
+
+	// The provider's record cannot be verified.
 	g.Aud = s.vault.ID
 	s.Fail(s.vault.ID, gatetest.Lying)
 	s.wantReason(grant.Unverifiable, errOf(s.accept(&g)))
+
+	// The provider is suspended.
 	s.Fail(s.vault.ID, nil)
 	s.vault.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.ProviderInactive, errOf(s.accept(&g)))
@@ -143,13 +179,15 @@ func TestGateOnLoopbackIsNotReachedByDefault(t *testing.T) {
 	g := *s.alice.Give(s.vault, s.approval())
 	g.Aud = s.Provider(server.URL + "/").ID
 	if err := errOf(s.accept(&g)); !errors.Is(err, vault.Unreachable) || !strings.Contains(err.Error(), "prohibited") {
-		t.Errorf("by default: %v", err)
-	}
-	own := company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: server.Client().Transport})
-	if _, err := own.Resume(t.Context(), &g); !reached.Load() {
-		t.Errorf("with a transport of its own: %v", err)
+		t.Errorf("default transport: got %v, want a prohibited address", err)
 	}
 
+	own := company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: server.Client().Transport})
+	if _, err := own.Resume(t.Context(), &g); !reached.Load() {
+		t.Errorf("custom transport: got %v, want the server to be reached", err)
+	}
+
+	// Only a company of a test country may reach the test's gate on localhost.
 	g.Aud = s.vault.ID
 	french := s.shop.Signer
 	french.ID = registry.NewID("fr", french.ID.Create())
@@ -162,11 +200,16 @@ func TestForgedTokenResponseIsRejected(t *testing.T) {
 	forger := s.alice.Grant
 	forger.Key = testkit.Key()
 	forged := rogue.Must(g.Content.Sign(forger)) // the signature is no part of the name
-	for _, edit := range [][2]string{
-		{g.Text(), forged.Text()}, {g.Text(), other.Text()}, {g.Text(), "none"},
-		{s.vault.URL + s.path, "https://other.example/" + s.path}, {s.vault.URL + s.path, s.vault.URL + "s/other"},
+
+	// Replace the grant or the location in the gate's response.
+	for _, edit := range []struct{ honest, forged string }{
+		{g.Text(), forged.Text()},
+		{g.Text(), other.Text()},
+		{g.Text(), "none"},
+		{s.vault.URL + s.path, "https://other.example/" + s.path},
+		{s.vault.URL + s.path, s.vault.URL + "s/other"},
 	} {
-		editResponses(s.vault, vault.PathToken, replaceText(edit[0], edit[1]))
+		editResponses(s.vault, vault.PathToken, replaceText(edit.honest, edit.forged))
 		s.wantReason(vault.WrongGate, errOf(s.accept(g)))
 	}
 }
@@ -179,6 +222,8 @@ func TestEndedGrantIsRejectedDespiteGateToken(t *testing.T) {
 		t.Run(string(reason), func(t *testing.T) {
 			s := newScene(t)
 			g := s.alice.Give(s.vault, s.approval())
+
+			// The gate repeats its first, successful response forever.
 			var first []byte
 			editResponses(s.vault, vault.PathToken, func(_ int, body []byte) (int, []byte) {
 				if first == nil {
@@ -186,7 +231,8 @@ func TestEndedGrantIsRejectedDespiteGateToken(t *testing.T) {
 				}
 				return http.StatusOK, first
 			})
-			s.wantReason("", errOf(s.accept(g)))
+
+			s.noError(errOf(s.accept(g)))
 			end(s)
 			s.wantReason(reason, errOf(company.New(s.shop.Signer, s.Resolver(), company.Options{}).Resume(t.Context(), g)))
 		})
@@ -199,6 +245,8 @@ func TestNewGrantKeyIsAcceptedDespiteCachedRecord(t *testing.T) {
 	defer r.Close()
 	s.company = company.New(s.shop.Signer, r, company.Options{})
 	s.newAccess()
+
+	// Alice's record is cached now, without this key.
 	s.alice.Grant = s.alice.AddKey("grant-2", registry.UseGrant, jws.ES256)
 	s.newAccess()
 }
@@ -207,15 +255,20 @@ func TestTokenIsSentOnlyToGrantedLocations(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	location := a.Locations()[0]
+
+	// The gate redirects every request to another server.
 	var requests atomic.Int64
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests.Add(1) }))
 	defer elsewhere.Close()
 	other := strings.Replace(elsewhere.URL, "127.0.0.1", "localhost", 1) + "/" + s.path + "/"
+
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		w.Header().Set(vault.HeaderGate, "1")
 		http.Redirect(w, r, other, http.StatusTemporaryRedirect)
 	}))
+
+	// Addresses outside the grant are refused before any request.
 	for address, reason := range map[string]grant.Reason{
 		other:                                  grant.OutsideGrant,
 		s.vault.URL + vault.PathHolder:         grant.OutsideGrant,
@@ -226,13 +279,15 @@ func TestTokenIsSentOnlyToGrantedLocations(t *testing.T) {
 	} {
 		s.wantReason(reason, errOf(a.Client().Get(address)))
 	}
+
+	// The redirect is not followed, even by a client that is set to follow redirects.
 	answer := rogue.Must(a.Client().Get(location))
 	defer answer.Body.Close()
 	eager := a.Client()
 	eager.CheckRedirect = nil
 	s.wantReason(grant.OutsideGrant, errOf(eager.Get(location)))
 	if answer.StatusCode != http.StatusTemporaryRedirect || requests.Load() != 2 {
-		t.Errorf("%s, %d requests: expected two redirects that are not followed", answer.Status, requests.Load())
+		t.Errorf("%s, %d requests, want two redirects that are not followed", answer.Status, requests.Load())
 	}
 }
 
@@ -240,6 +295,8 @@ func TestReadersShareATokenAndGetAnotherWhenItIsRefused(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	first := rogue.Must(a.TokenSource(t.Context()).Token())
+
+	// The gate counts token requests, and no longer accepts the first token.
 	var tokens atomic.Int64
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, vault.PathToken) {
@@ -250,17 +307,21 @@ func TestReadersShareATokenAndGetAnotherWhenItIsRefused(t *testing.T) {
 		}
 		s.vault.Gate.ServeHTTP(w, r)
 	}))
+
 	s.Pass(2 * time.Second) // tokens of the same second are equal
 	var readers sync.WaitGroup
 	for range 16 {
 		readers.Go(func() {
 			if err := read(a, a.Locations()[0]); err != nil {
-				t.Error(err)
+				t.Errorf("concurrent read: %v", err)
 			}
 		})
 	}
 	readers.Wait()
-	if tokens.Load() != 1 || !first.Valid() {
-		t.Errorf("%d new tokens after %+v: expected 1", tokens.Load(), first.Expiry)
+	if got := tokens.Load(); got != 1 {
+		t.Errorf("got %d token requests, want 1", got)
+	}
+	if !first.Valid() {
+		t.Errorf("the first token expired at %v, want it still valid", first.Expiry)
 	}
 }

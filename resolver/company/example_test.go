@@ -18,7 +18,8 @@ import (
 )
 
 func Example() {
-	ctx, env := context.Background(), newExampleEnv()
+	ctx := context.Background()
+	env := newExampleEnv()
 	defer env.close()
 	c := company.New(env.shop.Signer, env.Resolver(), company.Options{})
 	defer c.Close()
@@ -32,6 +33,7 @@ func Example() {
 		Life:        90,
 		RedirectURI: "https://shop.example/back",
 	}, time.Hour)
+
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -54,7 +56,8 @@ func Example() {
 }
 
 func ExampleCompany_Resume() {
-	ctx, env := context.Background(), newExampleEnv()
+	ctx := context.Background()
+	env := newExampleEnv()
 	defer env.close()
 	stored := env.alice.Give(env.vault, env.Draft(env.vault, env.shop, env.path)).Text()
 
@@ -62,6 +65,7 @@ func ExampleCompany_Resume() {
 		OnReplaced: func(_, successor *grant.Grant) { stored = successor.Text() },
 	})
 	defer c.Close()
+
 	for range 2 {
 		g, err := grant.Parse(stored)
 		if err != nil {

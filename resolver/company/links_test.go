@@ -14,51 +14,70 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// A link is a fact about the holder that an attestor has signed, here a mobile number. A grant can carry it without its claims
+// (Show), or with them (Text).
 func TestLinks(t *testing.T) {
 	s := newScene(t)
-	telecom, bob := s.Attestor("telecom.example"), s.Passport()
+	telecom := s.Attestor("telecom.example")
+	bob := s.Passport()
 	attestation := telecom.Attest(s.alice)
 	asked := defaultAsk()
 	asked.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	s.request = rogue.Must(s.company.Request(t.Context(), asked, time.Hour))
-	showing := func(links ...string) grant.Content { c := s.approval(); c.Links = links; return c }
+
+	showing := func(links ...string) grant.Content {
+		c := s.approval()
+		c.Links = links
+		return c
+	}
 	accept := func(links ...string) error { return errOf(s.accept(s.alice.Give(s.vault, showing(links...)))) }
 
+	// A valid link, without claims.
 	access := rogue.Must(s.accept(s.alice.Give(s.vault, showing(attestation.Show()))))
-	s.wantReason("", read(access, access.Locations()[0]))
-	if l := access.Link(grant.LinkMobile); l.Iss != telecom.ID || len(l.Claims) != 0 || access.Link(grant.LinkBank) != nil {
-		t.Errorf("the company has %+v", l)
+	s.noError(read(access, access.Locations()[0]))
+	if l := access.Link(grant.LinkMobile); l.Iss != telecom.ID || len(l.Claims) != 0 {
+		t.Errorf("mobile link: got %+v, want one of %s without claims", l, telecom.ID)
 	}
+	if l := access.Link(grant.LinkBank); l != nil {
+		t.Errorf("bank link: got %+v, want none", l)
+	}
+
+	// A link that is missing, signed by no attestor, forged or expired.
 	s.wantReason(company.WrongAnswer, accept())
 	s.wantReason(grant.AttestorInactive, accept(s.shop.Attest(s.alice).Show()))
 	forger := telecom
 	forger.Signer.Key = testkit.Key()
 	s.wantReason(grant.FalseLink, accept(forger.Attest(s.alice).Show()))
+
 	old := attestation.Attested
 	old.Iat, old.Exp = old.Iat-60, old.Iat-30
 	s.wantReason(grant.LinkExpired, accept(rogue.Must(old.Sign(telecom.Signer)).Show()))
 
-	// The gate lets no claim through whose class the company is not accredited for.
+	// The gate refuses a claim unless the company is accredited for its class of data.
 	s.wantReason(grant.UseNotAccredited, errOf(s.alice.At(s.vault).Deposit(t.Context(), rogue.Must(showing(attestation.Text()).Sign(s.alice.Grant)))))
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
 
-	asked.Permission, asked.Links[0].Claims = grant.Permission{Purpose: gatetest.Purpose}, []string{"phone_number"}
+	// A grant of only the link, with its claim, gives access to no files.
+	asked.Permission = grant.Permission{Purpose: gatetest.Purpose}
+	asked.Links[0].Claims = []string{"phone_number"}
 	s.request = rogue.Must(s.company.Request(t.Context(), asked, time.Hour))
 	alone := showing(telecom.Attest(bob).Text())
 	alone.Paths = nil
 	s.wantReason(grant.NotYours, errOf(bob.At(s.vault).Deposit(t.Context(), rogue.Must(alone.Sign(bob.Grant))))) // he has no place
+
 	alone.Links = []string{attestation.Text()}
 	linkGrant := s.alice.Give(s.vault, alone)
-	s.wantReason("", errOf(s.alice.At(s.vault).Deposit(t.Context(), linkGrant)))
+	s.noError(errOf(s.alice.At(s.vault).Deposit(t.Context(), linkGrant)))
 	access = rogue.Must(s.accept(linkGrant))
 	if l := access.Link(grant.LinkMobile); l.Claims["phone_number"] != "+33612345678" || access.Locations() != nil {
-		t.Errorf("the company has %+v, and %q", l, access.Locations())
+		t.Errorf("got the link %+v, locations %q; want the phone number, and no locations", l, access.Locations())
 	}
 	under := s.vault.Client().As(s.shop.Signer, vault.ScopeOf(linkGrant.Name))
 	s.wantReason(grant.OutsideGrant, errOf(under.Get(t.Context(), s.path, "a.txt")))
 
+	// The attestor is suspended, and Alice removes her strands and revokes the grant.
 	telecom.Accredit(registry.OrgSuspended, 1)
 	s.alice.Strands = []registry.Digest{}
 	s.alice.Update()

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// changes polls the gate's change feed from a cursor.
 func (s *scene) changes(after string) company.News {
 	return rogue.Must(s.company.Changes(s.Context(), s.vault.ID, after))
 }
@@ -24,23 +25,34 @@ func TestIdleChangesPollCostsOneRequest(t *testing.T) {
 	c := s.approval()
 	c.Actions = []grant.Action{grant.Read, grant.Subscribe}
 	g := s.alice.Give(s.vault, c)
-	s.wantReason("", s.alice.At(s.vault).Put(t.Context(), s.path, "a.txt", upload("new")))
+	s.noError(s.alice.At(s.vault).Put(t.Context(), s.path, "a.txt", upload("new")))
 	var news company.News
 	testkit.Eventually(t, "the change is listed", func() bool {
 		news = s.changes("")
 		return slices.Equal(news.Changed, []grant.Name{g.Name})
 	})
+
+	// Poll again, with nothing new.
 	var requests atomic.Int64
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { requests.Add(1); s.vault.Gate.ServeHTTP(w, r) }))
-	if idle := s.changes(news.Next); requests.Load() != 1 || fmt.Sprint(idle) != fmt.Sprint(company.News{Next: news.Next}) {
-		t.Errorf("%d requests gave %+v: expected one, and nothing new", requests.Load(), idle)
+	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		s.vault.Gate.ServeHTTP(w, r)
+	}))
+
+	idle := s.changes(news.Next)
+	if want := (company.News{Next: news.Next}); fmt.Sprint(idle) != fmt.Sprint(want) {
+		t.Errorf("idle poll: got %+v, want %+v", idle, want)
+	}
+	if got := requests.Load(); got != 1 {
+		t.Errorf("idle poll: got %d requests, want 1", got)
 	}
 }
 
+// An older gate either does not advertise the feed, or answers 404 while a newer gate at the same address advertises it.
 func TestChangesFallsBackToReceiptsAtOlderGate(t *testing.T) {
 	for route, edit := range map[string]func(int, []byte) (int, []byte){
 		vault.WellKnown: replaceText(`"news"`, `"other"`),
-		vault.PathNews:  func(int, []byte) (int, []byte) { return http.StatusNotFound, nil }, // beside a newer sibling
+		vault.PathNews:  func(int, []byte) (int, []byte) { return http.StatusNotFound, nil },
 	} {
 		t.Run(route, func(t *testing.T) {
 			s := newScene(t)
@@ -48,10 +60,23 @@ func TestChangesFallsBackToReceiptsAtOlderGate(t *testing.T) {
 			editResponses(s.vault, route, edit)
 			first := s.changes("")
 			rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
-			next := s.changes(first.Next + "..0")
-			if len(next.Receipts) != 1 || next.Receipts[0].Event != grant.EventRevoked || next.Receipts[0].Fault != nil ||
-				next.Next != next.Receipts[0].Cursor+"..0" || s.changes(next.Next).More {
-				t.Errorf("got %+v: expected the revocation, and then the end", next)
+
+			// A cursor begins with a position in the receipts. The fallback must preserve the rest.
+			const rest = "..0"
+			next := s.changes(first.Next + rest)
+			if len(next.Receipts) != 1 {
+				t.Fatalf("got the receipts %+v, want one", next.Receipts)
+			}
+
+			receipt := next.Receipts[0]
+			if receipt.Event != grant.EventRevoked || receipt.Fault != nil {
+				t.Errorf("got the receipt %+v, want a valid revocation", receipt)
+			}
+			if want := receipt.Cursor + rest; next.Next != want {
+				t.Errorf("next cursor: got %q, want %q", next.Next, want)
+			}
+			if s.changes(next.Next).More {
+				t.Error("More at the end of the feed = true, want false")
 			}
 		})
 	}
@@ -60,14 +85,18 @@ func TestChangesFallsBackToReceiptsAtOlderGate(t *testing.T) {
 func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 	s := newScene(t)
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), s.alice.Give(s.vault, s.approval()).Name))
+
+	// Corrupt the first of the two receipts.
 	editResponses(s.vault, vault.PathNews, func(status int, body []byte) (int, []byte) {
 		return status, []byte(strings.Replace(string(body), `"receipt":"`, `"receipt":"x`, 1))
 	})
 	news := s.changes("")
 	s.wantReason(vault.WrongGate, news.Forged)
 	if len(news.Receipts) != 1 || news.Next == "" {
-		t.Errorf("got %+v: expected the revocation, and a cursor", news)
+		t.Errorf("got %+v, want the revocation, and a cursor", news)
 	}
+
+	// A gate that promises more without advancing the cursor would cause an endless loop.
 	editResponses(s.vault, vault.PathNews, replaceText(`"next":`, `"more":true,"next":`))
 	s.wantReason(vault.WrongGate, errOf(s.company.Changes(t.Context(), s.vault.ID, news.Next)))
 }

@@ -14,85 +14,104 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// listing returns the content of an offer: a public request that any holder may answer with a grant.
 func listing(id string) grant.Listing {
 	return grant.Listing{Ask: defaultAsk(), ID: id, Title: "Coffee for less", Tags: []string{"coffee"}}
 }
 
+// servedOffer returns the one offer that p serves over HTTP.
 func servedOffer(p *company.Offers) *grant.Offer {
 	answer := httptest.NewRecorder()
 	p.ServeHTTP(answer, nil)
-	return rogue.Must(grant.ParseOffer(answer.Body.String()[:answer.Body.Len()-1]))
+	line := answer.Body.String()
+	return rogue.Must(grant.ParseOffer(line[:len(line)-1])) // without the newline
 }
 
 func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	s := newScene(t)
+
+	// The shop is accredited for grants of at most 100 days.
 	beyond := listing("long")
 	beyond.Life = 101
 	s.wantReason(grant.UseNotAccredited, errOf(s.company.Offer(s.Context(), beyond, time.Hour)))
 
+	// Alice takes a published offer.
 	published := rogue.Must(s.company.Publish(listing("coffee")))
 	s.request = servedOffer(published).Request()
 	g := s.alice.Give(s.vault, s.approval())
 	answer := query(s.request.Approved(g))
 	access, offer, err := published.Accept(s.Context(), answer)
-	s.wantReason("", err)
+	s.noError(err)
 	if offer.ID != "coffee" || access.Grant().Name != g.Name {
-		t.Fatalf("got the offer %s and the grant %s", offer.ID, access.Grant().Name)
+		t.Fatalf("got the offer %s and the grant %s, want coffee and %s", offer.ID, access.Grant().Name, g.Name)
 	}
-	s.wantReason("", read(access, access.Locations()[0]))
+	s.noError(read(access, access.Locations()[0]))
 
 	accept := func(o *grant.Offer, g *grant.Grant) error {
 		_, _, err := s.company.AcceptOffer(s.Context(), []*grant.Offer{o}, query(s.request.Approved(g)))
 		return err
 	}
+
+	// The offer is no longer listed, or has expired.
 	s.wantReason(company.OfferEnded, accept(rogue.Must(s.company.Offer(s.Context(), listing("tea"), time.Hour)), g))
 	s.wantReason(company.OfferEnded, accept(rogue.Must(listing("coffee").Sign(s.shop.Signer, s.Now().Add(-3*time.Hour), time.Hour)), g))
+
+	// The grant has another price, or the nonce of an ordinary request.
 	greedy, asked := s.approval(), s.approval()
-	greedy.Consideration, asked.Nonce = &grant.Consideration{Kind: "discount", Percent: 100}, "of-a-session"
+	greedy.Consideration = &grant.Consideration{Kind: "discount", Percent: 100}
+	asked.Nonce = "of-a-session"
 	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, greedy)))
 	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, asked)))
 
-	// Nor does the grant of an offer answer the request of a session.
+	// A grant for an offer does not answer an ordinary request.
 	session := rogue.Must(s.company.Request(s.Context(), defaultAsk(), time.Hour))
 	s.wantReason(company.WrongAnswer, errOf(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
 }
 
 func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 	s := newScene(t)
-	telecom, demanding := s.Attestor("telecom.example"), listing("coffee")
+	telecom := s.Attestor("telecom.example")
+	demanding := listing("coffee")
 	demanding.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	published := rogue.Must(s.company.Publish(demanding))
 	s.request = servedOffer(published).Request()
 	if len(s.request.Links) != 1 {
-		t.Fatalf("a wallet is asked for the links %v", s.request.Links)
+		t.Fatalf("the offer asks for the links %v, want one", s.request.Links)
 	}
+
 	accept := func(links ...string) (*company.Access, error) {
 		c := s.approval()
 		c.Links = links
 		access, _, err := published.Accept(s.Context(), query(s.request.Approved(s.alice.Give(s.vault, c))))
 		return access, err
 	}
+
 	s.wantReason(company.WrongAnswer, errOf(accept()))
 	s.wantReason(grant.AttestorInactive, errOf(accept(s.shop.Attest(s.alice).Show())))
 	access, err := accept(telecom.Attest(s.alice).Show())
-	s.wantReason("", err)
+	s.noError(err)
 	if access.Link(grant.LinkMobile).Iss != telecom.ID {
-		t.Errorf("the company has %+v", access.Link(grant.LinkMobile))
+		t.Errorf("mobile link: got %+v, want one of %s", access.Link(grant.LinkMobile), telecom.ID)
 	}
 }
 
 func TestPublishedOffersAreRenewed(t *testing.T) {
-	by := grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf([]byte("shop")))), KeyID: "sign-1",
-		Key: testkit.Key()}
+	by := grant.Signer{
+		ID:    registry.NewID("xz", registry.OpID(jws.NameOf([]byte("shop")))),
+		KeyID: "sign-1",
+		Key:   testkit.Key(),
+	}
+
 	c := company.New(by, nil, company.Options{})
 	if _, err := c.Publish(listing("coffee"), listing("coffee")); err == nil {
-		t.Error("two offers with one id are published")
+		t.Error("Publish accepted two offers with one ID, want an error")
 	}
+
 	synctest.Test(t, func(t *testing.T) {
 		published := rogue.Must(c.Publish(listing("coffee")))
 		time.Sleep(40 * 24 * time.Hour)
 		if left := time.Until(servedOffer(published).Expires); left < 6*24*time.Hour {
-			t.Errorf("after 40 days the offer has %s left", left)
+			t.Errorf("after 40 days, the offer has %s left, want at least 6 days", left)
 		}
 	})
 }

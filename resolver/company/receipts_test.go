@@ -18,48 +18,59 @@ import (
 func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
-	s.wantReason("", read(a, a.Locations()[0]))
-	s.wantReason("", errOf(s.company.GiveUp(t.Context(), a.Grant())))
-	s.wantReason("", errOf(s.company.GiveUp(t.Context(), a.Grant())))
+	s.noError(read(a, a.Locations()[0]))
+	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant())))
+	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant()))) // a repetition adds no receipt
+
+	// list returns the receipts after a cursor, and their events as words. A "!" marks a receipt with a fault.
 	list := func(after string) (all []company.Receipt, words string, _ error) {
 		for r, err := range s.company.Receipts(t.Context(), s.vault.ID, after) {
 			if err != nil {
 				return all, words, err
 			}
-			all, words = append(all, r), words+" "+string(r.Event)
+			all = append(all, r)
+			words = words + " " + string(r.Event)
 			if r.Fault != nil {
 				words += "!"
 			}
 		}
 		return all, words, nil
 	}
+
 	expect := func(after, want string) []company.Receipt {
 		t.Helper()
 		all, words, err := list(after)
 		if err != nil || words != want {
-			t.Fatalf("%q, %v: expected %q", words, err, want)
+			t.Fatalf("receipts after %q: got %q, %v; want %q", after, words, err, want)
 		}
 		return all
 	}
+
 	all := expect("", " granted read revoked")
 	expect(all[0].Cursor, " read revoked")
 
+	// The gate hides the second receipt behind a copy of the first, which breaks the chain.
 	editResponses(s.vault, vault.PathReceipts, replaceText(all[1].Text(), all[0].Text()))
 	expect("", " granted granted revoked!")
+
+	// The second receipt is signed with a wrong key.
 	forger := s.vault.Signer
 	forger.Key = testkit.Key()
 	editResponses(s.vault, vault.PathReceipts, replaceText(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
 	_, words, err := list("")
 	s.wantReason(vault.WrongGate, err)
 	if words != " granted revoked!" {
-		t.Errorf("%q: expected the list to go on after the forged receipt", words)
+		t.Errorf("%q, want the list to go on after the forged receipt", words)
 	}
 }
 
 func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	s := newScene(t)
-	a, v := s.newAccess(), s.vault
-	s.wantReason("", read(a, a.Locations()[0]))
+	a := s.newAccess()
+	v := s.vault
+	s.noError(read(a, a.Locations()[0]))
+
+	// The gate changes to a new key. The old one is retired, and then removed from the provider's record.
 	s.Pass(2 * time.Second)
 	old := v.Keys[0]
 	v.Config.Key = v.AddKey("next", registry.UseSign, jws.Ed25519).Key
@@ -68,7 +79,8 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	v.Update()
 	v.Keys = v.Keys[1:]
 	v.Update()
-	s.wantReason("", errOf(s.company.GiveUp(t.Context(), a.Grant())))
+	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant())))
+
 	signers := func() (ids string, err error) {
 		for r, err := range s.company.Receipts(t.Context(), v.ID, "") {
 			if err = cmp.Or(err, r.Fault); err != nil {
@@ -78,21 +90,27 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 		}
 		return ids, nil
 	}
-	if ids, err := signers(); err != nil || ids != " "+old.ID+" "+old.ID+" next" {
-		t.Fatalf("%q, %v", ids, err)
+
+	wantSigners := " " + old.ID + " " + old.ID + " next"
+	if ids, err := signers(); err != nil || ids != wantSigners {
+		t.Fatalf("signing keys: got %q, %v; want %q", ids, err, wantSigners)
 	}
-	old.Retired = new(int64(0)) // it was stolen
+
+	// The provider declares the old key stolen, by retiring it as of time 0. That voids its receipts.
+	old.Retired = new(int64(0))
 	v.Keys = append(v.Keys, old)
 	v.Update()
 	s.Refresh()
 	if _, err := signers(); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("%v: expected the fault of a void receipt", err)
+		t.Errorf("%v, want the fault of a void receipt", err)
 	}
+
 	var flags string
 	for r, err := range s.company.Receipts(t.Context(), v.ID, "") {
-		s.wantReason("", err)
+		s.noError(err)
 		flags += fmt.Sprintf(" %s:%t:%t", r.Event, r.Void, r.Fault != nil)
 	}
+
 	if want := " granted:true:true read:true:true revoked:false:false"; flags != want {
 		t.Errorf("event:void:fault are%s: expected%s", flags, want)
 	}
@@ -101,6 +119,8 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 func TestReceiptForAnotherFileIsRefused(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
+
+	// The gate answers every upload with the receipt of the first.
 	var first []byte
 	editResponses(s.vault, s.path, func(status int, body []byte) (int, []byte) {
 		if first == nil {
@@ -108,6 +128,7 @@ func TestReceiptForAnotherFileIsRefused(t *testing.T) {
 		}
 		return status, first
 	})
-	s.wantReason("", errOf(a.Append(t.Context(), a.Locations()[0], upload("socks"))))
+
+	s.noError(errOf(a.Append(t.Context(), a.Locations()[0], upload("socks"))))
 	s.wantReason(vault.WrongGate, errOf(a.Append(t.Context(), a.Locations()[0], upload("shoes"))))
 }

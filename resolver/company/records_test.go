@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// purchase returns a valid record of the shape "purchase".
 func purchase(id, month string) []byte {
 	return fmt.Appendf(nil, `{"id":%q,"orderDate":"%s-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",`+
 		`"priceCurrency":"EUR"}`, id, month)
@@ -29,26 +30,32 @@ func purchase(id, month string) []byte {
 // grantAccess gives a company the purchases since 2026-01, unless edit says otherwise.
 func (s *scene) grantAccess(to gatetest.Organisation, edit func(*grant.Content)) *company.Access {
 	content := s.Draft(s.vault, to, s.path)
-	content.Actions, content.Shapes, content.Since = []grant.Action{grant.Read, grant.Append}, []string{"purchase"}, "2026-01"
+	content.Actions = []grant.Action{grant.Read, grant.Append}
+	content.Shapes = []string{"purchase"}
+	content.Since = "2026-01"
 	if edit != nil {
 		edit(&content)
 	}
+
 	c := company.New(to.Signer, s.Resolver(), company.Options{})
 	s.Cleanup(c.Close)
 	return rogue.Must(c.Resume(s.Context(), s.alice.Give(s.vault, content)))
 }
 
+// put stores a file of purchases as Alice. Record files are named MONTH.SOURCE.ndjson.
 func (s *scene) put(name string, lines ...[]byte) {
-	s.wantReason("", s.alice.At(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
+	s.noError(s.alice.At(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
 }
 
+// download reads a file as Alice.
 func (s *scene) download(name string) []byte {
 	answer := rogue.Must(s.alice.At(s.vault).Get(s.Context(), s.path, name))
 	defer answer.Body.Close()
 	return rogue.Must(io.ReadAll(answer.Body))
 }
 
-// wantRecords expects these files, each as "month source ids bad/repeated signature", and then an error with this reason.
+// wantRecords reads the purchases of some months. It expects these files, and at the end an error with this reason, if any.
+// A file is written as "MONTH SOURCE [IDS] BAD/REPEATED SIGNATURE:SIGNER-OR-FAULT", where BAD and REPEATED count skipped lines.
 func (s *scene) wantRecords(a *company.Access, m company.Months, reason grant.Reason, want ...string) {
 	s.Helper()
 	var got []string
@@ -60,15 +67,18 @@ func (s *scene) wantRecords(a *company.Access, m company.Months, reason grant.Re
 		}
 		var ids []string
 		for _, record := range f.Records {
-			ids = append(ids, strings.Split(string(record), `"`)[3])
+			id := strings.Split(string(record), `"`)[3] // a record begins with {"id":"
+			ids = append(ids, id)
 		}
+
 		source, _, _ := strings.Cut(f.Source, "-")
 		got = append(got, fmt.Sprintf("%s %s %s %d/%d %s:%s%s", f.Month, source, ids, f.Bad, f.Repeated, f.Signature(),
 			strings.Replace(string(f.Signer), string(s.shop.ID), "shop", 1), string(grant.ReasonOf(f.Fault))))
 	}
+
 	s.wantReason(reason, failed)
 	if !slices.Equal(got, want) {
-		s.Errorf("got %q: expected %q", got, want)
+		s.Errorf("records of %+v: got %q, want %q", m, got, want)
 	}
 }
 
@@ -76,30 +86,35 @@ var allMonths company.Months
 
 func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	s := newScene(t)
-	shop, reader := s.grantAccess(s.shop, nil), s.grantAccess(s.Company(nil), nil)
+	shop := s.grantAccess(s.shop, nil)
+	reader := s.grantAccess(s.Company(nil), nil)
 	s.put("2026-02.amazon.ndjson", purchase("hers", "2026-02"))
 	receipts := rogue.Must(shop.AppendRecords(t.Context(), "purchase",
 		purchase("b", "2026-03"), purchase("a", "2026-02"), purchase("c", "2026-03")))
 	want := []string{"2026-02 added [a] 0/0 valid:shop", "2026-02 amazon [hers] 0/0 none:", "2026-03 added [b c] 0/0 valid:shop"}
 	s.wantRecords(reader, allMonths, "", want...)
 	if len(receipts) != 2 {
-		t.Errorf("got %d receipts: expected one for each month", len(receipts))
+		t.Errorf("got %d receipts, want one for each month", len(receipts))
 	}
 
+	// Alice copies her files to another vault, and moves both grants there.
 	other := s.Vault(nil)
 	path := s.addStrand(s.alice, other)
 	for _, item := range rogue.Must(s.alice.At(s.vault).Files(t.Context(), s.path)) {
-		s.wantReason("", s.alice.At(other).Put(t.Context(), path, item.Name, upload(string(s.download(item.Name)))))
+		s.noError(s.alice.At(other).Put(t.Context(), path, item.Name, upload(string(s.download(item.Name)))))
 	}
 	s.replace(shop.Grant(), s.vault, other, path)
 	s.replace(reader.Grant(), s.vault, other, path)
-	s.wantReason("", errOf(shop.AppendRecords(t.Context(), "purchase", purchase("d", "2026-04"))))
+	s.noError(errOf(shop.AppendRecords(t.Context(), "purchase", purchase("d", "2026-04"))))
 	s.wantRecords(reader, allMonths, "", append(want, "2026-04 added [d] 0/0 valid:shop")...)
 }
 
 func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	s := newScene(t)
 	a := s.grantAccess(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
+
+	// The files: one from before the grant's first month, one with three bad lines, one too large, a good one, and one that is
+	// no record file.
 	s.put("2025-12.amazon.ndjson", purchase("old", "2025-12"))
 	s.put("2026-01.amazon.ndjson", append(append([]byte("\ufeff"), purchase("a", "2026-01")...), '\r'), nil, []byte("{"),
 		purchase("late", "2026-02"), bytes.Replace(purchase("twice", "2026-01"), []byte(`"name"`), []byte(`"price":1,"name"`), 1),
@@ -107,8 +122,10 @@ func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	s.put("2026-02.large.ndjson", make([]byte, company.MaxRecordFile+1))
 	s.put("2026-03.amazon.ndjson", purchase("c", "2026-03"))
 	s.put("notes.txt", purchase("d", "2026-03"))
-	january, march := "2026-01 amazon [a b] 3/0 none:", "2026-03 amazon [c] 0/0 none:"
+	january := "2026-01 amazon [a b] 3/0 none:"
+	march := "2026-03 amazon [c] 0/0 none:"
 
+	// The grant allows one access a month, and all of these reads are that one.
 	s.wantRecords(a, allMonths, vault.TooLarge, january, march)
 	s.wantRecords(a, company.Months{From: "2026-03"}, "", march)
 	s.wantRecords(a, company.Months{From: "2026-01", To: "2026-01"}, "", january)
@@ -116,10 +133,16 @@ func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	s.wantReason(grant.TooFrequent, errOf(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
 	s.wantRecords(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
 
-	whole := s.grantAccess(s.Company(nil), func(c *grant.Content) { c.Shapes, c.Since = nil, "" })
+	// A grant without shapes reads all months, but cannot append records.
+	whole := s.grantAccess(s.Company(nil), func(c *grant.Content) {
+		c.Shapes = nil
+		c.Since = ""
+	})
+
 	s.wantRecords(whole, company.Months{To: "2025-12"}, "", "2025-12 amazon [old] 0/0 none:")
 	s.wantReason(grant.OutsideGrant, errOf(whole.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
 
+	// A rate limit is retried, and a damaged file does not keep the others from being read.
 	var limited atomic.Bool
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "2026-03.amazon.ndjson") && !limited.Swap(true) {
@@ -139,14 +162,19 @@ func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 
 func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
 	s := newScene(t)
-	a, good := s.grantAccess(s.shop, nil), purchase("a", "2026-01")
+	a := s.grantAccess(s.shop, nil)
+	good := purchase("a", "2026-01")
 	s.wantRecords(a, allMonths, "")
+
+	// One bad record, or one outside the grant, fails the whole call.
 	s.wantReason(vault.Invalid, errOf(a.AppendRecords(t.Context(), "purchase", good, []byte(`{"id":"b"}`))))
 	s.wantReason(vault.Invalid, errOf(a.AppendRecords(t.Context(), "purchase", good, slices.Concat(good, []byte("\n"), good))))
 	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "purchase", good, purchase("b", "2025-12"))))
 	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "listening", good)))
 	s.wantRecords(a, allMonths, "")
-	s.wantReason("", errOf(a.AppendRecords(t.Context(), "purchase", bytes.ReplaceAll(good, []byte(","), []byte(",\n  ")))))
+
+	// Indented JSON is accepted.
+	s.noError(errOf(a.AppendRecords(t.Context(), "purchase", bytes.ReplaceAll(good, []byte(","), []byte(",\n  ")))))
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 }
 
@@ -157,25 +185,32 @@ func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
 	path := s.alice.AddStrand(s.vault, "email", registry.Granted, email.Class).Strand.Path
-	s.wantReason("", s.alice.At(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
+	s.noError(s.alice.At(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
+
 	a := s.grantAccess(s.shop, func(c *grant.Content) {
-		c.Paths, c.Class, c.Shapes = []string{path, s.path}, append(c.Class, email.Class), append(c.Shapes, "email")
+		c.Paths = []string{path, s.path}
+		c.Class = append(c.Class, email.Class)
+		c.Shapes = append(c.Shapes, "email")
 	})
-	s.wantReason("", errOf(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"))))
+
+	// Using the purchases leaves no receipt for the strand with the email address.
+	s.noError(errOf(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"))))
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 	for r, err := range s.company.Receipts(t.Context(), s.vault.ID, "") {
-		s.wantReason("", err)
+		s.noError(err)
 		if r.Path == path {
-			t.Errorf("the strand of her address has a receipt that says %s", r.Event)
+			t.Errorf("got a receipt %q for the email strand, want none", r.Event)
 		}
 	}
+
 	var addresses [][]byte
 	for f, err := range a.Records(t.Context(), "email", company.Months{From: "2026-01", To: "2026-02"}) {
-		s.wantReason("", err)
+		s.noError(err)
 		addresses = append(addresses, f.Records...)
 	}
+
 	if len(addresses) != 1 {
-		t.Errorf("got %q: expected her address", addresses)
+		t.Errorf("email records: got %q, want one", addresses)
 	}
 	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "email", email.Example())))
 }
@@ -189,6 +224,7 @@ func TestRecordsDetectsCopiedAndAlteredFiles(t *testing.T) {
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop", "2026-01 changed [a] 0/0 void:false-signature",
 		"2026-01 copy [] 0/1 valid:shop")
 
+	// The signature is void in another holder's vault.
 	s.alice = s.Passport()
 	s.path = s.addStrand(s.alice, s.vault)
 	s.put("2026-01.added-1.ndjson", signed)
@@ -197,30 +233,32 @@ func TestRecordsDetectsCopiedAndAlteredFiles(t *testing.T) {
 
 func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s := newScene(t)
-	s.wantReason("", errOf(s.grantAccess(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
+	s.noError(errOf(s.grantAccess(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
 	other := s.Company(nil)
-	is := func(signature string) {
+	wantSignature := func(signature string) {
 		t.Helper()
 		s.Pass(time.Second) // for another grant; its reader has cached nothing
-		reader, before := s.grantAccess(other, nil), s.Lookups(s.shop.ID)
+		reader := s.grantAccess(other, nil)
+		before := s.Lookups(s.shop.ID)
 		s.wantRecords(reader, allMonths, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)
 		if n := s.Lookups(s.shop.ID) - before; signature == "valid:shop" && n > 1 {
-			t.Errorf("the signer was looked up %d times", n)
+			t.Errorf("the signer was looked up %d times for two files, want at most once", n)
 		}
 	}
+
 	s.Fail(s.shop.ID, gatetest.Down)
-	is("unchecked:country-unreachable")
+	wantSignature("unchecked:country-unreachable")
 	s.Fail(s.shop.ID, gatetest.Lying)
-	is("unchecked:unverifiable")
+	wantSignature("unchecked:unverifiable")
 	s.Fail(s.shop.ID, nil)
 
-	is("valid:shop")
+	wantSignature("valid:shop")
 	s.shop.Accredit(registry.OrgSuspended, 1)
-	is("void:signer-inactive")
+	wantSignature("void:signer-inactive")
 	s.shop.Accredit(registry.OrgActive, 2)
-	is("void:epoch-changed")
+	wantSignature("void:epoch-changed")
 	s.shop.Keys[0].Retired = new(s.Now().Unix()) // stolen after it has signed
 	s.Pass(time.Minute)
 	s.shop.AddKey("sign-2", registry.UseSign, jws.Ed25519)
-	is("void:false-signature")
+	wantSignature("void:false-signature")
 }

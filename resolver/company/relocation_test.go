@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// The company has cached the provider's old URL. Each kind of call must find the new one.
 func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 	calls := map[string]func(*scene, *company.Access) error{
 		"read":    func(_ *scene, a *company.Access) error { return read(a, a.Locations()[0]) },
@@ -24,7 +25,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 		"append": func(s *scene, a *company.Access) error {
 			location := a.Locations()[0]
 			if _, err := a.Append(s.Context(), location, upload("socks")); err == nil {
-				s.Error("an upload was repeated")
+				s.Error("first Append after the move succeeded, want an error: an upload cannot be retried automatically")
 			}
 			return errOf(a.Append(s.Context(), location, upload("socks")))
 		},
@@ -46,7 +47,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 						}
 						moved.ServeHTTP(w, r)
 					}))
-					s.wantReason("", call(s, a))
+					s.noError(call(s, a))
 				})
 			})
 		}
@@ -64,11 +65,12 @@ func TestVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 			s.wantReason(vault.Unreachable, read(a, a.Locations()[0]))
 		}
 		if n := s.Lookups(s.vault.ID) - before; n != 1 {
-			t.Errorf("%d lookups: expected 1", n)
+			t.Errorf("got %d lookups of the provider for 10 failed reads, want 1", n)
 		}
 	})
 }
 
+// A 404 may mean that the provider has moved, so the company asks the registry. It must not wait for that at every read.
 func TestSilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		toRegistry := &silenceable{next: memnet.Transport()}
@@ -82,7 +84,7 @@ func TestSilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
 			s.wantReason(vault.NotFound, read(a, a.Locations()[0]+"missing/"))
 		}
 		if waited := time.Since(began); waited > 6*time.Second {
-			t.Errorf("the reads took %s of virtual time: expected one wait for the registry", waited)
+			t.Errorf("the reads took %s of virtual time, want one wait for the registry", waited)
 		}
 	})
 }
@@ -101,7 +103,7 @@ func (s *silenceable) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, r.Context().Err()
 }
 
-// cachingScene is a scene in a bubble whose company caches records, as a server does.
+// cachingScene returns a scene on synctest's clock whose company caches records, as a server does.
 func cachingScene(t *testing.T, toRegistry http.RoundTripper) *scene {
 	s := sceneIn(gatetest.Public(t))
 	s.T = t

@@ -3,6 +3,7 @@ package company_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -33,17 +34,27 @@ type scene struct {
 	replaced atomic.Pointer[grant.Grant] // the last successor that was reported
 }
 
+// defaultAsk asks to read and append purchases for 90 days.
 func defaultAsk() grant.Ask {
-	return grant.Ask{Life: 90, RedirectURI: "https://shop.example/back", Permission: grant.Permission{
-		Actions: []grant.Action{grant.Read, grant.Append}, Class: []string{gatetest.Purchases}, Purpose: gatetest.Purpose}}
+	return grant.Ask{
+		Life:        90,
+		RedirectURI: "https://shop.example/back",
+		Permission: grant.Permission{
+			Actions: []grant.Action{grant.Read, grant.Append},
+			Class:   []string{gatetest.Purchases},
+			Purpose: gatetest.Purpose,
+		},
+	}
 }
 
+// sceneIn registers the vault, the shop and Alice. The shop is accredited for grants of at most 100 days.
 func sceneIn(w *gatetest.World) *scene {
 	s := &scene{World: w, vault: w.Vault(nil), shop: w.Company(&registry.Bounds{Life: 100}), alice: w.Passport()}
 	s.path = s.addStrand(s.alice, s.vault)
 	return s
 }
 
+// newScene marks the test as parallel, and returns a scene with the shop's client and its open request.
 func newScene(t *testing.T) *scene {
 	t.Parallel()
 	s := sceneIn(gatetest.New(t))
@@ -55,21 +66,24 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
+// addStrand gives a passport a folder for purchases at a vault, and returns its path.
 func (s *scene) addStrand(p gatetest.Passport, v *gatetest.Vault) string {
 	return p.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 }
 
-// approval is the grant that the request asks for.
+// approval returns the unsigned grant that the request asks for.
 func (s *scene) approval() grant.Content {
 	return s.request.Approve(s.vault.ID, []string{s.path}, 1, 0, s.Now())
 }
 
 func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
 
+// accept hands the company the redirect with which a wallet would deliver g.
 func (s *scene) accept(g *grant.Grant) (*company.Access, error) {
 	return s.company.Accept(s.Context(), s.request, query(s.request.Approved(g)))
 }
 
+// newAccess lets Alice approve the request, and returns the company's access.
 func (s *scene) newAccess() *company.Access {
 	return rogue.Must(s.accept(s.alice.Give(s.vault, s.approval())))
 }
@@ -77,20 +91,32 @@ func (s *scene) newAccess() *company.Access {
 // replace deposits a successor at the vault to, and ends old at the vault from.
 func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string) *grant.Grant {
 	c := old.Successor(s.Now())
-	c.Aud, c.Paths = to.ID, []string{path}
+	c.Aud = to.ID
+	c.Paths = []string{path}
 	next := s.alice.Give(to, c)
 	rogue.Must(s.alice.At(from).Replace(s.Context(), old.Name, next))
 	return next
 }
 
-// wantReason expects an error with this reason, or none if that is empty.
-func (s *scene) wantReason(reason grant.Reason, err error) {
+// noError stops the test at an error.
+func (s *scene) noError(err error) {
 	s.Helper()
-	if reason == "" && err != nil || reason != "" && !errors.Is(err, reason) {
-		s.Fatalf("got %q (%v): expected %q", grant.ReasonOf(err), err, reason)
+	if err != nil {
+		s.Fatalf("got the error %q (%v), want none", grant.ReasonOf(err), err)
 	}
 }
 
+// wantReason expects an error with this reason, or none if that is empty.
+func (s *scene) wantReason(reason grant.Reason, err error) {
+	s.Helper()
+	if reason == "" {
+		s.noError(err)
+	} else if !errors.Is(err, reason) {
+		s.Fatalf("got the error %q (%v), want %q", grant.ReasonOf(err), err, reason)
+	}
+}
+
+// errOf returns only the error of a call.
 func errOf[T any](_ T, err error) error { return err }
 
 // read reads the file that every strand begins with.
@@ -104,7 +130,7 @@ func read(a *company.Access, location string) error {
 	}
 	defer answer.Body.Close()
 	if text, _ := io.ReadAll(answer.Body); string(text) != "hello" {
-		return errors.New("the file says " + string(text))
+		return fmt.Errorf("a.txt: got %q, want hello", text)
 	}
 	return nil
 }
@@ -125,6 +151,7 @@ func editResponses(v *gatetest.Vault, route string, edit func(status int, body [
 	}))
 }
 
+// replaceText returns an edit for editResponses.
 func replaceText(old, by string) func(int, []byte) (int, []byte) {
 	return func(status int, body []byte) (int, []byte) {
 		return status, bytes.ReplaceAll(body, []byte(old), []byte(by))

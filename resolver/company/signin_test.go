@@ -17,10 +17,12 @@ import (
 
 // askToSignIn replaces the scene's request.
 func (s *scene) askToSignIn(a grant.Ask) {
-	a.SignIn, a.RedirectURI = true, defaultAsk().RedirectURI
+	a.SignIn = true
+	a.RedirectURI = defaultAsk().RedirectURI
 	s.request = rogue.Must(s.company.Request(s.Context(), a, time.Hour))
 }
 
+// signIn hands the company a sign-in with this signer. g is the grant that comes with it, or nil.
 func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error) {
 	return s.company.SignIn(s.Context(), s.request, query(rogue.Must(s.request.SignedIn(by, g, time.Now()))))
 }
@@ -30,22 +32,39 @@ func TestSignInWithoutGrant(t *testing.T) {
 	g := s.alice.Give(s.vault, s.approval())
 	s.askToSignIn(grant.Ask{})
 	in := rogue.Must(s.signIn(s.alice.Grant, nil))
-	if in.Passport != s.alice.ID || in.Key != s.alice.Grant.Key.Public().Multikey() ||
-		in.Nonce != s.request.Nonce || in.Access != nil {
-		t.Errorf("%+v", in)
+	if in.Passport != s.alice.ID || in.Key != s.alice.Grant.Key.Public().Multikey() {
+		t.Errorf("got the passport %s, key %s; want %s with its grant key", in.Passport, in.Key, s.alice.ID)
 	}
+	if in.Nonce != s.request.Nonce {
+		t.Errorf("nonce: got %q, want %q", in.Nonce, s.request.Nonce)
+	}
+	if in.Access != nil {
+		t.Errorf("access: got %+v, want none", in.Access)
+	}
+
+	// Answers with wrong content.
 	take := func(answer url.Values) error { return errOf(s.company.SignIn(t.Context(), s.request, answer)) }
 	changed := func(change func(*grant.SignInContent)) url.Values {
 		c := grant.SignInContent{Aud: s.shop.ID, Nonce: s.request.Nonce, Iat: time.Now().Unix(), Exp: time.Now().Unix() + 300}
 		change(&c)
 		return url.Values{"state": {s.request.State}, "signin": {rogue.Must(c.Sign(s.alice.Grant)).Text()}}
 	}
-	s.wantReason("", take(changed(func(*grant.SignInContent) {})))
+
+	s.noError(take(changed(func(*grant.SignInContent) {})))
 	s.wantReason(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Aud = s.vault.ID })))
 	s.wantReason(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Nonce = "other" })))
-	s.wantReason(company.WrongAnswer, take(changed(func(c *grant.SignInContent) { c.Iat, c.Exp = c.Iat+3600, c.Exp+3600 })))
-	s.wantReason(grant.Expired, take(changed(func(c *grant.SignInContent) { c.Iat, c.Exp = c.Iat-360, c.Exp-360 })))
+	s.wantReason(company.WrongAnswer, take(changed(func(c *grant.SignInContent) {
+		c.Iat = c.Iat + 3600
+		c.Exp = c.Exp + 3600
+	})))
+
+	s.wantReason(grant.Expired, take(changed(func(c *grant.SignInContent) {
+		c.Iat = c.Iat - 360
+		c.Exp = c.Exp - 360
+	})))
 	s.wantReason(company.Denied, take(query(s.request.Denied())))
+
+	// A grant that was not asked for, and wrong signers.
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, g)))
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Auth, nil)))
 	s.wantReason(grant.PassportInactive, errOf(s.signIn(s.shop.Signer, nil)))
@@ -61,7 +80,8 @@ func TestSignInWithoutGrant(t *testing.T) {
 	s.alice.Keys = s.alice.Keys[1:]
 	s.alice.Update()
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
-	s.wantReason("", errOf(s.signIn(next, nil)))
+
+	s.noError(errOf(s.signIn(next, nil)))
 	s.shop.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.GranteeInactive, errOf(s.signIn(next, nil)))
 	s.Fail(s.alice.ID, gatetest.Down)
@@ -70,42 +90,55 @@ func TestSignInWithoutGrant(t *testing.T) {
 
 func TestSignInWithGrant(t *testing.T) {
 	s := newScene(t)
-	earlier, bob := s.alice.Give(s.vault, s.approval()), s.Passport()
+	earlier := s.alice.Give(s.vault, s.approval())
+	bob := s.Passport()
 	s.askToSignIn(defaultAsk())
 	in := rogue.Must(s.signIn(s.alice.Grant, earlier))
-	s.wantReason("", read(in.Access, in.Access.Locations()[0]))
+	s.noError(read(in.Access, in.Access.Locations()[0]))
 
+	// The grant is missing, or belongs to another passport.
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, nil)))
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(bob.Grant, earlier)))
+
+	// The sign-in is missing.
 	fresh := s.alice.Give(s.vault, s.approval())
 	s.wantReason(company.WrongAnswer, errOf(s.company.SignIn(t.Context(), s.request, query(s.request.Approved(fresh)))))
 	if _, err := s.accept(fresh); !errors.Is(err, registry.Invalid) {
-		t.Errorf("Accept took a grant without a sign-in: %v", err)
+		t.Errorf("Accept of a grant without its sign-in: got %v, want %v", err, registry.Invalid)
 	}
+
+	// The grant is not the one that the sign-in names.
 	swapped := query(rogue.Must(s.request.SignedIn(s.alice.Grant, earlier, time.Now())))
 	swapped.Set("grant", string(fresh.Name))
 	s.wantReason(company.WrongAnswer, errOf(s.company.SignIn(t.Context(), s.request, swapped)))
+
+	// The grant allows too little, or is revoked.
 	less := s.approval()
 	less.Actions = less.Actions[:1]
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, s.alice.Give(s.vault, less))))
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), earlier.Name))
 	s.wantReason(grant.Revoked, errOf(s.signIn(s.alice.Grant, earlier)))
 
-	telecom, asked := s.Attestor("telecom.example"), defaultAsk()
+	// The request also asks for an attested mobile number.
+	telecom := s.Attestor("telecom.example")
+	asked := defaultAsk()
 	asked.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	s.askToSignIn(asked)
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, fresh)))
+
 	showing := func(by gatetest.Organisation) *grant.Grant {
 		c := s.approval()
 		c.Links = []string{by.Attest(s.alice).Show()}
 		return s.alice.Give(s.vault, c)
 	}
+
 	s.wantReason(grant.AttestorInactive, errOf(s.signIn(s.alice.Grant, showing(s.shop))))
 	linked := showing(telecom)
 	if l := rogue.Must(s.signIn(s.alice.Grant, linked)).Access.Link(grant.LinkMobile); l == nil || l.Iss != telecom.ID {
-		t.Errorf("the link is %+v", l)
+		t.Errorf("mobile link: got %+v, want one of %s", l, telecom.ID)
 	}
 
+	// The shop has a new owner.
 	s.shop.Accredit(registry.OrgActive, 2)
 	s.wantReason(grant.EpochChanged, errOf(s.signIn(s.alice.Grant, linked)))
 }

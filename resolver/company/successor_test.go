@@ -21,42 +21,60 @@ import (
 func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
-	first, location := a.Grant(), a.Locations()[0]
+	first := a.Grant()
+	location := a.Locations()[0]
+
+	// One more access for each kind of call, so that each has to discover the move itself.
 	lister, writer := rogue.Must(s.company.Resume(t.Context(), first)), rogue.Must(s.company.Resume(t.Context(), first))
 	poster := rogue.Must(s.company.Resume(t.Context(), first))
+
+	// Alice renews the grant, and then moves it to another vault.
 	other := s.Vault(nil)
 	path := s.addStrand(s.alice, other)
-	last := s.replace(s.replace(first, s.vault, s.vault, s.path), s.vault, other, path) // renewed, and then moved
+	renewed := s.replace(first, s.vault, s.vault, s.path)
+	last := s.replace(renewed, s.vault, other, path)
 
-	s.wantReason("", read(a, location))
-	if a.Grant().Name != last.Name || s.replaced.Load().Name != last.Name || a.Locations()[0] != other.URL+path+"/" {
-		t.Errorf("goes on with %s at %s: expected %s", a.Grant().Name, a.Locations(), last.Name)
+	s.noError(read(a, location))
+	if got := a.Grant().Name; got != last.Name {
+		t.Errorf("grant in use: got %s, want %s", got, last.Name)
 	}
-	s.wantReason("", errOf(lister.Files(t.Context(), location)))
+	if got := s.replaced.Load().Name; got != last.Name {
+		t.Errorf("grant passed to OnReplaced: got %s, want %s", got, last.Name)
+	}
+	if got, want := a.Locations()[0], other.URL+path+"/"; got != want {
+		t.Errorf("location: got %s, want %s", got, want)
+	}
+	s.noError(errOf(lister.Files(t.Context(), location)))
+
+	// Append cannot rewind its body, so the caller repeats it. The HTTP client can.
 	s.wantReason(grant.Replaced, errOf(writer.Append(t.Context(), location, upload("socks"))))
-	s.wantReason("", errOf(writer.Append(t.Context(), location, upload("socks"))))
+	s.noError(errOf(writer.Append(t.Context(), location, upload("socks"))))
 	answer := rogue.Must(poster.Client().Post(location, "text/plain", strings.NewReader("shoes")))
 	answer.Body.Close()
 	if files := rogue.Must(s.alice.At(other).Files(t.Context(), path)); len(files) != 3 ||
 		files[0].Size+files[1].Size+files[2].Size != 15 {
-		t.Errorf("after %s, the new vault has %+v", answer.Status, files)
+		t.Errorf("new vault after POST (%s): got %+v, want 3 files of 15 bytes in all", answer.Status, files)
 	}
 
 	if r := rogue.Must(s.company.GiveUp(t.Context(), first)); r.Grant != last.Name || r.Event != grant.EventRevoked {
-		t.Errorf("gave up %+v: expected the successor", r)
+		t.Errorf("gave up %+v, want the successor", r)
 	}
 	s.wantReason(grant.Revoked, read(a, location))
 }
 
-// claimSuccessor lets a gate answer the next requests for a token with a successor, so many times.
+// claimSuccessor makes a gate refuse the next token requests, claiming that the named grant has replaced the one in use.
 func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name grant.Name) {
 	var n atomic.Int64
 	editResponses(v, vault.PathToken, func(status int, body []byte) (int, []byte) {
 		if n.Add(1) > times {
 			return status, body
 		}
-		return http.StatusBadRequest, rogue.Must(json.Marshal(vault.Problem{Error: "invalid_scope", Reason: grant.Replaced,
-			Provider: provider, Successor: name}))
+		return http.StatusBadRequest, rogue.Must(json.Marshal(vault.Problem{
+			Error:     "invalid_scope",
+			Reason:    grant.Replaced,
+			Provider:  provider,
+			Successor: name,
+		}))
 	})
 }
 
@@ -64,33 +82,41 @@ func TestFalseSuccessorIsRefused(t *testing.T) {
 	s := newScene(t)
 	old := s.newAccess().Grant()
 	s.Pass(time.Second) // for another identifier
-	other, mallory := s.Vault(nil), s.Passport()
-	hers, malloryPath := s.addStrand(s.alice, other), s.addStrand(mallory, other)
+	other := s.Vault(nil)
+	mallory := s.Passport()
+	alicePath := s.addStrand(s.alice, other)
+	malloryPath := s.addStrand(mallory, other)
+
 	successor := func(by gatetest.Passport, path string, edit func(*grant.Content)) grant.Name {
 		c := old.Successor(s.Now())
-		c.Aud, c.Paths = other.ID, []string{path}
+		c.Aud = other.ID
+		c.Paths = []string{path}
 		edit(&c)
 		return by.Give(other, c).Name
 	}
+
 	for what, name := range map[string]grant.Name{
 		"of another passport": successor(mallory, malloryPath, func(*grant.Content) {}),
-		"replaces nothing":    successor(s.alice, hers, func(c *grant.Content) { c.Replaces = "" }),
-		"of another request":  successor(s.alice, hers, func(c *grant.Content) { c.Nonce = "other" }),
-		"with a higher price": successor(s.alice, hers, func(c *grant.Content) {
+		"replaces nothing":    successor(s.alice, alicePath, func(c *grant.Content) { c.Replaces = "" }),
+		"of another request":  successor(s.alice, alicePath, func(c *grant.Content) { c.Nonce = "other" }),
+		"with a higher price": successor(s.alice, alicePath, func(c *grant.Content) {
 			c.Consideration = &grant.Consideration{Kind: "discount", Percent: 99}
 		}),
-		"with a name of no form": "../holder",
+		"with a malformed name": "../holder",
 	} {
 		claimSuccessor(s.vault, 1, other.ID, name)
 		if _, err := s.company.Resume(t.Context(), old); !errors.Is(err, company.FalseSuccessor) || s.replaced.Load() != nil {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("successor %s: got %v, reported %v; want FalseSuccessor, none reported", what, err, s.replaced.Load())
 		}
 	}
+
+	// A grant that is its own successor.
 	claimSuccessor(s.vault, 1000, s.vault.ID, old.Name)
 	s.wantReason(company.FalseSuccessor, errOf(s.company.Resume(t.Context(), old)))
 
-	claimSuccessor(s.vault, 1, other.ID, successor(s.alice, hers, func(*grant.Content) {}))
-	s.wantReason("", errOf(s.company.Resume(t.Context(), old)))
+	// A true successor is accepted.
+	claimSuccessor(s.vault, 1, other.ID, successor(s.alice, alicePath, func(*grant.Content) {}))
+	s.noError(errOf(s.company.Resume(t.Context(), old)))
 }
 
 func TestShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
@@ -100,24 +126,29 @@ func TestShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
 	} {
 		t.Run(what, func(t *testing.T) {
 			s := newScene(t)
-			old, other := s.newAccess().Grant(), s.Vault(nil)
-			path, hers := s.addStrand(s.alice, other), s.alice.At(s.vault)
+			old := s.newAccess().Grant()
+			other := s.Vault(nil)
+			path := s.addStrand(s.alice, other)
+			atOldVault := s.alice.At(s.vault)
 			end(s.vault)
 			s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{})
 			defer s.company.Close()
+
 			// The gate has not noticed yet, and still gives tokens.
 			s.wantReason(grant.ProviderInactive, errOf(s.company.Resume(t.Context(), old)))
 
+			// Alice moves the grant to the other vault.
 			s.Refresh()
 			c := old.Successor(s.Now())
-			c.Aud, c.Paths = other.ID, []string{path}
+			c.Aud = other.ID
+			c.Paths = []string{path}
 			next := s.alice.Give(other, c)
-			rogue.Must(hers.Replace(t.Context(), old.Name, next))
+			rogue.Must(atOldVault.Replace(t.Context(), old.Name, next))
 			a, err := s.company.Resume(t.Context(), old)
-			s.wantReason("", err)
-			s.wantReason("", read(a, a.Locations()[0]))
+			s.noError(err)
+			s.noError(read(a, a.Locations()[0]))
 			if r := rogue.Must(s.company.GiveUp(t.Context(), old)); r.Grant != next.Name {
-				t.Errorf("gave up %s: expected the successor", r.Grant)
+				t.Errorf("gave up %s, want the successor", r.Grant)
 			}
 		})
 	}

@@ -2,7 +2,6 @@ package gate_test
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -30,29 +29,38 @@ func (s *backupScene) listReceipts() (all []*grant.Receipt) {
 	return all
 }
 
+// newBackupScene leaves the gate stopped, with empty stores to restore into.
 func newBackupScene(t *testing.T) *backupScene {
 	file := filepath.Join(t.TempDir(), "revocations")
 	s := &backupScene{scene: newScene(t, func(c *gate.Config) { c.Revocations = file })}
 	s.live, s.revoked = s.giveGrant(nil), s.giveGrant(nil)
-	s.wantReason("", s.put("empty", ""))
-	s.wantReason("", s.put("big", "overwritten"))
-	s.wantReason("", s.put("big", strings.Repeat("0123456789", 60_000)))
+	s.noError(s.put("empty", ""))
+	s.noError(s.put("big", "overwritten"))
+	s.noError(s.put("big", strings.Repeat("0123456789", 60_000)))
 	var backup bytes.Buffer
-	s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, true))
+	s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
+
+	// After the backup, two revocations reach the journal, with a torn line between them.
 	s.later = s.giveGrant(nil)
-	s.wantReason("", errors.Join(s.read(s.shopSession(s.live)), s.read(s.shopSession(s.revoked))))
+	s.noError(s.read(s.shopSession(s.live)))
+	s.noError(s.read(s.shopSession(s.revoked)))
 	must(s.holder().Revoke(t.Context(), s.revoked.Name))
 	torn := must(os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0))
 	must(torn.WriteString("\n" + string(s.live.Name) + " 12"))
-	s.wantReason("", torn.Close())
+	s.noError(torn.Close())
 	must(s.holder().Revoke(t.Context(), s.later.Name))
-	s.backup, s.revocations, s.receipts = backup.Bytes(), must(os.ReadFile(file)), s.listReceipts()
-	s.wantReason("", s.vault.Gate.Close())
+
+	// Lose the stores.
+	s.backup = backup.Bytes()
+	s.revocations = must(os.ReadFile(file))
+	s.receipts = s.listReceipts()
+	s.noError(s.vault.Gate.Close())
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 	s.Stores(&s.vault.Config)
 	return s
 }
 
+// restore restores a backup with the texts of some journals. If that succeeds, it starts the gate.
 func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restored, error) {
 	var files []io.Reader
 	for _, text := range revocations {
@@ -68,28 +76,37 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 
 func TestRestoreReplaysRevocations(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newBackupScene(t), t.Context()
-		used := tokenForm(vault.ScopeOf(s.live.Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now().Add(-grant.ClockSkew/30))))
-		done := must(s.restore(s.backup, strings.ReplaceAll(string(s.revocations), "\n", "\r\n")))
-		s.equal([2]int{done.Revoked, done.Paused}, [2]int{2, 0})
-		s.wantReason("", s.vault.Gate.Sweep(ctx))
-		s.equal(s.events(s.holder()), "granted granted restored revoked")
-		s.wantReason("", s.read(s.shopSession(s.live)))
+		s := newBackupScene(t)
+		ctx := t.Context()
+		oldAssertion := must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now().Add(-grant.ClockSkew/30)))
+		used := tokenForm(vault.ScopeOf(s.live.Name), oldAssertion)
+
+		journalWithCRLF := strings.ReplaceAll(string(s.revocations), "\n", "\r\n")
+		done := must(s.restore(s.backup, journalWithCRLF))
+		s.equal("revoked grants", done.Revoked, 2)
+		s.equal("paused grants", done.Paused, 0)
+		s.noError(s.vault.Gate.Sweep(ctx))
+		s.equal("receipts", s.events(s.holder()), "granted granted restored revoked")
+		s.noError(s.read(s.shopSession(s.live)))
+
+		// The new receipts are consistent with those that the holder got before the restore.
 		chains := grant.Chains{}
-		for _, r := range append(s.receipts, s.listReceipts()[2:]...) { // what she has kept, and what is new
-			s.wantReason("", chains.Add(r))
+		for _, r := range append(s.receipts, s.listReceipts()[2:]...) {
+			s.noError(chains.Add(r))
 		}
 		s.wantReason(grant.Revoked, s.read(s.shopSession(s.revoked)))
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, s.later)))
-		s.equal(must(s.get(s.holder(), "big")), strings.Repeat("0123456789", 60_000))
-		s.equal(must(s.get(s.holder(), "empty")), "")
-		s.wantReason("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-		s.equal(must(s.get(s.holder(), "big")), "overwritten")
+
+		// The files are back, and so is an overwritten version.
+		s.equal("content of big", must(s.get(s.holder(), "big")), strings.Repeat("0123456789", 60_000))
+		s.equal("content of empty", must(s.get(s.holder(), "empty")), "")
+		s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+		s.equal("content of big", must(s.get(s.holder(), "big")), "overwritten")
 		if answer, _ := s.post(used); answer.StatusCode != 401 {
-			t.Error("an assertion from before the restore was accepted")
+			t.Errorf("assertion from before the restore: got status %d, want 401", answer.StatusCode)
 		}
 		if _, err := s.restore(s.backup); err == nil || !strings.Contains(err.Error(), "has used this store") {
-			t.Errorf("a restore over a gate's rows: %v", err)
+			t.Errorf("restore into a used store: got %v, want a refusal", err)
 		}
 	})
 }
@@ -99,12 +116,14 @@ func TestRestoreWithoutJournalPausesGrants(t *testing.T) {
 		for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
 			s := newBackupScene(t)
 			s.vault.Config.Revocations += ".new"
-			s.equal(must(s.restore(s.backup, files...)).Paused, 2)
+			s.equal("paused", must(s.restore(s.backup, files...)).Paused, 2)
 			s.wantReason(grant.Paused, s.read(s.shopSession(s.revoked)))
 			s.wantReason(grant.Paused, s.read(s.shopSession(s.live)))
-			s.equal(must(s.holder().Holder(t.Context())).Grants[0].Status, "paused")
+			s.equal("status", must(s.holder().Holder(t.Context())).Grants[0].Status, "paused")
+
+			// The holder ends the pause by depositing a grant again, or by revoking it.
 			must(s.holder().Deposit(t.Context(), s.live))
-			s.wantReason("", s.read(s.shopSession(s.live)))
+			s.noError(s.read(s.shopSession(s.live)))
 			must(s.holder().Revoke(t.Context(), s.revoked.Name))
 			s.wantReason(grant.Revoked, s.read(s.shopSession(s.revoked)))
 		}
@@ -117,25 +136,42 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 		flipped := bytes.Clone(s.backup)
 		flipped[len(flipped)/2] ^= 1
 		for _, c := range []struct{ backup, revocations, wantText string }{
-			{string(flipped), string(s.revocations), "damaged"},
-			{string(s.backup[:len(s.backup)-40]), string(s.revocations), "cut off"},
-			{"PK\x03\x04", string(s.revocations), "not the backup"},
-			{strings.Replace(string(s.backup), "Format\x01", "Format\x03", 1), string(s.revocations), "newer release"},
-			{string(s.backup), strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1), "line 3"},
-			{string(s.backup), "dcann-revocations 2 x\n", "newer release"},
-			{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n", "line 2 of the journal: the entry is damaged"},
-			{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 9bca9577 ;\n", "newer release"},
-			{string(s.backup), "", "not a gate's file"},
+			{backup: string(flipped), revocations: string(s.revocations), wantText: "damaged"},
+			{backup: string(s.backup[:len(s.backup)-40]), revocations: string(s.revocations), wantText: "cut off"},
+			{backup: "PK\x03\x04", revocations: string(s.revocations), wantText: "not the backup"},
+			{
+				backup:      strings.Replace(string(s.backup), "Format\x01", "Format\x03", 1),
+				revocations: string(s.revocations),
+				wantText:    "newer release",
+			},
+			{
+				backup:      string(s.backup),
+				revocations: strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1),
+				wantText:    "line 3",
+			},
+			{backup: string(s.backup), revocations: "dcann-revocations 2 x\n", wantText: "newer release"},
+			{
+				backup:      string(s.backup),
+				revocations: "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n",
+				wantText:    "line 2 of the journal: the entry is damaged",
+			},
+			{
+				backup:      string(s.backup),
+				revocations: "dcann-revocations 1 x\nlater 1 a - - 9bca9577 ;\n",
+				wantText:    "newer release",
+			},
+			{backup: string(s.backup), revocations: "", wantText: "not a gate's file"},
 		} {
 			if _, err := s.restore([]byte(c.backup), c.revocations); err == nil || !strings.Contains(err.Error(), c.wantText) {
-				t.Errorf("%v: expected %q", err, c.wantText)
+				t.Errorf("Restore: got %v, want an error with %q", err, c.wantText)
 			}
 			if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), "restore again") {
-				t.Fatalf("a gate after a failed restore: %v", err)
+				t.Fatalf("New after a restore that failed with %q: got %v, want the advice to restore again", c.wantText, err)
 			}
 		}
+
 		must(s.restore(s.backup, string(s.revocations)))
-		s.wantReason("", s.read(s.shopSession(s.live)))
+		s.noError(s.read(s.shopSession(s.live)))
 	})
 }
 
@@ -144,7 +180,7 @@ func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
 		s := newScene(t, nil)
 		s.vault.Config.Provider = s.shop.ID
 		if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), string(s.vault.ID)) {
-			t.Fatalf("%v: expected a refusal that names the owner", err)
+			t.Fatalf("%v, want a refusal that names the owner", err)
 		}
 	})
 }

@@ -31,7 +31,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// These benchmarks count for themselves: run them with -benchtime 1x. scripts/bench/README.md has their results.
+// These benchmarks ignore b.N: run them with -benchtime 1x. scripts/bench/README.md has their results.
 // Clients and servers share the process, and speak HTTP over loopback.
 
 const (
@@ -59,10 +59,15 @@ func rate(n int, do func(i int)) float64 {
 func compare(b *testing.B, ours, reference func(round int) float64) {
 	var rates, references, ratios []float64
 	for round := range rounds + 1 {
-		if x, y := ours(round), reference(round); round > 0 {
-			rates, references, ratios = append(rates, x), append(references, y), append(ratios, x/y)
+		ourRate := ours(round)
+		referenceRate := reference(round)
+		if round > 0 {
+			rates = append(rates, ourRate)
+			references = append(references, referenceRate)
+			ratios = append(ratios, ourRate/referenceRate)
 		}
 	}
+
 	for unit, all := range map[string][]float64{"/s": rates, "reference/s": references, "ratio": ratios} {
 		slices.Sort(all)
 		b.ReportMetric(all[len(all)/2], unit)
@@ -72,12 +77,14 @@ func compare(b *testing.B, ours, reference func(round int) float64) {
 
 var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 
+// fetch downloads and discards a file. token may be empty.
 func (s *scene) fetch(address, token string) {
 	r := must(http.NewRequest("GET", address, nil))
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	answer, buffer := must(s.Transport.RoundTrip(r)), buffers.Get().(*[64 << 10]byte)
+	answer := must(s.Transport.RoundTrip(r))
+	buffer := buffers.Get().(*[64 << 10]byte)
 	defer buffers.Put(buffer)
 	defer answer.Body.Close()
 	must(io.CopyBuffer(struct{ io.Writer }{io.Discard}, answer.Body, buffer[:]))
@@ -109,21 +116,30 @@ func plainFiles(b *testing.B, size int) string {
 	}))
 }
 
+// BenchmarkRead compares reads under a grant with Go's file server, and with its reverse proxy.
 func BenchmarkRead(b *testing.B) {
 	for _, c := range []struct {
 		name           string
 		size, requests int
-	}{{"1KB", 1000, 20_000}, {"10MB", 10_000_000, 128}} {
+	}{
+		{name: "1KB", size: 1000, requests: 20_000},
+		{name: "10MB", size: 10_000_000, requests: 128},
+	} {
 		measure := func(b *testing.B, s *scene, reference string) {
 			token := must(s.shopSession(s.giveGrant(nil)).Token(b.Context())).AccessToken
-			compare(b, func(int) float64 { return rate(c.requests, func(int) { s.fetch(s.vault.URL+s.path+"/f.json", token) }) },
-				func(int) float64 { return rate(c.requests, func(int) { s.fetch(reference+"/f.json", "") }) })
+			fromGate := func(int) { s.fetch(s.vault.URL+s.path+"/f.json", token) }
+			fromReference := func(int) { s.fetch(reference+"/f.json", "") }
+			compare(b,
+				func(int) float64 { return rate(c.requests, fromGate) },
+				func(int) float64 { return rate(c.requests, fromReference) })
 		}
+
 		b.Run("files/"+c.name, func(b *testing.B) {
 			s := sceneIn(gatetest.New(b), nil)
-			s.wantReason("", s.put("f.json", string(make([]byte, c.size))))
+			s.noError(s.put("f.json", string(make([]byte, c.size))))
 			measure(b, s, plainFiles(b, c.size))
 		})
+
 		b.Run("upstream/"+c.name, func(b *testing.B) {
 			behind := plainFiles(b, c.size)
 			s := sceneIn(gatetest.New(b), func(c *gate.Config) { c.Upstream = must(upstream.New(behind+"/", upstream.Options{})) })
@@ -134,6 +150,7 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
+// unlimited lifts the quotas on grants.
 func unlimited(c *gate.Config) { c.Limits.Grants, c.Limits.Deposits = 1<<40, 1<<40 }
 
 // reader is a token with the address of the file that it reads.
@@ -146,23 +163,30 @@ func (s *scene) readers(n int) []reader {
 		session *vault.Session
 		path    string
 	}
+
 	var holders []holder
 	var shops []gatetest.Organisation
 	for range 100 {
 		p := s.Passport()
 		h := holder{p, p.At(s.vault), p.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path}
-		s.wantReason("", h.session.Put(s.Context(), h.path, "f.json", textUpload(string(make([]byte, 1000)))))
+		s.noError(h.session.Put(s.Context(), h.path, "f.json", textUpload(string(make([]byte, 1000)))))
 		holders = append(holders, h)
 		if len(shops) < 10 {
 			shops = append(shops, s.Company(nil))
 		}
 	}
-	s.vault.Config.LimitLoopback, s.vault.Config.Limits.LookupsPerSecond, s.vault.Config.Limits.RequestsPerSecond = true, 1e-6, -1
+
+	s.vault.Config.LimitLoopback = true
+	s.vault.Config.Limits.LookupsPerSecond = 1e-6
+	s.vault.Config.Limits.RequestsPerSecond = -1
 	s.vault.Gate = s.vault.Sibling() // it does not ask the registry at each deposit
 	s.vault.Serve(s.vault.Gate)
-	all, at := make([]reader, n), s.vault.Client()
+	all := make([]reader, n)
+	at := s.vault.Client()
+
 	rate(n, func(i int) {
-		h, shop := holders[i%len(holders)], shops[i/len(holders)%len(shops)]
+		h := holders[i%len(holders)]
+		shop := shops[i/len(holders)%len(shops)]
 		g := must(s.Draft(s.vault, shop, h.path).Sign(h.Grant))
 		must(h.session.Deposit(s.Context(), g))
 		all[i] = reader{s.vault.URL + h.path + "/f.json", must(at.Token(s.Context(), shop.Signer, vault.ScopeOf(g.Name))).AccessToken}
@@ -170,14 +194,17 @@ func (s *scene) readers(n int) []reader {
 	return all
 }
 
+// BenchmarkFirstRead measures the first read under each grant, which has to store a receipt.
 func BenchmarkFirstRead(b *testing.B) {
 	const n = 3000
-	s, reference := sceneIn(gatetest.New(b), unlimited), plainFiles(b, 1000)
+	s := sceneIn(gatetest.New(b), unlimited)
+	reference := plainFiles(b, 1000)
 	all := s.readers(n * (rounds + 1))
-	compare(b, func(round int) float64 {
+	firstReads := func(round int) float64 {
 		return rate(n, func(i int) { s.fetch(all[round*n+i].address, all[round*n+i].token) })
-	},
-		func(int) float64 { return rate(20_000, func(int) { s.fetch(reference+"/f.json", "") }) })
+	}
+	plainReads := func(int) float64 { return rate(20_000, func(int) { s.fetch(reference+"/f.json", "") }) }
+	compare(b, firstReads, plainReads)
 }
 
 // BenchmarkToken counts the processor time of the handler and of its store. Requests are made beforehand.
@@ -188,11 +215,13 @@ func BenchmarkToken(b *testing.B) {
 	public, private, _ := ed25519.GenerateKey(nil)
 	message := make([]byte, 400)
 	signature := ed25519.Sign(private, message)
+
 	perProcessorSecond := func(do func(int)) float64 {
 		before := processorTime(b)
 		rate(n, do)
 		return n / (processorTime(b) - before).Seconds()
 	}
+
 	compare(b, func(int) float64 {
 		requests := make([]*http.Request, n)
 		for i := range requests {
@@ -216,19 +245,25 @@ func BenchmarkToken(b *testing.B) {
 func BenchmarkMillionGrants(b *testing.B) {
 	file := filepath.Join(b.TempDir(), "rows")
 	rows := must(boltdb.Open(file))
-	small, large := sceneIn(gatetest.New(b), unlimited), sceneIn(gatetest.New(b), func(c *gate.Config) { unlimited(c); c.Rows = rows })
-	few, many := small.readers(1000), large.readers(1000)
+	small := sceneIn(gatetest.New(b), unlimited)
+	large := sceneIn(gatetest.New(b), func(c *gate.Config) {
+		unlimited(c)
+		c.Rows = rows
+	})
+
+	few := small.readers(1000)
+	many := large.readers(1000)
 	for _, r := range many {
 		large.fetch(r.address, r.token)
 	}
 	const sample = 50_000
-	for i, token := range must(large.vault.Gate.CopyGrants(b.Context(), 1_000_000-len(many), sample, func(i int) string {
-		return many[i%len(many)].token
-	})) {
+	tokenOf := func(i int) string { return many[i%len(many)].token }
+	tokens := must(large.vault.Gate.CopyGrants(b.Context(), 1_000_000-len(many), sample, tokenOf))
+	for i, token := range tokens {
 		many = append(many, reader{many[i%1000].address, token})
 	}
-	large.wantReason("", large.vault.Gate.Close())
-	large.wantReason("", rows.Close())
+	large.noError(large.vault.Gate.Close())
+	large.noError(rows.Close())
 
 	began := time.Now()
 	rows = must(boltdb.Open(file))
@@ -237,12 +272,17 @@ func BenchmarkMillionGrants(b *testing.B) {
 	large.vault.Serve(large.vault.Sibling())
 	large.fetch(many[0].address, many[0].token)
 	b.ReportMetric(time.Since(began).Seconds(), "s-to-first-read")
+
 	reading := func(s *scene, all []reader) func(int) float64 {
 		rate(len(all), func(i int) { s.fetch(all[i].address, all[i].token) })
 		return func(int) float64 {
-			return rate(20_000, func(int) { r := all[rand.N(len(all))]; s.fetch(r.address, r.token) })
+			return rate(20_000, func(int) {
+				r := all[rand.N(len(all))]
+				s.fetch(r.address, r.token)
+			})
 		}
 	}
+
 	debug.FreeOSMemory()
 	compare(b, reading(large, many), reading(small, few))
 	b.ReportMetric(anonymousMiB(b), "MiB-anonymous")
@@ -251,7 +291,10 @@ func BenchmarkMillionGrants(b *testing.B) {
 
 type zeros struct{}
 
-func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
+func (zeros) Read(b []byte) (int, error) {
+	clear(b)
+	return len(b), nil
+}
 
 // BenchmarkLargeFile reports the most anonymous memory of the process while 2 GB go in and come out.
 func BenchmarkLargeFile(b *testing.B) {
@@ -267,7 +310,8 @@ func BenchmarkLargeFile(b *testing.B) {
 			most = max(most, anonymousMiB(b))
 		}
 	})
-	s.wantReason("", s.holder().Put(ctx, s.path, "large", vault.Upload{Body: io.LimitReader(zeros{}, size), Size: size}))
+
+	s.noError(s.holder().Put(ctx, s.path, "large", vault.Upload{Body: io.LimitReader(zeros{}, size), Size: size}))
 	s.fetch(s.vault.URL+s.path+"/large", must(shop.Token(ctx)).AccessToken)
 	stop()
 	watching.Wait()
@@ -281,12 +325,14 @@ func procFile(b *testing.B, file string) []byte {
 	return must(os.ReadFile("/proc/self/" + file))
 }
 
-func anonymousMiB(b *testing.B) (kB float64) {
+func anonymousMiB(b *testing.B) float64 {
+	var kB float64
 	_, line, _ := bytes.Cut(procFile(b, "status"), []byte("RssAnon:"))
 	must(fmt.Sscan(string(line), &kB))
 	return kB / 1024
 }
 
+// processorTime returns utime plus stime of /proc/self/stat, which count ticks of 10 ms.
 func processorTime(b *testing.B) time.Duration {
 	var user, system time.Duration
 	_, after, _ := bytes.Cut(procFile(b, "stat"), []byte(") "))

@@ -3,7 +3,6 @@ package gate_test
 import (
 	"bytes"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -32,7 +31,7 @@ func (s *scene) item(name string) vault.Item {
 
 // editRow changes the bytes of a row.
 func (s *scene) editRow(key string, edit func([]byte) []byte) {
-	s.wantReason("", s.vault.Config.Rows.Update(s.Context(), func(tx storage.Tx) error {
+	s.noError(s.vault.Config.Rows.Update(s.Context(), func(tx storage.Tx) error {
 		return tx.Put(key, edit(bytes.Clone(must(tx.Get(key)))))
 	}))
 }
@@ -52,18 +51,19 @@ func (s *scene) blobOf(name string) string {
 	return strings.Trim(answer.Header.Get("Etag"), `"`)
 }
 
-// setBlob gives a blob other content, or with "" none.
+// setBlob replaces a blob's content behind the gate's back. Empty content deletes the blob.
 func (s *scene) setBlob(blob, content string) {
-	s.wantReason("", s.vault.Config.Blobs.Delete(s.Context(), blob))
+	s.noError(s.vault.Config.Blobs.Delete(s.Context(), blob))
 	if content != "" {
-		s.wantReason("", s.vault.Config.Blobs.Put(s.Context(), blob, strings.NewReader(content)))
+		s.noError(s.vault.Config.Blobs.Put(s.Context(), blob, strings.NewReader(content)))
 	}
 }
 
+// damagedFiles returns the gate's list of damaged files, each as NAME:CAUSE. All must be Alice's.
 func (s *scene) damagedFiles() string {
 	var all []string
-	s.wantReason("", s.vault.Gate.DamagedFiles(s.Context(), func(f gate.DamagedFile) error {
-		s.equal(string(f.Passport)+" "+f.Path, string(s.alice.ID)+" "+s.path)
+	s.noError(s.vault.Gate.DamagedFiles(s.Context(), func(f gate.DamagedFile) error {
+		s.equal("passport and path", string(f.Passport)+" "+f.Path, string(s.alice.ID)+" "+s.path)
 		all = append(all, f.Name+":"+f.Why)
 		return nil
 	}))
@@ -72,33 +72,42 @@ func (s *scene) damagedFiles() string {
 
 func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
-		s.equal(s.holder().Gate.Has(vault.FeatureDigests) && s.holder().Gate.Has(vault.FeatureTimes), true)
+		s := newScene(t, nil)
+		ctx := t.Context()
+		s.equal("has FeatureDigests", s.holder().Gate.Has(vault.FeatureDigests), true)
+		s.equal("has FeatureTimes", s.holder().Gate.Has(vault.FeatureTimes), true)
+
+		// An upload with a wrong digest changes nothing.
 		u := textUpload("other")
 		u.SHA256 = hexSum("0ther")
 		s.wantReason(vault.Damaged, s.holder().Put(ctx, s.path, "a.txt", u))
-		s.wantReason("", s.read(s.holder()))
-		s.equal(s.item("a.txt").SHA256, hexSum("hello"))
+		s.noError(s.read(s.holder()))
+		s.equal("sha256", s.item("a.txt").SHA256, hexSum("hello"))
 		answer, _ := s.send(s.holder(), "GET", s.path+"/a.txt", "", "Range", "bytes=1-2")
-		s.equal(answer.Header.Get("Repr-Digest"), "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:")
+		s.equal("Repr-Digest", answer.Header.Get("Repr-Digest"), "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:")
 
+		// The client sets the modification time, and the gate the time of storing.
 		u = textUpload("other")
-		u.SHA256, u.Modified = hexSum("other"), time.Unix(0, 0).UTC()
-		s.wantReason("", s.holder().Put(ctx, s.path, "a.txt", u))
+		u.SHA256 = hexSum("other")
+		u.Modified = time.Unix(0, 0).UTC()
+		s.noError(s.holder().Put(ctx, s.path, "a.txt", u))
 		item := s.item("a.txt")
-		s.equal(item, vault.Item{Name: "a.txt", Size: 5, Modified: u.Modified, SHA256: u.SHA256, Stored: item.Stored})
-		s.equal(item.Stored.After(u.Modified), true)
+		s.equal("listed file", item, vault.Item{Name: "a.txt", Size: 5, Modified: u.Modified, SHA256: u.SHA256, Stored: item.Stored})
+		s.equal("stored after modified", item.Stored.After(u.Modified), true)
+
 		_, got := s.send(s.holder(), "GET", s.path+"/a.txt", "", "If-Modified-Since", s.Now().Add(-time.Hour).UTC().Format(http.TimeFormat))
-		s.equal(got, "other") // an old time hides no change from a cache
+		s.equal("content", got, "other") // an old time hides no change from a cache
 		for _, c := range []struct {
 			header, value string
 			status        int
 		}{
-			{"Repr-Digest", "sha-256=:AAAA:", 400}, {"Repr-Digest", "md5=:AAAA:", 201},
-			{"Dcann-Modified", "yesterday", 400}, {"Dcann-Modified", "9999-12-31T23:59:59-05:00", 400},
+			{header: "Repr-Digest", value: "sha-256=:AAAA:", status: 400},
+			{header: "Repr-Digest", value: "md5=:AAAA:", status: 201},
+			{header: "Dcann-Modified", value: "yesterday", status: 400},
+			{header: "Dcann-Modified", value: "9999-12-31T23:59:59-05:00", status: 400},
 		} {
 			answer, _ := s.send(s.holder(), "PUT", s.path+"/b", "b", c.header, c.value)
-			s.equal(answer.StatusCode, c.status)
+			s.equal("HTTP status", answer.StatusCode, c.status)
 		}
 	})
 }
@@ -106,133 +115,179 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 func TestDamagedFileIsReportedByName(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var log bytes.Buffer
-		s, ctx := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }), t.Context()
-		large, shop, blobs := strings.Repeat("0123456789", 30_000), s.shopSession(s.giveGrant(nil)), map[string]string{}
+		s := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
+		ctx := t.Context()
+		large := strings.Repeat("0123456789", 30_000)
+		shop := s.shopSession(s.giveGrant(nil))
+		blobs := map[string]string{}
+
+		// The gate checks a small file's digest before it sends it, but only the size of a large one. The client checks the
+		// rest.
 		for _, c := range []struct {
 			name, was, is string
 			status        int
 		}{
-			{"changed", "38", "98", 409}, {"gone", "38", "", 409}, {"grown", "38", "388", 409},
-			{"large-changed", large, "x" + large[1:], 200}, {"large-cut", large, large[:4096], 409},
+			{name: "changed", was: "38", is: "98", status: 409},
+			{name: "gone", was: "38", is: "", status: 409},
+			{name: "grown", was: "38", is: "388", status: 409},
+			{name: "large-changed", was: large, is: "x" + large[1:], status: 200},
+			{name: "large-cut", was: large, is: large[:4096], status: 409},
 		} {
-			s.wantReason("", s.put(c.name, c.was))
+			s.noError(s.put(c.name, c.was))
 			blobs[c.name] = s.blobOf(c.name)
 			s.setBlob(blobs[c.name], c.is)
 			answer, _ := s.send(shop, "GET", s.path+"/"+c.name, "")
-			s.equal(answer.StatusCode, c.status)
+			s.equal("HTTP status", answer.StatusCode, c.status)
+
 			for _, as := range []*vault.Session{s.holder(), shop} {
 				got, err := s.get(as, c.name)
 				s.wantReason(vault.Damaged, err)
-				s.equal(strings.Contains(err.Error(), `"`+c.name+`"`) && len(got) < len(c.was), true)
+				s.contains(err.Error(), `"`+c.name+`"`)
+				s.equal("download is cut short", len(got) < len(c.was), true)
 			}
 		}
+
+		// A damaged download cannot be copied to another file.
 		large200 := must(s.holder().Get(ctx, s.path, "large-changed"))
 		defer large200.Body.Close()
 		s.wantReason(vault.Damaged, s.holder().Put(ctx, s.path, "copy", vault.Upload{Body: large200.Body, Size: large200.ContentLength}))
 		s.wantReason(vault.NotFound, errOf(s.get(s.holder(), "copy")))
-		s.equal(s.damagedFiles(), "changed:digest gone:missing grown:size large-cut:size")
+		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-cut:size")
 
-		s.wantReason("", s.vault.Gate.Scrub(ctx))
-		s.equal(s.damagedFiles(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
+		// The scrub also finds the change in the large file.
+		s.noError(s.vault.Gate.Scrub(ctx))
+		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
 		s.wantReason(vault.Damaged, errOf(s.holder().Get(ctx, s.path, "large-changed")))
-		s.equal([2]bool{s.item("gone").Damaged, s.item("a.txt").Damaged}, [2]bool{true, false})
-		s.equal(strings.Contains(strings.Join(must(s.vault.Gate.Ready(ctx)), " "), "damaged files: 5"), true)
+		s.equal("damaged", s.item("gone").Damaged, true)
+		s.equal("damaged", s.item("a.txt").Damaged, false)
+		s.contains(strings.Join(must(s.vault.Gate.Ready(ctx)), " "), "damaged files: 5")
 
+		// Repair one file, overwrite another, and remove a third.
 		s.setBlob(blobs["large-changed"], large)
-		s.wantReason("", s.put("changed", "39"))
-		s.equal(s.item("changed").Damaged, false)
-		s.wantReason("", s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
-		s.wantReason("", s.vault.Gate.Scrub(ctx))
-		s.equal(s.damagedFiles(), "grown:size large-cut:size changed:digest") // the last is the deleted version
-		s.equal(must(s.get(shop, "large-changed")) == large && s.vault.Gate.DamagedCount() == 3, true)
-		s.equal(strings.Contains(log.String(), blobs["gone"]) && !strings.Contains(log.String(), "large-cut"), true)
+		s.noError(s.put("changed", "39"))
+		s.equal("damaged", s.item("changed").Damaged, false)
+		s.noError(s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
+		s.noError(s.vault.Gate.Scrub(ctx))
+		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // the last is the deleted version
+		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
+		s.equal("damaged files", int(s.vault.Gate.DamagedCount()), 3)
+
+		// The log names blobs, but no files.
+		s.contains(log.String(), blobs["gone"])
+		s.notContains(log.String(), "large-cut")
 	})
 }
 
 func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
-		s.wantReason("", errors.Join(s.put("gone", "1"), s.put("changed", "2"), s.put("row", "3"), s.put("z", "4")))
+		s := newScene(t, nil)
+		ctx := t.Context()
+		s.noError(s.put("gone", "1"))
+		s.noError(s.put("changed", "2"))
+		s.noError(s.put("row", "3"))
+		s.noError(s.put("z", "4"))
 		s.setBlob(s.blobOf("gone"), "")
 		s.setBlob(s.blobOf("changed"), "7")
 		s.editRow("f/"+s.path+"/row", func(b []byte) []byte { return b[:9] })
 		var backup bytes.Buffer
-		s.wantReason("", s.vault.Gate.Backup(ctx, &backup, true))
+		s.noError(s.vault.Gate.Backup(ctx, &backup, true))
 		const want = "changed:digest gone:missing row:missing"
-		s.equal(s.damagedFiles(), want)
+		s.equal("damaged files", s.damagedFiles(), want)
 
+		// A restored gate knows the same damage, and serves the intact file.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
-		s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs)).Damaged, 3)
+		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs)).Damaged, 3)
 		s.vault.Gate = s.vault.Sibling()
 		s.vault.Serve(s.vault.Gate)
-		s.equal(s.damagedFiles(), want)
-		s.equal(must(s.get(s.holder(), "z")), "4")
-		s.equal(s.item("row").Damaged, true)
+		s.equal("damaged files", s.damagedFiles(), want)
+		s.equal("content of z", must(s.get(s.holder(), "z")), "4")
+		s.equal("damaged", s.item("row").Damaged, true)
 		s.wantReason(vault.Damaged, errOf(s.get(s.holder(), "changed")))
-		s.wantReason("", s.holder().Delete(ctx, s.path, "row"))
+		s.noError(s.holder().Delete(ctx, s.path, "row"))
 	})
 }
 
 func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
-		s.wantReason("", s.put("changed", "2"))
+		s := newScene(t, nil)
+		ctx := t.Context()
+		s.noError(s.put("changed", "2"))
 		blob := s.blobOf("changed")
 		s.setBlob(blob, "7")
 		var backup bytes.Buffer
-		s.wantReason("", s.vault.Gate.Backup(ctx, &backup, true))
+		s.noError(s.vault.Gate.Backup(ctx, &backup, true))
 		s.setBlob(blob, "2")
 
 		blobs := s.vault.Config.Blobs
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
-		s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs)).Damaged, 1)
+		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs)).Damaged, 1)
 		content := must(blobs.Open(ctx, blob))
 		defer content.Close()
-		s.equal(string(must(io.ReadAll(content))), "2")
+		s.equal("repaired blob", string(must(io.ReadAll(content))), "2")
 	})
 }
 
 func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
-		s.wantReason("", s.vault.Gate.StopBackground(ctx)) // its scrub would run while this one pauses
+		s := newScene(t, nil)
+		ctx := t.Context()
+		s.noError(s.vault.Gate.StopBackground(ctx)) // its scrub would run while this one pauses
 		g := s.giveGrant(nil)
-		s.wantReason("", s.put("cut", "12"))
+		s.noError(s.put("cut", "12"))
 		s.setBlob(s.blobOf("cut"), "1")
+
+		// Remove the checksums from the rows of the grant, the account and both files.
 		checked := []string{"g/" + string(g.Name), "a/" + string(s.alice.ID)}
-		s.wantReason("", s.read(s.shopSession(g)))
+		s.noError(s.read(s.shopSession(g)))
 		for _, key := range append(checked, "f/"+s.path+"/a.txt", "f/"+s.path+"/cut") {
 			s.editRow(key, asLegacyRow)
 		}
-		s.wantReason("", s.read(s.shopSession(g)))
-		s.equal(s.item("a.txt").SHA256, "")
-		s.wantReason("", s.vault.Gate.ResumeScrub(ctx))
-		s.equal([3]string{s.item("a.txt").SHA256, s.item("cut").SHA256, s.damagedFiles()}, [3]string{hexSum("hello"), "", "cut:size"})
-		for _, key := range checked {
-			s.editRow(key, func(b []byte) []byte { s.equal(bytes.Contains(b, []byte("~crc")), true); return b })
-		}
-		s.wantReason("", s.read(s.shopSession(g)))
+		s.noError(s.read(s.shopSession(g)))
+		s.equal("sha256", s.item("a.txt").SHA256, "")
 
+		// The scrub adds them, except for the file whose size is wrong.
+		s.noError(s.vault.Gate.ResumeScrub(ctx))
+		s.equal("sha256", s.item("a.txt").SHA256, hexSum("hello"))
+		s.equal("sha256", s.item("cut").SHA256, "")
+		s.equal("damaged files", s.damagedFiles(), "cut:size")
+
+		for _, key := range checked {
+			s.editRow(key, func(b []byte) []byte {
+				s.equal(key+" has a checksum", bytes.Contains(b, []byte("~crc")), true)
+				return b
+			})
+		}
+		s.noError(s.read(s.shopSession(g)))
+
+		// The next scrub comes after a week, and uses the new digest.
 		s.setBlob(s.blobOf("a.txt"), "hallo")
-		s.wantReason("", s.vault.Gate.ResumeScrub(ctx))
-		s.equal(s.damagedFiles(), "cut:size")
+		s.noError(s.vault.Gate.ResumeScrub(ctx))
+		s.equal("damaged files", s.damagedFiles(), "cut:size")
 		s.Pass(8 * 24 * time.Hour)
-		s.wantReason("", s.vault.Gate.ResumeScrub(ctx))
-		s.equal(s.damagedFiles(), "a.txt:digest cut:size")
+		s.noError(s.vault.Gate.ResumeScrub(ctx))
+		s.equal("damaged files", s.damagedFiles(), "a.txt:digest cut:size")
 	})
 }
 
 func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
+		s := newScene(t, nil)
+		ctx := t.Context()
 		g, other := s.giveGrant(nil), s.giveGrant(nil)
-		shop, key := s.shopSession(g), "g/"+string(g.Name)
-		s.wantReason("", s.read(shop))
+		shop := s.shopSession(g)
+		key := "g/" + string(g.Name)
+		s.noError(s.read(shop))
 		must(s.holder().Revoke(ctx, g.Name))
+
+		// Flip each bit of the grant's row, with and without its checksum.
 		var row []byte
-		s.editRow(key, func(b []byte) []byte { row = b; return b })
+		s.editRow(key, func(b []byte) []byte {
+			row = b
+			return b
+		})
+
 		for _, value := range [][]byte{row, asLegacyRow(row)} {
 			for bit := range 8 * len(value) {
 				flipped := bytes.Clone(value)
@@ -242,17 +297,20 @@ func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 				}
 			}
 		}
+
+		// Replace the CBOR string "revoked" by an empty one.
 		s.editRow(key, func(b []byte) []byte { return bytes.Replace(b, []byte("\x67revoked"), []byte("\x60"), 1) })
 		s.wantReason(grant.Revoked, s.read(shop))
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
-		s.equal(len(must(s.holder().Holder(ctx)).Grants), 2)
-		s.wantReason("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // as a flip in the key would
+		s.equal("grants", len(must(s.holder().Holder(ctx)).Grants), 2)
+		s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // as a flip in the key would
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 
-		s.wantReason("", s.vault.Gate.Block(ctx, s.alice.ID, true))
+		// A blocked account stays blocked if CBOR's true (0xf5) turns into false (0xf4).
+		s.noError(s.vault.Gate.Block(ctx, s.alice.ID, true))
 		s.editRow("a/"+string(s.alice.ID), func(b []byte) []byte { return bytes.Replace(b, []byte("Blocked\xf5"), []byte("Blocked\xf4"), 1) })
-		s.equal(s.read(s.shopSession(other)) != nil, true)
-		s.wantReason("", s.vault.Gate.Block(ctx, s.alice.ID, false))
-		s.wantReason("", s.read(s.shopSession(other)))
+		s.equal("read is refused", s.read(s.shopSession(other)) != nil, true)
+		s.noError(s.vault.Gate.Block(ctx, s.alice.ID, false))
+		s.noError(s.read(s.shopSession(other)))
 	})
 }

@@ -29,21 +29,31 @@ import (
 
 // storeAllIn gives a gate its store, files, cache and log in one directory.
 func storeAllIn(t *testing.T, data string, c *gate.Config) {
-	rows, blobs := must(boltdb.Open(filepath.Join(data, "gate.db"))), must(dir.Open(filepath.Join(data, "files")))
+	rows := must(boltdb.Open(filepath.Join(data, "gate.db")))
+	blobs := must(dir.Open(filepath.Join(data, "files")))
 	log := must(os.Create(filepath.Join(data, "log")))
-	t.Cleanup(func() { rows.Close(); blobs.Close(); log.Close() })
-	c.Rows, c.Blobs, c.Log = rows, blobs, slog.New(slog.NewTextHandler(log, nil))
+	t.Cleanup(func() {
+		rows.Close()
+		blobs.Close()
+		log.Close()
+	})
+
+	c.Rows = rows
+	c.Blobs = blobs
+	c.Log = slog.New(slog.NewTextHandler(log, nil))
 	c.Resolver.Cache = resolver.Dir(filepath.Join(data, "resolver"))
 }
 
 // filesWith returns the files below a directory whose name or content has one of the texts, also in base64url as in a grant.
 func filesWith(root string, texts ...string) (found string) {
+	// A text has three encodings in base64, depending on its offset.
 	for _, text := range texts {
 		for shift := range 3 {
 			whole := text[shift:]
 			texts = append(texts, base64.RawURLEncoding.EncodeToString([]byte(whole[:len(whole)/3*3])))
 		}
 	}
+
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		content, _ := os.ReadFile(path) // a directory has none
 		for _, text := range texts {
@@ -58,93 +68,122 @@ func filesWith(root string, texts ...string) (found string) {
 
 func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		data, ctx := t.TempDir(), t.Context()
+		data := t.TempDir()
+		ctx := t.Context()
 		journal := filepath.Join(data, "revocations")
-		s := newScene(t, func(c *gate.Config) { storeAllIn(t, data, c); c.Revocations = journal })
-		g, customers, bob, bobPath := s.vault.Gate, s.vault.Gate.Customers(), s.alice, s.path
+		s := newScene(t, func(c *gate.Config) {
+			storeAllIn(t, data, c)
+			c.Revocations = journal
+		})
+
+		g := s.vault.Gate
+		customers := s.vault.Gate.Customers()
+
+		// The scene's first customer plays Bob, whose data must stay.
+		bob := s.alice
+		bobPath := s.path
 		bobGrant := s.giveGrant(nil)
+
+		// A new Alice leaves every kind of trace: a label, places, grants, old versions, a damaged file and a logged error.
 		code, _ := s.invite(gate.Profile{Label: "Alice Andersson"})
 		var before, after bytes.Buffer
 		s.alice = s.Passport()
-		s.wantReason("", errOf(s.holder().Place(ctx, "purchases", code)))
+		s.noError(errOf(s.holder().Place(ctx, "purchases", code)))
 		s.path = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 		gone := s.alice.AddStrand(s.vault, "gone", registry.Granted, gatetest.Purchases).Strand.Path
 		live := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Subscribe} })
 		revoked := s.giveGrant(nil)
 		s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 3600 })
-		s.wantReason("", errors.Join(s.read(s.shopSession(live)), errOf(s.holder().Revoke(ctx, revoked.Name)),
-			s.holder().DeletePlace(ctx, "gone", gone)))
+		s.noError(s.read(s.shopSession(live)))
+		s.noError(errOf(s.holder().Revoke(ctx, revoked.Name)))
+		s.noError(s.holder().DeletePlace(ctx, "gone", gone))
 		for _, content := range []string{"her first diary", "her second diary", "a damaged diary"} {
-			s.wantReason("", s.put("her-own-diary.txt", content))
+			s.noError(s.put("her-own-diary.txt", content))
 		}
-		s.wantReason("", s.put("her-own-diary.txt", "her last diary"))
-		s.wantReason("", os.Remove(data+strings.Fields(filesWith(data, "a damaged diary"))[0]))
-		s.World.Fail(s.alice.ID, gatetest.Down) // the log gets an error about her
-		s.Pass(2 * time.Hour)                   // only now, or the counting of her changes could prove her record anew
+		s.noError(s.put("her-own-diary.txt", "her last diary"))
+		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
+		s.noError(os.Remove(data + damagedBlob))
+		s.World.Fail(s.alice.ID, gatetest.Down)
+		s.Pass(2 * time.Hour) // after Fail, or background work could refresh her cached record
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
+
 		s.World.Fail(s.alice.ID, nil)
 		s.Refresh()
-		s.wantReason("", errors.Join(g.Scrub(ctx), g.Sweep(ctx), g.Backup(ctx, &before, true), g.Block(ctx, s.alice.ID, true)))
+		s.noError(g.Scrub(ctx))
+		s.noError(g.Sweep(ctx))
+		s.noError(g.Backup(ctx, &before, true))
+		s.noError(g.Block(ctx, s.alice.ID, true))
 
+		// Before the erase, the search finds each trace.
 		traces := []string{string(s.alice.ID)[len("did:dcann:xz:"):], "Alice Andersson", "her-own-diary",
 			"her first diary", "her last diary"}
 		for _, trace := range traces {
-			s.equal(filesWith(data, trace) != "", true)
+			s.equal(trace+" is on disk", filesWith(data, trace) != "", true)
 		}
+
 		// Later writes overwrite a few free pages of the store anyway, but not this many.
-		s.wantReason("", g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
+		s.noError(g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
 		cached := func() bool { // compressed, so filesWith cannot see it
 			key := resolver.SubjectKey(s.alice.ID.Country(), merkle.RecordKey(string(s.alice.ID)))
 			return must(s.vault.Config.Resolver.Cache.Get(resolver.Answers, key)) != nil
 		}
-		s.equal(cached(), true)
-		s.equal(must(customers.Erase(ctx, s.alice.ID)), true)
-		s.equal(cached(), false)
-		s.equal(must(customers.Erase(ctx, s.alice.ID)), false)
-		s.wantReason("", errors.Join(g.Backup(ctx, &after, true), os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600)))
+
+		s.equal("record is cached", cached(), true)
+		s.equal("Erase found the customer", must(customers.Erase(ctx, s.alice.ID)), true)
+		s.equal("record is cached", cached(), false)
+		s.equal("Erase found the customer", must(customers.Erase(ctx, s.alice.ID)), false)
+		s.noError(g.Backup(ctx, &after, true))
+		s.noError(os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600))
+
 		isErased := func(data string) {
 			s.Helper()
 			s.wantReason(grant.Revoked, s.read(s.shopSession(live)))
-			s.equal(strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "revoked"), 2)
-			s.equal(filesWith(data, traces...), "")
-			s.equal(len(must(filepath.Glob(filepath.Join(data, "files/*/*")))), 1)
-			s.wantReason("", errOf(s.shopSession(bobGrant).Get(ctx, bobPath, "a.txt")))
-			s.equal(must(s.vault.Gate.Customers().Get(ctx, bob.ID)).Bytes, int64(5))
+			s.equal("'revoked' receipts", strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "revoked"), 2)
+			s.equal("traces on disk", filesWith(data, traces...), "")
+			s.equal("blobs", len(must(filepath.Glob(filepath.Join(data, "files/*/*")))), 1)
+			s.noError(errOf(s.shopSession(bobGrant).Get(ctx, bobPath, "a.txt")))
+			s.equal("bytes", must(s.vault.Gate.Customers().Get(ctx, bob.ID)).Bytes, int64(5))
 		}
 		isErased(data)
 
+		// Restoring a backup from before the erase brings nothing back.
 		restored := t.TempDir()
 		s.restart(func(c *gate.Config) {
 			storeAllIn(t, restored, c)
-			s.wantReason("", errOf(gate.Restore(ctx, &before, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
+			s.noError(errOf(gate.Restore(ctx, &before, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
 		})
-		s.wantReason("", s.vault.Gate.Sweep(ctx))
+
+		s.noError(s.vault.Gate.Sweep(ctx))
 		isErased(restored)
 
-		// She joins again. Neither her erase nor her block is replayed on that, and her old grant stays ended.
+		// Alice joins again. A replay must not apply the old erase or block to the new account, and the old grant stays revoked.
 		s.path = s.alice.AddStrand(s.vault, "new", registry.Granted, gatetest.Purchases).Strand.Path
 		after.Reset()
-		s.wantReason("", s.vault.Gate.Backup(ctx, &after, true))
+		s.noError(s.vault.Gate.Backup(ctx, &after, true))
 		s.restart(func(c *gate.Config) {
 			storeAllIn(t, t.TempDir(), c)
-			s.wantReason("", errOf(gate.Restore(ctx, &after, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
+			s.noError(errOf(gate.Restore(ctx, &after, c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(journal))))))
 		})
-		s.wantReason("", errors.Join(s.read(s.holder()), s.put("b", "b")))
+
+		s.noError(s.read(s.holder()))
+		s.noError(s.put("b", "b"))
 		for _, rest := range []time.Duration{31 * day, 61 * day} {
 			s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, live)))
 			s.Pass(rest)
-			s.wantReason("", s.vault.Gate.Sweep(ctx))
-			s.equal(strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted"), 1)
+			s.noError(s.vault.Gate.Sweep(ctx))
+			s.equal("'granted' receipts", strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted"), 1)
 		}
-		s.equal(rowsWith(s.vault.Config.Rows, string(live.Name)), "")
+		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, string(live.Name)), "")
 	})
 }
 
 func TestSweepFinishesAnErase(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		root, ctx := t.TempDir(), t.Context()
+		root := t.TempDir()
+		ctx := t.Context()
 		var down atomic.Bool
 		dav := webDAV(root)
+
 		behind := upstreamOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if down.Load() {
 				w.WriteHeader(http.StatusBadGateway)
@@ -153,38 +192,51 @@ func TestSweepFinishesAnErase(t *testing.T) {
 			dav.ServeHTTP(w, r)
 		}))
 		s := newJournalScene(t, behind)
+
+		// The erase fails halfway, because the upstream server is down.
 		down.Store(true)
 		s.wantReason(vault.UpstreamFailed, errOf(s.vault.Gate.Customers().Erase(ctx, s.alice.ID)))
 		s.restart(func(*gate.Config) {})
-		s.equal(s.customer().Status, "erasing")
+		s.equal("status", s.customer().Status, "erasing")
 		s.wantReason(vault.Blocked, s.put("b", "b"))
+
+		// A later sweep completes it.
 		down.Store(false)
 		s.Pass(time.Hour)
-		s.wantReason("", s.vault.Gate.Sweep(ctx))
-		s.equal(rowsWith(s.rows, string(s.alice.ID))+filesWith(root, "hello"), "")
+		s.noError(s.vault.Gate.Sweep(ctx))
+		s.equal("remaining rows", rowsWith(s.rows, string(s.alice.ID)), "")
+		s.equal("traces on disk", filesWith(root, "hello"), "")
 	})
 }
 
-// An erase removes her places before her trash, and can be interrupted between the two.
+// An erase removes the holder's places before the trash. If it is interrupted in between, another customer may get the path.
 func TestPurgeSparesReassignedPath(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
-		g, rows, bob := s.vault.Gate, s.vault.Config.Rows, s.Passport()
-		s.wantReason("", errors.Join(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"), g.RemovePlace(ctx, "accounts/1"),
-			rows.Update(ctx, func(tx storage.Tx) error {
-				return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
-			}), g.AddPlace(ctx, bob.ID, "mail", "accounts/1"), g.Customers().Purge(ctx, s.alice.ID)))
-		s.equal(must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
+		s := newScene(t, nil)
+		ctx := t.Context()
+		g := s.vault.Gate
+		rows := s.vault.Config.Rows
+		bob := s.Passport()
+		s.noError(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"))
+		s.noError(g.RemovePlace(ctx, "accounts/1"))
+		s.noError(rows.Update(ctx, func(tx storage.Tx) error {
+			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
+		}))
+		s.noError(g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
+		s.noError(g.Customers().Purge(ctx, s.alice.ID))
+		s.equal("places", must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
 	})
 }
 
 func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
+		s := newScene(t, nil)
+		ctx := t.Context()
 		deposited := s.giveGrant(nil)
-		s.wantReason("", errors.Join(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1"),
-			errOf(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)), s.read(s.shopSession(deposited))))
-		s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")
+		s.noError(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1"))
+		s.noError(errOf(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)))
+		s.noError(s.read(s.shopSession(deposited)))
+		s.equal("receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")
 		s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.shop.ID)))
 	})
 }

@@ -87,11 +87,14 @@ func Example() {
 // the trust file from the registry's operator.
 func exampleProvider(endpoint string, key jws.Signer) (_ registry.ID, _ *registry.Record, trustFile []byte, _ *rogue.Node) {
 	record := &registry.Record{
-		Kind: registry.Organisation, Name: "Example Vault", Jurisdiction: rogue.Country,
-		Roles:     []registry.Role{registry.RoleProvider},
-		Keys:      []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
-		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}},
+		Kind:         registry.Organisation,
+		Name:         "Example Vault",
+		Jurisdiction: rogue.Country,
+		Roles:        []registry.Role{registry.RoleProvider},
+		Keys:         []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
+		Endpoints:    []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}},
 	}
+
 	country := rogue.New()
 	provider := country.Create(record)
 	country.Accredit(provider, registry.OrgActive, 1)

@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file gives the tests in package gate_test access to the gate's internals.
+
 // bearer opens the token of a request. It needs only the gate's secret and clock.
 func (g *Gate) bearer(c *call) (bearer, error) {
 	return (&tokens{secret: g.secret, now: g.now}).open(c.caller().authorization)
@@ -29,12 +31,18 @@ func (g *Gate) ResumeScrub(ctx context.Context) error {
 func (g *Gate) StopBackground(ctx context.Context) error {
 	g.stop()
 	g.stopped.Wait()
-	return g.store.update(ctx, keyScrub, func(t *txn) error { t.delete(keyScrub); return nil })
+	return g.store.update(ctx, keyScrub, func(t *txn) error {
+		t.delete(keyScrub)
+		return nil
+	})
 }
 
 // NoteFolder puts back the row that an earlier release leaves when it deletes a place.
 func (g *Gate) NoteFolder(ctx context.Context, path string) error {
-	return g.store.update(ctx, "", func(t *txn) error { t.put(prefixFolderSeen+path, g.now().Unix()); return nil })
+	return g.store.update(ctx, "", func(t *txn) error {
+		t.put(prefixFolderSeen+path, g.now().Unix())
+		return nil
+	})
 }
 
 // ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
@@ -57,10 +65,14 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 // CopyGrants fills the store for a benchmark. Copy i has all rows of the grant that tokenOf(i) is for, under
 // another name. It returns tokens for the first copies.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (tokens []string, _ error) {
-	names, order := make([]string, n), make([]int, n)
+	names := make([]string, n)
+	order := make([]int, n)
 	for i := range n {
-		names[i], order[i] = jws.FormatName(sha256.Sum256(fmt.Append(nil, i))), i
+		names[i] = jws.FormatName(sha256.Sum256(fmt.Append(nil, i)))
+		order[i] = i
 	}
+
+	// Insert in the order of the keys, which is much faster.
 	slices.SortFunc(order, func(a, b int) int { return slices.Compare([]byte(names[a]), []byte(names[b])) })
 	tokens = make([]string, sample)
 	for some := range slices.Chunk(order, 5000) {
@@ -70,24 +82,32 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				if err != nil {
 					return err
 				}
+
+				// Read the original's rows.
 				var row grantRow
 				var signed, accesses rawValue
 				old, _ := b.grant()
 				t.get(prefixGrant+string(old), &row)
 				t.get(prefixGrantTexts+string(old), &signed)
 				t.get(prefixGrant+string(old)+"/"+row.Content.Paths[0], &accesses)
+
+				// Store them under the new name.
 				t.put(prefixGrant+names[i], row)
 				t.put(prefixGrantTexts+names[i], signed)
 				t.put(prefixGrant+names[i]+"/"+row.Content.Paths[0], accesses)
 				t.put(prefixHolderGrant+string(row.Content.Iss)+"/"+names[i], true)
 				t.schedule(time.Unix(row.Content.Exp, 0), jobExpire, names[i])
-				b.scope, b.expires = vault.ScopeOf(grant.Name(names[i])), b.expires+3600
+
+				// Make a token for the copy.
+				b.scope = vault.ScopeOf(grant.Name(names[i]))
+				b.expires = b.expires + 3600
 				if i < sample {
 					tokens[i] = b.seal(g.secret)
 				}
 			}
 			return nil
 		})
+
 		if err != nil {
 			return nil, err
 		}
@@ -125,7 +145,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name st
 		}
 	}
 
-	batch := 10_000 / (files + 4)
+	batch := 10_000 / (files + 4) // customers per transaction: each has 4 rows besides its files
 	for first := 0; first < n; first += batch {
 		err := g.store.update(ctx, "", func(t *txn) error {
 			for i := first; i < min(first+batch, n); i++ {
@@ -133,6 +153,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name st
 			}
 			return nil
 		})
+
 		if err != nil {
 			return err
 		}
@@ -152,6 +173,7 @@ func EraseLine(customer int) string {
 	return lineOf(journalEntry{kind: entryErase, subject: customerRow{Since: 1}.alias(CustomerID(customer))})
 }
 
+// lineOf stamps an entry with the current time, and formats it as a line of the journal.
 func lineOf(e journalEntry) string {
 	e.counter = time.Now().UnixMicro()
 	return fmt.Sprintf("\n%s %s ;\n", e, checksum(e.String()))

@@ -18,30 +18,116 @@ import (
 func TestHeadersOfRefusals(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
-		shop, file := s.shopSession(s.giveGrant(nil)), s.path+"/a.txt"
-		const challenge, bearer, basic = "WWW-Authenticate", `Bearer realm="dcann"`, "Basic bWFkZTp1cA=="
-		const form, noClient = "application/x-www-form-urlencoded", "grant_type=client_credentials&scope=holder"
+		shop := s.shopSession(s.giveGrant(nil))
+		file := s.path + "/a.txt"
+
+		const (
+			challenge = "WWW-Authenticate"
+			bearer    = `Bearer realm="dcann"`
+			basic     = "Basic bWFkZTp1cA=="
+			form      = "application/x-www-form-urlencoded"
+			noClient  = "grant_type=client_credentials&scope=holder"
+		)
 		for _, c := range []struct {
-			as                    *vault.Session
-			method, route, body   string
-			header                []string
-			status                int
-			name, value, wantText string
+			as                              *vault.Session
+			method, route, body             string
+			header                          []string
+			status                          int
+			wantHeader, wantValue, wantText string
 		}{
-			{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form}, 401, challenge, bearer, "invalid_client"},
-			{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form, "Authorization", basic}, 401,
-				challenge, `Basic realm="dcann"`, "invalid_client"},
-			{nil, "POST", vault.PathToken, "scope=holder", []string{"Content-Type", form}, 400, challenge, "", "invalid_request"},
-			{nil, "GET", file, "", []string{"Authorization", basic}, 401, challenge, bearer, ""},
-			{nil, "GET", file, "", []string{"Authorization", "bearer x"}, 401, challenge, bearer + `, error="invalid_token"`, ""},
-			{shop, "GET", "s/other/x", "", nil, 403, challenge, bearer + `, error="insufficient_scope"`, ""},
-			{s.holder(), "PUT", s.path + "/b", "more than ten", nil, 403, challenge, bearer, "quota"},
-			{s.holder(), "GET", file, "", []string{"Range", "bytes=9-"}, 416, "Content-Range", "bytes */5", ""},
-			{shop, "GET", file, "", []string{"Range", "bytes=9-"}, 416, "Content-Range", "bytes */5", ""},
+			{
+				method:     "POST",
+				route:      vault.PathToken,
+				body:       noClient,
+				header:     []string{"Content-Type", form},
+				status:     401,
+				wantHeader: challenge,
+				wantValue:  bearer,
+				wantText:   "invalid_client",
+			},
+			{
+				method:     "POST",
+				route:      vault.PathToken,
+				body:       noClient,
+				header:     []string{"Content-Type", form, "Authorization", basic},
+				status:     401,
+				wantHeader: challenge,
+				wantValue:  `Basic realm="dcann"`,
+				wantText:   "invalid_client",
+			},
+			{
+				method:     "POST",
+				route:      vault.PathToken,
+				body:       "scope=holder",
+				header:     []string{"Content-Type", form},
+				status:     400,
+				wantHeader: challenge,
+				wantValue:  "",
+				wantText:   "invalid_request",
+			},
+			{
+				method:     "GET",
+				route:      file,
+				header:     []string{"Authorization", basic},
+				status:     401,
+				wantHeader: challenge,
+				wantValue:  bearer,
+			},
+			{
+				method:     "GET",
+				route:      file,
+				header:     []string{"Authorization", "bearer x"},
+				status:     401,
+				wantHeader: challenge,
+				wantValue:  bearer + `, error="invalid_token"`,
+			},
+			{
+				as:         shop,
+				method:     "GET",
+				route:      "s/other/x",
+				status:     403,
+				wantHeader: challenge,
+				wantValue:  bearer + `, error="insufficient_scope"`,
+			},
+			{
+				as:         s.holder(),
+				method:     "PUT",
+				route:      s.path + "/b",
+				body:       "more than ten",
+				status:     403,
+				wantHeader: challenge,
+				wantValue:  bearer,
+				wantText:   "quota",
+			},
+			{
+				as:         s.holder(),
+				method:     "GET",
+				route:      file,
+				header:     []string{"Range", "bytes=9-"},
+				status:     416,
+				wantHeader: "Content-Range",
+				wantValue:  "bytes */5",
+			},
+			{
+				as:         shop,
+				method:     "GET",
+				route:      file,
+				header:     []string{"Range", "bytes=9-"},
+				status:     416,
+				wantHeader: "Content-Range",
+				wantValue:  "bytes */5",
+			},
 		} {
 			answer, body := s.send(c.as, c.method, c.route, c.body, c.header...)
-			if got := answer.Header.Get(c.name); answer.StatusCode != c.status || got != c.value || !strings.Contains(body, c.wantText) {
-				t.Errorf("%s %s %v: %d, %s: %s, %s", c.method, c.route, c.header, answer.StatusCode, c.name, got, body)
+			request := fmt.Sprint(c.method, " ", c.route, " ", c.header)
+			if answer.StatusCode != c.status {
+				t.Errorf("%s: got status %d, want %d", request, answer.StatusCode, c.status)
+			}
+			if got := answer.Header.Get(c.wantHeader); got != c.wantValue {
+				t.Errorf("%s: got %s %q, want %q", request, c.wantHeader, got, c.wantValue)
+			}
+			if !strings.Contains(body, c.wantText) {
+				t.Errorf("%s: got the body %q, want one with %q", request, body, c.wantText)
 			}
 		}
 	})
@@ -74,19 +160,25 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 		s.vault.Config.Blobs = blobs
 		g := s.vault.Sibling()
 		s.vault.Serve(g)
+
 		warns := func(of string) {
 			t.Helper()
-			s.Pass(11 * time.Second)
+			s.Pass(11 * time.Second) // until the gate checks the bucket again
 			if got := strings.Join(must(g.Ready(t.Context())), "\n"); !strings.Contains(got, of) {
-				t.Errorf("the warnings are %q: expected %q", got, of)
+				t.Errorf("the warnings are %q, want %q", got, of)
 			}
 		}
+
 		warns("it keeps versions")
 		blobs.down.Store(true)
 		warns("the bucket does not serve, so files cannot be read or stored: the store is unavailable: secret.internal")
+
+		// Unlike the operator, a client does not learn the bucket's host name.
 		answer, body := s.send(s.holder(), "GET", s.path+"/a.txt", "")
-		if answer.StatusCode != 503 || answer.Header.Get("Retry-After") == "" || strings.Contains(body, "secret") {
-			t.Errorf("%d, %v, %s", answer.StatusCode, answer.Header, body)
+		s.equal("HTTP status", answer.StatusCode, 503)
+		s.notContains(body, "secret")
+		if answer.Header.Get("Retry-After") == "" {
+			t.Errorf("got the headers %v, want Retry-After", answer.Header)
 		}
 	})
 }

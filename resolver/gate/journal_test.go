@@ -25,7 +25,10 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// faultyRows is a store that can go back to a snapshot, and can be full.
+// Each gate appends revocations, deletions and the like to a journal, a file outside its store. If the store is rolled back, as
+// by a restore or a failover, the gate replays its journal so that none of them is undone.
+
+// faultyRows is a store that can be rolled back to a snapshot, and can be full.
 type faultyRows struct {
 	storage.Rows
 	mu    sync.RWMutex
@@ -56,13 +59,14 @@ type fullTx struct{ storage.Tx }
 
 func (fullTx) Put(string, []byte) error { return storage.ErrFull }
 
-// journalScene is a scene whose gates have journals, on an unsteady store.
+// journalScene is a scene whose gates have journals, and share one faultyRows. The first gate's journal is named "a".
 type journalScene struct {
 	*scene
 	rows *faultyRows
 	dir  string // of the journals
 }
 
+// newJournalScene is for a test on synctest's clock. behind is the upstream server with the files, or nil.
 func newJournalScene(t *testing.T, behind *upstream.Vault) *journalScene {
 	return journalSceneIn(gatetest.InBubble(t), behind)
 }
@@ -71,11 +75,15 @@ func journalSceneIn(w *gatetest.World, behind *upstream.Vault) *journalScene {
 	t := w.T
 	s := &journalScene{dir: t.TempDir(), rows: &faultyRows{Rows: must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))}}
 	t.Cleanup(func() { s.rows.Close() })
-	s.scene = sceneIn(w, func(c *gate.Config) { c.Rows, c.Upstream, c.Revocations = s.rows, behind, filepath.Join(s.dir, "a") })
+	s.scene = sceneIn(w, func(c *gate.Config) {
+		c.Rows = s.rows
+		c.Upstream = behind
+		c.Revocations = filepath.Join(s.dir, "a")
+	})
 	return s
 }
 
-// start starts a gate with a journal, and lets it answer.
+// start starts a gate with the named journal, and routes all requests to it.
 func (s *journalScene) start(journal string) *gate.Gate {
 	s.vault.Config.Revocations = filepath.Join(s.dir, journal)
 	return s.routeTo(s.vault.Sibling())
@@ -87,19 +95,32 @@ func (s *journalScene) routeTo(g *gate.Gate) *gate.Gate {
 	return g
 }
 
-// snapshot returns a function that takes the store back to its present state.
+// The arguments of rollBack: whether the store reports a new connection, as it does after a failover.
+const (
+	withReconnect    = true
+	withoutReconnect = false
+)
+
+// snapshot returns a function that rolls the store back to its present state.
 func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 	all := func(r storage.Reader) map[string][]byte {
 		rows := map[string][]byte{}
-		s.wantReason("", r.Scan("", "", func(key string, value []byte) bool { rows[strings.Clone(key)] = bytes.Clone(value); return true }))
+		s.noError(r.Scan("", "", func(key string, value []byte) bool {
+			rows[strings.Clone(key)] = bytes.Clone(value)
+			return true
+		}))
 		return rows
 	}
+
 	var then map[string][]byte
-	s.wantReason("", s.rows.Snapshot(s.Context(), func(r storage.Reader) error { then = all(r); return nil }))
+	s.noError(s.rows.Snapshot(s.Context(), func(r storage.Reader) error {
+		then = all(r)
+		return nil
+	}))
 	return func(newConnection bool) {
 		s.rows.mu.Lock()
 		defer s.rows.mu.Unlock()
-		s.wantReason("", s.rows.Rows.Update(s.Context(), func(tx storage.Tx) (err error) {
+		s.noError(s.rows.Rows.Update(s.Context(), func(tx storage.Tx) (err error) {
 			for key := range all(tx) {
 				err = errors.Join(err, tx.Delete(key))
 			}
@@ -108,16 +129,18 @@ func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 			}
 			return err
 		}))
+
 		if newConnection {
 			s.rows.epoch.Add(1)
 		}
 	}
 }
 
-// checkForRollback lets the gate compare now. It then lets the second pass in which assertions count as too old.
+// checkForRollback makes the gate compare the store with its journal now. It then advances the clock, because a gate refuses
+// client assertions from the second of a rollback.
 func (s *journalScene) checkForRollback() {
 	s.Helper()
-	s.wantReason("", errOf(s.vault.Gate.Ready(s.Context())))
+	s.noError(errOf(s.vault.Gate.Ready(s.Context())))
 	s.Pass(3 * time.Second)
 }
 
@@ -127,8 +150,10 @@ func (s *scene) signedIn(as *vault.Session) *vault.Session {
 	return as
 }
 
+// lostSpans returns the periods for which the gate tells Alice that writes may be lost.
 func (s *scene) lostSpans() []vault.Span { return must(s.holder().Holder(s.Context())).Lost }
 
+// fileNames returns the names of Alice's files, with spaces between.
 func (s *scene) fileNames() string {
 	var names []string
 	for _, f := range must(s.holder().Files(s.Context(), s.path)) {
@@ -137,43 +162,53 @@ func (s *scene) fileNames() string {
 	return strings.Join(names, " ")
 }
 
-// undelete undeletes the newest version of a file, or a place if name is empty.
+// undelete restores the newest deleted version of a file, or a deleted place if name is empty.
 func (s *scene) undelete(name string) {
 	s.Helper()
 	for _, d := range slices.Backward(must(s.holder().Deleted(s.Context()))) {
 		if d.Name == name {
-			s.wantReason("", s.holder().Undelete(s.Context(), d.ID))
+			s.noError(s.holder().Undelete(s.Context(), d.ID))
 			return
 		}
 	}
-	s.Fatalf("%q cannot be brought back", name)
+	s.Fatalf("%q is not in the list of deleted items", name)
 }
 
-// prepareAllEntryKinds prepares a state. act does one act of each kind, and check expects that all of them hold.
+// prepareAllEntryKinds sets up grants, files and customers. act then makes one change of each kind that the journal records, and
+// check expects that all of them have survived a rollback.
 func prepareAllEntryKinds(s *scene) (act, check func()) {
 	ctx := s.Context()
 	revoked, old, live := s.giveGrant(nil), s.giveGrant(nil), s.giveGrant(nil)
-	gone, back := s.alice.AddStrand(s.vault, "gone", registry.Granted).Strand, s.alice.AddStrand(s.vault, "back", registry.Granted).Strand
+	gone := s.alice.AddStrand(s.vault, "gone", registry.Granted).Strand
+	back := s.alice.AddStrand(s.vault, "back", registry.Granted).Strand
 	for _, name := range []string{"deleted", "rewritten", "unlawful", "unlawful", "undeleted", "again"} {
-		s.wantReason("", s.put(name, "first"))
+		s.noError(s.put(name, "first"))
 	}
-	s.wantReason("", errors.Join(s.holder().Delete(ctx, s.path, "undeleted"), s.holder().DeletePlace(ctx, back.ID, back.Path)))
-	s.wantReason("", errors.Join(s.holder().Delete(ctx, s.path, "again"), s.put("again", "newer than its delete")))
+	s.noError(s.holder().Delete(ctx, s.path, "undeleted"))
+	s.noError(s.holder().DeletePlace(ctx, back.ID, back.Path))
+	s.noError(s.holder().Delete(ctx, s.path, "again"))
+	s.noError(s.put("again", "newer than its delete"))
 	bob, carol := s.Passport(), s.Passport()
 	bob.AddStrand(s.vault, "his", registry.Granted)
 	carol.AddStrand(s.vault, "hers", registry.Granted)
-	s.wantReason("", s.vault.Gate.Block(ctx, carol.ID, true))
+	s.noError(s.vault.Gate.Block(ctx, carol.ID, true))
+
 	act = func() {
 		must(s.holder().Revoke(ctx, revoked.Name))
 		next := s.giveGrant(func(c *grant.Content) { c.Replaces = old.Name })
 		must(s.holder().Replace(ctx, old.Name, next))
-		s.wantReason("", s.put("rewritten", "second"))
-		s.wantReason("", errors.Join(s.holder().Delete(ctx, s.path, "deleted"), s.holder().Delete(ctx, s.path, "rewritten")))
+		s.noError(s.put("rewritten", "second"))
+		s.noError(s.holder().Delete(ctx, s.path, "deleted"))
+		s.noError(s.holder().Delete(ctx, s.path, "rewritten"))
 		s.undelete("undeleted")
 		s.undelete("")
-		s.wantReason("", s.holder().DeletePlace(ctx, gone.ID, gone.Path))
+		s.noError(s.holder().DeletePlace(ctx, gone.ID, gone.Path))
 		g := s.vault.Gate
-		s.wantReason("", errors.Join(g.RemoveFile(ctx, s.path+"/unlawful"), g.Block(ctx, bob.ID, true), g.Block(ctx, carol.ID, false)))
+		s.noError(g.RemoveFile(ctx, s.path+"/unlawful"))
+		s.noError(g.Block(ctx, bob.ID, true))
+		s.noError(g.Block(ctx, carol.ID, false))
+
+		// The journal outlives an erase, so it must not name files or passports.
 		journal := string(must(os.ReadFile(s.vault.Config.Revocations)))
 		for _, secret := range []string{"rewritten", "unlawful", s.path, string(s.alice.ID[15:]), string(bob.ID[15:])} {
 			if strings.Contains(journal, secret) {
@@ -185,35 +220,39 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 		s.Helper()
 		s.wantReason(grant.Revoked, s.read(s.shopSession(revoked)))
 		s.wantReason(grant.Replaced, s.read(s.shopSession(old)))
-		s.wantReason("", s.read(s.shopSession(live)))
-		s.equal(s.fileNames(), "a.txt again undeleted")
+		s.noError(s.read(s.shopSession(live)))
+		s.equal("file names", s.fileNames(), "a.txt again undeleted")
 		s.wantReason(vault.Blocked, errOf(bob.At(s.vault).Place(ctx, "more", "")))
-		s.wantReason("", errOf(carol.At(s.vault).Place(ctx, "more", "")))
-		s.wantReason("", s.holder().Put(ctx, back.Path, "b", textUpload("b")))
+
+		s.noError(errOf(carol.At(s.vault).Place(ctx, "more", "")))
+		s.noError(s.holder().Put(ctx, back.Path, "b", textUpload("b")))
 		s.wantReason(grant.NotYours, s.holder().Put(ctx, gone.Path, "b", textUpload("b")))
-		s.wantReason("", s.vault.Gate.Sweep(ctx))
+		s.noError(s.vault.Gate.Sweep(ctx))
 		for _, events := range []string{"restored read", "restored revoked", "restored replaced"} {
-			s.equal(strings.Count(s.events(s.holder()), events), 1)
+			s.equal("receipts "+events, strings.Count(s.events(s.holder()), events), 1)
 		}
 		deleted := must(s.holder().Deleted(ctx))
-		s.equal(slices.ContainsFunc(deleted, func(d vault.Deleted) bool { return d.Name == "unlawful" }), false)
+		inTrash := slices.ContainsFunc(deleted, func(d vault.Deleted) bool { return d.Name == "unlawful" })
+		s.equal("removed file is in the trash", inTrash, false)
 		s.undelete("deleted")
-		s.equal(len(s.lostSpans()), 1)
+		s.equal("lost spans", len(s.lostSpans()), 1)
 	}
 }
 
 func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
+		// The rollback is detected even without "a.seen", in which the gate notes the store's last state.
 		for _, without := range []string{"", "a.seen"} {
 			s := newJournalScene(t, nil)
 			act, check := prepareAllEntryKinds(s.scene)
 			rollBack := s.snapshot()
 			act()
-			s.wantReason("", s.vault.Gate.Close())
-			rollBack(false)
+			s.noError(s.vault.Gate.Close())
+			rollBack(withoutReconnect)
 			if without != "" {
-				s.wantReason("", os.Remove(filepath.Join(s.dir, without)))
+				s.noError(os.Remove(filepath.Join(s.dir, without)))
 			}
+
 			s.Pass(gate.KeepDeleted - time.Hour)
 			s.start("a")
 			s.Pass(2 * time.Hour) // a replayed delete can be undone for four fresh days
@@ -227,15 +266,18 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s := newJournalScene(t, nil)
 		act, check := prepareAllEntryKinds(s.scene)
 		var backup bytes.Buffer
-		s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, true))
+		s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
 		act()
-		s.wantReason("", s.vault.Gate.Close())
+		s.noError(s.vault.Gate.Close())
 		c := &s.vault.Config
 		c.Rows, c.Blobs = nil, nil
 		s.Stores(c)
 		journal := must(os.ReadFile(c.Revocations))
 		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewReader(journal), bytes.NewReader(journal)))
-		s.equal([3]int{done.Revoked, done.Replayed, done.Paused}, [3]int{2, 8, 0})
+		s.equal("revoked grants", done.Revoked, 2)
+		s.equal("replayed", done.Replayed, 8)
+		s.equal("paused grants", done.Paused, 0)
+
 		s.start("a")
 		s.checkForRollback()
 		check()
@@ -250,7 +292,7 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 				s := newJournalScene(t, nil)
 				g := s.giveGrant(nil)
 				shop := s.shopSession(g)
-				s.wantReason("", s.read(shop)) // so that the next read needs no update
+				s.noError(s.read(shop)) // so that the next read needs no update
 				rollBack := s.snapshot()
 				must(s.holder().Revoke(t.Context(), g.Name))
 				rollBack(newConnection)
@@ -271,23 +313,30 @@ func TestLostFilesAreReported(t *testing.T) {
 			g := s.giveGrant(nil)
 			s.Pass(time.Minute)
 			s.checkForRollback()
-			rollBack, written := s.snapshot(), s.Now()
-			s.wantReason("", s.put("lost", "x"))
+			rollBack := s.snapshot()
+			written := s.Now()
+			s.noError(s.put("lost", "x"))
 			if stopped {
-				s.wantReason("", s.vault.Gate.Close())
+				s.noError(s.vault.Gate.Close())
 			}
-			rollBack(false)
+
+			rollBack(withoutReconnect)
 			if stopped {
 				s.start("a")
 			}
 			s.checkForRollback()
 			lost := s.lostSpans()
-			if len(lost) != 1 || written.Before(lost[0].From) || written.After(lost[0].To) || written.Sub(lost[0].From) > time.Minute {
-				t.Fatalf("lost: %v; expected one short span around %v", lost, written)
+			if len(lost) != 1 {
+				t.Fatalf("stopped=%t: got the lost spans %v, want one", stopped, lost)
 			}
-			s.wantReason("", s.read(s.shopSession(g)))
-			s.equal(s.events(s.holder()), "granted restored read")
-			s.equal(s.vault.Client().Has(vault.FeatureJournal), true)
+
+			coversWrite := !written.Before(lost[0].From) && !written.After(lost[0].To)
+			if !coversWrite || written.Sub(lost[0].From) > time.Minute {
+				t.Fatalf("stopped=%t: got the lost span %v, want a short one around %v", stopped, lost[0], written)
+			}
+			s.noError(s.read(s.shopSession(g)))
+			s.equal("receipts", s.events(s.holder()), "granted restored read")
+			s.equal("has FeatureJournal", s.vault.Client().Has(vault.FeatureJournal), true)
 		}
 	})
 }
@@ -297,79 +346,96 @@ func TestRestartIsNotMistakenForRollback(t *testing.T) {
 		s := newJournalScene(t, nil)
 		act, _ := prepareAllEntryKinds(s.scene)
 		act()
-		s.wantReason("", s.put("deleted", "newer than its delete"))
+		s.noError(s.put("deleted", "newer than its delete"))
 		s.rows.full.Store(true) // as after a crash, the store lacks the last note
-		s.wantReason("", s.vault.Gate.Close())
+		s.noError(s.vault.Gate.Close())
 		s.rows.full.Store(false)
-		s.wantReason("", os.Remove(filepath.Join(s.dir, "a.seen")))
-		s.wantReason("", s.start("a").Close())
+		s.noError(os.Remove(filepath.Join(s.dir, "a.seen")))
+		s.noError(s.start("a").Close())
 		s.start("a")
-		s.equal(len(s.lostSpans()), 0)
-		s.equal(s.fileNames(), "a.txt again deleted undeleted")
+		s.equal("lost spans", len(s.lostSpans()), 0)
+		s.equal("file names", s.fileNames(), "a.txt again deleted undeleted")
 	})
 }
 
 func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalScene(t, nil), t.Context()
+		s := newJournalScene(t, nil)
+		ctx := t.Context()
 		a := s.vault.Gate
 		b := s.start("b")
 		revoked, confirmed, waiting := s.giveGrant(nil), s.giveGrant(nil), s.giveGrant(nil)
-		s.wantReason("", s.put("rewritten", "first"))
+		s.noError(s.put("rewritten", "first"))
+
+		// Gate b takes a revocation and stops. Then the store is rolled back.
 		rollBack := s.snapshot()
 		must(s.holder().Revoke(ctx, revoked.Name))
-		s.wantReason("", errors.Join(s.holder().Delete(ctx, s.path, "rewritten"), b.Close()))
+		s.noError(s.holder().Delete(ctx, s.path, "rewritten"))
+		s.noError(b.Close())
 		s.routeTo(a)
-		s.wantReason("", s.put("lost", "x"))
-		rollBack(true)
+		s.noError(s.put("lost", "x"))
+		rollBack(withReconnect)
 		s.checkForRollback()
 
+		// Gate a cannot know what b's journal has. It pauses each grant until the holder deposits it again.
 		s.wantReason(grant.Paused, s.read(s.shopSession(revoked)))
 		s.wantReason(grant.Paused, s.read(s.shopSession(waiting)))
-		s.equal(must(s.holder().Holder(ctx)).Grants[0].Status, "paused")
+		s.equal("status", must(s.holder().Holder(ctx)).Grants[0].Status, "paused")
 		must(s.holder().Deposit(ctx, confirmed))
-		s.wantReason("", errors.Join(s.read(s.shopSession(confirmed)), s.read(s.shopSession(s.giveGrant(nil))), s.put("rewritten", "newer than its delete")))
+		s.noError(s.read(s.shopSession(confirmed)))
+		s.noError(s.read(s.shopSession(s.giveGrant(nil))))
+		s.noError(s.put("rewritten", "newer than its delete"))
 
+		// Gate b returns, and replays its journal.
 		s.start("b")
 		s.routeTo(a)
 		s.checkForRollback()
 		s.wantReason(grant.Revoked, s.read(s.shopSession(revoked)))
-		s.wantReason("", s.read(s.shopSession(waiting)))
-		s.equal(s.fileNames(), "a.txt rewritten")
-		s.equal(strings.Count(s.events(s.holder()), "restored read"), 2)
-		s.equal(len(s.lostSpans()), 1)
+		s.noError(s.read(s.shopSession(waiting)))
+		s.equal("file names", s.fileNames(), "a.txt rewritten")
+		s.equal("'restored read' receipts", strings.Count(s.events(s.holder()), "restored read"), 2)
+		s.equal("lost spans", len(s.lostSpans()), 1)
 	})
 }
 
 func TestLatestEntryWinsAcrossJournals(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, order := range []string{"ab", "ba"} {
-			s, ctx := newJournalScene(t, nil), t.Context()
+			s := newJournalScene(t, nil)
+			ctx := t.Context()
 			gates := map[rune]*gate.Gate{'a': s.vault.Gate}
 			gates['b'] = s.start("b")
-			s.wantReason("", errors.Join(s.put("back", "x"), s.put("gone", "x"), s.put("unlawful", "x")))
+			s.noError(s.put("back", "x"))
+			s.noError(s.put("gone", "x"))
+			s.noError(s.put("unlawful", "x"))
 			rollBack := s.snapshot()
-			remove := func(name string) { s.wantReason("", s.holder().Delete(ctx, s.path, name)) }
+			remove := func(name string) { s.noError(s.holder().Delete(ctx, s.path, name)) }
+
+			// The two gates undo each other's changes.
 			s.routeTo(gates['a'])
 			remove("back")
 			remove("gone")
-			s.wantReason("", errors.Join(gates['a'].RemoveFile(ctx, s.path+"/unlawful"), gates['a'].Block(ctx, s.alice.ID, true)))
-			s.wantReason("", s.routeTo(gates['b']).Block(ctx, s.alice.ID, false))
+			s.noError(gates['a'].RemoveFile(ctx, s.path+"/unlawful"))
+			s.noError(gates['a'].Block(ctx, s.alice.ID, true))
+			s.noError(s.routeTo(gates['b']).Block(ctx, s.alice.ID, false))
 			s.undelete("back")
 			s.undelete("gone")
-			s.wantReason("", s.put("unlawful", "another"))
+			s.noError(s.put("unlawful", "another"))
 			remove("unlawful")
 			s.routeTo(gates['a'])
 			remove("gone")
-			s.wantReason("", errors.Join(gates['a'].Close(), gates['b'].Close()))
-			rollBack(false)
+
+			// Roll back, and replay the journals in this order.
+			s.noError(gates['a'].Close())
+			s.noError(gates['b'].Close())
+			rollBack(withoutReconnect)
 			for _, journal := range order {
 				s.start(string(journal))
 			}
 			s.checkForRollback()
-			s.equal(s.fileNames(), "a.txt back")
-			s.equal(len(must(s.holder().Deleted(ctx))), 1)
-			s.wantReason("", s.put("unblocked", "x"))
+			s.equal("file names", s.fileNames(), "a.txt back")
+			s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 1)
+			s.noError(s.put("unblocked", "x"))
 		}
 	})
 }
@@ -377,26 +443,32 @@ func TestLatestEntryWinsAcrossJournals(t *testing.T) {
 func TestRevocationHoldsInAFullStore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, restart := range []bool{false, true} {
-			s, ctx := newJournalScene(t, nil), t.Context()
+			s := newJournalScene(t, nil)
+			ctx := t.Context()
 			g := s.giveGrant(nil)
-			shop, holder := s.signedIn(s.shopSession(g)), s.signedIn(s.holder())
-			s.wantReason("", s.read(shop))
+			shop := s.signedIn(s.shopSession(g))
+			holder := s.signedIn(s.holder())
+			s.noError(s.read(shop))
+
+			// The revocation reaches the journal, but not the store.
 			s.rows.full.Store(true)
 			s.wantReason(vault.Full, errOf(holder.Revoke(ctx, g.Name)))
 			s.wantReason(grant.Revoked, s.read(shop))
 			if _, err := s.vault.Gate.Ready(ctx); !errors.Is(err, storage.ErrFull) {
-				t.Errorf("ready: %v", err)
+				t.Errorf("restart=%t: Ready = %v, want %v", restart, err, storage.ErrFull)
 			}
 			if restart {
-				s.wantReason("", s.vault.Gate.Close())
+				s.noError(s.vault.Gate.Close())
 				s.start("a")
 				s.wantReason(vault.Full, s.read(shop))
 			}
+
+			// Once there is room, it is stored, so that other gates see it.
 			s.rows.full.Store(false)
 			s.checkForRollback()
-			s.wantReason("", s.start("b").Sweep(ctx))
+			s.noError(s.start("b").Sweep(ctx))
 			s.wantReason(grant.Revoked, s.read(shop))
-			s.equal(s.events(s.holder()), "granted read revoked")
+			s.equal("receipts", s.events(s.holder()), "granted read revoked")
 		}
 	})
 }
@@ -405,13 +477,16 @@ func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		first, last := s.giveGrant(nil), s.giveGrant(nil)
-		rollBack, path := s.snapshot(), filepath.Join(s.dir, "a")
+		rollBack := s.snapshot()
+		path := filepath.Join(s.dir, "a")
 		must(s.holder().Revoke(t.Context(), first.Name))
 		must(s.holder().Revoke(t.Context(), last.Name))
-		s.wantReason("", s.vault.Gate.Close())
-		rollBack(false)
-		s.wantReason("", os.WriteFile(path, bytes.ReplaceAll(must(os.ReadFile(path)), []byte(first.Name), []byte("x"+first.Name[1:])), 0o600))
-		s.equal(len(must(s.start("a").Ready(t.Context()))), 1)
+		s.noError(s.vault.Gate.Close())
+		rollBack(withoutReconnect)
+
+		// Corrupt the first revocation in the journal.
+		s.noError(os.WriteFile(path, bytes.ReplaceAll(must(os.ReadFile(path)), []byte(first.Name), []byte("x"+first.Name[1:])), 0o600))
+		s.equal("warnings", len(must(s.start("a").Ready(t.Context()))), 1)
 		s.checkForRollback()
 		s.wantReason(grant.Paused, s.read(s.shopSession(first)))
 		s.wantReason(grant.Revoked, s.read(s.shopSession(last)))
@@ -422,20 +497,25 @@ func TestReplayDeletesNothingAtUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
 		s := newJournalScene(t, upstreamOf(t, webDAV(root)))
-		rollBack, file := s.snapshot(), filepath.Join(root, s.path, "theirs")
-		s.wantReason("", s.holder().DeletePlace(t.Context(), "purchases", s.path))
-		s.wantReason("", errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, nil, 0o600)))
-		rollBack(true)
+		rollBack := s.snapshot()
+		file := filepath.Join(root, s.path, "theirs")
+		s.noError(s.holder().DeletePlace(t.Context(), "purchases", s.path))
+		s.noError(os.MkdirAll(filepath.Dir(file), 0o700))
+		s.noError(os.WriteFile(file, nil, 0o600))
+		rollBack(withReconnect)
 		s.checkForRollback()
-		s.equal(len(must(s.holder().Holder(t.Context())).Places), 0)
-		s.wantReason("", errOf(os.Stat(file)))
+		s.equal("places", len(must(s.holder().Holder(t.Context())).Places), 0)
+		s.noError(errOf(os.Stat(file)))
 	})
 }
 
 func TestRevocationReceiptOfRetiredKeyIsSignedAgain(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
+		s := newScene(t, nil)
+		ctx := t.Context()
 		asked, listed := s.giveGrant(nil), s.giveGrant(nil)
+
+		// The provider retires the gate's key. Revocations still work, but their receipts do not verify.
 		next := s.vault.AddKey("next", registry.UseSign, jws.ES256)
 		s.vault.Keys[0].Retired = new(s.Now().Unix())
 		s.vault.Update()
@@ -443,13 +523,16 @@ func TestRevocationReceiptOfRetiredKeyIsSignedAgain(t *testing.T) {
 		for _, g := range []*grant.Grant{asked, listed} {
 			s.wantReason(grant.KeyGone, must(s.holder().Revoke(ctx, g.Name)).Verify(&s.vault.Record.Record))
 		}
+
+		// With the new key, the gate signs them again: at a repeated revocation, or when it lists the grants.
 		s.vault.Config.Key = next.Key
 		s.vault.Serve(s.vault.Sibling())
 		again := must(s.holder().Revoke(ctx, asked.Name))
-		s.wantReason("", again.Verify(&s.vault.Record.Record))
-		s.equal(must(s.holder().Revoke(ctx, asked.Name)).Name, again.Name)
+		s.noError(again.Verify(&s.vault.Record.Record))
+		s.equal("name", must(s.holder().Revoke(ctx, asked.Name)).Name, again.Name)
+
 		for _, held := range must(s.holder().Holder(ctx)).Grants {
-			s.wantReason("", must(grant.ParseReceipt(held.Receipt)).Verify(&s.vault.Record.Record))
+			s.noError(must(grant.ParseReceipt(held.Receipt)).Verify(&s.vault.Record.Record))
 		}
 	})
 }

@@ -10,15 +10,16 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// A second gate knows the parties only from the shared store, and asks a node that has not seen them yet.
+// A second gate knows the passport and the company only from the shared store. It asks a registry node that has not seen them
+// yet, and must not conclude that they are gone.
 func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		catchesUp bool
 		want      grant.Reason
 	}{
-		"the node catches up":   {true, ""},
-		"the node stays behind": {false, grant.CountryUnreachable},
+		"the node catches up":   {catchesUp: true, want: ""},
+		"the node stays behind": {catchesUp: false, want: grant.CountryUnreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
@@ -35,12 +36,12 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 					s.wantReason(c.want, s.read(s.shopSession(g)))
 
 					_ = sibling.Places(t.Context(), gate.PlaceFilter{Gone: true}, func(p gate.PlaceInfo) error {
-						t.Errorf("the living passport %s is listed as gone", p.Passport)
+						t.Errorf("the active passport %s is listed as gone, want no such place", p.Passport)
 						return nil
 					})
 
 					w.Fail(id, nil)
-					s.wantReason("", s.read(s.shopSession(g)))
+					s.noError(s.read(s.shopSession(g)))
 				}
 			})
 		})

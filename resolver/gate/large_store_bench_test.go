@@ -5,7 +5,6 @@ package gate_test
 import (
 	"bufio"
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -33,6 +32,7 @@ func exactProcessorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
+// measure runs work, and adds its costs.
 func (c costs) measure(work func()) {
 	var before, after runtime.MemStats
 	runtime.GC()
@@ -50,10 +50,10 @@ func (c costs) measure(work func()) {
 
 // reportRatios reports the medians of the first case, and those of the second as multiples of them.
 func reportRatios(b *testing.B, cases [2]costs) {
-	middle := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
+	median := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 	for unit, base := range cases[0] {
-		b.ReportMetric(middle(base), unit)
-		b.ReportMetric(middle(cases[1][unit])/middle(base), "x-"+unit)
+		b.ReportMetric(median(base), unit)
+		b.ReportMetric(median(cases[1][unit])/median(base), "x-"+unit)
 	}
 }
 
@@ -67,10 +67,10 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	s := sceneIn(gatetest.New(b), func(c *gate.Config) { c.Revocations = filepath.Join(b.TempDir(), "journal") })
 	g := s.vault.Gate
 	var backup bytes.Buffer
-	s.wantReason("", g.StopBackground(b.Context()))
-	s.wantReason("", g.AddCustomers(b.Context(), customers, 0, nil))
-	s.wantReason("", g.Backup(b.Context(), &backup, false))
-	s.wantReason("", g.Close())
+	s.noError(g.StopBackground(b.Context()))
+	s.noError(g.AddCustomers(b.Context(), customers, 0, nil))
+	s.noError(g.Backup(b.Context(), &backup, false))
+	s.noError(g.Close())
 
 	journal := must(os.OpenFile(s.vault.Config.Revocations, os.O_WRONLY|os.O_APPEND, 0))
 	out := bufio.NewWriter(journal)
@@ -80,7 +80,8 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	for i := 0; i < customers; i += 1000 {
 		must(out.WriteString(gate.EraseLine(i)))
 	}
-	s.wantReason("", errors.Join(out.Flush(), journal.Close()))
+	s.noError(out.Flush())
+	s.noError(journal.Close())
 	return oldVault{s, backup.Bytes()}
 }
 
@@ -93,10 +94,11 @@ func (v oldVault) restore() string {
 	defer journal.Close()
 
 	done := must(gate.Restore(v.Context(), bytes.NewReader(v.backup), rows, nil, journal))
-	v.equal(done.Replayed, done.Customers/1000)
+	v.equal("replayed", done.Replayed, done.Customers/1000)
 	return path
 }
 
+// BenchmarkOldGateRestore compares the restores of two vaults, of which one is ten times as large.
 func BenchmarkOldGateRestore(b *testing.B) {
 	vaults := [2]oldVault{newOldVault(b, 10_000, 100_000), newOldVault(b, 100_000, 1_000_000)}
 	cases := [2]costs{{}, {}}
@@ -108,25 +110,28 @@ func BenchmarkOldGateRestore(b *testing.B) {
 	reportRatios(b, cases)
 }
 
+// BenchmarkOldGateFirstStart compares the first start after a restore with the next one.
 func BenchmarkOldGateFirstStart(b *testing.B) {
 	v := newOldVault(b, 1000, 1_000_000)
 	restored := must(os.ReadFile(v.restore()))
 	ordinary := costs{}
 	first := costs{}
+
 	for range rounds {
 		path := filepath.Join(b.TempDir(), "rows")
-		v.wantReason("", os.WriteFile(path, restored, 0o600))
+		v.noError(os.WriteFile(path, restored, 0o600))
 		c := v.vault.Config
 		c.Rows = must(boltdb.Open(path))
+
 		for _, start := range []costs{first, ordinary} {
 			var g *gate.Gate
 			start.measure(func() {
 				g = must(gate.New(b.Context(), c))
 				must(g.Ready(b.Context()))
 			})
-			v.wantReason("", g.Close())
+			v.noError(g.Close())
 		}
-		v.wantReason("", c.Rows.Close())
+		v.noError(c.Rows.Close())
 	}
 	reportRatios(b, [2]costs{ordinary, first})
 }
@@ -140,14 +145,15 @@ func vaultWithFiles(b *testing.B, files int) *gate.Gate {
 		c.Blobs = blobs
 		c.Revocations = filepath.Join(b.TempDir(), "journal")
 	})
-	s.wantReason("", s.vault.Gate.StopBackground(b.Context()))
+	s.noError(s.vault.Gate.StopBackground(b.Context()))
 
+	// The blobs are hard links to a few empty files, which is much faster to set up.
 	original := ""
-	s.wantReason("", s.vault.Gate.AddCustomers(b.Context(), files/100, 100, func(name string) {
+	s.noError(s.vault.Gate.AddCustomers(b.Context(), files/100, 100, func(name string) {
 		path := filepath.Join(root, name[:1], name)
 		if os.Link(original, path) != nil { // the first file, or one with too many links
 			original = path
-			s.wantReason("", os.WriteFile(path, nil, 0o600))
+			s.noError(os.WriteFile(path, nil, 0o600))
 		}
 	}))
 	return s.vault.Gate

@@ -22,7 +22,9 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
-// scanCounter counts how often a walk through all accounts begins.
+// These tests check that routine work stays cheap at a gate with many customers, many files or a long journal.
+
+// scanCounter counts the scans of all accounts, whose keys begin with "a/".
 type scanCounter struct {
 	storage.Rows
 	scans atomic.Int64
@@ -44,6 +46,7 @@ func (r countedReader) Scan(prefix, after string, fn func(string, []byte) bool) 
 	return r.Reader.Scan(prefix, after, fn)
 }
 
+// onDirectory returns a scene with a journal, whose gate stores files in a directory.
 func onDirectory(t *testing.T) storeScene {
 	w := gatetest.InBubble(t)
 	return storeSceneIn(w, w.Stores)
@@ -74,13 +77,13 @@ func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s := onDirectory(t)
 				backup := s.backup(true)
-				s.wantReason("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+				s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
 				s.stop()
 
 				to := s.configWith(noStores)
 				journal := c.copyOf(string(must(os.ReadFile(to.Revocations))))
 				must(gate.Restore(t.Context(), bytes.NewReader(backup), to.Rows, to.Blobs, strings.NewReader(journal)))
-				s.equal(s.scansAtStart(to), c.scans)
+				s.equal("account scans", s.scansAtStart(to), c.scans)
 				s.wantReason(vault.NotFound, s.read(s.holder()))
 			})
 		})
@@ -90,9 +93,9 @@ func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
 func TestStartAfterCrashScansNoAccounts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
-		s.wantReason("", s.holder().Delete(t.Context(), s.path, "a.txt"))
-		s.wantReason("", s.vault.Gate.Crash())
-		s.equal(s.scansAtStart(s.vault.Config), int64(0))
+		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.noError(s.vault.Gate.Crash())
+		s.equal("account scans", s.scansAtStart(s.vault.Config), int64(0))
 	})
 }
 
@@ -100,18 +103,19 @@ func TestStartAfterCrashScansNoAccounts(t *testing.T) {
 func TestLongJournalScansAccountsOnce(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
-		s.wantReason("", s.vault.Gate.AddCustomers(t.Context(), 3, 2, func(string) {}))
+		s.noError(s.vault.Gate.AddCustomers(t.Context(), 3, 2, func(string) {}))
 		backup := s.backup(false)
 		to := s.configWith(noRows)
 		journal := string(must(os.ReadFile(to.Revocations))) + gate.EraseLine(1) + gate.DeletionLine(0, "0") +
 			strings.Repeat(gate.DeletionLine(0, "gone"), 100_000) + gate.DeletionLine(0, "1") + gate.DeletionLine(2, "0")
 
+		// Of the three customers' six files, the journal leaves one.
 		counter := &scanCounter{Rows: to.Rows}
 		options := gate.RestoreOptions{Journals: []io.Reader{strings.NewReader(journal)}, TempDir: t.TempDir()}
 		must(gate.RestoreWith(t.Context(), bytes.NewReader(backup), counter, nil, options))
-		s.equal(counter.scans.Load(), int64(1))
-		s.equal(rowsWith(to.Rows, "f/accounts/"), "f/accounts/0000002/1\n")
-		s.equal(len(must(os.ReadDir(options.TempDir))), 0)
+		s.equal("account scans", counter.scans.Load(), int64(1))
+		s.equal("remaining rows", rowsWith(to.Rows, "f/accounts/"), "f/accounts/0000002/1\n")
+		s.equal("temporary files", len(must(os.ReadDir(options.TempDir))), 0)
 	})
 }
 
@@ -133,33 +137,37 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 		blobs := &listCounter{Store: s.vault.Config.Blobs.(*dir.Store)}
 		customers := s.restart(func(c *gate.Config) { c.Blobs = blobs })
 		g := s.vault.Gate
-		s.wantReason("", g.AddCustomers(ctx, 500, 0, nil))
+		s.noError(g.AddCustomers(ctx, 500, 0, nil))
 		sibling := s.vault.Config
 		sibling.Revocations += "-sibling"
 		s.startIdleGate(sibling)
 
+		// Erase three passports, each with an orphan: a blob that no row refers to. A fourth orphan must stay.
 		bob := s.Passport()
 		code, _ := s.invite(gate.Profile{Label: "Bob Berg"})
 		must(bob.At(s.vault).Place(ctx, "bob", code))
-		s.wantReason("", bob.At(s.vault).Delete(ctx, s.addPlaceWithFile(bob, "bob"), "bob"))
-		s.wantReason("", blobs.Put(ctx, g.OrphanName(gate.CustomerID(0)), strings.NewReader("another's")))
+		s.noError(bob.At(s.vault).Delete(ctx, s.addPlaceWithFile(bob, "bob"), "bob"))
+		s.noError(blobs.Put(ctx, g.OrphanName(gate.CustomerID(0)), strings.NewReader("another's")))
 		unknown := gate.CustomerID(-1)
+
 		for _, id := range []registry.ID{s.alice.ID, bob.ID, unknown} {
-			s.wantReason("", blobs.Put(ctx, g.OrphanName(id), strings.NewReader("orphan")))
-			s.equal(must(customers.BeginErase(ctx, id)), gate.Erased{Known: id != unknown, Searching: true})
+			s.noError(blobs.Put(ctx, g.OrphanName(id), strings.NewReader("orphan")))
+			s.equal("BeginErase", must(customers.BeginErase(ctx, id)), gate.Erased{Known: id != unknown, Searching: true})
 		}
-		s.equal(blobs.listings.Load(), int64(0))
-		s.equal(s.storedFiles(), "another's orphan orphan orphan")
-		s.equal(must(g.Backlog(ctx)).Erasures, 3)
+
+		s.equal("blob listings", blobs.listings.Load(), int64(0))
+		s.equal("stored files", s.storedFiles(), "another's orphan orphan orphan")
+		s.equal("pending erasures", must(g.Backlog(ctx)).Erasures, 3)
 
 		// Alice joins again before the pass.
-		s.wantReason("", s.holder().Delete(ctx, s.addPlaceWithFile(s.alice, "again"), "again"))
+		s.noError(s.holder().Delete(ctx, s.addPlaceWithFile(s.alice, "again"), "again"))
 		time.Sleep(2 * time.Minute)
-		s.equal(blobs.listings.Load(), int64(1))
-		s.equal(s.storedFiles(), "again another's")
-		s.equal(must(g.Backlog(ctx)).Erasures, 0)
-		s.equal(rowsWith(sibling.Rows, string(bob.ID))+rowsWith(sibling.Rows, "Bob Berg"), "")
-		s.equal(strings.Count(rowsWith(sibling.Rows, "/purge/"+string(s.alice.ID)), "\n"), 1)
+		s.equal("blob listings", blobs.listings.Load(), int64(1))
+		s.equal("stored files", s.storedFiles(), "again another's")
+		s.equal("pending erasures", must(g.Backlog(ctx)).Erasures, 0)
+		s.equal("remaining rows", rowsWith(sibling.Rows, string(bob.ID)), "")
+		s.equal("remaining rows", rowsWith(sibling.Rows, "Bob Berg"), "")
+		s.equal("pending purges", strings.Count(rowsWith(sibling.Rows, "/purge/"+string(s.alice.ID)), "\n"), 1)
 	})
 }
 
@@ -168,16 +176,18 @@ func TestEraseJobsOfEarlierReleaseAreFinished(t *testing.T) {
 		s := onDirectory(t)
 		c := s.vault.Config
 		erased := gate.CustomerID(0)
-		s.wantReason("", c.Blobs.Put(t.Context(), s.vault.Gate.OrphanName(erased), strings.NewReader("orphan")))
-		s.wantReason("", c.Rows.Update(t.Context(), func(tx storage.Tx) error {
+		s.noError(c.Blobs.Put(t.Context(), s.vault.Gate.OrphanName(erased), strings.NewReader("orphan")))
+
+		// Schedule the two overdue jobs with which an earlier release ended an erase.
+		s.noError(c.Rows.Update(t.Context(), func(tx storage.Tx) error {
 			const due = "d/00000000000001/"
 			value := must(cbor.Marshal(true))
 			return errors.Join(tx.Put(due+"orphans/"+gate.Alias(erased), value), tx.Put(due+"wipe/", value))
 		}))
 
-		s.wantReason("", s.vault.Gate.Sweep(t.Context()))
-		s.equal(s.storedFiles(), "")
-		s.equal(must(s.vault.Gate.Backlog(t.Context())).Erasures, 0)
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.equal("stored files", s.storedFiles(), "")
+		s.equal("pending erasures", must(s.vault.Gate.Backlog(t.Context())).Erasures, 0)
 	})
 }
 
@@ -193,21 +203,23 @@ func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()
-		s.wantReason("", s.put("cut", "12"))
+		s.noError(s.put("cut", "12"))
 		s.setBlob(s.blobOf("cut"), "1")
 		s.restart(func(c *gate.Config) { c.Blobs = slowBlobs{c.Blobs} })
 		g := s.vault.Gate
-		s.wantReason("", g.StopBackground(ctx))
-		s.wantReason("", g.AddFiles(ctx, s.path, 120, func(i int) string { return fmt.Sprint(i) }))
-		s.wantReason("", g.SetHeldFiles(ctx, s.alice.ID, 1e9))
+		s.noError(g.StopBackground(ctx))
+		s.noError(g.AddFiles(ctx, s.path, 120, func(i int) string { return fmt.Sprint(i) }))
+
+		// The scrub chooses its number of workers by the size of the vault.
+		s.noError(g.SetHeldFiles(ctx, s.alice.ID, 1e9))
 
 		began := time.Now()
-		s.wantReason("", g.ResumeScrub(ctx))
+		s.noError(g.ResumeScrub(ctx))
 		if took := time.Since(began); took > 3*time.Second {
-			t.Errorf("122 files took %s on the virtual clock: expected two rounds of 64", took)
+			t.Errorf("122 files took %s on the virtual clock, want two rounds of 64", took)
 		}
-		s.equal(s.damagedFiles(), "cut:size")
+		s.equal("damaged files", s.damagedFiles(), "cut:size")
 		passes := must(g.Backlog(ctx)).Passes
-		s.equal(passes[len(passes)-1].Items, int64(122))
+		s.equal("items", passes[len(passes)-1].Items, int64(122))
 	})
 }

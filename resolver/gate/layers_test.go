@@ -19,6 +19,7 @@ func layersInDoc(t *testing.T) map[string]int {
 		t.Fatal(err)
 	}
 	layers := map[string]int{}
+
 	for i, line := range regexp.MustCompile(`(?m)^//\t((?:\w+\.go )+)`).FindAllStringSubmatch(string(text), -1) {
 		for name := range strings.FieldsSeq(line[1]) {
 			layers[name] = i
@@ -29,13 +30,18 @@ func layersInDoc(t *testing.T) map[string]int {
 
 // TestCallsGoDownwards checks what doc.go says about the order of the files and about http.ResponseWriter.
 func TestCallsGoDownwards(t *testing.T) {
-	layers, positions := layersInDoc(t), token.NewFileSet()
+	layers := layersInDoc(t)
+	positions := token.NewFileSet()
 	names, _ := filepath.Glob("*.go")
+
+	// Every source file has a layer.
 	for _, name := range names {
 		if _, listed := layers[name]; !listed && name != "doc.go" && !strings.HasSuffix(name, "_test.go") {
 			t.Fatalf("the list in doc.go lacks %s", name)
 		}
 	}
+
+	// Only the upper layers and the backends write HTTP responses.
 	var files []*ast.File
 	for name, layer := range layers {
 		f, err := parser.ParseFile(positions, name, nil, 0)
@@ -43,29 +49,36 @@ func TestCallsGoDownwards(t *testing.T) {
 			t.Fatal(err)
 		}
 		files = append(files, f)
+
 		ast.Inspect(f, func(n ast.Node) bool {
 			id, ok := n.(*ast.Ident)
-			if ok && id.Name == "ResponseWriter" && layer > layers["call.go"] && layer != layers["backend.go"] {
+			mayWrite := layer <= layers["call.go"] || layer == layers["backend.go"]
+			if ok && id.Name == "ResponseWriter" && !mayWrite {
 				t.Errorf("%s: only handlers and backends may use an http.ResponseWriter", positions.Position(id.Pos()))
 			}
 			return true
 		})
 	}
+
 	// Imports stay unresolved, which keeps the test fast. The checker still resolves the package's own names.
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	pkg, _ := (&types.Config{Error: func(error) {}}).Check("gate", positions, files, info)
+
+	// No file uses a name from a layer above it.
 	crossings := 0
 	for id, used := range info.Uses {
 		if used.Pkg() != pkg {
 			continue
 		}
-		from, to := positions.Position(id.Pos()), positions.Position(used.Pos()).Filename
+		from := positions.Position(id.Pos())
+		to := positions.Position(used.Pos()).Filename
 		if layers[to] < layers[from.Filename] {
 			t.Errorf("%s uses %s of %s, which is above it in doc.go", from, id.Name, to)
 		} else if layers[to] > layers[from.Filename] {
 			crossings++
 		}
 	}
+
 	if crossings == 0 {
 		t.Error("the type checker resolved no name across files")
 	}

@@ -21,16 +21,19 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
+// subscribed edits a grant so that it subscribes to addresses, and to purchases since January 2026.
 func subscribed(c *grant.Content) {
 	c.Actions = []grant.Action{grant.Read, grant.Append, grant.Subscribe}
-	c.Shapes, c.Since = []string{"purchase", "address"}, "2026-01"
+	c.Shapes = []string{"purchase", "address"}
+	c.Since = "2026-01"
 }
 
+// grantee returns the shop's session for its own receipts and change feed.
 func (s *scene) grantee() *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)
 }
 
-// domain answers notices in place of the network.
+// domain is a transport that stands in for the company's web server, to which the gate posts notices.
 type domain http.HandlerFunc
 
 func (d domain) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -39,23 +42,28 @@ func (d domain) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// listeningScene has a shop whose domain d answers.
+// listeningScene returns a scene whose gate sends the shop's notices to d.
 func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
-	s := newScene(t, func(c *gate.Config) { c.NoNotices, c.NoticeTransport = noNotices, d })
+	s := newScene(t, func(c *gate.Config) {
+		c.NoNotices = noNotices
+		c.NoticeTransport = d
+	})
+
 	s.shop = s.CompanyAt("example.com", nil)
 	return s
 }
 
-// counts returns a function that lists the counts that have risen since its last call.
+// counts returns a function that polls the change feed. That returns the total count of changes of each grant that has new ones.
 func (s *scene) counts() func() string {
 	var after string
 	return func() string {
-		s.wantReason("", s.vault.Gate.CountChanges(s.Context()))
-		news, counts := must(s.grantee().News(s.Context(), after)), []int64{}
+		s.noError(s.vault.Gate.CountChanges(s.Context()))
+		news := must(s.grantee().News(s.Context(), after))
+		counts := []int64{}
 		for _, c := range news.Changed {
 			counts = append(counts, c.Count)
 		}
-		s.equal(news.Reset, false)
+		s.equal("reset", news.Reset, false)
 		after = news.Next
 		return fmt.Sprint(counts)
 	}
@@ -67,27 +75,35 @@ func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
 			var s *scene
 			var posts atomic.Int64
 			s = listeningScene(t, off, func(_ http.ResponseWriter, r *http.Request) {
-				if got := r.Method + r.URL.Path + string(must(io.ReadAll(r.Body))); got !=
-					`POST/.well-known/dcann-notices{"provider":"`+string(s.vault.ID)+`"}` {
-					t.Errorf("the notice is %s", got)
+				got := r.Method + r.URL.Path + string(must(io.ReadAll(r.Body)))
+				want := `POST/.well-known/dcann-notices{"provider":"` + string(s.vault.ID) + `"}`
+				if got != want {
+					t.Errorf("notice: got %s, want %s", got, want)
 				}
 				posts.Add(1)
 			})
-			s.equal(s.vault.Client().Has(vault.FeatureNotices), !off)
+
+			s.equal("has FeatureNotices", s.vault.Client().Has(vault.FeatureNotices), !off)
 			noticed := func(want bool) {
 				t.Helper()
 				time.Sleep(time.Second) // longer than the gap between two notices
 				synctest.Wait()
-				s.equal(posts.Swap(0) > 0, want && !off)
+				s.equal("notice was sent", posts.Swap(0) > 0, want && !off)
 			}
-			g, other := s.giveGrant(subscribed), s.giveGrant(nil)
+
+			g := s.giveGrant(subscribed)
+			other := s.giveGrant(nil)
 			noticed(true)
-			s.wantReason("", s.read(s.shopSession(other)))
+
+			// The company's own actions, and a file outside its grant.
+			s.noError(s.read(s.shopSession(other)))
 			must(s.grantee().Revoke(t.Context(), other.Name))
-			s.wantReason("", s.put("purchase/2025-12.a.ndjson", "{}"))
-			s.wantReason("", s.vault.Gate.CountChanges(t.Context()))
+			s.noError(s.put("purchase/2025-12.a.ndjson", "{}"))
+			s.noError(s.vault.Gate.CountChanges(t.Context()))
 			noticed(false)
-			s.wantReason("", s.put("address/current.ndjson", "{}"))
+
+			// A file inside the grant, and the holder's revocation.
+			s.noError(s.put("address/current.ndjson", "{}"))
 			noticed(true)
 			must(s.holder().Revoke(t.Context(), g.Name))
 			noticed(true)
@@ -103,39 +119,48 @@ func TestSilentCompanyDelaysNoRevocation(t *testing.T) {
 			defer ended.Add(1)
 			<-r.Context().Done()
 		})
+
 		g := s.giveGrant(nil)
 		synctest.Wait()
 		must(s.holder().Revoke(t.Context(), g.Name))
-		s.equal([2]int64{began.Load(), ended.Load()}, [2]int64{1, 0})
+
+		// The revocation has returned while the first notice still hangs.
+		s.equal("notices begun", began.Load(), 1)
+		s.equal("notices ended", ended.Load(), 0)
 	})
 }
 
 func TestChangeFeedCountsOnlyGrantedFiles(t *testing.T) {
 	withEachStore(t, func(s *scene) {
-		g, counts := s.giveGrant(subscribed), s.counts()
+		g := s.giveGrant(subscribed)
+		counts := s.counts()
 		s.giveGrant(limitToShapes)
+
+		// Not counted: another strand, files outside the grant, and a failed write.
 		elsewhere := s.alice.AddStrand(s.vault, "more", registry.Granted, gatetest.Purchases).Strand.Path
-		s.wantReason("", s.holder().Put(s.Context(), elsewhere, "address/current.ndjson", textUpload("{}")))
+		s.noError(s.holder().Put(s.Context(), elsewhere, "address/current.ndjson", textUpload("{}")))
 		for _, name := range []string{"a.txt", "purchase/2025-12.a.ndjson", "purchase/notes.txt", "name/current.ndjson"} {
-			s.wantReason("", s.put(name, "hers"))
+			s.noError(s.put(name, "hers"))
 		}
 		answer, _ := s.send(s.holder(), "PUT", s.path+"/address/current.ndjson", "{}", "If-Match", `"other"`)
-		s.equal(answer.StatusCode, http.StatusPreconditionFailed)
-		s.equal(counts(), "[]")
+		s.equal("HTTP status", answer.StatusCode, http.StatusPreconditionFailed)
+		s.equal("change counts", counts(), "[]")
 
-		s.wantReason("", s.put("address/current.ndjson", "{}"))
-		s.equal(counts()+counts(), "[1][]")
-		s.wantReason("", s.put("purchase/2026-01.a.ndjson", "{}"))
+		// Counted: writes, deletions, the provider's removals and appends.
+		s.noError(s.put("address/current.ndjson", "{}"))
+		s.equal("change counts of two polls", counts()+counts(), "[1][]")
+		s.noError(s.put("purchase/2026-01.a.ndjson", "{}"))
 		s.send(s.holder(), "DELETE", s.path+"/address/current.ndjson", "")
-		s.wantReason("", s.vault.Gate.RemoveFile(s.Context(), s.path+"/purchase/2026-01.a.ndjson"))
-		s.equal(counts(), "[4]")
-		s.equal(s.events(s.grantee()), "granted granted")
+		s.noError(s.vault.Gate.RemoveFile(s.Context(), s.path+"/purchase/2026-01.a.ndjson"))
+		s.equal("change counts", counts(), "[4]")
+		s.equal("receipts", s.events(s.grantee()), "granted granted")
 		s.send(s.shopSession(g), "POST", s.path+"/?shape=purchase&month=2026-02", "{}")
-		s.equal(counts(), "[5]")
+		s.equal("change counts", counts(), "[5]")
 
+		// Nothing is counted after a revocation.
 		must(s.holder().Revoke(s.Context(), g.Name))
-		s.wantReason("", s.put("address/current.ndjson", "{}"))
-		s.equal(counts(), "[]")
+		s.noError(s.put("address/current.ndjson", "{}"))
+		s.equal("change counts", counts(), "[]")
 	})
 }
 
@@ -144,22 +169,25 @@ func TestChangeFeedCountsOnlyWhileGrantIsValid(t *testing.T) {
 		s := newScene(t, nil)
 		s.giveGrant(subscribed)
 		counts := s.counts()
+
+		// A change while the company is suspended is never counted.
 		s.shop.Accredit(registry.OrgSuspended, 1)
 		s.Refresh()
-		s.wantReason("", s.put("address/current.ndjson", "hidden"))
-		s.wantReason("", s.vault.Gate.CountChanges(t.Context()))
+		s.noError(s.put("address/current.ndjson", "hidden"))
+		s.noError(s.vault.Gate.CountChanges(t.Context()))
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.Refresh()
-		s.equal(counts(), "[]")
+		s.equal("change counts", counts(), "[]")
 
+		// A change while the company's registry is down is counted later.
 		s.World.Fail(s.shop.ID, gatetest.Down)
 		s.Pass(2 * time.Hour)
-		s.wantReason("", s.put("address/current.ndjson", "waits"))
-		s.equal(counts(), "[]")
+		s.noError(s.put("address/current.ndjson", "waits"))
+		s.equal("change counts", counts(), "[]")
 		s.World.Fail(s.shop.ID, nil)
 		s.Pass(time.Hour)
 		s.vault.Gate = s.vault.Sibling() // it has only the store
-		s.equal(counts(), "[1]")
+		s.equal("change counts", counts(), "[1]")
 	})
 }
 
@@ -168,23 +196,33 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 		s := newScene(t, nil)
 		s.giveGrant(subscribed)
 		var backup bytes.Buffer
-		s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, true))
+		s.noError(s.vault.Gate.Backup(t.Context(), &backup, true))
 		seen := must(s.grantee().News(t.Context(), ""))
-		for after, reset := range map[string]bool{seen.Next: false, seen.Receipts[0].Cursor: false,
-			"ffffffffffffff..0": true, ".ffffffffffffff.0": true} {
+
+		// A cursor beyond the end of the feed resets it, so the one receipt is listed again.
+		for after, reset := range map[string]bool{
+			seen.Next:               false,
+			seen.Receipts[0].Cursor: false,
+			"ffffffffffffff..0":     true,
+			".ffffffffffffff.0":     true,
+		} {
 			news := must(s.grantee().News(t.Context(), after))
-			s.equal([2]bool{news.Reset, len(news.Receipts) == 1}, [2]bool{reset, reset})
+			s.equal("reset", news.Reset, reset)
+			s.equal("receipt is listed again", len(news.Receipts) == 1, reset)
 		}
+
 		s.wantReason(vault.Invalid, errOf(s.grantee().News(t.Context(), "yesterday")))
 		s.wantReason(vault.WrongScope, errOf(s.holder().News(t.Context(), "")))
 
+		// So does a cursor from before a restore.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
 		must(gate.Restore(t.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
 		s.vault.Serve(s.vault.Sibling())
 		news := must(s.grantee().News(t.Context(), seen.Next))
-		s.equal(news.Reset && len(news.Receipts) == 1, true)
-		s.equal(must(s.grantee().News(t.Context(), news.Next)).Reset, false)
+		s.equal("reset", news.Reset, true)
+		s.equal("receipt is listed again", len(news.Receipts) == 1, true)
+		s.equal("reset", must(s.grantee().News(t.Context(), news.Next)).Reset, false)
 	})
 }
 
@@ -192,14 +230,17 @@ func TestSharedStoreNeedsAnUpgradeForSubscribe(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
+
+		// The wrapper hides that the store is a local file, so the gate assumes that older gates may share it.
 		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
 		c := s.draft()
 		c.Actions = append(c.Actions, grant.Subscribe)
 		g := must(c.Sign(s.alice.Grant))
-		s.equal(s.vault.Client().Has(vault.FeatureSubscribe), false)
+		s.equal("has FeatureSubscribe", s.vault.Client().Has(vault.FeatureSubscribe), false)
 		s.wantReason(vault.Invalid, errOf(s.holder().Deposit(t.Context(), g)))
-		s.wantReason("", s.vault.Gate.Upgrade(t.Context()))
-		s.equal(s.vault.Client().Has(vault.FeatureSubscribe), true)
-		s.wantReason("", errOf(s.holder().Deposit(t.Context(), g)))
+
+		s.noError(s.vault.Gate.Upgrade(t.Context()))
+		s.equal("has FeatureSubscribe", s.vault.Client().Has(vault.FeatureSubscribe), true)
+		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
 	})
 }

@@ -24,9 +24,15 @@ import (
 
 const frenchShop = "did:dcann:fr:shop"
 
+// notifierFor returns a notifier for which every company has this domain and status. A notice is the POST with which a gate
+// tells a company to poll its change feed.
 func notifierFor(domain string, standing registry.OrgStatus, transport http.RoundTripper) *notifier {
-	c := Config{Provider: "did:dcann:fr:vault", Resolver: resolver.Options{Now: time.Now}, Log: slog.New(slog.DiscardHandler),
-		NoticeTransport: transport}
+	c := Config{
+		Provider:        "did:dcann:fr:vault",
+		Resolver:        resolver.Options{Now: time.Now},
+		Log:             slog.New(slog.DiscardHandler),
+		NoticeTransport: transport,
+	}
 	return newNotifier(c, func(context.Context, registry.ID) grant.Party {
 		return grant.Party{Record: &registry.Record{Domain: domain}, Standing: standing}
 	})
@@ -49,31 +55,71 @@ func (d *fakeDomain) RoundTrip(*http.Request) (*http.Response, error) {
 
 func TestNoticesAreBatchedAndRetried(t *testing.T) {
 	type step struct {
-		status, news int // the domain's answer from now on, and the receipts that come now
-		wait         time.Duration
-		posts        int // in that time
+		status int // the company's response from now on
+		news   int // events that happen now
+		wait   time.Duration
+		posts  int // notices wanted during the wait
 	}
+
 	const instant = time.Millisecond
 	for name, c := range map[string]struct {
 		retryAfter string
 		steps      []step
 	}{
-		"gathered":        {"", []step{{202, 1, instant, 1}, {202, 1000, time.Second, 1}, {202, 0, day, 0}}},
-		"for a day":       {"", []step{{503, 1, 8 * time.Second, 4}, {503, 0, day + time.Hour, 102}, {503, 0, day, 0}}},
-		"back again":      {"", []step{{503, 1, time.Hour, 13}, {202, 1, instant, 1}, {202, 0, day, 0}}},
-		"a rest":          {"", []step{{404, 1, 23 * time.Hour, 1}, {202, 1, 2 * time.Hour, 0}, {202, 1, instant, 1}}},
-		"Retry-After":     {"60", []step{{429, 1, instant, 1}, {202, 1, 59 * time.Second, 0}, {202, 0, day, 1}}},
-		"not to redirect": {"", []step{{307, 1, instant, 1}}},
+		"events are batched": {
+			steps: []step{
+				{status: 202, news: 1, wait: instant, posts: 1},
+				{status: 202, news: 1000, wait: time.Second, posts: 1},
+				{status: 202, news: 0, wait: day, posts: 0},
+			},
+		},
+		"retries end after a day": {
+			steps: []step{
+				{status: 503, news: 1, wait: 8 * time.Second, posts: 4},
+				{status: 503, news: 0, wait: day + time.Hour, posts: 102},
+				{status: 503, news: 0, wait: day, posts: 0},
+			},
+		},
+		"a new event skips the backoff": {
+			steps: []step{
+				{status: 503, news: 1, wait: time.Hour, posts: 13},
+				{status: 202, news: 1, wait: instant, posts: 1},
+				{status: 202, news: 0, wait: day, posts: 0},
+			},
+		},
+		"404 pauses notices for a day": {
+			steps: []step{
+				{status: 404, news: 1, wait: 23 * time.Hour, posts: 1},
+				{status: 202, news: 1, wait: 2 * time.Hour, posts: 0},
+				{status: 202, news: 1, wait: instant, posts: 1},
+			},
+		},
+		"Retry-After is honoured": {
+			retryAfter: "60",
+			steps: []step{
+				{status: 429, news: 1, wait: instant, posts: 1},
+				{status: 202, news: 1, wait: 59 * time.Second, posts: 0},
+				{status: 202, news: 0, wait: day, posts: 1},
+			},
+		},
+		"a redirect is not followed": {
+			steps: []step{
+				{status: 307, news: 1, wait: instant, posts: 1},
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := &fakeDomain{header: http.Header{"Retry-After": {c.retryAfter}, "Location": {"/elsewhere"}}}
-				n, ts := notifierFor("example.com", registry.OrgActive, d), newTaskQueue()
+				n := notifierFor("example.com", registry.OrgActive, d)
+				ts := newTaskQueue()
 				defer n.close()
 				go ts.serve(t.Context(), n.deliver)
+
 				for i, s := range c.steps {
 					d.mu.Lock()
-					d.status, d.posts = s.status, 0
+					d.status = s.status
+					d.posts = 0
 					d.mu.Unlock()
 					for range s.news {
 						ts.trigger(frenchShop)
@@ -81,7 +127,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 					time.Sleep(s.wait)
 					synctest.Wait()
 					if d.posts != s.posts {
-						t.Fatalf("step %d: %d notices: expected %d", i, d.posts, s.posts)
+						t.Fatalf("step %d: %d notices, want %d", i, d.posts, s.posts)
 					}
 				}
 			})
@@ -91,22 +137,25 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 
 func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a notice came") }))
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("got a notice, want none") }))
 	defer server.Close()
 	port := server.Listener.Addr().(*net.TCPAddr).Port
+
 	for host, want := range map[string]error{"localhost": fetch.ErrNotHTTPS, "127.0.0.1": ssrf.ErrProhibitedIP} {
 		n := notifierFor(fmt.Sprint(host, ":", port), registry.OrgActive, fetch.NewTransport(nil))
 		if _, err := n.send(t.Context(), frenchShop); !errors.Is(err, want) {
-			t.Errorf("%s: got %v: expected %v", host, err, want)
+			t.Errorf("%s: got %v, want %v", host, err, want)
 		}
 		n.close()
 	}
+
+	// A company that is not accredited yet, and a reserved domain.
 	unproved := map[string]registry.OrgStatus{"example.com": registry.OrgPending, "shop.example": registry.OrgActive}
 	for domain, standing := range unproved {
 		d := &fakeDomain{status: 202}
 		n := notifierFor(domain, standing, d)
 		if _, err := n.send(t.Context(), frenchShop); err != nil || d.posts != 0 {
-			t.Errorf("%s, %s: %d notices and the error %v: expected neither", domain, standing, d.posts, err)
+			t.Errorf("%s, %s: %d notices and the error %v, want neither", domain, standing, d.posts, err)
 		}
 		n.close()
 	}
@@ -118,6 +167,6 @@ func TestTasksAreBounded(t *testing.T) {
 		ts.trigger(strconv.Itoa(i))
 	}
 	if len(ts.pending) != maxTasks {
-		t.Errorf("%d tasks wait: expected %d", len(ts.pending), maxTasks)
+		t.Errorf("%d tasks wait, want %d", len(ts.pending), maxTasks)
 	}
 }

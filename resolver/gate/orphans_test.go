@@ -14,11 +14,15 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// storedFiles returns what the gate's files hold, whatever the rows say: the contents of blobs, or the names at an upstream.
+// An orphan is stored content that no row refers to, as is left when the rows are restored from an older backup.
+// TestStoreRules runs the check functions of this file on each kind of store.
+
+// storedFiles returns what is really stored, whatever the rows say: the contents of blobs, or the names at an upstream.
 // It leaves out the file that every place begins with.
 func (s storeScene) storedFiles() string {
 	var all []string
-	c, ctx := s.vault.Config, s.Context()
+	c := s.vault.Config
+	ctx := s.Context()
 	if c.Blobs == nil {
 		for _, folder := range must(c.Upstream.List(ctx, "s")) {
 			for _, f := range must(c.Upstream.List(ctx, "s/"+folder.Name)) {
@@ -26,7 +30,7 @@ func (s storeScene) storedFiles() string {
 			}
 		}
 	} else {
-		s.wantReason("", c.Blobs.(storage.Lister).List(ctx, func(name string) error {
+		s.noError(c.Blobs.(storage.Lister).List(ctx, func(name string) error {
 			blob := must(c.Blobs.Open(ctx, name))
 			all = append(all, string(must(io.ReadAll(blob))))
 			return blob.Close()
@@ -39,76 +43,107 @@ func (s storeScene) storedFiles() string {
 // addPlaceWithFile gives a passport a new place with one file. The word is the place's id, the file's name and its content.
 func (s storeScene) addPlaceWithFile(p gatetest.Passport, word string) (path string) {
 	path = must(p.At(s.vault).Place(s.Context(), word, "")).Path
-	s.wantReason("", p.At(s.vault).Put(s.Context(), path, word, textUpload(word)))
+	s.noError(p.At(s.vault).Put(s.Context(), path, word, textUpload(word)))
 	return path
 }
 
+// checkPurgeSurvivesRestore checks that a restore brings back nothing that was purged after the backup.
 func checkPurgeSurvivesRestore(s storeScene) {
-	ctx, place := s.Context(), s.addPlaceWithFile(s.alice, "place")
+	ctx := s.Context()
+	place := s.addPlaceWithFile(s.alice, "place")
 	for _, name := range []string{"early", "late", "overwritten", "unpurged"} {
-		s.wantReason("", s.put(name, name))
+		s.noError(s.put(name, name))
 	}
-	s.wantReason("", s.holder().Delete(ctx, s.path, "early"))
+	s.noError(s.holder().Delete(ctx, s.path, "early"))
 	backup := s.backup(true)
-	s.wantReason("", errors.Join(s.holder().Delete(ctx, s.path, "late"), s.put("overwritten", "new"), s.holder().DeletePlace(ctx, "place", place),
-		s.vault.Gate.Customers().Purge(ctx, s.alice.ID)))
+
+	// Delete more, and purge the trash.
+	s.noError(s.holder().Delete(ctx, s.path, "late"))
+	s.noError(s.put("overwritten", "new"))
+	s.noError(s.holder().DeletePlace(ctx, "place", place))
+	s.noError(s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
+
+	// An upstream server has no trash, and its files are not in the backup.
 	if s.vault.Config.Blobs == nil {
 		s.restore(backup, s.configWith(noRows))
-		s.equal(len(must(s.holder().Deleted(ctx))), 0)
-		s.equal(s.storedFiles(), "overwritten unpurged")
+		s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
+		s.equal("stored files", s.storedFiles(), "overwritten unpurged")
 		return
 	}
-	s.wantReason("", s.holder().Delete(ctx, s.path, "unpurged"))
+
+	// A file that is deleted after the purge stays in the trash.
+	s.noError(s.holder().Delete(ctx, s.path, "unpurged"))
 	later := s.backup(true)
 	s.restore(backup, s.configWith(noStores))
-	s.equal(s.storedFiles(), "unpurged")
-	s.equal(len(must(s.holder().Deleted(ctx))), 1)
+	s.equal("stored files", s.storedFiles(), "unpurged")
+	s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 1)
+
 	c := s.customer()
-	s.equal([3]int64{c.Places, c.Bytes, c.DeletedBytes}, [3]int64{1, 5, 8})
+	s.equal("places", c.Places, 1)
+	s.equal("bytes", c.Bytes, 5)
+	s.equal("deleted bytes", c.DeletedBytes, 8)
+
+	// A backup from after the purge keeps the new version.
 	s.restore(later, s.configWith(noStores))
-	s.equal(s.storedFiles(), "new unpurged")
-	s.equal(s.fileNames(), "a.txt overwritten")
+	s.equal("stored files", s.storedFiles(), "new unpurged")
+	s.equal("file names", s.fileNames(), "a.txt overwritten")
 }
 
+// checkEraseRemovesOrphans checks that an erase removes the orphans of that customer, and no others.
 func checkEraseRemovesOrphans(s storeScene) {
-	ctx, bob, carol, c := s.Context(), s.Passport(), s.Passport(), s.vault.Config
+	ctx := s.Context()
+	bob := s.Passport()
+	carol := s.Passport()
+	c := s.vault.Config
 	s.addPlaceWithFile(bob, "bob")
 	backup := s.backup(false)
-	s.wantReason("", s.put("alice-file", "alice-file"))
+
+	// The restore will turn all of these into orphans.
+	s.noError(s.put("alice-file", "alice-file"))
 	s.addPlaceWithFile(s.alice, "alice-place")
 	s.addPlaceWithFile(bob, "bob-later")
-	s.addPlaceWithFile(carol, "carol") // the restored store has never heard of her
+	s.addPlaceWithFile(carol, "carol") // Carol is not in the backup at all
 	if random := strings.Repeat("2", 26); c.Blobs != nil {
-		s.wantReason("", c.Blobs.Put(ctx, random, strings.NewReader("unknown")))
+		s.noError(c.Blobs.Put(ctx, random, strings.NewReader("unknown")))
 	} else {
-		s.wantReason("", c.Upstream.Create(ctx, "s/"+random+"/unknown", "", strings.NewReader("x")))
+		s.noError(c.Upstream.Create(ctx, "s/"+random+"/unknown", "", strings.NewReader("x")))
 	}
+
+	// Restore only the rows, and erase Alice and Carol.
 	s.restore(backup, s.configWith(noRows))
 	g := s.vault.Gate
 	for _, id := range []registry.ID{s.alice.ID, carol.ID} {
-		s.equal(must(g.Customers().Erase(ctx, id)), true)
+		s.equal("Erase found the customer", must(g.Customers().Erase(ctx, id)), true)
 	}
-	s.wantReason("", errors.Join(g.Scrub(ctx), g.Sweep(ctx)))
-	s.equal(s.storedFiles(), "bob bob-later unknown")
-	bobOrphans, all := must(g.Orphans(ctx, bob.ID)), must(g.Orphans(ctx, ""))
-	s.equal([2]int{len(bobOrphans), len(all)}, [2]int{1, 2})
-	s.equal([2]bool{all[0].Traceable, all[1].Traceable}, [2]bool{false, true})
-	s.equal(all[1], bobOrphans[0])
+	s.noError(g.Scrub(ctx))
+	s.noError(g.Sweep(ctx))
+	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
+
+	// The remaining orphans are the one of unknown origin, and Bob's.
+	bobOrphans := must(g.Orphans(ctx, bob.ID))
+	all := must(g.Orphans(ctx, ""))
+	s.equal("orphans of Bob", len(bobOrphans), 1)
+	s.equal("all orphans", len(all), 2)
+	s.equal("traceable", all[0].Traceable, false)
+	s.equal("traceable", all[1].Traceable, true)
+	s.equal("traceable orphan", all[1], bobOrphans[0])
 }
 
 // checkReplayedEraseRemovesOrphans brings back both the rows and an orphan of an erased customer, who has joined again since.
 func checkReplayedEraseRemovesOrphans(s storeScene) {
-	ctx, backup, blobs := s.Context(), s.backup(false), s.vault.Config.Blobs
-	s.wantReason("", s.put("erased", "erased"))
+	ctx := s.Context()
+	backup := s.backup(false)
+	blobs := s.vault.Config.Blobs
+	s.noError(s.put("erased", "erased"))
 	answer, _ := s.send(s.holder(), "HEAD", s.path+"/erased", "")
 	must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
 	s.Refresh()
 	s.addPlaceWithFile(s.alice, "again")
 	if blobs != nil {
-		s.wantReason("", blobs.Put(ctx, strings.Trim(answer.Header.Get("Etag"), `"`), strings.NewReader("erased")))
+		s.noError(blobs.Put(ctx, strings.Trim(answer.Header.Get("Etag"), `"`), strings.NewReader("erased")))
 	}
 	s.restore(backup, s.configWith(noRows))
-	s.equal(s.storedFiles(), "again")
+	s.equal("stored files", s.storedFiles(), "again")
 }
 
 func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
@@ -125,8 +160,9 @@ func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
 				dav.ServeHTTP(w, r)
 			}))
 		})
-		s.wantReason("", errOf(customers.Erase(t.Context(), s.alice.ID)))
-		s.equal(filesWith(root, "hello"), "")
-		s.equal(errors.Is(errOf(s.vault.Gate.Orphans(t.Context(), "")), errors.ErrUnsupported), true)
+
+		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
+		s.equal("traces on disk", filesWith(root, "hello"), "")
+		s.errorIs(errOf(s.vault.Gate.Orphans(t.Context(), "")), errors.ErrUnsupported)
 	})
 }

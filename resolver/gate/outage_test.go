@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// auditedTransport is the way from a gate to the registry. It adds an auditor's cosignature to each bundle. Once it has a
-// fault, that answers for one record instead.
+// auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record).
+// After a call of fail, the fault answers for that record instead.
 type auditedTransport struct {
 	auditor *witness.Cosigner
 	next    http.RoundTripper
@@ -40,7 +40,8 @@ type transportFault func(w http.ResponseWriter, present, last []byte)
 func (a *auditedTransport) fail(record registry.ID, fault transportFault) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.record, a.fault = record, fault
+	a.record = record
+	a.fault = fault
 }
 
 func (a *auditedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -49,7 +50,8 @@ func (a *auditedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return answer, err
 	}
 	defer answer.Body.Close()
-	present, out := must(io.ReadAll(answer.Body)), httptest.NewRecorder()
+	present := must(io.ReadAll(answer.Body))
+	out := httptest.NewRecorder()
 	out.Header().Set("Content-Type", wire.TypeJSON)
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -57,6 +59,7 @@ func (a *auditedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		a.fault(out, present, a.last[r.URL.Path])
 		return out.Result(), nil
 	}
+
 	b := must(proof.ParseBundle(present))
 	b.Log += must(a.auditor.Cosign(must(b.Checkpoint()).Note, b.Seal.Time.Time()))
 	a.last[r.URL.Path] = b.JSON()
@@ -64,13 +67,15 @@ func (a *auditedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
+// auditedScene returns a scene whose gate requires the auditor's cosignature.
 func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 	transport := &auditedTransport{auditor: must(witness.NewCosigner("auditor.example", testkit.Key())), last: map[string][]byte{}}
 	return newScene(t, func(c *gate.Config) {
 		home := must(c.Trust.Registry(t.Context(), rogue.Country))
 		file := "log " + home.Signers.Logs()[0].Keys[0] + "\nwitness auditor " + transport.auditor.Key() + "\nquorum auditor\n"
 		transport.next = c.Resolver.Transport
-		c.Trust, c.Resolver.Transport = must(resolver.Pinned([]byte(file), home.Nodes...)), transport
+		c.Trust = must(resolver.Pinned([]byte(file), home.Nodes...))
+		c.Resolver.Transport = transport
 	}), transport
 }
 
@@ -93,33 +98,40 @@ func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 					g := must(c.Sign(s.alice.Grant))
 					return g, errOf(s.holder().Deposit(s.Context(), g))
 				}
-				read, early, late := must(deposit("read")), must(deposit("early")), must(deposit("late"))
+
+				read := must(deposit("read"))
+				early := must(deposit("early"))
+				late := must(deposit("late"))
 				transport.fail(s.alice.ID, fault)
 
+				// After 3 minutes, everything works.
 				s.Pass(3 * time.Minute)
-				s.wantReason("", s.read(s.holder()))
-				s.wantReason("", errOf(deposit("after 3 minutes")))
+				s.noError(s.read(s.holder()))
+				s.noError(errOf(deposit("after 3 minutes")))
 
+				// After 6 minutes, and until an hour, existing grants can still be used.
 				s.Pass(3 * time.Minute)
 				s.wantReason(grant.CountryUnreachable, s.read(s.holder()))
 				s.wantReason(grant.CountryUnreachable, errOf(deposit("after 6 minutes")))
 				s.wantReason(grant.CountryUnreachable, errOf(s.holder().Place(s.Context(), "another", "")))
-				s.wantReason("", s.read(s.shopSession(read)))
+				s.noError(s.read(s.shopSession(read)))
 
 				s.Pass(50 * time.Minute)
-				s.wantReason("", s.read(s.shopSession(read)))
+				s.noError(s.read(s.shopSession(read)))
 
+				// After an hour, the holder can only revoke.
 				s.Pass(10 * time.Minute)
 				s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(read)))
 				s.Pass(22 * time.Hour)
-				s.wantReason("", errOf(s.holder().Revoke(s.Context(), early.Name)))
+				s.noError(errOf(s.holder().Revoke(s.Context(), early.Name)))
 
+				// After a day, not even that.
 				s.Pass(2 * time.Hour)
 				s.wantReason(grant.CountryUnreachable, errOf(s.holder().Revoke(s.Context(), late.Name)))
 
 				transport.fail("", nil)
 				s.Pass(6 * time.Minute) // the longest pause between tries
-				s.wantReason("", s.read(s.shopSession(read)))
+				s.noError(s.read(s.shopSession(read)))
 			})
 		})
 	}
@@ -134,6 +146,6 @@ func TestForgedBundleStopsReadsDuringAuditorOutage(t *testing.T) {
 		})
 		s.Refresh()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
-		s.wantReason("", errOf(s.holder().Revoke(s.Context(), g.Name)))
+		s.noError(errOf(s.holder().Revoke(s.Context(), g.Name)))
 	})
 }

@@ -20,7 +20,10 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
-// markedDir is a directory that keeps marks as a bucket does. The second tier has a real bucket.
+// A gate that is restored from a backup may share its bucket with the original, which may still run. So the restored gate
+// counts as a copy, and deletes nothing until the operator promotes it. A running gate writes a mark into its bucket.
+
+// markedDir is a directory that stores marks as a bucket does. The e2e tests use a real bucket.
 type markedDir struct {
 	*dir.Store
 	marks sync.Map
@@ -48,10 +51,11 @@ func onMarkedDir(t *testing.T) storeScene {
 	})
 }
 
+// wantWarning checks whether one of the gate's readiness warnings contains text.
 func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
 	s.Helper()
 	if got := strings.Join(must(g.Ready(s.Context())), "\n"); strings.Contains(got, text) != want {
-		s.Fatalf("the warnings are %q: one with %q is expected: %v", got, text, want)
+		s.Fatalf("got the warnings %q, want one with %q: %t", got, text, want)
 	}
 }
 
@@ -59,10 +63,11 @@ func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
 func (s storeScene) configOfCopy() gate.Config {
 	c := s.configWith(noRows)
 	c.Revocations = filepath.Join(s.TempDir(), "journal")
-	s.wantReason("", os.WriteFile(c.Revocations, must(os.ReadFile(s.vault.Config.Revocations)), 0o600))
+	s.noError(os.WriteFile(c.Revocations, must(os.ReadFile(s.vault.Config.Revocations)), 0o600))
 	return c
 }
 
+// restoreInto restores a backup into the stores of c, with the journal of c. It starts no gate.
 func (s storeScene) restoreInto(backup []byte, c gate.Config) error {
 	return errOf(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
 }
@@ -86,8 +91,8 @@ func (s storeScene) backupDuringUpload() []byte {
 
 	backup := s.backup(true)
 	must(sender.Write([]byte("te")))
-	s.wantReason("", sender.Close())
-	s.wantReason("", <-uploaded)
+	s.noError(sender.Close())
+	s.noError(<-uploaded)
 	return backup
 }
 
@@ -98,65 +103,70 @@ func TestRestoredCopyLosesNoFile(t *testing.T) {
 // checkCopyLosesNoFile runs a copy on the original's bucket. Its store has one file as an unfinished upload, and one as deleted.
 func checkCopyLosesNoFile(s storeScene) {
 	ctx := s.Context()
-	s.wantReason("", s.put("undeleted", "undeleted"))
-	s.wantReason("", s.holder().Delete(ctx, s.path, "undeleted"))
+	s.noError(s.put("undeleted", "undeleted"))
+	s.noError(s.holder().Delete(ctx, s.path, "undeleted"))
 	backup := s.backupDuringUpload()
 	c := s.configOfCopy()
-	s.wantReason("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+	s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
 
+	// The restore needs the original to be stopped.
 	if err := s.restoreInto(backup, c); !errors.Is(err, gate.ErrBucketInUse) {
-		s.Fatalf("a restore beside the running gate: got %v, expected %v", err, gate.ErrBucketInUse)
+		s.Fatalf("a restore beside the running gate: got %v, want %v", err, gate.ErrBucketInUse)
 	}
-	s.equal(rowsWith(c.Rows, ""), "")
+	s.equal("remaining rows", rowsWith(c.Rows, ""), "")
 	s.stop()
-	s.wantReason("", s.restoreInto(backup, c))
+	s.noError(s.restoreInto(backup, c))
 	s.start(s.vault.Config)
 
+	// Both run. The copy's sweeps delete neither file.
 	s.Pass(day + time.Hour)
 	restored := s.startIdleGate(c)
 	for range 2 {
-		s.wantReason("", restored.Sweep(ctx))
-		s.equal(must(s.get(s.holder(), "late")), "late")
-		s.equal(must(s.get(s.holder(), "undeleted")), "undeleted")
+		s.noError(restored.Sweep(ctx))
+		s.equal("content of late", must(s.get(s.holder(), "late")), "late")
+		s.equal("content of undeleted", must(s.get(s.holder(), "undeleted")), "undeleted")
 		s.Pass(gate.KeepDeleted)
 	}
+
 	s.wantWarning(restored, "dcann gate promote", true)
 	s.wantWarning(s.vault.Gate, "bucket", false)
 	if err := restored.Promote(ctx); !errors.Is(err, gate.ErrBucketInUse) {
-		s.Fatalf("a promotion beside the running gate: got %v, expected %v", err, gate.ErrBucketInUse)
+		s.Fatalf("a promotion beside the running gate: got %v, want %v", err, gate.ErrBucketInUse)
 	}
 
+	// Once promoted, the copy purges its trash.
 	s.stop()
-	s.wantReason("", restored.Promote(ctx))
-	s.wantReason("", restored.Sweep(ctx))
+	s.noError(restored.Promote(ctx))
+	s.noError(restored.Sweep(ctx))
 	s.wantWarning(restored, "dcann gate promote", false)
-	s.equal(s.storedFiles(), "late") // an orphan now, and her only copy
+	s.equal("stored files", s.storedFiles(), "late") // no row refers to it, but it may be the holder's only copy
 }
 
 func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
-		s.wantReason("", s.put("hers", "hers"))
+		s.noError(s.put("hers", "hers"))
 		backup := s.backup(false)
-		s.wantReason("", s.put("orphan", "orphan"))
+		s.noError(s.put("orphan", "orphan"))
 		c := s.configOfCopy()
 		s.stop()
-		s.wantReason("", s.restoreInto(backup, c))
+		s.noError(s.restoreInto(backup, c))
 		s.start(c)
 
 		if done := must(s.vault.Gate.Customers().BeginErase(t.Context(), s.alice.ID)); done.Held == nil {
-			t.Errorf("got %+v: expected that her files are held", done)
+			t.Errorf("BeginErase at a copy: got %+v, want Held to be set", done)
 		}
 		time.Sleep(2 * time.Minute)
-		s.equal(s.storedFiles(), "hers orphan")
+		s.equal("stored files", s.storedFiles(), "hers orphan")
 		s.Pass(8 * day)
 		s.wantWarning(s.vault.Gate, "within a week", true)
 
+		// Any gate on the same store can promote it.
 		c.Revocations += "-sibling"
-		s.wantReason("", s.startIdleGate(c).Promote(t.Context()))
+		s.noError(s.startIdleGate(c).Promote(t.Context()))
 		time.Sleep(2 * time.Minute)
-		s.equal(s.storedFiles(), "")
-		s.equal(len(must(s.vault.Gate.Ready(t.Context()))), 0) // two gates on one store are one original
+		s.equal("stored files", s.storedFiles(), "")
+		s.equal("warnings", len(must(s.vault.Gate.Ready(t.Context()))), 0) // two gates on one store are one original
 	})
 }
 
@@ -168,18 +178,19 @@ func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
 			c.Upstream = behind
 			w.Stores(c)
 		})
-		s.wantReason("", s.put("hers", "hers"))
-		s.wantReason("", s.vault.Gate.MarkErasing(t.Context(), s.alice.ID))
+
+		s.noError(s.put("hers", "hers"))
+		s.noError(s.vault.Gate.MarkErasing(t.Context(), s.alice.ID))
 		c := s.configOfCopy()
-		s.wantReason("", s.restoreInto(s.backup(false), c))
+		s.noError(s.restoreInto(s.backup(false), c))
 		s.start(c)
 
 		s.Pass(day)
-		s.wantReason("", s.vault.Gate.Sweep(t.Context()))
-		s.equal(s.storedFiles(), "hers")
-		s.wantReason("", s.vault.Gate.Promote(t.Context()))
-		s.wantReason("", s.vault.Gate.Sweep(t.Context()))
-		s.equal(s.storedFiles(), "")
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.equal("stored files", s.storedFiles(), "hers")
+		s.noError(s.vault.Gate.Promote(t.Context()))
+		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.equal("stored files", s.storedFiles(), "")
 	})
 }
 
@@ -187,19 +198,20 @@ func TestReturnedOriginalIsNoticed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
 		original := s.vault.Config
-		s.wantReason("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.restore(s.backup(false), s.configOfCopy())
-		s.wantReason("", s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
+		s.noError(s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
 		s.Pass(5 * day)
 		time.Sleep(13 * time.Second)
 
+		// The original starts again. In its store, a.txt is due to be purged.
 		returned := s.startIdleGate(original)
 		time.Sleep(30 * time.Second)
-		s.wantReason("", s.read(s.holder()))
+		s.noError(s.read(s.holder()))
 		s.wantWarning(returned, "stop one of the two", true)
 		s.wantWarning(s.vault.Gate, "stop one of the two", true)
 
-		s.wantReason("", returned.Close())
+		s.noError(returned.Close())
 		time.Sleep(6 * time.Minute)
 		s.wantWarning(s.vault.Gate, "stop one of the two", false)
 	})
@@ -226,37 +238,39 @@ func TestRestoreWritesNoErasedFile(t *testing.T) {
 		s.addPlaceWithFile(erased, "erased")
 		s.addPlaceWithFile(erasing, "erasing")
 		for _, name := range []string{"kept", "purged", "removed"} {
-			s.wantReason("", s.put(name, name))
+			s.noError(s.put(name, name))
 		}
-		s.wantReason("", g.MarkErasing(ctx, erasing.ID))
+		s.noError(g.MarkErasing(ctx, erasing.ID))
 		backup := s.backup(true)
 
 		must(g.Customers().Erase(ctx, erased.ID))
-		s.wantReason("", s.holder().Delete(ctx, s.path, "purged"))
-		s.wantReason("", g.Customers().Purge(ctx, s.alice.ID))
-		s.wantReason("", g.RemoveFile(ctx, s.path+"/removed"))
+		s.noError(s.holder().Delete(ctx, s.path, "purged"))
+		s.noError(g.Customers().Purge(ctx, s.alice.ID))
+		s.noError(g.RemoveFile(ctx, s.path+"/removed"))
 
 		s.vault.Config = s.configWith(noStores)
-		s.wantReason("", s.restoreInto(backup, s.vault.Config))
-		s.equal(s.storedFiles(), "kept")
+		s.noError(s.restoreInto(backup, s.vault.Config))
+		s.equal("stored files", s.storedFiles(), "kept")
 	})
 }
 
 func TestRestoreOverwritesOnlyWithCheckedContent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
-		s.wantReason("", s.put("b", "precious"))
+		s.noError(s.put("b", "precious"))
 		blob := s.blobOf("b")
 		backup := s.backup(true)
 		s.stop()
 
+		// A corrupt backup does not overwrite a good blob.
 		if s.restoreInto(bytes.Replace(backup, []byte("precious"), []byte("previous"), 1), s.configOfCopy()) == nil {
 			t.Fatal("a damaged backup was restored")
 		}
-		s.equal(s.storedFiles(), "precious")
+		s.equal("stored files", s.storedFiles(), "precious")
 
+		// A good backup repairs a corrupt blob.
 		s.setBlob(blob, "rotten")
-		s.wantReason("", s.restoreInto(backup, s.configOfCopy()))
-		s.equal(s.storedFiles(), "precious")
+		s.noError(s.restoreInto(backup, s.configOfCopy()))
+		s.equal("stored files", s.storedFiles(), "precious")
 	})
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// afterRegistryRestore runs a test at the gate that has proved the lost change, and at one that shares only its store.
+// afterRegistryRestore runs a test in which the registry, not the gate, is restored and loses a change that the gate has seen.
+// backUp backs the registry up, and returns the function that restores it. The test runs twice: after the restore, requests go
+// to the same gate, or to a new one on the same store.
 func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (restore func()))) {
 	t.Parallel()
 	for _, name := range []string{"same gate", "sibling"} {
@@ -38,6 +40,8 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		live := s.giveGrant(nil)
 		revoked := s.giveGrant(func(c *grant.Content) { c.Nonce = "other" })
+
+		// The backup has the keys of Alice's phone.
 		own := *s.alice.Clone()
 		phone := testkit.Key()
 		s.alice.Rotation = append(s.alice.Rotation, phone.Public().Multikey())
@@ -45,23 +49,26 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 		withPhone := *s.alice.Clone()
 		restore := backUp()
 
+		// The phone is stolen. Alice removes its keys, the gate sees that, and the registry loses it.
 		s.alice.Record.Record = own
 		s.alice.Update()
-		s.wantReason("", s.read(s.holder()))
+		s.noError(s.read(s.holder()))
 		restore()
 
+		// The thief's updates do not make the gate trust the record again. Alice can still revoke.
 		s.alice.Record.Record = withPhone
 		for range 3 {
 			s.alice.UpdateBy(phone)
 		}
 		s.wantReason(grant.Unverifiable, errOf(s.vault.Client().As(stolen, vault.ScopeHolder).Token(s.Context())))
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(live)))
-		s.wantReason("", errOf(s.holder().Revoke(s.Context(), revoked.Name)))
+		s.noError(errOf(s.holder().Revoke(s.Context(), revoked.Name)))
 
+		// Her own update does.
 		s.alice.Record.Record = own
 		s.alice.Update()
 		s.Refresh()
-		s.wantReason("", s.read(s.shopSession(live)))
+		s.noError(s.read(s.shopSession(live)))
 	})
 }
 
@@ -72,14 +79,15 @@ func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
 		for range 3 {
 			s.alice.Update()
 		}
-		s.wantReason("", s.read(s.holder()))
+		s.noError(s.read(s.holder()))
 		restore()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
+		// One new update by the holder makes up for the three that were lost.
 		s.alice.Update()
 		s.Refresh()
-		s.wantReason("", s.read(s.shopSession(g)))
-		s.wantReason("", s.read(s.holder()))
+		s.noError(s.read(s.shopSession(g)))
+		s.noError(s.read(s.holder()))
 	})
 }
 
@@ -93,12 +101,14 @@ func TestSuspensionHoldsAfterRegistryRestore(t *testing.T) {
 		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
 		restore()
 
+		// The company's own update does not end the lost suspension.
 		s.shop.Update()
 		s.Refresh()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
+		// A new accreditation does.
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.Refresh()
-		s.wantReason("", s.read(s.shopSession(g)))
+		s.noError(s.read(s.shopSession(g)))
 	})
 }

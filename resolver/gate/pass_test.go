@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-// countingPass visits 1,000 pages once, and counts the visits.
+// countingPass returns a pass (a resumable background scan) over 1,000 pages. It is due once, and counts the pages that it visits.
 func countingPass(visits *int) pass {
 	count := func(_ context.Context, after string, step stepFunc) error {
 		done, _ := strconv.Atoi(after)
@@ -23,6 +23,7 @@ func countingPass(visits *int) pass {
 		}
 		return nil
 	}
+
 	due := func(_ context.Context, last passRow) (string, error) {
 		if last.Goal != "" {
 			return "", nil
@@ -41,38 +42,48 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 		}
 		defer rows.Close()
 
+		// The steps share one store. A pass visits ten pages a second, and one gate at a time holds its lease.
 		for _, c := range []struct {
-			name, journal string
-			pause, life   time.Duration
-			least, most   int // visits
+			name        string
+			journal     string        // identifies the gate
+			pause       time.Duration // before the run
+			life        time.Duration // until the run is cancelled
+			least, most int           // wanted visits
 		}{
-			{"the first run", "a", 0, 35 * time.Second, 349, 351},
-			{"another gate during the lease", "b", 0, time.Hour, 0, 0},
-			{"a restart", "a", 0, 35 * time.Second, 349, 351},
-			{"another gate after the lease", "b", leaseLife, time.Hour, 300, 410},
-			{"after the end", "a", leaseLife, time.Hour, 0, 0},
+			{name: "the first run", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
+			{name: "another gate during the lease", journal: "b", pause: 0, life: time.Hour, least: 0, most: 0},
+			{name: "a restart", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
+			{name: "another gate after the lease", journal: "b", pause: leaseLife, life: time.Hour, least: 300, most: 410},
+			{name: "after the end", journal: "a", pause: leaseLife, life: time.Hour, least: 0, most: 0},
 		} {
 			time.Sleep(c.pause)
 			visits := 0
-			runner := &passRunner{pass: countingPass(&visits), store: newStore(rows), journal: c.journal, now: time.Now,
-				polling: make(chan struct{}, 1)}
+			runner := &passRunner{
+				pass:    countingPass(&visits),
+				store:   newStore(rows),
+				journal: c.journal,
+				now:     time.Now,
+				polling: make(chan struct{}, 1),
+			}
+
 			ctx, cancel := context.WithTimeout(t.Context(), c.life)
 			err := runner.resume(ctx)
 			cancel()
 			if visits < c.least || visits > c.most {
-				t.Fatalf("%s: %d visits, %v: expected %d to %d", c.name, visits, err, c.least, c.most)
+				t.Fatalf("%s: got %d visits (error %v), want %d to %d", c.name, visits, err, c.least, c.most)
 			}
 		}
 	})
 }
 
+// However large the vault is, the scrub's pauses add up to at most a quarter of the time between two scrubs.
 func TestScrubPausesFitThePeriod(t *testing.T) {
 	for _, size := range []usage{{}, {Files: 1e6, Bytes: 1 << 40}, {Files: 1e8}, {Files: 1e9, Bytes: 1 << 50}} {
 		pace := paceFor(size, DefaultScrubEvery)
 		slowest := float64(size.Files)*scrubPause.Seconds() + float64(size.Bytes)/scrubRate
 		pauses := slowest * pace.pauses / float64(pace.workers)
 		if pace.pauses <= 0 || pauses > DefaultScrubEvery.Seconds()/4+1 {
-			t.Errorf("%+v: the pace %+v pauses for %.0f s: expected up to a quarter of a week", size, pace, pauses)
+			t.Errorf("%+v: the pace %+v pauses for %.0f s, want up to a quarter of a week", size, pace, pauses)
 		}
 	}
 }

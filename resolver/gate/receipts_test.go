@@ -18,37 +18,47 @@ func TestReceiptsNewestFirst(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		answer, body := s.send(s.holder(), "GET", "dcann/receipts?before=", "")
-		s.equal(answer.Status+body, "200 OK")
+		s.equal("empty listing", answer.Status+body, "200 OK")
 		for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts, with long silences between them
 			s.Pass(gap)
 			for range 8 {
 				s.giveGrant(nil)
 			}
 		}
+
+		// The reference is the ordinary listing, reversed.
 		as := s.holder()
 		var want []vault.ReceiptLine
 		for line, err := range as.Receipts(s.Context(), "") {
-			s.wantReason("", err)
+			s.noError(err)
 			want = append(want, line)
 		}
 		slices.Reverse(want)
+
+		// Page backwards until a page is empty.
 		for _, limit := range []int{1, 3, 1000} {
 			var got []vault.ReceiptLine
 			for before, more := "", true; more; {
 				_, body := s.send(as, "GET", fmt.Sprintf("dcann/receipts?before=%s&limit=%d", before, limit), "")
-				s.equal(strings.Count(body, "\n"), min(limit, len(want)-len(got)))
+				s.equal("page size", strings.Count(body, "\n"), min(limit, len(want)-len(got)))
 				more = body != ""
 				for text := range strings.Lines(body) {
 					var line vault.ReceiptLine
-					s.wantReason("", json.Unmarshal([]byte(text), &line))
-					got, before = append(got, line), line.Cursor
+					s.noError(json.Unmarshal([]byte(text), &line))
+					got = append(got, line)
+					before = line.Cursor
 				}
 			}
-			s.equal(slices.Equal(got, want), true)
+
+			if !slices.Equal(got, want) {
+				t.Fatalf("pages of %d: got %v, want %v", limit, got, want)
+			}
 		}
+
+		// Invalid queries.
 		for _, query := range []string{"before=x", "before=-1", "before=&after=1", "limit=0", "limit=1001"} {
 			answer, _ := s.send(as, "GET", "dcann/receipts?"+query, "")
-			s.equal(answer.StatusCode, http.StatusBadRequest)
+			s.equal("HTTP status", answer.StatusCode, http.StatusBadRequest)
 		}
 	})
 }
@@ -57,8 +67,8 @@ func TestGrantListIncludesRevocationReceipt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		name := s.giveGrant(nil).Name
-		s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")
+		s.equal("receipt", must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")
 		ended := must(s.holder().Revoke(s.Context(), name))
-		s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, ended.Text())
+		s.equal("receipt", must(s.holder().Holder(s.Context())).Grants[0].Receipt, ended.Text())
 	})
 }

@@ -14,24 +14,33 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// A step is a gate's letter and an act on one file: a put of new content, "rm", or "back" with the content of a version.
+// Each case is the history of one file, as steps GATE:ACTION at the gates a and b. "a:2" writes version 2, "a:rm" deletes the
+// file, and "a:back2" undeletes version 2. A rollback loses the later steps, of which the journals replay all but the writes.
 func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		cases := []struct{ kept, lost, want string }{
-			{"a:1", "a:2 a:rm b:back2", "1"},
-			{"a:1", "a:2 b:rm a:back2 b:rm", ""},
-			{"a:1", "a:rm a:2 a:rm b:back2", ""},
-			{"a:1", "a:rm b:back1 a:2 a:rm", ""},
-			{"a:1", "a:rm b:back1 a:2 b:rm a:back2", "1"},
-			{"a:1 a:2", "b:back1 a:3 a:rm a:back3", "1"},
-			{"a:1 a:2", "b:back1 a:rm a:3 b:rm b:back3", ""},
-			{"a:1 a:rm", "a:2 a:rm b:back2", ""},
-			{"a:1 a:rm", "b:back1 a:2 a:rm", ""},
+		cases := []struct {
+			kept string // the steps before the snapshot
+			lost string // the steps after it
+			want string // the content after the replay; empty if the file must be deleted
+		}{
+			{kept: "a:1", lost: "a:2 a:rm b:back2", want: "1"},
+			{kept: "a:1", lost: "a:2 b:rm a:back2 b:rm", want: ""},
+			{kept: "a:1", lost: "a:rm a:2 a:rm b:back2", want: ""},
+			{kept: "a:1", lost: "a:rm b:back1 a:2 a:rm", want: ""},
+			{kept: "a:1", lost: "a:rm b:back1 a:2 b:rm a:back2", want: "1"},
+			{kept: "a:1 a:2", lost: "b:back1 a:3 a:rm a:back3", want: "1"},
+			{kept: "a:1 a:2", lost: "b:back1 a:rm a:3 b:rm b:back3", want: ""},
+			{kept: "a:1 a:rm", lost: "a:2 a:rm b:back2", want: ""},
+			{kept: "a:1 a:rm", lost: "b:back1 a:2 a:rm", want: ""},
 		}
+		fileOf := func(caseIndex int) string { return string(rune('k' + caseIndex)) }
+
 		for _, order := range []string{"ab", "ba"} {
-			s, ctx := newJournalScene(t, nil), t.Context()
+			s := newJournalScene(t, nil)
+			ctx := t.Context()
 			gates := map[string]*gate.Gate{"a": s.vault.Gate}
 			gates["b"] = s.start("b")
+
 			play := func(name, steps string) {
 				for step := range strings.FieldsSeq(steps) {
 					at, act, _ := strings.Cut(step, ":")
@@ -39,33 +48,40 @@ func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 					if version, back := strings.CutPrefix(act, "back"); back {
 						for _, d := range must(s.holder().Deleted(ctx)) {
 							if d.Name == name && d.Size == int64(version[0]-'0') {
-								s.wantReason("", s.holder().Undelete(ctx, d.ID))
+								s.noError(s.holder().Undelete(ctx, d.ID))
 							}
 						}
 					} else if act == "rm" {
-						s.wantReason("", s.holder().Delete(ctx, s.path, name))
+						s.noError(s.holder().Delete(ctx, s.path, name))
 					} else {
-						s.wantReason("", s.put(name, strings.Repeat(act, int(act[0]-'0')))) // its size tells the version
+						s.noError(s.put(name, strings.Repeat(act, int(act[0]-'0')))) // version n has n bytes
 					}
 				}
 			}
+
 			for i, c := range cases {
-				play(string(rune('k'+i)), c.kept)
+				play(fileOf(i), c.kept)
 			}
 			rollBack := s.snapshot()
 			for i, c := range cases {
-				play(string(rune('k'+i)), c.lost)
+				play(fileOf(i), c.lost)
 			}
-			s.wantReason("", errors.Join(gates["a"].Close(), gates["b"].Close()))
-			rollBack(false)
+			s.noError(gates["a"].Close())
+			s.noError(gates["b"].Close())
+			rollBack(withoutReconnect)
 			for _, journal := range order {
 				s.start(string(journal))
 			}
 			s.checkForRollback()
+
 			for i, c := range cases {
-				got, err := s.get(s.holder(), string(rune('k'+i)))
-				if c.want == "" && !errors.Is(err, vault.NotFound) || c.want != "" && got != c.want {
-					t.Errorf("%s, then lost %s, replayed as %s: got %q, %v; expected %q", c.kept, c.lost, order, got, err, c.want)
+				got, err := s.get(s.holder(), fileOf(i))
+				asWanted := got == c.want
+				if c.want == "" {
+					asWanted = errors.Is(err, vault.NotFound)
+				}
+				if !asWanted {
+					t.Errorf("%s, then lost %s, replayed as %s: got %q, %v; want %q", c.kept, c.lost, order, got, err, c.want)
 				}
 			}
 		}
@@ -74,33 +90,46 @@ func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 
 func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalScene(t, nil), t.Context()
+		s := newJournalScene(t, nil)
+		ctx := t.Context()
 		a := s.vault.Gate
 		b := s.start("b")
-		s.wantReason("", s.put("f", "kept"))
+		s.noError(s.put("f", "kept"))
+
+		// The store loses a deletion at gate a, and its undoing at gate b.
 		rollBack := s.snapshot()
 		s.routeTo(a)
-		s.wantReason("", errors.Join(s.put("f", "lost"), s.holder().Delete(ctx, s.path, "f")))
+		s.noError(s.put("f", "lost"))
+		s.noError(s.holder().Delete(ctx, s.path, "f"))
 		s.routeTo(b)
 		s.undelete("f")
-		s.wantReason("", b.Close())
-		rollBack(true)
+		s.noError(b.Close())
+		rollBack(withReconnect)
 		s.routeTo(a)
 		s.checkForRollback()
-		s.wantReason("", errors.Join(s.put("f", "newer"), s.holder().Delete(ctx, s.path, "f")))
+
+		// The holder writes and deletes the file again, before b replays its undelete.
+		s.noError(s.put("f", "newer"))
+		s.noError(s.holder().Delete(ctx, s.path, "f"))
 		s.start("b")
-		s.equal(s.fileNames(), "a.txt")
+		s.equal("file names", s.fileNames(), "a.txt")
 	})
 }
 
+// The missing journal may have had an undelete, so the holder gets time to repeat it.
 func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, withJournal := range []bool{false, true} {
-			s, ctx := newJournalScene(t, nil), t.Context()
-			s.wantReason("", errors.Join(s.put("back", "x"), s.holder().Delete(ctx, s.path, "back")))
+			s := newJournalScene(t, nil)
+			ctx := t.Context()
+			s.noError(s.put("back", "x"))
+			s.noError(s.holder().Delete(ctx, s.path, "back"))
 			s.Pass(gate.KeepDeleted - time.Hour)
 			var backup bytes.Buffer
-			s.wantReason("", errors.Join(s.vault.Gate.Backup(ctx, &backup, true), s.vault.Gate.Close()))
+			s.noError(s.vault.Gate.Backup(ctx, &backup, true))
+			s.noError(s.vault.Gate.Close())
+
+			// Restore when the deleted file is due to be purged.
 			c := &s.vault.Config
 			c.Rows, c.Blobs = nil, nil
 			s.Stores(c)
@@ -110,26 +139,29 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 			} else {
 				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs))
 			}
-			s.wantReason("", s.start("new").Sweep(ctx))
+
+			s.noError(s.start("new").Sweep(ctx))
 			s.checkForRollback()
 			if !withJournal {
 				deleted := must(s.holder().Deleted(ctx))
 				if len(deleted) != 1 || deleted[0].Until.Sub(s.Now()) < gate.KeepDeleted-3*time.Hour {
-					t.Fatalf("deleted: %v; expected one file for four more days", deleted)
+					t.Fatalf("deleted: %v; want one file for four more days", deleted)
 				}
 				s.Pass(gate.KeepDeleted)
-				s.wantReason("", s.vault.Gate.Sweep(ctx))
+				s.noError(s.vault.Gate.Sweep(ctx))
 			}
-			s.equal(len(must(s.holder().Deleted(ctx))), 0)
+			s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
 		}
 	})
 }
 
+// Gates a and b run at first. The steps start, stop and revoke happen at b. With look, gate a reads the store, and with leave
+// it stops. In the end the store is rolled back to the snapshot, and only gate a runs.
 func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, c := range []struct {
-			steps string // gate a is running when they begin, and so is b
-			want  grant.Reason
+			steps string
+			want  grant.Reason // for a read under a grant that was never revoked
 		}{
 			{"stop look snapshot", ""},
 			{"snapshot stop look", ""},
@@ -138,9 +170,12 @@ func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 			{"stop look snapshot start revoke stop look", grant.Paused},
 			{"stop look snapshot leave start revoke stop", grant.Paused},
 		} {
-			s, ctx := newJournalScene(t, nil), t.Context()
+			s := newJournalScene(t, nil)
+			ctx := t.Context()
 			s.Pass(10 * time.Minute) // clients then take the gate's time
-			a, revoked, kept := s.vault.Gate, s.giveGrant(nil), s.giveGrant(nil)
+			a := s.vault.Gate
+			revoked := s.giveGrant(nil)
+			kept := s.giveGrant(nil)
 			b := s.start("b")
 			var rollBack func(bool)
 			for step := range strings.FieldsSeq(c.steps) {
@@ -148,36 +183,38 @@ func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 				case "snapshot":
 					rollBack = s.snapshot()
 					s.routeTo(a)
-					s.wantReason("", s.put("lost", "x"))
+					s.noError(s.put("lost", "x"))
 				case "start":
 					b = s.start("b")
 				case "revoke":
 					s.routeTo(b)
 					must(s.holder().Revoke(ctx, revoked.Name))
 				case "stop":
-					s.wantReason("", b.Close())
+					s.noError(b.Close())
 					b = nil
 				case "look":
 					s.routeTo(a)
 					s.checkForRollback()
 				case "leave":
-					s.wantReason("", a.Close())
+					s.noError(a.Close())
 					a = nil
 				}
 			}
-			if b != nil { // it dies: it can write nothing more
+
+			if b != nil { // simulate a crash: b cannot record that it stops
 				s.rows.full.Store(true)
-				s.wantReason("", b.Close())
+				s.noError(b.Close())
 				s.rows.full.Store(false)
 			}
-			rollBack(true)
+
+			rollBack(withReconnect)
 			if a == nil {
 				a = s.start("a")
 			}
 			s.routeTo(a)
 			s.checkForRollback()
 			if got := grant.ReasonOf(s.read(s.shopSession(kept))); got != c.want || len(s.lostSpans()) != 1 {
-				t.Errorf("%s: a read gets %q, and %d spans are lost; expected %q, and one", c.steps, got, len(s.lostSpans()), c.want)
+				t.Errorf("%s: a read gets %q, and %d spans are lost; want %q, and one", c.steps, got, len(s.lostSpans()), c.want)
 			}
 		}
 	})

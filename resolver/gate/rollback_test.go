@@ -1,7 +1,6 @@
 package gate_test
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,75 +13,92 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
+// Only the journal of the stopped gate b knows that a file was undeleted. Gate a must not purge that file for now.
 func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
-			s, ctx := newJournalScene(t, nil), t.Context()
+			s := newJournalScene(t, nil)
+			ctx := t.Context()
 			a := s.vault.Gate
 			b := s.start("b")
-			s.wantReason("", errors.Join(s.put("back", "x"), s.holder().Delete(ctx, s.path, "back")))
+			s.noError(s.put("back", "x"))
+			s.noError(s.holder().Delete(ctx, s.path, "back"))
 			rollBack := s.snapshot()
 			s.undelete("back")
-			s.wantReason("", errors.Join(b.Close(), s.routeTo(a).Block(ctx, s.alice.ID, false), a.Close()))
+			s.noError(b.Close())
+			s.noError(s.routeTo(a).Block(ctx, s.alice.ID, false))
+			s.noError(a.Close())
+
+			// Roll back when the file is due to be purged, and start only gate a.
 			s.Pass(gate.KeepDeleted + time.Hour)
-			rollBack(false)
-			s.wantReason("", s.start("a").Sweep(ctx))
+			rollBack(withoutReconnect)
+			s.noError(s.start("a").Sweep(ctx))
 			s.checkForRollback()
 			if replayed {
 				s.start("b")
-				s.equal(must(s.get(s.holder(), "back")), "x")
+				s.equal("content of back", must(s.get(s.holder(), "back")), "x")
 				continue
 			}
+
+			// If b never returns, the file is purged after another period.
 			s.Pass(gate.KeepDeleted)
-			s.wantReason("", s.vault.Gate.Sweep(ctx))
+			s.noError(s.vault.Gate.Sweep(ctx))
 			s.checkForRollback()
-			s.equal(len(must(s.holder().Deleted(ctx))), 0)
+			s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
 		}
 	})
 }
 
 func TestUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalScene(t, nil), t.Context()
-		s.wantReason("", errors.Join(s.put("overwritten", "first"), s.put("deleted", "first")))
+		s := newJournalScene(t, nil)
+		ctx := t.Context()
+		s.noError(s.put("overwritten", "first"))
+		s.noError(s.put("deleted", "first"))
+
+		// The rollback loses the second versions. A first version stays, unless the holder has deleted that very version.
 		rollBack := s.snapshot()
-		s.wantReason("", s.holder().Delete(ctx, s.path, "deleted"))
+		s.noError(s.holder().Delete(ctx, s.path, "deleted"))
 		for _, name := range []string{"overwritten", "deleted"} {
-			s.wantReason("", errors.Join(s.put(name, "second"), s.holder().Delete(ctx, s.path, name)))
+			s.noError(s.put(name, "second"))
+			s.noError(s.holder().Delete(ctx, s.path, name))
 			s.undelete(name)
 		}
-		rollBack(true)
+
+		rollBack(withReconnect)
 		s.checkForRollback()
-		s.equal(s.fileNames(), "a.txt overwritten")
+		s.equal("file names", s.fileNames(), "a.txt overwritten")
 	})
 }
 
-// Earlier releases wrote the journal first, kept no stamps, and noted no offset.
+// Earlier releases wrote the journal before the store, so a crash could leave a revocation only in the journal. They also kept
+// no ".seen" file, and no position of the journal in the store.
 func TestUncommittedLegacyRevocationIsNotMistakenForRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		revoked, live := s.giveGrant(nil), s.giveGrant(nil)
-		s.wantReason("", s.vault.Gate.Close())
+		s.noError(s.vault.Gate.Close())
 		rollBack := s.snapshot()
 		s.start("old")
 		must(s.holder().Revoke(t.Context(), revoked.Name))
-		s.wantReason("", errors.Join(s.vault.Gate.Close(), os.Remove(filepath.Join(s.dir, "old.seen"))))
-		rollBack(false)
+		s.noError(s.vault.Gate.Close())
+		s.noError(os.Remove(filepath.Join(s.dir, "old.seen")))
+		rollBack(withoutReconnect)
 		s.start("old")
 		s.checkForRollback()
 		s.wantReason(grant.Revoked, s.read(s.shopSession(revoked)))
-		s.wantReason("", s.read(s.shopSession(live)))
-		s.equal(len(s.lostSpans()), 0)
+		s.noError(s.read(s.shopSession(live)))
+		s.equal("lost spans", len(s.lostSpans()), 0)
 	})
 }
 
-// loseAFile takes the store back by one upload.
+// loseAFile uploads a file, rolls that back, and lets the gate notice.
 func (s *journalScene) loseAFile() {
 	s.Pass(time.Minute)
 	s.checkForRollback()
 	rollBack := s.snapshot()
-	s.wantReason("", s.put("lost", "x"))
-	rollBack(true)
+	s.noError(s.put("lost", "x"))
+	rollBack(withReconnect)
 	s.checkForRollback()
 }
 
@@ -90,13 +106,13 @@ func TestGateThatMissedARollbackNoticesTheNext(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		a := s.vault.Gate
-		s.wantReason("", s.start("b").Close())
+		s.noError(s.start("b").Close())
 		s.routeTo(a)
 		s.loseAFile()
-		s.wantReason("", a.Close())
+		s.noError(a.Close())
 		s.start("b")
 		s.loseAFile()
-		s.equal(len(s.lostSpans()), 2)
+		s.equal("lost spans", len(s.lostSpans()), 2)
 	})
 }
 
@@ -108,22 +124,27 @@ func TestSecondGateCannotOpenSameJournal(t *testing.T) {
 			g.Close()
 		}
 		if err == nil || !strings.Contains(err.Error(), "in use by another gate") {
-			t.Fatalf("got %v: expected a refusal", err)
+			t.Fatalf("New with a journal in use: got %v, want a refusal", err)
 		}
 	})
 }
 
 func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newJournalScene(t, nil), t.Context()
+		s := newJournalScene(t, nil)
+		ctx := t.Context()
 		bob := s.Passport()
 		s.loseAFile()
-		s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 1) // his only place may be what was lost
+
+		// Bob has no place, so the rollback may have lost it. Once he joins as a new customer, the loss does not concern him.
+		s.equal("lost spans", len(must(bob.At(s.vault).Holder(ctx)).Lost), 1)
 		bob.AddStrand(s.vault, "his", registry.Granted)
-		s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
-		s.equal(len(s.lostSpans()), 1)
+		s.equal("lost spans", len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
+		s.equal("lost spans", len(s.lostSpans()), 1)
+
+		// The report ends after 90 days.
 		s.Pass(91 * 24 * time.Hour)
 		s.checkForRollback()
-		s.equal(len(s.lostSpans()), 0)
+		s.equal("lost spans", len(s.lostSpans()), 0)
 	})
 }

@@ -38,7 +38,7 @@ type rule struct {
 	Error, Says string
 }
 
-// rulesScene has all that the cases name.
+// rulesScene has the values, keys and sessions to which the cases refer by name.
 type rulesScene struct {
 	*scene
 	values    *strings.Replacer
@@ -49,11 +49,19 @@ type rulesScene struct {
 
 func newRulesScene(t *testing.T) *rulesScene {
 	s := &rulesScene{scene: newScene(t, nil)}
-	bob, other := s.Passport(), s.Provider("https://other.example/")
+	bob := s.Passport()
+	other := s.Provider("https://other.example/")
 	bounded := s.Company(&registry.Bounds{Life: 90, Retention: 90, Frequency: registry.Frequency{N: 4, Per: 30}})
-	s.keys = map[string]jws.Signer{"grant": s.alice.Grant.Key, "auth": s.alice.Auth.Key, "shop": s.shop.Signer.Key,
-		"bounded": bounded.Signer.Key, "retired": s.alice.AddKey("old", registry.UseGrant, jws.Ed25519).Key,
-		"p256-high": highS{s.shop.AddKey("p256", registry.UseSign, jws.ES256).Key}}
+
+	s.keys = map[string]jws.Signer{
+		"grant":     s.alice.Grant.Key,
+		"auth":      s.alice.Auth.Key,
+		"shop":      s.shop.Signer.Key,
+		"bounded":   bounded.Signer.Key,
+		"retired":   s.alice.AddKey("old", registry.UseGrant, jws.Ed25519).Key,
+		"p256-high": highS{s.shop.AddKey("p256", registry.UseSign, jws.ES256).Key},
+	}
+
 	s.alice.Keys[2].Retired = new(s.Now().Unix() - 1)
 	s.deposited = s.giveGrant(nil)
 	elsewhere := s.strand.Strand
@@ -63,20 +71,41 @@ func newRulesScene(t *testing.T) *rulesScene {
 	path := func(p gatetest.Passport, id string, class ...string) string {
 		return p.AddStrand(s.vault, id, registry.Granted, class...).Strand.Path
 	}
-	s.values = strings.NewReplacer("$ALICE", string(s.alice.ID), "$BOBS", path(bob, "purchases", gatetest.Purchases),
-		"$BOB", string(bob.ID), "$SHOP", string(s.shop.ID), "$BOUNDED", string(bounded.ID), "$OTHER", string(other.ID),
-		"$PATH", s.path, "$TWOCLASSES", path(s.alice, "two", gatetest.Purchases, gatetest.Interest), "$NOCLASS", path(s.alice, "none"),
-		"$WAITING", must(s.holder().Place(t.Context(), "waiting", "")).Path, "$ISSUER", s.vault.URL,
-		"$PURCHASES", gatetest.Purchases, "$INTEREST", gatetest.Interest, "$HEALTH", gatetest.Health,
-		"$LONG", strings.Repeat("x", 9000), "$DIGEST", string(s.strand.Digest), "$NONAME", jws.NameOf(nil),
-		"$GRANTTEXT", s.deposited.Text(), "$REQUEST", request.Text(),
-		"$DISCLOSURE", s.strand.Text, "$ELSEWHERE", must(registry.NewDisclosure(elsewhere)).Text)
-	s.sessions = map[string]*vault.Session{"alice": s.holder(), "bob": bob.At(s.vault), "shop": s.shopSession(s.deposited),
-		"grantee": s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)}
+
+	s.values = strings.NewReplacer(
+		"$ALICE", string(s.alice.ID),
+		"$BOBS", path(bob, "purchases", gatetest.Purchases),
+		"$BOB", string(bob.ID),
+		"$SHOP", string(s.shop.ID),
+		"$BOUNDED", string(bounded.ID),
+		"$OTHER", string(other.ID),
+		"$PATH", s.path,
+		"$TWOCLASSES", path(s.alice, "two", gatetest.Purchases, gatetest.Interest),
+		"$NOCLASS", path(s.alice, "none"),
+		"$WAITING", must(s.holder().Place(t.Context(), "waiting", "")).Path,
+		"$ISSUER", s.vault.URL,
+		"$PURCHASES", gatetest.Purchases,
+		"$INTEREST", gatetest.Interest,
+		"$HEALTH", gatetest.Health,
+		"$LONG", strings.Repeat("x", 9000),
+		"$DIGEST", string(s.strand.Digest),
+		"$NONAME", jws.NameOf(nil),
+		"$GRANTTEXT", s.deposited.Text(),
+		"$REQUEST", request.Text(),
+		"$DISCLOSURE", s.strand.Text,
+		"$ELSEWHERE", must(registry.NewDisclosure(elsewhere)).Text,
+	)
+
+	s.sessions = map[string]*vault.Session{
+		"alice":   s.holder(),
+		"bob":     bob.At(s.vault),
+		"shop":    s.shopSession(s.deposited),
+		"grantee": s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee),
+	}
 	return s
 }
 
-// highS gives the ES256 signature that DCANN's own texts may not have.
+// highS makes ES256 signatures with a high S. They are valid ECDSA, but DCANN's own formats forbid them.
 type highS struct{ jws.Signer }
 
 func (h highS) Sign(input []byte) ([]byte, error) {
@@ -88,7 +117,7 @@ func (h highS) Sign(input []byte) ([]byte, error) {
 
 var relativeTime = regexp.MustCompile(`"\$NOW([+-][0-9]+)?"`)
 
-// sign makes a JWS of any form, as the product would refuse to.
+// sign applies the rule's changes to a header and a payload, and signs them. Unlike the product, it signs malformed content too.
 func (s *rulesScene) sign(r rule, key string, header, payload map[string]any) string {
 	now := s.Now().Unix()
 	part := func(base, patch map[string]any) string {
@@ -100,21 +129,38 @@ func (s *rulesScene) sign(r rule, key string, header, payload map[string]any) st
 		})
 		return jws.EncodeBase64([]byte(s.values.Replace(text)))
 	}
+
 	input := part(header, r.Header) + "." + part(payload, r.Payload)
 	return input + "." + jws.EncodeBase64(must(s.keys[cmp.Or(r.Key, key)].Sign([]byte(input))))
 }
 
+// deposit posts a valid grant with the rule's changes.
 func (s *rulesScene) deposit(r rule) (*http.Response, string) {
-	text := s.sign(r, "grant", map[string]any{"alg": "Ed25519", "kid": "$ALICE#grant-1", "typ": grant.TypGrant},
-		map[string]any{"v": 1, "iss": "$ALICE", "aud": s.vault.ID, "grantee": map[string]any{"id": "$SHOP", "epoch": 1}, "nonce": "n",
-			"jti": jws.EncodeBase64([]byte(rand.Text()[:16])), "iat": "$NOW", "exp": "$NOW+7776000", "paths": []string{"$PATH"},
-			"actions": []string{"read"}, "class": []string{"$PURCHASES"}, "purpose": gatetest.Purpose})
+	header := map[string]any{"alg": "Ed25519", "kid": "$ALICE#grant-1", "typ": grant.TypGrant}
+	payload := map[string]any{
+		"v":       1,
+		"iss":     "$ALICE",
+		"aud":     s.vault.ID,
+		"grantee": map[string]any{"id": "$SHOP", "epoch": 1},
+		"nonce":   "n",
+		"jti":     jws.EncodeBase64([]byte(rand.Text()[:16])),
+		"iat":     "$NOW",
+		"exp":     "$NOW+7776000",
+		"paths":   []string{"$PATH"},
+		"actions": []string{"read"},
+		"class":   []string{"$PURCHASES"},
+		"purpose": gatetest.Purpose,
+	}
+
+	text := s.sign(r, "grant", header, payload)
 	return s.send(s.sessions[cmp.Or(r.As, "alice")], "POST", vault.PathGrants, text, "Content-Type", "application/jwt")
 }
 
+// token posts a valid token request with the rule's changes.
 func (s *rulesScene) token(r rule) (*http.Response, string) {
-	form := tokenForm(vault.ScopeOf(s.deposited.Name), s.sign(r, "shop", map[string]any{"alg": "Ed25519", "kid": "$SHOP#sign-1", "typ": "JWT"},
-		map[string]any{"iss": "$SHOP", "sub": "$SHOP", "aud": "$ISSUER", "jti": rand.Text(), "iat": "$NOW", "exp": "$NOW+300"}))
+	header := map[string]any{"alg": "Ed25519", "kid": "$SHOP#sign-1", "typ": "JWT"}
+	payload := map[string]any{"iss": "$SHOP", "sub": "$SHOP", "aud": "$ISSUER", "jti": rand.Text(), "iat": "$NOW", "exp": "$NOW+300"}
+	form := tokenForm(vault.ScopeOf(s.deposited.Name), s.sign(r, "shop", header, payload))
 	for name, value := range r.Form {
 		form.Set(name, s.values.Replace(value))
 	}
@@ -122,21 +168,28 @@ func (s *rulesScene) token(r rule) (*http.Response, string) {
 }
 
 func tokenForm(scope vault.Scope, assertion string) url.Values {
-	return url.Values{"grant_type": {"client_credentials"}, "scope": {string(scope)},
-		"client_assertion_type": {vault.AssertionType}, "client_assertion": {assertion}}
+	return url.Values{
+		"grant_type":            {"client_credentials"},
+		"scope":                 {string(scope)},
+		"client_assertion_type": {vault.AssertionType},
+		"client_assertion":      {assertion},
+	}
 }
 
+// post sends a form to the token endpoint.
 func (s *scene) post(form url.Values) (*http.Response, string) {
 	return s.send(nil, "POST", vault.PathToken, form.Encode(), "Content-Type", "application/x-www-form-urlencoded")
 }
 
 // request writes the request's bytes itself, since a client would tidy them up.
 func (s *rulesScene) request(r rule) (*http.Response, string) {
-	host, body := must(url.Parse(s.vault.URL)).Host, s.values.Replace(r.Body)
+	host := must(url.Parse(s.vault.URL)).Host
+	body := s.values.Replace(r.Body)
 	header := map[string]string{"Host": host, "Content-Length": fmt.Sprint(len(body))}
 	if as := s.sessions[r.As]; as != nil {
 		header["Authorization"] = "Bearer " + must(as.Token(s.Context())).AccessToken
 	}
+
 	maps.Copy(header, r.Headers)
 	text := r.Method + " " + r.Target + " HTTP/1.1\r\n"
 	for name, value := range header {
@@ -156,14 +209,19 @@ func TestRules(t *testing.T) {
 		table := json.NewDecoder(strings.NewReader(string(must(os.ReadFile("testdata/rules.json")))))
 		table.DisallowUnknownFields()
 		if err := table.Decode(&all); err != nil || min(len(all.Deposits), len(all.Tokens), len(all.Requests)) == 0 {
-			t.Fatal("the table is not whole:", err)
+			t.Fatalf("rules.json: got error %v, want deposits, tokens and requests", err)
 		}
+
 		s := newRulesScene(t)
 		for _, kind := range []struct {
 			name  string
 			rules []rule
 			try   func(rule) (*http.Response, string)
-		}{{"deposit", all.Deposits, s.deposit}, {"token", all.Tokens, s.token}, {"request", all.Requests, s.request}} {
+		}{
+			{name: "deposit", rules: all.Deposits, try: s.deposit},
+			{name: "token", rules: all.Tokens, try: s.token},
+			{name: "request", rules: all.Requests, try: s.request},
+		} {
 			for _, r := range kind.rules {
 				answer, body := kind.try(r)
 				var p vault.Problem
@@ -174,7 +232,7 @@ func TestRules(t *testing.T) {
 					t.Errorf("%s, %s: %d %.300s\nexpected %d %s, with %q", kind.name, r.Name, answer.StatusCode, body, r.Status, r.Error, r.Says)
 				}
 				if challenge := answer.Header.Get("WWW-Authenticate"); r.Error == "unauthorised" && !strings.HasPrefix(challenge, "Bearer") {
-					t.Errorf("%s, %s: WWW-Authenticate is %q", kind.name, r.Name, challenge)
+					t.Errorf("%s, %s: got WWW-Authenticate %q, want a Bearer challenge", kind.name, r.Name, challenge)
 				}
 			}
 		}

@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -18,7 +19,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// scene is a vault, a shop, and Alice with her purchases in that vault.
+// scene has a vault (a gate with its stores), a shop, and the holder Alice. Her strand "purchases" points to a folder in the
+// vault, which starts with the file a.txt.
 type scene struct {
 	testing.TB
 	*gatetest.World
@@ -29,14 +31,16 @@ type scene struct {
 	path   string
 }
 
-// newScene is for a test in a bubble.
+// newScene is for a test inside gatetest.Bubble, on synctest's clock. configure may be nil.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
 	return sceneIn(gatetest.InBubble(t), configure)
 }
 
 func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {
 	s := &scene{TB: w.T, World: w}
-	s.vault, s.shop, s.alice = s.Vault(configure), s.Company(nil), s.Passport()
+	s.vault = s.Vault(configure)
+	s.shop = s.Company(nil)
+	s.alice = s.Passport()
 	s.strand = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases)
 	s.path = s.strand.Strand.Path
 	return s
@@ -51,11 +55,12 @@ func webDAV(root string) http.Handler {
 	return &webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}
 }
 
+// newUpstreamScene returns a scene whose gate keeps the files at the upstream server h.
 func newUpstreamScene(t testing.TB, h http.Handler) *scene {
 	return newScene(t, func(c *gate.Config) { c.Upstream = upstreamOf(t, h) })
 }
 
-// withEachStore runs a test at a gate that has its own files, and at one before a WebDAV server.
+// withEachStore runs a test at a gate that has its own files, and at one in front of a WebDAV server.
 func withEachStore(t *testing.T, test func(*scene)) {
 	t.Parallel()
 	t.Run("own store", func(t *testing.T) { gatetest.Bubble(t, func(t *testing.T) { test(newScene(t, nil)) }) })
@@ -71,16 +76,28 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// errOf returns only the error of a call.
 func errOf[T any](_ T, err error) error { return err }
+
+// noError stops the test at an error.
+func (s *scene) noError(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatalf("got the error %q (%v), want none", grant.ReasonOf(err), err)
+	}
+}
 
 // wantReason expects an error with this reason, or none if that is empty.
 func (s *scene) wantReason(reason grant.Reason, err error) {
 	s.Helper()
-	if reason == "" && err != nil || reason != "" && !errors.Is(err, reason) {
-		s.Fatalf("got %q (%v): expected %q", grant.ReasonOf(err), err, reason)
+	if reason == "" {
+		s.noError(err)
+	} else if !errors.Is(err, reason) {
+		s.Fatalf("got the error %q (%v), want %q", grant.ReasonOf(err), err, reason)
 	}
 }
 
+// draft returns the usual grant, unsigned: the shop may read Alice's purchases.
 func (s *scene) draft() grant.Content { return s.Draft(s.vault, s.shop, s.path) }
 
 // giveGrant deposits the usual grant, after an edit that may be nil.
@@ -93,12 +110,15 @@ func (s *scene) giveGrant(edit func(*grant.Content)) *grant.Grant {
 	return s.alice.Give(s.vault, c)
 }
 
+// holder returns a new session of Alice.
 func (s *scene) holder() *vault.Session { return s.alice.At(s.vault) }
 
+// shopSession returns a new session of the shop under a grant.
 func (s *scene) shopSession(g *grant.Grant) *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeOf(g.Name))
 }
 
+// get returns the content of a file in Alice's folder.
 func (s *scene) get(as *vault.Session, name string) (string, error) {
 	answer, err := as.Get(s.Context(), s.path, name)
 	if err != nil {
@@ -113,7 +133,7 @@ func (s *scene) get(as *vault.Session, name string) (string, error) {
 func (s *scene) read(as *vault.Session) error {
 	text, err := s.get(as, "a.txt")
 	if err == nil && text != "hello" {
-		return errors.New("the file says " + text)
+		return fmt.Errorf("a.txt: got %q, want hello", text)
 	}
 	return err
 }
@@ -122,6 +142,7 @@ func textUpload(content string) vault.Upload {
 	return vault.Upload{Body: strings.NewReader(content), Size: int64(len(content)), Type: "text/plain"}
 }
 
+// put stores a file as Alice.
 func (s *scene) put(name, content string) error {
 	return s.holder().Put(s.Context(), s.path, name, textUpload(content))
 }
@@ -133,6 +154,7 @@ func (s *scene) send(as *vault.Session, method, route, body string, header ...st
 	if as != nil {
 		r.Header.Set("Authorization", "Bearer "+must(as.Token(s.Context())).AccessToken)
 	}
+
 	for i := 0; i < len(header); i += 2 {
 		r.Header.Set(header[i], header[i+1])
 	}
@@ -147,18 +169,40 @@ func (s *scene) events(as *vault.Session) string {
 	var all []string
 	chains := grant.Chains{}
 	for line, err := range as.Receipts(s.Context(), "") {
-		s.wantReason("", err)
+		s.noError(err)
 		r := must(grant.ParseReceipt(line.Receipt))
-		s.wantReason("", r.Verify(&s.vault.Record.Record))
-		s.wantReason("", chains.Add(r))
+		s.noError(r.Verify(&s.vault.Record.Record))
+		s.noError(chains.Add(r))
 		all = append(all, string(r.Event))
 	}
 	return strings.Join(all, " ")
 }
 
-func (s *scene) equal(got, want any) {
+// equal stops the test unless got == want. what names the value.
+func (s *scene) equal(what string, got, want any) {
 	s.Helper()
 	if got != want {
-		s.Fatalf("got %v: expected %v", got, want)
+		s.Fatalf("%s: got %v, want %v", what, got, want)
+	}
+}
+
+func (s *scene) errorIs(err, want error) {
+	s.Helper()
+	if !errors.Is(err, want) {
+		s.Fatalf("got the error %v, want %v", err, want)
+	}
+}
+
+func (s *scene) contains(got, part string) {
+	s.Helper()
+	if !strings.Contains(got, part) {
+		s.Fatalf("got %q, want it to contain %q", got, part)
+	}
+}
+
+func (s *scene) notContains(got, part string) {
+	s.Helper()
+	if strings.Contains(got, part) {
+		s.Fatalf("got %q, want it not to contain %q", got, part)
 	}
 }

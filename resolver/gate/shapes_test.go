@@ -26,8 +26,13 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
+// A shape is a type of record. Its files are named SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson.
+
+// limitToShapes limits a grant to three shapes, and to the months since January 2026.
 func limitToShapes(c *grant.Content) {
-	c.Actions, c.Shapes, c.Since = []grant.Action{grant.Read, grant.Append}, []string{"viewing", "purchase", "name"}, "2026-01"
+	c.Actions = []grant.Action{grant.Read, grant.Append}
+	c.Shapes = []string{"viewing", "purchase", "name"}
+	c.Since = "2026-01"
 }
 
 func namesOf(items []vault.Item, err error) string {
@@ -40,32 +45,36 @@ func namesOf(items []vault.Item, err error) string {
 
 func TestShapes(t *testing.T) { withEachStore(t, checkShapes) }
 
-// checkShapes also runs on PostgreSQL with a bucket, and before each real upstream.
+// checkShapes checks that a grant with shapes shows only their files. The e2e tests run it on real servers too.
 func checkShapes(s *scene) {
-	s.wantReason("", s.vault.Gate.Upgrade(s.Context()))
+	s.noError(s.vault.Gate.Upgrade(s.Context()))
 	shown := []string{"name/current.ndjson", "purchase/2026-01.amazon.ndjson", "purchase/2026-03.bank-2.ndjson"}
 	hidden := []string{"purchase/2025-12.amazon.ndjson", "purchase/2026-13.amazon.ndjson", "purchase/2026-02.Amazon.ndjson",
 		"purchase/2026-02.ndjson", "purchase/2026-04.amazon.ndjson.bak", "purchase/2026-05.amazon.ndjson/secret", "purchase/notes.txt",
 		"purchase/2026-02.caf\u00e9.ndjson", "purchases/2026-01.amazon.ndjson", "viewing/2025-01.netflix.ndjson",
 		"transaction/2026-01.bank.ndjson", "old/purchase/2026-01.amazon.ndjson"}
+
 	for _, name := range slices.Concat(shown, hidden) {
-		s.wantReason("", s.put(name, "of "+name))
+		s.noError(s.put(name, "of "+name))
 	}
 	shop := s.shopSession(s.giveGrant(limitToShapes))
-	s.equal(namesOf(shop.Files(s.Context(), s.path)), strings.Join(shown, " "))
-	s.equal(namesOf(shop.List(s.Context(), s.path, "")), "name/ purchase/")
-	s.equal(namesOf(shop.FilesWithPrefix(s.Context(), s.path, "purchase/2026-03.")), shown[2])
+	s.equal("file names", namesOf(shop.Files(s.Context(), s.path)), strings.Join(shown, " "))
+	s.equal("file names", namesOf(shop.List(s.Context(), s.path, "")), "name/ purchase/")
+	s.equal("file names", namesOf(shop.FilesWithPrefix(s.Context(), s.path, "purchase/2026-03.")), shown[2])
+
 	for _, name := range shown {
-		s.equal(must(s.get(shop, name)), "of "+name)
+		s.equal("content", must(s.get(shop, name)), "of "+name)
 	}
 	_, part := s.send(shop, "GET", s.path+"/"+shown[1], "", "Range", "bytes=0-1")
-	s.equal(part, "of")
+	s.equal("range", part, "of")
+
 	checkHiddenNames(s, shop, append(hidden, "a.txt", "purchase", "purchase/2026-04.amazon.ndjson", "purchase/2026-05.amazon.ndjson",
 		"purchase/2026-02.amazon.ndjson", "Purchase/2026-01.amazon.ndjson", "purchase/2026-01.AMAZON.ndjson",
 		"purchase/2025%2D12.amazon.ndjson", "purchase/2026-02.cafe\u0301.ndjson", "purchase/2026-01.amazon.ndjson."))
 	checkRecordAppends(s, shop)
 }
 
+// checkHiddenNames checks that the shop cannot tell these files from absent ones.
 func checkHiddenNames(s *scene, shop *vault.Session, names []string) {
 	for _, how := range [][]string{{"GET"}, {"HEAD"}, {"GET", "Range", "bytes=999-"}, {"GET", "If-None-Match", "*"}} {
 		describe := func(name string) string {
@@ -73,47 +82,66 @@ func checkHiddenNames(s *scene, shop *vault.Session, names []string) {
 			answer.Header.Del("Date")
 			return fmt.Sprint(answer.StatusCode, answer.Header, body)
 		}
+
 		absent := describe("purchase/2026-09.none.ndjson")
-		s.equal(absent[:3], "404")
+		s.equal("status of an absent file", absent[:3], "404")
 		for _, name := range names {
 			if got := describe(name); got != absent {
 				s.Errorf("%v %s: got %s, and for an absent file %s", how, name, got, absent)
 			}
 		}
 	}
+
+	// Paths that try to escape the shape's folder.
 	for _, odd := range []string{"purchase/../a.txt", "purchase/%2e%2e/a.txt", "purchase%2F2025-12.amazon.ndjson", "purchase//",
 		"purchase/2026-01.amazon.ndjson%00", `purchase%5C..%5Ca.txt`} {
 		answer, _ := s.send(shop, "GET", s.path+"/"+odd, "")
-		s.equal(answer.StatusCode/100, 4)
+		s.equal("status class of "+odd, answer.StatusCode/100, 4)
 	}
+
+	// A listing of hidden files looks like that of an empty folder.
 	_, empty := s.send(s.holder(), "GET", s.path+"/none/", "")
 	for _, folder := range []string{"viewing/", "transaction/", "old/", "old/purchase/", "Purchase/", "purchase/2026-05.amazon.ndjson/",
 		"purchase/?prefix=2025", "purchase/?prefix=notes", "purchase/?after=2026-04", "?prefix=a", "?after=purchase/"} {
 		_, listing := s.send(shop, "GET", s.path+"/"+folder, "", "Accept", "text/turtle")
-		s.equal(folder+listing, folder+empty)
+		s.equal("listing of "+folder, listing, empty)
 	}
 }
 
+// checkRecordAppends checks that the shop can append only to the granted shapes and months.
 func checkRecordAppends(s *scene, shop *vault.Session) {
 	add := func(shape, month string) (*grant.Receipt, error) {
 		u := textUpload("{}\n")
-		u.Shape, u.Month = shape, month
+		u.Shape = shape
+		u.Month = month
 		return shop.Append(s.Context(), s.path, u)
 	}
+
 	for _, shape := range []string{"purchase", "name"} {
 		added := must(add(shape, "2026-07"))
-		s.equal(regexp.MustCompile(`^`+shape+`/2026-07\.added-[a-z2-7]{26}\.ndjson$`).MatchString(added.File), true)
-		s.equal(must(s.get(shop, added.File)), "{}\n")
+		pattern := regexp.MustCompile(`^` + shape + `/2026-07\.added-[a-z2-7]{26}\.ndjson$`)
+		s.equal(added.File+" is well-formed", pattern.MatchString(added.File), true)
+		s.equal("content", must(s.get(shop, added.File)), "{}\n")
 	}
+
 	s.wantReason(grant.OutsideGrant, errOf(add("purchase", "2025-12")))
 	s.wantReason(grant.OutsideGrant, errOf(add("transaction", "2026-07")))
-	for _, bad := range [][2]string{{"", ""}, {"name", ""}, {"name", "current"}, {"name", "current.ndjson"}, {"", "2026-07"},
-		{"purchase/..", "2026-07"}, {"purchase", "2026-7"}, {"purchase", "2026-07\n"}} {
-		s.wantReason(vault.Invalid, errOf(add(bad[0], bad[1])))
+	for _, bad := range []struct{ shape, month string }{
+		{"", ""},
+		{"name", ""},
+		{"name", "current"},
+		{"name", "current.ndjson"},
+		{"", "2026-07"},
+		{"purchase/..", "2026-07"},
+		{"purchase", "2026-7"},
+		{"purchase", "2026-07\n"},
+	} {
+		s.wantReason(vault.Invalid, errOf(add(bad.shape, bad.month)))
 	}
+
 	for _, method := range []string{"POST", "PUT"} {
 		answer, _ := s.send(shop, method, s.path+"/name/current.ndjson?shape=name&month=2026-07", "{}")
-		s.equal(answer.StatusCode, http.StatusForbidden)
+		s.equal("HTTP status", answer.StatusCode, http.StatusForbidden)
 	}
 }
 
@@ -144,38 +172,49 @@ func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 		s := newUpstreamScene(t, &webdav.Handler{FileSystem: caseInsensitiveDir{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
 		shop := s.shopSession(s.giveGrant(limitToShapes))
 		for _, name := range []string{"purchase/2026-01.Private.ndjson", "Viewing/2026-01.netflix.ndjson"} {
-			s.wantReason("", s.put(name, "hers"))
-			s.equal(must(s.get(s.holder(), strings.ToLower(name))), "hers")
+			s.noError(s.put(name, "hers"))
+			s.equal("content", must(s.get(s.holder(), strings.ToLower(name))), "hers")
 			s.wantReason(vault.NotFound, errOf(s.get(shop, strings.ToLower(name))))
 		}
-		s.equal(namesOf(shop.Files(t.Context(), s.path))+namesOf(shop.List(t.Context(), s.path, "viewing")), "")
+
+		s.equal("file names", namesOf(shop.Files(t.Context(), s.path)), "")
+		s.equal("file names", namesOf(shop.List(t.Context(), s.path, "viewing")), "")
 		answer, refusal := s.send(shop, "POST", s.path+"/?shape=viewing&month=2026-02", "{}")
-		s.equal(answer.StatusCode == http.StatusConflict && !strings.Contains(refusal, "Viewing"), true)
+		s.equal("HTTP status", answer.StatusCode, http.StatusConflict)
+		s.notContains(refusal, "Viewing")
 	})
 }
 
 func TestListingsByPrefixAndInPages(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		s.wantReason("", s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
+		s.noError(s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
 			return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
 		}))
+
+		// The grant shows every second file. A page has 1,000, and its cursor names no hidden file.
 		shop := s.shopSession(s.giveGrant(limitToShapes))
-		s.equal(len(must(shop.Files(t.Context(), s.path))), 1100)
+		s.equal("listed files", len(must(shop.Files(t.Context(), s.path))), 1100)
 		_, page := s.send(shop, "GET", s.path+"/purchase/", "")
-		s.equal(strings.Contains(page, `"next":"2026-01.s1998.ndjson"`) && !strings.Contains(page, "txt"), true)
+		s.contains(page, `"next":"2026-01.s1998.ndjson"`)
+		s.notContains(page, "txt")
 
 		for _, name := range []string{"a", "a.txt2/b", "b"} {
-			s.wantReason("", s.put(name, "x"))
+			s.noError(s.put(name, "x"))
 		}
-		for query, want := range map[string]string{"prefix=a": "a a.txt a.txt2/", "prefix=a&after=a": "a.txt a.txt2/", "prefix=a&after=b": "",
-			"prefix=b&after=a": "b", "prefix=%00": ""} {
+		for query, want := range map[string]string{
+			"prefix=a":         "a a.txt a.txt2/",
+			"prefix=a&after=a": "a.txt a.txt2/",
+			"prefix=a&after=b": "",
+			"prefix=b&after=a": "b",
+			"prefix=%00":       "",
+		} {
 			_, page := s.send(s.holder(), "GET", s.path+"/?"+query, "")
 			var got []string
 			for _, m := range regexp.MustCompile(`"name":"(.*?)"`).FindAllStringSubmatch(page, -1) {
 				got = append(got, m[1])
 			}
-			s.equal(query+": "+strings.Join(got, " "), query+": "+want)
+			s.equal("listing with "+query, strings.Join(got, " "), want)
 		}
 	})
 }
@@ -185,13 +224,18 @@ func TestOpenGrantWithShapes(t *testing.T) {
 		s := newScene(t, nil)
 		s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
 		s.giveGrant(func(c *grant.Content) {
-			c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: "https://licence.example/"}
-			c.Shapes, c.Since = []string{"purchase"}, "2026-01"
+			c.Grantee = grant.Grantee{ID: grant.Anyone}
+			c.Nonce = ""
+			c.Purpose = ""
+			c.Terms = &grant.Terms{URI: "https://licence.example/"}
+			c.Shapes = []string{"purchase"}
+			c.Since = "2026-01"
 		})
+
 		for name, status := range map[string]int{"purchase/2026-01.a.ndjson": 200, "purchase/2025-12.a.ndjson": 404, "a.txt": 404} {
-			s.wantReason("", s.put(name, "x"))
+			s.noError(s.put(name, "x"))
 			answer, _ := s.send(nil, "GET", s.path+"/"+name, "")
-			s.equal(answer.StatusCode, status)
+			s.equal("HTTP status", answer.StatusCode, status)
 		}
 	})
 }
@@ -202,23 +246,26 @@ func TestSuccessorNeverWidensShapes(t *testing.T) {
 		old := s.giveGrant(limitToShapes)
 		replace := func(since string, shapes ...string) error {
 			c := old.Successor(s.Now())
-			c.Shapes, c.Since = shapes, since
+			c.Shapes = shapes
+			c.Since = since
 			return errOf(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
 		}
+
 		s.wantReason(vault.Conflict, replace(""))
 		s.wantReason(vault.Conflict, replace("", "purchase"))
 		s.wantReason(vault.Conflict, replace("2025-12", "purchase"))
 		s.wantReason(vault.Conflict, replace("2026-01", "purchase", "transaction"))
-		s.wantReason("", replace("2026-02", old.Shapes...))
+		s.noError(replace("2026-02", old.Shapes...))
 	})
 }
 
 // decodeAsLegacy decodes a row as a gate of an earlier release does.
 func decodeAsLegacy[T any](s *scene, rows storage.Rows, key string) (row T) {
-	s.wantReason("", rows.View(s.Context(), func(r storage.Reader) error { return cbor.Unmarshal(must(r.Get(key)), &row) }))
+	s.noError(rows.View(s.Context(), func(r storage.Reader) error { return cbor.Unmarshal(must(r.Get(key)), &row) }))
 	return row
 }
 
+// formatOf returns the format version of a store.
 func formatOf(s *scene, rows storage.Rows) int {
 	return decodeAsLegacy[struct{ Format int }](s, rows, "!gate").Format
 }
@@ -228,24 +275,30 @@ func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
 		s := newScene(t, nil)
 		restoredFormat := func() int {
 			var backup bytes.Buffer
-			s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, false))
+			s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
 			rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 			defer rows.Close()
-			s.wantReason("", errOf(gate.Restore(t.Context(), &backup, rows, nil)))
+			s.noError(errOf(gate.Restore(t.Context(), &backup, rows, nil)))
 			return formatOf(s, rows)
 		}
+
 		s.giveGrant(nil)
-		s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
-		s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{1, 1})
+		s.equal("has FeatureShapes", s.vault.Client().Has(vault.FeatureShapes), true)
+		s.equal("store format", formatOf(s, s.vault.Config.Rows), 1)
+		s.equal("restored format", restoredFormat(), 1)
 		g := s.giveGrant(limitToShapes)
-		s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{2, 2})
+		s.equal("store format", formatOf(s, s.vault.Config.Rows), 2)
+		s.equal("restored format", restoredFormat(), 2)
 
 		s.vault.Serve(s.vault.Sibling())
 		s.wantReason(vault.NotFound, s.read(s.shopSession(g)))
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
-		s.equal(fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
+		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
+
+		// An earlier release would ignore the shapes, so it must see a grant that allows nothing.
 		row := decodeAsLegacy[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
-		s.equal(row.Content.Iss == s.alice.ID && len(row.Content.Actions) == 0, true)
+		s.equal("issuer", row.Content.Iss, s.alice.ID)
+		s.equal("actions", len(row.Content.Actions), 0)
 	})
 }
 
@@ -253,18 +306,20 @@ func TestSharedStoreNeedsAnUpgradeForShapes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
+
+		// The wrapper hides that the store is a local file, so the gate assumes that older gates may share it.
 		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
 		c := s.draft()
 		limitToShapes(&c)
 		g := must(c.Sign(s.alice.Grant))
-		s.equal(s.vault.Client().Has(vault.FeatureShapes), false)
+		s.equal("has FeatureShapes", s.vault.Client().Has(vault.FeatureShapes), false)
 		s.wantReason(vault.Invalid, errOf(s.holder().Deposit(t.Context(), g)))
-		s.equal(formatOf(s, rows), 1)
+		s.equal("store format", formatOf(s, rows), 1)
 
-		s.wantReason("", s.vault.Sibling().Upgrade(t.Context()))
-		s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
-		s.wantReason("", errOf(s.holder().Deposit(t.Context(), g)))
-		s.equal(formatOf(s, rows), 2)
+		s.noError(s.vault.Sibling().Upgrade(t.Context()))
+		s.equal("has FeatureShapes", s.vault.Client().Has(vault.FeatureShapes), true)
+		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
+		s.equal("store format", formatOf(s, rows), 2)
 	})
 }
 
@@ -276,14 +331,14 @@ func BenchmarkListMonth(b *testing.B) {
 		month := func(i int) string {
 			return time.Date(2026, time.Month(1+i/10), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 		}
-		s.wantReason("", s.vault.Gate.AddFiles(b.Context(), s.path, files, func(i int) string {
+		s.noError(s.vault.Gate.AddFiles(b.Context(), s.path, files, func(i int) string {
 			return fmt.Sprintf("purchase/%s.s%d.ndjson", month(i), i%10)
 		}))
 		shop := s.shopSession(s.giveGrant(limitToShapes))
 		return func(int) float64 {
 			return rate(2000, func(i int) {
 				if n := len(must(shop.FilesWithPrefix(b.Context(), s.path, "purchase/"+month(i*7919%files)+"."))); n != 10 {
-					b.Errorf("the month has %d files: expected 10", n)
+					b.Errorf("the month has %d files, want 10", n)
 				}
 			})
 		}

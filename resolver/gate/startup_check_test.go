@@ -18,21 +18,29 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// storeScene is a scene with a journal, on some kind of stores.
+// storeScene is a scene with a journal, in which a test can replace the gate's stores: its rows, and its files.
 type storeScene struct {
 	*scene
 	fill func(*gate.Config) // gives a configuration empty stores of that kind, where it has none
 }
 
 func storeSceneIn(w *gatetest.World, fill func(*gate.Config)) storeScene {
-	return storeScene{sceneIn(w, func(c *gate.Config) { fill(c); c.Revocations = filepath.Join(w.T.TempDir(), "journal") }), fill}
+	return storeScene{sceneIn(w, func(c *gate.Config) {
+		fill(c)
+		c.Revocations = filepath.Join(w.T.TempDir(), "journal")
+	}), fill}
 }
 
-// storeRules hold for every kind of stores. The second tier runs them on PostgreSQL and a bucket.
+// storeRules are the checks that every kind of store must pass. The e2e tests run them on PostgreSQL and a bucket.
 var storeRules = map[string]func(storeScene){
-	"wrong store": checkWrongStoreRefused, "wrong files": checkWrongFilesRefused, "accepted loss": checkAcceptLoss,
-	"stale migration": checkStaleMigrationRefused, "emptied store": checkEmptiedStoreRefused,
-	"purge": checkPurgeSurvivesRestore, "erase": checkEraseRemovesOrphans, "replayed erase": checkReplayedEraseRemovesOrphans,
+	"wrong store":     checkWrongStoreRefused,
+	"wrong files":     checkWrongFilesRefused,
+	"accepted loss":   checkAcceptLoss,
+	"stale migration": checkStaleMigrationRefused,
+	"emptied store":   checkEmptiedStoreRefused,
+	"purge":           checkPurgeSurvivesRestore,
+	"erase":           checkEraseRemovesOrphans,
+	"replayed erase":  checkReplayedEraseRemovesOrphans,
 }
 
 func TestStoreRules(t *testing.T) {
@@ -54,9 +62,12 @@ func TestStoreRules(t *testing.T) {
 	}
 }
 
-func noRows(c *gate.Config)   { c.Rows = nil }
-func noFiles(c *gate.Config)  { c.Blobs, c.Upstream = nil, nil }
-func noStores(c *gate.Config) { noRows(c); noFiles(c) }
+func noRows(c *gate.Config)  { c.Rows = nil }
+func noFiles(c *gate.Config) { c.Blobs, c.Upstream = nil, nil }
+func noStores(c *gate.Config) {
+	noRows(c)
+	noFiles(c)
+}
 
 // configWith returns the gate's configuration, with empty stores in place of those that drop takes out.
 func (s storeScene) configWith(drop func(*gate.Config)) gate.Config {
@@ -68,6 +79,7 @@ func (s storeScene) configWith(drop func(*gate.Config)) gate.Config {
 
 func (s storeScene) stop() { _ = s.vault.Gate.Close() } // it may be closed already
 
+// start replaces the running gate by one with this configuration.
 func (s storeScene) start(c gate.Config) {
 	s.Helper()
 	s.stop()
@@ -77,6 +89,7 @@ func (s storeScene) start(c gate.Config) {
 	s.Refresh()
 }
 
+// wantStartRefused stops the gate, and expects that a start with c fails with ErrWrongStore and this text.
 func (s storeScene) wantStartRefused(c gate.Config, wantText string) {
 	s.Helper()
 	s.stop()
@@ -86,14 +99,14 @@ func (s storeScene) wantStartRefused(c gate.Config, wantText string) {
 			g.Close()
 		}
 		if !errors.Is(err, gate.ErrWrongStore) || !strings.Contains(err.Error(), wantText) {
-			s.Fatalf("got %v: expected a refusal that says %q", err, wantText)
+			s.Fatalf("got %v, want a refusal that says %q", err, wantText)
 		}
 	}
 }
 
 func (s storeScene) backup(withFiles bool) []byte {
 	var b bytes.Buffer
-	s.wantReason("", s.vault.Gate.Backup(s.Context(), &b, withFiles))
+	s.noError(s.vault.Gate.Backup(s.Context(), &b, withFiles))
 	return b.Bytes()
 }
 
@@ -103,39 +116,56 @@ func (s storeScene) restore(backup []byte, c gate.Config) {
 	s.stop()
 	must(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
 	s.start(c)
-	s.wantReason("", s.vault.Gate.Promote(s.Context()))
-	s.wantReason("", s.vault.Gate.Sweep(s.Context()))
+	s.noError(s.vault.Gate.Promote(s.Context()))
+	s.noError(s.vault.Gate.Sweep(s.Context()))
 }
 
+// checkWrongStoreRefused checks that a gate which has had customers starts neither on an empty store nor on a replaced one.
 func checkWrongStoreRefused(s storeScene) {
-	first, backup, empty := s.vault.Config, s.backup(true), s.configWith(noStores)
+	first := s.vault.Config
+	backup := s.backup(true)
+	empty := s.configWith(noStores)
 	s.wantStartRefused(empty, "had customers")
+
+	// The same holds for a second gate with a new journal.
 	sibling := first
 	sibling.Revocations += "-sibling"
 	if sibling.Blobs != nil { // the journal is gone with the store
-		s.wantStartRefused(s.configWith(func(c *gate.Config) { c.Rows, c.Revocations = nil, sibling.Revocations }), "has this gate's files")
+		s.wantStartRefused(s.configWith(func(c *gate.Config) {
+			c.Rows = nil
+			c.Revocations = sibling.Revocations
+		}), "has this gate's files")
 	}
+
 	s.start(sibling) // it writes nothing itself
 	s.wantStartRefused(s.configWith(noStores), "had customers")
 	s.start(first)
-	s.equal(len(s.lostSpans()), 0)
+	s.equal("lost spans", len(s.lostSpans()), 0)
 
+	// And with the ".seen" file of an earlier release, which has one line or none.
 	must(s.holder().Revoke(s.Context(), s.giveGrant(nil).Name))
 	s.stop()
 	seen := first.Revocations + ".seen"
 	line, _, _ := strings.Cut(string(must(os.ReadFile(seen))), "\n")
+
 	for _, legacyContent := range []string{line + "\n", ""} {
-		s.wantReason("", os.WriteFile(seen, []byte(legacyContent), 0o600))
+		s.noError(os.WriteFile(seen, []byte(legacyContent), 0o600))
 		s.wantStartRefused(empty, "had customers")
 	}
+
+	// After a restore into the empty store, the first store is the wrong one.
 	empty.Upstream = first.Upstream
 	s.restore(backup, empty)
-	s.wantReason("", errors.Join(s.read(s.holder()), s.put("b", "b")))
+	s.noError(s.read(s.holder()))
+	s.noError(s.put("b", "b"))
 	s.wantStartRefused(first, "another store")
 }
 
+// checkWrongFilesRefused starts the gate with the right rows, but with another kind of file storage, or an empty one.
 func checkWrongFilesRefused(s storeScene) {
-	right, other, ctx := s.vault.Config, s.vault.Config, s.Context()
+	right := s.vault.Config
+	other := s.vault.Config
+	ctx := s.Context()
 	noFiles(&other)
 	if right.Blobs != nil {
 		other.Upstream = must(upstream.New(s.vault.URL, upstream.Options{Transport: s.Transport})) // it gets no request
@@ -147,95 +177,117 @@ func checkWrongFilesRefused(s storeScene) {
 		s.start(s.configWith(noFiles))
 		checkUpstreamDataLoss(s.scene)
 	}
-	s.start(right)
-	s.wantReason("", s.read(s.holder()))
-	s.equal(len(must(s.vault.Gate.Ready(ctx))), 0)
 
-	// A vault that she has emptied is the right one still.
-	s.wantReason("", s.holder().DeletePlace(ctx, "purchases", s.path))
-	s.wantReason("", s.vault.Gate.NoteFolder(ctx, s.path))
 	s.start(right)
-	s.equal(len(must(s.vault.Gate.Ready(ctx))), 0)
+	s.noError(s.read(s.holder()))
+	s.equal("warnings", len(must(s.vault.Gate.Ready(ctx))), 0)
+
+	// Storage that the holder has emptied is still the right one.
+	s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
+	s.noError(s.vault.Gate.NoteFolder(ctx, s.path))
+	s.start(right)
+	s.equal("warnings", len(must(s.vault.Gate.Ready(ctx))), 0)
 	s.alice.AddStrand(s.vault, "next", registry.Granted)
 }
 
-// checkUpstreamDataLoss expects a gate whose upstream has lost its disk. It calls nothing absent or stored, and takes revocations.
+// checkUpstreamDataLoss expects a gate whose upstream has lost its disk: all file requests fail, and revocations still work.
 func checkUpstreamDataLoss(s *scene) {
-	ctx, g := s.Context(), s.giveGrant(nil)
+	ctx := s.Context()
+	g := s.giveGrant(nil)
 	next := must(s.holder().Place(ctx, "unused", ""))
-	for _, err := range []error{s.read(s.holder()), s.read(s.shopSession(g)), errOf(s.holder().Files(ctx, s.path)), s.put("b", "b"),
-		s.holder().Delete(ctx, s.path, "a.txt"), s.holder().Put(ctx, next.Path, "b", textUpload("b")), s.holder().DeletePlace(ctx, next.ID, next.Path),
-		errOf(s.vault.Gate.Orphans(ctx, ""))} {
+	for _, err := range []error{
+		s.read(s.holder()),
+		s.read(s.shopSession(g)),
+		errOf(s.holder().Files(ctx, s.path)),
+		s.put("b", "b"),
+		s.holder().Delete(ctx, s.path, "a.txt"),
+		s.holder().Put(ctx, next.Path, "b", textUpload("b")),
+		s.holder().DeletePlace(ctx, next.ID, next.Path),
+		errOf(s.vault.Gate.Orphans(ctx, "")),
+	} {
 		s.wantReason(vault.UpstreamFailed, err)
 	}
-	s.equal(strings.Contains(strings.Join(must(s.vault.Gate.Ready(ctx)), "\n"), "lacks the customers' folders"), true)
+
+	s.contains(strings.Join(must(s.vault.Gate.Ready(ctx)), "\n"), "lacks the customers' folders")
 	must(s.holder().Revoke(ctx, g.Name))
 }
 
+// checkAcceptLoss checks that the setting AcceptLoss lets the gate start on other stores, once.
 func checkAcceptLoss(s storeScene) {
-	first, live := s.vault.Config, s.giveGrant(nil)
+	first := s.vault.Config
+	live := s.giveGrant(nil)
 	c := s.configWith(noFiles)
 	c.AcceptLoss = s.Now()
 	s.start(c)
 	c.AcceptLoss = time.Time{}
 	s.start(c)
-	s.wantReason("", s.put("b", "b"))
-	s.equal(must(s.get(s.holder(), "b")), "b")
+	s.noError(s.put("b", "b"))
+	s.equal("content of b", must(s.get(s.holder(), "b")), "b")
 
 	c = s.configWith(noStores)
 	c.AcceptLoss = s.Now()
 	s.start(c)
 	s.Passport().AddStrand(s.vault, "his", registry.Granted)
-	s.wantStartRefused(s.configWith(noStores), "had customers") // the setting has stayed, and does not cover his data
+	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
 	first.AcceptLoss = s.Now()
 	s.start(first)
-	s.wantReason("", s.read(s.shopSession(live)))
-	s.equal(len(s.lostSpans()), 1)
+	s.noError(s.read(s.shopSession(live)))
+	s.equal("lost spans", len(s.lostSpans()), 1)
 }
 
+// checkStaleMigrationRefused checks that a write after the backup invalidates both the backup and a store migrated from it.
 func checkStaleMigrationRefused(s storeScene) {
 	migrate := func(backup []byte, c gate.Config) error {
 		s.stop()
 		return errOf(gate.MigrateJournal(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, c.Revocations))
 	}
+
 	writable, readOnly := s.vault.Config, s.vault.Config
 	readOnly.ReadOnly = true
 	writes := []func(){func() { s.giveGrant(nil) }, func() { s.invite(gate.Profile{}) }}
 	if writable.Blobs != nil { // a file at an upstream survives
-		writes = append(writes, func() { s.wantReason("", s.put("b", "b")) })
+		writes = append(writes, func() { s.noError(s.put("b", "b")) })
 	}
+
 	for _, write := range writes {
 		s.start(readOnly)
 		backup := s.backup(false)
 		s.start(writable)
-		s.wantReason("", s.read(s.holder())) // that is no write
+		s.noError(s.read(s.holder())) // that is no write
 		early := s.configWith(noRows)
-		s.wantReason("", migrate(backup, early))
+		s.noError(migrate(backup, early))
 		s.start(writable)
 		write()
 		if err := migrate(backup, s.configWith(noRows)); err == nil || !strings.Contains(err.Error(), "accepted writes") {
-			s.Fatalf("got %v: expected a refusal of the older backup", err)
+			s.Fatalf("got %v, want a refusal of the older backup", err)
 		}
 		s.wantStartRefused(early, "lacks its latest writes")
 	}
 }
 
+// checkEmptiedStoreRefused deletes all rows under a running gate.
 func checkEmptiedStoreRefused(s storeScene) {
-	g, ctx := s.giveGrant(nil), s.Context()
+	g := s.giveGrant(nil)
+	ctx := s.Context()
 	holder := s.signedIn(s.holder())
-	s.wantReason("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
+	s.noError(s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
 		var keys []string
-		err := tx.Scan("", "", func(key string, _ []byte) bool { keys = append(keys, strings.Clone(key)); return true })
+		err := tx.Scan("", "", func(key string, _ []byte) bool {
+			keys = append(keys, strings.Clone(key))
+			return true
+		})
+
 		for _, key := range keys {
 			err = errors.Join(err, tx.Delete(key))
 		}
 		return err
 	}))
-	s.equal(errors.Is(errOf(s.vault.Gate.Ready(ctx)), gate.ErrWrongStore), true)
-	s.equal(errors.Is(s.vault.Gate.Backup(ctx, new(bytes.Buffer), true), gate.ErrWrongStore), true)
+
+	s.errorIs(errOf(s.vault.Gate.Ready(ctx)), gate.ErrWrongStore)
+	s.errorIs(s.vault.Gate.Backup(ctx, new(bytes.Buffer), true), gate.ErrWrongStore)
 	for _, err := range []error{s.read(holder), errOf(holder.Holder(ctx)), errOf(holder.Revoke(ctx, g.Name))} {
-		s.equal(grant.ReasonOf(err), vault.Unavailable)
+		s.equal("reason", grant.ReasonOf(err), vault.Unavailable)
 	}
 }
 

@@ -35,11 +35,16 @@ func (z *suspendable) Registry(ctx context.Context, c registry.Country) (resolve
 }
 
 // outcomes has the reason that each action gets. An empty one is a success.
-type outcomes struct{ token, read, add, deposit, place, own, list, revoke grant.Reason }
+type outcomes struct {
+	token, read, add  grant.Reason // the company gets a token, reads and appends
+	deposit, place    grant.Reason // the holder deposits a grant, and creates a place
+	own, list, revoke grant.Reason // the holder reads a file, lists the grants, and revokes one
+}
 
 // grantRefused has one reason for all that needs a grant.
 func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
 
+// and returns o, overridden by the refusals in more.
 func (o outcomes) and(more outcomes) outcomes {
 	return outcomes{cmp.Or(more.token, o.token), cmp.Or(more.read, o.read), cmp.Or(more.add, o.add), cmp.Or(more.deposit, o.deposit),
 		cmp.Or(more.place, o.place), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
@@ -53,6 +58,7 @@ func lockedOut(r grant.Reason) outcomes {
 	return outcomes{deposit: r, place: r, own: r, list: r, revoke: r}
 }
 
+// editStrand changes Alice's strand, at the gate and in her passport.
 func (s *scene) editStrand(change func(*registry.Strand)) {
 	strand := s.strand.Strand
 	change(&strand)
@@ -62,13 +68,18 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	s.strand = d
 }
 
+// retire retires the key with this index as of some time ago. Alice's key 0 signs grants, and key 1 authenticates.
 func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
 	r.Update()
 }
 
+// down returns a step after which a record's registry has been unreachable for some time.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
-	return func(s *scene) { s.World.Fail(id(s), gatetest.Down); s.Pass(lasting) }
+	return func(s *scene) {
+		s.World.Fail(id(s), gatetest.Down)
+		s.Pass(lasting)
+	}
 }
 
 func alice(s *scene) registry.ID    { return s.alice.ID }
@@ -90,7 +101,10 @@ var states = []struct {
 	{"all is well", func(*scene) {}, outcomes{}},
 	{"passport deactivated", func(s *scene) { s.alice.Deactivate() }, grantRefused(grant.PassportInactive).and(lockedOut(unauthorised))},
 
-	{"grant key removed", func(s *scene) { s.alice.Keys = s.alice.Keys[1:]; s.alice.Update() }, grantRefused(grant.KeyGone)},
+	{"grant key removed", func(s *scene) {
+		s.alice.Keys = s.alice.Keys[1:]
+		s.alice.Update()
+	}, grantRefused(grant.KeyGone)},
 	{"another key under its id", func(s *scene) {
 		s.alice.Keys = s.alice.Keys[1:]
 		s.alice.Grant = s.alice.AddKey("grant-1", registry.UseGrant, jws.Ed25519)
@@ -116,7 +130,7 @@ var states = []struct {
 		s.editStrand(func(d *registry.Strand) { d.Class = nil })
 		s.alice.Swap(s.strand.Digest, before.Digest)
 	}, outcomes{}},
-	{"customer blocked", func(s *scene) { s.wantReason("", s.vault.Gate.Block(s.Context(), s.alice.ID, true)) },
+	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.Block(s.Context(), s.alice.ID, true)) },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, place: vault.Blocked})},
 
 	{"provider suspended", func(s *scene) { s.vault.Accredit(registry.OrgSuspended, 1) },
@@ -167,21 +181,27 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				s, ctx := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} }), t.Context()
+				s := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} })
+				ctx := t.Context()
 				g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
-				shop, began := s.shopSession(g), s.Now()
+				shop := s.shopSession(g)
+				began := s.Now()
 				must(shop.Token(ctx))
+
+				// Enter the state, and try each action.
 				state.enter(s)
 				s.Refresh()
 				if s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
 					shop = s.shopSession(g)
 				}
+
 				reason := func(err error) grant.Reason {
 					if err != nil && grant.ReasonOf(err) == "" {
-						t.Fatal(err)
+						t.Fatalf("got the error %v, want one with a reason", err)
 					}
 					return grant.ReasonOf(err)
 				}
+
 				got := outcomes{
 					token:   reason(errOf(s.shopSession(g).Token(ctx))),
 					read:    reason(s.read(shop)),
@@ -192,6 +212,7 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 					list:    reason(errOf(s.holder().Holder(ctx))),
 					revoke:  reason(errOf(s.holder().Revoke(ctx, g.Name))),
 				}
+
 				if got != state.want {
 					t.Errorf("\ngot      %+v\nexpected %+v", got, state.want)
 				}
@@ -200,25 +221,28 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 	}
 }
 
-// TestTheftAndRecovery: a thief with her phone takes her keys out and deletes all. A recovery of the record
-// brings back her grants, and the gate brings back her files.
+// A thief with the holder's phone replaces the passport's keys, and destroys the files. A recovery of the passport makes the
+// grants work again, and the gate's trash has the files.
 func TestTheftAndRecovery(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
-		g, ownKeys := s.giveGrant(nil), slices.Clone(s.alice.Keys)
+		s := newScene(t, nil)
+		ctx := t.Context()
+		g := s.giveGrant(nil)
+		ownKeys := slices.Clone(s.alice.Keys)
 		health := s.alice.AddStrand(s.vault, "health", registry.Granted, gatetest.Health).Strand.Path
-		s.wantReason("", s.put("b.txt", "hers"))
+		s.noError(s.put("b.txt", "hers"))
 
 		s.alice.Keys = nil
 		stolen := s.alice.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
 		thief := s.vault.Client().As(stolen, vault.ScopeHolder)
-		s.wantReason("", thief.Delete(ctx, s.path, "a.txt"))
-		s.wantReason("", thief.Put(ctx, s.path, "b.txt", textUpload("ruined")))
-		s.wantReason("", thief.DeletePlace(ctx, "health", health))
+		s.noError(thief.Delete(ctx, s.path, "a.txt"))
+		s.noError(thief.Put(ctx, s.path, "b.txt", textUpload("ruined")))
+		s.noError(thief.DeletePlace(ctx, "health", health))
 		s.wantReason(grant.KeyGone, s.read(s.shopSession(g)))
 
+		// Three days later, the thief begins an upload.
 		s.Pass(3 * day)
-		s.wantReason("", s.vault.Gate.Sweep(ctx))
+		s.noError(s.vault.Gate.Sweep(ctx))
 		thief = s.vault.Client().As(stolen, vault.ScopeHolder)
 		content, sender := io.Pipe()
 		late := make(chan error)
@@ -226,20 +250,23 @@ func TestTheftAndRecovery(t *testing.T) {
 		go func() { late <- thief.Put(ctx, s.path, "b.txt", vault.Upload{Body: content, Size: -1}) }()
 		must(sender.Write(make([]byte, 1000)))
 		synctest.Wait() // the gate is reading
+
+		// The holder recovers the passport, and undeletes everything.
 		s.alice.Keys = ownKeys
 		s.alice.Update()
 		holder := s.holder()
 		for _, d := range must(holder.Deleted(ctx)) {
-			s.wantReason("", holder.Undelete(ctx, d.ID))
+			s.noError(holder.Undelete(ctx, d.ID))
 		}
-		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // at once, since she has signed in
+		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // at once: the holder's sign-in has refreshed the cached record
+
 		sender.Close()
 		if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
-			t.Fatalf("an upload that the thief began before: %v", err)
+			t.Fatalf("the thief's unfinished upload: got %v, want KeyGone or Unreachable", err)
 		}
-		s.wantReason("", s.read(s.shopSession(g)))
-		s.equal(must(s.get(holder, "b.txt")), "hers")
-		s.equal(must(holder.Files(ctx, health))[0].Name, "a.txt")
+		s.noError(s.read(s.shopSession(g)))
+		s.equal("content of b.txt", must(s.get(holder, "b.txt")), "hers")
+		s.equal("name", must(holder.Files(ctx, health))[0].Name, "a.txt")
 	})
 }
 
@@ -247,14 +274,19 @@ func TestClientAssertionCannotBeReplayed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		form := tokenForm(vault.ScopeOf(s.giveGrant(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
-		status := func() int { answer, _ := s.post(form); return answer.StatusCode }
-		s.equal(status(), http.StatusOK)
-		s.equal(status(), http.StatusUnauthorized)
+		status := func() int {
+			answer, _ := s.post(form)
+			return answer.StatusCode
+		}
+
+		s.equal("HTTP status", status(), http.StatusOK)
+		s.equal("HTTP status", status(), http.StatusUnauthorized)
 		sibling := s.vault.Sibling()
 		s.vault.Serve(sibling)
-		for range 4 { // until well after its end
-			s.wantReason("", sibling.Sweep(t.Context()))
-			s.equal(status(), http.StatusUnauthorized)
+
+		for range 4 { // until well after the assertion has expired
+			s.noError(sibling.Sweep(t.Context()))
+			s.equal("HTTP status", status(), http.StatusUnauthorized)
 			s.Pass(55 * time.Second)
 		}
 	})
@@ -267,45 +299,55 @@ func TestTokenExpires(t *testing.T) {
 		must(shop.Token(t.Context()))
 		s.Pass(gate.TokenLife)
 		answer, _ := s.send(shop, "GET", s.path+"/a.txt", "")
-		s.equal(answer.StatusCode, http.StatusUnauthorized)
-		s.equal(answer.Header.Get("WWW-Authenticate"), `Bearer realm="dcann", error="invalid_token"`)
+		s.equal("HTTP status", answer.StatusCode, http.StatusUnauthorized)
+		s.equal("WWW-Authenticate", answer.Header.Get("WWW-Authenticate"), `Bearer realm="dcann", error="invalid_token"`)
 	})
 }
 
 func TestUnknownGrantsCauseNoLookup(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		g, stranger := s.giveGrant(nil), s.Company(nil)
+		g := s.giveGrant(nil)
+		stranger := s.Company(nil)
+
+		// Another company's grant and one that does not exist get the same response.
 		var answers []string
 		for _, name := range []grant.Name{g.Name, grant.Name(jws.NameOf(nil))} {
 			_, body := s.post(tokenForm(vault.ScopeOf(name), must(grant.Assert(stranger.Signer, s.vault.URL, s.Now()))))
 			answers = append(answers, body)
 		}
-		s.equal(answers[0], answers[1])
-		s.equal(s.Lookups(stranger.ID), 0)
+
+		s.equal("response", answers[0], answers[1])
+		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
 	})
 }
 
 func TestRateLimitsPerClientAddress(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s, ctx := newScene(t, nil), t.Context()
+		s := newScene(t, nil)
+		ctx := t.Context()
 		g := s.giveGrant(nil)
-		s.vault.Config.LimitLoopback, s.vault.Config.Limits.LookupsPerSecond = true, 1e-6
+
+		// The address has a budget of one registry lookup.
+		s.vault.Config.LimitLoopback = true
+		s.vault.Config.Limits.LookupsPerSecond = 1e-6
 		s.vault.Serve(s.vault.Sibling())
 		must(s.Passport().At(s.vault).Token(ctx))
 		stranger := s.Passport()
 		s.wantReason(vault.RateLimited, errOf(stranger.At(s.vault).Token(ctx)))
-		s.equal(s.Lookups(stranger.ID), 0)
-		holder := s.holder()
-		s.wantReason("", s.read(holder)) // a customer gets the cached record
-		forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
-		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // and that does not show
+		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
 
+		holder := s.holder()
+		s.noError(s.read(holder)) // a customer gets the cached record
+		forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
+		s.wantReason(vault.RateLimited, errOf(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // hides who is a customer
+
+		// Now it has a budget of one request. A revocation is exempt.
 		s.vault.Config.Limits.RequestsPerSecond = 1e-6
 		s.vault.Serve(s.vault.Sibling())
-		s.wantReason("", s.read(holder))
+		s.noError(s.read(holder))
 		s.wantReason(vault.RateLimited, s.read(holder))
-		s.wantReason("", errOf(holder.Revoke(ctx, g.Name)))
+		s.noError(errOf(holder.Revoke(ctx, g.Name)))
 	})
 }
 
@@ -325,7 +367,7 @@ func TestGateFollowsItsEndpoint(t *testing.T) {
 		s.vault.Endpoints[0].URL = s.vault.URL
 		s.vault.Update()
 		s.Refresh()
-		s.wantReason("", s.read(s.shopSession(g)))
-		s.equal(s.vault.Gate.Issuer(), s.vault.URL)
+		s.noError(s.read(s.shopSession(g)))
+		s.equal("issuer", s.vault.Gate.Issuer(), s.vault.URL)
 	})
 }

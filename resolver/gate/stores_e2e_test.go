@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"net/url"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -29,17 +28,22 @@ import (
 // TestTwoGatesOnPostgresAndABucket runs two gates that share nothing but the servers. They take turns at the
 // provider's address, as behind a load balancer.
 func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
-	endpoint, database := storagetest.S3(t), storagetest.Postgres(t)
+	endpoint := storagetest.S3(t)
+	database := storagetest.Postgres(t)
 	connect := func(t *testing.T, c *gate.Config, url string) {
 		rows := must(postgres.Open(t.Context(), url))
 		blobs := must(bucket.Open(t.Context(), "s3://vault/"+t.Name(), bucket.Options{Endpoint: endpoint}))
 		t.Cleanup(func() { storagetest.Must(t, errors.Join(rows.Close(), blobs.Close())) })
-		c.Rows, c.Blobs = rows, blobs
+		c.Rows = rows
+		c.Blobs = blobs
 	}
+
 	for name, test := range map[string]func(*scene, [2]*gate.Gate){
-		"files": func(s *scene, _ [2]*gate.Gate) { checkGrantLifecycle(s) }, "replay": checkReplayAtSibling,
-		"revocation": checkRevocationAtSibling, "backup": checkRestoreToLocalStores,
-		"shapes": func(s *scene, _ [2]*gate.Gate) { checkShapes(s) },
+		"files":      func(s *scene, _ [2]*gate.Gate) { checkGrantLifecycle(s) },
+		"replay":     checkReplayAtSibling,
+		"revocation": checkRevocationAtSibling,
+		"backup":     checkRestoreToLocalStores,
+		"shapes":     func(s *scene, _ [2]*gate.Gate) { checkShapes(s) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			url := database(t)
@@ -56,6 +60,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	defer running.Wait()
 	rules := maps.Clone(storeRules)
 	rules["restored copy"] = checkCopyLosesNoFile
+
 	for name, rule := range rules {
 		test := func(t *testing.T) {
 			rule(storeSceneIn(gatetest.New(t), func(c *gate.Config) {
@@ -73,6 +78,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 		}
 		running.Go(func() { t.Run(name, test) })
 	}
+
 	t.Run("move", func(t *testing.T) {
 		rows := must(postgres.Open(t.Context(), database(t)))
 		t.Cleanup(func() { rows.Close() })
@@ -80,16 +86,17 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	})
 }
 
+// checkReplayAtSibling sends one client assertion to both gates, eight times at once. Only one request may get a token.
 func checkReplayAtSibling(s *scene, gates [2]*gate.Gate) {
 	g := s.giveGrant(nil)
 	for range 5 {
-		form := url.Values{"grant_type": {"client_credentials"}, "scope": {string(vault.ScopeOf(g.Name))},
-			"client_assertion_type": {vault.AssertionType}, "client_assertion": {must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now()))}}
+		form := tokenForm(vault.ScopeOf(g.Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
 		var tokens, refusals atomic.Int64
 		var wg sync.WaitGroup
 		for i := range 8 {
 			wg.Go(func() {
-				w, r := httptest.NewRecorder(), httptest.NewRequest("POST", s.vault.URL+vault.PathToken, strings.NewReader(form.Encode()))
+				w := httptest.NewRecorder()
+				r := httptest.NewRequest("POST", s.vault.URL+vault.PathToken, strings.NewReader(form.Encode()))
 				r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 				gates[i%2].ServeHTTP(w, r)
 				if w.Code == http.StatusOK {
@@ -100,11 +107,12 @@ func checkReplayAtSibling(s *scene, gates [2]*gate.Gate) {
 			})
 		}
 		wg.Wait()
-		s.equal([2]int64{tokens.Load(), refusals.Load()}, [2]int64{1, 7})
+		s.equal("tokens", tokens.Load(), 1)
+		s.equal("refusals", refusals.Load(), 7)
 	}
 }
 
-// checkRevocationAtSibling lets each client stay with one gate, and read until it has been refused after the answer.
+// checkRevocationAtSibling lets clients read in a loop at both gates. A read that begins after Revoke has returned must fail.
 func checkRevocationAtSibling(s *scene, gates [2]*gate.Gate) {
 	g := s.giveGrant(nil)
 	token := must(s.shopSession(g).Token(s.Context())).AccessToken
@@ -115,11 +123,15 @@ func checkRevocationAtSibling(s *scene, gates [2]*gate.Gate) {
 		clients.Go(func() {
 			for first, late := true, false; !late; first = false {
 				late = answered.Load()
-				w, r := httptest.NewRecorder(), httptest.NewRequest("GET", s.vault.URL+s.path+"/a.txt", nil)
+				w := httptest.NewRecorder()
+				r := httptest.NewRequest("GET", s.vault.URL+s.path+"/a.txt", nil)
 				r.Header.Set("Authorization", "Bearer "+token)
 				serveOrAbort(gates[i%2], w, r)
-				if first && w.Body.String() != "hello" || late && !errors.Is(vault.Refusal(w.Result()), grant.Revoked) {
-					s.Errorf("gate %d answers %d %s; after the revocation: %v", i%2, w.Code, w.Body, late)
+				if first && w.Body.String() != "hello" {
+					s.Errorf("first read at gate %d: got %d %s, want hello", i%2, w.Code, w.Body)
+				}
+				if late && !errors.Is(vault.Refusal(w.Result()), grant.Revoked) {
+					s.Errorf("read at gate %d after the revocation: got %d %s, want %v", i%2, w.Code, w.Body, grant.Revoked)
 				}
 				if first {
 					reading.Done()
@@ -131,8 +143,8 @@ func checkRevocationAtSibling(s *scene, gates [2]*gate.Gate) {
 	_, err := s.holder().Revoke(s.Context(), g.Name)
 	answered.Store(true)
 	clients.Wait()
-	s.wantReason("", err)
-	s.equal(s.events(s.holder()), "granted read revoked")
+	s.noError(err)
+	s.equal("receipts", s.events(s.holder()), "granted read revoked")
 }
 
 // serveOrAbort lets a handler abort its answer, as a server does. A revocation aborts a slow read.
@@ -148,24 +160,30 @@ func serveOrAbort(h http.Handler, w http.ResponseWriter, r *http.Request) {
 // checkRestoreToLocalStores moves the provider from the servers to a file and a directory.
 func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	var backup bytes.Buffer
-	s.wantReason("", gates[1].Backup(s.Context(), &backup, true))
+	s.noError(gates[1].Backup(s.Context(), &backup, true))
 	c := &s.vault.Config
 	c.Rows, c.Blobs = nil, nil
 	s.Stores(c)
-	s.wantReason("", errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs)))
+	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs)))
 	s.vault.Serve(s.vault.Sibling())
 	s.Refresh() // assertions from before a restore are refused
-	s.wantReason("", s.read(s.holder()))
+	s.noError(s.read(s.holder()))
 }
 
 func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	pair := storagetest.PostgresPair(t)
 	rows := must(postgres.Open(t.Context(), pair.URL))
 	t.Cleanup(func() { rows.Close() })
-	s := sceneIn(gatetest.New(t), func(c *gate.Config) { c.Rows, c.Revocations = rows, filepath.Join(t.TempDir(), "journal") })
+	s := sceneIn(gatetest.New(t), func(c *gate.Config) {
+		c.Rows = rows
+		c.Revocations = filepath.Join(t.TempDir(), "journal")
+	})
+
 	g := s.giveGrant(nil)
 	shop := s.signedIn(s.shopSession(g))
-	s.wantReason("", s.read(shop))
+	s.noError(s.read(shop))
+
+	// The standby takes over without the revocation. Only the gate's journal has it.
 	pair.Lag(t)
 	must(s.holder().Revoke(t.Context(), g.Name))
 	pair.Failover(t)
@@ -174,7 +192,8 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 		err = s.read(shop)
 		return err == nil || errors.Is(err, grant.Revoked)
 	})
+
 	s.wantReason(grant.Revoked, err)
 	s.Pass(3 * time.Second)
-	s.equal(len(s.lostSpans()), 1)
+	s.equal("lost spans", len(s.lostSpans()), 1)
 }

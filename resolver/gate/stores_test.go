@@ -21,16 +21,18 @@ func TestGateInFrontOfWebDAVServer(t *testing.T) {
 		behind := upstreamOf(t, webDAV(root))
 		habitsOf(t, behind)
 		s := checkUpstream(gatetest.InBubble(t), behind)
+
+		// Files that were put on the server directly, under names that the gate cannot serve.
 		for _, name := range []string{"report%202026.pdf", "notes.meta"} {
-			s.wantReason("", os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
+			s.noError(os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
 		}
 		if _, omitted, err := s.holder().Walk(t.Context(), s.path); omitted != 2 {
-			t.Errorf("%d omitted, %v: expected that a listing counts the two names that it cannot show", omitted, err)
+			t.Errorf("Walk: got %d omitted files, error %v; want 2", omitted, err)
 		}
 	})
 }
 
-// habitsOf returns what dcann gate check reports of a server, which must pass.
+// habitsOf returns the quirks that "dcann gate check" reports of a server. All of its checks must pass.
 func habitsOf(t *testing.T, v *upstream.Vault) (habits string) {
 	for _, f := range v.Check(t.Context()) {
 		habits += f.Test + ": " + f.Habit + "\n"
@@ -41,24 +43,30 @@ func habitsOf(t *testing.T, v *upstream.Vault) (habits string) {
 	return habits
 }
 
-// checkUpstream puts a gate before a server. Each file comes back whole under its name, or was refused.
+// checkUpstream puts a gate in front of a file server, and runs the checks that every such server must pass.
 func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
-	s, t := sceneIn(w, func(c *gate.Config) { c.Upstream = behind }), w.T
+	s := sceneIn(w, func(c *gate.Config) { c.Upstream = behind })
+	t := w.T
 	checkGrantLifecycle(s)
+
+	// Names that a Solid server would interpret are refused.
 	s.wantReason(vault.Invalid, s.put(".acl", "anybody may read"))
 	s.wantReason(vault.Invalid, errOf(s.get(s.holder(), "a.txt.meta")))
 
+	// Deleting a place removes its files from the server.
 	other := must(s.holder().Place(t.Context(), "other", ""))
-	s.wantReason("", s.holder().Put(t.Context(), other.Path, "folder/b.txt", textUpload("b")))
-	s.equal(len(must(behind.List(t.Context(), other.Path))), 1)
-	s.wantReason("", s.holder().DeletePlace(t.Context(), "other", other.Path))
-	s.equal(len(must(behind.List(t.Context(), other.Path))), 0)
+	s.noError(s.holder().Put(t.Context(), other.Path, "folder/b.txt", textUpload("b")))
+	s.equal("listed files", len(must(behind.List(t.Context(), other.Path))), 1)
+	s.noError(s.holder().DeletePlace(t.Context(), "other", other.Path))
+	s.equal("listed files", len(must(behind.List(t.Context(), other.Path))), 0)
+
 	for _, step := range []func(*scene){
 		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
 	} {
 		s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
 		step(s)
 	}
+
 	s.Refresh()
 	return s
 }
@@ -66,26 +74,30 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 // checkGrantLifecycle takes a grant through its life, with each kind of request that reaches the contents.
 func checkGrantLifecycle(s *scene) {
 	const name = "2026/märz; 5%.txt"
-	ctx, large := s.Context(), strings.Repeat("0123456789", 150_000)
-	s.wantReason("", s.put(name, large))
+	ctx := s.Context()
+	large := strings.Repeat("0123456789", 150_000)
+	s.noError(s.put(name, large))
 	g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
 	shop := s.shopSession(g)
+
+	// The company reads.
 	s.wantReason(vault.NotFound, errOf(s.get(shop, "none.txt")))
-	s.equal(must(s.get(shop, name)) == large, true)
+	s.equal("content is intact", must(s.get(shop, name)) == large, true)
 	answer, part := s.send(shop, "GET", s.path+"/a.txt", "", "Range", "bytes=1-3")
-	s.equal(answer.StatusCode, http.StatusPartialContent)
-	s.equal(part, "ell")
-	s.equal(answer.Header.Get("Content-Security-Policy"), "sandbox")
+	s.equal("HTTP status", answer.StatusCode, http.StatusPartialContent)
+	s.equal("range", part, "ell")
+	s.equal("Content-Security-Policy", answer.Header.Get("Content-Security-Policy"), "sandbox")
 
+	// The company appends, and the holder deletes and overwrites.
 	added := must(shop.Append(ctx, s.path, textUpload("an invoice"))).File
-	s.equal(must(s.get(s.holder(), added)), "an invoice")
-	s.wantReason("", s.holder().Delete(ctx, s.path, added))
-	s.wantReason("", s.put(name, "shorter"))
+	s.equal("content", must(s.get(s.holder(), added)), "an invoice")
+	s.noError(s.holder().Delete(ctx, s.path, added))
+	s.noError(s.put(name, "shorter"))
 	files := must(shop.Files(ctx, s.path))
-	s.equal(len(files), 2)
-	s.equal(slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == name && f.Size == 7 }), true)
+	s.equal("listed files", len(files), 2)
+	s.equal("new size is listed", slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == name && f.Size == 7 }), true)
 
-	s.wantReason("", errOf(s.holder().Revoke(ctx, g.Name)))
+	s.noError(errOf(s.holder().Revoke(ctx, g.Name)))
 	s.wantReason(grant.Revoked, s.read(shop))
-	s.equal(s.events(s.holder()), "granted read appended revoked")
+	s.equal("receipts", s.events(s.holder()), "granted read appended revoked")
 }

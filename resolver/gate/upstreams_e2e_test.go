@@ -13,19 +13,19 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// TestUpstreamContract puts a gate before real servers.
+// TestUpstreamContract puts a gate in front of real file servers.
 func TestUpstreamContract(t *testing.T) {
 	t.Parallel()
 	for _, server := range []struct {
 		name   string
 		start  func(testing.TB) string
-		habits []string // that dcann gate check must report
+		habits []string // the server's quirks, which "dcann gate check" must report
 	}{
-		{"nginx", storagetest.Nginx, []string{"ignores If-None-Match", `".dot"`}},
-		{"Apache", storagetest.Apache, []string{"labels .gz", "deletes a folder"}},
-		{"sabre", storagetest.Sabre, []string{"loses a body without a length"}},
-		{"rclone", storagetest.Rclone, []string{`"CASE"`}},
-		{"Solid", storagetest.Solid, []string{"has no MOVE", `"a:b"`}},
+		{name: "nginx", start: storagetest.Nginx, habits: []string{"ignores If-None-Match", `".dot"`}},
+		{name: "Apache", start: storagetest.Apache, habits: []string{"labels .gz", "deletes a folder"}},
+		{name: "sabre", start: storagetest.Sabre, habits: []string{"loses a body without a length"}},
+		{name: "rclone", start: storagetest.Rclone, habits: []string{`"CASE"`}},
+		{name: "Solid", start: storagetest.Solid, habits: []string{"has no MOVE", `"a:b"`}},
 	} {
 		t.Run(server.name, func(t *testing.T) {
 			t.Parallel()
@@ -34,26 +34,33 @@ func TestUpstreamContract(t *testing.T) {
 			habits := habitsOf(t, whole)
 			t.Log(habits)
 			if slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
-				t.Errorf("expected the habits %q", server.habits)
+				t.Errorf("got the habits %q, want among them %q", habits, server.habits)
 			}
+
+			// The gate gets the folder vault/, so that the test can remove it later.
 			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
 			s := checkUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
-			if server.name != "Solid" { // the gate alone judges shapes, and Solid is slow to answer so many requests
+			if server.name != "Solid" { // shapes do not depend on the server, and Solid is too slow for so many requests
 				checkShapes(s)
 				s.Refresh()
 			} else {
 				answer, listing := s.send(s.shopSession(s.giveGrant(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
 				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
-					t.Errorf("the container: %s %v\n%s", answer.Status, answer.Header, listing)
+					t.Errorf("Turtle listing: got %s %v\n%s\nwant 200 with ldp:contains, and no Link",
+						answer.Status, answer.Header, listing)
 				}
 			}
-			s.wantReason("", whole.RemoveAll(t.Context(), "vault/s/"))
+
+			// The server loses the customers' folders.
+			s.noError(whole.RemoveAll(t.Context(), "vault/s/"))
 			s.Refresh()
 			checkUpstreamDataLoss(s)
+
+			// Then it loses the gate's whole folder, which the gate must not create again.
 			s.Refresh()
-			s.wantReason("", whole.RemoveAll(t.Context(), "vault/"))
+			s.noError(whole.RemoveAll(t.Context(), "vault/"))
 			checkUpstreamOutage(s)
-			s.equal(len(must(whole.ListAll(t.Context(), "vault/"))), 0)
+			s.equal("listed files", len(must(whole.ListAll(t.Context(), "vault/"))), 0)
 		})
 	}
 }

@@ -30,19 +30,22 @@ import (
 // files returns the content of each file below a folder.
 func (s *scene) files(folder string) map[string]string {
 	s.Helper()
-	holder, all := s.holder(), map[string]string{}
+	holder := s.holder()
+	all := map[string]string{}
 	items, omitted, err := holder.Walk(s.Context(), s.path)
-	s.wantReason("", err)
-	s.equal(omitted, 0)
+	s.noError(err)
+	s.equal("omitted files", omitted, 0)
+
 	for _, item := range items {
 		if name, ok := strings.CutPrefix(item.Name, folder); ok {
 			all[name] = must(s.get(holder, item.Name))
-			s.equal(item.Size, int64(len(all[name])))
+			s.equal("size", item.Size, int64(len(all[name])))
 		}
 	}
 	return all
 }
 
+// checkFileNames checks that each file is either stored under exactly its name, or refused. Some names must work everywhere.
 func checkFileNames(s *scene) {
 	everywhere := []string{"Notes.txt", "Docs/a.txt", "日本 caf\u00e9.txt", "Annual%20Report.pdf", "Annual Report.pdf"}
 	stored := map[string]string{}
@@ -51,48 +54,65 @@ func checkFileNames(s *scene) {
 		err := s.put("names/"+name, "of "+name)
 		if err == nil {
 			stored[name] = "of " + name
-		} else if slices.Contains(everywhere, name) || !errors.Is(err, vault.Invalid) && !errors.Is(err, vault.Conflict) {
-			s.Errorf("%q: %v", name, err)
+			continue
+		}
+
+		refused := errors.Is(err, vault.Invalid) || errors.Is(err, vault.Conflict)
+		if !refused || slices.Contains(everywhere, name) {
+			s.Errorf("Put of %q: got %v, want success or, for an unusual name, Invalid or Conflict", name, err)
 		}
 	}
-	if _, both := stored["notes.txt"]; !both && s.holder().Delete(s.Context(), s.path, "names/notes.txt") == nil {
-		s.Error("a file was deleted under another name")
+
+	if _, both := stored["notes.txt"]; !both {
+		if err := s.holder().Delete(s.Context(), s.path, "names/notes.txt"); err == nil {
+			s.Error("Delete of notes.txt succeeded, want an error: only Notes.txt exists")
+		}
 	}
 	if got := s.files("names/"); !maps.Equal(got, stored) {
 		s.Errorf("got      %q\nexpected %q", got, stored)
 	}
 }
 
+// checkBytesUnchanged stores content that a server might decompress or reformat, with a known and an unknown size.
 func checkBytesUnchanged(s *scene) {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, _ = w.Write([]byte("unpacked"))
-	s.wantReason("", w.Close())
-	large, holder, stored := strings.Repeat("\x00\xff\r\n", 50_000), s.holder(), map[string]string{}
+	s.noError(w.Close())
+	large := strings.Repeat("\x00\xff\r\n", 50_000)
+	holder := s.holder()
+	stored := map[string]string{}
+
 	for _, f := range []struct{ name, mediaType, content string }{
-		{"a.gz", "application/gzip", packed.String()}, {"empty", "", ""}, {"large", "", large},
-		{"a.ttl", "text/turtle", "<#a>   <#b> <#c> . # as typed"}, {"a.jsonld", "application/ld+json", `{ "@id":  "#a" }`},
+		{name: "a.gz", mediaType: "application/gzip", content: packed.String()},
+		{name: "empty", mediaType: "", content: ""},
+		{name: "large", mediaType: "", content: large},
+		{name: "a.ttl", mediaType: "text/turtle", content: "<#a>   <#b> <#c> . # as typed"},
+		{name: "a.jsonld", mediaType: "application/ld+json", content: `{ "@id":  "#a" }`},
 	} {
 		for prefix, size := range map[string]int64{"known-": int64(len(f.content)), "unknown-": -1} {
 			u := vault.Upload{Body: strings.NewReader(f.content), Size: size, Type: f.mediaType}
-			s.wantReason("", holder.Put(s.Context(), s.path, "bytes/"+prefix+f.name, u))
+			s.noError(holder.Put(s.Context(), s.path, "bytes/"+prefix+f.name, u))
 			stored[prefix+f.name] = f.content
 		}
 	}
-	s.equal(maps.Equal(s.files("bytes/"), stored), true)
+
+	s.equal("contents are intact", maps.Equal(s.files("bytes/"), stored), true)
 	answer, _ := s.send(holder, "GET", s.path+"/bytes/known-a.gz", "", "Accept-Encoding", "gzip")
-	s.equal(answer.Header.Get("Content-Encoding"), "")
+	s.equal("Content-Encoding", answer.Header.Get("Content-Encoding"), "")
 
 	shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
 	added := must(shop.Append(s.Context(), s.path, vault.Upload{Body: strings.NewReader(large), Size: -1}))
-	s.equal(must(s.get(holder, added.File)) == large, true)
+	s.equal("content is intact", must(s.get(holder, added.File)) == large, true)
 }
 
+// checkFailedUploadKeepsFile checks that an upload which breaks off, or has a wrong digest, changes and creates nothing.
 func checkFailedUploadKeepsFile(s *scene) {
 	holder := s.holder()
 	before := len(must(holder.List(s.Context(), s.path, "")))
 	token := must(holder.Token(s.Context())).AccessToken
 	other := sha256.Sum256([]byte("other"))
+
 	for _, name := range []string{"a.txt", "new.txt"} {
 		for _, size := range []int64{400_000, -1} {
 			cut := io.MultiReader(bytes.NewReader(make([]byte, 300_000)), iotest.ErrReader(io.ErrUnexpectedEOF))
@@ -100,28 +120,34 @@ func checkFailedUploadKeepsFile(s *scene) {
 			r.Header.Set("Authorization", "Bearer "+token)
 			r.ContentLength = size
 			w := httptest.NewRecorder()
-			s.vault.Gate.ServeHTTP(w, r) // returns when the gate is done, which a client that has gone cannot see
-			s.equal(w.Code, http.StatusBadRequest)
+			s.vault.Gate.ServeHTTP(w, r) // called directly, to wait for the gate's cleanup
+			s.equal("HTTP status", w.Code, http.StatusBadRequest)
 		}
+
 		for _, content := range []string{"", "changed"} {
 			answer, problem := s.send(holder, "PUT", s.path+"/"+name, content,
 				"Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(other[:])+":")
-			s.equal(answer.StatusCode/100 == 4 && strings.Contains(problem, "digest"), true)
+			s.equal("status class", answer.StatusCode/100, 4)
+			s.contains(problem, "digest")
 		}
 	}
-	s.wantReason("", s.read(holder))
-	s.equal(len(must(holder.List(s.Context(), s.path, ""))), before)
+
+	s.noError(s.read(holder))
+	s.equal("listed files", len(must(holder.List(s.Context(), s.path, ""))), before)
 }
 
+// checkPreconditions checks conditional requests, which the gate must enforce even if the server ignores them.
 func checkPreconditions(s *scene) {
 	holder := s.holder()
 	expect := func(status int, method, content string, header ...string) (etag string) {
 		s.Helper()
 		answer, _ := s.send(holder, method, s.path+"/guarded", content, header...)
-		s.equal(answer.StatusCode, status)
+		s.equal("HTTP status", answer.StatusCode, status)
 		return answer.Header.Get("Etag")
 	}
 	expect(412, "PUT", "0", "If-Match", "*")
+
+	// Of four concurrent creates, one wins.
 	var wg sync.WaitGroup
 	var winners atomic.Int32
 	for range 4 {
@@ -131,31 +157,34 @@ func checkPreconditions(s *scene) {
 			if err := holder.Put(s.Context(), s.path, "guarded", u); err == nil {
 				winners.Add(1)
 			} else if !errors.Is(err, vault.Precondition) {
-				s.Error(err)
+				s.Errorf("concurrent create: got %v, want success or %v", err, vault.Precondition)
 			}
 		})
 	}
 	wg.Wait()
-	s.equal(winners.Load(), int32(1))
+	s.equal("successful creates", winners.Load(), int32(1))
+
 	expect(412, "PUT", "22", "If-Match", `"another"`)
 	expect(412, "PUT", "22", "If-Unmodified-Since", time.Unix(1e9, 0).UTC().Format(http.TimeFormat))
 	expect(412, "DELETE", "", "If-Match", `"another"`)
-	s.equal(must(s.get(holder, "guarded")), "1")
-	expect(204, "PUT", "333", "If-Match", expect(200, "HEAD", ""))
-	expect(204, "DELETE", "", "If-Match", expect(204, "PUT", "4444"))
+	s.equal("content of guarded", must(s.get(holder, "guarded")), "1")
+	etag := expect(200, "HEAD", "")
+	expect(204, "PUT", "333", "If-Match", etag)
+	etag = expect(204, "PUT", "4444")
+	expect(204, "DELETE", "", "If-Match", etag)
 	expect(404, "DELETE", "")
 }
 
 func checkFileFolderConflicts(s *scene) {
-	s.wantReason("", s.put("folder/file", "kept"))
+	s.noError(s.put("folder/file", "kept"))
 	s.wantReason(vault.Conflict, s.holder().Delete(s.Context(), s.path, "folder"))
 	s.wantReason(vault.Conflict, s.put("folder", "x"))
 	s.wantReason(vault.Conflict, s.put("folder/file/below", "x"))
 	s.wantReason(vault.NotFound, errOf(s.get(s.holder(), "folder")))
-	s.equal(must(s.get(s.holder(), "folder/file")), "kept")
+	s.equal("content of folder/file", must(s.get(s.holder(), "folder/file")), "kept")
 }
 
-// checkUpstreamOutage expects that the gate believes no 404.
+// revision returns a file's revision: its number in a series of writes that all went through the gate.
 func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	answer := must(as.Get(s.Context(), s.path, name))
 	defer answer.Body.Close()
@@ -163,29 +192,31 @@ func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 }
 
 func checkRevisions(s *scene) {
-	s.wantReason("", s.put("revised.txt", "first"))
+	s.noError(s.put("revised.txt", "first"))
 	first := s.revision(s.holder(), "revised.txt")
-	s.wantReason("", s.put("revised.txt", "second"))
-	s.equal(s.revision(s.holder(), "revised.txt"),
+	s.noError(s.put("revised.txt", "second"))
+	s.equal("revision", s.revision(s.holder(), "revised.txt"),
 		vault.Revision{Series: first.Series, Number: 2, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte("second")))})
-	s.wantReason("", s.holder().Delete(s.Context(), s.path, "revised.txt"))
-	s.equal(rowsWith(s.vault.Config.Rows, first.Series), "")
+	s.noError(s.holder().Delete(s.Context(), s.path, "revised.txt"))
+	s.equal("remaining rows", rowsWith(s.vault.Config.Rows, first.Series), "")
 }
 
 func TestOnlyTheHolderGetsARevisionAndAnEraseRemovesIt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newUpstreamScene(t, webDAV(t.TempDir()))
 		revision := s.revision(s.holder(), "a.txt")
-		s.equal(revision.Number == 1 && rowsWith(s.vault.Config.Rows, revision.Series) != "", true)
-		s.equal(s.revision(s.shopSession(s.giveGrant(nil)), "a.txt"), vault.Revision{})
+		s.equal("revision number", revision.Number, int64(1))
+		s.equal("series is stored", rowsWith(s.vault.Config.Rows, revision.Series) != "", true)
+		s.equal("revision for a company", s.revision(s.shopSession(s.giveGrant(nil)), "a.txt"), vault.Revision{})
 		must(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID))
-		s.equal(rowsWith(s.vault.Config.Rows, revision.Series), "")
+		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, revision.Series), "")
 	})
 }
 
 func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		root, edits := t.TempDir(), make(chan string, 1)
+		root := t.TempDir()
+		edits := make(chan string, 1)
 		server := webDAV(root)
 		s := newUpstreamScene(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut && len(edits) > 0 {
@@ -195,27 +226,33 @@ func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 			}
 			server.ServeHTTP(w, r)
 		}))
+
 		overwrite := func() int64 {
-			s.wantReason("", s.put("a.txt", "new"))
+			s.noError(s.put("a.txt", "new"))
 			return s.revision(s.holder(), "a.txt").Number
 		}
-		edits <- filepath.Join(root, s.path, "a.txt")
-		s.equal(overwrite(), int64(1))
-		s.equal(overwrite(), int64(2))
 
+		// The file is edited on the server during the first upload, so the numbers start over.
+		edits <- filepath.Join(root, s.path, "a.txt")
+		s.equal("revision number", overwrite(), int64(1))
+		s.equal("revision number", overwrite(), int64(2))
+
+		// They also start over after a restore.
 		var backup bytes.Buffer
-		s.wantReason("", s.vault.Gate.Backup(t.Context(), &backup, false))
+		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
 		s.restart(func(c *gate.Config) {
 			empty := gate.Config{}
 			s.Stores(&empty)
 			c.Rows = empty.Rows
 			must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs))
 		})
-		s.equal(overwrite(), int64(1))
-		s.equal(overwrite(), int64(2))
+
+		s.equal("revision number", overwrite(), int64(1))
+		s.equal("revision number", overwrite(), int64(2))
 	})
 }
 
+// checkUpstreamOutage expects that the gate reports the upstream's 404s as an outage, and not as missing files.
 func checkUpstreamOutage(s *scene) {
 	holder := s.holder()
 	s.wantReason(vault.UpstreamFailed, errOf(holder.List(s.Context(), s.path, "")))
@@ -223,9 +260,10 @@ func checkUpstreamOutage(s *scene) {
 	s.wantReason(vault.UpstreamFailed, s.put("a.txt", "x"))
 	s.wantReason(vault.UpstreamFailed, holder.Delete(s.Context(), s.path, "a.txt"))
 	s.wantReason(vault.UpstreamFailed, holder.DeletePlace(s.Context(), "purchases", s.path))
+
 	s.Pass(10 * time.Second)
 	if warnings := must(s.vault.Gate.Ready(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
-		s.Errorf("the warnings are %q: expected one of the upstream", warnings)
+		s.Errorf("the warnings are %q, want one of the upstream", warnings)
 	}
 }
 
@@ -244,18 +282,20 @@ func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
 			}
 			dav.ServeHTTP(w, r)
 		})
-		s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
+
+		s.equal("warnings", len(must(s.vault.Gate.Ready(s.Context()))), 0)
 		down.Store(true)
 		checkUpstreamOutage(s)
 		down.Store(false)
 		s.Pass(10 * time.Second)
-		s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
+		s.equal("warnings", len(must(s.vault.Gate.Ready(s.Context()))), 0)
 	})
 }
 
 func TestUploadFailsIfUpstreamTruncatesIt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, moves := range []bool{true, false} {
+			// The server stores only five bytes. The gate can protect an existing file only if the server supports MOVE.
 			s := newInterceptedScene(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
 				if r.Method == "MOVE" && !moves {
 					w.WriteHeader(http.StatusMethodNotAllowed)
@@ -267,14 +307,15 @@ func TestUploadFailsIfUpstreamTruncatesIt(t *testing.T) {
 				}
 				dav.ServeHTTP(w, r)
 			})
+
 			shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
 			s.wantReason(vault.UpstreamFailed, errOf(shop.Append(s.Context(), s.path, textUpload("an invoice"))))
 			s.wantReason(vault.UpstreamFailed, s.put("new.txt", "a longer text"))
 			if moves {
 				s.wantReason(vault.UpstreamFailed, s.put("a.txt", "a longer text"))
 			}
-			s.equal(s.events(s.holder()), "granted")
-			s.equal(fmt.Sprint(s.files("")), "map[a.txt:hello]")
+			s.equal("receipts", s.events(s.holder()), "granted")
+			s.equal("files", fmt.Sprint(s.files("")), "map[a.txt:hello]")
 		}
 	})
 }
@@ -282,12 +323,17 @@ func TestUploadFailsIfUpstreamTruncatesIt(t *testing.T) {
 func TestUndeleteIsAdvertisedOnlyWithOwnStore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		own := newScene(t, nil).vault.Client()
-		before := newUpstreamScene(t, webDAV(t.TempDir())).vault.Client()
-		if !own.Has(vault.FeatureDeleted) || before.Has(vault.FeatureDeleted) {
-			t.Error("expected the feature deleted only at the gate with its own files")
+		proxy := newUpstreamScene(t, webDAV(t.TempDir())).vault.Client()
+		if !own.Has(vault.FeatureDeleted) {
+			t.Errorf("the gate with its own files lacks the feature %q", vault.FeatureDeleted)
 		}
-		if !before.Has(vault.FeatureMoves) {
-			t.Error("expected a feature before an upstream too: clients take a gate without any for an earlier release")
+		if proxy.Has(vault.FeatureDeleted) {
+			t.Errorf("the gate with an upstream has the feature %q, but no trash", vault.FeatureDeleted)
+		}
+
+		// Clients mistake a gate without any feature for an earlier release.
+		if !proxy.Has(vault.FeatureMoves) {
+			t.Errorf("the gate with an upstream lacks the feature %q", vault.FeatureMoves)
 		}
 	})
 }

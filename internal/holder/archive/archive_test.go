@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// packArchive returns an archive of names and contents.
+// packArchive returns a tar.gz archive. files has names and contents in turn.
 func packArchive(t *testing.T, files ...string) []byte {
 	var out bytes.Buffer
 	zip := gzip.NewWriter(&out)
@@ -25,6 +25,7 @@ func packArchive(t *testing.T, files ...string) []byte {
 		}
 		_, _ = w.Write([]byte(files[i+1])) // Close reports it
 	}
+
 	if err := errors.Join(w.Close(), zip.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -37,6 +38,8 @@ func TestImportIsAtomic(t *testing.T) {
 	good := packArchive(t, archiveMark, mark, "keys/a.pem", "key", "resolver/cache", "x")
 	flipped := bytes.Clone(good)
 	flipped[len(flipped)-6]++ // in the checksum
+
+	// Each bad archive is listed under the text of its error.
 	for want, archive := range map[string][]byte{
 		"is not a wallet export":                []byte("hello"),
 		"not a wallet export":                   packArchive(t, "keys/a.pem", "key"),
@@ -49,8 +52,11 @@ func TestImportIsAtomic(t *testing.T) {
 	} {
 		parent := t.TempDir()
 		_, err := Import(wallet.Dir(filepath.Join(parent, "wallet")), archive)
-		if left, _ := os.ReadDir(parent); err == nil || !strings.Contains(err.Error(), want) || len(left) > 0 {
-			t.Errorf("got %v, and %v is left: expected %q", err, left, want)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Import: got %v, want an error with %q", err, want)
+		}
+		if left, _ := os.ReadDir(parent); len(left) > 0 {
+			t.Errorf("Import that fails with %q left %v, want no files", want, left)
 		}
 	}
 
@@ -62,8 +68,10 @@ func TestImportIsAtomic(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Import(first, good); err == nil || !strings.Contains(err.Error(), "not empty") {
-		t.Errorf("a second import: %v", err)
+		t.Errorf("second Import: got %v, want an error that the wallet is not empty", err)
 	}
+
+	// A round trip keeps the key, and leaves out the resolver's cache.
 	archive, _, err := Export(first)
 	if err != nil {
 		t.Fatal(err)
@@ -71,6 +79,6 @@ func TestImportIsAtomic(t *testing.T) {
 	files, err := Import(second, archive)
 	key, _ := wallet.ReadSecret(walletfile.Path(second, "keys", "a.pem"))
 	if err != nil || files != 1 || string(key) != "key" {
-		t.Errorf("%d files, the key is %q, %v: expected the key alone", files, key, err)
+		t.Errorf("round trip: got %d files, key %q, error %v; want only the key", files, key, err)
 	}
 }

@@ -7,31 +7,36 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// Two copies have different versions of one file. The newer copy lacks nothing only if data from the gate shows that its
+// version succeeds the other. The modification time proves nothing, because clients set it.
 func TestLacksTrustsOnlyStoredTimeAndRevision(t *testing.T) {
 	monday := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	tuesday := monday.AddDate(0, 0, 1)
 	revised := func(series string, number int64, sum string) File {
 		return File{Revision: vault.Revision{Series: series, Number: number, SHA256: sum}}
 	}
+
 	index := func(f File, sum string) *Index {
-		f.Name, f.SHA256 = "diary", sum
+		f.Name = "diary"
+		f.SHA256 = sum
 		return &Index{Strands: []*Strand{{Files: []File{f}}}}
 	}
+
 	for name, c := range map[string]struct {
 		was, now File
 		succeeds bool
 	}{
-		"stored later":             {File{Stored: monday}, File{Stored: tuesday}, true},
-		"modified later":           {File{Modified: monday}, File{Modified: tuesday}, false},
-		"a later revision":         {revised("a", 1, "old"), revised("a", 3, "new"), true},
-		"an earlier revision":      {revised("a", 2, "old"), revised("a", 1, "new"), false},
-		"another series":           {revised("a", 1, "old"), revised("b", 2, "new"), false},
-		"restored since the write": {revised("a", 1, "old"), revised("a", 2, "other"), false},
-		"edited before the copy":   {revised("a", 1, "other"), revised("a", 2, "new"), false},
+		"stored later":             {was: File{Stored: monday}, now: File{Stored: tuesday}, succeeds: true},
+		"modified later":           {was: File{Modified: monday}, now: File{Modified: tuesday}, succeeds: false},
+		"a later revision":         {was: revised("a", 1, "old"), now: revised("a", 3, "new"), succeeds: true},
+		"an earlier revision":      {was: revised("a", 2, "old"), now: revised("a", 1, "new"), succeeds: false},
+		"another series":           {was: revised("a", 1, "old"), now: revised("b", 2, "new"), succeeds: false},
+		"restored since the write": {was: revised("a", 1, "old"), now: revised("a", 2, "other"), succeeds: false},
+		"edited before the copy":   {was: revised("a", 1, "other"), now: revised("a", 2, "new"), succeeds: false},
 	} {
 		got := index(c.now, "new").Lacks(index(c.was, "old"), func(*Strand, File) bool { return false })
 		if (got == Lack{}) != c.succeeds {
-			t.Errorf("%s: got %+v", name, got)
+			t.Errorf("%s: Lacks = %+v, want nothing lacking: %t", name, got, c.succeeds)
 		}
 	}
 }

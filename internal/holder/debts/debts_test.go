@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// internal/apps/webwallet/test/offers.mjs holds the wallet in a browser to the same vectors.
+// A statement lists what companies owe the holder for grants. The browser wallet is tested with the same vectors, in
+// internal/apps/webwallet/test/offers.mjs.
 func TestStatementVectors(t *testing.T) {
 	var vectors struct {
 		Statement struct {
@@ -23,13 +24,15 @@ func TestStatementVectors(t *testing.T) {
 				Name, Replaces grant.Name
 				Company, Nonce string
 				ID             registry.ID
-				Days           [2]int64
+				Days           [2]int64 // of issue and of expiry
 				Gives          *grant.Consideration
-				End, Accesses  int64
+				End            int64 // the day of the revocation, or 0
+				Accesses       int64
 				Incomplete     bool
 			}
 		}
 	}
+
 	text, err := os.ReadFile("../../protocols/offers/testdata/vectors.json")
 	if err == nil {
 		err = json.Unmarshal(text, &vectors, json.MatchCaseInsensitiveNames(true))
@@ -37,27 +40,46 @@ func TestStatementVectors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// Make one line of the statement for each grant.
 	want := vectors.Statement
 	var lines []Line
 	for _, v := range want.Grants {
-		g := grant.Content{Grantee: grant.Grantee{ID: v.ID}, Nonce: v.Nonce, Iat: v.Days[0] * day, Exp: v.Days[1] * day,
-			Replaces: v.Replaces, Permission: grant.Permission{Consideration: v.Gives}}
+		g := grant.Content{
+			Grantee:    grant.Grantee{ID: v.ID},
+			Nonce:      v.Nonce,
+			Iat:        v.Days[0] * day,
+			Exp:        v.Days[1] * day,
+			Replaces:   v.Replaces,
+			Permission: grant.Permission{Consideration: v.Gives},
+		}
+
 		receipts := slices.Repeat([]*grant.Receipt{{ReceiptContent: grant.ReceiptContent{Event: grant.EventRead}}},
 			int(v.Accesses))
 		if v.End > 0 {
-			receipts = append(receipts, &grant.Receipt{ReceiptContent: grant.ReceiptContent{Event: grant.EventRevoked,
-				Iat: v.End * day}})
+			receipts = append(receipts, &grant.Receipt{ReceiptContent: grant.ReceiptContent{
+				Event: grant.EventRevoked,
+				Iat:   v.End * day,
+			}})
 		}
+
 		line := LineOf(v.Name, &g, receipts, time.Unix(want.Now, 0))
-		line.Company, line.Complete = v.Company, !v.Incomplete
+		line.Company = v.Company
+		line.Complete = !v.Incomplete
 		lines = append(lines, line)
 	}
+
 	statement := AddUp(lines)
 	var totals []string
 	for _, total := range statement.Totals {
 		totals = append(totals, string(total.CompanyID)+" "+total.Owed+" "+total.Currency)
 	}
-	if got := statement.CSV(); got != "\ufeff"+strings.Join(want.CSV, "\r\n")+"\r\n" || !slices.Equal(totals, want.Totals) {
-		t.Errorf("got\n%s%q", got, totals)
+	if !slices.Equal(totals, want.Totals) {
+		t.Errorf("totals: got %q, want %q", totals, want.Totals)
+	}
+
+	wantCSV := "\ufeff" + strings.Join(want.CSV, "\r\n") + "\r\n"
+	if got := statement.CSV(); got != wantCSV {
+		t.Errorf("CSV: got\n%s\nwant\n%s", got, wantCSV)
 	}
 }

@@ -15,12 +15,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// object is a JSON object whose members are not decoded yet.
 type object map[string]jsontext.Value
 
 // vectors is testdata/vectors.json, which internal/apps/webwallet/test/lifecycle.mjs runs too.
 type vectors struct {
 	About                   string
-	Grant, Facts, Successor object
+	Grant, Facts, Successor object // defaults, of which each case overrides some members
 	Standings               []struct {
 		Name         string
 		Grant, Facts object
@@ -45,6 +46,7 @@ type vectors struct {
 	}
 }
 
+// decode parses JSON strictly. err is the error of the call that produced text.
 func decode[T any](t *testing.T, text []byte, err error) *T {
 	t.Helper()
 	v := new(T)
@@ -70,6 +72,7 @@ func decodePatched[T any](t *testing.T, base, changes object) *T {
 	return decode[T](t, text, err)
 }
 
+// organisation is the vectors' short form of a grant.Party.
 type organisation struct {
 	Status registry.OrgStatus
 	Epoch  uint64
@@ -83,6 +86,7 @@ func (o *organisation) party(role registry.Role) *grant.Party {
 	return &grant.Party{Record: &registry.Record{Roles: []registry.Role{role}}, Standing: o.Status, Epoch: o.Epoch, Uses: o.Uses}
 }
 
+// facts is the vectors' short form of Facts.
 type facts struct {
 	Now               int64
 	Held              string
@@ -98,15 +102,26 @@ func TestJudge(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {
 		in := decodePatched[facts](t, all.Facts, v.Facts)
-		f := Facts{Now: time.Unix(in.Now, 0), Held: in.Held, End: in.End, Dropped: in.Dropped, Key: in.Key, Offline: in.Offline,
-			Passport: &registry.Record{Keys: in.Keys}, Provider: in.Provider.party(registry.RoleProvider),
-			Company: in.Company.party(registry.RoleRecipient)}
+		f := Facts{
+			Now:      time.Unix(in.Now, 0),
+			Held:     in.Held,
+			End:      in.End,
+			Dropped:  in.Dropped,
+			Key:      in.Key,
+			Offline:  in.Offline,
+			Passport: &registry.Record{Keys: in.Keys},
+			Provider: in.Provider.party(registry.RoleProvider),
+			Company:  in.Company.party(registry.RoleRecipient),
+		}
+
 		for _, s := range in.Strands {
 			d := registry.Disclosure{Strand: s, Digest: registry.Digest(s.Path)}
-			f.Strands, f.Passport.Strands = append(f.Strands, d), append(f.Passport.Strands, d.Digest)
+			f.Strands = append(f.Strands, d)
+			f.Passport.Strands = append(f.Passport.Strands, d.Digest)
 		}
+
 		if got := Judge(decodePatched[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
-			t.Errorf("%s: %+v: expected %+v", v.Name, got, v.Want)
+			t.Errorf("%s: Judge = %+v, want %+v", v.Name, got, v.Want)
 		}
 	}
 }
@@ -115,7 +130,7 @@ func TestExpiry(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Expiries {
 		if exp, ok := Expiry(decodePatched[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
-			t.Errorf("%s: %d, %v: expected %d, %v", v.Name, exp, ok, v.Exp, v.OK)
+			t.Errorf("%s: Expiry = %d, %v; want %d, %v", v.Name, exp, ok, v.Exp, v.OK)
 		}
 	}
 }
@@ -128,8 +143,11 @@ func TestSuccession(t *testing.T) {
 			successors = append(successors, Successor{s.Name, decodePatched[grant.Content](t, all.Successor, s.Content), s.Status})
 		}
 		step, next := Next(v.End, decodePatched[grant.Content](t, all.Successor, nil), successors)
-		if strays := Strays(v.End, successors); step != v.Step || next != v.Next || !slices.Equal(strays, v.Strays) {
-			t.Errorf("%s: %s %q, strays %v: expected %s %q, strays %v", v.Name, step, next, strays, v.Step, v.Next, v.Strays)
+		if step != v.Step || next != v.Next {
+			t.Errorf("%s: Next = %s, %q; want %s, %q", v.Name, step, next, v.Step, v.Next)
+		}
+		if strays := Strays(v.End, successors); !slices.Equal(strays, v.Strays) {
+			t.Errorf("%s: Strays = %v, want %v", v.Name, strays, v.Strays)
 		}
 	}
 }

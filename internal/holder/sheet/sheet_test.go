@@ -16,13 +16,14 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// example has the words of the seed of 32 bytes 0x7f.
+// example is a recovery sheet. Its words encode the seed that consists of 32 bytes 0x7f.
 var example = Sheet{
 	Passport: registry.NewID("xz", registry.OpIDOf([32]byte{1})),
 	Words: strings.Fields(strings.Repeat("legal winner thank year wave sausage worth useful ", 2) +
 		"legal winner thank year wave sausage worth title"),
 }
 
+// exampleKey returns the public key of the example's seed.
 func exampleKey(t testing.TB) jws.Multikey {
 	key, err := jws.NewPublicKey(ed25519.NewKeyFromSeed(bytes.Repeat([]byte{0x7f}, 32)).Public())
 	if err != nil {
@@ -31,6 +32,7 @@ func exampleKey(t testing.TB) jws.Multikey {
 	return key.Multikey()
 }
 
+// exampleText returns the example as it is printed.
 func exampleText(t testing.TB) string {
 	text, err := example.Text("dcann wallet recover")
 	if err != nil {
@@ -49,7 +51,8 @@ func inUTF16(text string, order binary.AppendByteOrder) string {
 
 func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 	t.Parallel()
-	text, id := exampleText(t), string(example.Passport)
+	text := exampleText(t)
+	id := string(example.Passport)
 	var columns, short string
 	for i := range 12 {
 		columns += fmt.Sprintf("%d. %s\t%d) %s\n", i+1, example.Words[i], i+13, example.Words[i+12])
@@ -57,6 +60,7 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 	for _, word := range example.Words {
 		short += word[:4] + ", "
 	}
+
 	for name, saved := range map[string]string{
 		"as printed":         text,
 		"scanned":            example.line(),
@@ -71,9 +75,10 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 	} {
 		s, err := Parse([]byte(saved))
 		if err != nil || !reflect.DeepEqual(s, example) {
-			t.Errorf("%s: %v, %v", name, s, err)
+			t.Errorf("%s: Parse = %v, %v; want %v", name, s, err, example)
 		}
 	}
+
 	if _, err := example.Key([]jws.Multikey{exampleKey(t)}); err != nil {
 		t.Errorf("the words are not the key's seed: %v", err)
 	}
@@ -88,6 +93,8 @@ func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
 		t.Fatal(err)
 	}
 	other.Passport = example.Passport
+
+	// Each bad sheet is listed under the text of its error.
 	for want, saved := range map[string]string{
 		`word 3, "tanck", is not in the word list`: with(" 3 thank", " 3 tanck"),
 		`word 3, "tank", is wrong`:                 with(" 3 thank", " 3 tank"),
@@ -105,8 +112,11 @@ func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
 		if err == nil {
 			_, err = s.Key([]jws.Multikey{exampleKey(t)})
 		}
-		if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sausage") {
-			t.Errorf("%v: expected %q, and no other word of the sheet", err, want)
+		if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error of kind Invalid with %q", err, want)
+		}
+		if strings.Contains(fmt.Sprint(err), "sausage") {
+			t.Errorf("the error %q reveals a correct word of the sheet", err)
 		}
 	}
 }

@@ -18,9 +18,11 @@ func BenchmarkForward(b *testing.B) {
 			w.Header().Set("Content-Length", strconv.Itoa(size))
 			_, _ = w.Write(content)
 		})
+
 		target, err := url.Parse(base)
 		must(b, err)
-		proxy, v := httputil.NewSingleHostReverseProxy(target), newVault(b, base, Options{})
+		proxy := httputil.NewSingleHostReverseProxy(target)
+		v := newVault(b, base, Options{})
 		proxy.Transport = &http.Transport{MaxIdleConnsPerHost: 256}
 		b.Run(fmt.Sprint(size, "/ReverseProxy"), func(b *testing.B) { read(b, serve(b, proxy.ServeHTTP), size) })
 		b.Run(fmt.Sprint(size, "/Forward"), func(b *testing.B) {
@@ -29,6 +31,7 @@ func BenchmarkForward(b *testing.B) {
 	}
 }
 
+// read downloads url from parallel clients.
 func read(b *testing.B, url string, size int) {
 	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}}
 	b.SetBytes(int64(size))
@@ -37,11 +40,11 @@ func read(b *testing.B, url string, size int) {
 		for pb.Next() {
 			resp, err := client.Get(url)
 			if err != nil {
-				b.Error(err)
+				b.Errorf("GET %s: %v", url, err)
 				return
 			}
 			if n, err := io.Copy(io.Discard, resp.Body); err != nil || n != int64(size) {
-				b.Errorf("%d bytes, %v", n, err)
+				b.Errorf("download: got %d bytes, error %v; want %d bytes", n, err, size)
 			}
 			resp.Body.Close()
 		}

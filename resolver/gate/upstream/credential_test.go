@@ -20,23 +20,26 @@ func TestCredentialsFileIsReloaded(t *testing.T) {
 				w.WriteHeader(http.StatusUnauthorized)
 			}
 		}))
+
 		file := filepath.Join(t.TempDir(), "credential")
 		storagetest.Must(t, os.WriteFile(file, []byte("Bearer old\n"), 0o600))
 		v, err := New(server.URL, Options{AuthorizationFile: file, Transport: memnet.Transport()})
 		storagetest.Must(t, err)
 		if v.Ping(t.Context()) == nil {
-			t.Error("the old credential is accepted")
+			t.Error("Ping with the old credential succeeded, want an error")
 		}
 
+		// A new credential is in use within a second.
 		storagetest.Must(t, os.WriteFile(file, []byte("Bearer new\r\n"), 0o600))
 		time.Sleep(time.Second)
 		storagetest.Must(t, v.Ping(t.Context()))
 
+		// If the file becomes empty, the last credential stays in use.
 		storagetest.Must(t, os.Truncate(file, 0))
 		time.Sleep(time.Second)
 		storagetest.Must(t, v.Ping(t.Context()))
 		if warnings := v.Warnings(); len(warnings) != 1 || !strings.HasSuffix(warnings[0], "the file is empty") {
-			t.Errorf("for an emptied file, the warnings are %q", warnings)
+			t.Errorf("got the warnings %q, want one that the file is empty", warnings)
 		}
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// The server and the caller each send many headers, with the values "vault" and "caller". Only ETag and If-Match may pass.
 func TestOnlyListedHeadersPass(t *testing.T) {
 	seen := make(chan *http.Request, 1)
 	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -29,9 +30,11 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 		} {
 			w.Header().Set(name, "vault")
 		}
+
 		w.Header()["Content-Type"] = nil
 		fmt.Fprint(w, "<html>")
 	})+"/root/", Options{Authorization: "Bearer gate"})
+
 	headers := []string{"If-Match", "caller"}
 	for _, name := range []string{
 		"Authorization", "Proxy-Authorization", "DPoP", "Cookie", "Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "Origin",
@@ -39,14 +42,23 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 	} {
 		headers = append(headers, name, "caller")
 	}
+
 	w := wantStatus(t, v, 200, "GET", "s/%2e%2e/a b;c", "a body", append(headers, "Connection", "Authorization")...)
 	r := <-seen
 	want := "map[Accept-Encoding:[identity] Authorization:[Bearer gate] If-Match:[caller] User-Agent:[dcann-gate]]"
-	if got := fmt.Sprint(r.Header); got != want || r.RequestURI != "/root/s/%252e%252e/a%20b%3Bc" || r.ContentLength != 0 {
-		t.Errorf("the vault got %s with %d bytes and %s", r.RequestURI, r.ContentLength, got)
+	if got := fmt.Sprint(r.Header); got != want {
+		t.Errorf("request headers: got %s, want %s", got, want)
 	}
-	if got := fmt.Sprint(w.Header()); got != "map[Content-Length:[6] Content-Type:[application/octet-stream] Etag:[vault]]" {
-		t.Errorf("the caller got %s", got)
+	if want := "/root/s/%252e%252e/a%20b%3Bc"; r.RequestURI != want {
+		t.Errorf("request URI: got %s, want %s", r.RequestURI, want)
+	}
+	if r.ContentLength != 0 {
+		t.Errorf("request body: got %d bytes, want none", r.ContentLength)
+	}
+
+	want = "map[Content-Length:[6] Content-Type:[application/octet-stream] Etag:[vault]]"
+	if got := fmt.Sprint(w.Header()); got != want {
+		t.Errorf("response headers: got %s, want %s", got, want)
 	}
 }
 
@@ -62,26 +74,28 @@ func TestRefusedPaths(t *testing.T) {
 		_, list := v.List(t.Context(), path)
 		for _, err := range []error{get, put, list, v.Create(t.Context(), path, "", http.NoBody), v.RemoveAll(t.Context(), path)} {
 			if !errors.Is(err, ErrPath) {
-				t.Errorf("%.30q: %v", path, err)
+				t.Errorf("path %.30q: got %v, want ErrPath", path, err)
 			}
 		}
 	}
+
 	if _, err := forward(v, "PUT", "s/folder/", "x"); !errors.Is(err, ErrPath) {
-		t.Errorf("PUT of a folder: %v", err)
+		t.Errorf("PUT of a folder: got %v, want ErrPath", err)
 	}
 	if _, err := forward(v, "MOVE", "s/a", ""); !errors.Is(err, errors.ErrUnsupported) {
-		t.Errorf("MOVE: %v", err)
+		t.Errorf("MOVE: got %v, want ErrUnsupported", err)
 	}
 }
 
 func TestRefusedSettings(t *testing.T) {
 	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("New(%q): %v", base, err)
+			t.Errorf("New(%q) = %v, want an error without the password", base, err)
 		}
 	}
+
 	if _, err := New("https://v", Options{Authorization: "a\nhunter2"}); err == nil || strings.Contains(err.Error(), "hunter2") {
-		t.Errorf("a credential of two lines: %v", err)
+		t.Errorf("credential of two lines: got %v, want an error without the credential", err)
 	}
 }
 
@@ -95,18 +109,28 @@ func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 		w.Header().Set("Location", elsewhere)
 		http.Error(w, "a stack trace", int(status.Load()))
 	}), Options{})
+
 	passed := []int{404, 409, 412, 416}
 	for _, code := range append([]int{207, 301, 302, 307, 308, 401, 403, 407, 500, 503, 507}, passed...) {
 		status.Store(int64(code))
 		for _, method := range []string{"GET", "PUT", "DELETE"} {
 			w, err := forward(v, method, "s/a", "x")
-			if slices.Contains(passed, code) != (err == nil) || err == nil && w.Code != code || w.Body.Len()+len(w.Header()) > 0 ||
-				errors.Is(err, storage.ErrFull) != (code == 507) {
-				t.Errorf("%s answered with %d: %d %q %v, %v", method, code, w.Code, w.Body, w.Header(), err)
+			if wantPassed := slices.Contains(passed, code); (err == nil) != wantPassed {
+				t.Errorf("%s, status %d: got error %v, want the status passed on: %t", method, code, err, wantPassed)
+			}
+			if err == nil && w.Code != code {
+				t.Errorf("%s: got status %d, want %d", method, w.Code, code)
+			}
+			if w.Body.Len() > 0 || len(w.Header()) > 0 {
+				t.Errorf("%s, status %d: got the body %q, headers %v; want neither", method, code, w.Body, w.Header())
+			}
+			if errors.Is(err, storage.ErrFull) != (code == 507) {
+				t.Errorf("%s, status %d: got %v, want ErrFull exactly for 507", method, code, err)
 			}
 		}
+
 		if _, err := v.List(t.Context(), "s/"); (err == nil) != (code == 404) {
-			t.Errorf("List answered with %d: %v", code, err)
+			t.Errorf("List, status %d: got %v, want success exactly for 404", code, err)
 		}
 	}
 }
@@ -116,6 +140,7 @@ func TestForwardAbortsTruncatedResponse(t *testing.T) {
 		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no length shows what is missing
 		panic(http.ErrAbortHandler)
 	}), Options{})
+
 	resp, err := http.Get(serve(t, func(w http.ResponseWriter, r *http.Request) { _ = v.Forward(w, r, "s/a") }))
 	must(t, err)
 	defer resp.Body.Close()
@@ -156,11 +181,13 @@ func TestPlainStore(t *testing.T) {
 			fmt.Fprint(w, content)
 		}
 	}), Options{})
+
 	must(t, v.Ping(t.Context()))
 	must(t, v.Create(t.Context(), "s/a", "", strings.NewReader("a")))
 	if err := v.Create(t.Context(), "s/b", "", strings.NewReader(strings.Repeat("b", 2*inMemory))); !errors.Is(err, storage.ErrFull) {
-		t.Errorf("Create in a full store: %v", err)
+		t.Errorf("Create in a full store: got %v, want ErrFull", err)
 	}
+
 	wantStatus(t, v, 404, "GET", "s/b", "")
 	if items, err := v.List(t.Context(), "s/"); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("List: %v, %v; want no empty listing of a folder with a file", items, err)
@@ -169,9 +196,10 @@ func TestPlainStore(t *testing.T) {
 	wantStatus(t, v, 404, "GET", "s/a", "")
 }
 
-// The clock in this test is synctest's.
+// The timeout limits each silence of the server, and not the whole transfer.
 func TestTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		// slowly returns a reader that pauses before each byte.
 		slowly := func(text string, pause time.Duration, r *http.Request) io.Reader {
 			source := iotest.OneByteReader(strings.NewReader(text))
 			return readerFunc(func(p []byte) (int, error) {
@@ -183,6 +211,7 @@ func TestTimeout(t *testing.T) {
 				}
 			})
 		}
+
 		v := newVault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
 			if r.Body != nil {
 				_, _ = io.ReadAll(r.Body)
@@ -193,24 +222,28 @@ func TestTimeout(t *testing.T) {
 			pause := map[string]time.Duration{"/slow": DefaultTimeout / 2, "/stalled": time.Hour}[r.URL.Path]
 			return &http.Response{StatusCode: 200, Body: io.NopCloser(slowly("0123456789", pause, r))}, r.Context().Err()
 		})})
+
 		began := time.Now()
 		if _, err := forward(v, "GET", "silent", ""); !errors.Is(err, ErrTimeout) || time.Since(began) != DefaultTimeout {
-			t.Errorf("a silent vault: %v after %v", err, time.Since(began))
+			t.Errorf("silent server: got %v after %v, want ErrTimeout after %v", err, time.Since(began), DefaultTimeout)
 		}
 		if w, err := forward(v, "GET", "stalled", ""); err == nil || len(w.Header()) > 0 {
-			t.Errorf("a vault that stalls after its headers: %v, %v", err, w.Header())
+			t.Errorf("server that stalls after its headers: got %v, headers %v; want an error, no headers", err, w.Header())
 		}
 		if w := wantStatus(t, v, 200, "GET", "slow", ""); w.Body.Len() != 10 {
-			t.Errorf("a slow vault: %q", w.Body)
+			t.Errorf("slow server: got %q, want all 10 bytes", w.Body)
 		}
+
 		r := httptest.NewRequest("PUT", "/", nil)
-		r.Body, r.ContentLength = io.NopCloser(slowly("abc", time.Hour, r)), 3
+		r.Body = io.NopCloser(slowly("abc", time.Hour, r))
+		r.ContentLength = 3
 		if err := v.Forward(httptest.NewRecorder(), r, "file"); err != nil {
-			t.Errorf("a slow caller: %v", err)
+			t.Errorf("slow caller: got %v, want success", err)
 		}
 	})
 }
 
+// listings has the same folder, s/k/, in the formats of WebDAV and of Solid.
 var listings = map[string]string{
 	"WebDAV with full URLs and properties that are missing": `<?xml version="1.0"?><d:multistatus xmlns:d="DAV:">
 		<d:response><d:href>http://inner/s/k</d:href></d:response>
@@ -240,11 +273,14 @@ func TestListings(t *testing.T) {
 	want := []Item{{"a b", 7, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, {Name: "sub/"}}
 	for name, text := range listings {
 		if got, err := parseListing(text); err != nil || !slices.Equal(got, want) {
-			t.Errorf("%s: %v, %v", name, got, err)
+			t.Errorf("%s: got %v, %v; want %v", name, got, err, want)
 		}
 	}
+
 	for text, want := range map[string]string{
-		`{"contains":"../other/a"}`: "outside the requested folder", `<html></html>`: "multistatus", `{"contains":[`: "EOF",
+		`{"contains":"../other/a"}`:           "outside the requested folder",
+		`<html></html>`:                       "multistatus",
+		`{"contains":[`:                       "EOF",
 		`"` + strings.Repeat("x", maxListing): "more than 32 MiB",
 	} {
 		if got, err := parseListing(text); err == nil || !strings.Contains(err.Error(), want) {
@@ -260,8 +296,14 @@ func FuzzListing(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		items, _ := parseListing(text)
 		for i, item := range items {
-			if CheckPath(item.Name) != nil || parent(item.Name) != "" || item.Size < 0 || i > 0 && items[i-1].Name >= item.Name {
-				t.Errorf("item %d of %v", i, items)
+			if CheckPath(item.Name) != nil || parent(item.Name) != "" {
+				t.Errorf("item %d: got the name %q, want a valid one directly in the folder", i, item.Name)
+			}
+			if item.Size < 0 {
+				t.Errorf("item %d: got the size %d, want at least 0", i, item.Size)
+			}
+			if i > 0 && items[i-1].Name >= item.Name {
+				t.Errorf("item %d: got %q after %q, want ascending names", i, item.Name, items[i-1].Name)
 			}
 		}
 	})

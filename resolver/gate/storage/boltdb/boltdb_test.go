@@ -34,7 +34,7 @@ func TestContract(t *testing.T) {
 	})
 }
 
-// updateInOneGroup runs first, and then n more Updates that all waited for it.
+// updateInOneGroup runs the Update first, and holds it until n calls of later are queued behind it. It returns all results.
 func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
 	results := make(chan error, n)
 	errs = append(errs, s.Update(t.Context(), func(tx storage.Tx) error {
@@ -46,6 +46,7 @@ func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage
 		}
 		return first(tx)
 	}))
+
 	for range n {
 		errs = append(errs, <-results)
 	}
@@ -53,9 +54,13 @@ func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage
 }
 
 func TestUpdatesShareOneCommit(t *testing.T) {
-	s, refused := open(t, t.TempDir()), errors.New("refused")
+	s := open(t, t.TempDir())
+	refused := errors.New("refused")
 	must(t, storagetest.Put(t.Context(), s, "kept", "0"))
-	before, turn := s.committing.Load().id, 0
+	before := s.committing.Load().id
+	turn := 0
+
+	// Every second of the queued Updates writes and then fails. Only its own writes must be undone.
 	errs := updateInOneGroup(t, s, 20, func(tx storage.Tx) error { return tx.Put("kept", []byte("1")) }, func(tx storage.Tx) error {
 		turn++
 		if err := tx.Put(fmt.Sprint("n", turn), nil); err != nil || turn%2 == 0 {
@@ -63,18 +68,25 @@ func TestUpdatesShareOneCommit(t *testing.T) {
 		}
 		return errors.Join(refused, tx.Delete("kept"))
 	})
+
 	if commits := s.committing.Load().id - before; commits != 1 {
-		t.Errorf("21 Updates took %d commits", commits)
+		t.Errorf("21 Updates took %d commits, want 1", commits)
 	}
-	failed, rows := strings.Count(errors.Join(errs...).Error(), "refused"), ""
+	failed := strings.Count(errors.Join(errs...).Error(), "refused")
+	rows := ""
+
 	must(t, s.View(t.Context(), func(r storage.Reader) error {
 		return r.Scan("", "", func(key string, value []byte) bool {
 			rows += key + string(value) + " "
 			return true
 		})
 	}))
-	if failed != 10 || rows != "kept1 n10 n12 n14 n16 n18 n2 n20 n4 n6 n8 " {
-		t.Errorf("%d Updates failed, and the rows are %s", failed, rows)
+
+	if failed != 10 {
+		t.Errorf("got %d failed Updates, want 10", failed)
+	}
+	if want := "kept1 n10 n12 n14 n16 n18 n2 n20 n4 n6 n8 "; rows != want {
+		t.Errorf("rows: got %q, want %q", rows, want)
 	}
 }
 
@@ -82,6 +94,7 @@ func TestViewWaitsForTheLastSync(t *testing.T) {
 	s := open(t, t.TempDir())
 	must(t, storagetest.Put(t.Context(), s, "receipt", "1"))
 	synctest.Test(t, func(t *testing.T) {
+		// Pretend that the last commit is not synced yet.
 		syncing := &group{id: s.committing.Load().id, done: make(chan struct{})}
 		s.committing.Store(syncing)
 		var seen atomic.Bool
@@ -94,7 +107,7 @@ func TestViewWaitsForTheLastSync(t *testing.T) {
 		close(syncing.done)
 		synctest.Wait()
 		if early || !seen.Load() {
-			t.Errorf("seen before the sync: %v; after it: %v", early, seen.Load())
+			t.Errorf("row visible before the sync: %t, after it: %t; want only after it", early, seen.Load())
 		}
 	})
 }
@@ -109,6 +122,7 @@ func TestOpenRefusesLockedNewerOrForeignFile(t *testing.T) {
 			}
 		})
 	}
+
 	refused("in use by another process")
 	must(t, s.Close())
 	for found, want := range map[string]string{"2": "format 2, from a newer release", "": "not the store of a gate"} {
@@ -134,12 +148,14 @@ func BenchmarkRows(b *testing.B) {
 				return err
 			}))
 		}
+
 		must(b, s.Close())
 		b.Run(fmt.Sprint(n, "/Open"), func(b *testing.B) {
 			for b.Loop() {
 				must(b, open(b, dir).Close())
 			}
 		})
+
 		s = open(b, dir)
 		b.Run(fmt.Sprint(n, "/View"), func(b *testing.B) {
 			for b.Loop() {
@@ -148,6 +164,7 @@ func BenchmarkRows(b *testing.B) {
 				}
 			}
 		})
+
 		for _, writers := range []int{1, 64} {
 			b.Run(fmt.Sprint(n, "/Update/", writers), func(b *testing.B) {
 				var wg sync.WaitGroup

@@ -14,10 +14,13 @@ import (
 )
 
 func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
-	path, ctx := filepath.Join(t.TempDir(), "rows"), t.Context()
+	path := filepath.Join(t.TempDir(), "rows")
+	ctx := t.Context()
 	s, err := Open(path)
 	storagetest.Must(t, err)
 	defer s.Close()
+
+	// There are two kinds of rows, n of each. The "secret" ones will be deleted.
 	const n = 3000 // more than wipePages
 	value := func(kind string) []byte { return bytes.Repeat([]byte(kind), 400) }
 	change := func(kind string, fn func(tx storage.Tx, key string) error) {
@@ -28,6 +31,7 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 			return err
 		}))
 	}
+
 	checkRows := func(r storage.Reader, kind string) error {
 		for i := range n {
 			if got, err := r.Get(fmt.Sprint(i, kind)); !bytes.Equal(got, value(kind)) {
@@ -36,14 +40,18 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 		}
 		return nil
 	}
+
 	for _, kind := range []string{"secret", "kept"} {
 		change(kind, func(tx storage.Tx, key string) error { return tx.Put(key, value(kind)) })
 	}
+
+	// A reader from before the deletion must see the secret rows intact, for as long as its View lasts.
 	var reader sync.WaitGroup
 	began := make(chan struct{})
 	reader.Go(func() {
 		err := s.View(ctx, func(r storage.Reader) error {
-			for close(began); s.views.TryRLock(); { // until Wipe waits for this View
+			close(began)
+			for s.views.TryRLock() { // fails once Wipe waits for this View
 				s.views.RUnlock()
 				if err := checkRows(r, "secret"); err != nil {
 					return err
@@ -51,22 +59,26 @@ func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 			}
 			return checkRows(r, "secret")
 		})
+
 		if err != nil {
-			t.Error(err)
+			t.Errorf("View during Wipe: %v", err)
 		}
 	})
 	<-began
+
+	// Delete the rows, and wipe the free pages.
 	change("secret", func(tx storage.Tx, key string) error { return tx.Delete(key) })
 	hasSecret := func() bool {
 		file, err := os.ReadFile(path)
 		storagetest.Must(t, err)
 		return bytes.Contains(file, []byte("secret"))
 	}
+
 	before := hasSecret()
 	storagetest.Must(t, s.Wipe(ctx))
 	reader.Wait()
 	if !before || hasSecret() {
-		t.Errorf("the file has deleted rows: %v before the wipe, and %v after it", before, hasSecret())
+		t.Errorf("deleted rows in the file before Wipe: %t, after it: %t; want only before", before, hasSecret())
 	}
 	storagetest.Must(t, s.View(ctx, func(r storage.Reader) error { return checkRows(r, "kept") }))
 }

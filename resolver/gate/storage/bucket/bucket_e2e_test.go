@@ -15,42 +15,53 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// TestWithServer tests the store against a real S3 server.
 func TestWithServer(t *testing.T) {
 	o := Options{Endpoint: storagetest.S3(t)}
 	s, err := Open(t.Context(), "s3://vault/some/prefix/", o)
 	must(t, err)
 	defer s.Close()
+
 	t.Run("contract", func(t *testing.T) {
 		storagetest.Blobs(t, s, partSize)
 		left, err := s.client.ListMultipartUploads(t.Context(), "vault", "", "", "", "", 10)
 		if err != nil || len(left.Uploads) > 0 {
-			t.Errorf("failed uploads have left parts: %v, %v", left.Uploads, err)
+			t.Errorf("unfinished multipart uploads: got %v, %v; want none", left.Uploads, err)
 		}
 	})
+
 	t.Run("contract with parts in files", func(t *testing.T) {
+		// Without memory buffers, uploads go through temporary files.
 		busy := *s
-		busy.memory, busy.tempDir = nil, t.TempDir()
+		busy.memory = nil
+		busy.tempDir = t.TempDir()
 		storagetest.Blobs(t, &busy, partSize)
 	})
+
 	t.Run("versioning", func(t *testing.T) {
 		must(t, s.client.MakeBucket(t.Context(), "versioned", minio.MakeBucketOptions{}))
 		other := *s
 		other.bucket = "versioned"
+
+		// No warning at first, and one after versioning is enabled.
 		for want := range 2 {
 			if warnings, err := other.Check(t.Context()); err != nil || len(warnings) != want {
-				t.Errorf("Check: %q, %v: expected %d warnings", warnings, err, want)
+				t.Errorf("Check: %q, %v, want %d warnings", warnings, err, want)
 			}
 			must(t, s.client.EnableVersioning(t.Context(), "versioned"))
 		}
 	})
+
 	t.Run("objects lie under the prefix", func(t *testing.T) {
 		name := storagetest.Name()
 		must(t, s.Put(t.Context(), name, strings.NewReader("x")))
 		_, err := s.client.StatObject(t.Context(), "vault", "some/prefix/"+name, minio.StatObjectOptions{})
 		must(t, err)
 	})
+
 	t.Run("memory", func(t *testing.T) { checkMemoryUse(t, s) })
 	t.Run("refusals", func(t *testing.T) {
+		// No error may contain the password, hunter2.
 		refused := func(location, want string) {
 			t.Helper()
 			_, err := Open(t.Context(), location, o)
@@ -58,6 +69,7 @@ func TestWithServer(t *testing.T) {
 				t.Errorf("Open(%q): %v, want %q", location, err, want)
 			}
 		}
+
 		refused("s3://other", "create it first")
 		for _, location := range []string{"vault", "s3://", "s3://key:hunter2@vault", "s3://key:1/hunter2@vault", "s3://vault?x=1"} {
 			refused(location, "write the bucket as")
@@ -69,18 +81,20 @@ func TestWithServer(t *testing.T) {
 		}
 		refused("s3://vault", "set AWS_ACCESS_KEY_ID")
 	})
+
 	t.Run("a lost bucket is not a lost blob", func(t *testing.T) {
 		lost := *s
 		lost.bucket = "other"
 		if _, err := lost.Open(t.Context(), storagetest.Name()); err == nil || errors.Is(err, storage.ErrNotFound) {
-			t.Errorf("Open: %v", err)
+			t.Errorf("Open in a missing bucket: got %v, want an error other than ErrNotFound", err)
 		}
 	})
 }
 
-// checkMemoryUse counts all that is allocated on the way up and down, which is more than is ever held.
+// checkMemoryUse counts all that an upload and a download allocate, which is an upper bound of what they hold at once.
 func checkMemoryUse(t *testing.T, s *Store) {
-	size, name := int64(96<<20), storagetest.Name()
+	size := int64(96 << 20)
+	name := storagetest.Name()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	must(t, s.Put(t.Context(), name, random(size)))

@@ -7,14 +7,16 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
+// The store must not ask a cloud's instance metadata service for credentials, unless the operator has enabled that.
 func TestMetadataServiceOnlyOnRequest(t *testing.T) {
 	for _, asked := range []bool{false, true} {
 		listed := slices.ContainsFunc(credentialSources(Options{InstanceCredentials: asked}), func(p credentials.Provider) bool {
-			_, is := p.(*credentials.IAM)
-			return is
+			_, isIAM := p.(*credentials.IAM)
+			return isIAM
 		})
+
 		if listed != asked {
-			t.Errorf("InstanceCredentials is %v, and the metadata service is a source: %v", asked, listed)
+			t.Errorf("InstanceCredentials=%t: metadata service among the sources: got %t, want %t", asked, listed, asked)
 		}
 	}
 }

@@ -27,7 +27,8 @@ import (
 
 var must = storagetest.Must
 
-// newFakeGoogleStore returns a store that takes h, in memory, for Google's storage. The S3 client goes by the host's name.
+// newFakeGoogleStore returns a store whose requests all go to h, in memory. Its endpoint has Google's host name, because the
+// S3 client adapts its requests to that name.
 func newFakeGoogleStore(t *testing.T, h http.HandlerFunc) *Store {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")
@@ -67,8 +68,9 @@ func TestLargeFilesAtGoogle(t *testing.T) {
 	var got atomic.Int64
 	s := newFakeGoogleStore(t, acceptUploads(&got))
 	for _, size := range []int64{1, 2 << 20, partSize + 1} {
-		if err := s.Put(t.Context(), storagetest.Name(), random(size)); err != nil || got.Swap(0) != size {
-			t.Errorf("%d bytes: %v", size, err)
+		err := s.Put(t.Context(), storagetest.Name(), random(size))
+		if received := got.Swap(0); err != nil || received != size {
+			t.Errorf("Put: the server got %d bytes, error %v; want %d bytes", received, err, size)
 		}
 	}
 }
@@ -84,6 +86,8 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 	var before, during runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
+
+	// Each client sends its content, and then stalls before the end.
 	var stalled, done sync.WaitGroup
 	release := make(chan struct{})
 	for range clients {
@@ -91,28 +95,39 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 		stall := sync.OnceFunc(stalled.Done)
 		done.Go(func() {
 			defer stall()
-			end := readerFunc(func([]byte) (int, error) { stall(); <-release; return 0, io.EOF })
+			end := readerFunc(func([]byte) (int, error) {
+				stall()
+				<-release
+				return 0, io.EOF
+			})
+
 			if err := s.Put(t.Context(), storagetest.Name(), io.MultiReader(random(size), end)); err != nil {
-				t.Error(err)
+				t.Errorf("stalled Put: %v", err)
 			}
 		})
 	}
 	stalled.Wait()
 	runtime.GC()
 	runtime.ReadMemStats(&during)
+
+	// Another upload does not have to wait for them.
 	if err := s.Put(t.Context(), storagetest.Name(), bytes.NewReader(make([]byte, size))); err != nil {
 		t.Errorf("beside slow uploads: %v", err)
 	}
 	close(release)
 	done.Wait()
-	if used := (int64(during.HeapAlloc) - int64(before.HeapAlloc)) >> 20; used > 72 || got.Load() != (clients+1)*size {
-		t.Errorf("%d uploads took %d MiB, and sent %d bytes", clients, used, got.Load())
+	if used := (int64(during.HeapAlloc) - int64(before.HeapAlloc)) >> 20; used > 72 {
+		t.Errorf("%d stalled uploads held %d MiB, want at most 72", clients, used)
+	}
+	if want := int64((clients + 1) * size); got.Load() != want {
+		t.Errorf("the server got %d bytes, want %d", got.Load(), want)
 	}
 	if left, _ := os.ReadDir(s.tempDir); len(left) > 0 || len(s.memory) != partsInMemory {
-		t.Errorf("the files %v are left, and %d buffers are free", left, len(s.memory))
+		t.Errorf("got the temporary files %v, %d free buffers; want none, %d", left, len(s.memory), partsInMemory)
 	}
 }
 
+// Check warns of a bucket that keeps old versions forever, because erased files would stay there.
 func TestCheck(t *testing.T) {
 	const versioned = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 	const suspended = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
@@ -120,17 +135,18 @@ func TestCheck(t *testing.T) {
 		return "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix>" + prefix + "</Prefix></Filter>" +
 			"<NoncurrentVersionExpiration><NoncurrentDays>7</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>"
 	}
+
 	for _, c := range []struct {
 		name, versioning, lifecycle string // empty: the gate may not read it
 		warnings                    int
 	}{
-		{"no versions", "<VersioningConfiguration/>", "", 0},
-		{"no right to ask", "", "", 0},
-		{"versions", versioned, "", 1},
-		{"suspended", suspended, "", 1},
-		{"suspended, and versions expire", suspended, rule(""), 0},
-		{"versions that expire", versioned, rule("files/"), 0},
-		{"versions that expire elsewhere", versioned, rule("logs/"), 1},
+		{name: "no versions", versioning: "<VersioningConfiguration/>", lifecycle: "", warnings: 0},
+		{name: "no right to ask", versioning: "", lifecycle: "", warnings: 0},
+		{name: "versions", versioning: versioned, lifecycle: "", warnings: 1},
+		{name: "suspended", versioning: suspended, lifecycle: "", warnings: 1},
+		{name: "suspended, and versions expire", versioning: suspended, lifecycle: rule(""), warnings: 0},
+		{name: "versions that expire", versioning: versioned, lifecycle: rule("files/"), warnings: 0},
+		{name: "versions that expire elsewhere", versioning: versioned, lifecycle: rule("logs/"), warnings: 1},
 	} {
 		s := newFakeGoogleStore(t, func(w http.ResponseWriter, r *http.Request) {
 			answer := c.versioning
@@ -142,8 +158,9 @@ func TestCheck(t *testing.T) {
 			}
 			fmt.Fprint(w, answer)
 		})
+
 		if warnings, err := s.Check(t.Context()); err != nil || len(warnings) != c.warnings {
-			t.Errorf("%s: %q, %v", c.name, warnings, err)
+			t.Errorf("%s: Check = %q, %v; want %d warnings", c.name, warnings, err, c.warnings)
 		}
 	}
 }
@@ -158,11 +175,12 @@ func TestOutage(t *testing.T) {
 			var wg sync.WaitGroup
 			wg.Go(func() {
 				if _, err := s.Check(t.Context()); err == nil {
-					t.Errorf("%s: Check finds nothing", name)
+					t.Errorf("%s: Check succeeded, want an error", name)
 				}
 			})
+
 			if _, err := s.Open(t.Context(), storagetest.Name()); !errors.Is(err, storage.ErrUnavailable) {
-				t.Errorf("%s: Open: %v", name, err)
+				t.Errorf("%s: Open = %v, want ErrUnavailable", name, err)
 			}
 			wg.Wait()
 		})
@@ -174,6 +192,7 @@ func TestBucketInAnotherRegion(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")
 	t.Setenv("AWS_REGION", "")
 	t.Setenv("AWS_DEFAULT_REGION", "")
+
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.URL.Query().Has("location"):
@@ -191,6 +210,6 @@ func TestBucketInAnotherRegion(t *testing.T) {
 
 	_, err = Open(t.Context(), "s3://vault", Options{Endpoint: server.URL, Region: "eu-north-1"})
 	if refusal, _ := errors.AsType[storage.SettingError](err); !strings.Contains(string(refusal), "eu-west-3") {
-		t.Errorf("with a wrong region: %v", err)
+		t.Errorf("Open with a wrong region: got %v, want a SettingError that names eu-west-3", err)
 	}
 }

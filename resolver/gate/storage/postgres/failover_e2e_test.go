@@ -18,10 +18,13 @@ import (
 )
 
 func get(t *testing.T, s *Store, key string) error {
-	return s.View(t.Context(), func(r storage.Reader) error { _, err := r.Get(key); return err })
+	return s.View(t.Context(), func(r storage.Reader) error {
+		_, err := r.Get(key)
+		return err
+	})
 }
 
-// relay stands for an address that moves from one server to another.
+// relay is a TCP proxy. It stands for an address that moves from one server to another.
 type relay struct {
 	url string
 
@@ -44,8 +47,13 @@ func newRelay(t *testing.T, url string) *relay {
 				in.Close()
 			} else {
 				r.conns = append(r.conns, [2]net.Conn{in, out})
-				wg.Go(func() { io.Copy(out, in); out.Close() })
 				wg.Go(func() {
+					io.Copy(out, in)
+					out.Close()
+				})
+
+				wg.Go(func() {
+					// After silence has closed the server's side, the client's side stays open.
 					if _, err := io.Copy(in, out); !errors.Is(err, net.ErrClosed) {
 						in.Close()
 					}
@@ -54,6 +62,7 @@ func newRelay(t *testing.T, url string) *relay {
 			r.mu.Unlock()
 		}
 	})
+
 	t.Cleanup(func() {
 		l.Close()
 		r.mu.Lock()
@@ -75,7 +84,7 @@ func (r *relay) routeTo(t *testing.T, url string) {
 	r.to = u.Host
 }
 
-// silence lets the open connections get no answer any more.
+// silence cuts the open connections off from the server, without the client noticing.
 func (r *relay) silence() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -84,6 +93,7 @@ func (r *relay) silence() {
 	}
 }
 
+// checkSilentConnections checks that a write and a read succeed although all pooled connections are dead.
 func checkSilentConnections(t *testing.T, url string) {
 	r := newRelay(t, url)
 	s := open(t, r.url+"&pool_max_conns=2")
@@ -102,27 +112,32 @@ func checkSilentConnections(t *testing.T, url string) {
 func TestFailover(t *testing.T) {
 	pair := storagetest.PostgresPair(t)
 	address := newRelay(t, pair.Primary.URL())
-	direct, pooled := open(t, pair.URL), open(t, storagetest.PgBouncer(t, address.url))
+	direct := open(t, pair.URL)
+	pooled := open(t, storagetest.PgBouncer(t, address.url))
+
 	unavailable := func(what string, s *Store) {
 		t.Helper()
 		scan := s.View(t.Context(), func(r storage.Reader) error { return r.Scan("none", "", nil) })
 		for _, err := range []error{get(t, s, "kept"), scan, storagetest.Put(t.Context(), s, "k", "v")} {
 			if !errors.Is(err, storage.ErrUnavailable) {
-				t.Errorf("%s: %v", what, err)
+				t.Errorf("%s: got %v, want ErrUnavailable", what, err)
 			}
 		}
 	}
 
+	// Check warns of asynchronous replication, even for a role without privileges.
 	must(t, storagetest.SQL(t.Context(), pair.Primary.URL(), "create role plain login password '"+storagetest.Password+"';"+
 		"grant select on dcann_gate_format to plain"))
 	plain := open(t, strings.Replace(pair.URL, "gate:", "plain:", 1))
 	for _, names := range []string{"*", ""} {
 		storagetest.Set(t, pair.Primary.URL(), "synchronous_standby_names", names)
-		if warnings, err := plain.Check(t.Context()); err != nil || (len(warnings) == 1) != (names == "") {
-			t.Errorf("with synchronous_standby_names = %q: %q, %v", names, warnings, err)
+		wantWarning := names == ""
+		if warnings, err := plain.Check(t.Context()); err != nil || (len(warnings) == 1) != wantWarning {
+			t.Errorf("synchronous_standby_names=%q: Check = %q, %v; want a warning: %t", names, warnings, err, wantWarning)
 		}
 	}
 
+	// The standby gets the first write, and misses the second.
 	must(t, storagetest.Put(t.Context(), direct, "kept", "v"))
 	pair.Lag(t)
 	must(t, storagetest.Put(t.Context(), pooled, "lost", "v"))
@@ -138,9 +153,14 @@ func TestFailover(t *testing.T) {
 	address.routeTo(t, pair.Standby.URL())
 	pair.Primary.Crash()
 	testkit.Until(t, func() error { return get(t, pooled, "kept") })
+
+	// Both stores report a new epoch, which tells the gate to look for lost writes.
 	for s, before := range epochs {
-		if err := get(t, s, "lost"); !errors.Is(err, storage.ErrNotFound) || s.Epoch() == before {
-			t.Errorf("Get: %v, in epoch %d after %d", err, s.Epoch(), before)
+		if err := get(t, s, "lost"); !errors.Is(err, storage.ErrNotFound) {
+			t.Errorf("pooled=%t: Get of the lost row = %v, want ErrNotFound", s == pooled, err)
+		}
+		if s.Epoch() == before {
+			t.Errorf("pooled=%t: the epoch is still %d, want a new one", s == pooled, before)
 		}
 	}
 

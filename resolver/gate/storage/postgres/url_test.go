@@ -39,17 +39,19 @@ func TestParametersOfLibpq(t *testing.T) {
 	must(t, err)
 	second := config.ConnConfig.Fallbacks[0]
 	if got, _ := config.ConnConfig.LookupFunc(t.Context(), second.Host); got[0] != "127.0.0.2" {
-		t.Errorf("the second host is at %v", got)
+		t.Errorf("address of the second host: got %v, want 127.0.0.2", got)
 	}
 	if second.TLSConfig.MinVersion != tls.VersionTLS13 {
-		t.Error("ssl_min_protocol_version has no effect")
+		t.Errorf("minimum TLS version: got %s, want TLS 1.3", tls.VersionName(second.TLSConfig.MinVersion))
 	}
+
+	// Parameters that are unsupported, or have an invalid value.
 	const refused = "gssencmode=require sslcrl=x keepalives_idle=soon hostaddr=127.0.0.1 ssl_max_protocol_version=3"
 	for bad := range strings.FieldsSeq(refused) {
 		name, _, _ := strings.Cut(bad, "=")
 		_, err := parse(url + bad)
 		if refusal, _ := errors.AsType[storage.SettingError](err); !strings.Contains(string(refusal), name) {
-			t.Errorf("%s: %v", bad, err)
+			t.Errorf("parse with %s: got %v, want a SettingError that names the parameter", bad, err)
 		}
 	}
 }
@@ -68,14 +70,14 @@ func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 	pemtest.WriteCertificate(t, file, file+".key", 2)
 	second := authorities()
 	if second.Equal(first) {
-		t.Error("the old authority is still in use")
+		t.Error("after the file has changed: got the old root certificate, want the new one")
 	}
 
 	must(t, os.Remove(file))
 	if !authorities().Equal(second) {
-		t.Error("without the file, the last authority is not in use")
+		t.Error("after the file was removed: got other root certificates, want the last ones")
 	}
 	if err := c.explain(errors.New("refused")); !strings.Contains(err.Error(), file) {
-		t.Errorf("the missing file is not named: %v", err)
+		t.Errorf("got the error %v, want it to name the missing file %s", err, file)
 	}
 }
