@@ -1,0 +1,155 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// testNode is node "a", the leader of the voters a, b and c. Its state and notary are real. It stands in for Raft and for the
+// other voters itself, so that a test can produce replies and races that a real cluster seldom shows.
+type testNode struct {
+	*Publisher
+	t *testing.T
+
+	term        *lifecycle.LeaderTerm // nil if the node does not lead
+	configIndex uint64                // of the Raft configuration
+	replies     map[string]RootReply  // by voter; a voter without a reply is down
+	quarantined error
+	next        proof.Checkpoint // of the latest seal
+}
+
+// newTestNode returns a leader with one unpublished seal, on which all voters agree. It has no witnesses.
+func newTestNode(t *testing.T) *testNode {
+	store, err := state.Open(t.TempDir(), state.Options{CacheBytes: 1 << 20})
+	noError(t, err)
+	life := lifecycle.New()
+	t.Cleanup(func() {
+		life.Close()
+		life.Wait()
+		noError(t, store.Close())
+	})
+
+	n := &testNode{t: t, term: &lifecycle.LeaderTerm{Term: 1}, configIndex: FoundingIndex}
+	n.Publisher = n.newPublisher(store, life)
+
+	level, err := store.LevelProposal(state.MaxLevel)
+	noError(t, err)
+	n.apply(level)
+	n.installPolicy()
+	n.seal()
+	return n
+}
+
+func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *Publisher {
+	signer := &notary.Notary{Host: "registry.example", Key: testkit.Key(), Guard: filepath.Join(n.t.TempDir(), "guard")}
+	members := func() ([]raft.Server, uint64) { return n.Members().Servers, n.configIndex }
+	objections := &Objections{
+		Notary: signer, Store: signer.OpenObjections(), State: store, Leader: n,
+		ConfirmLeadership: func(context.Context) error { return nil },
+	}
+
+	return &Publisher{
+		Notary: signer, Timeout: time.Minute, Life: life, State: store, CommittedMembers: members, Leader: n,
+		Signer: &Signer{Notary: signer, State: store, StallTimeout: time.Hour},
+		RootCheck: &RootCheck{
+			Name: "a", Timeout: time.Minute, Life: life, Raft: n, State: store, Others: n, Objections: objections,
+			WaitIndex:  func(context.Context, uint64) error { return nil },
+			Quarantine: func(reason error) { n.quarantined = reason },
+		},
+		Cosigner: &Cosigner{
+			Name: "a", Notary: signer, Life: life, State: store, Others: n, Objections: objections, Leader: n,
+			CommittedMembers: members,
+		},
+	}
+}
+
+func (n *testNode) installPolicy() {
+	key := testkit.Key()
+	policy := registry.DefaultPolicy("xz")
+	policy.Version = 1
+	policy.Accreditation = []jws.Multikey{key.Public().Multikey()}
+	policy.Iat = time.Now().Unix()
+	signed, err := policy.Sign(key)
+	noError(n.t, err)
+
+	proposal, _, err := n.State.CheckPolicy([]byte(signed.Compact()))
+	noError(n.t, err)
+	n.apply(proposal)
+}
+
+// seal appends a seal to the log, and lets the other voters report the same root hash.
+func (n *testNode) seal() {
+	n.Life.Wait() // for late calls, which read n.replies
+	n.apply(state.SealProposal())
+	n.next, _ = n.State.Log().Unpublished(n.Notary.Host)
+
+	reply := RootReply{Size: n.next.Size, Root: n.next.Root}
+	n.replies = map[string]RootReply{"b": reply, "c": reply}
+}
+
+// apply commits one command, and returns its index.
+func (n *testNode) apply(proposal state.Proposal) uint64 {
+	batch := state.Batch{Time: registry.MillisOf(time.Now()), Commands: []state.Command{proposal.Command()}}
+	data, err := batch.Encode()
+	noError(n.t, err)
+
+	last, _ := n.State.Applied()
+	results, err := n.State.ApplyBatch([]state.Entry{{Index: last + 1, Term: 1, Data: data}})
+	noError(n.t, err)
+	noError(n.t, results[0][0].Err)
+	return last + 1
+}
+
+// publishNext tries to publish the latest seal.
+func (n *testNode) publishNext() error { return n.signAndPropose(n.t.Context(), n.term, n.next) }
+
+// wantSigned checks whether the notary has signed the latest seal.
+func (n *testNode) wantSigned(want bool) {
+	n.t.Helper()
+	if got := n.Notary.Signed(n.next.Epoch) == n.next.Size; got != want {
+		n.t.Errorf("checkpoint of size %d is signed: got %t, want %t", n.next.Size, got, want)
+	}
+}
+
+// The next methods implement Leader, Raft and Caller.
+
+func (n *testNode) Leading() *lifecycle.LeaderTerm { return n.term }
+
+func (n *testNode) AppendOwn(_ context.Context, proposal state.Proposal) (uint64, error) {
+	return n.apply(proposal), nil
+}
+
+func (n *testNode) Members() raft.Configuration {
+	return raft.Configuration{Servers: []raft.Server{{ID: "a"}, {ID: "b"}, {ID: "c"}}}
+}
+
+func (n *testNode) Alone() bool { return false }
+
+func (n *testNode) Call(_ context.Context, name, _ string, _, reply any) error {
+	prepared, up := n.replies[name]
+	if !up {
+		return errors.New("the voter is down")
+	}
+	*reply.(*RootReply) = prepared
+	return nil
+}
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,95 @@
+package publish
+
+import (
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/notary"
+)
+
+// A new leader asks the voters for the largest checkpoint that any node has signed. If it trusted an incomplete answer, it would
+// take an honest witness's larger checkpoint for a sign of a rollback.
+func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
+	const epoch = 2
+	n := newTestNode(t)
+
+	// Voter b has signed size 5 under the founding configuration.
+	for _, tc := range []struct {
+		name        string
+		configIndex uint64
+		c           *notary.Last // nil if voter c is down
+		wantSize    int64
+		wantKnown   bool
+	}{
+		{name: "founding members", configIndex: FoundingIndex, c: &notary.Last{}, wantSize: 5, wantKnown: true},
+		{name: "a voter is down", configIndex: FoundingIndex, wantSize: 5},
+		{name: "members changed since", configIndex: 9, c: &notary.Last{Epoch: epoch, Size: 7, Members: 8}, wantSize: 7},
+		{name: "same members", configIndex: 9, c: &notary.Last{Epoch: epoch, Size: 7, Members: 9}, wantSize: 7, wantKnown: true},
+		{name: "earlier epoch", configIndex: 9, c: &notary.Last{Epoch: epoch - 1, Size: 7, Members: 9}, wantSize: 5},
+		{name: "unknown configuration", configIndex: 0, c: &notary.Last{Epoch: epoch, Size: 7}, wantSize: 7},
+	} {
+		n.configIndex = tc.configIndex
+		n.replies = map[string]RootReply{"b": {Signed: &notary.Last{Epoch: epoch, Size: 5, Members: FoundingIndex}}}
+		if tc.c != nil {
+			n.replies["c"] = RootReply{Signed: tc.c}
+		}
+
+		size, known := n.Cosigner.largestSigned(t.Context(), epoch)
+		if size != tc.wantSize || known != tc.wantKnown {
+			t.Errorf("%s: got size %d, known %t; want %d, %t", tc.name, size, known, tc.wantSize, tc.wantKnown)
+		}
+	}
+}
+
+func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
+	n := newTestNode(t)
+	n.replies = map[string]RootReply{"b": {Signed: &notary.Last{}}, "c": {Signed: &notary.Last{}}}
+	var configIndex uint64
+	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
+		configIndex++ // FoundingIndex at the first call
+		return n.Members().Servers, configIndex
+	}
+
+	if size, known := n.Cosigner.largestSigned(t.Context(), n.next.Epoch); known {
+		t.Errorf("got the known size %d, want it unknown", size)
+	}
+}
+
+func TestNodeThatMayStillSignReportsNoLastCheckpoint(t *testing.T) {
+	n := newTestNode(t)
+	noError(t, n.publishNext())
+	reported := func() *notary.Last {
+		reply, err := n.HandleRoot(t.Context(), RootRequest{WantSigned: true})
+		noError(t, err)
+		return reply.Signed
+	}
+
+	if got := reported(); got != nil {
+		t.Errorf("leader: got %+v, want nil", got)
+	}
+
+	n.term = nil
+	n.signing.Store(true)
+	if got := reported(); got != nil {
+		t.Errorf("deposed while signing: got %+v, want nil", got)
+	}
+
+	n.signing.Store(false)
+	if got := reported(); got == nil || got.Size != n.next.Size {
+		t.Errorf("follower: got %+v, want size %d", got, n.next.Size)
+	}
+}
+
+// A follower signs the published checkpoint again to test its key. That must not change what it reports to later leaders.
+func TestSignAgainKeepsRecordedConfiguration(t *testing.T) {
+	n := newTestNode(t)
+	n.configIndex = 7
+	noError(t, n.publishNext())
+
+	n.configIndex = 9
+	noError(t, n.Signer.signAgain(n.next))
+	if got := n.Notary.Last().Members; got != 7 {
+		t.Errorf("recorded configuration index: got %d, want 7", got)
+	}
+}

@@ -1,0 +1,109 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/notary"
+)
+
+func TestSigningNeedsMajorityForRootHash(t *testing.T) {
+	for _, tc := range []struct {
+		b, c           string // the other voters
+		wantSigned     bool
+		wantQuarantine bool
+	}{
+		{b: "agrees", c: "is down", wantSigned: true},
+		{b: "agrees", c: "differs", wantSigned: true},
+		{b: "is down", c: "is down"},
+		{b: "differs", c: "is down"},
+		{b: "is ahead", c: "is ahead"},
+		{b: "differs", c: "differs", wantQuarantine: true},
+	} {
+		t.Run(fmt.Sprintf("b %s, c %s", tc.b, tc.c), func(t *testing.T) {
+			n := newTestNode(t)
+			for voter, behaviour := range map[string]string{"b": tc.b, "c": tc.c} {
+				switch behaviour {
+				case "is down":
+					delete(n.replies, voter)
+				case "differs":
+					n.replies[voter] = RootReply{Size: n.next.Size, Root: [32]byte{1}}
+				case "is ahead":
+					n.replies[voter] = RootReply{Size: n.next.Size + 1, Root: [32]byte{1}}
+				}
+			}
+
+			if err := n.publishNext(); (err == nil) != tc.wantSigned {
+				t.Errorf("publishing: got %v, want success: %t", err, tc.wantSigned)
+			}
+			n.wantSigned(tc.wantSigned)
+			if (n.quarantined != nil) != tc.wantQuarantine {
+				t.Errorf("reason for a quarantine: got %v, want one: %t", n.quarantined, tc.wantQuarantine)
+			}
+		})
+	}
+}
+
+func TestCheckpointOfEndedTermIsNotSigned(t *testing.T) {
+	for name, current := range map[string]*lifecycle.LeaderTerm{"deposed": nil, "elected again": {Term: 3}} {
+		t.Run(name, func(t *testing.T) {
+			n := newTestNode(t)
+			ended := n.term
+			n.term = current
+
+			if err := n.signAndPropose(t.Context(), ended, n.next); !errors.Is(err, calls.ErrNoLeader) {
+				t.Errorf("publishing: got %v, want %v", err, calls.ErrNoLeader)
+			}
+			n.wantSigned(false)
+		})
+	}
+}
+
+func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
+	n := newTestNode(t)
+	noError(t, n.publishNext())
+	n.seal()
+	n.Notary.Key = testkit.Key()
+
+	if err := n.publishNext(); err == nil || !strings.Contains(err.Error(), "key is not allowed") {
+		t.Errorf("publishing: got %v, want a refusal of the key", err)
+	}
+	n.wantSigned(false)
+}
+
+// An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
+func TestObjectionFromAnotherVoterStopsSigningUntilOverruled(t *testing.T) {
+	n := newTestNode(t)
+	objection := notary.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
+	n.replies = map[string]RootReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []notary.Objection{objection}}}
+
+	if err := n.publishNext(); !errors.Is(err, objection) {
+		t.Errorf("publishing: got %v, want %v", err, objection)
+	}
+	n.wantSigned(false)
+
+	noError(t, n.Cosigner.Objections.Overrule("one"))
+	noError(t, n.publishNext())
+	n.wantSigned(true)
+}
+
+// The witness may have cosigned a newer leader's checkpoint. Storing that as an objection would stop a healthy log.
+func TestDeposedLeaderStoresNoObjection(t *testing.T) {
+	n := newTestNode(t)
+	objections := n.Cosigner.Objections
+	objections.ConfirmLeadership = func(context.Context) error { return errors.New("no majority") }
+	received := []notary.Objection{{Origin: n.next.Origin, Witness: "one", Size: 99}}
+
+	if err := objections.check(t.Context(), n.term, n.next.Origin, received); !errors.Is(err, calls.ErrNoLeader) {
+		t.Errorf("check: got %v, want %v", err, calls.ErrNoLeader)
+	}
+	if got := objections.Standing(); len(got) > 0 {
+		t.Errorf("stored objections: got %v, want none", got)
+	}
+}
