@@ -153,8 +153,8 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 		s.wantReason(vault.Quota, s.put("b", ten))
 		s.equal("deleted bytes", s.customer().DeletedBytes, int64(50))
 		s.noError(s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
-		s.equal("bytes", s.customer().Bytes, 15)
-		s.equal("deleted bytes", s.customer().DeletedBytes, 0)
+		s.equal("bytes", s.customer().Bytes, int64(15))
+		s.equal("deleted bytes", s.customer().DeletedBytes, int64(0))
 		s.noError(s.put("b", ten))
 	})
 }

@@ -125,8 +125,8 @@ func TestSilentCompanyDelaysNoRevocation(t *testing.T) {
 		must(s.holder().Revoke(t.Context(), g.Name))
 
 		// The revocation has returned while the first notice still hangs.
-		s.equal("notices begun", began.Load(), 1)
-		s.equal("notices ended", ended.Load(), 0)
+		s.equal("notices begun", began.Load(), int64(1))
+		s.equal("notices ended", ended.Load(), int64(0))
 	})
 }
 

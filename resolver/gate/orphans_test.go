@@ -79,9 +79,9 @@ func checkPurgeSurvivesRestore(s storeScene) {
 	s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 1)
 
 	c := s.customer()
-	s.equal("places", c.Places, 1)
-	s.equal("bytes", c.Bytes, 5)
-	s.equal("deleted bytes", c.DeletedBytes, 8)
+	s.equal("places", c.Places, int64(1))
+	s.equal("bytes", c.Bytes, int64(5))
+	s.equal("deleted bytes", c.DeletedBytes, int64(8))
 
 	// A backup from after the purge keeps the new version.
 	s.restore(later, s.configWith(noStores))

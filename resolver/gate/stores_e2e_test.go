@@ -107,8 +107,8 @@ func checkReplayAtSibling(s *scene, gates [2]*gate.Gate) {
 			})
 		}
 		wg.Wait()
-		s.equal("tokens", tokens.Load(), 1)
-		s.equal("refusals", refusals.Load(), 7)
+		s.equal("tokens", tokens.Load(), int64(1))
+		s.equal("refusals", refusals.Load(), int64(7))
 	}
 }
 
