@@ -18,6 +18,7 @@ const policy = "default-src 'none'; script-src 'self'; require-trusted-types-for
 
 /** Writes a ZIP with files of 16,000 plays, as Spotify cuts them. */
 async function writeHistory(path, plays) {
+  // randomBelow(n) returns a repeatable random integer below n. The plays begin in 2017, about 22 minutes apart.
   const below = seeded(1)
   const files = {}
   for (let at = 0; at < plays; at += 16_000) {
@@ -85,6 +86,7 @@ function peakMiB(pid) {
   return (peakKiB - sharedKiB) / 1024
 }
 
+/** Runs `work` in a new page on the ZIP at `path`, and returns its times and the peak memory. */
 async function measure(url, work, path, plays) {
   const { page, cdp } = await newPhone()
   const browser = await page.context().browser().newBrowserCDPSession()
@@ -112,6 +114,7 @@ test(
     const few = Math.ceil(count / 10)
     await writeHistory(tenth, few)
 
+    // Serves the client's modules, and at any other path a page with a file input.
     const server = createServer(({ url }, response) => {
       if (!/^\/registry\/client\/js\/(import\/)?[\w-]+\.js$/.test(url)) {
         return response

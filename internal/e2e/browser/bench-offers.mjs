@@ -15,6 +15,7 @@ import { summarise, withProcessorTime } from './lib/measure.mjs'
 const count = Number(process.argv[2] ?? 10_000)
 const rounds = 5
 
+/** Returns a repeatable random integer below its argument. */
 const below = seeded(1)
 const word = () => `thing${below(2000)}`
 
@@ -107,6 +108,8 @@ test(
   `${count} offers, 100 wishes, 100 tags`,
   async (t) => {
     const list = await makeList()
+
+    // Serves the client's modules, the list of offers, and at any other path an empty page.
     const server = createServer(({ url }, response) => {
       if (!/^\/registry\/client\/js\/\w+\.js$/.test(url)) return response.end(url === '/v1/offers' ? list : '')
       return response

@@ -1,6 +1,6 @@
-// Measures how soon the wallet shows its screens to a holder with 64 strands, 1,000 grants and 100,000 receipts.
-// Run: node bench.mjs [GRANTS [RECEIPTS [ROUNDS]]]. Each grant names all strands, and gets RECEIPTS receipts from a
-// real gate.
+// Measures how soon the wallet shows its screens to a holder with 64 strands (folders), 1,000 grants and 100,000
+// receipts. Each grant names all strands, and gets RECEIPTS receipts from a real gate (a vault's server).
+// Run: node bench.mjs [GRANTS [RECEIPTS [ROUNDS]]].
 import assert from 'node:assert/strict'
 import * as client from '../../../registry/client/js/index.js'
 import { fetchJSON, hostURL } from './lib/http.mjs'
@@ -31,6 +31,7 @@ async function fill({ id, words }) {
   const holder = new client.GateSession(gate, by)
   await until('the gate to know the key', () => holder.token())
 
+  // Reserve each strand's storage (its "place") at the gate. A disclosure is the strand's entry for the passport.
   const disclosures = []
   for (let i = 0; i < strands; i++) {
     const { id, path } = await holder.place(`folder-${i}`)
@@ -71,6 +72,7 @@ async function fill({ id, words }) {
         await holder.deposit(grant)
         last = grant.name
 
+        // The deposit has made the first receipt. Each access below makes one more.
         const session = new client.GateSession(gate, shop, `grant:${grant.name}`)
         for (let i = 0; i < receiptsOfGrant - 1; i++) {
           const files = new client.Files(session, paths[i % strands])

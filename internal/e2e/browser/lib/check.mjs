@@ -138,11 +138,11 @@ async function accessibilityFaults(page, name, ownSize) {
 }
 
 /**
- * Checks what the page shows now, at 360 px: the accessibility at a screen's first visit, and only the layout at later
- * ones. With JOURNEY_CHECK=every-visit, each visit counts as the first. So it does if JOURNEY_SHOTS names a directory
- * for pictures.
+ * Fails if the screen that the page shows has a fault at a width of 360 px. A screen's first visit gets the full check
+ * of accessibility, and later visits only that of the layout. Every visit gets the full check if
+ * JOURNEY_CHECK=every-visit, or if JOURNEY_SHOTS names a directory for screenshots.
  * @param {Page} page
- * @param {string} name
+ * @param {string} name labels the screen in a failure and in the names of screenshots
  * @param {{first?: boolean}} [options] first makes this visit count as the first
  */
 export async function check(page, name, { first = false } = {}) {

@@ -1,4 +1,5 @@
-// Starts a company with its connector (dcann connector) in the testbed.
+// Starts a company in the testbed with its connector (dcann connector), the OpenID Connect provider through which the
+// company's applications sign holders in and read their data.
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -24,6 +24,8 @@ export async function firefox(t) {
   const blackHole = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
 
   let base = `http://127.0.0.1:${port}/session`
+
+  /** Sends a WebDriver command, and returns its value. */
   const call = async (path, body, method = body ? 'POST' : 'GET') => {
     const headers = { 'content-type': 'application/json' }
     const response = await fetch(base + path, { method, headers, body: JSON.stringify(body) })

@@ -1,7 +1,11 @@
 // Checks that a screen works with the keyboard alone. The browser itself handles Enter and Space, so all controls must
 // be native ones.
 
-/** Runs in the page. It notes the controls, and then how each looks when it gets the focus. */
+/**
+ * Runs in the page. It focuses the first control, and records where each key press leaves the focus. In the result,
+ * `stops` counts the tab stops, `done` tells whether the last was reached, and `finish` restores the page and returns
+ * the faults.
+ */
 function watchFocus() {
   const native = 'a[href], button, input, select, textarea, summary'
   const root = document.querySelector('dialog:modal') ?? document.body
@@ -61,7 +65,7 @@ export async function keyboardFaults(page) {
   const watch = await page.evaluateHandle(watchFocus)
   const stops = await watch.evaluate((w) => w.stops)
 
-  // The last control is at least stops - 1 presses away. A date takes four.
+  // The last control is at least stops - 1 presses away. A date input takes four presses, hence the upper limit.
   for (let i = 1; i <= 4 * stops; i++) {
     const isDone = i >= stops && (await watch.evaluate((w) => w.done()))
     if (isDone) break

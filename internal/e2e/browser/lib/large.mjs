@@ -110,7 +110,7 @@ export async function translate(page, code, task) {
   ])
   const translated = before.map((text) => translateText(text, dictionary(lang, code)))
 
-  /** @param {string[]} all */
+  /** @param {string[]} all the language's code, and then the text of each node */
   const put = (all) =>
     shown.evaluate((nodes, [tag, ...words]) => {
       document.documentElement.lang = tag
@@ -143,8 +143,8 @@ export async function withTextSize(page, percent, task) {
 }
 
 /**
- * Says if the page scrolls sideways, if a tab is out of reach, and which words are broken. A word of more than 12
- * letters may be, since no line of a phone holds it at 200%.
+ * Returns the faults of the layout: sideways scrolling, a navigation tab out of reach, and words that break across
+ * lines. A word of more than 12 letters may break, since no line of a phone holds it at 200%.
  * @param {Page} page
  */
 export const layoutFaults = (page) =>
@@ -165,6 +165,7 @@ export const layoutFaults = (page) =>
       range.selectNode(node)
       if (range.getClientRects().length < 2 || node.parentElement?.closest('code, .code, .hidden-visually')) continue
 
+      // Find each word of 2 to 12 letters. It is broken if its rectangles lie on more than one line.
       for (const { 0: word, index } of node.data.matchAll(/(?<=^|\s)\p{L}{2,12}(?=[.,:;?!]?(\s|$))/gu)) {
         range.setStart(node, index)
         range.setEnd(node, index + word.length)

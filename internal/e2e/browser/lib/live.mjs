@@ -10,6 +10,7 @@ import { repository } from './testbed.mjs'
 const mediaTypes = { '.css': 'text/css', '.js': 'text/javascript' }
 
 /**
+ * Returns the file of the work tree that a path /files/VERSION/FILE names, or undefined for any other path.
  * @param {string} path of a URL, which has no dot segments
  * @returns {string | undefined}
  */

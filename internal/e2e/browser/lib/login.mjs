@@ -10,7 +10,7 @@ const form = `<!doctype html><title>Log in</title><h1>Log in</h1><form method="p
   <button>Log in</button> <button name="cancel">Cancel</button></form>`
 
 /**
- * Starts it on loopback, and returns a function that stops it.
+ * Starts the provider on loopback, and returns a function that stops it.
  * @param {number} port
  * @param {{client_id: string, client_secret: string, redirect_uris: string[]}} client
  * @param {Record<string, object>} customers the claims of each
@@ -29,6 +29,7 @@ export async function startLogin(port, client, customers) {
     },
   })
 
+  // The library serves everything but the login form. Submitting the form logs in and consents to all scopes.
   const serve = provider.callback()
   const server = createServer(async (incoming, outgoing) => {
     if (!incoming.url?.startsWith('/interaction/')) return serve(incoming, outgoing)

@@ -55,9 +55,10 @@ export function markSecret(...texts) {
   for (const text of texts) secrets.add(text)
 }
 
-// All that the page may send to its host. These leave no room for a key, a word or a request.
 const did = 'did(:|%3A)dcann(:|%3A)[a-z]{2}(:|%3A)[a-z2-7]+'
 
+// The only paths that the page may request from its host. They leave no room for a key, a word of a recovery sheet or a
+// company's request.
 const allowedHostPath = new RegExp(
   `^(/|/v1/offers|/[a-z]+\\.(json|ico)|/(page|files)/[a-z0-9/.-]+|/keyrings/${did}(\\?fresh=true)?` +
     `|/v1/records/${did}(/bundle)?(\\?((consistency|sealed|hint|from|version)=[a-z0-9]+&?)+)?)$`,
@@ -189,7 +190,7 @@ export async function newPhone({ prf = true, synced = false, program = 'chromium
 
 /**
  * Closes the phones of a journey, and returns what went wrong on them.
- * @param {boolean} failed whether to add what each shows
+ * @param {boolean} failed whether the journey has failed; if so, the text on each phone's screen is added
  */
 export async function closePhones(failed) {
   const found = []

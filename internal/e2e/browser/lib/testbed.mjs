@@ -126,6 +126,7 @@ export class Server {
 const readyFile = (name) => join(dir, `${name}.ready`)
 
 /**
+ * Returns a dcann server that follows the testbed's root zone. It is not started yet.
  * @param {string} name
  * @param {string[]} args of a server of dcann
  */
@@ -292,6 +293,7 @@ async function startCountries(ports) {
     }),
   )
 
+  // Two of the board's three members sign the root zone, the list of countries.
   await Promise.all(['a', 'b', 'c', 'online'].map((name) => line(`zone key --out ${name}.pem`)))
   await line(
     'zone init --test --member a=a.pem --member b=b.pem --member c=c.pem --threshold 2 --online-key online.pem ' +

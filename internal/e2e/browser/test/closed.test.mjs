@@ -1,4 +1,4 @@
-// A provider closes its record, while its gate still runs.
+// Tests a vault whose provider deactivates its record in the registry, while the vault's server still runs.
 import assert from 'node:assert/strict'
 import { dcann, newPhone, test, until } from '../lib/index.mjs'
 import { freePorts, startVault } from '../lib/testbed.mjs'
@@ -8,6 +8,8 @@ import { createPassport, unlockWallet, visit, waitForError } from './steps-passp
 test('she reaches her files at a provider that has closed its record, and stores no more there', async () => {
   const phone = await newPhone()
   const vault = await startVault('closing', 'Closing Vault', 'xz', ...(await freePorts(1)))
+
+  /** Fetches a path from the wallet's host, and returns the status and the body as one text. */
   const host = (path) =>
     phone.page.evaluate(async (url) => {
       const response = await fetch(url)
@@ -32,6 +34,7 @@ test('she reaches her files at a provider that has closed its record, and stores
     return record.includes('"deactivated"')
   })
 
+  // The old file is still listed, and a new one is refused.
   await phone.open()
   await unlockWallet(phone)
   await visit(phone, '#/data/purchases', 'Purchases')

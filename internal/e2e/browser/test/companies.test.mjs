@@ -89,6 +89,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
     await waitForText(phone, text)
   }
 
+  // Revoking one of the five grants offers to revoke the other four.
   await check(phone.page, 'companies')
   await followLink(phone, 'Corner Shop')
   await waitForText(phone, 'Current (5)')
@@ -114,7 +115,8 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await waitForText(phone, 'Your permissions at Vault Two are missing')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /Ended/i)
 
-  // That vault becomes a former one. It still counts, and the next opening ends its grants.
+  // The holder takes the unreachable vault's folder out of her passport. The wallet still remembers the pending
+  // revocation, and repeats it when it is next opened.
   await press(phone, 'See how')
   await answerDialog(phone, 'Take out of my passport')
   await waitForScreen(phone, 'My data')
@@ -124,7 +126,8 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await waitForText(phone, 'no confirmation yet from Vault Two')
   await check(phone.page, 'company-unconfirmed')
 
-  // A later yes stays, even at a gate whose clock dates it before the withdrawal.
+  // The pending revocation must spare a later grant, even if the vault's clock dates that grant earlier. Moving the
+  // stored time of the revocation ten minutes ahead simulates such a clock.
   await phone.page.evaluate(() => {
     const key = Object.keys(localStorage).find((name) => name.endsWith('/withdrawals'))
     localStorage[key] = JSON.stringify(
@@ -143,6 +146,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await openAsGrantee(later)
   await assertRevoked(paid, testbed.vault2)
 
+  // The company screen copes with an organisation without grants, and with a text that is no identifier.
   await visit(phone, `#/company/${encodeURIComponent(testbed.vault.id)}`, 'Vault One')
   await waitForText(phone, 'has no permission')
   await visit(phone, '#/company/Call%20this%20number', 'My data')

@@ -1,4 +1,5 @@
-// Tests comparing one's answers with those of peers, at a real coalition, whose other members are made up.
+// Tests comparing one's answers with those of peers. A coalition is an organisation that collects its members' answers
+// and publishes statistics. Its server is real here, and its 300 other members are made up.
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -76,6 +77,7 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await waitForScreen(phone, title)
   await waitForText(phone, 'There are no results yet')
 
+  // The holder answers, and then changes her answer.
   await followLink(phone, 'Answer the questions')
   await waitForScreen(phone, 'Your answer')
   await page.getByLabel('Age in years').selectOption('30 to under 40')
@@ -115,6 +117,7 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
     expected.counts.map((count) => `${Math.max(count, 0)} ±${expected.countError}`),
   )
 
+  // A group that is too small gets no table.
   await page.getByLabel('To under').selectOption('30')
   assert.equal(await page.getByLabel('From').inputValue(), '0')
   await waitForText(phone, 'fewer than 200 people')
@@ -143,6 +146,7 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await followLink(phone, /Savers Club/)
   await waitForError(phone, 'does not pass the checks')
 
+  // The holder can withdraw while the coalition's server is down.
   await club.stop()
   await press(phone, 'Withdraw my answer')
   await answerDialog(phone, 'Withdraw')

@@ -32,6 +32,7 @@ function program(name) {
   return found
 }
 
+/** Runs an application's command until the test ends. */
 async function run(t, app, command) {
   const server = new Server(app.id, command, () => fetch(`http://127.0.0.1:${app.port}/ready`, { redirect: 'manual' }))
   t.after(() => server.remove())
@@ -43,6 +44,7 @@ function writeAppFile(app, name, text) {
   return join(app.dir, name)
 }
 
+/** Starts an application with openid-client. After a login, it shows the user's claims. */
 async function startOpenIDClient(t, app) {
   const config = await client.discovery(new URL(app.issuer), app.id, app.secret, undefined, {
     execute: [client.allowInsecureRequests, client.enableNonRepudiationChecks],
@@ -84,6 +86,7 @@ async function startOpenIDClient(t, app) {
   await once(server.listen(app.port, '127.0.0.1'), 'listening')
 }
 
+/** Starts oauth2-proxy in front of a server that shows the forwarded user and email address. */
 async function startProxy(t, app) {
   const upstream = createServer(({ headers }, response) =>
     response.end(`${headers['x-forwarded-user']} ${headers['x-forwarded-email']}`),
@@ -100,6 +103,7 @@ async function startProxy(t, app) {
   ])
 }
 
+/** Starts Apache with a page that shows the user's claims. */
 async function startApache(t, app) {
   writeAppFile(
     app,
@@ -185,6 +189,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   }
   const [node, proxy, apache, python] = apps
 
+  // At the first application, the user chooses a wallet, creates a passport and consents.
   await phone.page.goto(node.url)
   await phone.page.getByText('Another wallet').click()
   await phone.page.getByLabel('Address of your wallet').fill('http://wallet.example')
@@ -204,6 +209,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   const [id] = (await phone.page.locator('body').innerText()).match(/did:\S+/) ?? []
   await assertAppShows(node, `${id} ada@example.org false Ada Example Bonn`)
 
+  // The other applications of the company need only a sign-in.
   const cases = [
     { app: proxy, text: `${id} ada@example.org` },
     { app: apache, text: `${id} ada@example.org Ada Example` },
@@ -221,6 +227,8 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   await phone.page.goto(lastAnswer.url())
   await waitForScreen(phone, 'This sign-in cannot go on')
   await check(phone.page, 'connector-stopped')
+
+  // After a cancelled sign-in, the connector offers the choice of wallets again.
   await goToWallet(node)
   await press(phone, 'Cancel')
   await assertAppShows(node, 'access_denied')

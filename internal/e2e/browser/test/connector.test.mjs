@@ -18,8 +18,8 @@ import { downloadWith } from './steps-grants.mjs'
 import { createPassport, followLink, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
 /**
- * Starts a company's connector, and its application. That shows the holder's town after a login, and keeps the events
- * that verify.
+ * Starts a company's connector (its OpenID Connect provider and data API) and its application. The application shows
+ * the holder's town after a login, and collects the webhook events whose signatures verify.
  */
 async function startCompany(t, name) {
   const [port] = await freePorts(1)
@@ -108,6 +108,7 @@ test('two companies follow her address through a change and a dead vault, until 
     await press(phone, 'Save')
   }
 
+  // The holder gives both companies her address.
   await arrive(flowers)
   const { id } = await createPassport(phone, { vault: vault.name })
   await phone.page.getByRole('link', { name: 'Fill it in' }).first().click()
@@ -125,6 +126,7 @@ test('two companies follow her address through a change and a dead vault, until 
   await finish(flowers, 'Sign in')
   assert.equal((await flowers.api(id)).permissions.length, 1)
 
+  // Both companies learn of a change of address.
   await phone.open()
   await unlockWallet(phone)
   await visit(phone, '#/details', 'Name and addresses')
@@ -198,12 +200,15 @@ test(
     const demo = await startDemo(['--no-story', '--app', url])
     t.after(() => demo.stop())
 
+    /** Returns the arguments with which bash runs commands in the demo's environment. */
     const inDemo = (commands) => [
       '-euc',
       `cd '${dir}'; . '${demo.env}'; PATH='${bin}':$PATH; export DCANN_RETRY=2m; ${commands}`,
     ]
     const shell = async (commands, ...args) =>
       (await promisify(execFile)('/bin/bash', [...inDemo(commands), 'bash', ...args])).stdout.trim()
+
+    // Create a holder with one purchase.
     const id = await shell('dcann wallet init --sheet sheet.txt')
     const today = new Date().toISOString().slice(0, 10)
     await shell(

@@ -12,7 +12,7 @@ import { press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
 
 const indexName = 'dcann.copy/index.json'
 
-/** A ZIP file with the entries of another, as edit changes them. It gets their texts by name. */
+/** Returns a changed copy of a ZIP file. `edit` gets the entries' texts by name, and returns the new entries. */
 async function edited(zip, edit) {
   const entries = {}
   for (const entry of await readZip(new Blob([zip]))) entries[entry.name] = await new Response(entry.stream()).text()
@@ -31,6 +31,8 @@ async function chooseCopy(phone, buffer) {
 test('her vault dies, she moves with her copy, and the old permissions end when it is back', async () => {
   const phone = await newPhone()
   const { id, terminal, put, files } = await setUpWithTerminal(phone, 'dead')
+
+  // Some file systems refuse or confuse these names, so the ZIP must rename them.
   const wantFiles = { 'a:b.txt': 'colon', 'A:b.txt': 'capital', '2026/nul.txt': 'device', 'z.txt': 'last' }
   for (const [name, text] of Object.entries({ ...wantFiles, 'damaged.txt': 'damaged before the copy' })) {
     await put(name, text)
@@ -119,6 +121,7 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   await check(phone.page, 'move-copy-done')
   assert.deepEqual(await files(), wantFiles)
 
+  // Each of the three ticked grants has a successor, which replaces it at the new vault.
   const successors = await phone.page.locator('main li .code').allInnerTexts()
   const countLiveSuccessors = async () => {
     const results = await Promise.allSettled(successors.map((name) => openAsGrantee(name, testbed.vault2)))
@@ -126,6 +129,7 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   }
   assert.equal(await countLiveSuccessors(), 3)
 
+  // The old vault is back. The wallet learns of the revocation, and ends the old grants.
   await testbed.vault.start()
   await phone.page.unrouteAll({ behavior: 'wait' })
   await visit(phone, '#/data', 'My data')
@@ -161,6 +165,7 @@ test('the browser and the command line each take the copy of the other', async (
   }
   for (const [name, text] of Object.entries(wantFiles)) await put(name, text)
 
+  // The browser and the command line write the same index, apart from its time.
   const grant = await grantOne(phone)
   copyFileSync(await downloadWith(phone, 'Download everything'), join(testbed.dir, 'browser.zip'))
   await terminal('vault export first.zip')
@@ -170,10 +175,12 @@ test('the browser and the command line each take the copy of the other', async (
   )
   assert.deepEqual({ ...ofBrowser, made: '' }, { ...ofTerminal, made: '' })
 
+  // The command line moves the folder with the browser's copy.
   await testbed.vault.stop()
   await terminal(`strand move purchases --to ${testbed.vault2.id} --from-copy browser.zip --grant ${grant} --yes`)
   assert.deepEqual(await files(), wantFiles)
 
+  // The browser moves it back with the command line's copy.
   await terminal('vault export second.zip')
   await testbed.vault2.stop()
   await testbed.vault.start()

@@ -20,6 +20,8 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   const phone = await newPhone()
   await createPassport(phone)
   await check(phone.page, 'data-empty')
+
+  // A folder needs a kind of data, and health data cannot be public.
   await followLink(phone, 'Add a folder')
   await press(phone, 'Add the folder')
   await waitForError(phone, 'Choose at least one kind')
@@ -76,11 +78,13 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await press(phone, 'Delete file')
   await waitForScreen(phone, /^My cafe$/)
 
+  // The ZIP has six entries: the five remaining files and an index.
   await visit(phone, '#/data', 'My data')
   const zip = await downloadWith(phone, 'Download everything')
   assert.match(execFileSync('unzip', ['-t', zip], { encoding: 'utf8' }), /(OK\s+.*){6}No errors/s)
   assert.equal(execFileSync('unzip', ['-p', zip, 'my-cafe/a%20b_.txt'], { encoding: 'utf8' }), 'second')
 
+  // The deleted folder and the deleted picture can be brought back.
   await followLink(phone, 'My cafe')
   await press(phone, 'Delete folder')
   await answerDialog(phone, 'Delete folder')

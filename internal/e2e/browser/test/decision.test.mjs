@@ -20,8 +20,8 @@ import {
 const question = 'Wine Shop asks for your data'
 
 /**
- * Registers the company. `ask` returns its request link for some shapes. `yes` presses a button, and returns the new
- * grant, or undefined if none was signed.
+ * Registers the company. `ask` returns its request link for some shapes (types of record, such as "email"). `yes`
+ * presses a button, and returns the new grant, or undefined if none was signed.
  */
 async function setUp(phone) {
   const [port] = await freePorts(1)
@@ -61,6 +61,7 @@ const unfold = (phone) =>
 
 const daysOf = ({ content }) => (content.exp - content.iat) / 86400
 
+/** Creates a passport without a recovery sheet, from the choice of the country on. */
 async function withoutSheet(phone) {
   await phone.page.getByLabel(/^Test country XZ/).check()
   await press(phone, 'Start without a recovery sheet')
@@ -93,6 +94,7 @@ test('each choice on the consent screen is signed as she made it, after each det
   const first = await yes()
   assert.equal(daysOf(first), 30)
 
+  // Add an identity document, so that there are claims to choose from.
   await phone.open('#/identities/file')
   await unlockWallet(phone)
   const person = { given_name: 'Ada', family_name: 'Example', age_over_18: true }
@@ -189,6 +191,8 @@ test('a sign-in asks once for a kind of data that she has added since her yes, a
   await withoutSheet(phone)
   await waitForScreen(phone, 'My data')
   for (const name of ['Given', 'Secret']) await addFolder(phone, name, { kind: 'Name' })
+
+  // The holder shares one of two folders. The next sign-in needs no new grant.
   await login()
   await press(phone, 'Sign in')
   await phone.page.locator('[value=given]').check()
@@ -197,6 +201,7 @@ test('a sign-in asks once for a kind of data that she has added since her yes, a
   await login()
   assert.equal(await yes('Sign in'), undefined)
 
+  // A folder of another kind makes the wallet ask once more.
   await phone.open()
   await unlockWallet(phone)
   await until('the next second', () => Date.now() / 1000 > first.content.iat + 1)
@@ -239,6 +244,7 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
   assert.equal(await askedAgain('2025-06'), '2025-06')
   assert.equal(await askedAgain('2025-03'), '2025-03')
 
+  // The holder narrows the months, and later requests keep her choice.
   await login('2025-01')
   await press(phone, 'Sign in')
   await phone.page.getByLabel('First month to share').selectOption(month(0))
@@ -278,6 +284,7 @@ test('a sign-in does not pass off the grant of a failed try as her new choice', 
   await phone.page.locator('.answer [role=alert]:not(:empty)').waitFor()
   await phone.page.unroute(grants)
 
+  // The second try, with fewer days, is told of the first grant and signs no other.
   await unfold(phone)
   await phone.page.getByLabel('Allow it for').selectOption('7')
   await press(phone, 'Yes, allow')

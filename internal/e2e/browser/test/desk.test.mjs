@@ -32,6 +32,7 @@ const honest = [
   'Nova Health',
 ]
 
+/** Names that resemble the first two honest ones. */
 const imitators = ['Firm l GmbH', 'Sparkase Nord']
 
 test(
@@ -120,12 +121,14 @@ test(
     await click('button', 'Win a prize')
     await page.getByText('cross-origin request detected').waitFor()
 
+    // The queue marks four look-alikes: the two imitators and their two originals.
     await page.goto(link())
     assert.deepEqual(await page.locator('.rows a').allInnerTexts(), [...honest, ...imitators])
     assert.equal(await page.getByText('Look-alike').count(), 4)
     assert.equal(await page.locator('img, script').count(), 0)
     await check(page, 'desk-queue')
 
+    // The clerk declines one imitator, asks the other for papers, and approves the rest.
     await page.getByRole('textbox').fill('firm gmbh')
     await click('button', 'Search')
     await page.getByText('1 application found').waitFor()
@@ -168,6 +171,7 @@ test(
     )
     assert.match(signed.stderr, /18 approvals to sign, 3 with warnings; 1 declined, 1 asked for papers/)
 
+    // Of the 18 approvals, that of the renamed applicant is refused.
     for (const result of [/^accredited /gm, /^already-accredited /gm]) {
       const sent = await dcann(['submit', 'decided.json']).catch((error) => error)
       assert.equal(sent.code, 1)

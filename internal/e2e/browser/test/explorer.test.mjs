@@ -27,12 +27,14 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   assert.equal(await page.getByText('Healthy').count(), 2)
   await check(page, 'explorer-countries')
 
+  // Only accredited organisations are listed, and a hostile name stays text.
   await page.getByRole('link', { name: 'Organisations in XZ' }).click()
   await reloadUntil('May ask for Interest, for Marketing. At most: for 30 days; 4 accesses in 30 days.')
   assert.equal(await page.getByRole('link', { name: hostile }).count(), 1)
   assert.equal((await page.locator('img, script').count()) + (await page.getByText('Not accredited').count()), 0)
   await check(page, 'explorer-organisations')
 
+  // An organisation is found by a part of its name, and a passport by its identifier.
   await page.getByLabel('Identifier').fill('vault o')
   await page.keyboard.press('Enter')
   await page.getByText('People cannot be found by name.').waitFor()
@@ -63,6 +65,7 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   await page.getByRole('img', { name: /the log grew to \d+ entries/ }).waitFor()
   await check(page, 'explorer-log')
 
+  // A country that is down is reported as such.
   await testbed.xy.stop()
   await page.goto(`${testbed.xz.url}/explorer/`)
   await reloadUntil('No recent proof')

@@ -71,6 +71,8 @@ async function startApplication(t, name, wallet = testbed.wallet.url) {
 const firstYes = 'Yes, with a new passport'
 const button = (phone, name) => phone.page.getByRole('button', { name })
 const passkeyCount = async (phone) => (await phone.passkeys()).length
+
+/** The product's own terms. A newcomer may meet at most three of them. */
 const nouns =
   /\b(passport|wallet|vault|folder|permission|grant|strand|record|registry|sheet|gate|receipt|host|provider)/gi
 
@@ -159,6 +161,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     await form()
   }
 
+  // Missing or invalid input is refused. The form then survives a change of language and going back.
   await arrive()
   await press(phone, firstYes)
   await waitForError(phone, 'Fill in what they ask for')
@@ -177,8 +180,8 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await phone.page.goBack()
   await arrive()
 
-  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt. After the
-  // holder's second no to the same passkey, the wallet takes that for gone.
+  // Cancelled passkey prompts are mocked, since a virtual authenticator that has refused once stays blocked. After two
+  // cancelled uses of a passkey, the wallet assumes that it is gone, and asks to create another.
   const cases = [
     { prompt: 'create', wantPasskeys: 0 },
     { prompt: 'get', wantPasskeys: 1 },
@@ -200,7 +203,8 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     await form()
   }
 
-  // Each write is lost, and the holder tries again. Then its answer is lost, and she reloads.
+  // Each write fails twice: first its request is lost, and then its response. `fault.matches` picks the request,
+  // `fault.arrives` lets it reach the server, and `fault.step` records the progress that the page showed.
   const writes = (url) => [testbed.xz, testbed.xy, testbed.vault].some((server) => url.href.startsWith(server.url))
   let fault
   await phone.page.route(writes, async (route) => {
@@ -238,6 +242,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     await form()
   }
 
+  // Finally the response to the grant is lost. Signing in then finds that grant.
   fault = {
     matches: (request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'),
     arrives: true,
@@ -312,7 +317,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
     ),
   ])
 
-  // It has the shop's domain, which later journeys must find as the shop's alone.
+  // Budget App shares the shop's domain. Suspend it afterwards, so that later journeys find only the shop there.
   t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`))
   const phone = await newPhone({ synced: true })
   const now = Math.floor(Date.now() / 1000)
@@ -336,6 +341,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   await phone.page.waitForURL(`${testbed.shop.url}/`)
   assert.equal(await passkeyCount(phone), 0)
 
+  // A valid request: the newcomer picks a bank statement, and a vault that needs an invitation.
   await phone.open(
     await requestLink({ by, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }),
   )
@@ -387,6 +393,7 @@ test('after faults, she has seen the price, her first month holds, and her no le
   ])
   t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`))
 
+  // The vault is unreachable at first, so its price is unknown. The first Yes must stop and show it.
   const phone = await newPhone({ synced: true })
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
   const detail = { class: ['https://w3id.org/dpv/pd#Transaction'], shapes: ['transaction'] }
@@ -404,6 +411,7 @@ test('after faults, she has seen the price, her first month holds, and her no le
   await waitForError(phone, 'Vault One costs €1.00 a month')
   assert.equal(await passkeyCount(phone), 0)
 
+  // An upload fails, and the holder reloads.
   await phone.page.route('**/*2026-02*', (route) => route.abort())
   await press(phone, firstYes)
   await waitForError(phone, 'The vault does not answer')
@@ -412,6 +420,7 @@ test('after faults, she has seen the price, her first month holds, and her no le
   await waitForText(phone, 'Vault One (€1.00 a month)')
   await waitForText(phone, 'Pick your export again')
 
+  // The vault stores the grant, but its response is lost. Declining must then revoke the grant.
   let grant
   await phone.page.route('**/dcann/grants', async (route) => {
     grant = await readGrant(

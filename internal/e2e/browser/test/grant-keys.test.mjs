@@ -10,7 +10,7 @@ import { repository } from '../lib/testbed.mjs'
 import { addFolder, openAsGrantee, openLink, requestLink, signerOf, waitForGrant } from './steps-grants.mjs'
 import { createPassport, unlockWallet, visit } from './steps-passport.mjs'
 
-/** Makes a passport with the modules of a release in place of the host's, and opens it with the host's. */
+/** Creates a passport with the wallet of an earlier release, and then unlocks it with the present wallet. */
 async function beginWithRelease(phone, release, options) {
   const dir = mkdtempSync(join(testbed.dir, release))
   const archive = execFileSync('git', ['archive', release, 'internal/apps/webwallet/page', 'registry/client/js'], {
@@ -56,6 +56,7 @@ async function grantAndRevoke(phone) {
   return JSON.parse(Buffer.from(grant.split('.')[0], 'base64url')).alg
 }
 
+// PRF is the WebAuthn extension by which a passkey derives secrets. Without it, the browser stores the keys.
 for (const prf of [true, false]) {
   const passkey = prf ? 'passkey' : 'passkey without PRF'
 
@@ -74,6 +75,8 @@ for (const prf of [true, false]) {
 
 test('grant keys: Chromium and Firefox derive the key of FORMAT.md', async (t) => {
   const [, want] = readFileSync(join(repository, 'registry/FORMAT.md'), 'utf8').match(/^grant-p256 +(\w+)$/m)
+
+  /** Runs in the page. It derives the key from the secret of the test vector, and tries a signature. */
   const derive = async () => {
     const load = (path) => import(new URL(path, document.scripts[0].src).href)
     const { deriveGrantKey } = await load('model/grant-key.js')

@@ -57,6 +57,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await visit(phone, '#/looked', 'Who looked')
   await check(phone.page, 'looked-empty')
 
+  // The holder declines the first request.
   await connect(phone)
   await unlockWallet(phone)
   await waitForScreen(phone, question)
@@ -70,6 +71,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await byKeyboard(phone, 'No, decline')
   await phone.page.getByText('You said no').waitFor()
 
+  // She approves the second for seven days, and buys something.
   await connect(phone)
   await unlockWallet(phone)
   await phone.page.getByLabel('Allow it for').selectOption('7 days')
@@ -86,6 +88,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await phone.page.getByText('You have spent €52.50').waitFor()
   const shop = phone.page.url()
 
+  // The receipts show the shop's accesses.
   await reopen(phone, '#/looked')
   await waitForText(phone, 'Corner Shop read your data')
   await waitForText(phone, 'Corner Shop added a file')
@@ -97,6 +100,8 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await byKeyboard(phone, /^Corner Shop added a file/)
   await waitForScreen(phone, /^Added on \d+ \w+ 20\d\d/)
   await waitForText(phone, 'Coffee beans')
+
+  // After a renewal the shop can still read.
   await byKeyboard(phone, 'Permissions')
   await waitForScreen(phone, 'Permissions')
   await byKeyboard(phone, 'Corner Shop')
@@ -109,6 +114,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await phone.page.goto(shop)
   await phone.page.getByText('You have spent €52.50').waitFor()
 
+  // After the revocation it cannot.
   await reopen(phone, '#/permissions')
   await waitForText(phone, 'Current (1)')
   await byKeyboard(phone, 'Take back: Corner Shop')
@@ -184,6 +190,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await check(phone.page, 'request-refused')
   await visit(phone, await requestLink({ iat: now - 700, exp: now - 100 }), 'The request of Corner Shop has expired')
 
+  // A valid request, with markup and a false name in the fields that the company chooses.
   const link = await requestLink({
     state: markup,
     nonce: markup,
@@ -210,7 +217,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   assert.doesNotMatch(await phone.page.locator('body').innerText(), /Your Bank|onerror/)
   await check(phone.page, 'request-terms')
 
-  // Another tab is giving a grant.
+  // Another tab holds the lock for giving a grant, and never releases it.
   const tab = await phone.context.newPage()
   await tab.goto(`${testbed.wallet.url}/livez`)
   await tab.evaluate(
@@ -243,6 +250,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   assert.equal(await (await files.get('a.txt')).content.text(), 'hello')
   await files.append(new Blob(['x']))
 
+  // The two accesses have earned €0.25 each, and their receipts can be exported.
   await reopen(phone, '#/permissions')
   await waitForText(phone, 'Current (1)')
   await waitForText(phone, /^€0.50$/)
@@ -278,6 +286,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
     await phone.page.unrouteAll({ behavior: 'wait' })
   }
 
+  /** Replaces the first signature (86 characters of base64url) by an invalid one. */
   const forge = (text) => text.replace(/\.[\w-]{86}"/, `.${'A'.repeat(86)}"`)
   const receipts = /dcann\/receipts\?before=&/
   await withAlteredResponse(

@@ -49,6 +49,8 @@ test('the page runs no text as markup, and no other page can frame it', async ()
 
 test('a journey notices a bad screen, an error, and a request that reaches the host', async () => {
   const phone = await newPhone()
+
+  // A page with faults of accessibility, layout and keyboard use.
   await phone.page.setContent(
     '<html lang="en"><title>x</title><main style="width: 500px"><button></button>' +
       '<h1 tabindex="-1">x</h1><button tabindex="-1">b</button><a href="#c" style="outline: none">c</a></main>',
@@ -58,6 +60,7 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
     /button-name[^]*scrolls sideways[^]*nothing has the focus[^]*c does not show the focus[^]*does not reach <button> b/,
   )
 
+  // A screen of the wallet that breaks only with large text or in German.
   await phone.open()
   await phone.page.getByRole('heading', { level: 1 }).waitFor()
   await phone.page.evaluate(() => {
@@ -82,6 +85,7 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
   )
   await assert.rejects(check(phone.page, 'wide'), /scrolls sideways/) // a later visit of the screen
 
+  // An error on the console, and a request that tells the host too much.
   await phone.page.evaluate(async () => {
     console.error('an error')
     await fetch('/wallet.json?request=eyJhbGci')

@@ -30,6 +30,7 @@ const privateValues = {
   file: 'my-own-file',
 }
 
+/** Returns the integers from `from` down to `to`, inclusive. */
 const range = (from, to) => Array.from({ length: from - to + 1 }, (_, i) => from - i)
 
 /** An export of Amazon with one order of 10 euros in each of some months, counted back from this one. */
@@ -108,7 +109,10 @@ async function recordRequests(phone) {
   return () => Promise.all(sent)
 }
 
-/** Fails unless all that the page has stored is records of a shape or their ids. It returns the number of records. */
+/**
+ * Fails if a request leaks a private value, or uploads more than valid records and an import's list of record ids. A
+ * shape is a type of record, such as "purchase". Returns the number of uploaded records.
+ */
 function assertOnlyRecords(requests) {
   let count = 0
   for (const { method, url, headers, body } of requests) {
@@ -170,6 +174,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
     [],
   )
 
+  // A PDF is refused. An export with 13 valid orders gets a preview, before anything is uploaded.
   await read(phone, '%PDF-1.7\n\0\0')
   await waitForError(phone, 'has the format PDF')
   await check(phone.page, 'import')
@@ -199,6 +204,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await openLink(phone, await requestLink(), consentTitle)
   await waitForText(phone, `A yes gives your records of all years, back to ${monthName(14)}.`)
 
+  // The shop asks for twelve months, in which ten of the orders lie.
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Share a year of purchases')
   await unlockWallet(phone)
@@ -216,12 +222,14 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await phone.page.getByText(`We have read 10 purchases since ${month(11)}.`).waitFor()
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 2))
 
+  // The shop gets neither an older month, nor another file, nor the import's list of ids.
   const note = (await sent()).find(({ method, url }) => method === 'PUT' && url.includes('/imports/')).url
   const names = [`purchase/${month(12)}.amazon.ndjson`, 'diary.txt', note.slice(note.indexOf('imports/'))]
   for (const name of names) {
     await assert.rejects((await openAsGrantee(grant)).get(name), { reason: 'not-found' }, name)
   }
 
+  // An overlapping export adds only its two new orders. Taking that import back removes only those.
   await reopen(phone, '#/permissions')
   await waitForText(phone, `Purchases since ${monthName(11)}`)
   await preview(phone, amazon(range(4, 0)))
@@ -243,7 +251,8 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await phone.page.getByText('2 records are deleted').waitFor()
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 2))
 
-  // The file has neither a currency nor a day above 12, and its header does not say which column has the other party.
+  // A bank statement that raises questions: it has no currency, its dates are ambiguous (no day is above 12), and its
+  // header does not say which column has the other party.
   const bank = (...days) =>
     [
       'Date;Who;Description;Amount;IBAN',
@@ -382,6 +391,7 @@ test('she corrects a currency, and keeps a payment that is called a balance', as
   await check(phone.page, 'import-assumed')
   await store(phone, 2)
 
+  // The same file with other answers replaces the first import.
   await press(phone, 'Other imports')
   await read(phone, file)
   await press(phone, 'Choose which rows count')
@@ -470,6 +480,7 @@ test('she imports from a request and comes back; a stop and a full vault lose no
     await imports.nth(at).waitFor({ state: 'detached' })
   }
 
+  // A vault that announces no features cannot limit a grant to some records, so Yes is not offered.
   await phone.page.route('**/.well-known/oauth-authorization-server', async (route) => {
     const response = await route.fetch()
     await route.fulfill({ response, json: { ...(await response.json()), dcann_features: undefined } })

@@ -22,7 +22,7 @@ import {
 const number = '+4915112345678'
 const markup = '<img src=x onerror=alert(1)>'
 
-/** The links that a company finds in a grant. */
+/** Returns the attestations that the grant with this name shows to its company. */
 async function shownTo(company, name, vault = testbed.vault) {
   const gate = await Gate.discover({ id: vault.id, record: { endpoints: [{ url: `${vault.url}/` }] } })
   const { grant } = await new GateSession(gate, await signerOf(company), `grant:${name}`).token()
@@ -35,6 +35,7 @@ const nameIn = (phone) => new URL(phone.page.url()).hash.split('/').at(-1)
 const listed = ({ id }) =>
   until('the attestor to be listed', async () => (await fetchText(hostURL('/attestors.json'))).includes(id))
 
+/** Starts Mobile One, which attests a customer's mobile number after a login. */
 async function startAttestor(t) {
   const [port, loginPort] = await freePorts(2)
   const attestor = await register('Mobile One', `--role attestor --domain localhost:${port}`)
@@ -97,7 +98,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await waitForError(phone, 'You did not log in')
   await followLink(phone, 'Start again')
 
-  // The code is used up when the holder's vault fails. A reload goes on from there.
+  // Storing the attestation fails after the login's one-time code is spent. A reload must still finish.
   await phone.page.route(`${testbed.vault.url}/s/*/mobile-*`, (route) => route.abort(), { times: 1 })
   await logIn(phone)
   await waitForError(phone, 'The vault does not answer')
@@ -118,6 +119,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await phone.page.getByText(`Your number is ${number}, confirmed by Mobile One`).waitFor()
   await check(phone.page, 'shop-mobile')
 
+  // The grant shows the number, and no other claim of the login.
   await phone.open('#/looked')
   await unlockWallet(phone)
   await waitForText(phone, 'Confirmed mobile number')
@@ -129,6 +131,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   assert.deepEqual(first.claims, { phone_number: number })
   assert.deepEqual(others, [])
 
+  // A forged answer of an attestor is refused. A real renewal works.
   await visit(phone, '#state=forged&code=forged', 'Nothing was confirmed')
   await waitForError(phone, 'not begun in this browser')
   await followLink(phone, 'Benefits')
@@ -146,6 +149,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await waitForText(phone, 'Corner Shop')
   await check(phone.page, 'identity')
 
+  // The attestation and its grant survive a move to another vault.
   await visit(phone, '#/move-vault', 'Move to another vault')
   await phone.page.getByLabel('Vault Two').check()
   await press(phone, 'Continue')
@@ -191,6 +195,7 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await followLink(phone, 'Add from a file')
   await waitForText(phone, id)
 
+  // An attestation is an SD-JWT: a signed part and its claims, joined by "~". These expire in five days.
   const soon = await attestation(office, id, person)
   const other = await attestation(office, id, { given_name: 'Eve' })
   const cases = [
@@ -219,6 +224,7 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await waitForText(phone, 'Identity document: its confirmation ends on')
   await check(phone.page, 'data-link-ending')
 
+  // The company gets the required claim, and only the optional claim that the holder ticks.
   const ask = (link) =>
     requestLink({
       by: company,
@@ -283,6 +289,7 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   assert.deepEqual(newer.claims, agreed)
   assert.equal(newer.name === shown.name, false)
 
+  // Once the attestation is removed (here in German), its grant cannot be renewed.
   await visit(phone, '#/identities', 'Confirmed identities')
   await phone.page.getByLabel('Language').selectOption('de')
   await waitForScreen(phone, 'Bestätigte Identitäten')

@@ -1,4 +1,5 @@
-// Tests moving folders to another vault: across devices, under faults, and with other kinds of vaults.
+// Tests moving folders to another vault: across devices, under faults, and with other kinds of vaults. A move copies
+// the files, points the passport to the new vault (the "swap"), and deletes the old folder. A gate is a vault's server.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -70,6 +71,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
     await waitForError(phone, 'The vault does not answer')
   }
 
+  // Another browser finds an interrupted move, and cancels it.
   await interrupt()
   await asOtherDevice(phone)
   await waitForText(phone, 'Your move to another vault is not finished')
@@ -80,6 +82,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   assert.deepEqual((await placesAt(phone, testbed.vault2)) ?? [], [])
   assert.equal((await placesAt(phone, testbed.vault))[0].to, undefined)
 
+  // The command line finishes a move that the browser has begun.
   await interrupt()
   assert.match(await terminal('strand move --list'), /purchases.*copying/)
   await terminal(`strand move purchases --to ${testbed.vault2.id} --yes`)
@@ -110,10 +113,12 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await check(phone.page, 'move-damaged')
   await answerDialog(phone, 'Keep it for now')
   await waitForText(phone, 'without these damaged files: 0.txt')
+
+  // With the file repaired, the move can finish. It asks before it copies a file that was deleted since the swap.
   repair()
   await terminal('vault rm purchases/c.txt')
   await phone.page.route(`${testbed.vault.url}/dcann/deleted*`, async (route) => {
-    // as after four days
+    // The new vault no longer lists c.txt as deleted, as if four days had passed.
     const response = await route.fetch()
     await route.fulfill({ response, body: (await response.text()).replaceAll('c.txt', 'forgotten') })
   })
@@ -154,6 +159,7 @@ test('after a theft she is offered the files of an undone move, and takes her fo
   const { head } = await fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
   await terminal(`wallet recover --keep-keys --yes --undo ${head} thief.txt`)
 
+  // The holder gets the folder back, and is offered the file that only the second vault has.
   await asOtherDevice(phone)
   await visit(phone, '#/deleted', 'Recently deleted')
   await press(phone, 'Bring back: Purchases')
@@ -167,6 +173,7 @@ test('after a theft she is offered the files of an undone move, and takes her fo
   await waitForScreen(phone, 'Your folders stay at Vault One')
   assert.deepEqual((await placesAt(phone, testbed.vault2)) ?? [], [])
 
+  // She restores the files to their state before the theft.
   await visit(phone, '#/deleted', 'Recently deleted')
   await phone.page.getByText('Take a folder back to a time').click()
   await phone.page.getByLabel('Date and time').fill(new Date(before).toISOString().slice(0, 19).replace(/:00$/, ''))
@@ -179,6 +186,7 @@ test('after a theft she is offered the files of an undone move, and takes her fo
 })
 
 test('a slow upload is refused, Retry-After is waited for, and an upstream is read back, and deleted on her word', async (t) => {
+  // Vault Two keeps its files on a WebDAV server, its "upstream".
   const [port] = await freePorts(1)
   const root = join(testbed.dir, 'dav')
   mkdirSync(root)
@@ -196,6 +204,7 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   await put('a.txt', 'first')
   await put('b.txt', 'second')
 
+  // An upload to the old vault ends just before the swap, and must be refused.
   await chooseVault(phone, 'Vault Two')
   const endUpload = await slowUpload(phone, testbed.vault, 'slow.txt')
   let status
@@ -208,6 +217,7 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
     { times: 1 },
   )
 
+  // The copy of a.txt is told to retry. The copy of b.txt is confirmed, but never stored.
   const headers = {
     'retry-after': '1',
     'access-control-allow-origin': '*',
@@ -219,7 +229,7 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   })
   await phone.page.route(`${testbed.vault2.url}/s/*/b.txt`, (route) => route.fulfill({ status: 201, headers }), {
     times: 1,
-  }) // lost
+  })
   await press(phone, 'Move now')
   await waitForScreen(phone, 'You have moved to Vault Two')
   assert.equal(status, 409)
@@ -230,6 +240,7 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   )
   assert.deepEqual(await files(), { 'a.txt': 'first', 'b.txt': 'second' })
 
+  // With an upstream, a deletion is final, so the wallet asks first.
   await visit(phone, '#/deleted', 'Recently deleted')
   await waitForText(phone, 'Vault Two keeps no deleted files')
   await visit(phone, '#/data/purchases/file/b.txt', 'b.txt')
@@ -249,7 +260,8 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   assert.deepEqual(await files(), { 'a.txt': 'first' })
 })
 
-// JOURNEY_EARLIER_GATE names the dcann of a release without features. Otherwise the page is only told of none.
+// JOURNEY_EARLIER_GATE names the dcann binary of a release whose gate announces no features. Without it, the present
+// gate's features are hidden from the page.
 test('she moves to and from an earlier gate, and finishes a move that an earlier wallet has left', async (t) => {
   const phone = await newPhone()
   const earlier = process.env.JOURNEY_EARLIER_GATE
@@ -277,7 +289,7 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await press(phone, 'Move now')
   await waitForError(phone, 'The vault does not answer')
 
-  // The browser has what an earlier wallet stored, and the holder changes a copy before she goes on.
+  // Rewrite the stored progress in an earlier wallet's format. The holder then changes a copied file, and goes on.
   const sha256 = (data) => createHash('sha256').update(data).digest()
   const copied = [
     ['a.txt', 'first'],
@@ -303,7 +315,7 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await assert.rejects(openAsGrantee(grant), { reason: 'replaced' })
   assert.deepEqual(await files(), { 'a.txt': 'changed after the swap', 'b.txt': 'second' })
 
-  // That gate cannot freeze a place, so an upload ends between the last comparison and the deletion.
+  // The earlier gate cannot block writes to a folder, so an upload ends between the last comparison and the deletion.
   await chooseVault(phone, 'Vault One')
   const endUpload = await slowUpload(phone, testbed.vault2, 'slow.txt')
   await phone.page.route(

@@ -24,7 +24,8 @@ async function company(t, name, serve) {
 }
 
 /**
- * Two companies beside the shop: one with offers, and one whose domain never answers. Returns the first one's requests.
+ * Starts two companies beside the shop: one with offers, and one whose domain never answers. Returns the growing list
+ * of paths that are requested from the first.
  */
 async function publish(t) {
   const file = join(testbed.dir, 'offers-of-cycles')
@@ -95,6 +96,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await addFolder(phone, 'Receipts', { tags: 'groceries' })
   await upload(phone, ['2026.json', '{"Shoes":38}'])
 
+  // The holder adds a wish, which is stored encrypted.
   await followLink(phone, 'Benefits')
   await waitForScreen(phone, 'Benefits')
   await check(phone.page, 'benefits')
@@ -117,14 +119,15 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   const inVault = await fetchText(url, { headers: { authorization: headers.authorization } })
   assert.ok(inVault.length > 3000 && !inVault.includes('tandem'), 'her vault cannot read the wish')
 
+  // Offers that match the wish or the folder's tag come first, also in an emptied browser.
   await phone.clearStorage()
   await reopen(phone, '#/offers', 'Offers')
   assert.deepEqual(await titlesIn(phone, 'For you (3)'), ['Tell us how you ride', 'Pick our coffee', markup])
   assert.ok((await titlesIn(phone, 'Other offers')).includes('A bell'))
   await check(phone.page, 'offers')
 
-  // Opening an offer makes no request. The wallet looks at the holder's own passport regularly, and the browser at the
-  // icon.
+  // Opening an offer makes no request. The wallet's polling of the registry and the browser's request for the icon do
+  // not count.
   const before = phone.requests.length
   await followLink(phone, 'Tandems for less')
   await waitForScreen(phone, 'An offer of City Cycles')
@@ -136,6 +139,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
     [],
   )
 
+  // Declining tells neither a registry nor the company which offer the holder has looked at.
   await press(phone, 'Choose what to share')
   await press(phone, 'No, decline')
   await waitForScreen(phone, 'Offers')
@@ -181,7 +185,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await welcome.waitFor()
   assert.deepEqual(await phone.context.cookies(), [], 'the shop attaches the grant to no session')
 
-  // A list in which somebody has raised an amount.
+  // An offer whose amount was altered in the host's list is not shown.
   await phone.page.route('**/v1/offers', async (route) => {
     const list = await fetchJSON(route.request().url().replace('dcann-wallet.', ''))
     const { offers } = list.companies.find(({ id }) => id === cycles)

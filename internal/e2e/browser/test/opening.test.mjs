@@ -10,9 +10,10 @@ import { addFolder, requestLink, waitForText } from './steps-grants.mjs'
 import { createPassport, press, unlockWallet, visit, waitForScreen } from './steps-passport.mjs'
 
 /**
- * Opens a link, and counts until Yes is shown. It holds each request until the page has nothing else to do, and then
- * lets all go: that is one round. A busy machine can only add rounds. Playwright's own routes would switch the cache
- * off.
+ * Opens a link, and counts the round trips and requests until the button Yes is shown. It holds all requests until the
+ * page is idle, and then releases them together: that is one round. It intercepts through the DevTools protocol, since
+ * Playwright's routes would switch the cache off.
+ * With `cached`, the wallet's static files pass at once, and count only if they miss the cache.
  */
 async function countRounds({ page, cdp }, link, cached) {
   await page.goto('about:blank')
@@ -77,6 +78,8 @@ async function countRounds({ page, cdp }, link, cached) {
 test("a company's link shows Yes within six rounds, and the next within four rounds and ten requests", async (t) => {
   let first
   let again
+
+  // A busy machine can only add rounds, so one good try of five is enough.
   for (let tries = 0; tries < 5; tries++) {
     const phone = await newPhone()
     first = await countRounds(phone, await requestLink(), false)
@@ -102,8 +105,8 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
 
   const phone = await newPhone()
 
-  // The document is the host's, since Chromium lets no other reach loopback. It runs the earlier modules, at their
-  // paths.
+  // Run the modules of the earlier release 895a4e1. The HTML still comes from the real host, since Chromium does not
+  // let a mocked document reach loopback.
   await phone.page.route('**/files/**/main.js', (route) =>
     route.fulfill({ contentType: 'text/javascript', body: "import '/page/main.js'" }),
   )
@@ -119,6 +122,7 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
   await addFolder(phone, 'Kept')
   await phone.page.unrouteAll({ behavior: 'wait' })
 
+  // The earlier modules are gone now, so the next screen reloads the tab into the present release.
   await visit(phone, '#/history', 'Welcome back')
   phone.requests.length = 0 // those of the earlier release
   await unlockWallet(phone)
@@ -126,7 +130,7 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
   await visit(phone, '#/data', 'My data')
   await waitForText(phone, 'Kept')
 
-  // The next release has none of these files. Its page is this one again.
+  // Simulate another upgrade: modules answer 404 once, so the tab reloads, locked, at the same route.
   await phone.page.route('**/files/**', (route) => route.fulfill({ status: 404 }), { times: 1 })
   await phone.page.route('**/ui/upgrade.js', (route) => route.fulfill({ status: 404 }), { times: 1 })
   await visit(phone, '#/help', 'Help')
@@ -134,7 +138,7 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
   await visit(phone, '#/welcome', 'Welcome back')
   await unlockWallet(phone)
 
-  // Only the first tab has the passkey, so the second gets the button from the wallet's own frame.
+  // A second tab has no passkey to unlock with, so it draws the wallet's frame directly to get the button Lock.
   const tab = await phone.context.newPage()
   await tab.goto(`${testbed.wallet.url}/#/help`)
   await tab.getByRole('heading', { name: 'Help' }).waitFor()

@@ -37,6 +37,7 @@ test("an app's embedded browser sends her to her own, with the request", async (
   const address = `${testbed.wallet.url}/${link}`
   const advice = 'open this page in your browser'
 
+  // As on iOS: passkeys seem available, but every prompt is refused.
   const ios = await newPhone({ viewport })
   await ios.page.addInitScript(() => {
     navigator.credentials.create = () => Promise.reject(new DOMException('', 'NotAllowedError'))
@@ -60,6 +61,7 @@ test("an app's embedded browser sends her to her own, with the request", async (
   await waitForError(ios, advice)
   assert.equal(ios.page.url(), address)
 
+  // As on Android: there are no passkeys at all.
   const android = await newPhone({ viewport, permissions: ['clipboard-read', 'clipboard-write'] })
   await android.page.addInitScript(() => delete window.PublicKeyCredential)
   await android.open(link)
@@ -164,7 +166,8 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   const opaque = await grantOne(phone)
   const assertRevoked = (name) => assert.rejects(openAsGrantee(name), { reason: 'revoked' })
 
-  // No gate takes such grants yet, so its listing is changed on the way.
+  // Make two grants unreadable in the vault's listing: one gets an unknown member, and one an unknown format. No real
+  // vault accepts such grants yet.
   await phone.page.route(`${testbed.vault.url}/dcann/holder?*`, async (route) => {
     const response = await route.fetch()
     const json = await response.json()
@@ -195,7 +198,7 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await downloadWith(phone, 'Download everything')
   await waitForError(phone, '2 permissions that this wallet cannot read are not in the copy')
 
-  // The end of one is lost, and is repeated when the holder next opens the wallet.
+  // The request that revokes the newer grant is lost, and is repeated when the holder next opens the wallet.
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await phone.page.route(`**/dcann/grants/${newer}`, (route) => route.abort(), { times: 1 })
   await press(phone, 'Take all back')
@@ -208,6 +211,7 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await waitForText(phone, 'Cannot be read (1)')
   await assertRevoked(newer)
 
+  // The opaque grant names no readable company, so it must be revoked on its own.
   await press(phone, 'Take all back')
   await waitForError(phone, 'may be theirs too')
   await check(phone.page, 'unreadable-left')
@@ -225,7 +229,7 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await waitForText(phone, /^Private$/)
   await assertRevoked(opaque)
 
-  // If one outlived its folder, it would come back with it.
+  // Deleting a folder revokes its unreadable grants, which would otherwise come back with the folder.
   newer = await grantOne(phone)
   await visit(phone, '#/data/purchases', 'Purchases')
   await waitForText(phone, 'Cannot be read (1)')
@@ -291,6 +295,7 @@ test('a local file that changes stops no other, and her copy arrives over a line
   await waitForText(phone, 'film.bin')
   await check(phone.page, 'upload-local')
 
+  // The file of 14 MB arrives whole, although the connection breaks every 4 MB.
   const line = await startFlakyProxy(t, 4e6)
   await phone.page.route('**/film.bin', (route) =>
     route.continue({ url: route.request().url().replace(testbed.vault.url, line.url) }),

@@ -35,6 +35,9 @@ async function upToTheSheet(phone) {
 test('a passkey alone opens the passport, also after the storage was cleared', async () => {
   const phone = await newPhone()
   const { id, words } = await createPassport(phone, { checked: true })
+
+  // The record has one update, and a rotation key each for the recovery sheet and the passkey. Its list of strands
+  // (folders) is padded to eight, to hide their number.
   const { seq, record } = await recordOf(id)
   assert.equal(seq, 1)
   assert.equal(record.rotation.length, 2)
@@ -69,6 +72,7 @@ test('a passkey alone opens the passport, also after the storage was cleared', a
   await check(phone.page, 'safety-german')
 })
 
+// PRF is the WebAuthn extension by which a passkey derives secrets.
 test('without PRF the browser keeps the keys, and the sheet stands in when they are gone', async () => {
   const phone = await newPhone({ prf: false })
   const sheet = await createPassport(phone, { prf: false })
@@ -121,6 +125,7 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
   await use('I have my sheet')
   await waitForScreen(phone, 'Check your sheet')
 
+  // The check asks for three words. Their first four letters suffice, in any case.
   for (let i = 0; i < 3; i++) {
     await phone.page.keyboard.press('Tab')
     const place = Number((await phone.page.locator(':focus').getAttribute('name'))?.slice(1))
@@ -135,6 +140,7 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
   await waitForScreen(phone, 'Choose your vault')
   assert.equal((await recordOf(id)).seq, 1)
 
+  // After 16 idle minutes the wallet is locked.
   await phone.page.clock.setSystemTime(Date.now() + 86_400_000 + 16 * 60_000)
   await phone.page.keyboard.press('Shift')
   await waitForScreen(phone, 'Welcome back')
@@ -156,6 +162,8 @@ test('a wrong word, a lost answer and a reload lose nothing of a new passport', 
   await followLink(phone, 'Go on with that sheet')
   await phone.page.getByLabel('The 24 words').fill(sheet.words.join('\n')) // the wallet remembers the number
   await press(phone, 'Continue')
+
+  // The registry accepts the operation, but its response is lost.
   await phone.page.route(
     '**/v1/operations',
     async (route) => {
@@ -293,6 +301,7 @@ test('the browser joins a passport of the command line, from its file', async ()
   await visit(phone, '#/safety', 'Safety')
   await phone.page.getByText(id, { exact: true }).waitFor()
 
+  // The browser removes the command line's keys, which were the first.
   await phone.page.getByRole('button', { name: /^Remove the device/ }).click()
   await check(phone.page, 'remove-device')
   await answerDialog(phone, 'Remove')

@@ -1,4 +1,5 @@
-// Tests the wallet behind a provider's proxy that answers in the gate's place, or loses the gate's answer.
+// Tests the wallet behind a provider's proxy that answers in place of the gate (the vault's server), or loses the
+// gate's response.
 import assert from 'node:assert/strict'
 import { readGrant } from '../../../../registry/client/js/index.js'
 import { newPhone, test, testbed, until } from '../lib/index.mjs'
@@ -97,6 +98,7 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
   await assert.rejects(openAsGrantee(login.name), { reason: 'revoked' })
 
+  // A renewal and then a revocation both fail at the proxy. The next opening revokes both grants.
   await reopen(phone)
   const name = await grantOne(phone)
   await visit(phone, `#/permissions/${name}`, 'Corner Shop')
@@ -119,11 +121,14 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
 test('no file is lost to a page, a repeat, a move or the closing of her passport', async () => {
   const phone = await newPhone()
   const { terminal, put, files } = await setUpWithTerminal(phone, 'proxy')
+
+  // The proxy's own page with status 200 does not count as a stored file.
   await phone.page.route('**/s/*/nowhere.txt', proxyPage(200))
   await chooseFiles(phone, ['nowhere.txt', 'text'])
   await waitForError(phone, 'The vault does not answer')
 
-  // The good version comes back, and the answer is lost. The holder tries again: at once, and from a new list.
+  // The holder restores the good version of a file, and the response is lost. Neither a second press nor a reloaded
+  // list may bring the bad version back.
   await put('a.txt', 'good')
   for (const atOnce of [true, false]) {
     await put('a.txt', 'rubbish')
@@ -145,7 +150,8 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
     assert.deepEqual(await files(), { 'a.txt': 'good' })
   }
 
-  // A damaged file makes the move keep the copy of one that the holder changes and deletes meanwhile.
+  // During a move, the holder changes and deletes b.txt. Since c.txt is damaged, the move keeps the copy of b.txt,
+  // which must have the last content.
   await put('b.txt', 'copied')
   await put('c.txt', 'damaged before the move')
   damage('vault', 'damaged before the move')
@@ -165,7 +171,6 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   await waitForText(phone, 'their copies stay')
   assert.deepEqual(await files(), { 'a.txt': 'good', 'b.txt': 'her last' })
 
-  // The holder's other device writes after her copy. While she is asked about that, it is refused.
   async function download() {
     await visit(phone, '#/safety', 'Safety')
     await downloadWith(phone, 'Download everything')
@@ -177,13 +182,14 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
     await answerDialog(phone, 'Delete and close')
   }
 
+  // Another device adds a file after the download. Closing the passport warns of that, and blocks writes meanwhile.
   await download()
   await put('after.txt', 'after the copy')
   await close()
   await phone.page.getByRole('dialog').getByText('may lack files of Purchases').waitFor()
   await assert.rejects(put('frozen.txt', 'refused'))
 
-  // The tab dies there. A device that knows nothing of it can keep the passport.
+  // The tab dies at that warning. A browser without the stored progress can still call the closing off.
   await phone.page.evaluate(() =>
     localStorage.removeItem(Object.keys(localStorage).find((key) => key.endsWith('/steps'))),
   )
@@ -194,6 +200,7 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   await phone.page.getByText('You began this before').waitFor({ state: 'detached' })
   await put('thawed.txt', 'stored')
 
+  // The proxy's own page does not count as a confirmed deletion.
   await download()
   await phone.page.route((url) => url.pathname.includes('/dcann/places/') && url.search !== '', proxyPage(200), {
     times: 1,

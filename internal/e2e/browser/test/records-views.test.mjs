@@ -1,4 +1,5 @@
-// Tests the wallet's views of records: the form for name and addresses, the lists, the charts, and tags.
+// Tests the wallet's views of records: the form for name and addresses, the lists, the charts, and tags. A shape is a
+// type of record, such as "purchase". Each shape has a strand (a folder in the vault) with NDJSON files.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { signText } from '../../../../registry/client/js/jws.js'
@@ -111,6 +112,8 @@ async function editsDetails(phone) {
   assert.equal(await phone.page.getByLabel('Full name').inputValue(), `Ada ${markup}`)
 
   await check(phone.page, 'details')
+
+  // Another device changes the address while the form is open. Saving keeps what that device has added.
   const address = otherDevice(phone, 'address')
   await address.put('current', lines([{ id: 'a', floor: 2, address: { locality: 'Bonn', country: 'DE' } }]))
   await phone.page.getByLabel('Town or city').fill('Köln')
@@ -200,7 +203,7 @@ async function deletes(phone, purchases) {
         .join(''),
   )
 
-  // As at a gate in front of an upstream.
+  // A vault that announces no features keeps no deleted files, so the wallet warns.
   await phone.page.route('**/oauth-authorization-server*', async (route) => {
     const response = await route.fetch()
     await route.fulfill({ response, json: { ...(await response.json()), dcann_features: [] } })
@@ -219,6 +222,7 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   markSecret('ada@example.org', 'bohnen')
   await editsDetails(phone)
 
+  // Store 29 purchases: 22 of coffee beans, an old one, three of this month, and three that the shop has signed.
   const purchases = await strandFor(phone, 'purchase', 'Purchases and spending', 'Purchases')
   for (let ago = 1; ago < 12; ago++) {
     const beans = [1, 2].map((n) => purchase(`c${ago}-${n}`, ago, 'Kaffeebohnen', `${(ago % 7) + n - 1}.10`))
@@ -235,6 +239,7 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
     ])}not JSON\n`,
   )
 
+  // The second file is altered after signing.
   const ofShop = (id, name) => purchase(id, 0, name, '5.00', { seller: 'Corner Shop' })
   await purchases.put(`${month(0)}.added-a`, await signed(id, lines([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])))
   await purchases.put(`${month(0)}.added-b`, (await signed(id, lines([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'))
@@ -283,6 +288,8 @@ test('with 200,000 plays, a screen reads only the months that it shows', async (
   const phone = await newPhone()
   await createPassport(phone)
   const plays = await strandFor(phone, 'listening', 'Favourite music', 'Listening history')
+
+  // Store 100 monthly files of 2,000 plays. Every fourth play is of one of a few favourite tracks.
   for (let ago = 0; ago < 100; ago++) {
     const endTime = `${month(ago)}-01T12:00:00Z`
     await plays.put(

@@ -51,7 +51,10 @@ async function restore() {
   await testbed.xz.start()
 }
 
-/** @param {string} id */
+/**
+ * Returns a passport as the wallet's host reports it.
+ * @param {string} id
+ */
 async function atHost(id) {
   const host = testbed.wallet.url.replace('dcann-wallet.', '')
   return fetchJSON(`${host}/v1/records/${id}?consistency=linearizable`)
@@ -70,6 +73,8 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   const tablet = await newPhone()
   const second = await newPhone()
   const stranded = await newPhone()
+
+  // Before the backup, the first passport has two grants and three devices: phone, tablet and laptop.
   const sheet = await createPassport(phone)
   await addFolder(phone, 'Purchases')
 
@@ -104,6 +109,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await Promise.all([addFolder(stranded, 'Notes', { vault: 'Vault One' }), answerDialog(stranded, 'Yes, that is all')])
   await restore()
 
+  // The phone has seen the lost changes, and offers the repair. The tablet has not, and cannot repair.
   await until('the host to miss the changes', async () => (await atHost(sheet.id)).lost)
   await reopen(phone)
   await waitForScreen(phone, 'Repair your passport')
@@ -119,13 +125,15 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await typeSheet(tablet, sheet)
   await waitForError(tablet, 'Repair it on a device that you already use')
 
+  // Revoking works before the repair.
   await visit(phone, `#/permissions/${revoked}`, /Corner Shop/)
   await check(phone.page, 'repair-revoke')
   await press(phone, 'Take this permission back')
   await waitForText(phone, 'has ended for good')
   await phone.page.getByRole('dialog').press('Escape') // the shop keeps its other permission
 
-  // The thief takes the number of a lost change, and throws the holder's devices out.
+  // The restore has made the laptop's key valid again. The thief uses it to remove the holder's devices, with an
+  // operation that has the sequence number of a lost change.
   await dcann('key new --out thief.pem')
   await dcann('passport rotate --yes --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' })
   await followLink(phone, 'Repair it')

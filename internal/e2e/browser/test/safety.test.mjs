@@ -79,6 +79,7 @@ async function secondTab(phone) {
   return tab
 }
 
+// PRF is the WebAuthn extension by which a passkey derives secrets. Without it, the browser stores the keys.
 for (const prf of [true, false]) {
   const variant = prf ? 'with PRF' : 'without PRF'
 
@@ -138,6 +139,7 @@ for (const prf of [true, false]) {
     assert.equal(await holderGrantWorks(), false)
     assert.equal(await thiefGrantWorks(), false)
 
+    // The recovery has stopped both grants. The holder keeps only her own.
     await press(tablet, 'Decide later')
     await tablet.page.getByRole('link', { name: 'Continue' }).click()
     await tablet.page.getByRole('checkbox').nth(1).check() // the older one
@@ -155,6 +157,7 @@ for (const prf of [true, false]) {
     await answerDialog(tablet, 'Yes, that is all')
     await tablet.page.getByText('Saved', { exact: true }).waitFor()
 
+    // Only the keys of the sheet and of the new passkey remain. The list of strands (folders) is padded to eight.
     const { record } = await recordOf('xz', sheet.id)
     assert.equal(record.rotation.length, 2)
     assert.equal(record.keys.length, 2)
@@ -186,6 +189,7 @@ for (const prf of [true, false]) {
     await waitForScreen(phone, 'Finish the move')
     await maybeCheck(phone, 'move-finish')
 
+    // Each variant has another interruption: a lost request to the old registry, or a tab that hangs.
     if (prf) {
       await phone.clearStorage()
       await reopen(phone)
@@ -217,6 +221,7 @@ for (const prf of [true, false]) {
     assert.equal((await recordOf('xz', id)).status, 'active')
     await until('the shop to read again', reads)
 
+    // Only a passkey with PRF opens the passport after the storage is cleared.
     if (!prf) return
 
     await phone.clearStorage()
@@ -242,6 +247,7 @@ for (const prf of [true, false]) {
     await answerDialog(phone, 'Try later')
     assert.equal((await recordOf('xy', id)).status, 'active')
 
+    // With the vault back, closing deletes the folder there.
     await testbed.vault.start()
     await reopen(phone)
     await phone.page.getByText('You began to close your passport').getByRole('link').click()
@@ -333,6 +339,7 @@ test('a new phone names each change, mends the number, and says what an undo cos
   await check(phone.page, 'help')
   await followLink(phone, 'I lost my phone')
 
+  // One wrong character in the passport's number is corrected, but only with the right words.
   const searches = () => phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length
   const id = sheet.id.slice(0, 30) + (sheet.id[30] === 'a' ? 'b' : 'a') + sheet.id.slice(31)
   await typeSheet(phone, { id, words: `${'abandon '.repeat(23)}art`.split(' ') }) // another sheet's words
@@ -368,6 +375,7 @@ test('a new phone names each change, mends the number, and says what an undo cos
     `dcann-recovery-1 ${sheet.id} ${sheet.words.join(' ')}`,
   )
 
+  // Undoing the move also undoes the later folder. Both folders can be brought back.
   await press(phone, 'Continue')
   await phone.page.getByLabel('Moved to Vault Two').check()
   await press(phone, 'Continue')

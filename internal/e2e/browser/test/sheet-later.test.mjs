@@ -1,4 +1,6 @@
-// Tests a passport that begins without a recovery sheet, and passkeys that behave oddly.
+// Tests a passport that begins without a recovery sheet, and passkeys that behave oddly. A throw-away key creates such
+// a passport, and an update (the "handover") replaces that key with the passkey's. The passkey's keys come from a
+// secret of WebAuthn's PRF extension. `record.rotation` lists the keys that control a passport, strongest first.
 import assert from 'node:assert/strict'
 import { dropResponse, fetchJSON } from '../lib/http.mjs'
 import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs'
@@ -140,6 +142,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await press(phone, 'Import 2 records')
   await waitForScreen(phone, '2 records are imported')
 
+  // The wallet asks for a sheet in an emptied browser, and insists on one before a move.
   await onClearedBrowser(phone)
   await waitForScreen(phone, addSheetTitle)
   await checkBoth(phone, 'add-sheet', addSheetTitle, 'Notfallblatt hinzufügen')
@@ -165,6 +168,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await unlockWallet(phone)
   await waitForText(phone, 'The sheet that you were shown earlier does not work')
 
+  // The second sheet is added exactly once, although the registry's response is lost.
   const before = await recordOf(id)
   await press(phone, 'Make my sheet')
   const sheet = await readSheet(phone)
@@ -207,6 +211,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await followLink(phone, 'That was not me')
   await waitForScreen(phone, 'Get your passport back')
 
+  // On a new phone, the sheet undoes the theft and removes the stolen key.
   const next = await newPhone()
   await next.open('#/recover')
   await typeSheet(next, sheet)
@@ -234,6 +239,7 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   assert.doesNotMatch(await phone.page.getByRole('alert').innerText(), /sheet/)
   assert.deepEqual(operations(phone), [])
 
+  // First the request that creates the passport is lost, and then the response to the handover.
   await openBegin(phone)
   await phone.page.route('**/v1/operations', (route) => route.abort(), { times: 1 })
   await press(phone, startButton)
@@ -277,6 +283,7 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   await confirmSheet(phone, words)
   await waitForScreen(phone, 'Safety')
 
+  // The throw-away key can neither update the passport, nor undo either of the two later changes.
   const refusals = await phone.page.evaluate(async (id) => {
     const [{ Host }, { readPassport }, { fromCryptoKeys, recover, update }] = await Promise.all(
       ['model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js'].map(

@@ -9,6 +9,8 @@ test('the shop shows her purchases as text, adds one, and says so when she has s
   await asCustomer('vault put purchases/2026.json -', '{"Shoes":38,"<img src=x onerror=alert(1)>":2}')
 
   const { page, context } = await newPhone()
+
+  /** Returns a new request link of the shop. */
   const ask = async () => {
     const redirect = await context.request.get(`${testbed.shop.url}/ask`, { maxRedirects: 0 })
     return redirect.headers().location
@@ -16,12 +18,15 @@ test('the shop shows her purchases as text, adds one, and says so when she has s
 
   await page.goto(testbed.shop.url)
   await check(page, 'shop')
+
+  // The customer declines: the test builds the redirect that a wallet would send.
   const link = await ask()
   const payload = link.split('.').at(-2)
   const request = JSON.parse(Buffer.from(payload, 'base64url'))
   await page.goto(`${request.redirect_uri}?state=${request.state}&error=access_denied`)
   await page.getByText('You said no').waitFor()
 
+  // She approves a second request, and buys something.
   await page.goto(await asCustomer(['grant', 'approve', '--yes', await ask()]))
   await page.getByText('<img src=x onerror=alert(1)>').waitFor()
   await page.getByRole('button', { name: 'Buy Coffee beans' }).click()

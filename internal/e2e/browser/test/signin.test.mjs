@@ -19,6 +19,8 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   const phone = await newPhone()
   const requestFlags = (shapes) => ` --purpose ServicePersonalisation --life P90D --shape ${shapes}`
   let link
+
+  /** Makes a sign-in request with these flags of dcann request, keeps it in `link`, and opens it. */
   const arrive = async (flags = '') => {
     link = await dcann(
       `request --key ${club.key} --sign-in --redirect-uri http://${domain}/back` +
@@ -37,6 +39,7 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
     return JSON.parse(await dcann(['fetch', 'grant', '-o', 'json', '--key', club.key, link, phone.page.url()]))
   }
 
+  // The first sign-in creates a passport, and a grant for three folders: one for each shape (type of record).
   await arrive(requestFlags('name,email,address'))
   await check(phone.page, 'login-new')
   const { id } = await createPassport(phone)
@@ -54,6 +57,7 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   assert.deepEqual(first.passport, id)
   assert.equal(first.locations.length, 3)
 
+  // Later sign-ins that ask for the same or less reuse that grant.
   await arrive(requestFlags('name,email,address'))
   await check(phone.page, 'login')
   assert.equal((await finish('Sign in')).name, first.name)
@@ -62,6 +66,7 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   await arrive(requestFlags('email'))
   assert.equal((await finish('Sign in')).name, first.name)
 
+  // A sign-in that asks for no data tells only the passport's identifier.
   await arrive()
   assert.deepEqual(await finish('Sign in'), { passport: id })
   await phone.clearStorage() // a browser that knows nothing asks for the holder's passkey, and makes no second passport

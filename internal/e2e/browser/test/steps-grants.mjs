@@ -19,6 +19,7 @@ export const personalisation = 'https://w3id.org/dpv#ServicePersonalisation'
 export const waitForText = (phone, text) => phone.page.locator('main:not([inert])').getByText(text).first().waitFor()
 
 /**
+ * Adds a folder, and waits for its screen.
  * @param {Phone} phone
  * @param {string} name
  * @param {{kind?: string, tags?: string, vault?: string}} [more]
@@ -36,7 +37,7 @@ export async function addFolder(phone, name, { kind = 'Purchases and spending', 
 /**
  * Chooses files in the folder that is shown.
  * @param {Phone} phone
- * @param {[string, string | Buffer, string?][]} files
+ * @param {[string, string | Buffer, string?][]} files each as name, content and media type
  */
 export async function chooseFiles(phone, ...files) {
   const opening = phone.page.waitForEvent('filechooser')
@@ -50,7 +51,7 @@ export async function chooseFiles(phone, ...files) {
 /**
  * Chooses files, and waits until they are listed.
  * @param {Phone} phone
- * @param {[string, string | Buffer, string?][]} files
+ * @param {[string, string | Buffer, string?][]} files each as name, content and media type
  */
 export async function upload(phone, ...files) {
   const before = await phone.page.locator('a[href*="/file/"]').count()
@@ -80,7 +81,7 @@ export const signerOf = async ({ id, key }) => ({
 /**
  * The fragment of a link with a request of the shop. Its answer leads to a page that the shop does not have.
  * @param {{by?: Organisation, detail?: object, links?: object[], [claim: string]: unknown}} [changes] `by` is the
- *   signer
+ *   signer, `detail` changes the request for data, `links` asks for attestations, and the rest are claims of the JWT
  */
 export async function requestLink({ by = testbed.shop, detail, links = [], ...claims } = {}) {
   const iat = Math.floor(Date.now() / 1000)
@@ -146,7 +147,7 @@ export async function waitForGrant(phone) {
 }
 
 /**
- * Logs in at the gate as the grant's company, and returns a client for the grant's first folder. It rejects if the
+ * Logs in at the vault as the grant's company, and returns a client for the grant's first folder. It rejects if the
  * grant is not live.
  * @param {string} grant
  * @param {Organisation & {url: string}} [vault]

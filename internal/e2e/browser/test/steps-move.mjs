@@ -11,7 +11,7 @@ let requestCount = 0
 
 /**
  * Says yes to a request for the only folder, opens the wallet again, and returns the name of the grant. Each request
- * has another limit, so that no yes ends an earlier one.
+ * has a higher limit of accesses, so that the new grant replaces no earlier one.
  * @param {Phone} phone
  * @param {Parameters<typeof requestLink>[0]} [changes]
  */
@@ -77,7 +77,7 @@ export function damage(gate, content) {
 }
 
 /**
- * Goes up to the last screen before a move.
+ * Chooses the vault to move to, and stops at the screen that asks for confirmation.
  * @param {Phone} phone
  * @param {string} vault
  */

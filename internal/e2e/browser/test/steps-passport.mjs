@@ -3,7 +3,7 @@ import { check, markSecret, until } from '../lib/index.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
-/** @typedef {{id: string, words: string[]}} Sheet */
+/** @typedef {{id: string, words: string[]}} Sheet a recovery sheet: the passport's identifier and 24 secret words */
 
 /** @type {(phone: Phone, name: string) => Promise<void>} */
 export const press = (phone, name) => phone.page.getByRole('button', { name, exact: true }).click()
@@ -100,7 +100,7 @@ export async function confirmSheet(phone, words, id = lastRead.get(phone)?.id ??
 }
 
 /**
- * Waits for a locked wallet. At a company's request, it unfolds the ways to a passport.
+ * Waits for a locked wallet. At a company's request, it opens the <details> that hide the link "Get a passport".
  * @param {Phone} phone
  */
 export const expandOtherOptions = (phone) =>
@@ -118,8 +118,8 @@ export const expandOtherOptions = (phone) =>
 /**
  * Gets a passport with its sheet. The wallet is opened unless the phone shows it already, as after a company's link.
  * @param {Phone} phone
- * @param {{country?: string, vault?: string, prf?: boolean, checked?: boolean}} [options] prf as for the phone; with
- *   checked, each screen is checked
+ * @param {{country?: string, vault?: string, prf?: boolean, checked?: boolean}} [options] `prf` must match the option
+ *   of newPhone; `checked` checks the accessibility of each screen
  */
 export async function createPassport(phone, { country = 'xz', vault = 'Vault One', prf = true, checked = false } = {}) {
   const maybeCheck = async (name) => {

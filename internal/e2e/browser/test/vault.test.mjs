@@ -1,4 +1,7 @@
-// Tests a change of vault, a dead vault, and a restored one.
+// Tests moving to another vault, an unreachable vault, and a vault that is restored from a backup.
+// The screens call a grant a "permission", and revoking it "taking it back". A move or a renewal stores a new grant,
+// the successor, and then ends the old one. grantOne gives the shop a grant, and returns the grant's name.
+// openAsGrantee uses a grant as the shop, and rejects with the vault's reason if the grant is not live.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { dropResponse } from '../lib/http.mjs'
@@ -22,6 +25,7 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
   await addFolder(phone, 'Purchases')
   await upload(phone, ['a.json', '{"Shoes":38}'], ['b.json', '{"Socks":2}'])
 
+  // The shop gets two grants: one that the holder will leave behind, and one through its own site.
   const unwanted = await grantOne(phone, { detail: { life: 'P1D' } })
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Connect your passport')
@@ -30,6 +34,7 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
   await phone.page.getByText('You have spent €40.00').waitFor()
   const shop = phone.page.url()
 
+  // First interruption: copying b.json fails.
   await phone.open('#/move-vault')
   await unlockWallet(phone)
   await phone.page.getByLabel('Vault Two').check()
@@ -46,7 +51,7 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
   await waitForText(phone, 'Your folders are still at Vault One')
   await check(phone.page, 'move-vault-resume')
 
-  // The shop adds a file during the copy. Then the deposit of the successor fails.
+  // When the copy resumes, the shop adds a file: a purchase of €14.50.
   const tab = await phone.context.newPage()
   await phone.page.route(
     `${testbed.vault2.url}/s/*/b.json`,
@@ -60,6 +65,7 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
     { times: 1 },
   )
 
+  // Second interruption: the new vault stores the successor, but its response is lost.
   await phone.page.route(`${testbed.vault2.url}/dcann/grants`, dropResponse, { times: 1 })
   await press(phone, 'Finish the move')
   await waitForError(phone, 'The vault does not answer')
@@ -70,6 +76,7 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
   await waitForScreen(phone, 'You have moved to Vault Two')
   await check(phone.page, 'move-vault-done')
 
+  // Only the ticked grant has moved. The receipts and the shop's new file are there too.
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await waitForText(phone, 'Current (1)')
   await assert.rejects(openAsGrantee(unwanted), { reason: 'revoked' })
@@ -82,6 +89,8 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
 
 test('her vault is restored and she confirms a permission; it dies and she takes the folder out', async () => {
   const vault = testbed.vault2
+
+  /** Changes the value of a flag for the vault's next start. */
   const flag = (name, value) => vault.command.splice(vault.command.indexOf(name) + 1, 1, value)
   const phone = await newPhone()
   await createPassport(phone, { vault: 'Vault Two' })
@@ -116,6 +125,7 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   await waitForText(phone, 'order of all 3 receipts')
   assert.equal(await phone.page.locator('main .notice').count(), 0)
 
+  // The vault dies. Revoking fails, and each screen says what is missing.
   await visit(phone, '#/permissions', 'Permissions')
   await vault.stop()
   await press(phone, 'Take back: Corner Shop')
@@ -130,6 +140,8 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   await check(phone.page, 'folder-dead')
   await visit(phone, '#/permissions', 'Permissions')
   await check(phone.page, 'permissions-dead')
+
+  // Taking the folder (a "strand") out of the passport locks the shop out, even when the vault returns.
   await press(phone, 'See how')
   await answerDialog(phone, 'Take out of my passport')
   await waitForText(phone, 'Nothing here yet')
@@ -141,6 +153,7 @@ test('her vault is restored and she confirms a permission; it dies and she takes
     ),
   )
 
+  // Bringing the folder back restores its file, but not the grant.
   await followLink(phone, 'Recently deleted')
   await press(phone, 'Bring back: Purchases')
   await waitForText(phone, 'There is nothing to bring back')
@@ -151,6 +164,8 @@ test('her vault is restored and she confirms a permission; it dies and she takes
 
 test('no old permission outlives a revocation or comes back with a move, and leaving deletes at a former vault', async () => {
   const phone = await newPhone()
+
+  /** Takes the folder Purchases out of the passport while its vault is unreachable. */
   async function takeOut(vault) {
     await phone.page.route(`${vault.url}/**`, (route) => route.abort())
     await visit(phone, '#/data/purchases', 'Purchases')
@@ -166,6 +181,7 @@ test('no old permission outlives a revocation or comes back with a move, and lea
     await answerDialog(phone, 'Renew')
   }
 
+  // One grant stays behind at Vault Two. Two more are given at Vault One.
   await createPassport(phone, { vault: 'Vault Two' })
   await addFolder(phone, 'Purchases')
   const stranded = await grantOne(phone) // Vault Two never hears of its end
@@ -175,19 +191,22 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   const renewed = await grantOne(phone)
   const interrupted = await grantOne(phone)
 
-  // A renewal stops after its deposit, so that two grants are live. The holder takes back the newer one.
+  // A renewal stores its successor, but fails to end the old grant. That makes four grants.
   await phone.page.route(`${testbed.vault.url}/dcann/grants/${interrupted}?*`, (route) => route.abort(), { times: 1 })
   await renew(interrupted)
   await waitForError(phone, 'The vault does not answer')
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await waitForText(phone, 'Current (4)')
 
+  // Revoke the successor, the only row that links to none of the known grants. Its predecessor must end with it. "Keep"
+  // declines to revoke the shop's other grants.
   const known = [stranded, renewed, interrupted].map((name) => `[href$=${name}]`)
   await phone.page.locator(`li:has(a:not(${known})) button`).click()
   await answerDialog(phone, 'Keep')
   await waitForText(phone, 'Current (2)')
   await assert.rejects(openAsGrantee(interrupted), { reason: 'revoked' })
 
+  // A move back to Vault Two offers only the renewed grant's successor, and ends the grant that stayed behind.
   await renew(renewed)
   await phone.page.getByText('The permission is renewed').waitFor()
   await visit(phone, '#/move-vault', 'Move to another vault')
@@ -203,6 +222,7 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await waitForText(phone, 'Current (1)')
 
+  // Closing the passport also deletes a folder that was taken out of it.
   await takeOut(testbed.vault2)
   await visit(phone, '#/leave', 'Close my passport')
   const deleted = phone.page.waitForResponse(
@@ -221,7 +241,7 @@ test('a grant that she revokes while a move is interrupted leaves no successor',
   await addFolder(phone, 'Purchases')
   const name = await grantOne(phone)
 
-  // The move stops after the deposit of the successor.
+  // The move stores the successor, but the request that ends the old grant is lost.
   await phone.page.route(`${testbed.vault.url}/dcann/grants/${name}?*`, (route) => route.abort(), { times: 1 })
   const ending = phone.page.waitForRequest(`${testbed.vault.url}/dcann/grants/${name}?*`)
   await visit(phone, '#/move-vault', 'Move to another vault')
@@ -250,6 +270,7 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
   await createPassport(phone, { vault: 'Vault One' })
   await addFolder(phone, 'Purchases')
 
+  // The holder revokes one of two grants. "Keep" declines to revoke the other.
   const ended = await grantOne(phone)
   await grantOne(phone)
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
@@ -257,6 +278,7 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
   await answerDialog(phone, 'Keep')
   await waitForText(phone, 'Current (1)')
 
+  // Mock a vault that has lost an hour of changes, and lists the revoked grant as live again.
   await phone.page.route(`${testbed.vault.url}/dcann/holder?*`, async (route) => {
     const response = await route.fetch()
     const { places, grants } = await response.json()
@@ -276,7 +298,7 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
   await waitForText(phone, 'Current (1)')
   await phone.page.unrouteAll({ behavior: 'wait' })
 
-  // The form is open while the folder changes behind it.
+  // Simulate a second tab: keep an edit form, save a change through a new form, and then submit the stale one.
   await visit(phone, '#/data/purchases/edit', 'Edit “Purchases”')
   const stale = await phone.page.locator('main form').elementHandle()
   await visit(phone, '#/data', 'My data')
