@@ -19,14 +19,14 @@ const policy = "default-src 'none'; script-src 'self'; require-trusted-types-for
 /** Writes a ZIP with files of 16,000 plays, as Spotify cuts them. */
 async function writeHistory(path, plays) {
   // randomBelow(n) returns a repeatable random integer below n. The plays begin in 2017, about 22 minutes apart.
-  const below = seeded(1)
+  const randomBelow = seeded(1)
   const files = {}
   for (let at = 0; at < plays; at += 16_000) {
     files[`Streaming_History_Audio_${at}.json`] = spotify(
       Array.from({ length: Math.min(16_000, plays - at) }, (_, i) => {
-        const track = below(20_000)
+        const track = randomBelow(20_000)
         const time = new Date(1.5e12 + (at + i) * 1.3e6).toISOString().replace('.000', '')
-        return [time, `${track % 9 ? 'Band' : 'Größe'} ${track >> 4}`, `Track ${track}`, below(300_000)]
+        return [time, `${track % 9 ? 'Band' : 'Größe'} ${track >> 4}`, `Track ${track}`, randomBelow(300_000)]
       }),
     )
   }
@@ -45,14 +45,14 @@ async function unpack() {
 }
 
 /** Runs in the page. It measures the reference: only JSON.parse, of texts that are unpacked and decoded before. */
-function parse() {
+function timeParse() {
   const start = performance.now()
   const parsed = window.texts.map((text) => JSON.parse(text))
   return { ms: performance.now() - start, count: parsed.reduce((sum, plays) => sum + plays.length, 0) }
 }
 
 /** Runs in the page. It measures the import; `stall` is the longest time for which a timer had to wait. */
-async function read() {
+async function timeImport() {
   const { readExport } = await import('/registry/client/js/import/index.js')
   const start = performance.now()
   let last = start
@@ -92,7 +92,7 @@ async function measure(url, work, path, plays) {
   const browser = await page.context().browser().newBrowserCDPSession()
   await page.goto(url)
   await page.setInputFiles('input', path)
-  if (work === parse) await page.evaluate(unpack)
+  if (work === timeParse) await page.evaluate(unpack)
 
   const result = await withProcessorTime(cdp, () => page.evaluate(work))
   assert.equal(result.count, plays)
@@ -111,8 +111,8 @@ test(
     t.after(() => rmSync(dir, { recursive: true }))
 
     const bytes = await writeHistory(whole, count)
-    const few = Math.ceil(count / 10)
-    await writeHistory(tenth, few)
+    const tenthCount = Math.ceil(count / 10)
+    await writeHistory(tenth, tenthCount)
 
     // Serves the client's modules, and at any other path a page with a file input.
     const server = createServer(({ url }, response) => {
@@ -133,9 +133,9 @@ test(
     const results = []
 
     for (let i = 0; i < rounds; i++) {
-      const small = await measure(url, read, tenth, few)
-      const large = await measure(url, read, whole, count)
-      const reference = await measure(url, parse, whole, count)
+      const small = await measure(url, timeImport, tenth, tenthCount)
+      const large = await measure(url, timeImport, whole, count)
+      const reference = await measure(url, timeParse, whole, count)
       results.push({ small, large, reference })
     }
 

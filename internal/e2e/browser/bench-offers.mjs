@@ -16,24 +16,24 @@ const count = Number(process.argv[2] ?? 10_000)
 const rounds = 5
 
 /** Returns a repeatable random integer below its argument. */
-const below = seeded(1)
-const word = () => `thing${below(2000)}`
+const randomBelow = seeded(1)
+const randomWord = () => `thing${randomBelow(2000)}`
 
 /** What a host serves: companies of 20 signed offers. Every fifth title has letters beyond ASCII. */
 async function makeList() {
   const key = await generateKey()
   const companies = []
   for (let at = 0; at < count; at += 20) {
-    const id = `did:dcann:xz:bciq${Array.from({ length: 52 }, () => 'abcdefghijklmnop'[below(16)]).join('')}`
+    const id = `did:dcann:xz:bciq${Array.from({ length: 52 }, () => 'abcdefghijklmnop'[randomBelow(16)]).join('')}`
     const offers = await Promise.all(
       Array.from({ length: Math.min(20, count - at) }, async (_, i) => {
         const iat = Math.floor(Date.now() / 1000)
         const consideration =
           i % 4 === 0
-            ? { kind: 'discount', percent: 1 + below(50) }
+            ? { kind: 'discount', percent: 1 + randomBelow(50) }
             : {
                 kind: 'money',
-                amount: `${below(20)}.50`,
+                amount: `${randomBelow(20)}.50`,
                 currency: i % 7 ? 'EUR' : 'CHF',
                 per: ['once', 'access', 'P30D'][i % 3],
               }
@@ -46,8 +46,8 @@ async function makeList() {
             id: `offer-${i}`,
             iat,
             exp: iat + 86400,
-            tags: [word(), word(), word(), word()],
-            title: `${i % 5 ? 'Save on a' : 'Günstig für'} ${word()} and get a ${word()} this spring`,
+            tags: [randomWord(), randomWord(), randomWord(), randomWord()],
+            title: `${i % 5 ? 'Save on a' : 'Günstig für'} ${randomWord()} and get a ${randomWord()} this spring`,
             redirect_uri: `https://shop${at}.example/accepted`,
             authorization_details: [
               {
@@ -120,8 +120,8 @@ test(
     await once(server.listen(0, '127.0.0.1'), 'listening')
     t.after(() => server.close().closeAllConnections())
     const interests = {
-      tags: Array.from({ length: 100 }, word),
-      wishes: Array.from({ length: 100 }, () => ({ text: `a red ${word()}` })),
+      tags: Array.from({ length: 100 }, randomWord),
+      wishes: Array.from({ length: 100 }, () => ({ text: `a red ${randomWord()}` })),
     }
     const results = []
 

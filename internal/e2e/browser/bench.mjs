@@ -16,19 +16,19 @@ const rounds = Number(process.argv[4] ?? 5)
 
 /** Fills the passport and the vault, as a second device and the shop would. It returns the name of a grant. */
 async function fill({ id, words }) {
-  const list = await fetchJSON(hostURL('/words.json'))
+  const wordList = await fetchJSON(hostURL('/words.json'))
   const registry = new client.Registry(testbed.xz.url)
   const passport = await registry.verified(id)
-  const owner = await client.sheetKey({ id, words }, passport.record.rotation, list)
-  const by = { id, keyId: 'bench', key: await client.generateKey() }
-  const change = async (edit, disclosures) => {
+  const sheetKey = await client.sheetKey({ id, words }, passport.record.rotation, wordList)
+  const deviceSigner = { id, keyId: 'bench', key: await client.generateKey() }
+  const updatePassport = async (edit, disclosures) => {
     const now = await registry.verified(id, { consistency: 'linearizable' })
-    await registry.submit(await client.update(owner, now, { ...now.record, ...edit(now.record) }, disclosures))
+    await registry.submit(await client.update(sheetKey, now, { ...now.record, ...edit(now.record) }, disclosures))
   }
 
-  await change(({ keys }) => ({ keys: [...keys, { id: by.keyId, key: by.key.multikey, use: ['grant', 'auth'] }] }))
+  await updatePassport(({ keys }) => ({ keys: [...keys, { id: deviceSigner.keyId, key: deviceSigner.key.multikey, use: ['grant', 'auth'] }] }))
   const gate = await client.Gate.discover(await registry.record(testbed.vault.id), { patience: 600_000 })
-  const holder = new client.GateSession(gate, by)
+  const holder = new client.GateSession(gate, deviceSigner)
   await until('the gate to know the key', () => holder.token())
 
   // Reserve each strand's storage (its "place") at the gate. A disclosure is the strand's entry for the passport.
@@ -40,7 +40,7 @@ async function fill({ id, words }) {
     )
   }
 
-  await change(() => ({ strands: client.padStrands(disclosures) }), disclosures)
+  await updatePassport(() => ({ strands: client.padStrands(disclosures) }), disclosures)
   for (const { strand, text } of disclosures) {
     await until('a place', async () => (await holder.place(strand.id, { disclosure: text })).state === 'ready')
     await new client.Files(holder, strand.path).put('a.txt', new Blob(['hello']))
@@ -52,12 +52,12 @@ async function fill({ id, words }) {
 
   // 32 workers deposit the grants, and use each until it has its receipts.
   let started = 0
-  let last = ''
+  let lastGrantName = ''
   await Promise.all(
     Array.from({ length: 32 }, async () => {
       while (started < grants) {
         started++
-        const grant = await client.signGrant(by, {
+        const grant = await client.signGrant(deviceSigner, {
           aud: gate.provider,
           grantee: { id: shop.id, epoch: 1 },
           nonce: `n${started}`,
@@ -70,7 +70,7 @@ async function fill({ id, words }) {
           consideration: { kind: 'money', amount: '0.01', currency: 'EUR', per: 'access' },
         })
         await holder.deposit(grant)
-        last = grant.name
+        lastGrantName = grant.name
 
         // The deposit has made the first receipt. Each access below makes one more.
         const session = new client.GateSession(gate, shop, `grant:${grant.name}`)
@@ -86,7 +86,7 @@ async function fill({ id, words }) {
     }),
   )
 
-  return last
+  return lastGrantName
 }
 
 /**

@@ -77,7 +77,7 @@ async function saveShots(page, stem, languages) {
  * The screens whose accessibility this process has checked.
  * @type {Set<string>}
  */
-const checked = new Set()
+const checkedScreens = new Set()
 
 /**
  * Returns which screen the page shows. In the wallet that is the route, with or without the navigation and a dialog.
@@ -110,24 +110,24 @@ async function accessibilityFaults(page, name, ownSize) {
    * @param {string} when
    * @param {string[]} faults
    */
-  const note = (when, faults) => found.push(...faults.map((text) => when + text))
-  note('', [...(await violations(page, seriousRules)), ...(await layoutFaults(page))])
+  const addFaults = (when, faults) => found.push(...faults.map((text) => when + text))
+  addFaults('', [...(await violations(page, seriousRules)), ...(await layoutFaults(page))])
 
-  const inDark = async (/** @type {string} */ when) => {
+  const checkDarkMode = async (/** @type {string} */ when) => {
     await page.emulateMedia({ colorScheme: 'dark' })
-    note(`in dark mode, ${when}`, await violations(page, visualRules))
+    addFaults(`in dark mode, ${when}`, await violations(page, visualRules))
     await page.emulateMedia({ colorScheme: 'light' })
   }
 
   const languages = await otherLanguages(page)
-  if (languages.length === 0) await inDark('')
+  if (languages.length === 0) await checkDarkMode('')
   for (const code of languages) {
-    await withTextSize(page, 200, async () => note('at 200% text, ', await layoutFaults(page)))
+    await withTextSize(page, 200, async () => addFaults('at 200% text, ', await layoutFaults(page)))
     await translate(page, code, async () => {
-      note(`in ${code}, `, await layoutFaults(page))
+      addFaults(`in ${code}, `, await layoutFaults(page))
       await withTextSize(page, 200, async () => {
-        note(`at 200% text in ${code}, `, await layoutFaults(page))
-        await inDark(`at 200% text in ${code}, `)
+        addFaults(`at 200% text in ${code}, `, await layoutFaults(page))
+        await checkDarkMode(`at 200% text in ${code}, `)
       })
     })
   }
@@ -145,16 +145,16 @@ async function accessibilityFaults(page, name, ownSize) {
  * @param {string} name labels the screen in a failure and in the names of screenshots
  * @param {{first?: boolean}} [options] first makes this visit count as the first
  */
-export async function check(page, name, { first = false } = {}) {
-  const before = page.viewportSize() ?? phoneSize
+export async function checkScreen(page, name, { first = false } = {}) {
+  const originalSize = page.viewportSize() ?? phoneSize
   await page.setViewportSize(phoneSize)
 
   const screen = await screenOf(page, name)
   const everyVisit = process.env.JOURNEY_CHECK === 'every-visit' || process.env.JOURNEY_SHOTS
-  const isFullCheck = first || everyVisit || !checked.has(screen)
-  checked.add(screen)
+  const isFullCheck = first || everyVisit || !checkedScreens.has(screen)
+  checkedScreens.add(screen)
 
-  const found = isFullCheck ? await accessibilityFaults(page, name, before) : await layoutFaults(page)
-  await page.setViewportSize(before)
+  const found = isFullCheck ? await accessibilityFaults(page, name, originalSize) : await layoutFaults(page)
+  await page.setViewportSize(originalSize)
   assert.ok(found.length === 0, `the screen ${name}:\n${found.join('\n')}`)
 }

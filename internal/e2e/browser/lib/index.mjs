@@ -7,18 +7,18 @@ import { closeBrowser, closePhones } from './phone.mjs'
 import { restoreTestbed, startTestbed, stopTestbed } from './testbed.mjs'
 
 export { month, monthName } from './calendar.mjs'
-export { check } from './check.mjs'
+export { checkScreen } from './check.mjs'
 export { markSecret, newPhone } from './phone.mjs'
 export { dcann, register, startDemo, testbed, until } from './testbed.mjs'
 
 /** @type {Promise<void> | undefined} */
-let started
+let testbedStarted
 
 const timeout = 600_000
 
 // Node's --test-name-pattern cannot choose journeys: it runs the hook `after` as soon as the first file has none to
 // play.
-const chosen = (process.env.JOURNEY_ONLY ?? '').split('|')
+const chosenPrefixes = (process.env.JOURNEY_ONLY ?? '').split('|')
 
 beforeEach(() => avoidMonthEnd(timeout))
 after(() => Promise.all([closeBrowser(), stopTestbed()]))
@@ -32,13 +32,13 @@ after(() => Promise.all([closeBrowser(), stopTestbed()]))
  * @param {{testbed?: boolean}} [options] testbed: false for a journey that needs none of its servers
  */
 export function test(name, journey, { testbed = true } = {}) {
-  if (!chosen.some((start) => name.startsWith(start))) return
+  if (!chosenPrefixes.some((start) => name.startsWith(start))) return
 
   nodeTest(name, { timeout }, async (t) => {
     if (testbed) {
       const front = process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port
-      started ??= startTestbed(front)
-      await started
+      testbedStarted ??= startTestbed(front)
+      await testbedStarted
     }
     await restoreTestbed()
 
@@ -49,8 +49,8 @@ export function test(name, journey, { testbed = true } = {}) {
       failure = error
     }
 
-    const found = await closePhones(failure !== undefined)
-    if (found.length > 0) throw new Error([failure?.stack, ...found].filter(Boolean).join('\n'))
+    const findings = await closePhones(failure !== undefined)
+    if (findings.length > 0) throw new Error([failure?.stack, ...findings].filter(Boolean).join('\n'))
     if (failure) throw failure
   })
 }

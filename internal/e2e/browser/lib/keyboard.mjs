@@ -7,30 +7,30 @@
  * the faults.
  */
 function watchFocus() {
-  const native = 'a[href], button, input, select, textarea, summary'
+  const nativeControls = 'a[href], button, input, select, textarea, summary'
   const root = document.querySelector('dialog:modal') ?? document.body
-  const name = (element) => {
+  const describe = (element) => {
     const label = element.ariaLabel || element.labels?.[0]?.textContent || element.textContent
     return `<${element.localName}> ${label.trim().slice(0, 40)}`
   }
 
   const tabStop = (element) => (element.type === 'radio' ? element.name : element) // a radio group is one stop
-  const usable = () =>
-    [...root.querySelectorAll(native)].filter((element) => element.checkVisibility() && !element.disabled)
-  const controls = usable()
-  const before = document.activeElement
+  const usableControls = () =>
+    [...root.querySelectorAll(nativeControls)].filter((element) => element.checkVisibility() && !element.disabled)
+  const controls = usableControls()
+  const previousFocus = document.activeElement
   const { scrollX, scrollY } = window
   const faults = [...root.querySelectorAll('*')]
-    .filter((element) => getComputedStyle(element).cursor === 'pointer' && !element.closest(`${native}, label`))
-    .map((element) => `${name(element)} looks like a control, and is none`)
-  if (before === document.body && document.querySelector('h1[tabindex]')) faults.push('nothing has the focus')
+    .filter((element) => getComputedStyle(element).cursor === 'pointer' && !element.closest(`${nativeControls}, label`))
+    .map((element) => `${describe(element)} looks like a control, and is none`)
+  if (previousFocus === document.body && document.querySelector('h1[tabindex]')) faults.push('nothing has the focus')
 
   const reached = new Set()
   const recordFocus = () => {
     const element = document.activeElement
     const { outlineStyle, boxShadow } = getComputedStyle(element)
     if (element !== document.body && outlineStyle === 'none' && boxShadow === 'none') {
-      faults.push(`${name(element)} does not show the focus`)
+      faults.push(`${describe(element)} does not show the focus`)
     }
     reached.add(tabStop(element))
   }
@@ -44,15 +44,15 @@ function watchFocus() {
     done: () => !controls.length || reached.has(tabStop(controls.at(-1))),
     finish() {
       removeEventListener('keyup', recordFocus)
-      if (before === document.body) {
+      if (previousFocus === document.body) {
         document.activeElement.blur()
       } else {
-        before.focus({ preventScroll: true })
+        previousFocus.focus({ preventScroll: true })
       }
 
       scrollTo(scrollX, scrollY)
-      const missed = usable().filter((element) => controls.includes(element) && !reached.has(tabStop(element)))
-      return [...faults, ...missed.map((element) => `the key Tab does not reach ${name(element)}`)]
+      const missed = usableControls().filter((element) => controls.includes(element) && !reached.has(tabStop(element)))
+      return [...faults, ...missed.map((element) => `the key Tab does not reach ${describe(element)}`)]
     },
   }
 }

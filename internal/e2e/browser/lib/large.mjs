@@ -104,14 +104,14 @@ export async function translate(page, code, task) {
     return nodes
   })
 
-  const [lang, ...before] = await shown.evaluate((nodes) => [
+  const [lang, ...originalTexts] = await shown.evaluate((nodes) => [
     document.documentElement.lang,
     ...nodes.map((node) => node.data),
   ])
-  const translated = before.map((text) => translateText(text, dictionary(lang, code)))
+  const translated = originalTexts.map((text) => translateText(text, dictionary(lang, code)))
 
   /** @param {string[]} all the language's code, and then the text of each node */
-  const put = (all) =>
+  const showTexts = (all) =>
     shown.evaluate((nodes, [tag, ...words]) => {
       document.documentElement.lang = tag
       nodes.forEach((node, i) => {
@@ -119,9 +119,9 @@ export async function translate(page, code, task) {
       })
     }, all)
 
-  await put([code, ...translated])
+  await showTexts([code, ...translated])
   await task()
-  await put([lang, ...before])
+  await showTexts([lang, ...originalTexts])
 }
 
 const sessions = new WeakMap() // by page; closing one would also remove the page's virtual authenticator

@@ -47,26 +47,26 @@ function watch() {
  * @param {import('./phone.mjs').Phone} p
  */
 export async function meter({ page, cdp }) {
-  let current
-  let tapped
-  let lastChange
+  let tally
+  let lastTapAt
+  let lastChangeAt
   await page.exposeFunction('metered', ({ tap, changed, screen, texts }) => {
-    tapped = tap ?? tapped
-    lastChange = changed ?? lastChange
-    if (!current) return
+    lastTapAt = tap ?? lastTapAt
+    lastChangeAt = changed ?? lastChangeAt
+    if (!tally) return
 
     if (tap) {
-      current.taps++
+      tally.taps++
     } else if (screen) {
-      const earlier = current.screens.get(screen) ?? []
-      current.screens.set(screen, [...earlier, ...texts])
+      const earlier = tally.screens.get(screen) ?? []
+      tally.screens.set(screen, [...earlier, ...texts])
     }
   })
 
   await page.addInitScript(watch)
   for (const event of ['credentialAdded', 'credentialAsserted']) {
     cdp.on(`WebAuthn.${event}`, () => {
-      if (current) current.ceremonies++
+      if (tally) tally.ceremonies++
     })
   }
 
@@ -81,16 +81,16 @@ export async function meter({ page, cdp }) {
       await control.click({ noWaitAfter: true })
       await next()
       await page.evaluate(() => new Promise((painted) => void requestAnimationFrame(painted)))
-      current.waiting += lastChange - tapped
+      tally.waiting += lastChangeAt - lastTapAt
     },
     /** Returns the counts of a task, and all its text. */
     async count(task) {
-      current = { taps: 0, ceremonies: 0, waiting: 0, screens: new Map() }
+      tally = { taps: 0, ceremonies: 0, waiting: 0, screens: new Map() }
       await task()
-      const text = [...current.screens.values()].flat().join(' ')
+      const text = [...tally.screens.values()].flat().join(' ')
       const words = text.split(/\s+/).filter((word) => /[\p{L}\d]/u.test(word)).length
-      const counts = { ...current, screens: current.screens.size, words, text }
-      current = undefined
+      const counts = { ...tally, screens: tally.screens.size, words, text }
+      tally = undefined
       return counts
     },
   }

@@ -153,15 +153,15 @@ async function run(args, options = {}) {
   return stdout.trimEnd()
 }
 
-let demos = 0
+let demoCount = 0
 
 /**
  * Starts dcann demo, and returns it with the links that it prints last, and its file env. The caller stops it.
  * @param {string[]} [flags]
  */
 export async function startDemo(flags = []) {
-  demos++
-  const name = `demo${demos}`
+  demoCount++
+  const name = `demo${demoCount}`
   await build()
 
   const link = /^ {3}(shop|wallet|explorer) +(http\S+)/gm
@@ -201,7 +201,7 @@ export function dcann(command, { country = 'xz', wallet = 'nobody', input } = {}
  * @typedef {{id: string, name: string, key: string, rotation: string}} Organisation key is the file of its key sign-1
  */
 
-let registered = 0
+let organisationCount = 0
 
 /**
  * Registers an organisation, and returns when others can prove that.
@@ -211,8 +211,8 @@ let registered = 0
  * @returns {Promise<Organisation>}
  */
 export async function register(name, flags, { country = 'xz', accredited = true } = {}) {
-  registered++
-  const rotation = join(dir, `org${registered}.pem`)
+  organisationCount++
+  const rotation = join(dir, `org${organisationCount}.pem`)
   const key = rotation.replace(/\.pem$/, '-sign.pem')
   await Promise.all([rotation, key].map((file) => run(['key', 'new', '--out', file])))
 
@@ -273,18 +273,18 @@ export async function freePorts(count) {
  */
 async function startCountries(ports) {
   /** @param {string} text */
-  const line = (text) => run(text.split(' '))
+  const runLine = (text) => run(text.split(' '))
   const codes = /** @type {const} */ (['xz', 'xy'])
   await Promise.all(
     codes.map(async (code, i) => {
       const [peer, http] = ports.slice(2 * i).map((port) => `127.0.0.1:${port}`)
-      await line(
+      await runLine(
         `cluster init --dir ${code} --country ${code} --log-host ${code}.localhost --node n1=${peer},${http}` +
           (code === 'xy' ? ' --recovery-window 3s' : ''),
       )
       writeFileSync(
         join(dir, `${code}.json`),
-        await line(
+        await runLine(
           `zone entry --cluster ${code} --operator Registry-${code} --contact ops@example.org --endpoint http://${http}`,
         ),
       )
@@ -294,13 +294,13 @@ async function startCountries(ports) {
   )
 
   // Two of the board's three members sign the root zone, the list of countries.
-  await Promise.all(['a', 'b', 'c', 'online'].map((name) => line(`zone key --out ${name}.pem`)))
-  await line(
+  await Promise.all(['a', 'b', 'c', 'online'].map((name) => runLine(`zone key --out ${name}.pem`)))
+  await runLine(
     'zone init --test --member a=a.pem --member b=b.pem --member c=c.pem --threshold 2 --online-key online.pem ' +
       '--country xz.json --country xy.json --decision 1 --reason founders --out first.json',
   )
-  for (const name of ['a', 'b']) await line(`zone sign --key ${name}.pem first.json`)
-  await line('zone publish --dir zone --key online.pem first.json')
+  for (const name of ['a', 'b']) await runLine(`zone sign --key ${name}.pem first.json`)
+  await runLine('zone publish --dir zone --key online.pem first.json')
   await Promise.all(
     codes.map(async (code) => {
       await testbed[code].start()

@@ -10,14 +10,14 @@ test('she reaches her files at a provider that has closed its record, and stores
   const vault = await startVault('closing', 'Closing Vault', 'xz', ...(await freePorts(1)))
 
   /** Fetches a path from the wallet's host, and returns the status and the body as one text. */
-  const host = (path) =>
+  const fetchFromHost = (path) =>
     phone.page.evaluate(async (url) => {
       const response = await fetch(url)
       return `${response.status} ${await response.text()}`
     }, path)
 
   const isListed = async () => {
-    const providers = await host('/providers.json')
+    const providers = await fetchFromHost('/providers.json')
     return providers.includes(vault.id)
   }
 
@@ -30,7 +30,7 @@ test('she reaches her files at a provider that has closed its record, and stores
   await dcann(`org deactivate --key ${vault.rotation} ${vault.id}`)
   await until('the host to drop the vault', async () => {
     if (await isListed()) return false
-    const record = await host(`/v1/records/${vault.id}`)
+    const record = await fetchFromHost(`/v1/records/${vault.id}`)
     return record.includes('"deactivated"')
   })
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { check, newPhone, test, testbed } from '../lib/index.mjs'
+import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
 import { addFolder, openAsGrantee, requestLink, upload, waitForGrant, waitForText } from './steps-grants.mjs'
 import { grantOne } from './steps-move.mjs'
 import {
@@ -16,7 +16,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const question = 'Corner Shop asks for your data'
+const consentTitle = 'Corner Shop asks for your data'
 
 test('a company has one row; a narrower yes ends the first; she is told what remains, and one button ends all', async () => {
   const phone = await newPhone()
@@ -27,9 +27,9 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
    * screen, `detail` changes the request, and `days` shortens the grant.
    */
   async function approve(folder, { notice, detail, days } = {}) {
-    await visit(phone, await requestLink({ detail }), question)
+    await visit(phone, await requestLink({ detail }), consentTitle)
     if (notice) await waitForText(phone, notice)
-    if (notice && !detail) await check(phone.page, 'request-already')
+    if (notice && !detail) await checkScreen(phone.page, 'request-already')
     for (const box of await phone.page.locator('input[name=folder]').all()) {
       await box.setChecked((await box.inputValue()) === folder)
     }
@@ -38,7 +38,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
     await press(phone, 'Yes, allow')
     if (days) {
       await phone.page.getByRole('dialog', { name: 'This yes gives less than before' }).waitFor()
-      await check(phone.page, 'request-narrower')
+      await checkScreen(phone.page, 'request-narrower')
       await answerDialog(phone, 'End it, and allow less')
     }
 
@@ -53,20 +53,20 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await waitForText(phone, /^Private$/)
 
   // An equal grant leaves the first one live. A narrower one ends both.
-  const first = await approve('purchases')
-  const equal = await approve('purchases')
-  await openAsGrantee(first)
+  const firstGrant = await approve('purchases')
+  const equalGrant = await approve('purchases')
+  await openAsGrantee(firstGrant)
 
-  const second = await approve('purchases', { notice: 'yes to Corner Shop before', days: '7' })
-  await assertRevoked(first)
-  await assertRevoked(equal)
+  const narrowerGrant = await approve('purchases', { notice: 'yes to Corner Shop before', days: '7' })
+  await assertRevoked(firstGrant)
+  await assertRevoked(equalGrant)
 
-  await openAsGrantee(second)
+  await openAsGrantee(narrowerGrant)
   await waitForText(phone, 'Shared with 1 company')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/)
 
   // The shop gets more grants, at two vaults, and still has one row.
-  const other = await grantOne(phone, { detail: { actions: ['append'] } })
+  const appendGrant = await grantOne(phone, { detail: { actions: ['append'] } })
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Connect your passport')
   await unlockWallet(phone)
@@ -77,10 +77,10 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await waitForText(phone, 'Current (3)')
   await addFolder(phone, 'Returns', { vault: 'Vault Two' })
 
-  const pays = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } }
-  const paid = await approve('returns', { notice: 'May add to: Purchases', detail: pays })
-  await approve('returns', { notice: 'May read: Returns', detail: pays })
-  await openAsGrantee(paid, testbed.vault2)
+  const paidTerms = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } }
+  const paidGrant = await approve('returns', { notice: 'May add to: Purchases', detail: paidTerms })
+  await approve('returns', { notice: 'May read: Returns', detail: paidTerms })
+  await openAsGrantee(paidGrant, testbed.vault2)
 
   await visit(phone, '#/permissions', 'Permissions')
   await waitForText(phone, 'Current (1)')
@@ -90,27 +90,27 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   }
 
   // Revoking one of the five grants offers to revoke the other four.
-  await check(phone.page, 'companies')
+  await checkScreen(phone.page, 'companies')
   await followLink(phone, 'Corner Shop')
   await waitForText(phone, 'Current (5)')
   await waitForText(phone, 'Replaced by a newer yes')
-  await check(phone.page, 'company')
+  await checkScreen(phone.page, 'company')
   await press(phone, 'Take back: May add to: Purchases')
   await phone.page
     .getByRole('dialog', { name: 'Corner Shop still has 4 other permissions' })
     .getByText('May read: Returns')
     .waitFor()
-  await check(phone.page, 'company-remains')
-  await assertRevoked(other)
+  await checkScreen(phone.page, 'company-remains')
+  await assertRevoked(appendGrant)
 
   // One vault is unreachable. The grants of the other end all the same.
   await phone.page.route(`${testbed.vault2.url}/**`, (route) => route.abort())
   await answerDialog(phone, 'Take all back')
   await waitForError(phone, /At Vault Two, this is not taken back yet: “May read: Returns”\. Anything/)
-  await check(phone.page, 'company-left')
-  await assertRevoked(second)
+  await checkScreen(phone.page, 'company-left')
+  await assertRevoked(narrowerGrant)
 
-  await openAsGrantee(paid, testbed.vault2)
+  await openAsGrantee(paidGrant, testbed.vault2)
   await visit(phone, '#/permissions', 'Permissions')
   await waitForText(phone, 'Your permissions at Vault Two are missing')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /Ended/i)
@@ -124,7 +124,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await unlockWallet(phone)
   await visit(phone, '#/permissions', 'Permissions')
   await waitForText(phone, 'no confirmation yet from Vault Two')
-  await check(phone.page, 'company-unconfirmed')
+  await checkScreen(phone.page, 'company-unconfirmed')
 
   // The pending revocation must spare a later grant, even if the vault's clock dates that grant earlier. Moving the
   // stored time of the revocation ten minutes ahead simulates such a clock.
@@ -135,7 +135,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
     )
   })
 
-  const later = await approve('purchases')
+  const laterGrant = await approve('purchases')
   await visit(phone, '#/permissions', 'Permissions')
   await phone.page.unrouteAll({ behavior: 'wait' })
   await phone.page.reload()
@@ -143,8 +143,8 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await phone.page.waitForFunction(() => !Object.values(localStorage).some((text) => text.includes('"vaults":')))
   await waitForScreen(phone, 'Permissions')
   await phone.page.getByText('no confirmation yet').waitFor({ state: 'detached' })
-  await openAsGrantee(later)
-  await assertRevoked(paid, testbed.vault2)
+  await openAsGrantee(laterGrant)
+  await assertRevoked(paidGrant, testbed.vault2)
 
   // The company screen copes with an organisation without grants, and with a text that is no identifier.
   await visit(phone, `#/company/${encodeURIComponent(testbed.vault.id)}`, 'Vault One')

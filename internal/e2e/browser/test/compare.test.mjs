@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fetchText, hostURL } from '../lib/http.mjs'
-import { check, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { dcannServer, freePorts } from '../lib/testbed.mjs'
 import { waitForText } from './steps-grants.mjs'
 import {
@@ -59,8 +59,8 @@ async function startCoalition() {
 
 test('she answers a coalition, sees her place in a group that nobody learns, and withdraws', async () => {
   const club = await startCoalition()
-  const joined = dcann(`bench members ${club.id} --provider ${testbed.vault.id},${testbed.vault2.id} -n 300`)
-  const members = async () => {
+  const membersJoining = dcann(`bench members ${club.id} --provider ${testbed.vault.id},${testbed.vault2.id} -n 300`)
+  const countMembers = async () => {
     const { gates } = JSON.parse(await dcann('coalition status --data club -o json'))
     return Object.values(gates).reduce((sum, gate) => sum + gate.members, 0)
   }
@@ -72,7 +72,7 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await visit(phone, '#/benefits', 'Benefits')
   await followLink(phone, /^Compare/)
   await waitForScreen(phone, 'Compare')
-  await check(page, 'compare-list')
+  await checkScreen(page, 'compare-list')
   await followLink(phone, /Savers Club/)
   await waitForScreen(phone, title)
   await waitForText(phone, 'There are no results yet')
@@ -84,7 +84,7 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await press(phone, 'Answer and allow')
   await waitForError(phone, 'Choose a range for each question')
   await page.getByLabel('Savings in EUR').selectOption('0 to under 1,000')
-  await check(page, 'compare-answer')
+  await checkScreen(page, 'compare-answer')
   await press(phone, 'Answer and allow')
   await waitForScreen(phone, title)
   await followLink(phone, 'Change my answer')
@@ -98,16 +98,16 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await waitForText(phone, /^Comparison: Savings$/)
 
   // The browser never sent the grant to the coalition, which learns of it from the vault's receipts.
-  await joined
+  await membersJoining
   assert.match(await dcann('coalition publish --data club'), /: 301 counted$/)
   await visit(phone, '#/compare', 'Compare')
   await followLink(phone, /Savers Club/)
   await waitForText(phone, 'have less than you')
   assert.match(await page.locator('tr.own').innerText(), /^20,000 to under 100,000\s+You/)
-  await check(page, 'compare-chart')
+  await checkScreen(page, 'compare-chart')
 
   // Choosing a group sends no request to the coalition.
-  const asked = phone.requests.length
+  const earlierRequestCount = phone.requests.length
   await page.getByLabel('From').selectOption('30')
   await dcann('wallet init --sheet comparer.txt', { wallet: 'comparer' })
 
@@ -123,9 +123,9 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await waitForText(phone, 'fewer than 200 people')
   assert.equal(await page.getByRole('table').count(), 0)
 
-  await check(page, 'compare-small')
+  await checkScreen(page, 'compare-small')
   const toClub = (requests) => requests.map((request) => request.url()).filter((url) => url.startsWith(club.url))
-  assert.deepEqual(toClub(phone.requests.slice(asked)), [])
+  assert.deepEqual(toClub(phone.requests.slice(earlierRequestCount)), [])
   assert.equal(new URL(page.url()).hash, `#/compare/${club.id}`)
   assert.deepEqual(
     [...new Set(toClub(phone.requests))].sort(),
@@ -152,5 +152,5 @@ test('she answers a coalition, sees her place in a group that nobody learns, and
   await answerDialog(phone, 'Withdraw')
   await waitForScreen(phone, 'Compare')
   await club.start()
-  await until('the coalition to forget her', async () => (await members()) === 300)
+  await until('the coalition to forget her', async () => (await countMembers()) === 300)
 })

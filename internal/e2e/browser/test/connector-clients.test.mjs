@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import * as client from 'openid-client'
 import { startConnector } from '../lib/connector.mjs'
-import { check, newPhone, test, testbed } from '../lib/index.mjs'
+import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
 import { freePorts, repository, Server } from '../lib/testbed.mjs'
 import { press, waitForError, waitForScreen } from './steps-passport.mjs'
 
@@ -26,14 +26,14 @@ function fromManual(heading, { issuer, id, secret, url }) {
     .replaceAll('RANDOM', randomBytes(16).toString('hex'))
 }
 
-function program(name) {
+function findProgram(name) {
   const found = [...process.env.PATH.split(delimiter), '/usr/sbin'].map((dir) => join(dir, name)).find(existsSync)
   assert.ok(found, `${name} is missing: .ci/run tools installs it`)
   return found
 }
 
 /** Runs an application's command until the test ends. */
-async function run(t, app, command) {
+async function runApp(t, app, command) {
   const server = new Server(app.id, command, () => fetch(`http://127.0.0.1:${app.port}/ready`, { redirect: 'manual' }))
   t.after(() => server.remove())
   await server.start()
@@ -50,7 +50,7 @@ async function startOpenIDClient(t, app) {
     execute: [client.allowInsecureRequests, client.enableNonRepudiationChecks],
   })
   let checks
-  const answer = async (request, response) => {
+  const handleRequest = async (request, response) => {
     const url = new URL(request.url, app.url)
     if (url.pathname === '/') {
       checks = {
@@ -80,7 +80,7 @@ async function startOpenIDClient(t, app) {
   }
 
   const server = createServer((request, response) =>
-    answer(request, response).catch((e) => response.end(e.error ?? e.stack)),
+    handleRequest(request, response).catch((e) => response.end(e.error ?? e.stack)),
   )
   t.after(() => server.close().closeAllConnections())
   await once(server.listen(app.port, '127.0.0.1'), 'listening')
@@ -93,8 +93,8 @@ async function startProxy(t, app) {
   ).listen(0, '127.0.0.1')
   t.after(() => upstream.close().closeAllConnections())
   await once(upstream, 'listening')
-  await run(t, app, [
-    program('oauth2-proxy'),
+  await runApp(t, app, [
+    findProgram('oauth2-proxy'),
     '--config',
     writeAppFile(app, 'proxy.cfg', fromManual('oauth2-proxy', app)),
     `--http-address=127.0.0.1:${app.port}`,
@@ -114,8 +114,8 @@ async function startApache(t, app) {
   const modules = 'mpm_event authn_core authz_core authz_user auth_openidc include dir'
     .split(' ')
     .map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`)
-  await run(t, app, [
-    program('apache2'),
+  await runApp(t, app, [
+    findProgram('apache2'),
     '-X',
     '-d',
     app.dir,
@@ -139,7 +139,7 @@ async function startApache(t, app) {
 }
 
 async function startAuthlib(t, app) {
-  await run(t, app, [
+  await runApp(t, app, [
     '/usr/bin/python3',
     '-m',
     'flask',
@@ -195,7 +195,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   await phone.page.getByLabel('Address of your wallet').fill('http://wallet.example')
   await press(phone, 'Continue')
   await waitForError(phone, "not a wallet's address")
-  await check(phone.page, 'connector-wallets')
+  await checkScreen(phone.page, 'connector-wallets')
   await phone.page.getByLabel('Address of your wallet').fill(testbed.wallet.url)
   await press(phone, 'Continue')
   await waitForScreen(phone, 'Tea Shop asks for your data')
@@ -226,7 +226,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   const lastAnswer = phone.requests.findLast((r) => r.url().startsWith(`${connector.issuer}/answer`))
   await phone.page.goto(lastAnswer.url())
   await waitForScreen(phone, 'This sign-in cannot go on')
-  await check(phone.page, 'connector-stopped')
+  await checkScreen(phone.page, 'connector-stopped')
 
   // After a cancelled sign-in, the connector offers the choice of wallets again.
   await goToWallet(node)
@@ -235,5 +235,5 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
 
   await phone.page.goto(node.url)
   await phone.page.getByRole('button', { name: 'Used last time' }).waitFor()
-  await check(phone.page, 'connector-returning')
+  await checkScreen(phone.page, 'connector-returning')
 })

@@ -36,15 +36,15 @@ async function startCompany(t, name) {
   })
   const events = []
   const pkceCodeVerifier = oidc.randomPKCECodeVerifier()
-  const answer = async (request, response) => {
-    const asked = new URL(request.url, url)
-    if (asked.pathname === '/webhook') {
+  const handleRequest = async (request, response) => {
+    const requestURL = new URL(request.url, url)
+    if (requestURL.pathname === '/webhook') {
       const event = new Webhook(connector.webhookSecret).verify(await text(request), request.headers)
       events.push({ ...event, receivedAt: Date.now() })
-    } else if (asked.pathname === '/callback') {
-      const tokens = await oidc.authorizationCodeGrant(config, asked, { pkceCodeVerifier })
+    } else if (requestURL.pathname === '/callback') {
+      const tokens = await oidc.authorizationCodeGrant(config, requestURL, { pkceCodeVerifier })
       response.write(tokens.claims().address.locality)
-    } else if (asked.pathname === '/') {
+    } else if (requestURL.pathname === '/') {
       const loginURL = oidc.buildAuthorizationUrl(config, {
         redirect_uri: `${url}/callback`,
         scope: 'openid address',
@@ -58,7 +58,7 @@ async function startCompany(t, name) {
   }
 
   const server = createServer((request, response) =>
-    answer(request, response).catch((e) => response.writeHead(400).end(e.stack)),
+    handleRequest(request, response).catch((e) => response.writeHead(400).end(e.stack)),
   )
   t.after(() => server.close().closeAllConnections())
   await once(server.listen(port, '127.0.0.1'), 'listening')
@@ -90,14 +90,14 @@ test('two companies follow her address through a change and a dead vault, until 
   const companies = [await startCompany(t, 'Flower Post'), await startCompany(t, 'Daily Paper')]
   const [flowers, paper] = companies
   const phone = await newPhone()
-  const arrive = async (company) => {
+  const beginSignIn = async (company) => {
     await phone.context.clearCookies() // on localhost, the two connectors would share them
     await phone.page.goto(company.url)
     await phone.page.getByRole('button', { name: 'Test Wallet' }).click()
     await waitForScreen(phone, new RegExp(company.name))
   }
 
-  const finish = async (company, button) => {
+  const finishSignIn = async (company, button) => {
     await press(phone, button)
     await phone.page.waitForURL(`${company.url}/callback*`)
     assert.equal(await phone.page.locator('body').innerText(), 'Oldtown')
@@ -109,21 +109,21 @@ test('two companies follow her address through a change and a dead vault, until 
   }
 
   // The holder gives both companies her address.
-  await arrive(flowers)
+  await beginSignIn(flowers)
   const { id } = await createPassport(phone, { vault: vault.name })
   await phone.page.getByRole('link', { name: 'Fill it in' }).first().click()
   await saveTown('Oldtown')
   await waitForScreen(phone, 'Flower Post asks for your data')
-  await finish(flowers, 'Yes, allow')
-  await arrive(paper)
+  await finishSignIn(flowers, 'Yes, allow')
+  await beginSignIn(paper)
   await press(phone, 'Sign in')
-  await finish(paper, 'Yes, allow')
+  await finishSignIn(paper, 'Yes, allow')
   for (const company of companies) assert.equal((await company.waitForEvent('granted')).data.customer, id)
   const town = async (company) => (await company.api(`${id}/records/address`)).record?.address.locality
 
   await phone.clearStorage() // all that the holder's other device has is the passkey
-  await arrive(flowers)
-  await finish(flowers, 'Sign in')
+  await beginSignIn(flowers)
+  await finishSignIn(flowers, 'Sign in')
   assert.equal((await flowers.api(id)).permissions.length, 1)
 
   // Both companies learn of a change of address.
@@ -162,17 +162,17 @@ test('two companies follow her address through a change and a dead vault, until 
   const revoke = phone.page.getByRole('button', { name: /: Flower Post$/ })
   await revoke.waitFor()
 
-  const pressed = Date.now()
+  const pressedAt = Date.now()
   await revoke.click()
-  const ending = await flowers.waitForEvent('revoked')
-  t.diagnostic(`from her press to the verified webhook: ${ending.receivedAt - pressed} ms`)
-  assert.equal(ending.data.permission, flowers.events[0].data.permission)
+  const revokedEvent = await flowers.waitForEvent('revoked')
+  t.diagnostic(`from her press to the verified webhook: ${revokedEvent.receivedAt - pressedAt} ms`)
+  assert.equal(revokedEvent.data.permission, flowers.events[0].data.permission)
 
-  const daysToDelete = (Date.parse(ending.data.deleteBy) - Date.parse(ending.timestamp)) / 86_400_000
+  const daysToDelete = (Date.parse(revokedEvent.data.deleteBy) - Date.parse(revokedEvent.timestamp)) / 86_400_000
   assert.ok(daysToDelete > 29, `the data must be deleted in ${daysToDelete} days, want more than 29`)
   assert.equal((await flowers.api(`${id}/records/address`)).temporary, false)
   assert.equal(await town(paper), 'Newtown')
-  assert.ok(!paper.events.some((event) => event.type === ending.type))
+  assert.ok(!paper.events.some((event) => event.type === revokedEvent.type))
 
   // A connector that is restored from before the revocation learns of it again.
   await flowers.connector.server.stop()
@@ -180,7 +180,7 @@ test('two companies follow her address through a change and a dead vault, until 
   flowers.connector.server.command.push('--data', join(testbed.dir, 'flowers-restored'))
   await flowers.connector.server.start()
   await until('the ending after the restore', () =>
-    flowers.events.some((e) => e.type === ending.type && e.id !== ending.id),
+    flowers.events.some((e) => e.type === revokedEvent.type && e.id !== revokedEvent.id),
   )
   assert.equal((await flowers.api(id)).permissions[0].state, 'revoked')
 })
@@ -191,7 +191,7 @@ test(
     const manual = ['companies', 'connector']
       .map((page) => readFileSync(join(repository, `docs/${page}.md`), 'utf8'))
       .join('')
-    const block = (language) => manual.match(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm'))[1]
+    const codeBlock = (language) => manual.match(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm'))[1]
     const dir = join(testbed.dir, 'applications')
     mkdirSync(dir)
     symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'))
@@ -231,25 +231,25 @@ test(
     ]
 
     for (const { language, file, program } of cases) {
-      assert.ok(block(language).split('\n').filter(Boolean).length < 40, `${file} has 40 lines or more`)
-      writeFileSync(join(dir, file), block(language))
+      assert.ok(codeBlock(language).split('\n').filter(Boolean).length < 40, `${file} has 40 lines or more`)
+      writeFileSync(join(dir, file), codeBlock(language))
       const app = new Server(file, ['/bin/bash', ...inDemo(`exec '${program}' ${file}`)], () => fetch(url))
       t.after(() => app.remove())
       await app.start()
 
       const phone = await newPhone()
       await phone.page.goto(url)
-      if (language === 'js') await phone.page.setContent(block('html'))
+      if (language === 'js') await phone.page.setContent(codeBlock('html'))
       await followLink(phone, 'Sign in with your passport')
       await phone.page.getByRole('button', { name: new URL(demo.links.wallet).host }).click()
       await phone.page.waitForURL(`${demo.links.wallet}#*`)
       await phone.page.goto(await shell('dcann grant approve --yes "$1"', phone.page.url())) // the holder's wallet is the command line
       assert.match(await phone.page.locator('body').innerText(), new RegExp(`^${id}\n[^]*Plums`))
 
-      const endings = () => app.log().match(new RegExp(`^permission.revoked ${id} \\d{4}-`, 'gm'))?.length ?? 0
+      const countRevocations = () => app.log().match(new RegExp(`^permission.revoked ${id} \\d{4}-`, 'gm'))?.length ?? 0
       await until('the grant', () => app.log().includes(`permission.granted ${id}`))
       await shell('dcann grant revoke "Your Application"')
-      await until('the ending', () => endings() === (language === 'js' ? 1 : 2)) // a new cursor reads the earlier events too
+      await until('the ending', () => countRevocations() === (language === 'js' ? 1 : 2)) // a new cursor reads the earlier events too
       await phone.page.reload()
       assert.match(await phone.page.locator('body').innerText(), /"reason":"revoked"/)
       await app.remove()

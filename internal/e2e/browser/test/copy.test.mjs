@@ -5,7 +5,7 @@ import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZipWriter } from '../../../../internal/apps/webwallet/page/model/zip-writer.js'
 import { readZip } from '../../../../registry/client/js/zip.js'
-import { check, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { downloadWith, openAsGrantee, waitForText } from './steps-grants.mjs'
 import { damage, grantOne, setUpWithTerminal } from './steps-move.mjs'
 import { press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
@@ -13,7 +13,7 @@ import { press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
 const indexName = 'dcann.copy/index.json'
 
 /** Returns a changed copy of a ZIP file. `edit` gets the entries' texts by name, and returns the new entries. */
-async function edited(zip, edit) {
+async function editZip(zip, edit) {
   const entries = {}
   for (const entry of await readZip(new Blob([zip]))) entries[entry.name] = await new Response(entry.stream()).text()
   const writer = new ZipWriter()
@@ -39,9 +39,9 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   }
 
   damage('vault', 'damaged before the copy')
-  const kept = await grantOne(phone)
-  const unticked = await grantOne(phone)
-  const revoked = await grantOne(phone)
+  const keptGrant = await grantOne(phone)
+  const untickedGrant = await grantOne(phone)
+  const revokedGrant = await grantOne(phone)
 
   await visit(phone, '#/safety', 'Safety')
   await waitForText(phone, 'You have not downloaded a copy')
@@ -63,34 +63,34 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   await visit(phone, '#/data', 'My data')
   await visit(phone, '#/safety', 'Safety')
   await waitForText(phone, 'Age of your last copy')
-  await check(phone.page, 'safety-copy')
+  await checkScreen(phone.page, 'safety-copy')
 
   // After the copy, the holder gives one more permission here, and revokes one on her other device.
-  const later = await grantOne(phone)
+  const laterGrant = await grantOne(phone)
   await waitForText(phone, 'Shared with 1 company') // the screen has read the holder's grants
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort()) // so that this browser does not hear of the end
-  await terminal(`grant revoke ${revoked}`)
+  await terminal(`grant revoke ${revokedGrant}`)
   await testbed.vault.stop()
 
   // A bad copy is refused before anything reaches the new vault.
-  const sent = phone.requests.length
+  const earlierRequestCount = phone.requests.length
   const cases = [
     { bad: Buffer.from('no ZIP'), complaint: 'not a copy of your data' },
     { bad: zip.subarray(0, -30), complaint: 'it is incomplete' },
     {
-      bad: await edited(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })),
+      bad: await editZip(zip, (all) => ({ ...all, 'purchases/z.txt': 'lost' })),
       complaint: '“purchases/z.txt” is damaged',
     },
     {
-      bad: await edited(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })),
+      bad: await editZip(zip, (all) => ({ ...all, 'purchases/..\\..\\x': '' })),
       complaint: 'an entry that no copy has',
     },
     {
-      bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, testbed.shop.id) })),
+      bad: await editZip(zip, (all) => ({ ...all, [indexName]: all[indexName].replace(id, testbed.shop.id) })),
       complaint: 'another passport',
     },
     {
-      bad: await edited(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })),
+      bad: await editZip(zip, (all) => ({ ...all, [indexName]: all[indexName].replace('"z.txt"', '"../z"') })),
       complaint: 'index.json” is damaged',
     },
   ]
@@ -100,25 +100,25 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   }
 
   assert.ok(
-    !phone.requests.slice(sent).some((r) => r.url().startsWith(testbed.vault2.url)),
+    !phone.requests.slice(earlierRequestCount).some((r) => r.url().startsWith(testbed.vault2.url)),
     'a bad copy has reached the new vault',
   )
 
   // The holder has unpacked the copy, and packed its folder again.
   const inFolder = (all) => Object.fromEntries(Object.entries(all).map(([name, text]) => [`x/${name}`, text]))
-  await chooseCopy(phone, await edited(zip, inFolder))
+  await chooseCopy(phone, await editZip(zip, inFolder))
   await phone.page.getByLabel('Vault Two').check()
   await press(phone, 'Continue')
   await waitForText(phone, '1 folder · 4 files')
   await waitForText(phone, 'could not be read: purchases/damaged.txt')
   assert.equal(await phone.page.getByRole('checkbox', { checked: false }).count(), 4)
 
-  for (const name of [kept, later, revoked]) await phone.page.locator(`input[value=${name}]`).check()
-  await check(phone.page, 'move-copy')
+  for (const name of [keptGrant, laterGrant, revokedGrant]) await phone.page.locator(`input[value=${name}]`).check()
+  await checkScreen(phone.page, 'move-copy')
   await press(phone, 'Move now')
   await waitForScreen(phone, 'You have moved to Vault Two')
   await waitForText(phone, 'these companies cannot learn that you have moved to Vault Two')
-  await check(phone.page, 'move-copy-done')
+  await checkScreen(phone.page, 'move-copy-done')
   assert.deepEqual(await files(), wantFiles)
 
   // Each of the three ticked grants has a successor, which replaces it at the new vault.
@@ -135,13 +135,13 @@ test('her vault dies, she moves with her copy, and the old permissions end when 
   await visit(phone, '#/data', 'My data')
   await until('the successor of the revoked grant to end', async () => (await countLiveSuccessors()) === 2)
 
-  const moreCases = [
-    { name: kept, reason: 'replaced' },
-    { name: later, reason: 'replaced' },
-    { name: unticked, reason: 'revoked' },
+  const oldGrants = [
+    { name: keptGrant, reason: 'replaced' },
+    { name: laterGrant, reason: 'replaced' },
+    { name: untickedGrant, reason: 'revoked' },
   ]
 
-  for (const { name, reason } of moreCases) {
+  for (const { name, reason } of oldGrants) {
     await until(`an old grant to be ${reason}`, () =>
       openAsGrantee(name).then(
         () => false,

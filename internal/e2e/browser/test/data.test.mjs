@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { check, newPhone, test, testbed } from '../lib/index.mjs'
+import { checkScreen, newPhone, test, testbed } from '../lib/index.mjs'
 import { addFolder, chooseFiles, downloadWith, upload, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -19,7 +19,7 @@ const markup = '<img src=x onerror=alert(1)>'
 test('she keeps files, sees them only as text or pictures, takes them all, deletes them and brings them back', async () => {
   const phone = await newPhone()
   await createPassport(phone)
-  await check(phone.page, 'data-empty')
+  await checkScreen(phone.page, 'data-empty')
 
   // A folder needs a kind of data, and health data cannot be public.
   await followLink(phone, 'Add a folder')
@@ -29,7 +29,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await phone.page.getByLabel('Listed in public').check()
   await press(phone, 'Add the folder')
   await waitForError(phone, 'cannot be public')
-  await check(phone.page, 'folder-add')
+  await checkScreen(phone.page, 'folder-add')
   await visit(phone, '#/data', 'My data')
   await addFolder(phone, ' My Café! ', { tags: `Food, ${markup}` })
   await waitForScreen(phone, /^My cafe$/)
@@ -50,7 +50,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await answerDialog(phone, 'Replace it')
   await phone.page.getByText('The file is in your vault').waitFor()
   await waitForScreen(phone, /^My cafe$/) // the message comes before the new screen
-  await check(phone.page, 'folder')
+  await checkScreen(phone.page, 'folder')
 
   const cases = [
     { name: `${markup}.html`, text: '<script>alert(1)</script>' },
@@ -66,13 +66,13 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
     await waitForText(phone, text)
     assert.equal(await phone.page.locator('main :is(img, script, iframe)').count(), 0)
 
-    if (name === 'export.csv') await check(phone.page, 'file-text')
+    if (name === 'export.csv') await checkScreen(phone.page, 'file-text')
     await followLink(phone, /^Back$/)
   }
 
   await followLink(phone, 'photo.png')
   await phone.page.waitForFunction(() => document.querySelector('main img')?.naturalWidth === 360)
-  await check(phone.page, 'file-picture')
+  await checkScreen(phone.page, 'file-picture')
   assert.deepEqual(readFileSync(await downloadWith(phone, 'Download')), picture)
 
   await press(phone, 'Delete file')
@@ -92,7 +92,7 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await followLink(phone, 'Recently deleted')
   await press(phone, 'Bring back: My cafe')
   await waitForText(phone, 'photo.png')
-  await check(phone.page, 'deleted')
+  await checkScreen(phone.page, 'deleted')
   await press(phone, 'Bring back: photo.png')
   await phone.page.getByText('“photo.png” is back').waitFor()
   await visit(phone, '#/data/my-cafe', 'My cafe')
@@ -104,13 +104,13 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   assert.ok(address.startsWith(testbed.vault.url))
   assert.equal((await fetch(`${address}a%2520b_.txt`)).status, 401)
 
-  await check(phone.page, 'publish')
+  await checkScreen(phone.page, 'publish')
   await press(phone, 'Open it to everyone')
   await waitForText(phone, 'Who has permission')
 
-  const open = await fetch(`${address}a%2520b_.txt`)
-  assert.equal(await open.text(), 'second')
-  assert.equal(open.headers.get('link'), '<https://creativecommons.org/licenses/by/4.0/>; rel="license"')
+  const publicResponse = await fetch(`${address}a%2520b_.txt`)
+  assert.equal(await publicResponse.text(), 'second')
+  assert.equal(publicResponse.headers.get('link'), '<https://creativecommons.org/licenses/by/4.0/>; rel="license"')
 
   // A new licence replaces the old one.
   await visit(phone, '#/data/my-cafe/publish', 'Open to everyone')
@@ -125,10 +125,10 @@ test('she keeps files, sees them only as text or pictures, takes them all, delet
   await waitForText(phone, 'Current (1)')
   await visit(phone, '#/data', 'My data')
   await waitForText(phone, 'Open to everyone')
-  await check(phone.page, 'data')
+  await checkScreen(phone.page, 'data')
   await visit(phone, '#/data/my-cafe/edit', 'Edit “My cafe”')
   await phone.page.getByLabel('Private').check()
-  await check(phone.page, 'folder-edit')
+  await checkScreen(phone.page, 'folder-edit')
   await press(phone, 'Save')
   await answerDialog(phone, 'Save')
   await waitForScreen(phone, /^My cafe$/)

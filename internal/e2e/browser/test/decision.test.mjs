@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { readGrant } from '../../../../registry/client/js/index.js'
 import { shapes } from '../../../../registry/client/js/shapes.js'
-import { check, month, monthName, newPhone, register, test, until } from '../lib/index.mjs'
+import { checkScreen, month, monthName, newPhone, register, test, until } from '../lib/index.mjs'
 import { freePorts } from '../lib/testbed.mjs'
 import { addFolder, attestation, openLink, requestLink, waitForText } from './steps-grants.mjs'
 import {
@@ -17,7 +17,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const question = 'Wine Shop asks for your data'
+const consentTitle = 'Wine Shop asks for your data'
 
 /**
  * Registers the company. `ask` returns its request link for some shapes (types of record, such as "email"). `yes`
@@ -52,7 +52,7 @@ async function setUp(phone) {
   }
 }
 
-const unfold = (phone) =>
+const expandChoices = (phone) =>
   phone.page.locator('.answer details').evaluateAll((all) =>
     all.forEach((details) => {
       details.open = true
@@ -62,7 +62,7 @@ const unfold = (phone) =>
 const daysOf = ({ content }) => (content.exp - content.iat) / 86400
 
 /** Creates a passport without a recovery sheet, from the choice of the country on. */
-async function withoutSheet(phone) {
+async function createWithoutSheet(phone) {
   await phone.page.getByLabel(/^Test country XZ/).check()
   await press(phone, 'Start without a recovery sheet')
   await phone.page.getByLabel('Vault One').check()
@@ -78,27 +78,27 @@ test('each choice on the consent screen is signed as she made it, after each det
 
   // Before the holder has a passport, she can choose only the days.
   await phone.open(await ask(['name']))
-  await waitForScreen(phone, question)
-  await unfold(phone)
+  await waitForScreen(phone, consentTitle)
+  await expandChoices(phone)
   await phone.page.getByLabel('Allow it for').selectOption('30')
   await waitForText(phone, '30 days, or until')
   await followLink(phone, 'Get a passport with its recovery sheet')
-  await withoutSheet(phone)
+  await createWithoutSheet(phone)
   await waitForText(phone, '30 days, or until')
   await followLink(phone, 'Fill it in')
   await phone.page.getByLabel('Full name').fill('Ada Example')
   await phone.page.getByLabel('Email address').fill('ada@example.org')
   await press(phone, 'Save')
-  await waitForScreen(phone, question)
+  await waitForScreen(phone, consentTitle)
 
-  const first = await yes()
-  assert.equal(daysOf(first), 30)
+  const firstGrant = await yes()
+  assert.equal(daysOf(firstGrant), 30)
 
   // Add an identity document, so that there are claims to choose from.
   await phone.open('#/identities/file')
   await unlockWallet(phone)
   const person = { given_name: 'Ada', family_name: 'Example', age_over_18: true }
-  await phone.page.getByLabel('Or paste its text').fill(await attestation(office, first.content.iss, person))
+  await phone.page.getByLabel('Or paste its text').fill(await attestation(office, firstGrant.content.iss, person))
   await press(phone, 'Add it')
   await waitForScreen(phone, 'Identity document')
 
@@ -117,7 +117,7 @@ test('each choice on the consent screen is signed as she made it, after each det
     strands: {
       make: () => phone.page.locator('[value=records-name]').uncheck(),
       seen: () => waitForText(phone, 'Nothing for now, with what you have chosen'),
-      signed: ({ content }) => content.paths.length === 2 && !content.paths.includes(first.content.paths[0]),
+      signed: ({ content }) => content.paths.length === 2 && !content.paths.includes(firstGrant.content.paths[0]),
     },
     claims: {
       make: () => phone.page.getByLabel('First name').check(),
@@ -141,7 +141,7 @@ test('each choice on the consent screen is signed as she made it, after each det
       await followLink(phone, 'Back to the request')
     },
     async reload() {
-      await check(phone.page, 'request-chosen')
+      await checkScreen(phone.page, 'request-chosen')
       await phone.page.reload()
       await unlockWallet(phone)
     },
@@ -151,7 +151,7 @@ test('each choice on the consent screen is signed as she made it, after each det
     },
     async vault(request) {
       await addFolder(phone, 'Other', { kind: 'Name', vault: 'Vault Two' })
-      await visit(phone, request, question)
+      await visit(phone, request, consentTitle)
     },
     async sheet() {
       await followLink(phone, 'Add your recovery sheet')
@@ -163,15 +163,15 @@ test('each choice on the consent screen is signed as she made it, after each det
   }
   const link = { vct: 'urn:dcann:link:passport', claims: ['age_over_18'], optional: ['given_name', 'family_name'] }
 
-  for (const [i, [detour, take]] of Object.entries(detours).entries()) {
+  for (const [i, [detour, takeDetour]] of Object.entries(detours).entries()) {
     const request = await ask(['name', 'email', 'purchase'], [link], { retention: `P${i + 1}D` })
     await phone.open(request)
     if (i > 0) await unlockWallet(phone)
     await waitForText(phone, '90 days, or until')
-    await unfold(phone)
+    await expandChoices(phone)
     for (const { make } of Object.values(choices)) await make()
-    await take(request)
-    await waitForScreen(phone, question)
+    await takeDetour(request)
+    await waitForScreen(phone, consentTitle)
     for (const { seen } of Object.values(choices)) await seen()
 
     const grant = await yes()
@@ -188,7 +188,7 @@ test('a sign-in asks once for a kind of data that she has added since her yes, a
   }
 
   await phone.open('#/begin')
-  await withoutSheet(phone)
+  await createWithoutSheet(phone)
   await waitForScreen(phone, 'My data')
   for (const name of ['Given', 'Secret']) await addFolder(phone, name, { kind: 'Name' })
 
@@ -197,14 +197,14 @@ test('a sign-in asks once for a kind of data that she has added since her yes, a
   await press(phone, 'Sign in')
   await phone.page.locator('[value=given]').check()
 
-  const first = await yes()
+  const firstGrant = await yes()
   await login()
   assert.equal(await yes('Sign in'), undefined)
 
   // A folder of another kind makes the wallet ask once more.
   await phone.open()
   await unlockWallet(phone)
-  await until('the next second', () => Date.now() / 1000 > first.content.iat + 1)
+  await until('the next second', () => Date.now() / 1000 > firstGrant.content.iat + 1)
   await addFolder(phone, 'Mail', { kind: 'Email address' })
   await login()
   await press(phone, 'Sign in')
@@ -225,10 +225,10 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
   }
 
   /** Requires that a sign-in asks for consent, and that the next one does not. Returns the grant's first month. */
-  const askedAgain = async (since, choose) => {
+  const assertAsksOnce = async (since, choose) => {
     await login(since)
     await press(phone, 'Sign in')
-    await waitForScreen(phone, question)
+    await waitForScreen(phone, consentTitle)
     await choose?.()
 
     const { content } = await yes()
@@ -239,10 +239,10 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
   }
 
   await phone.open('#/begin')
-  await withoutSheet(phone)
+  await createWithoutSheet(phone)
   await waitForScreen(phone, 'My data')
-  assert.equal(await askedAgain('2025-06'), '2025-06')
-  assert.equal(await askedAgain('2025-03'), '2025-03')
+  assert.equal(await assertAsksOnce('2025-06'), '2025-06')
+  assert.equal(await assertAsksOnce('2025-03'), '2025-03')
 
   // The holder narrows the months, and later requests keep her choice.
   await login('2025-01')
@@ -250,30 +250,30 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
   await phone.page.getByLabel('First month to share').selectOption(month(0))
   await press(phone, 'Yes, allow')
   assert.equal((await yes('End it, and allow less')).content.since, month(0))
-  assert.equal(await askedAgain(undefined), month(0))
+  assert.equal(await assertAsksOnce(undefined), month(0))
 
   await phone.open()
   await unlockWallet(phone)
   await addFolder(phone, 'Mail', { kind: 'Email address', vault: 'Vault Two' })
-  assert.equal(await askedAgain(undefined), month(0))
+  assert.equal(await assertAsksOnce(undefined), month(0))
 })
 
 test('a sign-in does not pass off the grant of a failed try as her new choice', async () => {
   const phone = await newPhone({ synced: true })
   const { ask, yes } = await setUp(phone)
   await phone.open('#/begin')
-  await withoutSheet(phone)
+  await createWithoutSheet(phone)
   await waitForScreen(phone, 'My data')
   await addFolder(phone, 'Given', { kind: 'Name' })
   await phone.page.goto('about:blank')
   await phone.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }))
   await press(phone, 'Sign in')
-  await waitForScreen(phone, question)
+  await waitForScreen(phone, consentTitle)
 
   // The vault takes the grant, and then answers no more.
   let deposited = false
-  const grants = (url) => url.pathname.includes('/dcann/grants')
-  await phone.page.route(grants, async (route) => {
+  const isGrantsURL = (url) => url.pathname.includes('/dcann/grants')
+  await phone.page.route(isGrantsURL, async (route) => {
     if (route.request().method() !== 'POST') return deposited ? route.abort() : route.continue()
     await route.fetch()
     deposited = true
@@ -282,10 +282,10 @@ test('a sign-in does not pass off the grant of a failed try as her new choice', 
 
   await press(phone, 'Yes, allow')
   await phone.page.locator('.answer [role=alert]:not(:empty)').waitFor()
-  await phone.page.unroute(grants)
+  await phone.page.unroute(isGrantsURL)
 
   // The second try, with fewer days, is told of the first grant and signs no other.
-  await unfold(phone)
+  await expandChoices(phone)
   await phone.page.getByLabel('Allow it for').selectOption('7')
   await press(phone, 'Yes, allow')
   await waitForScreen(phone, 'You have said yes already')
@@ -313,5 +313,5 @@ test('the main terms say that later data goes out too, and mark what a company d
     assert.match(await term('They may read').innerText(), /what you add later/)
   }
 
-  await check(phone.page, 'request-unsaid')
+  await checkScreen(phone.page, 'request-unsaid')
 })

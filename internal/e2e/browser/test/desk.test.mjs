@@ -6,15 +6,15 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { check, newPhone, test } from '../lib/index.mjs'
+import { checkScreen, newPhone, test } from '../lib/index.mjs'
 import { bin, build, freePorts, Server, testbed } from '../lib/testbed.mjs'
 
-const hostile = '<img src=x onerror=alert(1)> & Co'
+const hostileName = '<img src=x onerror=alert(1)> & Co'
 
-const honest = [
+const honestNames = [
   'Firm 1',
   'Sparkasse Nord',
-  hostile,
+  hostileName,
   '=HYPERLINK("x")',
   'Apotheke am Markt',
   'Bergbahn',
@@ -39,15 +39,15 @@ test(
   'a clerk decides 20 applications, and one offline run signs them',
   async (t) => {
     await build()
-    const [node, port, site, closed] = await freePorts(4)
-    const registry = `http://127.0.0.1:${node}`
+    const [nodePort, deskPort, sitePort, closedPort] = await freePorts(4)
+    const registry = `http://127.0.0.1:${nodePort}`
     const data = join(testbed.dir, 'desk')
     const dcann = (args, url = registry) =>
       promisify(execFile)(join(bin, 'dcann'), [...args, '--registry', url], {
         cwd: testbed.dir,
         env: { XDG_DATA_HOME: testbed.dir, DCANN_PROOF_WAIT: '0' },
       })
-    const link = () => readFileSync(join(data, 'link.txt'), 'utf8').trim()
+    const deskLink = () => readFileSync(join(data, 'link.txt'), 'utf8').trim()
     const country = new Server(
       'clerks',
       [
@@ -57,7 +57,7 @@ test(
         '--data',
         join(testbed.dir, 'clerks'),
         '--http',
-        `127.0.0.1:${node}`,
+        `127.0.0.1:${nodePort}`,
         '--admin',
         'off',
         '--min-free',
@@ -67,8 +67,8 @@ test(
     )
     const desk = new Server(
       'desk',
-      ['dcann', 'org', 'desk', '--registry', registry, '--data', data, '--http', `127.0.0.1:${port}`],
-      async () => (await fetch(link())).ok,
+      ['dcann', 'org', 'desk', '--registry', registry, '--data', data, '--http', `127.0.0.1:${deskPort}`],
+      async () => (await fetch(deskLink())).ok,
     )
     /** @type {Record<string, string>} */
     const ids = {}
@@ -77,18 +77,18 @@ test(
     const domain = createServer((incoming, outgoing) => {
       if (incoming.url === '/') {
         return outgoing.setHeader('content-type', 'text/html').end(`<form method="post"
-        action="${link()}application?id=${ids.Bergbahn}">
+        action="${deskLink()}application?id=${ids.Bergbahn}">
         <button name="verdict" value="approved">Win a prize</button></form>`)
       }
-      outgoing.end([...honest.map((name) => ids[name]), 'contact: anna@firm.example'].join('\n'))
+      outgoing.end([...honestNames.map((name) => ids[name]), 'contact: anna@firm.example'].join('\n'))
     })
 
-    await once(domain.listen(site, '127.0.0.1'), 'listening')
+    await once(domain.listen(sitePort, '127.0.0.1'), 'listening')
     t.after(() => Promise.all([desk.remove(), country.remove(), domain.close()]))
     await country.start()
     await dcann(['key', 'new', '--out', 'applicant.pem'])
 
-    for (const name of [...honest, ...imitators]) {
+    for (const name of [...honestNames, ...imitators]) {
       const use = name === 'Nova Health' ? 'Marketing:Health' : 'Marketing:Interest,life=P30D'
       const { stdout } = await dcann([
         'org',
@@ -100,7 +100,7 @@ test(
         '--role',
         'recipient',
         '--domain',
-        `localhost:${site}`,
+        `localhost:${sitePort}`,
         '--use',
         use,
       ])
@@ -117,16 +117,16 @@ test(
       return join(testbed.dir, file.suggestedFilename())
     }
 
-    await page.goto(`http://127.0.0.1:${site}/`) // another site, which even knows the link
+    await page.goto(`http://127.0.0.1:${sitePort}/`) // another site, which even knows the link
     await click('button', 'Win a prize')
     await page.getByText('cross-origin request detected').waitFor()
 
     // The queue marks four look-alikes: the two imitators and their two originals.
-    await page.goto(link())
-    assert.deepEqual(await page.locator('.rows a').allInnerTexts(), [...honest, ...imitators])
+    await page.goto(deskLink())
+    assert.deepEqual(await page.locator('.rows a').allInnerTexts(), [...honestNames, ...imitators])
     assert.equal(await page.getByText('Look-alike').count(), 4)
     assert.equal(await page.locator('img, script').count(), 0)
-    await check(page, 'desk-queue')
+    await checkScreen(page, 'desk-queue')
 
     // The clerk declines one imitator, asks the other for papers, and approves the rest.
     await page.getByRole('textbox').fill('firm gmbh')
@@ -135,14 +135,14 @@ test(
     await click('link', imitators[0])
     await click('button', 'Approve')
     await page.getByRole('alert').getByText('Look into each warning').waitFor()
-    await check(page, 'desk-look-alike')
+    await checkScreen(page, 'desk-look-alike')
     await page.getByLabel('Note').fill('=1+1 <b>Imitates</b> Firm 1')
     await click('button', 'Decline')
     await click('link', imitators[1])
     await page.getByLabel('Note').fill('An extract from the trade register')
     await click('button', 'Ask for papers')
 
-    for (const name of honest) {
+    for (const name of honestNames) {
       await click('link', name)
       await page.getByRole('link', { name: 'anna@firm.example' }).waitFor()
       if (['Firm 1', 'Sparkasse Nord', 'Nova Health'].includes(name)) await page.getByLabel('each warning').check()
@@ -153,10 +153,10 @@ test(
     // The decisions survive a restart.
     await desk.stop()
     await desk.start()
-    await page.goto(link())
+    await page.goto(deskLink())
     await click('link', 'Declined (1)')
     await page.getByText('=1+1 <b>Imitates</b> Firm 1').waitFor()
-    await check(page, 'desk-declined')
+    await checkScreen(page, 'desk-declined')
     assert.match(
       readFileSync(await download('Save all as a spreadsheet'), 'utf8'),
       /,"'=HYPERLINK.*,declined,'=1\+1 <b>/s,
@@ -167,23 +167,23 @@ test(
     await dcann(['org', 'update', '--key', 'applicant.pem', '--name', 'Central Bank', ids['Kino Central']])
     const signed = await dcann(
       ['sign', '--key', 'clerks/accreditation.pem', '--out', 'decided.json', decisions],
-      `http://127.0.0.1:${closed}`,
+      `http://127.0.0.1:${closedPort}`,
     )
     assert.match(signed.stderr, /18 approvals to sign, 3 with warnings; 1 declined, 1 asked for papers/)
 
     // Of the 18 approvals, that of the renamed applicant is refused.
     for (const result of [/^accredited /gm, /^already-accredited /gm]) {
-      const sent = await dcann(['submit', 'decided.json']).catch((error) => error)
-      assert.equal(sent.code, 1)
-      assert.equal(sent.stdout.match(result).length, 17)
-      assert.match(sent.stdout, /refused +Kino Central .*has changed since it was read/)
+      const submission = await dcann(['submit', 'decided.json']).catch((error) => error)
+      assert.equal(submission.code, 1)
+      assert.equal(submission.stdout.match(result).length, 17)
+      assert.match(submission.stdout, /refused +Kino Central .*has changed since it was read/)
     }
 
     await click('link', 'To decide (0)')
     await page.getByRole('link', { name: 'Approved (0)' }).waitFor()
     await click('link', 'Central Bank')
     await page.getByText('CHANGED, was "Kino Central"').waitFor()
-    await check(page, 'desk-changed')
+    await checkScreen(page, 'desk-changed')
   },
   { testbed: false },
 )

@@ -1,6 +1,6 @@
 // Tests the explorer, a registry's public web pages.
 import assert from 'node:assert/strict'
-import { check, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 
 test('the explorer shows countries, organisations, a proof and the log', async () => {
   const hostile = '<img src=x onerror=alert(1)> & Co'
@@ -25,30 +25,30 @@ test('the explorer shows countries, organisations, a proof and the log', async (
 
   await page.goto(`${testbed.xz.url}/explorer`)
   assert.equal(await page.getByText('Healthy').count(), 2)
-  await check(page, 'explorer-countries')
+  await checkScreen(page, 'explorer-countries')
 
   // Only accredited organisations are listed, and a hostile name stays text.
   await page.getByRole('link', { name: 'Organisations in XZ' }).click()
   await reloadUntil('May ask for Interest, for Marketing. At most: for 30 days; 4 accesses in 30 days.')
   assert.equal(await page.getByRole('link', { name: hostile }).count(), 1)
   assert.equal((await page.locator('img, script').count()) + (await page.getByText('Not accredited').count()), 0)
-  await check(page, 'explorer-organisations')
+  await checkScreen(page, 'explorer-organisations')
 
   // An organisation is found by a part of its name, and a passport by its identifier.
   await page.getByLabel('Identifier').fill('vault o')
   await page.keyboard.press('Enter')
   await page.getByText('People cannot be found by name.').waitFor()
-  await check(page, 'explorer-search')
+  await checkScreen(page, 'explorer-search')
   await page.getByRole('link', { name: 'Vault One' }).click()
   await page.getByRole('definition').getByText(testbed.vault.url).waitFor()
-  await check(page, 'explorer-organisation')
+  await checkScreen(page, 'explorer-organisation')
 
   await page.getByLabel('Identifier').fill(passport)
   await page.keyboard.press('Enter')
   await page.waitForURL((url) => decodeURIComponent(url.href).includes(passport)) // the vault's page has a seal too
   await page.getByText('The seal is in the public log.').waitFor()
   await reloadUntil(`${testbed.vault.url}/s/`)
-  await check(page, 'explorer-passport')
+  await checkScreen(page, 'explorer-passport')
   await page.getByRole('link', { name: 'Vault One' }).waitFor()
   await page.getByText('Operation 0: create').waitFor()
 
@@ -63,7 +63,7 @@ test('the explorer shows countries, organisations, a proof and the log', async (
 
   await page.getByRole('link', { name: 'XY', exact: true }).click()
   await page.getByRole('img', { name: /the log grew to \d+ entries/ }).waitFor()
-  await check(page, 'explorer-log')
+  await checkScreen(page, 'explorer-log')
 
   // A country that is down is reported as such.
   await testbed.xy.stop()

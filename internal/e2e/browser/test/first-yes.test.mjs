@@ -6,14 +6,14 @@ import { join } from 'node:path'
 import { readGrant } from '../../../../registry/client/js/index.js'
 import { startConnector } from '../lib/connector.mjs'
 import { firefox } from '../lib/firefox.mjs'
-import { check, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { meter } from '../lib/meter.mjs'
 import { freePorts, repository, Server } from '../lib/testbed.mjs'
 import { openAsGrantee, requestLink, waitForGrant, waitForRedirect, waitForText } from './steps-grants.mjs'
 import { answerDialog, press, unlockWallet, waitForError, waitForScreen } from './steps-passport.mjs'
 
 /** Restarts a server with more settings, until the journey ends. */
-async function configure(t, server, ...flags) {
+async function restartWithFlags(t, server, ...flags) {
   const { command } = server
   t.after(async () => {
     await server.stop()
@@ -25,7 +25,7 @@ async function configure(t, server, ...flags) {
   await server.start()
 }
 
-const suggest = (t) => configure(t, testbed.wallet, '--suggest-vault', testbed.vault.id)
+const suggestVaultOne = (t) => restartWithFlags(t, testbed.wallet, '--suggest-vault', testbed.vault.id)
 
 /**
  * Starts the manual's Node.js application behind a connector. It asks for the holder's name and email address, and
@@ -68,16 +68,16 @@ async function startApplication(t, name, wallet = testbed.wallet.url) {
   return url
 }
 
-const firstYes = 'Yes, with a new passport'
+const firstYesLabel = 'Yes, with a new passport'
 const button = (phone, name) => phone.page.getByRole('button', { name })
 const passkeyCount = async (phone) => (await phone.passkeys()).length
 
 /** The product's own terms. A newcomer may meet at most three of them. */
-const nouns =
+const productTerms =
   /\b(passport|wallet|vault|folder|permission|grant|strand|record|registry|sheet|gate|receipt|host|provider)/gi
 
 test('a first yes, a sign-in and a second company stay within their taps, screens, ceremonies and words', async (t) => {
-  await suggest(t)
+  await suggestVaultOne(t)
   const wallet = testbed.wallet.url.replace('dcann-wallet.', '') // as a public wallet, it has no warning of the holder's own computer
   const [shop, club] = await Promise.all([
     startApplication(t, 'Bike Shop', wallet),
@@ -85,8 +85,8 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
   ])
   const phone = await newPhone({ synced: true })
   const { tap, count } = await meter(phone)
-  const start = phone.page.getByRole('link', { name: 'Sign in with your passport' })
-  const arrived = () => phone.page.getByText('ada@example.org"').waitFor()
+  const signInLink = phone.page.getByRole('link', { name: 'Sign in with your passport' })
+  const waitForApp = () => phone.page.getByText('ada@example.org"').waitFor()
 
   /** Runs a task, checks its counts against the limits, and returns all text that was shown. */
   const assertWithinLimits = async (name, url, limits, task) => {
@@ -100,34 +100,34 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
     return text
   }
 
-  const read = await assertWithinLimits(
+  const shownText = await assertWithinLimits(
     'first time',
     shop,
     { taps: 3, screens: 3, ceremonies: 2, words: 250 },
     async () => {
-      await tap(start, () => waitForScreen(phone, 'Sign in with your passport'))
+      await tap(signInLink, () => waitForScreen(phone, 'Sign in with your passport'))
       await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Bike Shop asks for your data'))
       await phone.page.getByLabel('Full name').fill('Ada Example')
       await phone.page.getByLabel('Email address').fill('ada@example.org')
 
       const [line, yes] = await Promise.all([
         phone.page.getByText('A yes makes').boundingBox(),
-        button(phone, firstYes).boundingBox(),
+        button(phone, firstYesLabel).boundingBox(),
       ])
       assert.ok(
         line.y + line.height < yes.y,
         `her country and vault end at ${line.y + line.height}, Yes begins at ${yes.y}`,
       )
-      await tap(button(phone, firstYes), arrived)
+      await tap(button(phone, firstYesLabel), waitForApp)
     },
   )
 
-  assert.match(read, /also get what you add later/)
-  assert.ok(new Set(read.toLowerCase().match(nouns)).size <= 3, read)
+  assert.match(shownText, /also get what you add later/)
+  assert.ok(new Set(shownText.toLowerCase().match(productTerms)).size <= 3, shownText)
 
   const signIn = async () => {
-    await tap(start, () => waitForScreen(phone, 'Sign in to Bike Shop'))
-    await tap(button(phone, 'Sign in'), arrived)
+    await tap(signInLink, () => waitForScreen(phone, 'Sign in to Bike Shop'))
+    await tap(button(phone, 'Sign in'), waitForApp)
   }
 
   await assertWithinLimits('returning', shop, { taps: 2, screens: 1, ceremonies: 1, words: 40 }, signIn)
@@ -140,45 +140,45 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
   )
 
   await assertWithinLimits('a new company', club, { taps: 4, screens: 3, ceremonies: 1, words: 215 }, async () => {
-    await tap(start, () => waitForScreen(phone, 'Sign in with your passport'))
+    await tap(signInLink, () => waitForScreen(phone, 'Sign in with your passport'))
     await tap(button(phone, 'Test Wallet'), () => waitForScreen(phone, 'Sign in to Film Club'))
     await tap(button(phone, 'Sign in'), () =>
       Promise.all([waitForText(phone, 'Ada Example'), waitForText(phone, 'ada@example.org')]),
     )
     await waitForText(phone, 'If you lose your passkey')
-    await tap(button(phone, 'Yes, allow'), arrived)
+    await tap(button(phone, 'Yes, allow'), waitForApp)
   })
 })
 
 test('a first yes goes on after a fault at each of its steps, with one passport and one grant', async (t) => {
-  await suggest(t)
+  await suggestVaultOne(t)
   const app = await startApplication(t, 'Flaky Shop')
   const phone = await newPhone({ synced: true })
-  const form = () => waitForScreen(phone, 'Flaky Shop asks for your data')
-  const arrive = async () => {
+  const waitForForm = () => waitForScreen(phone, 'Flaky Shop asks for your data')
+  const beginSignIn = async () => {
     await phone.page.goto(`${app}/login`)
     await button(phone, 'Test Wallet').click()
-    await form()
+    await waitForForm()
   }
 
   // Missing or invalid input is refused. The form then survives a change of language and going back.
-  await arrive()
-  await press(phone, firstYes)
+  await beginSignIn()
+  await press(phone, firstYesLabel)
   await waitForError(phone, 'Fill in what they ask for')
   await phone.page.locator('[name=name]:focus').waitFor()
   await phone.page.getByLabel('Full name').fill('Ada Example')
   await phone.page.getByLabel('Email address').fill('ada.example.org')
-  await press(phone, firstYes)
+  await press(phone, firstYesLabel)
   await waitForError(phone, /email address/i)
   await phone.page.getByLabel('Email address').fill('ada@example.org')
-  await check(phone.page, 'first-yes')
+  await checkScreen(phone.page, 'first-yes')
   await phone.page.getByLabel('Language').selectOption('de')
   await waitForScreen(phone, 'Flaky Shop bittet um Ihre Daten')
-  await check(phone.page, 'first-yes-de')
+  await checkScreen(phone.page, 'first-yes-de')
   await phone.page.getByLabel('Sprache').selectOption('en')
-  await form()
+  await waitForForm()
   await phone.page.goBack()
-  await arrive()
+  await beginSignIn()
 
   // Cancelled passkey prompts are mocked, since a virtual authenticator that has refused once stays blocked. After two
   // cancelled uses of a passkey, the wallet assumes that it is gone, and asks to create another.
@@ -194,20 +194,20 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
       navigator.credentials[name] = () => Promise.reject(new DOMException('', 'NotAllowedError'))
     }, prompt)
 
-    await press(phone, firstYes)
+    await press(phone, firstYesLabel)
     await phone.page.getByRole('dialog').or(phone.page.getByRole('alert')).waitFor() // the wallet may ask for a fresh tap
     if (await phone.page.getByRole('dialog').count()) await answerDialog(phone, 'Cancel')
     await waitForError(phone, /passkey/)
     if (wantPasskeys !== undefined) assert.equal(await passkeyCount(phone), wantPasskeys)
     await phone.page.reload()
-    await form()
+    await waitForForm()
   }
 
   // Each write fails twice: first its request is lost, and then its response. `fault.matches` picks the request,
   // `fault.arrives` lets it reach the server, and `fault.step` records the progress that the page showed.
-  const writes = (url) => [testbed.xz, testbed.xy, testbed.vault].some((server) => url.href.startsWith(server.url))
+  const isRegistryOrVault = (url) => [testbed.xz, testbed.xy, testbed.vault].some((server) => url.href.startsWith(server.url))
   let fault
-  await phone.page.route(writes, async (route) => {
+  await phone.page.route(isRegistryOrVault, async (route) => {
     const now = fault
     if (!now?.matches(route.request())) return route.fallback()
     if (now.arrives) await route.fetch()
@@ -220,7 +220,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     (path, body = '') =>
     (request) =>
       request.method() === 'PUT' && request.url().includes(path) && (request.postData() ?? '').includes(body)
-  const moreCases = [
+  const writeCases = [
     { step: 1, matches: operation(0) },
     { step: 1, matches: operation(1) },
     { step: 2, matches: put('/places/records-email') },
@@ -230,16 +230,16 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     { step: 3, matches: put('email/current') },
   ]
 
-  for (const { step, matches } of moreCases) {
+  for (const { step, matches } of writeCases) {
     for (const arrives of [false, true]) {
       fault = { matches, arrives }
-      await press(phone, firstYes)
+      await press(phone, firstYesLabel)
       await waitForError(phone, /./)
       assert.match(fault.step ?? (await phone.page.getByRole('alert').innerText()), new RegExp(`^Step ${step} of 4`))
     }
 
     await phone.page.reload()
-    await form()
+    await waitForForm()
   }
 
   // Finally the response to the grant is lost. Signing in then finds that grant.
@@ -247,12 +247,12 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     matches: (request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'),
     arrives: true,
   }
-  await press(phone, firstYes)
+  await press(phone, firstYesLabel)
   await waitForError(phone, 'The vault does not answer')
   fault = undefined
   await phone.page.reload()
   await waitForScreen(phone, 'Sign in to Flaky Shop')
-  await check(phone.page, 'login-locked')
+  await checkScreen(phone.page, 'login-locked')
   await press(phone, 'Sign in')
   await phone.page.getByText('ada@example.org"').waitFor()
   assert.equal(await passkeyCount(phone), 1)
@@ -272,7 +272,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await secondPhone.page.goto(`${app}/login`)
   await button(secondPhone, 'Test Wallet').click()
   await secondPhone.page.getByLabel('Email address').fill('bea@example.org')
-  await press(secondPhone, firstYes)
+  await press(secondPhone, firstYesLabel)
   await waitForError(secondPhone, 'The vault does not answer')
   await secondPhone.page.unrouteAll()
   await secondPhone.page.evaluate(() => sessionStorage.clear()) // a virtual passkey ends with its tab, so this stands for a new one
@@ -296,13 +296,13 @@ function seqOf(request) {
 test('a newcomer is refused a bad request, compares vaults, and gives her bank statement', async (t) => {
   const transaction = 'https://w3id.org/dpv/pd#Transaction'
   const socket = `unix:${join(testbed.dir, 'vault2.sock')}`
-  const domain = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`
-  const [by, stranger] = await Promise.all([
-    register('Budget App', domain),
-    register('Stranger', domain, { accredited: false }),
-    suggest(t),
-    configure(t, testbed.vault, '--price', 'free'),
-    configure(
+  const companyFlags = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`
+  const [company, stranger] = await Promise.all([
+    register('Budget App', companyFlags),
+    register('Stranger', companyFlags, { accredited: false }),
+    suggestVaultOne(t),
+    restartWithFlags(t, testbed.vault, '--price', 'free'),
+    restartWithFlags(
       t,
       testbed.vault2,
       '--invitations',
@@ -318,7 +318,7 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   ])
 
   // Budget App shares the shop's domain. Suspend it afterwards, so that later journeys find only the shop there.
-  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`))
+  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`))
   const phone = await newPhone({ synced: true })
   const now = Math.floor(Date.now() / 1000)
   const cases = [
@@ -336,14 +336,14 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
 
   await phone.open(await requestLink({ iat: now - 700, exp: now - 100 }))
   await waitForScreen(phone, 'The request of Corner Shop has expired')
-  await check(phone.page, 'request-expired')
+  await checkScreen(phone.page, 'request-expired')
   await press(phone, 'Go back to Corner Shop')
   await phone.page.waitForURL(`${testbed.shop.url}/`)
   assert.equal(await passkeyCount(phone), 0)
 
   // A valid request: the newcomer picks a bank statement, and a vault that needs an invitation.
   await phone.open(
-    await requestLink({ by, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }),
+    await requestLink({ by: company, detail: { class: [transaction], shapes: ['transaction'], since: '2026-02' } }),
   )
   await waitForText(phone, 'data at Vault One (Free), which this wallet suggests')
 
@@ -362,18 +362,18 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   await phone.page.getByLabel('Vault Two').check()
   await waitForText(phone, '2 GB of space · €2.50 a month · Needs an invitation')
   await waitForText(phone, 'Read their terms at vault.example')
-  await check(phone.page, 'first-export')
-  await press(phone, firstYes)
+  await checkScreen(phone.page, 'first-export')
+  await press(phone, firstYesLabel)
   await waitForError(phone, 'Vault Two needs an invitation')
   assert.equal(await passkeyCount(phone), 0)
 
   await phone.page.getByLabel('Invitation code').fill('mistyped')
-  await press(phone, firstYes)
+  await press(phone, firstYesLabel)
   await waitForError(phone, /invitation/)
   await phone.page.getByLabel('Invitation code').fill(await dcann(`gate invite --admin ${socket}`))
-  await press(phone, firstYes)
+  await press(phone, firstYesLabel)
 
-  const files = await openAsGrantee(await waitForGrant(phone), testbed.vault2, by)
+  const files = await openAsGrantee(await waitForGrant(phone), testbed.vault2, company)
   assert.deepEqual(
     (await files.list('transaction/')).files.map(({ name }) => name.slice(12, 19)),
     ['2026-02', '2026-03'],
@@ -385,19 +385,19 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
 })
 
 test('after faults, she has seen the price, her first month holds, and her no leaves no grant', async (t) => {
-  const domain = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`
-  const [by] = await Promise.all([
-    register('Tax App', domain),
-    suggest(t),
-    configure(t, testbed.vault, '--price', '1 EUR/month'),
+  const companyFlags = `--role recipient --domain ${new URL(testbed.shop.url).host} --use ServicePersonalisation:Transaction`
+  const [company] = await Promise.all([
+    register('Tax App', companyFlags),
+    suggestVaultOne(t),
+    restartWithFlags(t, testbed.vault, '--price', '1 EUR/month'),
   ])
-  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${by.id}`))
+  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`))
 
   // The vault is unreachable at first, so its price is unknown. The first Yes must stop and show it.
   const phone = await newPhone({ synced: true })
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
   const detail = { class: ['https://w3id.org/dpv/pd#Transaction'], shapes: ['transaction'] }
-  await phone.open(await requestLink({ by, detail, links: [{ type: 'urn:dcann:signin' }] }))
+  await phone.open(await requestLink({ by: company, detail, links: [{ type: 'urn:dcann:signin' }] }))
 
   const buffer = Buffer.from(
     'Date,Description,Amount,Currency\n2026-01-15,Rent,-700.00,EUR\n2026-02-15,Bakery,-4.20,EUR\n',
@@ -407,13 +407,13 @@ test('after faults, she has seen the price, her first month holds, and her no le
   await phone.page.getByText('Look at them').click()
   await phone.page.getByLabel('First month to share').selectOption('2026-02')
   await phone.page.unrouteAll({ behavior: 'wait' })
-  await press(phone, firstYes)
+  await press(phone, firstYesLabel)
   await waitForError(phone, 'Vault One costs €1.00 a month')
   assert.equal(await passkeyCount(phone), 0)
 
   // An upload fails, and the holder reloads.
   await phone.page.route('**/*2026-02*', (route) => route.abort())
-  await press(phone, firstYes)
+  await press(phone, firstYesLabel)
   await waitForError(phone, 'The vault does not answer')
   await phone.page.unrouteAll({ behavior: 'wait' })
   await phone.page.reload()
@@ -433,26 +433,26 @@ test('after faults, she has seen the price, her first month holds, and her no le
     await route.abort()
   })
 
-  await press(phone, firstYes)
+  await press(phone, firstYesLabel)
   await waitForError(phone, 'The vault does not answer')
   assert.equal(grant.content.since, '2026-02')
 
-  await openAsGrantee(grant.name, testbed.vault, by)
+  await openAsGrantee(grant.name, testbed.vault, company)
   await press(phone, 'No, decline')
   assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
-  await assert.rejects(openAsGrantee(grant.name, testbed.vault, by), { reason: 'revoked' })
+  await assert.rejects(openAsGrantee(grant.name, testbed.vault, company), { reason: 'revoked' })
 })
 
 test('the first yes in Firefox', async (t) => {
   const browser = await firefox(t)
-  await suggest(t)
+  await suggestVaultOne(t)
   const app = await startApplication(t, 'Fox Shop')
   await browser.goto(app)
   await browser.press('Sign in with your passport')
   await browser.press('Test Wallet')
   await browser.fill('name', 'Ada Example')
   await browser.fill('email', 'ada@example.org')
-  await browser.press(firstYes)
+  await browser.press(firstYesLabel)
   await browser.says('Keep your recovery sheet') // Firefox's virtual passkey is not backed up
 
   const [id, ...words] = await browser.run(

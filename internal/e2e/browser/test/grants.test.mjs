@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { dropResponse } from '../lib/http.mjs'
-import { check, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { checkScreen, newPhone, register, test, testbed } from '../lib/index.mjs'
 import {
   addFolder,
   downloadWith,
@@ -27,7 +27,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const question = 'Corner Shop asks for your data'
+const consentTitle = 'Corner Shop asks for your data'
 const markup = '"><img src=x onerror=alert(1)>'
 
 async function connect(phone) {
@@ -36,7 +36,7 @@ async function connect(phone) {
 }
 
 /** Presses Tab until a control has the focus, and then Enter. */
-async function byKeyboard(phone, name) {
+async function pressByKeyboard(phone, name) {
   const control = phone.page
     .getByRole('button', { name, exact: true })
     .or(phone.page.getByRole('link', { name, exact: true }))
@@ -53,22 +53,22 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await addFolder(phone, 'Purchases')
   await upload(phone, ['2026.json', '{"Shoes":38}', 'application/json'])
   await visit(phone, '#/permissions', 'Permissions')
-  await check(phone.page, 'permissions-empty')
+  await checkScreen(phone.page, 'permissions-empty')
   await visit(phone, '#/looked', 'Who looked')
-  await check(phone.page, 'looked-empty')
+  await checkScreen(phone.page, 'looked-empty')
 
   // The holder declines the first request.
   await connect(phone)
   await unlockWallet(phone)
-  await waitForScreen(phone, question)
-  await check(phone.page, 'request')
+  await waitForScreen(phone, consentTitle)
+  await checkScreen(phone.page, 'request')
 
-  const looks = await phone.page
+  const buttonStyles = await phone.page
     .locator('.answer .actions button')
     .evaluateAll((all) => all.map((button) => [button.className, button.offsetWidth, button.offsetTop]))
-  assert.deepEqual(looks[0], looks[1], 'no and yes look alike')
+  assert.deepEqual(buttonStyles[0], buttonStyles[1], 'no and yes look alike')
 
-  await byKeyboard(phone, 'No, decline')
+  await pressByKeyboard(phone, 'No, decline')
   await phone.page.getByText('You said no').waitFor()
 
   // She approves the second for seven days, and buys something.
@@ -77,7 +77,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await phone.page.getByLabel('Allow it for').selectOption('7 days')
 
   const before = await phone.passkeyUses()
-  await byKeyboard(phone, 'Yes, allow')
+  await pressByKeyboard(phone, 'Yes, allow')
   await press(phone, 'Buy Coffee beans')
   assert.equal(
     await phone.passkeyUses(),
@@ -86,7 +86,7 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   )
 
   await phone.page.getByText('You have spent €52.50').waitFor()
-  const shop = phone.page.url()
+  const shopURL = phone.page.url()
 
   // The receipts show the shop's accesses.
   await reopen(phone, '#/looked')
@@ -94,32 +94,32 @@ test('she says no, then yes; the shop reads; she sees it, renews and revokes; th
   await waitForText(phone, 'Corner Shop added a file')
   await waitForText(phone, 'order of all 3 receipts')
   await waitForText(phone, /^2 accesses$/)
-  await check(phone.page, 'looked')
+  await checkScreen(phone.page, 'looked')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /\.json/)
 
-  await byKeyboard(phone, /^Corner Shop added a file/)
+  await pressByKeyboard(phone, /^Corner Shop added a file/)
   await waitForScreen(phone, /^Added on \d+ \w+ 20\d\d/)
   await waitForText(phone, 'Coffee beans')
 
   // After a renewal the shop can still read.
-  await byKeyboard(phone, 'Permissions')
+  await pressByKeyboard(phone, 'Permissions')
   await waitForScreen(phone, 'Permissions')
-  await byKeyboard(phone, 'Corner Shop')
+  await pressByKeyboard(phone, 'Corner Shop')
   await press(phone, 'Renew')
   await phone.page.getByRole('dialog').getByText('for 7 days from now').waitFor()
   await answerDialog(phone, 'Renew')
   await phone.page.getByText('The permission is renewed').waitFor()
   await waitForScreen(phone, 'Corner Shop') // the message comes before the new screen
-  await check(phone.page, 'permission')
-  await phone.page.goto(shop)
+  await checkScreen(phone.page, 'permission')
+  await phone.page.goto(shopURL)
   await phone.page.getByText('You have spent €52.50').waitFor()
 
   // After the revocation it cannot.
   await reopen(phone, '#/permissions')
   await waitForText(phone, 'Current (1)')
-  await byKeyboard(phone, 'Take back: Corner Shop')
+  await pressByKeyboard(phone, 'Take back: Corner Shop')
   await waitForText(phone, 'Taken back')
-  await phone.page.goto(shop)
+  await phone.page.goto(shopURL)
   await phone.page.getByText('You have taken your permission back').waitFor()
 })
 
@@ -128,7 +128,7 @@ test('a newcomer comes from the shop, gets a passport, and says yes with a new f
   await connect(phone)
   await createPassport(phone)
   await waitForText(phone, 'the wallet starts an empty one')
-  await check(phone.page, 'request-newcomer')
+  await checkScreen(phone.page, 'request-newcomer')
   await press(phone, 'Yes, allow')
   await press(phone, 'Buy Coffee beans')
   await phone.page.getByText('You have spent €14.50').waitFor()
@@ -149,7 +149,7 @@ test('the empty folder of a yes is not one that she has taken out of her passpor
   await waitForScreen(phone, 'My data')
   await phone.page.unrouteAll({ behavior: 'wait' })
 
-  await openLink(phone, await requestLink(), question)
+  await openLink(phone, await requestLink(), consentTitle)
   await waitForText(phone, 'the wallet starts an empty one')
   await press(phone, 'Yes, allow')
 
@@ -158,8 +158,8 @@ test('the empty folder of a yes is not one that she has taken out of her passpor
 })
 
 test('a bad request gets a sentence and no answer; a good one gets one grant, and all of it stays text', async () => {
-  const use = '--role recipient --domain localhost:1 --use ServicePersonalisation:PurchasesAndSpendingHabit'
-  const [phone, stranger] = await Promise.all([newPhone(), register('Not Accredited', use, { accredited: false })])
+  const companyFlags = '--role recipient --domain localhost:1 --use ServicePersonalisation:PurchasesAndSpendingHabit'
+  const [phone, stranger] = await Promise.all([newPhone(), register('Not Accredited', companyFlags, { accredited: false })])
   await createPassport(phone)
   await addFolder(phone, 'Purchases')
   await upload(phone, ['a.txt', 'hello'])
@@ -187,7 +187,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
     assert.equal(await phone.page.locator('main :is(button, img, a:not([href="#/data"]))').count(), 0)
   }
 
-  await check(phone.page, 'request-refused')
+  await checkScreen(phone.page, 'request-refused')
   await visit(phone, await requestLink({ iat: now - 700, exp: now - 100 }), 'The request of Corner Shop has expired')
 
   // A valid request, with markup and a false name in the fields that the company chooses.
@@ -206,8 +206,8 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   })
   await openLink(phone, link.slice(0, -9), 'Open a request')
   await waitForError(phone, 'cut off')
-  await check(phone.page, 'paste')
-  await openLink(phone, link, question)
+  await checkScreen(phone.page, 'paste')
+  await openLink(phone, link, consentTitle)
 
   const texts = ['At most 4 times in 30 days', '€0.25 for each access', 'For at most 30 days', 'terms at shop.example']
   for (const text of texts) {
@@ -215,7 +215,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   }
 
   assert.doesNotMatch(await phone.page.locator('body').innerText(), /Your Bank|onerror/)
-  await check(phone.page, 'request-terms')
+  await checkScreen(phone.page, 'request-terms')
 
   // Another tab holds the lock for giving a grant, and never releases it.
   const tab = await phone.context.newPage()
@@ -241,7 +241,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await phone.page.reload()
   await unlockWallet(phone)
   await waitForScreen(phone, 'You have said yes already')
-  await check(phone.page, 'request-answered')
+  await checkScreen(phone.page, 'request-answered')
   await press(phone, 'Go back to Corner Shop')
 
   const query = await waitForRedirect(phone)
@@ -254,7 +254,7 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   await reopen(phone, '#/permissions')
   await waitForText(phone, 'Current (1)')
   await waitForText(phone, /^€0.50$/)
-  await check(phone.page, 'permissions')
+  await checkScreen(phone.page, 'permissions')
   await visit(phone, '#/looked', 'Who looked')
 
   const table = readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8')
@@ -288,45 +288,45 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
 
   /** Replaces the first signature (86 characters of base64url) by an invalid one. */
   const forge = (text) => text.replace(/\.[\w-]{86}"/, `.${'A'.repeat(86)}"`)
-  const receipts = /dcann\/receipts\?before=&/
+  const receiptsRoute = /dcann\/receipts\?before=&/
   await withAlteredResponse(
-    receipts,
+    receiptsRoute,
     (text) => text.split('\n').toSpliced(1, 1).join('\n'),
     '#/looked',
     'Who looked',
     'has left out receipts',
   )
-  await withAlteredResponse(receipts, forge, '#/looked', 'Who looked', 'without a valid signature')
-  await check(phone.page, 'looked-fault')
+  await withAlteredResponse(receiptsRoute, forge, '#/looked', 'Who looked', 'without a valid signature')
+  await checkScreen(phone.page, 'looked-fault')
 
-  const holder = /dcann\/holder/
-  const page = `#/permissions/${query.get('grant')}`
+  const holderRoute = /dcann\/holder/
+  const grantHash = `#/permissions/${query.get('grant')}`
   await withAlteredResponse(
-    holder,
+    holderRoute,
     (text) => text.replace('"live"', '"revoked"'),
-    page,
+    grantHash,
     'Corner Shop',
     'shows no signed receipt',
   )
-  await withAlteredResponse(holder, forge, '#/permissions', 'Permissions', 'No company has')
-  await visit(phone, page, 'Corner Shop')
+  await withAlteredResponse(holderRoute, forge, '#/permissions', 'Permissions', 'No company has')
+  await visit(phone, grantHash, 'Corner Shop')
   await press(phone, 'Take this permission back')
   await waitForText(phone, 'has ended for good')
 
   // The wallet repeats the revocation by itself. It warns only if the vault does not sign the end again.
-  const repeated = []
+  const sentMethods = []
   await phone.page.route(/dcann\/grants\//, async (r) => {
-    repeated.push(r.request().method())
+    sentMethods.push(r.request().method())
     const response = await r.fetch()
     await r.fulfill({ response, body: forge(await response.text()) })
   })
 
   await withAlteredResponse(
-    holder,
+    holderRoute,
     (text) => text.replace(/"revoked".*?}/, '"live"}'),
-    page,
+    grantHash,
     'Corner Shop',
     'but lists it again',
   )
-  assert.ok(repeated.includes('DELETE'))
+  assert.ok(sentMethods.includes('DELETE'))
 })

@@ -1,30 +1,30 @@
 // Tests what the wallet's host serves to a real browser, and that the checks of all journeys can fail.
 import assert from 'node:assert/strict'
-import { check, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 
-const get = (page, path) => page.evaluate(async (url) => (await fetch(url)).json(), path)
+const fetchInPage = (page, path) => page.evaluate(async (url) => (await fetch(url)).json(), path)
 
 test('the host lists countries and accredited vaults, and says which country is away', async () => {
   await register('Not Yet A Vault', '--role provider --endpoint http://localhost:1/', { accredited: false })
   const phone = await newPhone()
   await phone.open()
   assert.deepEqual(
-    (await get(phone.page, '/wallet.json')).countries,
+    (await fetchInPage(phone.page, '/wallet.json')).countries,
     ['xy', 'xz'].map((code) => ({ code, operator: `Registry-${code}`, test: true, registries: [testbed[code].url] })),
   )
 
-  const names = async () => (await get(phone.page, '/providers.json')).providers.map((v) => `${v.name} ${v.endpoint}`)
-  await until('both vaults', async () => (await names()).includes(`Vault Two ${testbed.vault2.url}/`))
-  assert.ok((await names()).includes(`Vault One ${testbed.vault.url}/`))
-  assert.ok(!(await names()).join().includes('Not Yet'))
-  assert.equal((await get(phone.page, `/keyrings/${testbed.vault.id}`)).keyring.length, 1)
+  const listVaults = async () => (await fetchInPage(phone.page, '/providers.json')).providers.map((v) => `${v.name} ${v.endpoint}`)
+  await until('both vaults', async () => (await listVaults()).includes(`Vault Two ${testbed.vault2.url}/`))
+  assert.ok((await listVaults()).includes(`Vault One ${testbed.vault.url}/`))
+  assert.ok(!(await listVaults()).join().includes('Not Yet'))
+  assert.equal((await fetchInPage(phone.page, `/keyrings/${testbed.vault.id}`)).keyring.length, 1)
 
   await testbed.xy.stop()
-  await until('xy to be missed', async () => (await get(phone.page, '/providers.json')).unreachable.join() === 'xy')
-  assert.ok((await names()).includes(`Vault One ${testbed.vault.url}/`))
+  await until('xy to be missed', async () => (await fetchInPage(phone.page, '/providers.json')).unreachable.join() === 'xy')
+  assert.ok((await listVaults()).includes(`Vault One ${testbed.vault.url}/`))
 
   await testbed.xy.start()
-  await until('xy to be back', async () => (await get(phone.page, '/providers.json')).unreachable.length === 0)
+  await until('xy to be back', async () => (await fetchInPage(phone.page, '/providers.json')).unreachable.length === 0)
 })
 
 test('the page runs no text as markup, and no other page can frame it', async () => {
@@ -39,12 +39,12 @@ test('the page runs no text as markup, and no other page can frame it', async ()
   )
 
   await phone.page.goto(`${testbed.xz.url}/livez`)
-  const refused = phone.page.waitForEvent('console', (message) => /frame-ancestors/.test(message.text()))
+  const framingRefusal = phone.page.waitForEvent('console', (message) => /frame-ancestors/.test(message.text()))
   await phone.page.evaluate(
     (src) => document.body.append(Object.assign(document.createElement('iframe'), { src })),
     testbed.wallet.url,
   )
-  await refused
+  await framingRefusal
 })
 
 test('a journey notices a bad screen, an error, and a request that reaches the host', async () => {
@@ -56,7 +56,7 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
       '<h1 tabindex="-1">x</h1><button tabindex="-1">b</button><a href="#c" style="outline: none">c</a></main>',
   )
   await assert.rejects(
-    check(phone.page, 'bad'),
+    checkScreen(phone.page, 'bad'),
     /button-name[^]*scrolls sideways[^]*nothing has the focus[^]*c does not show the focus[^]*does not reach <button> b/,
   )
 
@@ -76,14 +76,14 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
   })
 
   await assert.rejects(
-    check(phone.page, 'large', { first: true }),
+    checkScreen(phone.page, 'large', { first: true }),
     /200% text, it is \d+ px wide[^]*200% text, the word Vault[^]*\nin de, the word Zurück/,
   )
 
   await phone.page.evaluate(() =>
     document.querySelector('main').append(Object.assign(document.createElement('hr'), { style: 'width: 500px' })),
   )
-  await assert.rejects(check(phone.page, 'wide'), /scrolls sideways/) // a later visit of the screen
+  await assert.rejects(checkScreen(phone.page, 'wide'), /scrolls sideways/) // a later visit of the screen
 
   // An error on the console, and a request that tells the host too much.
   await phone.page.evaluate(async () => {

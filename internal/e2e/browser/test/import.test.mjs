@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { checkRecord, shapes } from '../../../../registry/client/js/shapes.js'
 import { xlsxFile } from '../../../../registry/client/js/test/formats.js'
-import { check, month, monthName, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { checkScreen, month, monthName, newPhone, register, test, testbed } from '../lib/index.mjs'
 import { chooseFiles, openAsGrantee, openLink, requestLink, waitForGrant, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -31,10 +31,10 @@ const privateValues = {
 }
 
 /** Returns the integers from `from` down to `to`, inclusive. */
-const range = (from, to) => Array.from({ length: from - to + 1 }, (_, i) => from - i)
+const countDown = (from, to) => Array.from({ length: from - to + 1 }, (_, i) => from - i)
 
 /** An export of Amazon with one order of 10 euros in each of some months, counted back from this one. */
-function amazon(months, ...more) {
+function amazonExport(months, ...more) {
   const line = (ago, { status = 'Closed', date = `${month(ago)}-01T12:00:00Z` } = {}) =>
     [
       'Amazon.de',
@@ -60,12 +60,12 @@ function amazon(months, ...more) {
     '\ufeffWebsite,Order ID,Order Date,Currency,Unit Price,Unit Price Tax,Total Discounts,Total Owed,ASIN,Quantity,' +
       'Order Status,Product Name,Shipping Address,Payment Instrument Type,Gift Message',
     ...months.map((ago) => line(ago)),
-    ...more.map((odd) => line(0, odd)),
+    ...more.map((overrides) => line(0, overrides)),
   ].join('\r\n')
 }
 
 /** Chooses a file on the first screen of an import, and has it read. */
-async function read(phone, content) {
+async function readExport(phone, content) {
   await waitForScreen(phone, 'Import an export')
   await phone.page
     .getByLabel('Files', { exact: true })
@@ -73,13 +73,13 @@ async function read(phone, content) {
   await press(phone, 'Read the files')
 }
 
-async function store(phone, count) {
+async function confirmImport(phone, count) {
   await press(phone, `Import ${count} records`)
   await waitForScreen(phone, `${count} records are imported`)
 }
 
 /** Returns the value that the screen lists under a label. */
-const fact = (phone, name) =>
+const readFact = (phone, name) =>
   phone.page
     .locator('.facts div', { has: phone.page.getByText(name, { exact: true }) })
     .locator('dd')
@@ -89,7 +89,7 @@ const fact = (phone, name) =>
 async function preview(phone, content) {
   await visit(phone, '#/data', 'My data')
   await followLink(phone, /Import an export/)
-  await read(phone, content)
+  await readExport(phone, content)
   await waitForScreen(phone, 'What the wallet found')
 }
 
@@ -161,7 +161,7 @@ async function purchasesUnder(grant) {
     .sort()
 }
 
-const coffees = (from, to) => range(from, to).map((ago) => `Coffee ${month(ago)}`)
+const coffees = (from, to) => countDown(from, to).map((ago) => `Coffee ${month(ago)}`)
 
 test('she imports an export, sees her chart, and the shop gets the last year and nothing else', async () => {
   const phone = await newPhone()
@@ -175,12 +175,12 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   )
 
   // A PDF is refused. An export with 13 valid orders gets a preview, before anything is uploaded.
-  await read(phone, '%PDF-1.7\n\0\0')
+  await readExport(phone, '%PDF-1.7\n\0\0')
   await waitForError(phone, 'has the format PDF')
-  await check(phone.page, 'import')
-  await read(phone, amazon(range(14, 2), { status: 'Cancelled' }, { date: 'some day' }))
+  await checkScreen(phone.page, 'import')
+  await readExport(phone, amazonExport(countDown(14, 2), { status: 'Cancelled' }, { date: 'some day' }))
   await waitForScreen(phone, 'What the wallet found')
-  assert.deepEqual(await Promise.all(['Found', 'Months', 'New', 'Left out'].map((name) => fact(phone, name))), [
+  assert.deepEqual(await Promise.all(['Found', 'Months', 'New', 'Left out'].map((name) => readFact(phone, name))), [
     '13 purchases',
     `${monthName(14)} to ${monthName(2)}`,
     '13',
@@ -191,9 +191,9 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await waitForText(phone, 'No valid date · some day')
   assert.ok(await phone.page.getByLabel('Vault One').isChecked())
 
-  await check(phone.page, 'import-preview')
+  await checkScreen(phone.page, 'import-preview')
   assert.equal(assertOnlyRecords(await sent()), 0)
-  await store(phone, 13)
+  await confirmImport(phone, 13)
   await followLink(phone, 'See your records')
   await followLink(phone, /Spending on purchases/)
   await waitForText(phone, '€120.00')
@@ -214,17 +214,17 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await waitForText(phone, `Coffee ${month(11)}`)
   assert.deepEqual(await phone.page.locator('details bdi').allInnerTexts(), coffees(11, 2).reverse())
 
-  await check(phone.page, 'request-records')
-  const answered = phone.page.waitForRequest((request) => request.url().startsWith(testbed.shop.url))
+  await checkScreen(phone.page, 'request-records')
+  const shopRequest = phone.page.waitForRequest((request) => request.url().startsWith(testbed.shop.url))
   await press(phone, 'Yes, allow')
 
-  const grant = new URL((await answered).url()).searchParams.get('grant')
+  const grant = new URL((await shopRequest).url()).searchParams.get('grant')
   await phone.page.getByText(`We have read 10 purchases since ${month(11)}.`).waitFor()
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 2))
 
   // The shop gets neither an older month, nor another file, nor the import's list of ids.
-  const note = (await sent()).find(({ method, url }) => method === 'PUT' && url.includes('/imports/')).url
-  const names = [`purchase/${month(12)}.amazon.ndjson`, 'diary.txt', note.slice(note.indexOf('imports/'))]
+  const idListURL = (await sent()).find(({ method, url }) => method === 'PUT' && url.includes('/imports/')).url
+  const names = [`purchase/${month(12)}.amazon.ndjson`, 'diary.txt', idListURL.slice(idListURL.indexOf('imports/'))]
   for (const name of names) {
     await assert.rejects((await openAsGrantee(grant)).get(name), { reason: 'not-found' }, name)
   }
@@ -232,14 +232,14 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   // An overlapping export adds only its two new orders. Taking that import back removes only those.
   await reopen(phone, '#/permissions')
   await waitForText(phone, `Purchases since ${monthName(11)}`)
-  await preview(phone, amazon(range(4, 0)))
-  assert.equal(await fact(phone, 'New'), '2 (you have 3 already)')
+  await preview(phone, amazonExport(countDown(4, 0)))
+  assert.equal(await readFact(phone, 'New'), '2 (you have 3 already)')
 
   await waitForText(phone, 'Your permission lets Corner Shop read')
-  await store(phone, 2)
+  await confirmImport(phone, 2)
   assert.deepEqual(await purchasesUnder(grant), coffees(11, 0))
 
-  await preview(phone, amazon(range(4, 0)))
+  await preview(phone, amazonExport(countDown(4, 0)))
   await waitForText(phone, 'There is nothing new to import.')
 
   await press(phone, 'Choose other files')
@@ -253,14 +253,14 @@ test('she imports an export, sees her chart, and the shop gets the last year and
 
   // A bank statement that raises questions: it has no currency, its dates are ambiguous (no day is above 12), and its
   // header does not say which column has the other party.
-  const bank = (...days) =>
+  const bankStatement = (...days) =>
     [
       'Date;Who;Description;Amount;IBAN',
       ...days
         .flatMap((day) => [`0${day}/04/2025;${markup};Card;-12,50`, `0${day}/05/2025;Bakery;Card;-3,20`])
         .map((row) => `${row};${privateValues.iban}`),
     ].join('\n')
-  await read(phone, bank(3))
+  await readExport(phone, bankStatement(3))
   await waitForScreen(phone, 'Check how it is read')
   await press(phone, 'Continue')
   await waitForError(phone, 'Answer the open questions first.')
@@ -273,22 +273,22 @@ test('she imports an export, sees her chart, and the shop gets the last year and
     .filter({ hasText: '3 Apr 2025' })
     .filter({ hasText: '-€12.50' })
     .waitFor()
-  await check(phone.page, 'import-questions')
+  await checkScreen(phone.page, 'import-questions')
   await press(phone, 'Continue')
-  await store(phone, 2)
-  await preview(phone, bank(3, 6))
-  assert.equal(await fact(phone, 'New'), '2 (you have 2 already)')
+  await confirmImport(phone, 2)
+  await preview(phone, bankStatement(3, 6))
+  assert.equal(await readFact(phone, 'New'), '2 (you have 2 already)')
 
   await waitForText(phone, `Bank transactions · Bank · ${privateValues.file}.csv`)
-  assert.match(await fact(phone, 'Read as'), /^Day, month, year · .*EUR$/)
-  await store(phone, 2)
+  assert.match(await readFact(phone, 'Read as'), /^Day, month, year · .*EUR$/)
+  await confirmImport(phone, 2)
   await followLink(phone, 'See your records')
   await waitForScreen(phone, 'Bank transactions')
   await waitForText(phone, markup)
   await followLink(phone, /Spending from your accounts/)
   await waitForScreen(phone, 'Spending from your accounts')
   await waitForText(phone, markup)
-  await preview(phone, bank(3))
+  await preview(phone, bankStatement(3))
   await press(phone, 'Change how it is read')
   await phone.page.getByLabel('Other party').selectOption('')
   await press(phone, 'Continue')
@@ -311,9 +311,9 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
       ...rows,
     ].join('\n')
   const sums = () =>
-    Promise.all(['Money in', 'Money out'].map(async (name) => (await fact(phone, name)).replace(/^\D+/, '')))
+    Promise.all(['Money in', 'Money out'].map(async (name) => (await readFact(phone, name)).replace(/^\D+/, '')))
   await followLink(phone, /Import an export/)
-  await read(phone, file('2026-03-10,Bistro,40.00,USD,Posted'))
+  await readExport(phone, file('2026-03-10,Bistro,40.00,USD,Posted'))
   await waitForScreen(phone, 'Check how it is read')
   await press(phone, 'Continue')
   await waitForError(phone, 'Answer the open questions first.')
@@ -326,22 +326,22 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
   await press(phone, 'Swap money in and out')
   await waitForText(phone, 'No minus means spent')
   assert.deepEqual(await sums(), ['660.00', '128.20'])
-  assert.equal(await fact(phone, 'Check'), 'Not confirmed by a balance')
-  assert.equal(await fact(phone, 'Left out'), 'Payments that were not made: 1')
+  assert.equal(await readFact(phone, 'Check'), 'Not confirmed by a balance')
+  assert.equal(await readFact(phone, 'Left out'), 'Payments that were not made: 1')
 
-  await check(phone.page, 'import-sums')
-  await store(phone, 5)
+  await checkScreen(phone.page, 'import-sums')
+  await confirmImport(phone, 5)
 
   // The bistro has been booked later, and with a tip.
   await press(phone, 'Other imports')
-  await read(phone, file('2026-03-12,Bistro,48.00,USD,Posted'))
+  await readExport(phone, file('2026-03-12,Bistro,48.00,USD,Posted'))
   await phone.page.getByLabel('What is an amount without a minus sign?').selectOption('spent')
   await press(phone, 'Continue')
   await waitForText(phone, 'This export covers the day of 1 transaction that you have, and lacks it.')
-  await check(phone.page, 'import-overlap')
+  await checkScreen(phone.page, 'import-overlap')
   await press(phone, /^Take back the import of/)
   await answerDialog(phone, 'Take back')
-  await store(phone, 5)
+  await confirmImport(phone, 5)
 })
 
 test('she imports a workbook with an unknown status and damaged letters', async () => {
@@ -356,7 +356,7 @@ test('she imports a workbook with an unknown status and damaged letters', async 
     [day, '', 'Rent', -700, 'Kirjattu'],
     [day, '', 'Taxi', -18, 'Odottaa'],
   ]
-  await read(phone, await xlsxFile({ rows }))
+  await readExport(phone, await xlsxFile({ rows }))
   await waitForText(phone, 'The wallet also uses “Memo” for this.')
   await phone.page.getByLabel('What does the status “Kirjattu” mean?').selectOption('booked')
   await phone.page.getByLabel('What does the status “Odottaa” mean?').selectOption('unbooked')
@@ -364,10 +364,10 @@ test('she imports a workbook with an unknown status and damaged letters', async 
 
   await waitForScreen(phone, 'What the wallet found')
   await waitForText(phone, 'may be wrong, as in “BÃ¤cker”')
-  assert.equal(await fact(phone, 'Money out'), '€704.20')
+  assert.equal(await readFact(phone, 'Money out'), '€704.20')
 
-  await check(phone.page, 'import-workbook')
-  await store(phone, 2)
+  await checkScreen(phone.page, 'import-workbook')
+  await confirmImport(phone, 2)
 })
 
 test('she corrects a currency, and keeps a payment that is called a balance', async () => {
@@ -382,28 +382,28 @@ test('she corrects a currency, and keeps a payment that is called a balance', as
     '2026-03-09,Closing balance,-40.00,EUR,',
   ].join('\n')
   const currency = phone.page.getByLabel('Is the amount in this row in USD?')
-  await read(phone, file)
+  await readExport(phone, file)
   await waitForText(phone, '2026-03-03 · Inn · -18.00')
-  await check(phone.page, 'import-currency')
+  await checkScreen(phone.page, 'import-currency')
   await currency.selectOption('yes')
   await press(phone, 'Continue')
   await waitForText(phone, 'This row is left out as a balance or a total')
-  await check(phone.page, 'import-assumed')
-  await store(phone, 2)
+  await checkScreen(phone.page, 'import-assumed')
+  await confirmImport(phone, 2)
 
   // The same file with other answers replaces the first import.
   await press(phone, 'Other imports')
-  await read(phone, file)
+  await readExport(phone, file)
   await press(phone, 'Choose which rows count')
   await currency.selectOption('no')
   await phone.page.getByLabel('Is this row a payment or a balance?').selectOption('payment')
   await press(phone, 'Continue')
   await waitForText(phone, 'as in a wrong currency')
-  assert.equal(await fact(phone, 'Money out'), '€63.00')
+  assert.equal(await readFact(phone, 'Money out'), '€63.00')
 
   await press(phone, /^Take back the import of/)
   await answerDialog(phone, 'Take back')
-  await store(phone, 3)
+  await confirmImport(phone, 3)
 })
 
 test('she imports from a request and comes back; a stop and a full vault lose nothing', async (t) => {
@@ -412,20 +412,20 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await visit(phone, '#/first-vault', 'Choose your vault')
   await phone.page.getByLabel('Vault One').check() // the holder's tick counts without the button
 
-  const details = await requestLink({ detail: { shapes: ['purchase'], since: month(20) } })
-  await openLink(phone, details, consentTitle)
+  const shopLink = await requestLink({ detail: { shapes: ['purchase'], since: month(20) } })
+  await openLink(phone, shopLink, consentTitle)
   await waitForText(phone, `You have nothing to give yet from ${monthName(20)} on.`)
   await followLink(phone, 'Import an export')
-  await read(phone, amazon(range(11, 0)))
+  await readExport(phone, amazonExport(countDown(11, 0)))
 
   // The uploads are held back until Stop is pressed.
   const { promise: stopped, resolve } = Promise.withResolvers()
   const records = /\.amazon\.ndjson$/
   await phone.page.route(records, (route) => stopped.then(() => route.continue()))
 
-  const asked = phone.page.waitForRequest(records)
+  const firstUpload = phone.page.waitForRequest(records)
   await press(phone, 'Import 12 records')
-  await asked
+  await firstUpload
   await press(phone, 'Stop')
   resolve()
   await waitForText(phone, 'You stopped after 4 of 12 records.')
@@ -446,17 +446,17 @@ test('she imports from a request and comes back; a stop and a full vault lose no
   await restart()
 
   // The holder comes back another day, and repeats it.
-  await reopen(phone, details)
+  await reopen(phone, shopLink)
   await phone.page.getByText('Your import is not finished.').waitFor()
   await waitForText(phone, `6 purchases since ${monthName(20)}`)
-  await visit(phone, `#/import/${encodeURIComponent(details)}`, 'Import an export')
+  await visit(phone, `#/import/${encodeURIComponent(shopLink)}`, 'Import an export')
   await waitForText(phone, 'Your last import did not finish.')
   await waitForText(phone, '· Not finished')
-  await reopen(phone, details)
+  await reopen(phone, shopLink)
   await phone.page.getByText('Your import is not finished.').waitFor()
-  await visit(phone, `#/import/${encodeURIComponent(details)}`, 'Import an export')
-  await read(phone, amazon(range(11, 0)))
-  await store(phone, 6)
+  await visit(phone, `#/import/${encodeURIComponent(shopLink)}`, 'Import an export')
+  await readExport(phone, amazonExport(countDown(11, 0)))
+  await confirmImport(phone, 6)
   await followLink(phone, 'Back to the request')
   await waitForText(phone, `12 purchases since ${monthName(20)}`)
   await phone.page.getByLabel('First month to share').selectOption(month(2))
@@ -520,11 +520,11 @@ test('she fills in her name from a request, and her yes covers the address that 
   await waitForText(phone, 'Ada Lovelace')
   await waitForText(phone, 'You have nothing to give yet.')
   await waitForText(phone, 'They are told whenever this data changes')
-  await check(phone.page, 'request-name')
+  await checkScreen(phone.page, 'request-name')
   await press(phone, 'Yes, allow')
   await phone.page.getByText('Thank you').waitFor()
   await reopen(phone, '#/permissions')
   await waitForText(phone, 'Name and Email address')
   await followLink(phone, 'Parcel Post')
-  assert.equal(await fact(phone, 'Folders'), 'Name and Email address')
+  assert.equal(await readFact(phone, 'Folders'), 'Name and Email address')
 })

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Gate, GateSession, readGrant } from '../../../../registry/client/js/index.js'
 import { fetchText, hostURL } from '../lib/http.mjs'
-import { check, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { startLogin } from '../lib/login.mjs'
 import { dcannServer, freePorts } from '../lib/testbed.mjs'
 import { addFolder, attestation, requestLink, signerOf, waitForText } from './steps-grants.mjs'
@@ -19,7 +19,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const number = '+4915112345678'
+const mobileNumber = '+4915112345678'
 const markup = '<img src=x onerror=alert(1)>'
 
 /** Returns the attestations that the grant with this name shows to its company. */
@@ -29,10 +29,10 @@ async function shownTo(company, name, vault = testbed.vault) {
   return (await readGrant(grant)).shown
 }
 
-const nameIn = (phone) => new URL(phone.page.url()).hash.split('/').at(-1)
+const grantNameInURL = (phone) => new URL(phone.page.url()).hash.split('/').at(-1)
 
 /** Waits until the wallet's host lists an attestor. */
-const listed = ({ id }) =>
+const waitUntilListed = ({ id }) =>
   until('the attestor to be listed', async () => (await fetchText(hostURL('/attestors.json'))).includes(id))
 
 /** Starts Mobile One, which attests a customer's mobile number after a login. */
@@ -44,7 +44,7 @@ async function startAttestor(t) {
     await startLogin(
       loginPort,
       { ...client, redirect_uris: [`http://localhost:${port}/dcann/attestor/callback`] },
-      { ada: { name: 'Ada Example', email: 'ada@example.org', phone_number: number, phone_number_verified: true } },
+      { ada: { name: 'Ada Example', email: 'ada@example.org', phone_number: mobileNumber, phone_number_verified: true } },
     ),
   )
   writeFileSync(join(testbed.dir, 'oidc-secret'), client.client_secret, { mode: 0o600 })
@@ -69,7 +69,7 @@ async function startAttestor(t) {
     '--oidc-client-secret-file',
     join(testbed.dir, 'oidc-secret'),
   ]).start()
-  await listed(attestor)
+  await waitUntilListed(attestor)
 }
 
 /** Goes from the list of attestors to the login, presses a button there, and opens the wallet again. */
@@ -84,16 +84,16 @@ async function logIn(phone, button = 'Log in') {
 
 test('the shop asks for a mobile number; she has it confirmed at a real login, and the shop learns only that', async (t) => {
   const phone = await newPhone()
-  markSecret(number)
+  markSecret(mobileNumber)
   await Promise.all([startAttestor(t), createPassport(phone)])
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, /mobile number/)
   await unlockWallet(phone)
   await waitForText(phone, 'You have not had this confirmed yet')
-  await check(phone.page, 'request-link-missing')
+  await checkScreen(phone.page, 'request-link-missing')
   await followLink(phone, 'Get it confirmed')
   await waitForScreen(phone, 'Confirm your mobile number')
-  await check(phone.page, 'identity-add')
+  await checkScreen(phone.page, 'identity-add')
   await logIn(phone, 'Cancel')
   await waitForError(phone, 'You did not log in')
   await followLink(phone, 'Start again')
@@ -102,12 +102,12 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await phone.page.route(`${testbed.vault.url}/s/*/mobile-*`, (route) => route.abort(), { times: 1 })
   await logIn(phone)
   await waitForError(phone, 'The vault does not answer')
-  await check(phone.page, 'identity-unsaved')
+  await checkScreen(phone.page, 'identity-unsaved')
   await phone.page.reload()
   await unlockWallet(phone)
   await waitForScreen(phone, 'Corner Shop asks for your data')
-  await waitForText(phone, number)
-  await check(phone.page, 'request-link')
+  await waitForText(phone, mobileNumber)
+  await checkScreen(phone.page, 'request-link')
   assert.doesNotMatch(
     await phone.page.evaluate(() => JSON.stringify(localStorage)),
     /~/,
@@ -116,19 +116,19 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
 
   await press(phone, 'Yes, allow')
   await phone.page.waitForURL(`${testbed.shop.url}/**`)
-  await phone.page.getByText(`Your number is ${number}, confirmed by Mobile One`).waitFor()
-  await check(phone.page, 'shop-mobile')
+  await phone.page.getByText(`Your number is ${mobileNumber}, confirmed by Mobile One`).waitFor()
+  await checkScreen(phone.page, 'shop-mobile')
 
   // The grant shows the number, and no other claim of the login.
   await phone.open('#/looked')
   await unlockWallet(phone)
   await waitForText(phone, 'Confirmed mobile number')
   await followLink(phone, 'You gave Corner Shop permission')
-  await waitForText(phone, number)
-  await check(phone.page, 'permission-link')
+  await waitForText(phone, mobileNumber)
+  await checkScreen(phone.page, 'permission-link')
 
-  const [first, ...others] = await shownTo(testbed.shop, nameIn(phone))
-  assert.deepEqual(first.claims, { phone_number: number })
+  const [first, ...others] = await shownTo(testbed.shop, grantNameInURL(phone))
+  assert.deepEqual(first.claims, { phone_number: mobileNumber })
   assert.deepEqual(others, [])
 
   // A forged answer of an attestor is refused. A real renewal works.
@@ -147,7 +147,7 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await unlockWallet(phone)
   await waitForScreen(phone, 'Mobile number')
   await waitForText(phone, 'Corner Shop')
-  await check(phone.page, 'identity')
+  await checkScreen(phone.page, 'identity')
 
   // The attestation and its grant survive a move to another vault.
   await visit(phone, '#/move-vault', 'Move to another vault')
@@ -157,23 +157,23 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await press(phone, 'Move now')
   await waitForScreen(phone, 'You have moved to Vault Two')
   await visit(phone, '#/identities', 'Confirmed identities')
-  await waitForText(phone, number)
+  await waitForText(phone, mobileNumber)
   await visit(phone, '#/permissions', 'Permissions')
   await waitForText(phone, 'Current (1)')
   await followLink(phone, 'Corner Shop')
   await waitForText(phone, 'Vault Two')
-  assert.deepEqual((await shownTo(testbed.shop, nameIn(phone), testbed.vault2))[0].claims, first.claims)
+  assert.deepEqual((await shownTo(testbed.shop, grantNameInURL(phone), testbed.vault2))[0].claims, first.claims)
 
   await press(phone, 'Take this permission back')
   await waitForText(phone, 'has ended for good')
-  await assert.rejects(shownTo(testbed.shop, nameIn(phone), testbed.vault2), { reason: 'revoked' })
+  await assert.rejects(shownTo(testbed.shop, grantNameInURL(phone), testbed.vault2), { reason: 'revoked' })
 
   // The same number cannot be confirmed for a second passport.
-  const second = await newPhone()
-  await createPassport(second)
-  await visit(second, '#/identities/add/mobile', 'Confirm your mobile number')
-  await logIn(second)
-  await waitForError(second, 'confirmed for another passport')
+  const secondPhone = await newPhone()
+  await createPassport(secondPhone)
+  await visit(secondPhone, '#/identities/add/mobile', 'Confirm your mobile number')
+  await logIn(secondPhone)
+  await waitForError(secondPhone, 'confirmed for another passport')
 })
 
 test('a link from a desk: bad ones get a sentence, only agreed claims go out, and its renewal reaches the company', async () => {
@@ -190,20 +190,20 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   ])
   const person = { given_name: markup, family_name: 'Example', birthdate: '1990-02-28', age_over_18: true }
   await visit(phone, '#/identities', 'Confirmed identities')
-  await check(phone.page, 'identities-empty')
+  await checkScreen(phone.page, 'identities-empty')
   await followLink(phone, 'Confirm an identity')
   await followLink(phone, 'Add from a file')
   await waitForText(phone, id)
 
   // An attestation is an SD-JWT: a signed part and its claims, joined by "~". These expire in five days.
-  const soon = await attestation(office, id, person)
-  const other = await attestation(office, id, { given_name: 'Eve' })
+  const expiringAttestation = await attestation(office, id, person)
+  const otherAttestation = await attestation(office, id, { given_name: 'Eve' })
   const cases = [
-    { text: soon.slice(0, -9), sentence: 'damaged or cut off' },
+    { text: expiringAttestation.slice(0, -9), sentence: 'damaged or cut off' },
     { text: await attestation(office, testbed.shop.id, person), sentence: 'for another passport' },
     { text: await attestation(office, id, person, { exp: Math.floor(Date.now() / 1000) - 1 }), sentence: 'has ended' },
     { text: await attestation(stranger, id, person), sentence: 'not accredited' },
-    { text: `${soon.split('~')[0]}~${other.split('~')[1]}~`, sentence: 'was altered' },
+    { text: `${expiringAttestation.split('~')[0]}~${otherAttestation.split('~')[1]}~`, sentence: 'was altered' },
     { text: 'x'.repeat(20_000), sentence: 'too long' },
     { text: await attestation({ ...office, key: stranger.key }, id, person), sentence: 'signature does not count' },
   ]
@@ -214,15 +214,15 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
     await waitForError(phone, sentence)
   }
 
-  await check(phone.page, 'identity-file')
-  await phone.page.getByLabel('Or paste its text').fill(` "${soon.replace(/.{70}/g, '$&\n')}"\n`)
+  await checkScreen(phone.page, 'identity-file')
+  await phone.page.getByLabel('Or paste its text').fill(` "${expiringAttestation.replace(/.{70}/g, '$&\n')}"\n`)
   await press(phone, 'Add it')
   await waitForScreen(phone, 'Identity document')
   await waitForText(phone, markup)
   await addFolder(phone, 'Purchases')
   await visit(phone, '#/data', 'My data')
   await waitForText(phone, 'Identity document: its confirmation ends on')
-  await check(phone.page, 'data-link-ending')
+  await checkScreen(phone.page, 'data-link-ending')
 
   // The company gets the required claim, and only the optional claim that the holder ticks.
   const ask = (link) =>
@@ -240,20 +240,20 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await visit(phone, await ask(), 'Wine Shop asks for your data')
   await waitForText(phone, 'They do not see: Date of birth')
   await phone.page.getByLabel('First name').check()
-  await check(phone.page, 'request-link-optional')
+  await checkScreen(phone.page, 'request-link-optional')
   assert.equal(await phone.page.locator('main img').count(), 0)
 
   await phone.page.route(`${site}**`, (route) => route.fulfill({ body: 'Thanks' }))
   await press(phone, 'Yes, allow')
   await phone.page.waitForURL(`${site}**`)
 
-  const agreed = { given_name: markup, age_over_18: true }
+  const agreedClaims = { given_name: markup, age_over_18: true }
   const [shown] = await shownTo(company, new URL(phone.page.url()).searchParams.get('grant'))
-  assert.deepEqual(shown.claims, agreed)
+  assert.deepEqual(shown.claims, agreedClaims)
 
   // A renewed attestation reaches the company with the same claims.
   const claims = Object.entries(person).flatMap(([claim, value]) => ['--claim', `${claim}=${value}`])
-  const renewed = await dcann([
+  const renewedAttestation = await dcann([
     'attest',
     id,
     '--attestor',
@@ -272,10 +272,10 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await followLink(phone, 'Renew with a file')
   await phone.page
     .getByLabel('The file', { exact: true })
-    .setInputFiles({ name: 'id.txt', mimeType: 'text/plain', buffer: Buffer.from(`\ufeff${renewed}\r\n`, 'utf16le') })
+    .setInputFiles({ name: 'id.txt', mimeType: 'text/plain', buffer: Buffer.from(`\ufeff${renewedAttestation}\r\n`, 'utf16le') })
   await press(phone, 'Add it')
   await waitForText(phone, 'One permission has your earlier confirmation')
-  await check(phone.page, 'identity-renewed')
+  await checkScreen(phone.page, 'identity-renewed')
   await press(phone, 'Show the new one, with the same details')
   await phone.page.getByText('Your permissions have the new confirmation').waitFor()
   await visit(phone, '#/permissions', 'Permissions')
@@ -284,21 +284,21 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await answerDialog(phone, 'Renew')
   await phone.page.getByText('The permission is renewed').waitFor()
 
-  const permission = new URL(phone.page.url()).hash
-  const [newer] = await shownTo(company, nameIn(phone))
-  assert.deepEqual(newer.claims, agreed)
+  const grantHash = new URL(phone.page.url()).hash
+  const [newer] = await shownTo(company, grantNameInURL(phone))
+  assert.deepEqual(newer.claims, agreedClaims)
   assert.equal(newer.name === shown.name, false)
 
   // Once the attestation is removed (here in German), its grant cannot be renewed.
   await visit(phone, '#/identities', 'Confirmed identities')
   await phone.page.getByLabel('Language').selectOption('de')
   await waitForScreen(phone, 'Bestätigte Identitäten')
-  await check(phone.page, 'identities-german')
+  await checkScreen(phone.page, 'identities-german')
   await followLink(phone, 'Ausweis')
   await press(phone, 'Entfernen')
   await answerDialog(phone, 'Entfernen')
   await waitForText(phone, 'Noch ist nichts bestätigt')
-  await visit(phone, permission, 'Wine Shop')
+  await visit(phone, grantHash, 'Wine Shop')
   await phone.page.getByLabel('Sprache').selectOption('en')
   await press(phone, 'Renew')
   await waitForError(phone, 'was removed')

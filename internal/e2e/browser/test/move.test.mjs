@@ -8,7 +8,7 @@ import { mkdirSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { fetchJSON } from '../lib/http.mjs'
-import { check, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { freePorts } from '../lib/testbed.mjs'
 import { openAsGrantee, waitForText } from './steps-grants.mjs'
 import { asOtherDevice, chooseVault, damage, grantOne, setUpWithTerminal } from './steps-move.mjs'
@@ -46,12 +46,12 @@ async function slowUpload(phone, vault, name) {
 /** Runs a journey while Vault Two has a new directory and these changes to its command. */
 async function withOtherGate(t, name, change) {
   const { vault2 } = testbed
-  const usual = vault2.command
+  const usualCommand = vault2.command
   await vault2.stop()
-  vault2.command = change(usual.with(usual.indexOf('--data') + 1, join(testbed.dir, name)))
+  vault2.command = change(usualCommand.with(usualCommand.indexOf('--data') + 1, join(testbed.dir, name)))
   t.after(async () => {
     await vault2.stop()
-    vault2.command = usual
+    vault2.command = usualCommand
   })
   await vault2.start()
 }
@@ -64,7 +64,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await put('b.txt', 'content to damage')
 
   const grant = await grantOne(phone)
-  async function interrupt() {
+  async function beginFailingMove() {
     await chooseVault(phone, 'Vault Two')
     await phone.page.route(`${testbed.vault2.url}/s/*/b.txt`, (route) => route.abort(), { times: 1 })
     await press(phone, 'Move now')
@@ -72,7 +72,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   }
 
   // Another browser finds an interrupted move, and cancels it.
-  await interrupt()
+  await beginFailingMove()
   await asOtherDevice(phone)
   await waitForText(phone, 'Your move to another vault is not finished')
   await visit(phone, '#/move-vault', 'Your move is not finished')
@@ -83,7 +83,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   assert.equal((await placesAt(phone, testbed.vault))[0].to, undefined)
 
   // The command line finishes a move that the browser has begun.
-  await interrupt()
+  await beginFailingMove()
   assert.match(await terminal('strand move --list'), /purchases.*copying/)
   await terminal(`strand move purchases --to ${testbed.vault2.id} --yes`)
   await visit(phone, '#/data', 'My data')
@@ -101,8 +101,8 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
 
   // The command line stops after the swap, since a file is damaged.
   await put('0.txt', 'damaged at the second vault')
-  const times = async () => JSON.parse(await terminal('vault ls purchases -o json')).map((file) => file.modified)
-  const before = await times()
+  const modificationTimes = async () => JSON.parse(await terminal('vault ls purchases -o json')).map((file) => file.modified)
+  const before = await modificationTimes()
   await put('c.txt', 'deleted after the swap')
 
   const repair = damage('vault2', 'damaged at the second vault')
@@ -110,7 +110,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await visit(phone, '#/move-vault', 'Your move is not finished')
   await press(phone, 'Finish the move')
   await phone.page.getByRole('dialog').getByText('could not be copied: 0.txt').waitFor()
-  await check(phone.page, 'move-damaged')
+  await checkScreen(phone.page, 'move-damaged')
   await answerDialog(phone, 'Keep it for now')
   await waitForText(phone, 'without these damaged files: 0.txt')
 
@@ -127,7 +127,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
   await visit(phone, '#/move-vault', 'Your move is not finished')
   await press(phone, 'Finish the move')
   await phone.page.getByRole('dialog').getByText('deleted them since you moved: c.txt').waitFor()
-  await check(phone.page, 'move-late')
+  await checkScreen(phone.page, 'move-late')
   await phone.page.getByLabel('Do not copy them').check()
   await answerDialog(phone, 'Continue')
   await waitForText(phone, 'and deleted at Vault Two')
@@ -136,7 +136,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
     'a.txt': 'first',
     'b.txt': 'an old version',
   })
-  assert.deepEqual(await times(), before)
+  assert.deepEqual(await modificationTimes(), before)
   assert.deepEqual((await placesAt(phone, testbed.vault2)) ?? [], [])
 })
 
@@ -165,10 +165,10 @@ test('after a theft she is offered the files of an undone move, and takes her fo
   await press(phone, 'Bring back: Purchases')
   await phone.page.getByText('“Purchases” is back').waitFor()
   await visit(phone, '#/move-vault', 'Your move was undone')
-  await check(phone.page, 'move-undone')
+  await checkScreen(phone.page, 'move-undone')
   await press(phone, 'Compare and clear up')
   await phone.page.getByRole('dialog').getByText('other content: late.txt').waitFor()
-  await check(phone.page, 'move-offer')
+  await checkScreen(phone.page, 'move-offer')
   await answerDialog(phone, 'Continue')
   await waitForScreen(phone, 'Your folders stay at Vault One')
   assert.deepEqual((await placesAt(phone, testbed.vault2)) ?? [], [])
@@ -177,7 +177,7 @@ test('after a theft she is offered the files of an undone move, and takes her fo
   await visit(phone, '#/deleted', 'Recently deleted')
   await phone.page.getByText('Take a folder back to a time').click()
   await phone.page.getByLabel('Date and time').fill(new Date(before).toISOString().slice(0, 19).replace(/:00$/, ''))
-  await check(phone.page, 'deleted-at')
+  await checkScreen(phone.page, 'deleted-at')
   await press(phone, 'Show what changes')
   await phone.page.getByRole('dialog').getByText('so check them: late.txt').waitFor()
   await answerDialog(phone, 'Bring back')
@@ -207,11 +207,11 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   // An upload to the old vault ends just before the swap, and must be refused.
   await chooseVault(phone, 'Vault Two')
   const endUpload = await slowUpload(phone, testbed.vault, 'slow.txt')
-  let status
+  let uploadStatus
   await phone.page.route(
     `${testbed.xz.url}/v1/operations*`,
     async (route) => {
-      status = await endUpload()
+      uploadStatus = await endUpload()
       await route.continue()
     },
     { times: 1 },
@@ -232,7 +232,7 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
   })
   await press(phone, 'Move now')
   await waitForScreen(phone, 'You have moved to Vault Two')
-  assert.equal(status, 409)
+  assert.equal(uploadStatus, 409)
   assert.ok(
     phone.requests.some(
       (r) => r.method() === 'GET' && r.url().startsWith(testbed.vault2.url) && r.url().endsWith('/a.txt'),
@@ -264,9 +264,9 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
 // gate's features are hidden from the page.
 test('she moves to and from an earlier gate, and finishes a move that an earlier wallet has left', async (t) => {
   const phone = await newPhone()
-  const earlier = process.env.JOURNEY_EARLIER_GATE
-  if (earlier) {
-    await withOtherGate(t, 'earlier', (command) => command.with(0, earlier))
+  const earlierBinary = process.env.JOURNEY_EARLIER_GATE
+  if (earlierBinary) {
+    await withOtherGate(t, 'earlier', (command) => command.with(0, earlierBinary))
   } else {
     await phone.page.route(`${testbed.vault2.url}/.well-known/*`, async (route) => {
       const response = await route.fetch()
@@ -284,7 +284,7 @@ test('she moves to and from an earlier gate, and finishes a move that an earlier
   await chooseVault(phone, 'Vault Two')
   await waitForText(phone, 'Vault Two runs older software')
   await waitForText(phone, 'Vault Two cannot limit a permission to some records')
-  await check(phone.page, 'move-earlier')
+  await checkScreen(phone.page, 'move-earlier')
   await phone.page.route(`${testbed.vault2.url}/dcann/grants`, (route) => route.abort(), { times: 1 })
   await press(phone, 'Move now')
   await waitForError(phone, 'The vault does not answer')

@@ -6,14 +6,14 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { dropResponse, fetchJSON, fetchText, hostURL } from '../lib/http.mjs'
-import { check, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, markSecret, newPhone, register, test, testbed, until } from '../lib/index.mjs'
 import { addFolder, downloadWith, upload, waitForText } from './steps-grants.mjs'
 import { createPassport, followLink, press, visit, waitForError, waitForScreen } from './steps-passport.mjs'
 
 const markup = '<img src=x onerror=alert(1)> Tandems for less'
 
 /** Registers a company whose domain is a server of this process. */
-async function company(t, name, serve) {
+async function startCompany(t, name, serve) {
   const server = createServer(serve)
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close().closeAllConnections())
@@ -27,13 +27,13 @@ async function company(t, name, serve) {
  * Starts two companies beside the shop: one with offers, and one whose domain never answers. Returns the growing list
  * of paths that are requested from the first.
  */
-async function publish(t) {
+async function publishOffers(t) {
   const file = join(testbed.dir, 'offers-of-cycles')
-  const asked = []
+  const requestedPaths = []
   let served = ''
   const [cycles] = await Promise.all([
-    company(t, 'City Cycles', (request, answer) => answer.end(served, () => asked.push(request.url))),
-    company(t, 'A Silent Shop', () => {}),
+    startCompany(t, 'City Cycles', (request, answer) => answer.end(served, () => requestedPaths.push(request.url))),
+    startCompany(t, 'A Silent Shop', () => {}),
   ])
   const cases = [
     { id: 'tandem', title: markup, tag: 'tandem', gives: ['--discount', '10'] },
@@ -73,7 +73,7 @@ async function publish(t) {
     const list = await fetchText(hostURL('/v1/offers'))
     return list.includes('City Cycles') && list.includes('Corner Shop')
   })
-  return asked
+  return requestedPaths
 }
 
 const titlesIn = (phone, heading) =>
@@ -92,14 +92,14 @@ async function reopen(phone, hash, title) {
 
 test('she finds offers by a wish and a tag, tells nobody before her yes, and sees what she is owed', async (t) => {
   const phone = await newPhone()
-  const [asked] = await Promise.all([publish(t), createPassport(phone)])
+  const [requestedPaths] = await Promise.all([publishOffers(t), createPassport(phone)])
   await addFolder(phone, 'Receipts', { tags: 'groceries' })
   await upload(phone, ['2026.json', '{"Shoes":38}'])
 
   // The holder adds a wish, which is stored encrypted.
   await followLink(phone, 'Benefits')
   await waitForScreen(phone, 'Benefits')
-  await check(phone.page, 'benefits')
+  await checkScreen(phone.page, 'benefits')
   await followLink(phone, 'My wishes')
   await waitForScreen(phone, 'My wishes')
   await press(phone, 'Add the wish')
@@ -108,12 +108,12 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await phone.page.getByLabel('What are you looking for?').fill(' a green  tandem ')
   await phone.page.getByLabel('Until the end of').selectOption({ index: 3 })
 
-  const stored = phone.page.waitForRequest((request) => request.method() === 'PUT' && request.url().endsWith('.sealed'))
+  const wishUpload = phone.page.waitForRequest((request) => request.method() === 'PUT' && request.url().endsWith('.sealed'))
   await press(phone, 'Add the wish')
   await phone.page.getByRole('button', { name: 'Remove: a green tandem' }).waitFor()
-  await check(phone.page, 'wishes')
+  await checkScreen(phone.page, 'wishes')
 
-  const put = await stored
+  const put = await wishUpload
   const url = put.url()
   const headers = await put.allHeaders()
   const inVault = await fetchText(url, { headers: { authorization: headers.authorization } })
@@ -124,18 +124,18 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await reopen(phone, '#/offers', 'Offers')
   assert.deepEqual(await titlesIn(phone, 'For you (3)'), ['Tell us how you ride', 'Pick our coffee', markup])
   assert.ok((await titlesIn(phone, 'Other offers')).includes('A bell'))
-  await check(phone.page, 'offers')
+  await checkScreen(phone.page, 'offers')
 
   // Opening an offer makes no request. The wallet's polling of the registry and the browser's request for the icon do
   // not count.
   const before = phone.requests.length
   await followLink(phone, 'Tandems for less')
   await waitForScreen(phone, 'An offer of City Cycles')
-  await check(phone.page, 'offer')
+  await checkScreen(phone.page, 'offer')
 
-  const sent = phone.requests.slice(before).map((r) => r.url())
+  const sentURLs = phone.requests.slice(before).map((r) => r.url())
   assert.deepEqual(
-    sent.filter((to) => !to.startsWith(testbed.xz.url) && !to.endsWith('/icon.svg')),
+    sentURLs.filter((to) => !to.startsWith(testbed.xz.url) && !to.endsWith('/icon.svg')),
     [],
   )
 
@@ -150,36 +150,36 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
     lookUps.filter((to) => to.includes(cycles) || to.includes(testbed.shop.id)),
     [],
   )
-  assert.deepEqual(new Set(asked), new Set(['/.well-known/dcann-offers']))
+  assert.deepEqual(new Set(requestedPaths), new Set(['/.well-known/dcann-offers']))
 
   await followLink(phone, 'Pick our coffee')
   await waitForScreen(phone, 'An offer of Corner Shop')
   await press(phone, 'Choose what to share')
   await waitForText(phone, 'Your answer')
-  await check(phone.page, 'offer-answer')
+  await checkScreen(phone.page, 'offer-answer')
 
   // The vault takes the holder's yes, but its answer is lost. She opens the offer again, and goes to the shop with the
   // same grant.
-  const beans = new URL(phone.page.url()).hash
+  const coffeeOfferHash = new URL(phone.page.url()).hash
   await phone.page.route(`${testbed.vault.url}/dcann/grants`, dropResponse, { times: 1 })
   await press(phone, 'Yes, allow')
   await waitForError(phone, 'The vault does not answer')
   await visit(phone, '#/benefits', 'Benefits')
-  await visit(phone, beans, 'An offer of Corner Shop')
+  await visit(phone, coffeeOfferHash, 'An offer of Corner Shop')
   await press(phone, 'Choose what to share')
   await waitForText(phone, 'You have accepted this offer')
-  await check(phone.page, 'offer-accepted')
+  await checkScreen(phone.page, 'offer-accepted')
   await press(phone, 'Go to Corner Shop')
 
   const welcome = phone.page.getByText('Our offer is accepted, and brings 0.50 EUR for each access')
   await welcome.waitFor()
 
   // What the holder has taken back, she can accept anew.
-  await reopen(phone, beans, 'An offer of Corner Shop')
+  await reopen(phone, coffeeOfferHash, 'An offer of Corner Shop')
   await followLink(phone, 'See the permission')
   await press(phone, 'Take this permission back')
   await waitForText(phone, 'This permission has ended for good')
-  await visit(phone, beans, 'An offer of Corner Shop')
+  await visit(phone, coffeeOfferHash, 'An offer of Corner Shop')
   await press(phone, 'Choose what to share')
   await press(phone, 'Yes, allow')
   await welcome.waitFor()
@@ -204,7 +204,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
 
   await visit(phone, '#/owed', 'What I am owed')
   await waitForText(phone, 'Corner Shop · €0.50')
-  await check(phone.page, 'owed')
+  await checkScreen(phone.page, 'owed')
   assert.match(
     readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'),
     /\r\n"Corner Shop","did:[^"]+","bciq\w+","beans",.*,"0","1","0.50","EUR","access","","0.50","complete"\r\n[^\n]*"0.00","complete"\r\n$/,
@@ -219,7 +219,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await phone.page.route(`${testbed.vault.url}/**`, (route) => route.abort())
   await visit(phone, '#/owed', 'What I am owed')
   await waitForText(phone, 'Your permissions at Vault One are missing here')
-  await check(phone.page, 'owed-incomplete')
+  await checkScreen(phone.page, 'owed-incomplete')
   assert.match(
     readFileSync(await downloadWith(phone, 'Save as a table'), 'utf8'),
     /"receipts"\r\n[^\n]*"incomplete"\r\n$/,
@@ -227,7 +227,7 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
 
   await phone.page.getByLabel('Language').selectOption('de')
   await visit(phone, '#/offers', 'Angebote')
-  await check(phone.page, 'offers-german')
+  await checkScreen(phone.page, 'offers-german')
   await visit(phone, '#/wishes', 'Meine Wünsche')
   await press(phone, 'Entfernen: a green tandem')
   await waitForText(phone, 'Sie haben noch keine Wünsche')

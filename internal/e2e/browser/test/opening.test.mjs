@@ -17,17 +17,17 @@ import { createPassport, press, unlockWallet, visit, waitForScreen } from './ste
  */
 async function countRounds({ page, cdp }, link, cached) {
   await page.goto('about:blank')
-  const held = []
+  const heldRequests = []
   let rounds = 0
   let requests = 0
   const inFlight = new Set()
-  const pass = (requestId) => cdp.send('Fetch.continueRequest', { requestId }).catch(() => {})
+  const release = (requestId) => cdp.send('Fetch.continueRequest', { requestId }).catch(() => {})
   const listeners = Object.entries({
     'Fetch.requestPaused': (paused) => {
       if (cached && paused.request.url.includes('/files/')) {
-        pass(paused.requestId)
+        release(paused.requestId)
       } else {
-        held.push(paused)
+        heldRequests.push(paused)
       }
     },
     'Network.loadingFinished': ({ requestId }) => inFlight.delete(requestId),
@@ -36,43 +36,43 @@ async function countRounds({ page, cdp }, link, cached) {
 
   for (const [event, listener] of listeners) cdp.on(event, listener)
   await Promise.all([cdp.send('Network.enable'), cdp.send('Fetch.enable')])
-  const going = page.goto(`${testbed.wallet.url}/${link}`, { waitUntil: 'commit' })
+  const navigation = page.goto(`${testbed.wallet.url}/${link}`, { waitUntil: 'commit' })
   const isDecisionShown = () =>
     page.evaluate(() =>
       new Promise((idle) => void requestIdleCallback(idle, { timeout: 5000 })).then(() =>
         Boolean(document.querySelector('.decision')),
       ),
     )
-  await until('the first request', () => held.length)
+  await until('the first request', () => heldRequests.length)
 
   for (;;) {
-    for (const { requestId, networkId, resourceType } of held.splice(0)) {
+    for (const { requestId, networkId, resourceType } of heldRequests.splice(0)) {
       if (['Document', 'Script', 'Stylesheet'].includes(resourceType)) inFlight.add(networkId)
       requests++
-      void pass(requestId)
+      void release(requestId)
     }
 
     rounds++
-    await going
+    await navigation
     await until('the answers', () => inFlight.size === 0)
-    await until('the next round', async () => held.length > 0 || (await isDecisionShown()))
+    await until('the next round', async () => heldRequests.length > 0 || (await isDecisionShown()))
 
     // Wait until the page is idle, and starts no more requests.
     let before
     do {
-      before = held.length
+      before = heldRequests.length
       await pause(300)
       await isDecisionShown()
-    } while (held.length !== before)
+    } while (heldRequests.length !== before)
     if (await isDecisionShown()) break
   }
 
   await cdp.send('Fetch.disable')
   for (const [event, listener] of listeners) cdp.off(event, listener)
-  const missed = await page.evaluate(() =>
+  const cacheMisses = await page.evaluate(() =>
     performance.getEntries().filter((e) => e.name.includes('/files/') && e.transferSize),
   )
-  return { rounds, requests: requests + (cached ? missed.length : 0) }
+  return { rounds, requests: requests + (cached ? cacheMisses.length : 0) }
 }
 
 test("a company's link shows Yes within six rounds, and the next within four rounds and ten requests", async (t) => {
@@ -93,15 +93,15 @@ test("a company's link shows Yes within six rounds, and the next within four rou
 })
 
 test('what 895a4e1 has stored opens, a tab follows each upgrade to the same place, and Lock locks all tabs', async () => {
-  const old = join(testbed.dir, '895a4e1')
+  const releaseDir = join(testbed.dir, '895a4e1')
   const wallet = 'internal/apps/webwallet'
-  mkdirSync(old)
+  mkdirSync(releaseDir)
 
   const archive = execFileSync('git', ['archive', '895a4e1f', `${wallet}/page`, 'registry/client/js'], {
     cwd: repository,
     maxBuffer: 1 << 26,
   })
-  execFileSync('tar', ['-x', '-C', old], { input: archive })
+  execFileSync('tar', ['-x', '-C', releaseDir], { input: archive })
 
   const phone = await newPhone()
 
@@ -114,7 +114,7 @@ test('what 895a4e1 has stored opens, a tab follows each upgrade to the same plac
     ({ pathname }) => /^\/(page|registry)\/.*\.js$/.test(pathname),
     (route) => {
       const { pathname } = new URL(route.request().url())
-      return route.fulfill({ path: join(old, pathname.startsWith('/page/') ? wallet : '', pathname) })
+      return route.fulfill({ path: join(releaseDir, pathname.startsWith('/page/') ? wallet : '', pathname) })
     },
   )
 

@@ -6,7 +6,7 @@ import { readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'n
 import { createServer, request } from 'node:http'
 import { join } from 'node:path'
 import { shapes } from '../../../../registry/client/js/shapes.js'
-import { check, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
 import {
   addFolder,
   downloadWith,
@@ -29,7 +29,7 @@ import {
   waitForScreen,
 } from './steps-passport.mjs'
 
-const question = 'Corner Shop asks for your data'
+const consentTitle = 'Corner Shop asks for your data'
 const viewport = { width: 390, height: 844 }
 
 test("an app's embedded browser sends her to her own, with the request", async () => {
@@ -46,12 +46,12 @@ test("an app's embedded browser sends her to her own, with the request", async (
   })
 
   await ios.open(link)
-  await waitForScreen(ios, question)
+  await waitForScreen(ios, consentTitle)
   assert.equal(ios.page.url(), address)
 
   await press(ios, 'Open my passport')
   await waitForError(ios, advice)
-  await check(ios.page, 'embedded-prompt')
+  await checkScreen(ios.page, 'embedded-prompt')
 
   // The prompt fails on a screen with another address.
   await expandOtherOptions(ios)
@@ -66,7 +66,7 @@ test("an app's embedded browser sends her to her own, with the request", async (
   await android.page.addInitScript(() => delete window.PublicKeyCredential)
   await android.open(link)
   await waitForText(android, advice)
-  await check(android.page, 'embedded-no-passkeys', { first: true })
+  await checkScreen(android.page, 'embedded-no-passkeys', { first: true })
   await press(android, 'Copy the link')
   await android.page.getByText('The link is copied').waitFor()
   assert.equal(await android.page.evaluate(() => navigator.clipboard.readText()), address)
@@ -121,7 +121,7 @@ test("the consent screen's first view has what she decides on, in each language"
       }
     }
 
-    await check(phone.page, screen, { first: true })
+    await checkScreen(phone.page, screen, { first: true })
   }
 
   await phone.open(link)
@@ -161,9 +161,9 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await createPassport(phone)
   await addFolder(phone, 'Purchases')
 
-  const plain = await grantOne(phone)
-  let newer = await grantOne(phone)
-  const opaque = await grantOne(phone)
+  const plainGrant = await grantOne(phone)
+  let newerGrant = await grantOne(phone)
+  const opaqueGrant = await grantOne(phone)
   const assertRevoked = (name) => assert.rejects(openAsGrantee(name), { reason: 'revoked' })
 
   // Make two grants unreadable in the vault's listing: one gets an unknown member, and one an unknown format. No real
@@ -171,27 +171,27 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await phone.page.route(`${testbed.vault.url}/dcann/holder?*`, async (route) => {
     const response = await route.fetch()
     const json = await response.json()
-    for (const held of json.grants ?? []) {
-      const parts = held.grant.split('.')
+    for (const entry of json.grants ?? []) {
+      const parts = entry.grant.split('.')
       const content = { ...JSON.parse(Buffer.from(parts[1], 'base64url')), later: true }
-      if (held.name === newer) {
-        held.grant = parts.with(1, Buffer.from(JSON.stringify(content)).toString('base64url')).join('.')
+      if (entry.name === newerGrant) {
+        entry.grant = parts.with(1, Buffer.from(JSON.stringify(content)).toString('base64url')).join('.')
       }
-      if (held.name === opaque) held.grant = 'another format'
+      if (entry.name === opaqueGrant) entry.grant = 'another format'
     }
     await route.fulfill({ response, json })
   })
 
   await visit(phone, '#/permissions', 'Permissions')
   await waitForText(phone, 'Cannot be read (2)')
-  await waitForText(phone, opaque)
-  await check(phone.page, 'unreadable', { first: true })
+  await waitForText(phone, opaqueGrant)
+  await checkScreen(phone.page, 'unreadable', { first: true })
 
   await visit(phone, '#/move-vault', 'Move to another vault')
   await phone.page.getByLabel('Vault Two').check()
   await press(phone, 'Continue')
   await waitForText(phone, '2 permissions that this wallet cannot read do not move')
-  await check(phone.page, 'unreadable-move')
+  await checkScreen(phone.page, 'unreadable-move')
 
   // This browser has kept the grants as it signed them. Another one cannot put them into the holder's copy.
   await asOtherDevice(phone)
@@ -200,60 +200,60 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
 
   // The request that revokes the newer grant is lost, and is repeated when the holder next opens the wallet.
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
-  await phone.page.route(`**/dcann/grants/${newer}`, (route) => route.abort(), { times: 1 })
+  await phone.page.route(`**/dcann/grants/${newerGrant}`, (route) => route.abort(), { times: 1 })
   await press(phone, 'Take all back')
   await waitForError(phone, '2 permissions that this wallet cannot read are not taken back')
-  await assertRevoked(plain)
+  await assertRevoked(plainGrant)
 
-  await openAsGrantee(newer)
+  await openAsGrantee(newerGrant)
   await phone.page.reload()
   await unlockWallet(phone)
   await waitForText(phone, 'Cannot be read (1)')
-  await assertRevoked(newer)
+  await assertRevoked(newerGrant)
 
   // The opaque grant names no readable company, so it must be revoked on its own.
   await press(phone, 'Take all back')
   await waitForError(phone, 'may be theirs too')
-  await check(phone.page, 'unreadable-left')
-  await openAsGrantee(opaque)
-  await visit(phone, `#/permissions/${opaque}`, 'Permissions')
-  await waitForText(phone, opaque)
+  await checkScreen(phone.page, 'unreadable-left')
+  await openAsGrantee(opaqueGrant)
+  await visit(phone, `#/permissions/${opaqueGrant}`, 'Permissions')
+  await waitForText(phone, opaqueGrant)
   await visit(phone, '#/data', 'My data')
   await waitForText(phone, 'May be shared')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/)
 
   await visit(phone, '#/data/purchases', 'Purchases')
-  await waitForText(phone, opaque)
-  await check(phone.page, 'unreadable-folder')
+  await waitForText(phone, opaqueGrant)
+  await checkScreen(phone.page, 'unreadable-folder')
   await press(phone, /^Take back: Unknown company/)
   await waitForText(phone, /^Private$/)
-  await assertRevoked(opaque)
+  await assertRevoked(opaqueGrant)
 
   // Deleting a folder revokes its unreadable grants, which would otherwise come back with the folder.
-  newer = await grantOne(phone)
+  newerGrant = await grantOne(phone)
   await visit(phone, '#/data/purchases', 'Purchases')
   await waitForText(phone, 'Cannot be read (1)')
   await press(phone, 'Delete folder')
   await answerDialog(phone, 'Delete folder')
   await waitForText(phone, 'Nothing here yet')
-  await assertRevoked(newer)
+  await assertRevoked(newerGrant)
   await phone.page.unrouteAll({ behavior: 'wait' })
 })
 
 /** Starts a proxy in front of the vault that cuts each response off after a number of bytes. */
-async function startFlakyProxy(t, every) {
-  const line = { breaks: 0 }
+async function startFlakyProxy(t, byteLimit) {
+  const connection = { breaks: 0 }
   const proxy = createServer(async (incoming, outgoing) => {
     const { method, headers } = incoming
-    const [real] = await once(request(testbed.vault.url + incoming.url, { method, headers }).end(), 'response')
-    outgoing.writeHead(real.statusCode, real.headers)
+    const [vaultResponse] = await once(request(testbed.vault.url + incoming.url, { method, headers }).end(), 'response')
+    outgoing.writeHead(vaultResponse.statusCode, vaultResponse.headers)
 
-    let left = every
-    for await (const chunk of real) {
+    let left = byteLimit
+    for await (const chunk of vaultResponse) {
       await new Promise((written) => void outgoing.write(chunk.subarray(0, left), written))
       left -= chunk.length
       if (left < 0) {
-        line.breaks++
+        connection.breaks++
         incoming.socket.end()
         return
       }
@@ -264,7 +264,7 @@ async function startFlakyProxy(t, every) {
 
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   t.after(() => proxy.close().closeAllConnections())
-  return Object.assign(line, { url: `http://127.0.0.1:${proxy.address().port}` })
+  return Object.assign(connection, { url: `http://127.0.0.1:${proxy.address().port}` })
 }
 
 test('a local file that changes stops no other, and her copy arrives over a line that breaks', async (t) => {
@@ -293,13 +293,13 @@ test('a local file that changes stops no other, and her copy arrives over a line
   await phone.page.getByRole('dialog').getByRole('button', { name: 'Replace' }).click()
   await waitForError(phone, 'on this device: small.txt, large.bin and gone.txt')
   await waitForText(phone, 'film.bin')
-  await check(phone.page, 'upload-local')
+  await checkScreen(phone.page, 'upload-local')
 
   // The file of 14 MB arrives whole, although the connection breaks every 4 MB.
-  const line = await startFlakyProxy(t, 4e6)
+  const connection = await startFlakyProxy(t, 4e6)
   await phone.page.route('**/film.bin', (route) =>
-    route.continue({ url: route.request().url().replace(testbed.vault.url, line.url) }),
+    route.continue({ url: route.request().url().replace(testbed.vault.url, connection.url) }),
   )
   assert.ok(readFileSync(await downloadWith(phone, 'Download this folder')).includes(content))
-  assert.ok(line.breaks >= 3, `${line.breaks} breaks`)
+  assert.ok(connection.breaks >= 3, `${connection.breaks} breaks`)
 })

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { fetchJSON, fetchText, hostURL } from '../lib/http.mjs'
-import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, test, testbed } from '../lib/index.mjs'
 import {
   answerDialog,
   confirmSheet,
@@ -25,7 +25,7 @@ import {
 const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
 
 /** @param {import('../lib/phone.mjs').Phone} phone */
-async function upToTheSheet(phone) {
+async function beginAndReadSheet(phone) {
   await phone.open('#/begin')
   await phone.page.getByLabel(/^Test country XZ/).check()
   await press(phone, 'Continue')
@@ -54,11 +54,11 @@ test('a passkey alone opens the passport, also after the storage was cleared', a
   )
 
   await visit(phone, '#/safety', 'Safety')
-  await check(phone.page, 'safety')
+  await checkScreen(phone.page, 'safety')
 
   await press(phone, 'Lock')
   await waitForScreen(phone, 'Welcome back')
-  await check(phone.page, 'welcome-back')
+  await checkScreen(phone.page, 'welcome-back')
 
   await phone.clearStorage()
   await phone.open('#/history')
@@ -69,7 +69,7 @@ test('a passkey alone opens the passport, also after the storage was cleared', a
   await phone.page.getByLabel('Language').selectOption('de')
   await waitForScreen(phone, 'Verlauf')
   await visit(phone, '#/safety', 'Sicherheit')
-  await check(phone.page, 'safety-german')
+  await checkScreen(phone.page, 'safety-german')
 })
 
 // PRF is the WebAuthn extension by which a passkey derives secrets.
@@ -89,7 +89,7 @@ test('without PRF the browser keeps the keys, and the sheet stands in when they 
   await typeSheet(phone, sheet)
   await press(phone, 'Create a passkey')
   await phone.page.getByRole('dialog').waitFor()
-  await check(phone.page, 'no-prf')
+  await checkScreen(phone.page, 'no-prf')
   await answerDialog(phone, 'Keep them in this browser')
   await waitForSignIn(phone)
   assert.equal((await recordOf(sheet.id)).record.rotation.length, 3)
@@ -103,7 +103,7 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
    * Tabs to a control, and presses a key there.
    * @type {(name: string, key?: string) => Promise<void>}
    */
-  async function use(name, key = 'Enter') {
+  async function tabToAndPress(name, key = 'Enter') {
     const focused = () =>
       phone.page.evaluate(() => document.activeElement?.closest('label, a, button')?.textContent ?? '')
     for (let tabs = 0; !(await focused()).startsWith(name); tabs++) {
@@ -115,28 +115,28 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
 
   await phone.open()
   await waitForScreen(phone, 'Your data, on your terms')
-  await use('Get a passport')
+  await tabToAndPress('Get a passport')
   await waitForScreen(phone, 'Get your passport')
   assert.equal(await phone.page.title(), 'Get your passport · Data passport')
 
-  await use('Test country XY', 'ArrowDown')
-  await use('Continue')
+  await tabToAndPress('Test country XY', 'ArrowDown')
+  await tabToAndPress('Continue')
   const { id, words } = await readSheet(phone)
-  await use('I have my sheet')
+  await tabToAndPress('I have my sheet')
   await waitForScreen(phone, 'Check your sheet')
 
   // The check asks for three words. Their first four letters suffice, in any case.
   for (let i = 0; i < 3; i++) {
     await phone.page.keyboard.press('Tab')
-    const place = Number((await phone.page.locator(':focus').getAttribute('name'))?.slice(1))
-    await phone.page.keyboard.type(` ${words[place - 1].slice(0, 4).toUpperCase()}`)
+    const position = Number((await phone.page.locator(':focus').getAttribute('name'))?.slice(1))
+    await phone.page.keyboard.type(` ${words[position - 1].slice(0, 4).toUpperCase()}`)
   }
 
   await phone.page.keyboard.press('Tab')
   await phone.page.keyboard.type(id.slice(-6).toUpperCase())
   await phone.page.keyboard.press('Enter')
   await waitForScreen(phone, 'Protect it with a passkey')
-  await use('Create a passkey')
+  await tabToAndPress('Create a passkey')
   await waitForScreen(phone, 'Choose your vault')
   assert.equal((await recordOf(id)).seq, 1)
 
@@ -148,7 +148,7 @@ test('a passport is made by keyboard alone, with a clock that is a day ahead, an
 
 test('a wrong word, a lost answer and a reload lose nothing of a new passport', async () => {
   const phone = await newPhone()
-  const sheet = await upToTheSheet(phone)
+  const sheet = await beginAndReadSheet(phone)
   await press(phone, 'I have my sheet')
   await confirmSheet(
     phone,
@@ -175,7 +175,7 @@ test('a wrong word, a lost answer and a reload lose nothing of a new passport', 
 
   await press(phone, 'Create a passkey')
   await waitForError(phone, 'may or may not have gone through')
-  await check(phone.page, 'unanswered')
+  await checkScreen(phone.page, 'unanswered')
   await phone.open('#/welcome')
   await phone.page.reload()
   await unlockWallet(phone)
@@ -206,13 +206,13 @@ test('another result of the PRF, or a passkey that she does not confirm, opens n
 
 test('a dead country makes no passport, and one that exists still opens', async () => {
   const phone = await newPhone()
-  const late = await newPhone()
+  const newcomerPhone = await newPhone()
   await createPassport(phone, { country: 'xy' })
-  await late.open('#/begin')
-  await late.page.getByLabel(/^Test country XY/).check()
+  await newcomerPhone.open('#/begin')
+  await newcomerPhone.page.getByLabel(/^Test country XY/).check()
   await testbed.xy.stop()
-  await press(late, 'Continue')
-  await waitForError(late, 'The registry cannot answer right now')
+  await press(newcomerPhone, 'Continue')
+  await waitForError(newcomerPhone, 'The registry cannot answer right now')
 
   await phone.open('#/safety')
   await phone.page.reload()
@@ -221,8 +221,8 @@ test('a dead country makes no passport, and one that exists still opens', async 
   await testbed.xy.start()
   await phone.page.evaluate(() => dispatchEvent(new Event('online'))) // makes the wallet poll at once
   await phone.page.getByText('You can still take back permissions').waitFor({ state: 'detached', timeout: 120_000 })
-  await press(late, 'Continue')
-  await readSheet(late)
+  await press(newcomerPhone, 'Continue')
+  await readSheet(newcomerPhone)
 })
 
 test('the wallet does not run in a frame, even if a proxy drops its headers', async (t) => {
@@ -233,8 +233,8 @@ test('the wallet does not run in a frame, even if a proxy drops its headers', as
   t.after(() => site.close())
 
   const phone = await newPhone()
-  const bare = await fetchText(hostURL('/'))
-  await phone.page.route(`${testbed.wallet.url}/`, (route) => route.fulfill({ contentType: 'text/html', body: bare }))
+  const walletHTML = await fetchText(hostURL('/'))
+  await phone.page.route(`${testbed.wallet.url}/`, (route) => route.fulfill({ contentType: 'text/html', body: walletHTML }))
   await phone.page.goto(`http://localhost:${site.address().port}/`)
 
   const frame = phone.page.frameLocator('iframe')
@@ -244,7 +244,7 @@ test('the wallet does not run in a frame, even if a proxy drops its headers', as
 
 test('the command line takes over a passport of the browser, from the saved sheet', async () => {
   const phone = await newPhone()
-  const { id, words } = await upToTheSheet(phone)
+  const { id, words } = await beginAndReadSheet(phone)
   const [saved] = await Promise.all([phone.page.waitForEvent('download'), press(phone, 'Save as a file')])
   await saved.saveAs(join(testbed.dir, 'of-browser.txt'))
   assert.ok(
@@ -281,7 +281,7 @@ test('the browser joins a passport of the command line, from its file', async ()
   const phone = await newPhone()
   await phone.open('#/add-device')
   await waitForScreen(phone, 'Use your recovery sheet')
-  await check(phone.page, 'add-device')
+  await checkScreen(phone.page, 'add-device')
 
   const file = phone.page.getByLabel('The saved file')
   await file.setInputFiles({ name: 'sheet.pdf', mimeType: 'application/pdf', buffer: Buffer.from('%PDF-1.7') })
@@ -303,7 +303,7 @@ test('the browser joins a passport of the command line, from its file', async ()
 
   // The browser removes the command line's keys, which were the first.
   await phone.page.getByRole('button', { name: /^Remove the device/ }).click()
-  await check(phone.page, 'remove-device')
+  await checkScreen(phone.page, 'remove-device')
   await answerDialog(phone, 'Remove')
   await phone.page.getByText('The device was removed').waitFor()
 
@@ -331,7 +331,7 @@ test('hostile names of countries and vaults stay text', async () => {
 
   await phone.open('#/begin')
   await phone.page.getByText(`Run by ${name}`).waitFor()
-  await check(phone.page, 'hostile-country')
+  await checkScreen(phone.page, 'hostile-country')
   await phone.open('#/%3Cimg%20src=x%3E%')
   await createPassport(phone, { vault: name })
   assert.equal(await phone.page.locator('img').count(), 0)

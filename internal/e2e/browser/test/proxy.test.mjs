@@ -58,7 +58,7 @@ async function reopen(phone) {
  * Approves a request, while the route handler `fault` intercepts the deposit of the grant. It returns the name of the
  * grant, and the request.
  */
-async function failedYes(phone, fault, changes) {
+async function approveWithFault(phone, fault, changes) {
   await visit(phone, await requestLink(changes), 'Corner Shop asks for your data')
   await phone.page.route('**/dcann/grants', fault, { times: 1 })
   const [deposit] = await Promise.all([phone.page.waitForRequest('**/dcann/grants'), press(phone, 'Yes, allow')])
@@ -74,29 +74,29 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   await addFolder(phone, 'Purchases')
 
   // The gate stores the grant, and is unreachable when the holder then declines.
-  const taken = await failedYes(phone, loseResponse)
+  const storedGrant = await approveWithFault(phone, loseResponse)
   await phone.page.route(`${testbed.vault.url}/**`, proxyPage(404))
   await press(phone, 'No, decline')
   await waitForError(phone, 'Your earlier yes may have reached the vault')
-  await openAsGrantee(taken.name)
+  await openAsGrantee(storedGrant.name)
   await reopen(phone)
-  await waitForRevocation(taken.name)
+  await waitForRevocation(storedGrant.name)
 
   // The proxy delivers the grant only after the holder has declined.
-  const late = await failedYes(phone, proxyPage(504))
+  const delayedGrant = await approveWithFault(phone, proxyPage(504))
   await press(phone, 'No, decline')
   assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
 
-  await fetch(`${testbed.vault.url}/dcann/grants`, late.init)
-  await assert.rejects(openAsGrantee(late.name), { reason: 'revoked' })
+  await fetch(`${testbed.vault.url}/dcann/grants`, delayedGrant.init)
+  await assert.rejects(openAsGrantee(delayedGrant.name), { reason: 'revoked' })
   await reopen(phone)
 
   // A reload locks the wallet before the holder cancels a sign-in.
-  const login = await failedYes(phone, loseResponse, { links: [{ type: 'urn:dcann:signin' }] })
+  const signInGrant = await approveWithFault(phone, loseResponse, { links: [{ type: 'urn:dcann:signin' }] })
   await phone.page.reload()
   await press(phone, 'Cancel')
   assert.equal((await waitForRedirect(phone)).get('error'), 'access_denied')
-  await assert.rejects(openAsGrantee(login.name), { reason: 'revoked' })
+  await assert.rejects(openAsGrantee(signInGrant.name), { reason: 'revoked' })
 
   // A renewal and then a revocation both fail at the proxy. The next opening revokes both grants.
   await reopen(phone)
@@ -176,7 +176,7 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
     await downloadWith(phone, 'Download everything')
   }
 
-  async function close() {
+  async function closePassport() {
     await visit(phone, '#/leave', 'Close my passport')
     await press(phone, 'Delete and close')
     await answerDialog(phone, 'Delete and close')
@@ -185,7 +185,7 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   // Another device adds a file after the download. Closing the passport warns of that, and blocks writes meanwhile.
   await download()
   await put('after.txt', 'after the copy')
-  await close()
+  await closePassport()
   await phone.page.getByRole('dialog').getByText('may lack files of Purchases').waitFor()
   await assert.rejects(put('frozen.txt', 'refused'))
 
@@ -205,7 +205,7 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   await phone.page.route((url) => url.pathname.includes('/dcann/places/') && url.search !== '', proxyPage(200), {
     times: 1,
   })
-  await close()
+  await closePassport()
   await phone.page.getByRole('dialog').getByText('Vault Two has not confirmed').waitFor()
   await answerDialog(phone, 'Try later')
   await waitForText(phone, 'You began this before')

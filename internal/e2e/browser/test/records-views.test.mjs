@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { signText } from '../../../../registry/client/js/jws.js'
 import { fetchText, hostURL } from '../lib/http.mjs'
-import { check, markSecret, month, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, markSecret, month, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { addFolder, signerOf, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -17,11 +17,11 @@ import {
 } from './steps-passport.mjs'
 
 const markup = '<img src=x onerror=alert(1)>'
-const lines = (records) => records.map((record) => `${JSON.stringify(record)}\n`).join('')
+const toNDJSON = (records) => records.map((record) => `${JSON.stringify(record)}\n`).join('')
 
-const purchase = (id, ago, name, price, more) => ({
+const purchase = (id, monthsAgo, name, price, more) => ({
   id,
-  orderDate: `${month(ago)}-01`,
+  orderDate: `${month(monthsAgo)}-01`,
   seller: 'Amazon',
   name,
   orderQuantity: 1,
@@ -49,7 +49,7 @@ function otherDevice(phone, shape) {
 }
 
 /** Makes the wallet's strand of a shape, as an import does. */
-async function strandFor(phone, shape, kind, title) {
+async function createStrand(phone, shape, kind, title) {
   await addFolder(phone, `records ${shape}`, { kind })
   await visit(phone, `#/records/${shape}`, title)
   await waitForText(phone, 'no such records yet')
@@ -59,7 +59,7 @@ async function strandFor(phone, shape, kind, title) {
 }
 
 /** Appends the shop's signature to a file of records. */
-async function signed(passport, text) {
+async function signAsShop(passport, text) {
   const { jws } = await signText(
     (await signerOf(testbed.shop)).key,
     'dcann-records+jwt',
@@ -74,11 +74,11 @@ async function signed(passport, text) {
     },
     `${testbed.shop.id}#sign-1`,
   )
-  return text + lines([{ dcann_signature: jws }])
+  return text + toNDJSON([{ dcann_signature: jws }])
 }
 
 /** Returns the rows of the nth chart with this column heading, as texts. */
-const bars = (phone, heading, nth = 0) =>
+const chartRows = (phone, heading, nth = 0) =>
   phone.page
     .locator('table', { has: phone.page.getByRole('columnheader', { name: heading }) })
     .nth(nth)
@@ -90,7 +90,7 @@ async function search(phone, query) {
   await press(phone, 'Search')
 }
 
-async function editsDetails(phone) {
+async function testDetailsForm(phone) {
   await followLink(phone, 'Name and addresses')
   await phone.page.getByLabel('Full name').fill(` Ada  ${markup}`)
   await phone.page.getByLabel('Email address').fill('ada.example.org')
@@ -111,11 +111,11 @@ async function editsDetails(phone) {
   await waitForScreen(phone, 'Name and addresses')
   assert.equal(await phone.page.getByLabel('Full name').inputValue(), `Ada ${markup}`)
 
-  await check(phone.page, 'details')
+  await checkScreen(phone.page, 'details')
 
   // Another device changes the address while the form is open. Saving keeps what that device has added.
   const address = otherDevice(phone, 'address')
-  await address.put('current', lines([{ id: 'a', floor: 2, address: { locality: 'Bonn', country: 'DE' } }]))
+  await address.put('current', toNDJSON([{ id: 'a', floor: 2, address: { locality: 'Bonn', country: 'DE' } }]))
   await phone.page.getByLabel('Town or city').fill('Köln')
   await phone.page.getByLabel('Email address').fill('')
   await press(phone, 'Save')
@@ -128,36 +128,36 @@ async function editsDetails(phone) {
   assert.equal(await otherDevice(phone, 'email').get('current'), undefined)
 }
 
-async function seesSpending(phone) {
+async function testSpendingCharts(phone) {
   await followLink(phone, 'Spending on purchases')
   await waitForText(phone, '€137.60') // not the purchase of two years ago, the yen, or the same money at the holder's bank
-  assert.deepEqual(await bars(phone, 'Seller'), [
+  assert.deepEqual(await chartRows(phone, 'Seller'), [
     ['Amazon', '€102.60'],
     [markup, '€20.00'],
     ['Corner Shop', '€15.00'],
   ])
-  assert.deepEqual(await bars(phone, 'Seller', 1), [['Amazon', 'JP¥1,200']])
-  assert.equal((await bars(phone, 'Month')).length, 12)
+  assert.deepEqual(await chartRows(phone, 'Seller', 1), [['Amazon', 'JP¥1,200']])
+  assert.equal((await chartRows(phone, 'Month')).length, 12)
 
   await waitForText(phone, '1 line is not a valid record')
-  await check(phone.page, 'spending')
+  await checkScreen(phone.page, 'spending')
   await phone.page.getByLabel('Period').selectOption({ label: 'All months' })
   await waitForText(phone, '€637.60')
   await visit(phone, '#/records/transaction', 'Bank transactions')
   await waitForText(phone, '2 transactions')
-  await check(phone.page, 'transactions')
+  await checkScreen(phone.page, 'transactions')
   await followLink(phone, 'Spending from your accounts')
   await waitForText(phone, 'In EUR')
-  assert.deepEqual(await bars(phone, 'Seller'), [['Amazon', '€102.60']])
+  assert.deepEqual(await chartRows(phone, 'Seller'), [['Amazon', '€102.60']])
 }
 
-async function confirmsTag(phone) {
+async function testTags(phone) {
   await visit(phone, '#/tags', 'Tags')
   await waitForText(phone, '23 purchases of coffee in a year')
   await waitForText(phone, 'registry can see it')
   await phone.page.getByText('Read the rules').click()
   await waitForText(phone, 'At least 6 purchases with the word coffee, espresso')
-  await check(phone.page, 'tags')
+  await checkScreen(phone.page, 'tags')
   await press(phone, 'Confirm: coffee')
   await until('the host to collect', async () => (await fetchText(hostURL('/v1/offers'))).includes('Corner Shop'))
   await followLink(phone, 'See the offers')
@@ -167,12 +167,12 @@ async function confirmsTag(phone) {
   await waitForText(phone, '23 purchases of coffee in a year')
 }
 
-async function deletes(phone, purchases) {
+async function testDeletion(phone, purchases) {
   const remove = (name) => phone.page.getByRole('button', { name: `Delete: ${name}` }).click()
   await visit(phone, '#/records/purchase', 'Purchases')
   await remove('Mug')
   await phone.page.getByRole('dialog').getByText('Its signature is removed').waitFor()
-  await check(phone.page, 'record-delete')
+  await checkScreen(phone.page, 'record-delete')
   await answerDialog(phone, 'Delete')
   await waitForText(phone, '“Mug” is deleted')
   assert.equal(await phone.page.getByText('Signed by').count(), 0)
@@ -180,12 +180,12 @@ async function deletes(phone, purchases) {
 
   // Another device adds a record between this one's read and its write.
   const name = `${month(0)}.amazon`
-  const late = lines([purchase('late', 0, 'Late', '1.00')])
+  const concurrentLine = toNDJSON([purchase('late', 0, 'Late', '1.00')])
   const before = await purchases.get(name)
   let raced = false
   await phone.page.route(`**/${name}.ndjson`, async (route) => {
     if (route.request().method() === 'PUT' && !raced) {
-      await purchases.put(name, late + before)
+      await purchases.put(name, concurrentLine + before)
       raced = true
     }
     await route.continue()
@@ -196,7 +196,7 @@ async function deletes(phone, purchases) {
   await waitForText(phone, `“${markup}” is deleted`)
   assert.equal(
     await purchases.get(name),
-    late +
+    concurrentLine +
       before
         .split(/(?<=\n)/)
         .filter((line) => !line.includes(markup))
@@ -220,19 +220,19 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   const phone = await newPhone()
   const { id } = await createPassport(phone)
   markSecret('ada@example.org', 'bohnen')
-  await editsDetails(phone)
+  await testDetailsForm(phone)
 
   // Store 29 purchases: 22 of coffee beans, an old one, three of this month, and three that the shop has signed.
-  const purchases = await strandFor(phone, 'purchase', 'Purchases and spending', 'Purchases')
-  for (let ago = 1; ago < 12; ago++) {
-    const beans = [1, 2].map((n) => purchase(`c${ago}-${n}`, ago, 'Kaffeebohnen', `${(ago % 7) + n - 1}.10`))
-    await purchases.put(`${month(ago)}.amazon`, lines(beans))
+  const purchases = await createStrand(phone, 'purchase', 'Purchases and spending', 'Purchases')
+  for (let monthsAgo = 1; monthsAgo < 12; monthsAgo++) {
+    const beans = [1, 2].map((n) => purchase(`c${monthsAgo}-${n}`, monthsAgo, 'Kaffeebohnen', `${(monthsAgo % 7) + n - 1}.10`))
+    await purchases.put(`${month(monthsAgo)}.amazon`, toNDJSON(beans))
   }
 
-  await purchases.put(`${month(24)}.amazon`, lines([purchase('old', 24, 'Coffee machine', '500')]))
+  await purchases.put(`${month(24)}.amazon`, toNDJSON([purchase('old', 24, 'Coffee machine', '500')]))
   await purchases.put(
     `${month(0)}.amazon`,
-    `${lines([
+    `${toNDJSON([
       purchase('m', 0, markup, '20', { seller: markup }),
       purchase('y', 0, 'Fan', '1200', { priceCurrency: 'JPY', gift: true }),
       purchase('c', 0, 'Coffee from the highlands, whole beans, medium roast, in a bag of one kilogram', '27.40'),
@@ -241,13 +241,13 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
 
   // The second file is altered after signing.
   const ofShop = (id, name) => purchase(id, 0, name, '5.00', { seller: 'Corner Shop' })
-  await purchases.put(`${month(0)}.added-a`, await signed(id, lines([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])))
-  await purchases.put(`${month(0)}.added-b`, (await signed(id, lines([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'))
+  await purchases.put(`${month(0)}.added-a`, await signAsShop(id, toNDJSON([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])))
+  await purchases.put(`${month(0)}.added-b`, (await signAsShop(id, toNDJSON([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'))
 
-  const bank = await strandFor(phone, 'transaction', 'Payments and transfers', 'Bank transactions')
+  const bank = await createStrand(phone, 'transaction', 'Payments and transfers', 'Bank transactions')
   await bank.put(
     `${month(0)}.bank-joint`,
-    lines(
+    toNDJSON(
       [
         ['-102.60', 'creditorName', 'Amazon'],
         ['2500.00', 'debtorName', 'Employer'],
@@ -259,7 +259,7 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
       })),
     ),
   )
-  await check(phone.page, 'data-records')
+  await checkScreen(phone.page, 'data-records')
 
   await followLink(phone, /^Purchases/)
   await press(phone, 'Show more')
@@ -278,27 +278,27 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   ])
   assert.equal(await phone.page.locator('main img').count(), 0)
 
-  await check(phone.page, 'records')
-  await seesSpending(phone)
-  await confirmsTag(phone)
-  await deletes(phone, purchases)
+  await checkScreen(phone.page, 'records')
+  await testSpendingCharts(phone)
+  await testTags(phone)
+  await testDeletion(phone, purchases)
 })
 
 test('with 200,000 plays, a screen reads only the months that it shows', async (t) => {
   const phone = await newPhone()
   await createPassport(phone)
-  const plays = await strandFor(phone, 'listening', 'Favourite music', 'Listening history')
+  const plays = await createStrand(phone, 'listening', 'Favourite music', 'Listening history')
 
   // Store 100 monthly files of 2,000 plays. Every fourth play is of one of a few favourite tracks.
-  for (let ago = 0; ago < 100; ago++) {
-    const endTime = `${month(ago)}-01T12:00:00Z`
+  for (let monthsAgo = 0; monthsAgo < 100; monthsAgo++) {
+    const endTime = `${month(monthsAgo)}-01T12:00:00Z`
     await plays.put(
-      `${month(ago)}.spotify`,
-      lines(
+      `${month(monthsAgo)}.spotify`,
+      toNDJSON(
         Array.from({ length: 2000 }, (_, i) => {
-          const track = i % 4 === 0 ? Math.floor(Math.sqrt(i) / 4) : i + ago * 100
+          const track = i % 4 === 0 ? Math.floor(Math.sqrt(i) / 4) : i + monthsAgo * 100
           return {
-            id: `p${ago}-${i}`,
+            id: `p${monthsAgo}-${i}`,
             endTime,
             name: `Track ${track}`,
             byArtist: `Artist ${track % 500}`,
@@ -310,7 +310,7 @@ test('with 200,000 plays, a screen reads only the months that it shows', async (
   }
 
   /** Runs a step until a text appears, and returns how many files of records the page has read. */
-  async function reads(what, step, text) {
+  async function countReads(what, step, text) {
     const from = phone.requests.length
     const start = performance.now()
     await step()
@@ -320,16 +320,16 @@ test('with 200,000 plays, a screen reads only the months that it shows', async (
   }
 
   assert.equal(
-    await reads('the list', () => followLink(phone, /^Listening history/), '8,000 plays in the months read so far'),
+    await countReads('the list', () => followLink(phone, /^Listening history/), '8,000 plays in the months read so far'),
     4,
   )
   assert.equal(await phone.page.getByRole('button', { name: 'Delete: ' }).count(), 25)
-  assert.equal(await reads('a search of all', () => search(phone, 'track 11899'), /^1 play$/), 100)
-  assert.equal(await reads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'), 12)
-  assert.equal((await bars(phone, 'Track'))[0][0], 'Track 10 · Artist 10')
+  assert.equal(await countReads('a search of all', () => search(phone, 'track 11899'), /^1 play$/), 100)
+  assert.equal(await countReads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'), 12)
+  assert.equal((await chartRows(phone, 'Track'))[0][0], 'Track 10 · Artist 10')
 
-  await check(phone.page, 'plays')
-  await reads(
+  await checkScreen(phone.page, 'plays')
+  await countReads(
     'the chart of all',
     () => phone.page.getByLabel('Period').selectOption({ label: 'All months' }),
     '200,000 plays',

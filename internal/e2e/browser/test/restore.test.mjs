@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fetchJSON } from '../lib/http.mjs'
-import { check, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { addFolder, openAsGrantee, upload, waitForText } from './steps-grants.mjs'
 import { grantOne } from './steps-move.mjs'
 import {
@@ -55,7 +55,7 @@ async function restore() {
  * Returns a passport as the wallet's host reports it.
  * @param {string} id
  */
-async function atHost(id) {
+async function passportAtHost(id) {
   const host = testbed.wallet.url.replace('dcann-wallet.', '')
   return fetchJSON(`${host}/v1/records/${id}?consistency=linearizable`)
 }
@@ -71,22 +71,22 @@ async function addDevice(phone, sheet) {
 test('she repairs her passport after a restore, and the stolen key stays out', async () => {
   const phone = await newPhone()
   const tablet = await newPhone()
-  const second = await newPhone()
-  const stranded = await newPhone()
+  const secondPhone = await newPhone()
+  const unlistedDevice = await newPhone()
 
   // Before the backup, the first passport has two grants and three devices: phone, tablet and laptop.
   const sheet = await createPassport(phone)
   await addFolder(phone, 'Purchases')
 
-  const kept = await grantOne(phone)
-  const revoked = await grantOne(phone)
+  const keptGrant = await grantOne(phone)
+  const revokedGrant = await grantOne(phone)
   await addDevice(tablet, sheet)
   await tablet.page.goto('about:blank')
   writeFileSync(join(testbed.dir, 'repair.txt'), `${sheet.id}\n${sheet.words.join(' ')}\n`)
   await dcann('wallet recover --keep-keys --yes --undo none repair.txt', { wallet: 'stolen-laptop' })
 
-  const secondSheet = await createPassport(second)
-  await second.page.goto('about:blank')
+  const secondSheet = await createPassport(secondPhone)
+  await secondPhone.page.goto('about:blank')
   await backUp()
 
   // The backup lacks the removal of the holder's stolen laptop, and a folder. Of a second passport, it lacks a device
@@ -104,30 +104,30 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await addFolder(phone, 'Letters')
   await upload(phone, ['letter.txt', 'Dear Alice'])
 
-  const before = await atHost(sheet.id)
-  await addDevice(stranded, secondSheet)
-  await Promise.all([addFolder(stranded, 'Notes', { vault: 'Vault One' }), answerDialog(stranded, 'Yes, that is all')])
+  const beforeRestore = await passportAtHost(sheet.id)
+  await addDevice(unlistedDevice, secondSheet)
+  await Promise.all([addFolder(unlistedDevice, 'Notes', { vault: 'Vault One' }), answerDialog(unlistedDevice, 'Yes, that is all')])
   await restore()
 
   // The phone has seen the lost changes, and offers the repair. The tablet has not, and cannot repair.
-  await until('the host to miss the changes', async () => (await atHost(sheet.id)).lost)
+  await until('the host to miss the changes', async () => (await passportAtHost(sheet.id)).lost)
   await reopen(phone)
   await waitForScreen(phone, 'Repair your passport')
   await waitForText(phone, 'Device removed')
   await waitForText(phone, 'Added at Vault One: Letters')
   assert.equal(await phone.page.getByText('Was this you?').count(), 0)
-  await check(phone.page, 'repair')
+  await checkScreen(phone.page, 'repair')
 
   await reopen(tablet)
   await waitForText(tablet, 'This browser has not seen the lost changes')
-  await check(tablet.page, 'repair-elsewhere')
+  await checkScreen(tablet.page, 'repair-elsewhere')
   await visit(tablet, '#/add-device', /./)
   await typeSheet(tablet, sheet)
   await waitForError(tablet, 'Repair it on a device that you already use')
 
   // Revoking works before the repair.
-  await visit(phone, `#/permissions/${revoked}`, /Corner Shop/)
-  await check(phone.page, 'repair-revoke')
+  await visit(phone, `#/permissions/${revokedGrant}`, /Corner Shop/)
+  await checkScreen(phone.page, 'repair-revoke')
   await press(phone, 'Take this permission back')
   await waitForText(phone, 'has ended for good')
   await phone.page.getByRole('dialog').press('Escape') // the shop keeps its other permission
@@ -138,27 +138,27 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await dcann('passport rotate --yes --proof-wait 0 --rotation thief.pem', { wallet: 'stolen-laptop' })
   await followLink(phone, 'Repair it')
   await waitForText(phone, 'a thief may be using a device')
-  await check(phone.page, 'repair-theft')
+  await checkScreen(phone.page, 'repair-theft')
   await press(phone, 'Sign them again')
   await waitForScreen(phone, 'Your passport is complete')
-  await check(phone.page, 'repair-done')
-  assert.deepEqual((await atHost(sheet.id)).record, before.record)
+  await checkScreen(phone.page, 'repair-done')
+  assert.deepEqual((await passportAtHost(sheet.id)).record, beforeRestore.record)
 
-  await until('the vault to take the repair', () => openAsGrantee(kept))
-  await assert.rejects(openAsGrantee(revoked), { reason: 'revoked' })
+  await until('the vault to take the repair', () => openAsGrantee(keptGrant))
+  await assert.rejects(openAsGrantee(revokedGrant), { reason: 'revoked' })
   await reopen(phone)
   await visit(phone, '#/data/letters', 'Letters')
   await waitForText(phone, 'letter.txt')
 
   // A device that the restored passport does not list begins with the sheet.
-  await reopen(stranded)
-  await waitForText(stranded, 'Begin with your recovery sheet')
-  await check(stranded.page, 'repair-sheet')
-  await followLink(stranded, 'Use my recovery sheet')
-  await typeSheet(stranded, secondSheet)
-  await press(stranded, 'Create a passkey')
-  await waitForText(stranded, 'Added at Vault One: Notes')
-  await press(stranded, 'Sign them again')
-  await waitForScreen(stranded, 'Your passport is complete')
-  assert.equal((await atHost(secondSheet.id)).record.rotation.length, 2)
+  await reopen(unlistedDevice)
+  await waitForText(unlistedDevice, 'Begin with your recovery sheet')
+  await checkScreen(unlistedDevice.page, 'repair-sheet')
+  await followLink(unlistedDevice, 'Use my recovery sheet')
+  await typeSheet(unlistedDevice, secondSheet)
+  await press(unlistedDevice, 'Create a passkey')
+  await waitForText(unlistedDevice, 'Added at Vault One: Notes')
+  await press(unlistedDevice, 'Sign them again')
+  await waitForScreen(unlistedDevice, 'Your passport is complete')
+  assert.equal((await passportAtHost(secondSheet.id)).record.rotation.length, 2)
 })

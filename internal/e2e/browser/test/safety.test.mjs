@@ -1,7 +1,7 @@
 // Tests recovery after a theft, moving a passport to another country, and closing it.
 import assert from 'node:assert/strict'
 import { fetchJSON, fetchText } from '../lib/http.mjs'
-import { check, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { addFolder, openAsGrantee, waitForText } from './steps-grants.mjs'
 import { chooseVault, grantOne } from './steps-move.mjs'
 import {
@@ -85,13 +85,13 @@ for (const prf of [true, false]) {
 
   /** Both variants have the same screens, so only one checks them. */
   const maybeCheck = async (phone, name) => {
-    if (prf) await check(phone.page, name)
+    if (prf) await checkScreen(phone.page, name)
   }
 
   test(`a stolen phone is noticed and locked out, and she keeps her own grant, ${variant}`, async () => {
-    const stolen = await newPhone({ prf })
+    const stolenPhone = await newPhone({ prf })
     const tablet = await newPhone({ prf })
-    const { result: sheet, reads: holderGrantWorks } = await connectShop(stolen, () => createPassport(stolen, { prf }))
+    const { result: sheet, reads: holderGrantWorks } = await connectShop(stolenPhone, () => createPassport(stolenPhone, { prf }))
     await tablet.open('#/add-device')
     await typeSheet(tablet, sheet)
     await waitForScreen(tablet, 'Protect it with a passkey') // it asks nothing about the folder that the holder has added
@@ -99,8 +99,8 @@ for (const prf of [true, false]) {
     await waitForSignIn(tablet)
 
     // The thief gives a grant, and removes the tablet.
-    await reopen(stolen)
-    const grant = await grantOne(stolen) // on other terms, so that it does not replace the first grant
+    await reopen(stolenPhone)
+    const grant = await grantOne(stolenPhone) // on other terms, so that it does not replace the first grant
     const thiefGrantWorks = () =>
       openAsGrantee(grant).then(
         () => true,
@@ -109,14 +109,14 @@ for (const prf of [true, false]) {
     assert.equal(await holderGrantWorks(), true)
     assert.equal(await thiefGrantWorks(), true)
 
-    await followLink(stolen, 'Check it now')
-    await stolen.page.getByText('Was this you?').waitFor()
-    await press(stolen, 'That was me')
-    await answerDialog(stolen, 'That was me')
-    await stolen.page.getByText('No change to your passport needs your attention').waitFor()
-    await stolen.page.getByRole('button', { name: /^Remove the device/ }).click()
-    await answerDialog(stolen, 'Remove')
-    await waitForScreen(stolen, 'Your passport is up to date')
+    await followLink(stolenPhone, 'Check it now')
+    await stolenPhone.page.getByText('Was this you?').waitFor()
+    await press(stolenPhone, 'That was me')
+    await answerDialog(stolenPhone, 'That was me')
+    await stolenPhone.page.getByText('No change to your passport needs your attention').waitFor()
+    await stolenPhone.page.getByRole('button', { name: /^Remove the device/ }).click()
+    await answerDialog(stolenPhone, 'Remove')
+    await waitForScreen(stolenPhone, 'Your passport is up to date')
 
     // The tablet raises the alarm, and the holder recovers with the sheet.
     if (!prf) await tablet.page.evaluate(() => dispatchEvent(new Event('focus'))) // makes the wallet poll at once
@@ -171,15 +171,15 @@ for (const prf of [true, false]) {
       .waitFor()
     await maybeCheck(tablet, 'history')
 
-    await reopen(stolen, '#/data')
-    await stolen.page.getByText('This device was taken out of your passport').waitFor()
+    await reopen(stolenPhone, '#/data')
+    await stolenPhone.page.getByText('This device was taken out of your passport').waitFor()
   })
 
   test(`a passport moves to another country with its grant, although she is interrupted, ${variant}`, async () => {
     let phone = await newPhone({ prf })
     const {
       result: { id },
-      reads,
+      reads: shopCanRead,
     } = await connectShop(phone, () => createPassport(phone, { country: 'xy', prf }))
     await reopen(phone, '#/move-country')
     await phone.page.getByLabel(/^Test country XZ/).check()
@@ -199,15 +199,15 @@ for (const prf of [true, false]) {
       await reopen(phone)
       await phone.page.getByText('The move of your passport is not finished').getByRole('link').click()
     } else {
-      const first = phone
+      const firstTab = phone
       const stalled = phone.page.waitForRequest('**/v1/arrivals')
-      await first.page.route('**/v1/arrivals', () => {})
-      await press(first, 'Finish the move')
+      await firstTab.page.route('**/v1/arrivals', () => {})
+      await press(firstTab, 'Finish the move')
       await stalled
-      phone = await secondTab(first)
+      phone = await secondTab(firstTab)
       await press(phone, 'Finish the move')
       await waitForError(phone, 'Another tab or window is doing this')
-      await closeTab(phone, first.page)
+      await closeTab(phone, firstTab.page)
     }
 
     const departure = phone.page.waitForResponse(
@@ -219,7 +219,7 @@ for (const prf of [true, false]) {
     await phone.page.getByText('Test country XZ', { exact: true }).waitFor()
     assert.equal((await recordOf('xy', id)).status, 'moved')
     assert.equal((await recordOf('xz', id)).status, 'active')
-    await until('the shop to read again', reads)
+    await until('the shop to read again', shopCanRead)
 
     // Only a passkey with PRF opens the passport after the storage is cleared.
     if (!prf) return
@@ -235,7 +235,7 @@ for (const prf of [true, false]) {
     const phone = await newPhone({ prf })
     const {
       result: { id },
-      reads,
+      reads: shopCanRead,
     } = await connectShop(phone, () => createPassport(phone, { country: 'xy', prf }))
     await reopen(phone, '#/leave')
     await maybeCheck(phone, 'leave')
@@ -252,14 +252,14 @@ for (const prf of [true, false]) {
     await reopen(phone)
     await phone.page.getByText('You began to close your passport').getByRole('link').click()
 
-    const deleted = phone.page.waitForResponse(
+    const deletion = phone.page.waitForResponse(
       (r) => r.request().method() === 'DELETE' && r.url().includes('/places/') && r.ok(),
     )
     await press(phone, 'Delete and close')
     await answerDialog(phone, 'Delete and close')
-    await deleted
+    await deletion
     await waitForScreen(phone, 'Erase your passport')
-    assert.equal(await reads(), false)
+    assert.equal(await shopCanRead(), false)
 
     await maybeCheck(phone, 'erase')
     await press(phone, 'Erase for good')
@@ -297,61 +297,61 @@ test('the sheet calls off a move, and brings a closed passport back', async () =
   await press(phone, 'Begin the move')
   await answerDialog(phone, 'Begin the move')
   await waitForScreen(phone, 'Moving to Test country XY')
-  await check(phone.page, 'move-waiting')
+  await checkScreen(phone.page, 'move-waiting')
   await undo('Call off the move')
-  await check(phone.page, 'review-none')
+  await checkScreen(phone.page, 'review-none')
 
   await visit(phone, '#/leave', 'Close my passport')
   await press(phone, 'Delete and close')
   await answerDialog(phone, 'Delete and close')
   await waitForScreen(phone, 'Your passport is closed')
-  await check(phone.page, 'closed')
+  await checkScreen(phone.page, 'closed')
   await undo('Bring it back')
 })
 
 test('a new phone names each change, mends the number, and says what an undo costs', async () => {
-  const old = await newPhone()
+  const oldPhone = await newPhone()
   const phone = await newPhone()
-  const sheet = await createPassport(old)
-  await addFolder(old, 'Diary')
-  await chooseVault(old, 'Vault Two')
-  await press(old, 'Move now')
-  await waitForScreen(old, 'You have moved to Vault Two')
-  await addFolder(old, 'Notes', { vault: 'Vault Two' })
+  const sheet = await createPassport(oldPhone)
+  await addFolder(oldPhone, 'Diary')
+  await chooseVault(oldPhone, 'Vault Two')
+  await press(oldPhone, 'Move now')
+  await waitForScreen(oldPhone, 'You have moved to Vault Two')
+  await addFolder(oldPhone, 'Notes', { vault: 'Vault Two' })
 
   /** @param {Phone} on */
   const titles = (on) => on.page.locator('.choice .row-title').allInnerTexts()
-  const named = [
+  const wantTitles = [
     'Added at Vault One: Diary',
     'Moved to Vault Two: Diary',
     'Added at Vault Two: Notes',
     'All of them were mine',
   ]
-  await visit(old, '#/recover', 'Get your passport back')
-  await typeSheet(old, sheet)
-  await waitForScreen(old, 'Were these changes yours?')
-  assert.deepEqual(await titles(old), named)
-  assert.equal(await old.page.getByText('Yours', { exact: true }).count(), 3)
+  await visit(oldPhone, '#/recover', 'Get your passport back')
+  await typeSheet(oldPhone, sheet)
+  await waitForScreen(oldPhone, 'Were these changes yours?')
+  assert.deepEqual(await titles(oldPhone), wantTitles)
+  assert.equal(await oldPhone.page.getByText('Yours', { exact: true }).count(), 3)
 
   await phone.open()
   await followLink(phone, 'Help')
   await phone.page.getByText('What if I lose my phone?').click()
-  await check(phone.page, 'help')
+  await checkScreen(phone.page, 'help')
   await followLink(phone, 'I lost my phone')
 
   // One wrong character in the passport's number is corrected, but only with the right words.
-  const searches = () => phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length
+  const countSearches = () => phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length
   const id = sheet.id.slice(0, 30) + (sheet.id[30] === 'a' ? 'b' : 'a') + sheet.id.slice(31)
   await typeSheet(phone, { id, words: `${'abandon '.repeat(23)}art`.split(' ') }) // another sheet's words
   await waitForError(phone, 'number is mistyped')
   await typeSheet(phone, { ...sheet, id })
   await waitForText(phone, 'The number had a mistake')
   await waitForText(phone, sheet.id)
-  assert.equal(searches(), 4, 'each of two tries asks each of two countries once')
-  assert.deepEqual(await titles(phone), named)
+  assert.equal(countSearches(), 4, 'each of two tries asks each of two countries once')
+  assert.deepEqual(await titles(phone), wantTitles)
   assert.equal(await phone.page.getByText('Yours', { exact: true }).count(), 0)
   assert.ok(await phone.page.getByLabel('All of them were mine').isChecked())
-  await check(phone.page, 'recover-named')
+  await checkScreen(phone.page, 'recover-named')
 
   await visit(phone, '#/help', 'Help')
   await followLink(phone, 'Back')
@@ -381,7 +381,7 @@ test('a new phone names each change, mends the number, and says what an undo cos
   await press(phone, 'Continue')
   await waitForText(phone, /^Diary: back at Vault One.*from Vault Two/)
   await waitForText(phone, /^Notes: taken out.*stay at Vault Two/)
-  await check(phone.page, 'recover-cost')
+  await checkScreen(phone.page, 'recover-cost')
   await createPasskey(phone, true)
   await followLink(phone, 'See what was deleted')
   await press(phone, 'Bring back: Diary')

@@ -3,7 +3,7 @@
 // secret of WebAuthn's PRF extension. `record.rotation` lists the keys that control a passport, strongest first.
 import assert from 'node:assert/strict'
 import { dropResponse, fetchJSON } from '../lib/http.mjs'
-import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, test, testbed } from '../lib/index.mjs'
 import { downloadWith, waitForText } from './steps-grants.mjs'
 import {
   answerDialog,
@@ -22,7 +22,7 @@ import {
 
 const startButton = 'Start without a recovery sheet'
 const addSheetTitle = 'Add your recovery sheet'
-const risk = 'You have no recovery sheet yet'
+const noSheetWarning = 'You have no recovery sheet yet'
 
 /** @param {string} id */
 const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
@@ -31,7 +31,7 @@ const recordOf = (id) => fetchJSON(`${testbed.xz.url}/v1/records/${id}`)
  * The operations that the page has sent, without repetitions.
  * @param {Phone} phone
  */
-function operations(phone) {
+function sentOperations(phone) {
   const posts = phone.requests.filter((r) => r.method() === 'POST' && r.url().endsWith('/v1/operations'))
   const distinct = new Set(posts.map((r) => r.postData()))
   return [...distinct].map((jws) => {
@@ -90,11 +90,11 @@ async function openBegin(phone, quirk) {
  * Chooses a vault, and returns the passport.
  * @param {Phone} phone
  */
-async function finish(phone) {
+async function finishSetUp(phone) {
   await phone.page.getByLabel('Vault One').check()
   await press(phone, 'Use this vault')
   await waitForScreen(phone, 'My data')
-  return operations(phone).at(-1).id
+  return sentOperations(phone).at(-1).id
 }
 
 /**
@@ -111,11 +111,11 @@ async function onClearedBrowser(phone) {
  * Checks the screen in both languages.
  * @type {(phone: Phone, name: string, title: string, german: string) => Promise<void>}
  */
-async function checkBoth(phone, name, title, german) {
-  await check(phone.page, name)
+async function checkInBothLanguages(phone, name, title, german) {
+  await checkScreen(phone.page, name)
   await phone.page.getByLabel('Language').selectOption('de')
   await waitForScreen(phone, german)
-  await check(phone.page, `${name}-german`)
+  await checkScreen(phone.page, `${name}-german`)
   await phone.page.getByLabel('Sprache').selectOption('en')
   await waitForScreen(phone, title)
 }
@@ -123,13 +123,13 @@ async function checkBoth(phone, name, title, german) {
 test('a passport that was made without a sheet gets one, is stolen, and is recovered with it', async () => {
   const phone = await newPhone({ synced: true })
   await openBegin(phone)
-  await check(phone.page, 'begin-country')
+  await checkScreen(phone.page, 'begin-country')
   await press(phone, startButton)
 
-  const id = await finish(phone)
+  const id = await finishSetUp(phone)
   assert.deepEqual(await phone.page.evaluate('prompts'), ['create', 'get'])
-  await waitForText(phone, risk)
-  await checkBoth(phone, 'no-sheet', 'My data', 'Meine Daten')
+  await waitForText(phone, noSheetWarning)
+  await checkInBothLanguages(phone, 'no-sheet', 'My data', 'Meine Daten')
 
   await followLink(phone, /Import an export/)
   const csv =
@@ -145,9 +145,9 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   // The wallet asks for a sheet in an emptied browser, and insists on one before a move.
   await onClearedBrowser(phone)
   await waitForScreen(phone, addSheetTitle)
-  await checkBoth(phone, 'add-sheet', addSheetTitle, 'Notfallblatt hinzufügen')
+  await checkInBothLanguages(phone, 'add-sheet', addSheetTitle, 'Notfallblatt hinzufügen')
   await press(phone, 'Not now')
-  await waitForText(phone, risk)
+  await waitForText(phone, noSheetWarning)
   await visit(phone, '#/leave', 'Close my passport')
   await waitForText(phone, 'You have no recovery sheet, so nothing can bring it back')
 
@@ -159,7 +159,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
 
   await visit(phone, '#/safety', 'Safety')
   await waitForText(phone, 'This device')
-  await check(phone.page, 'safety-no-sheet')
+  await checkScreen(phone.page, 'safety-no-sheet')
   await visit(phone, '#/import', addSheetTitle)
   await press(phone, 'Make my sheet')
   const abandonedSheet = await readSheet(phone)
@@ -190,7 +190,7 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   assert.deepEqual({ ...after.record, rotation: after.record.rotation.slice(1) }, before.record)
 
   await visit(phone, '#/data', 'My data')
-  assert.equal(await phone.page.getByText(risk).count(), 0)
+  assert.equal(await phone.page.getByText(noSheetWarning).count(), 0)
 
   await phone.page.evaluate(async () => {
     // the thief has the holder's passkey, and throws her sheet out
@@ -212,16 +212,16 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
   await waitForScreen(phone, 'Get your passport back')
 
   // On a new phone, the sheet undoes the theft and removes the stolen key.
-  const next = await newPhone()
-  await next.open('#/recover')
-  await typeSheet(next, sheet)
-  assert.ok(await next.page.getByLabel('Recovery sheet taken out').isChecked())
+  const replacementPhone = await newPhone()
+  await replacementPhone.open('#/recover')
+  await typeSheet(replacementPhone, sheet)
+  assert.ok(await replacementPhone.page.getByLabel('Recovery sheet taken out').isChecked())
 
-  await press(next, 'Continue')
-  await press(next, 'Create a passkey')
-  await waitForScreen(next, 'Your passport is up to date')
-  await visit(next, '#/records/purchase', 'Purchases')
-  await waitForText(next, 'Coffee')
+  await press(replacementPhone, 'Continue')
+  await press(replacementPhone, 'Create a passkey')
+  await waitForScreen(replacementPhone, 'Your passport is up to date')
+  await visit(replacementPhone, '#/records/purchase', 'Purchases')
+  await waitForText(replacementPhone, 'Coffee')
 
   const { record } = await recordOf(id)
   assert.deepEqual(record.rotation[0], after.record.rotation[0])
@@ -237,7 +237,7 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   await press(phone, startButton)
   await waitForError(phone, 'Your passkey was not confirmed')
   assert.doesNotMatch(await phone.page.getByRole('alert').innerText(), /sheet/)
-  assert.deepEqual(operations(phone), [])
+  assert.deepEqual(sentOperations(phone), [])
 
   // First the request that creates the passport is lost, and then the response to the handover.
   await openBegin(phone)
@@ -246,7 +246,7 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   await waitForError(phone, 'may or may not have gone through')
   await openBegin(phone)
   await phone.page.route('**/v1/operations', (route) =>
-    operations(phone).length > 1 ? dropResponse(route) : route.continue(),
+    sentOperations(phone).length > 1 ? dropResponse(route) : route.continue(),
   )
   await press(phone, startButton)
   await waitForError(phone, 'may or may not have gone through')
@@ -267,10 +267,10 @@ test('the throw-away key has no power after the handover, whatever has interrupt
 
   assert.equal(await inspectPendingKey(), false)
   await press(phone, startButton)
-  const id = await finish(phone)
+  const id = await finishSetUp(phone)
   assert.equal(await inspectPendingKey(), undefined)
   assert.deepEqual(
-    operations(phone).map((op) => op.act),
+    sentOperations(phone).map((op) => op.act),
     ['create', 'update'],
   )
   assert.equal((await phone.passkeys()).length, 1)
@@ -340,9 +340,9 @@ test('a passport that somebody else has changed before the handover is not used'
 
   await press(phone, startButton)
   await waitForError(phone, 'nothing was stored or shared')
-  const taken = operations(phone).at(-1).id
+  const hijackedId = sentOperations(phone).at(-1).id
   await press(phone, startButton)
-  assert.notEqual(await finish(phone), taken)
+  assert.notEqual(await finishSetUp(phone), hijackedId)
 })
 
 test('an attempt whose create has become too old begins again', async () => {
@@ -354,9 +354,9 @@ test('an attempt whose create has become too old begins again', async () => {
   await waitForError(phone, 'may or may not have gone through')
   await openBegin(phone)
   await press(phone, startButton)
-  await finish(phone)
+  await finishSetUp(phone)
   assert.deepEqual(
-    operations(phone).map((op) => op.act),
+    sentOperations(phone).map((op) => op.act),
     ['create', 'create', 'update'],
   )
 })
@@ -374,11 +374,11 @@ test('a secret as an array, only at the first use, or after a fresh tap gives th
     await press(phone, startButton)
     if (quirk === 'tap') {
       await phone.page.getByRole('dialog').waitFor()
-      await check(phone.page, 'fresh-tap')
+      await checkScreen(phone.page, 'fresh-tap')
       await answerDialog(phone, 'Use your passkey')
     }
 
-    await finish(phone)
+    await finishSetUp(phone)
     assert.equal(await phone.page.evaluate('prompts.length'), prompts, quirk)
     await onClearedBrowser(phone)
     await waitForScreen(phone, addSheetTitle)
@@ -401,7 +401,7 @@ test('a passkey that gives another secret at its first use never gets the passpo
   await press(phone, 'Create a passkey')
   await waitForError(phone, 'gave different keys at its first use')
   assert.deepEqual(
-    operations(phone).map((op) => op.act),
+    sentOperations(phone).map((op) => op.act),
     ['create', 'create'],
   )
 })
@@ -414,14 +414,14 @@ test('a passkey without a backup or a PRF gets the passport only together with a
     if (options.prf === false) await answerDialog(phone, 'Keep them in this browser')
 
     const { id, words } = await readSheet(phone)
-    if (!options.synced) await check(phone.page, 'sheet-at-once')
+    if (!options.synced) await checkScreen(phone.page, 'sheet-at-once')
     assert.equal((await recordOf(id)).seq, 0)
 
     await press(phone, 'I have my sheet')
     await confirmSheet(phone, words)
-    await finish(phone)
+    await finishSetUp(phone)
     assert.deepEqual(
-      operations(phone).map((op) => op.record.rotation.length),
+      sentOperations(phone).map((op) => op.record.rotation.length),
       [1, 2],
     )
 

@@ -1,6 +1,6 @@
 // Tests the example shop's own pages. Its customer answers on the command line here.
 import assert from 'node:assert/strict'
-import { check, dcann, newPhone, test, testbed } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, test, testbed } from '../lib/index.mjs'
 
 test('the shop shows her purchases as text, adds one, and says so when she has said no or revoked', async () => {
   const asCustomer = (command, input) => dcann(command, { wallet: 'customer', input })
@@ -11,32 +11,32 @@ test('the shop shows her purchases as text, adds one, and says so when she has s
   const { page, context } = await newPhone()
 
   /** Returns a new request link of the shop. */
-  const ask = async () => {
+  const newRequestLink = async () => {
     const redirect = await context.request.get(`${testbed.shop.url}/ask`, { maxRedirects: 0 })
     return redirect.headers().location
   }
 
   await page.goto(testbed.shop.url)
-  await check(page, 'shop')
+  await checkScreen(page, 'shop')
 
   // The customer declines: the test builds the redirect that a wallet would send.
-  const link = await ask()
+  const link = await newRequestLink()
   const payload = link.split('.').at(-2)
   const request = JSON.parse(Buffer.from(payload, 'base64url'))
   await page.goto(`${request.redirect_uri}?state=${request.state}&error=access_denied`)
   await page.getByText('You said no').waitFor()
 
   // She approves a second request, and buys something.
-  await page.goto(await asCustomer(['grant', 'approve', '--yes', await ask()]))
+  await page.goto(await asCustomer(['grant', 'approve', '--yes', await newRequestLink()]))
   await page.getByText('<img src=x onerror=alert(1)>').waitFor()
   await page.getByRole('button', { name: 'Buy Coffee beans' }).click()
   await page.getByText('You have spent €54.50, most of it on Shoes').waitFor()
-  await check(page, 'shop-purchases')
+  await checkScreen(page, 'shop-purchases')
   assert.equal(JSON.parse(await asCustomer('vault ls purchases -o json')).length, 2)
 
   await asCustomer(`grant revoke ${testbed.shop.id}`)
   await page.reload()
   await page.getByText('You have taken your permission back').waitFor()
   assert.doesNotMatch(await page.locator('main').innerText(), /Shoes/)
-  await check(page, 'shop-revoked')
+  await checkScreen(page, 'shop-revoked')
 })

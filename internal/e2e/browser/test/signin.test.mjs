@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { check, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, register, test, testbed } from '../lib/index.mjs'
 import { waitForText } from './steps-grants.mjs'
 import { createPassport, press, waitForScreen } from './steps-passport.mjs'
 
@@ -21,7 +21,7 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   let link
 
   /** Makes a sign-in request with these flags of dcann request, keeps it in `link`, and opens it. */
-  const arrive = async (flags = '') => {
+  const beginSignIn = async (flags = '') => {
     link = await dcann(
       `request --key ${club.key} --sign-in --redirect-uri http://${domain}/back` +
         ` --wallet-url ${testbed.wallet.url}/${flags} ${club.id}`,
@@ -31,7 +31,7 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   }
 
   /** Presses a button, which must use the passkey once, and returns what the company has verified. */
-  const finish = async (button) => {
+  const finishSignIn = async (button) => {
     const before = await phone.passkeyUses()
     await press(phone, button)
     await phone.page.waitForURL(`http://${domain}/**`)
@@ -40,8 +40,8 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   }
 
   // The first sign-in creates a passport, and a grant for three folders: one for each shape (type of record).
-  await arrive(requestFlags('name,email,address'))
-  await check(phone.page, 'login-new')
+  await beginSignIn(requestFlags('name,email,address'))
+  await checkScreen(phone.page, 'login-new')
   const { id } = await createPassport(phone)
   await waitForScreen(phone, 'Book Club asks for your data')
   await waitForText(phone, 'All companies see the same')
@@ -53,36 +53,36 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
   await waitForScreen(phone, 'Book Club asks for your data')
   await waitForText(phone, 'Exampleton')
 
-  const first = await finish('Yes, allow')
-  assert.deepEqual(first.passport, id)
-  assert.equal(first.locations.length, 3)
+  const firstGrant = await finishSignIn('Yes, allow')
+  assert.deepEqual(firstGrant.passport, id)
+  assert.equal(firstGrant.locations.length, 3)
 
   // Later sign-ins that ask for the same or less reuse that grant.
-  await arrive(requestFlags('name,email,address'))
-  await check(phone.page, 'login')
-  assert.equal((await finish('Sign in')).name, first.name)
+  await beginSignIn(requestFlags('name,email,address'))
+  await checkScreen(phone.page, 'login')
+  assert.equal((await finishSignIn('Sign in')).name, firstGrant.name)
 
   await phone.clearStorage() // all that the holder's other device has is the passkey
-  await arrive(requestFlags('email'))
-  assert.equal((await finish('Sign in')).name, first.name)
+  await beginSignIn(requestFlags('email'))
+  assert.equal((await finishSignIn('Sign in')).name, firstGrant.name)
 
   // A sign-in that asks for no data tells only the passport's identifier.
-  await arrive()
-  assert.deepEqual(await finish('Sign in'), { passport: id })
+  await beginSignIn()
+  assert.deepEqual(await finishSignIn('Sign in'), { passport: id })
   await phone.clearStorage() // a browser that knows nothing asks for the holder's passkey, and makes no second passport
-  await arrive()
-  await check(phone.page, 'login-unknown')
-  assert.deepEqual(await finish('Sign in'), { passport: id })
+  await beginSignIn()
+  await checkScreen(phone.page, 'login-unknown')
+  assert.deepEqual(await finishSignIn('Sign in'), { passport: id })
 
   // Other terms need a new consent.
-  await arrive(`${requestFlags('email')} --retention P30D`)
+  await beginSignIn(`${requestFlags('email')} --retention P30D`)
   await press(phone, 'Sign in')
   await waitForScreen(phone, 'Book Club asks for your data')
-  await arrive(requestFlags('name')) // only the fragment changes, so the wallet stays open
+  await beginSignIn(requestFlags('name')) // only the fragment changes, so the wallet stays open
   await waitForText(phone, 'You have allowed what they ask for')
-  assert.equal((await finish('Sign in')).name, first.name)
+  assert.equal((await finishSignIn('Sign in')).name, firstGrant.name)
 
-  await arrive()
+  await beginSignIn()
   await press(phone, 'Cancel')
   await phone.page.waitForURL(/error=access_denied/)
   await phone.open()

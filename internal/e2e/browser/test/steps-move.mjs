@@ -49,10 +49,10 @@ export async function setUpWithTerminal(phone, wallet, vault = 'Vault One') {
    * @param {string} text
    */
   const put = (name, text) => terminal(`vault put purchases/${name} -`, text)
-  let gets = 0
+  let downloadCount = 0
   async function files() {
-    gets++
-    const dir = join(testbed.dir, `${wallet}-${gets}`)
+    downloadCount++
+    const dir = join(testbed.dir, `${wallet}-${downloadCount}`)
     await terminal(`vault get purchases/ --out ${dir}`)
     return Object.fromEntries(filesIn(dir).map((file) => [file.slice(dir.length + 1), readFileSync(file, 'utf8')]))
   }

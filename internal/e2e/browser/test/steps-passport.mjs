@@ -1,5 +1,5 @@
 // Shared steps of the journeys: moving through the wallet, and creating, unlocking and recovering a passport.
-import { check, markSecret, until } from '../lib/index.mjs'
+import { checkScreen, markSecret, until } from '../lib/index.mjs'
 
 /** @import { Phone } from '../lib/phone.mjs' */
 
@@ -123,7 +123,7 @@ export const expandOtherOptions = (phone) =>
  */
 export async function createPassport(phone, { country = 'xz', vault = 'Vault One', prf = true, checked = false } = {}) {
   const maybeCheck = async (name) => {
-    if (checked) await check(phone.page, name)
+    if (checked) await checkScreen(phone.page, name)
   }
 
   if (!phone.page.url().includes('dcann-wallet')) await phone.open()

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { dropResponse } from '../lib/http.mjs'
-import { check, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
+import { checkScreen, dcann, newPhone, test, testbed, until } from '../lib/index.mjs'
 import { addFolder, openAsGrantee, upload, waitForText } from './steps-grants.mjs'
 import { grantOne } from './steps-move.mjs'
 import {
@@ -26,37 +26,37 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
   await upload(phone, ['a.json', '{"Shoes":38}'], ['b.json', '{"Socks":2}'])
 
   // The shop gets two grants: one that the holder will leave behind, and one through its own site.
-  const unwanted = await grantOne(phone, { detail: { life: 'P1D' } })
+  const unwantedGrant = await grantOne(phone, { detail: { life: 'P1D' } })
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Connect your passport')
   await unlockWallet(phone)
   await press(phone, 'Yes, allow')
   await phone.page.getByText('You have spent €40.00').waitFor()
-  const shop = phone.page.url()
+  const shopURL = phone.page.url()
 
   // First interruption: copying b.json fails.
   await phone.open('#/move-vault')
   await unlockWallet(phone)
   await phone.page.getByLabel('Vault Two').check()
-  await check(phone.page, 'move-vault')
+  await checkScreen(phone.page, 'move-vault')
   await press(phone, 'Continue')
   await waitForText(phone, '1 folder · 2 files')
-  await phone.page.locator(`input[value=${unwanted}]`).uncheck()
-  await check(phone.page, 'move-vault-confirm')
+  await phone.page.locator(`input[value=${unwantedGrant}]`).uncheck()
+  await checkScreen(phone.page, 'move-vault-confirm')
   await phone.page.route(`${testbed.vault2.url}/s/*/b.json`, (route) => route.abort(), { times: 1 })
   await press(phone, 'Move now')
   await waitForError(phone, 'The vault does not answer')
   await phone.page.reload()
   await unlockWallet(phone)
   await waitForText(phone, 'Your folders are still at Vault One')
-  await check(phone.page, 'move-vault-resume')
+  await checkScreen(phone.page, 'move-vault-resume')
 
   // When the copy resumes, the shop adds a file: a purchase of €14.50.
   const tab = await phone.context.newPage()
   await phone.page.route(
     `${testbed.vault2.url}/s/*/b.json`,
     async (route) => {
-      await tab.goto(shop)
+      await tab.goto(shopURL)
       await tab.getByRole('button', { name: 'Buy Coffee beans' }).click()
       await tab.getByText('You have spent €54.50').waitFor()
       await tab.close()
@@ -74,16 +74,16 @@ test('she changes her vault, is interrupted twice, and the shop reads on', async
   await waitForText(phone, 'Your folders are at Vault Two')
   await press(phone, 'Finish the move')
   await waitForScreen(phone, 'You have moved to Vault Two')
-  await check(phone.page, 'move-vault-done')
+  await checkScreen(phone.page, 'move-vault-done')
 
   // Only the ticked grant has moved. The receipts and the shop's new file are there too.
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await waitForText(phone, 'Current (1)')
-  await assert.rejects(openAsGrantee(unwanted), { reason: 'revoked' })
+  await assert.rejects(openAsGrantee(unwantedGrant), { reason: 'revoked' })
 
   await visit(phone, '#/looked', 'Who looked')
   await waitForText(phone, 'Corner Shop added a file') // a receipt of the old vault
-  await phone.page.goto(shop)
+  await phone.page.goto(shopURL)
   await phone.page.getByText('You have spent €54.50').waitFor()
 })
 
@@ -91,35 +91,35 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   const vault = testbed.vault2
 
   /** Changes the value of a flag for the vault's next start. */
-  const flag = (name, value) => vault.command.splice(vault.command.indexOf(name) + 1, 1, value)
+  const setFlag = (name, value) => vault.command.splice(vault.command.indexOf(name) + 1, 1, value)
   const phone = await newPhone()
   await createPassport(phone, { vault: 'Vault Two' })
   await addFolder(phone, 'Purchases')
   await upload(phone, ['a.txt', 'hello'])
 
   const name = await grantOne(phone)
-  const read = async () => (await openAsGrantee(name, vault)).get('a.txt')
+  const readAsShop = async () => (await openAsGrantee(name, vault)).get('a.txt')
 
   // A restore from a backup pauses the grant, until the holder confirms it.
   const socket = `unix:${join(testbed.dir, 'vault2.sock')}`
   await vault.stop()
-  flag('--admin', socket)
+  setFlag('--admin', socket)
   await vault.start()
   await dcann(`gate backup --admin ${socket} --to vault2.backup`)
   await vault.stop()
   await dcann('gate restore --data restored vault2.backup')
-  flag('--data', join(testbed.dir, 'restored'))
+  setFlag('--data', join(testbed.dir, 'restored'))
   await vault.start()
-  await assert.rejects(read(), { reason: 'paused' })
+  await assert.rejects(readAsShop(), { reason: 'paused' })
 
   await visit(phone, '#/permissions', 'Permissions')
   await waitForText(phone, 'Please check (1)')
   await followLink(phone, 'Corner Shop')
   await waitForText(phone, 'was restored from a backup')
-  await check(phone.page, 'permission-paused')
+  await checkScreen(phone.page, 'permission-paused')
   await press(phone, 'It still holds')
   await waitForText(phone, /^Active$/)
-  await read()
+  await readAsShop()
   await visit(phone, '#/looked', 'Who looked')
   await waitForText(phone, 'Your vault was restored')
   await waitForText(phone, 'order of all 3 receipts')
@@ -130,16 +130,16 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   await vault.stop()
   await press(phone, 'Take back: Corner Shop')
   await phone.page.getByRole('dialog').waitFor()
-  await check(phone.page, 'take-out')
+  await checkScreen(phone.page, 'take-out')
   await answerDialog(phone, 'Cancel')
   await waitForError(phone, 'not taken back yet')
   await visit(phone, '#/looked', 'Who looked')
   await waitForText(phone, 'Receipts of Vault Two are missing')
   await visit(phone, '#/data/purchases', 'Purchases')
   await waitForError(phone, 'The vault does not answer')
-  await check(phone.page, 'folder-dead')
+  await checkScreen(phone.page, 'folder-dead')
   await visit(phone, '#/permissions', 'Permissions')
-  await check(phone.page, 'permissions-dead')
+  await checkScreen(phone.page, 'permissions-dead')
 
   // Taking the folder (a "strand") out of the passport locks the shop out, even when the vault returns.
   await press(phone, 'See how')
@@ -147,7 +147,7 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   await waitForText(phone, 'Nothing here yet')
   await vault.start()
   await until('the vault to refuse the shop', () =>
-    read().then(
+    readAsShop().then(
       () => false,
       (error) => error.reason === 'strand-gone',
     ),
@@ -159,14 +159,14 @@ test('her vault is restored and she confirms a permission; it dies and she takes
   await waitForText(phone, 'There is nothing to bring back')
   await visit(phone, '#/data/purchases', 'Purchases')
   await waitForText(phone, 'a.txt')
-  await assert.rejects(read(), { reason: 'revoked' })
+  await assert.rejects(readAsShop(), { reason: 'revoked' })
 })
 
 test('no old permission outlives a revocation or comes back with a move, and leaving deletes at a former vault', async () => {
   const phone = await newPhone()
 
   /** Takes the folder Purchases out of the passport while its vault is unreachable. */
-  async function takeOut(vault) {
+  async function takeFolderOut(vault) {
     await phone.page.route(`${vault.url}/**`, (route) => route.abort())
     await visit(phone, '#/data/purchases', 'Purchases')
     await press(phone, 'Take out of my passport')
@@ -184,30 +184,30 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   // One grant stays behind at Vault Two. Two more are given at Vault One.
   await createPassport(phone, { vault: 'Vault Two' })
   await addFolder(phone, 'Purchases')
-  const stranded = await grantOne(phone) // Vault Two never hears of its end
-  await takeOut(testbed.vault2)
+  const leftBehindGrant = await grantOne(phone) // Vault Two never hears of its end
+  await takeFolderOut(testbed.vault2)
   await addFolder(phone, 'Purchases', { vault: 'Vault One' })
 
-  const renewed = await grantOne(phone)
-  const interrupted = await grantOne(phone)
+  const renewedGrant = await grantOne(phone)
+  const interruptedGrant = await grantOne(phone)
 
   // A renewal stores its successor, but fails to end the old grant. That makes four grants.
-  await phone.page.route(`${testbed.vault.url}/dcann/grants/${interrupted}?*`, (route) => route.abort(), { times: 1 })
-  await renew(interrupted)
+  await phone.page.route(`${testbed.vault.url}/dcann/grants/${interruptedGrant}?*`, (route) => route.abort(), { times: 1 })
+  await renew(interruptedGrant)
   await waitForError(phone, 'The vault does not answer')
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await waitForText(phone, 'Current (4)')
 
   // Revoke the successor, the only row that links to none of the known grants. Its predecessor must end with it. "Keep"
   // declines to revoke the shop's other grants.
-  const known = [stranded, renewed, interrupted].map((name) => `[href$=${name}]`)
-  await phone.page.locator(`li:has(a:not(${known})) button`).click()
+  const knownGrantSelectors = [leftBehindGrant, renewedGrant, interruptedGrant].map((name) => `[href$=${name}]`)
+  await phone.page.locator(`li:has(a:not(${knownGrantSelectors})) button`).click()
   await answerDialog(phone, 'Keep')
   await waitForText(phone, 'Current (2)')
-  await assert.rejects(openAsGrantee(interrupted), { reason: 'revoked' })
+  await assert.rejects(openAsGrantee(interruptedGrant), { reason: 'revoked' })
 
   // A move back to Vault Two offers only the renewed grant's successor, and ends the grant that stayed behind.
-  await renew(renewed)
+  await renew(renewedGrant)
   await phone.page.getByText('The permission is renewed').waitFor()
   await visit(phone, '#/move-vault', 'Move to another vault')
   await phone.page.getByLabel('Vault Two').check()
@@ -217,21 +217,21 @@ test('no old permission outlives a revocation or comes back with a move, and lea
 
   await press(phone, 'Move now')
   await waitForScreen(phone, 'You have moved to Vault Two')
-  await assert.rejects(openAsGrantee(stranded, testbed.vault2), { reason: 'revoked' })
+  await assert.rejects(openAsGrantee(leftBehindGrant, testbed.vault2), { reason: 'revoked' })
 
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await waitForText(phone, 'Current (1)')
 
   // Closing the passport also deletes a folder that was taken out of it.
-  await takeOut(testbed.vault2)
+  await takeFolderOut(testbed.vault2)
   await visit(phone, '#/leave', 'Close my passport')
-  const deleted = phone.page.waitForResponse(
+  const folderDeletion = phone.page.waitForResponse(
     (r) =>
       r.request().method() === 'DELETE' && r.url().startsWith(`${testbed.vault2.url}/dcann/places/purchases`) && r.ok(),
   )
   await press(phone, 'Delete and close')
   await answerDialog(phone, 'Delete and close')
-  await deleted
+  await folderDeletion
   await waitForScreen(phone, 'Your passport is closed')
 })
 
@@ -243,14 +243,14 @@ test('a grant that she revokes while a move is interrupted leaves no successor',
 
   // The move stores the successor, but the request that ends the old grant is lost.
   await phone.page.route(`${testbed.vault.url}/dcann/grants/${name}?*`, (route) => route.abort(), { times: 1 })
-  const ending = phone.page.waitForRequest(`${testbed.vault.url}/dcann/grants/${name}?*`)
+  const endRequest = phone.page.waitForRequest(`${testbed.vault.url}/dcann/grants/${name}?*`)
   await visit(phone, '#/move-vault', 'Move to another vault')
   await phone.page.getByLabel('Vault Two').check()
   await press(phone, 'Continue')
   await waitForText(phone, 'Permissions to keep')
   await press(phone, 'Move now')
 
-  const request = await ending
+  const request = await endRequest
   const url = new URL(request.url())
   const successor = url.searchParams.get('successor')
   await waitForError(phone, 'does not answer')
@@ -271,10 +271,10 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
   await addFolder(phone, 'Purchases')
 
   // The holder revokes one of two grants. "Keep" declines to revoke the other.
-  const ended = await grantOne(phone)
+  const revokedGrant = await grantOne(phone)
   await grantOne(phone)
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
-  await phone.page.locator(`li:has(a[href$=${ended}]) button`).click()
+  await phone.page.locator(`li:has(a[href$=${revokedGrant}]) button`).click()
   await answerDialog(phone, 'Keep')
   await waitForText(phone, 'Current (1)')
 
@@ -285,14 +285,14 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
     const lost = [{ from: '2026-03-01T10:00:00Z', to: '2026-03-01T11:00:00Z' }]
     await route.fulfill({
       response,
-      json: { places, lost, grants: grants.map((g) => ({ ...g, status: 'live', receipt: '' })) },
+      json: { places, lost, grants: grants.map((grant) => ({ ...grant, status: 'live', receipt: '' })) },
     })
   })
 
-  const again = phone.page.waitForRequest((r) => r.method() === 'DELETE')
+  const repeatedRevocation = phone.page.waitForRequest((r) => r.method() === 'DELETE')
   await visit(phone, '#/data', 'My data')
   await waitForText(phone, 'Vault One has gone back to an earlier state')
-  assert.equal((await again).url(), `${testbed.vault.url}/dcann/grants/${ended}`)
+  assert.equal((await repeatedRevocation).url(), `${testbed.vault.url}/dcann/grants/${revokedGrant}`)
 
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
   await waitForText(phone, 'Current (1)')
@@ -300,13 +300,13 @@ test('the wallet repeats an end that her vault has forgotten, tells of lost file
 
   // Simulate a second tab: keep an edit form, save a change through a new form, and then submit the stale one.
   await visit(phone, '#/data/purchases/edit', 'Edit “Purchases”')
-  const stale = await phone.page.locator('main form').elementHandle()
+  const staleForm = await phone.page.locator('main form').elementHandle()
   await visit(phone, '#/data', 'My data')
   await visit(phone, '#/data/purchases/edit', 'Edit “Purchases”')
   await phone.page.locator('[name=tags]').fill('shoes')
   await press(phone, 'Save')
   await waitForText(phone, '#shoes')
-  await stale.evaluate((form) => form.ownerDocument.querySelector('main').append(form))
+  await staleForm.evaluate((form) => form.ownerDocument.querySelector('main').append(form))
   await phone.page.locator('[name=tags]').fill('socks')
   await press(phone, 'Save')
   await waitForError(phone, 'changed in another tab or on another device')
