@@ -26,7 +26,9 @@ async function fill({ id, words }) {
     await registry.submit(await client.update(sheetKey, now, { ...now.record, ...edit(now.record) }, disclosures))
   }
 
-  await updatePassport(({ keys }) => ({ keys: [...keys, { id: deviceSigner.keyId, key: deviceSigner.key.multikey, use: ['grant', 'auth'] }] }))
+  await updatePassport(({ keys }) => ({
+    keys: [...keys, { id: deviceSigner.keyId, key: deviceSigner.key.multikey, use: ['grant', 'auth'] }],
+  }))
   const gate = await client.Gate.discover(await registry.record(testbed.vault.id), { patience: 600_000 })
   const holder = new client.GateSession(gate, deviceSigner)
   await until('the gate to know the key', () => holder.token())

@@ -205,7 +205,8 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
 
   // Each write fails twice: first its request is lost, and then its response. `fault.matches` picks the request,
   // `fault.arrives` lets it reach the server, and `fault.step` records the progress that the page showed.
-  const isRegistryOrVault = (url) => [testbed.xz, testbed.xy, testbed.vault].some((server) => url.href.startsWith(server.url))
+  const isRegistryOrVault = (url) =>
+    [testbed.xz, testbed.xy, testbed.vault].some((server) => url.href.startsWith(server.url))
   let fault
   await phone.page.route(isRegistryOrVault, async (route) => {
     const now = fault
@@ -318,7 +319,9 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   ])
 
   // Budget App shares the shop's domain. Suspend it afterwards, so that later journeys find only the shop there.
-  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`))
+  t.after(() =>
+    dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`),
+  )
   const phone = await newPhone({ synced: true })
   const now = Math.floor(Date.now() / 1000)
   const cases = [
@@ -391,7 +394,9 @@ test('after faults, she has seen the price, her first month holds, and her no le
     suggestVaultOne(t),
     restartWithFlags(t, testbed.vault, '--price', '1 EUR/month'),
   ])
-  t.after(() => dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`))
+  t.after(() =>
+    dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${company.id}`),
+  )
 
   // The vault is unreachable at first, so its price is unknown. The first Yes must stop and show it.
   const phone = await newPhone({ synced: true })

@@ -159,7 +159,10 @@ test('the empty folder of a yes is not one that she has taken out of her passpor
 
 test('a bad request gets a sentence and no answer; a good one gets one grant, and all of it stays text', async () => {
   const companyFlags = '--role recipient --domain localhost:1 --use ServicePersonalisation:PurchasesAndSpendingHabit'
-  const [phone, stranger] = await Promise.all([newPhone(), register('Not Accredited', companyFlags, { accredited: false })])
+  const [phone, stranger] = await Promise.all([
+    newPhone(),
+    register('Not Accredited', companyFlags, { accredited: false }),
+  ])
   await createPassport(phone)
   await addFolder(phone, 'Purchases')
   await upload(phone, ['a.txt', 'hello'])

@@ -13,14 +13,18 @@ test('the host lists countries and accredited vaults, and says which country is 
     ['xy', 'xz'].map((code) => ({ code, operator: `Registry-${code}`, test: true, registries: [testbed[code].url] })),
   )
 
-  const listVaults = async () => (await fetchInPage(phone.page, '/providers.json')).providers.map((v) => `${v.name} ${v.endpoint}`)
+  const listVaults = async () =>
+    (await fetchInPage(phone.page, '/providers.json')).providers.map((v) => `${v.name} ${v.endpoint}`)
   await until('both vaults', async () => (await listVaults()).includes(`Vault Two ${testbed.vault2.url}/`))
   assert.ok((await listVaults()).includes(`Vault One ${testbed.vault.url}/`))
   assert.ok(!(await listVaults()).join().includes('Not Yet'))
   assert.equal((await fetchInPage(phone.page, `/keyrings/${testbed.vault.id}`)).keyring.length, 1)
 
   await testbed.xy.stop()
-  await until('xy to be missed', async () => (await fetchInPage(phone.page, '/providers.json')).unreachable.join() === 'xy')
+  await until(
+    'xy to be missed',
+    async () => (await fetchInPage(phone.page, '/providers.json')).unreachable.join() === 'xy',
+  )
   assert.ok((await listVaults()).includes(`Vault One ${testbed.vault.url}/`))
 
   await testbed.xy.start()

@@ -44,7 +44,9 @@ async function startAttestor(t) {
     await startLogin(
       loginPort,
       { ...client, redirect_uris: [`http://localhost:${port}/dcann/attestor/callback`] },
-      { ada: { name: 'Ada Example', email: 'ada@example.org', phone_number: mobileNumber, phone_number_verified: true } },
+      {
+        ada: { name: 'Ada Example', email: 'ada@example.org', phone_number: mobileNumber, phone_number_verified: true },
+      },
     ),
   )
   writeFileSync(join(testbed.dir, 'oidc-secret'), client.client_secret, { mode: 0o600 })
@@ -270,9 +272,11 @@ test('a link from a desk: bad ones get a sentence, only agreed claims go out, an
   await unlockWallet(phone)
   await followLink(phone, 'Renew: Identity document')
   await followLink(phone, 'Renew with a file')
-  await phone.page
-    .getByLabel('The file', { exact: true })
-    .setInputFiles({ name: 'id.txt', mimeType: 'text/plain', buffer: Buffer.from(`\ufeff${renewedAttestation}\r\n`, 'utf16le') })
+  await phone.page.getByLabel('The file', { exact: true }).setInputFiles({
+    name: 'id.txt',
+    mimeType: 'text/plain',
+    buffer: Buffer.from(`\ufeff${renewedAttestation}\r\n`, 'utf16le'),
+  })
   await press(phone, 'Add it')
   await waitForText(phone, 'One permission has your earlier confirmation')
   await checkScreen(phone.page, 'identity-renewed')

@@ -101,7 +101,8 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
 
   // The command line stops after the swap, since a file is damaged.
   await put('0.txt', 'damaged at the second vault')
-  const modificationTimes = async () => JSON.parse(await terminal('vault ls purchases -o json')).map((file) => file.modified)
+  const modificationTimes = async () =>
+    JSON.parse(await terminal('vault ls purchases -o json')).map((file) => file.modified)
   const before = await modificationTimes()
   await put('c.txt', 'deleted after the swap')
 

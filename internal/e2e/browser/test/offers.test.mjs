@@ -108,7 +108,9 @@ test('she finds offers by a wish and a tag, tells nobody before her yes, and see
   await phone.page.getByLabel('What are you looking for?').fill(' a green  tandem ')
   await phone.page.getByLabel('Until the end of').selectOption({ index: 3 })
 
-  const wishUpload = phone.page.waitForRequest((request) => request.method() === 'PUT' && request.url().endsWith('.sealed'))
+  const wishUpload = phone.page.waitForRequest(
+    (request) => request.method() === 'PUT' && request.url().endsWith('.sealed'),
+  )
   await press(phone, 'Add the wish')
   await phone.page.getByRole('button', { name: 'Remove: a green tandem' }).waitFor()
   await checkScreen(phone.page, 'wishes')

@@ -234,7 +234,9 @@ test('the wallet does not run in a frame, even if a proxy drops its headers', as
 
   const phone = await newPhone()
   const walletHTML = await fetchText(hostURL('/'))
-  await phone.page.route(`${testbed.wallet.url}/`, (route) => route.fulfill({ contentType: 'text/html', body: walletHTML }))
+  await phone.page.route(`${testbed.wallet.url}/`, (route) =>
+    route.fulfill({ contentType: 'text/html', body: walletHTML }),
+  )
   await phone.page.goto(`http://localhost:${site.address().port}/`)
 
   const frame = phone.page.frameLocator('iframe')

@@ -225,7 +225,9 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   // Store 29 purchases: 22 of coffee beans, an old one, three of this month, and three that the shop has signed.
   const purchases = await createStrand(phone, 'purchase', 'Purchases and spending', 'Purchases')
   for (let monthsAgo = 1; monthsAgo < 12; monthsAgo++) {
-    const beans = [1, 2].map((n) => purchase(`c${monthsAgo}-${n}`, monthsAgo, 'Kaffeebohnen', `${(monthsAgo % 7) + n - 1}.10`))
+    const beans = [1, 2].map((n) =>
+      purchase(`c${monthsAgo}-${n}`, monthsAgo, 'Kaffeebohnen', `${(monthsAgo % 7) + n - 1}.10`),
+    )
     await purchases.put(`${month(monthsAgo)}.amazon`, toNDJSON(beans))
   }
 
@@ -241,8 +243,14 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
 
   // The second file is altered after signing.
   const ofShop = (id, name) => purchase(id, 0, name, '5.00', { seller: 'Corner Shop' })
-  await purchases.put(`${month(0)}.added-a`, await signAsShop(id, toNDJSON([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])))
-  await purchases.put(`${month(0)}.added-b`, (await signAsShop(id, toNDJSON([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'))
+  await purchases.put(
+    `${month(0)}.added-a`,
+    await signAsShop(id, toNDJSON([ofShop('s1', 'Mug'), ofShop('s2', 'Spoon')])),
+  )
+  await purchases.put(
+    `${month(0)}.added-b`,
+    (await signAsShop(id, toNDJSON([ofShop('s3', 'Cup')]))).replace('Cup', 'Jug'),
+  )
 
   const bank = await createStrand(phone, 'transaction', 'Payments and transfers', 'Bank transactions')
   await bank.put(
@@ -320,12 +328,19 @@ test('with 200,000 plays, a screen reads only the months that it shows', async (
   }
 
   assert.equal(
-    await countReads('the list', () => followLink(phone, /^Listening history/), '8,000 plays in the months read so far'),
+    await countReads(
+      'the list',
+      () => followLink(phone, /^Listening history/),
+      '8,000 plays in the months read so far',
+    ),
     4,
   )
   assert.equal(await phone.page.getByRole('button', { name: 'Delete: ' }).count(), 25)
   assert.equal(await countReads('a search of all', () => search(phone, 'track 11899'), /^1 play$/), 100)
-  assert.equal(await countReads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'), 12)
+  assert.equal(
+    await countReads('the chart of a year', () => followLink(phone, 'What you play most'), '24,000 plays'),
+    12,
+  )
   assert.equal((await chartRows(phone, 'Track'))[0][0], 'Track 10 · Artist 10')
 
   await checkScreen(phone.page, 'plays')

@@ -106,7 +106,10 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
 
   const beforeRestore = await passportAtHost(sheet.id)
   await addDevice(unlistedDevice, secondSheet)
-  await Promise.all([addFolder(unlistedDevice, 'Notes', { vault: 'Vault One' }), answerDialog(unlistedDevice, 'Yes, that is all')])
+  await Promise.all([
+    addFolder(unlistedDevice, 'Notes', { vault: 'Vault One' }),
+    answerDialog(unlistedDevice, 'Yes, that is all'),
+  ])
   await restore()
 
   // The phone has seen the lost changes, and offers the repair. The tablet has not, and cannot repair.

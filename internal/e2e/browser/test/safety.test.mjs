@@ -91,7 +91,9 @@ for (const prf of [true, false]) {
   test(`a stolen phone is noticed and locked out, and she keeps her own grant, ${variant}`, async () => {
     const stolenPhone = await newPhone({ prf })
     const tablet = await newPhone({ prf })
-    const { result: sheet, reads: holderGrantWorks } = await connectShop(stolenPhone, () => createPassport(stolenPhone, { prf }))
+    const { result: sheet, reads: holderGrantWorks } = await connectShop(stolenPhone, () =>
+      createPassport(stolenPhone, { prf }),
+    )
     await tablet.open('#/add-device')
     await typeSheet(tablet, sheet)
     await waitForScreen(tablet, 'Protect it with a passkey') // it asks nothing about the folder that the holder has added
@@ -340,7 +342,8 @@ test('a new phone names each change, mends the number, and says what an undo cos
   await followLink(phone, 'I lost my phone')
 
   // One wrong character in the passport's number is corrected, but only with the right words.
-  const countSearches = () => phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length
+  const countSearches = () =>
+    phone.requests.filter((r) => r.method() === 'POST' && r.url().includes('/v1/resolve')).length
   const id = sheet.id.slice(0, 30) + (sheet.id[30] === 'a' ? 'b' : 'a') + sheet.id.slice(31)
   await typeSheet(phone, { id, words: `${'abandon '.repeat(23)}art`.split(' ') }) // another sheet's words
   await waitForError(phone, 'number is mistyped')

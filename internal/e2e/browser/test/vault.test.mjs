@@ -192,7 +192,9 @@ test('no old permission outlives a revocation or comes back with a move, and lea
   const interruptedGrant = await grantOne(phone)
 
   // A renewal stores its successor, but fails to end the old grant. That makes four grants.
-  await phone.page.route(`${testbed.vault.url}/dcann/grants/${interruptedGrant}?*`, (route) => route.abort(), { times: 1 })
+  await phone.page.route(`${testbed.vault.url}/dcann/grants/${interruptedGrant}?*`, (route) => route.abort(), {
+    times: 1,
+  })
   await renew(interruptedGrant)
   await waitForError(phone, 'The vault does not answer')
   await visit(phone, `#/company/${testbed.shop.id}`, 'Corner Shop')
