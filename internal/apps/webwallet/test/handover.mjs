@@ -7,7 +7,7 @@ import { Store } from '../page/model/store.js'
 /** The state of the fake browser, which all tabs share. `storage` is "works", "full" or "none". */
 let browser
 beforeEach(() => {
-  browser = { database: new Map(), deletedPasskeys: [], storage: 'works', cancelsPrompts: false }
+  browser = { database: new Map(), deletedPasskeys: [], storage: 'works', cancelsPrompts: false, prfAtCreation: true }
 })
 
 const backedUpFlag = 0x10
@@ -21,7 +21,9 @@ const fakeCredential = (rawId) => ({
 
 const credentials = {
   async create() {
-    return fakeCredential(crypto.getRandomValues(new Uint8Array(32)).buffer)
+    const credential = fakeCredential(crypto.getRandomValues(new Uint8Array(32)).buffer)
+    if (!browser.prfAtCreation) credential.getClientExtensionResults = () => ({})
+    return credential
   },
   async get({ publicKey }) {
     if (browser.cancelsPrompts) throw new DOMException('', 'NotAllowedError')
@@ -138,6 +140,22 @@ test('a prompt that is cancelled before the handover deletes the passkey, and st
   notStrictEqual(retry.device.rotation.multikey, attempt.device.rotation.multikey)
   strictEqual(await handOver(first, attempt), 'error.begin.stopped')
   strictEqual(await handOver(second, retry), reachedRegistry)
+})
+
+test('a replacement passkey that gives no secret at creation is not compared with the dropped one', async () => {
+  const tab = await openTab()
+  const attempt = await begin(tab)
+
+  // Cancelling a resumed attempt drops its passkey.
+  browser.cancelsPrompts = true
+  await rejects(begin(tab), { key: 'error.passkey.declined' })
+
+  browser.cancelsPrompts = false
+  browser.prfAtCreation = false
+  const retry = await begin(tab)
+  strictEqual(retry.pending.id, attempt.pending.id)
+  notStrictEqual(retry.device.rotation.multikey, attempt.device.rotation.multikey)
+  strictEqual(await handOver(tab, retry), reachedRegistry)
 })
 
 test('a handover fails if it cannot record that the passkey must not be deleted', async () => {
