@@ -164,7 +164,7 @@ class SparseBlob {
 }
 
 /** Writes an archive as a sparse file. `entries` has a part for each name. */
-async function save(name, entries) {
+async function saveArchive(name, entries) {
   const zip = new ZipWriter()
   for (const [entry, part] of Object.entries(entries)) await zip.add(entry, new SparseBlob([part]), new Date())
 
@@ -184,8 +184,8 @@ test('ZipWriter writes archives with over 4 GiB and over 65,535 entries', async 
     globalThis.Blob = realBlob
   })
 
-  await save('large.zip', { first: Buffer.from('first'), zeros: 2 ** 32 + 4, last: Buffer.from('last') })
+  await saveArchive('large.zip', { first: Buffer.from('first'), zeros: 2 ** 32 + 4, last: Buffer.from('last') })
 
   const emptyFiles = Object.fromEntries(Array.from({ length: 0xffff }, (_, i) => [i, 0]))
-  await save('many.zip', { ...emptyFiles, last: Buffer.from('last') })
+  await saveArchive('many.zip', { ...emptyFiles, last: Buffer.from('last') })
 })

@@ -25,7 +25,7 @@ const company = {
 }
 
 /** Signs a valid offer, with overrides for its permission (`detail`), its key (`by`), its type or any claim. */
-async function sign({ detail, by = key, typ = 'dcann-offer+jwt', ...claims } = {}) {
+async function signOffer({ detail, by = key, typ = 'dcann-offer+jwt', ...claims } = {}) {
   const payload = {
     v: 1,
     iss: id,
@@ -61,11 +61,11 @@ for (const [text, want] of Object.entries(words)) {
 test('offers are ranked in the order of the vectors, and invalid ones are skipped', async () => {
   const valid = await Promise.all(
     rank.offers.map(({ id, title, tags, life, gives }) =>
-      sign({ id, title, tags, detail: { life, consideration: gives } }),
+      signOffer({ id, title, tags, detail: { life, consideration: gives } }),
     ),
   )
 
-  const invalid = await Promise.all([{ exp: now }, { tags: 'bike' }, { title: {} }, { iss: 'another' }].map(sign))
+  const invalid = await Promise.all([{ exp: now }, { tags: 'bike' }, { title: {} }, { iss: 'another' }].map(signOffer))
   const offers = ['rubbish', 7, ...invalid, ...valid.toReversed()]
 
   const listed = client.readOffers({ v: 1, companies: [{ ...company, offers }] }, now)
@@ -101,22 +101,22 @@ const badOffers = [
 ]
 for (const { name, reason, changes } of badOffers) {
   test(`an offer with ${name} is refused`, async () => {
-    const text = await sign(changes)
+    const text = await signOffer(changes)
     await rejects(async () => new client.Offer(text).check(company, now), { reason })
   })
 }
 
 test('a token with the type of an offer is not accepted as a request', async () => {
   const claims = { client_id: id, aud: 'urn:dcann:wallet', response_type: 'none', state: 's', nonce: 'n' }
-  const typedAsJWT = await sign({ ...claims, typ: 'JWT' })
-  const typedAsOffer = await sign(claims)
+  const typedAsJWT = await signOffer({ ...claims, typ: 'JWT' })
+  const typedAsOffer = await signOffer(claims)
 
   ok(new client.GrantRequest(typedAsJWT))
   throws(() => new client.GrantRequest(typedAsOffer), { reason: 'invalid' })
 })
 
 test('a valid offer gets a new nonce each time, and its grant refers to it', async () => {
-  const offer = new client.Offer(await sign())
+  const offer = new client.Offer(await signOffer())
   await offer.check(company, now)
   notStrictEqual(offer.nonce, new client.Offer(offer.text).nonce)
 

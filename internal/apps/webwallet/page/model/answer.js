@@ -51,12 +51,12 @@ export async function ensureEmptyStrand(session, request, name, { provider, invi
   const gate = await gateOf(session, provider)
   const { places } = await gate.holder()
   const known = session.known.map((disclosure) => disclosure.strand).filter((strand) => strand.provider === provider)
-  const used = [...known, ...places.filter((place) => place.disclosure)]
+  const usedPlaces = [...known, ...places.filter((place) => place.disclosure)]
 
   /** @param {string} id */
   function isAvailable(id) {
     const existing = strandOf(session, id)
-    if (!existing) return !used.some((place) => place.id === id)
+    if (!existing) return !usedPlaces.some((place) => place.id === id)
     return (
       existing.provider === provider &&
       existing.visibility === 'granted' &&
@@ -110,9 +110,9 @@ export async function findEarlierApproval(session, request, provider) {
  * device, so all vaults are asked.
  * @param {Session} session
  * @param {Offer} offer
- * @param {Set<string>} required the providers that must answer before the grant counts as absent
+ * @param {Set<string>} requiredProviders the providers that must answer before the grant counts as absent
  */
-async function findAcceptance(session, offer, required) {
+async function findAcceptance(session, offer, requiredProviders) {
   const { grants, unreached } = await allGrants(session)
   const found = grants.find((grant) => {
     if (!acceptsOffer(grant, offer.company, offer.id) || isBeingRevoked(session, grant.name)) return false
@@ -122,7 +122,7 @@ async function findAcceptance(session, offer, required) {
 
   if (found) return found
 
-  const failure = unreached.find((vault) => required.has(vault.provider))
+  const failure = unreached.find((vault) => requiredProviders.has(vault.provider))
   if (failure) throw failure.error
   return undefined
 }

@@ -187,8 +187,8 @@ export async function withdrawAll(session, company, pending) {
   const withdrawal = pending ?? { time: session.now(), names: [], vaults, done: [] }
   if (!pending) saveWithdrawal(session, company, withdrawal)
 
-  const held = await grantsOfCompany(session, company)
-  const { unreached, former } = held
+  const companyGrants = await grantsOfCompany(session, company)
+  const { unreached, former } = companyGrants
   const attempt = new WithdrawalAttempt(session, company, pending)
   for (const { provider, error } of unreached) attempt.markUnreachable(provider, error)
 
@@ -202,21 +202,21 @@ export async function withdrawAll(session, company, pending) {
     return attempt.revokeListed(listed)
   })
 
-  const atOtherVaults = attempt.revokeListed({ grants: held.open, unreadable: held.unreadable })
+  const atOtherVaults = attempt.revokeListed({ grants: companyGrants.open, unreadable: companyGrants.unreadable })
   const open = (await Promise.all([atOtherVaults, ...atFormerVaults])).flat()
 
   const { error, unreadable } = attempt
   const left = open.filter(({ ended }) => !ended)
-  const failed = [
+  const failedGrants = [
     ...left.map(({ name, content }) => ({ name, provider: content.aud })),
     ...unreadable.filter((grant) => grant.company),
   ]
-  const waiting = new Set([...attempt.unreachable, ...failed.map(({ provider }) => provider)])
-  const done = new Set([...withdrawal.done, ...vaults.filter((vault) => !waiting.has(vault))])
-  const rest = { ...withdrawal, names: failed.map(({ name }) => name), vaults: [...waiting], done: [...done] }
+  const waitingProviders = new Set([...attempt.unreachable, ...failedGrants.map(({ provider }) => provider)])
+  const done = new Set([...withdrawal.done, ...vaults.filter((vault) => !waitingProviders.has(vault))])
+  const remainingWithdrawal = { ...withdrawal, names: failedGrants.map(({ name }) => name), vaults: [...waitingProviders], done: [...done] }
 
   const isLatest = withdrawals(session)[company]?.time === withdrawal.time
-  if (isLatest) saveWithdrawal(session, company, error ? rest : undefined)
+  if (isLatest) saveWithdrawal(session, company, error ? remainingWithdrawal : undefined)
   return { left, unreadable, count: open.length - left.length, error, unreached }
 }
 
@@ -243,7 +243,7 @@ export const retryWithdrawals = (session) =>
  * revoked: an equal or narrower one may still be in use by a login.
  * @param {Pick<Grant, 'content' | 'shown'>} old
  * @param {GrantRequest} request
- * @param {Approval} yes
+ * @param {Approval} approval
  * @param {number} now
  */
 export function isWider({ content, shown = [] }, request, { paths, since, days, claims }, now) {

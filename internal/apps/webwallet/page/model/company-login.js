@@ -47,12 +47,12 @@ function strandsAtApproval(session, { replaced, content }) {
  * @param {GrantRequest} request
  * @param {VerifiedGrant} grant
  */
-function hasNewKind(session, request, grant) {
+function hasNewClass(session, request, grant) {
   const granted = session.strands
     .map((disclosure) => disclosure.strand)
     .filter((strand) => belongsTo(grant.content, strand))
-  const decided = new Set([...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []))
-  return coveredStrands(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
+  const decidedClasses = new Set([...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []))
+  return coveredStrands(session, request).some((strand) => strand.class?.some((kind) => !decidedClasses.has(kind)))
 }
 
 /**
@@ -118,7 +118,7 @@ function isReusable(session, request, grant) {
   if (grant.content.grantee.id !== request.company || grant.ended) return false
   if (!coveredBy(request, grant) || !hasStrand(session, request, grant)) return false
   if (nearItsEnd(grant.content, session.now()) || isWithdrawn(session, grant)) return false
-  return !hasNewKind(session, request, grant) && !asksForEarlierMonths(session, request, grant)
+  return !hasNewClass(session, request, grant) && !asksForEarlierMonths(session, request, grant)
 }
 
 /**

@@ -25,7 +25,7 @@ import { Problem } from './problem.js'
 export const maxPasses = 5
 
 /** Stands for the digest of a file at the target that is damaged. */
-const unreadable = 'unreadable'
+const damagedDigest = 'unreadable'
 
 /** Stands for the noted digest of a file that was damaged at the source. */
 const neverCopied = 'none'
@@ -150,7 +150,7 @@ export class Copier {
     for (const file of await this.#list()) {
       const { sourceDigest, targetDigest } = await this.#digests(file).catch((error) => {
         if (!refusedAs(error, 'damaged')) throw error
-        return { sourceDigest: unreadable, targetDigest: '' }
+        return { sourceDigest: damagedDigest, targetDigest: '' }
       })
       if (sourceDigest !== targetDigest) names.push(file.name)
     }
@@ -241,13 +241,13 @@ export class Copier {
       const versions = byName.get(name) ?? []
       const last = versions[versions.length - 1]
       const outdated = versions.some((version) => version.sha256 === targetDigest) && last.sha256 !== targetDigest
-      const newer = outdated ? await source.files.getDeleted(last).catch(ignoreDamaged) : undefined
+      const newerVersion = outdated ? await source.files.getDeleted(last).catch(ignoreDamaged) : undefined
 
       const mayBeOutdated = outdated || (!deleted && isCopy)
-      const canRename = targetDigest !== unreadable && !name.endsWith(conflictName('', targetDigest))
+      const canRename = targetDigest !== damagedDigest && !name.endsWith(conflictName('', targetDigest))
       let finalName = name
-      if (newer) {
-        await this.target.store(name, newer.content, { isNew: false, modified: newer.modified })
+      if (newerVersion) {
+        await this.target.store(name, newerVersion.content, { isNew: false, modified: newerVersion.modified })
         this.copied.set(name, { sha256: last.sha256 })
         changed = true
       } else if (mayBeOutdated && canRename) {
@@ -280,7 +280,7 @@ export class Copier {
       !this.#sourceIsLossy &&
       (this.onlyCopies || this.#uploaded.has(name) || (await this.#hasCopied(name, targetDigest)))
     const conflict = conflictName(name, targetDigest)
-    if (targetDigest !== unreadable && !isCopy && !this.#targetFiles.has(conflict)) {
+    if (targetDigest !== damagedDigest && !isCopy && !this.#targetFiles.has(conflict)) {
       await this.#transfer(this.target, targetFile, conflict)
       this.#report('conflicts', conflict)
     }
@@ -367,7 +367,7 @@ export class Copier {
     const targetDigest = await this.#targetDigest(file.name)
     const targetFile = this.#targetFiles.get(file.name)
     if (targetDigest === sourceDigest && targetFile?.sha256 && file.sha256 && targetFile.size !== file.size) {
-      return { sourceDigest, targetDigest: unreadable }
+      return { sourceDigest, targetDigest: damagedDigest }
     }
     return { sourceDigest, targetDigest }
   }
@@ -379,9 +379,9 @@ export class Copier {
   async #targetDigest(name) {
     const file = this.#targetFiles.get(name)
     if (!file) return ''
-    if (file.damaged) return unreadable
+    if (file.damaged) return damagedDigest
     const digest = await this.target.digest(file).catch(ignoreDamaged)
-    return digest ?? unreadable
+    return digest ?? damagedDigest
   }
 
   /**

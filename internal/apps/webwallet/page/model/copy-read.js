@@ -32,7 +32,7 @@ const flagUTF8 = 1 << 11
 const escapingPath = /^\/|^[a-z]:|(^|\/)\.\.(\/|$)/i
 
 /** @param {string} name */
-const damaged = (name) => new Problem('error.copy.damaged', { name: name.slice(0, 200) })
+const damagedError = (name) => new Problem('error.copy.damaged', { name: name.slice(0, 200) })
 
 /**
  * Verifies a backup of the given passport, and returns its contents.
@@ -61,7 +61,7 @@ export async function readCopy(blob, passport, progress) {
       position++
       progress(position, count)
       const entry = await findEntry(root + file.entry, file)
-      if (!entry) throw damaged(`${strand.id}/${file.name}`)
+      if (!entry) throw damagedError(`${strand.id}/${file.name}`)
       const modified = Date.parse(file.modified ?? '') ? file.modified : undefined
       files.push({ ...file, modified, entry })
     }
@@ -71,7 +71,7 @@ export async function readCopy(blob, passport, progress) {
   const grants = []
   for (const name of index.grants) {
     const { grant, receipts } = await readJSON(entries, `${root}dcann.copy/grants/${name}.json`)
-    if (typeof grant !== 'string' || !isList(receipts ?? [], isText)) throw damaged(`dcann.copy/grants/${name}.json`)
+    if (typeof grant !== 'string' || !isList(receipts ?? [], isText)) throw damagedError(`dcann.copy/grants/${name}.json`)
     grants.push({ grant, receipts: receipts ?? [] })
   }
   return { made: new Date(index.made), strands, grants }
@@ -111,7 +111,7 @@ async function entriesOf(blob) {
 }
 
 /** @param {Entry} entry */
-const contentOf = (entry) => new Response(entry.stream()).blob().catch(() => Promise.reject(damaged(entry.name)))
+const contentOf = (entry) => new Response(entry.stream()).blob().catch(() => Promise.reject(damagedError(entry.name)))
 
 /**
  * @param {Map<string, Entry>} entries
@@ -120,11 +120,11 @@ const contentOf = (entry) => new Response(entry.stream()).blob().catch(() => Pro
  */
 async function readJSON(entries, name) {
   const entry = entries.get(name)
-  if (!entry || entry.size > maxJSONBytes) throw damaged(name)
+  if (!entry || entry.size > maxJSONBytes) throw damagedError(name)
 
   const content = await contentOf(entry)
   const value = await new Response(content).json().catch(() => undefined)
-  if (!value) throw damaged(name)
+  if (!value) throw damagedError(name)
   return value
 }
 
@@ -196,8 +196,8 @@ function checkIndex(index, passport) {
   if (isID(index.passport) && index.passport !== passport) throw new Problem('error.copy.foreign')
 
   const hasValidHeader = index.v === 1 && index.passport === passport && Boolean(Date.parse(index.made))
-  if (!hasValidHeader || !isList(index.grants ?? [], isName)) throw damaged(indexName)
-  if (!isList(index.strands, isStrand) || !isUniqueBy(index.strands, 'id')) throw damaged(indexName)
+  if (!hasValidHeader || !isList(index.grants ?? [], isName)) throw damagedError(indexName)
+  if (!isList(index.strands, isStrand) || !isUniqueBy(index.strands, 'id')) throw damagedError(indexName)
 
   index.grants ??= []
   for (const strand of index.strands) strand.files ??= []

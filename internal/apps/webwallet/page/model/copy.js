@@ -199,12 +199,12 @@ async function listStrand(session, strand) {
 /**
  * The grants with their receipts, by name. For an unreachable vault, the cached grants are used.
  * @param {Session} session
- * @param {Strand[]} [only]
+ * @param {Strand[]} [onlyStrands]
  */
-async function grantFiles(session, only) {
+async function grantFiles(session, onlyStrands) {
   const [{ grants, unreadable }, cached] = await Promise.all([allGrants(session), cachedGrants(session)])
   let wanted = [...cached, ...grants]
-  if (only) wanted = wanted.filter(({ content }) => only.some((strand) => belongsTo(content, strand)))
+  if (onlyStrands) wanted = wanted.filter(({ content }) => onlyStrands.some((strand) => belongsTo(content, strand)))
   await describeGrants(session, wanted)
 
   /** @type {Map<string, { v: 1, grant: string, company: string, receipts: string[] }>} */
@@ -215,7 +215,7 @@ async function grantFiles(session, only) {
   while (files.size > 0 && !ledger.done) await ledger.more()
   for (const { receipts } of files.values()) receipts.reverse()
 
-  const leftOut = unreadable.filter((grant) => !files.has(grant.name) && (!only || mayCover(grant, only)))
+  const leftOut = unreadable.filter((grant) => !files.has(grant.name) && (!onlyStrands || mayCover(grant, onlyStrands)))
   return { files, unreadable: leftOut.length, unreached: ledger.unreached }
 }
 

@@ -160,17 +160,17 @@ export function trustedSheets(changes) {
  */
 export function trustedKeys(changes) {
   /** @type {Map<string, number>} */
-  const own = new Map()
+  const addedAtByKey = new Map()
   const sheets = trustedSheets(changes)
   for (const change of changes) {
     const { seq, signer, base, record, time } = change
     const added = seq === 0 ? record.rotation : without(record.rotation, base.rotation)
     const isTrusted = seq === 0 || isHandover(change) || sheets.has(signer)
     for (const key of added) {
-      if (isTrusted || sheets.has(key)) own.set(key, time)
+      if (isTrusted || sheets.has(key)) addedAtByKey.set(key, time)
     }
   }
-  return own
+  return addedAtByKey
 }
 
 /** @param {Change['record']} record */

@@ -313,9 +313,9 @@ export const revertImport = (session, note, options) =>
     const { strand, shape, source } = note
     const notes = await notesIn(session, strand)
     const later = notes.filter((other) => other.time > note.time && other.shape === shape && other.source === source)
-    const [own, ...others] = await Promise.all([note, ...later].map((each) => readNote(session, each)))
+    const [undoneIds, ...laterIds] = await Promise.all([note, ...later].map((each) => readNote(session, each)))
 
-    const { gone, heirs } = planUndo(own, others)
+    const { gone, heirs } = planUndo(undoneIds, laterIds)
     for (const heir of heirs) {
       const files = await filesOf(session, strand)
       await files.put(heir.name, encodeNote(heir), { ifMatch: heir.version })

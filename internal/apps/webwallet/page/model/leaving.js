@@ -101,7 +101,7 @@ async function deleteAll(session, confirm) {
    * Runs a step at each vault that has not failed yet.
    * @param {(places: PlaceState[], provider: string) => Promise<void>} step
    */
-  async function atEach(step) {
+  async function atEachWorkingVault(step) {
     const working = [...byProvider].filter(([provider]) => !failed.includes(provider))
     await Promise.all(working.map(([provider, places]) => step(places, provider).catch(() => failed.push(provider))))
   }
@@ -109,22 +109,22 @@ async function deleteAll(session, confirm) {
   /** @type {Set<PlaceState>} */
   const toUnfreeze = new Set()
   /** @type {Set<string>} */
-  const changed = new Set()
+  const changedStrandIds = new Set()
   try {
-    await atEach(async (places) => {
+    await atEachWorkingVault(async (places) => {
       for (const state of places) {
         if (!state.frozen || isClosing(state)) toUnfreeze.add(state)
         if (!state.frozen) await state.place.recordStep({ to: state.to ?? state.place.end, freeze: true })
-        if (await differsFromCopy(session, state.place)) changed.add(state.place.strand.id)
+        if (await differsFromCopy(session, state.place)) changedStrandIds.add(state.place.strand.id)
       }
     })
 
-    if (changed.size > 0) {
-      const confirmed = await confirm([...changed])
+    if (changedStrandIds.size > 0) {
+      const confirmed = await confirm([...changedStrandIds])
       if (!confirmed) return false
     }
 
-    await atEach(async (places, provider) => {
+    await atEachWorkingVault(async (places, provider) => {
       for (const state of places) {
         toUnfreeze.delete(state) // a deletion without an answer may still take effect
         await state.place.remove()

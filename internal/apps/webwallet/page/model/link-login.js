@@ -19,7 +19,7 @@ import { Problem } from './problem.js'
  * @property {string} [file] the attestation's file in the vault
  */
 
-const task = 'identity-login'
+const taskName = 'identity-login'
 const maxAgeSeconds = 86400
 const maxLogins = 10
 
@@ -42,8 +42,8 @@ function saveLogin(session, pending) {
   const logins = [...others, pending].slice(-maxLogins)
   session.store.set('logins', logins)
 
-  if (logins.some(({ attestation }) => attestation)) session.steps.begin(task)
-  else session.steps.end(task)
+  if (logins.some(({ attestation }) => attestation)) session.steps.begin(taskName)
+  else session.steps.end(taskName)
 }
 
 /**
@@ -86,7 +86,7 @@ export function findPendingLogin(session, answer) {
  * @param {URLSearchParams} answer
  */
 export const finishLogin = (session, answer) =>
-  navigator.locks.request(`${session.id}/${task}`, async () => {
+  navigator.locks.request(`${session.id}/${taskName}`, async () => {
     const pending = findPendingLogin(session, answer)
     if (!pending) throw new Problem('error.link.foreign-login')
     if (pending.file) return pending.file

@@ -50,10 +50,10 @@ export const lacksHeadOf = (passport, stored) =>
  * @returns {Loss | undefined}
  */
 export function detectLoss(passport, stored, deviceKey) {
-  const { changes, record, refused } = passport
+  const { changes, record, refused: resolverSawLoss } = passport
   if (!stored || !lacksHeadOf(passport, stored)) {
     // The host's resolver may have seen a change that this browser has not.
-    if (refused) return { from: changes.length, backup: record, wanted: record, resumed: false }
+    if (resolverSawLoss) return { from: changes.length, backup: record, wanted: record, resumed: false }
     return undefined
   }
 
@@ -61,15 +61,15 @@ export function detectLoss(passport, stored, deviceKey) {
   const backup = /** @type {PassportRecord} */ (changes[from - 1].record)
   const sinceRestore = changes.slice(from).filter((change) => !change.undone)
   const lastSigner = sinceRestore.at(-1)?.signer ?? ''
-  const resumed = !refused && [deviceKey, ...stored.record.rotation].includes(lastSigner)
-  const end = lostEnd(passport, stored)
+  const resumed = !resolverSawLoss && [deviceKey, ...stored.record.rotation].includes(lastSigner)
+  const end = lostFinalOperation(passport, stored)
   if (!resumed) return { stored, from, backup, wanted: stored.record, end, resumed }
 
-  const wanted = merged(backup, stored.record, record)
-  const repeated = sinceRestore.some((change) =>
+  const wanted = mergeRecords(backup, stored.record, record)
+  const alreadySignedAgain = sinceRestore.some((change) =>
     sameRecord(/** @type {PassportRecord} */ (change.record), stored.record),
   )
-  if (!end && (repeated || sameRecord(wanted, record))) return undefined
+  if (!end && (alreadySignedAgain || sameRecord(wanted, record))) return undefined
   return { stored, from, backup, wanted, end, resumed }
 }
 
@@ -80,18 +80,18 @@ export function detectLoss(passport, stored, deviceKey) {
  */
 export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
   const earlier = changes.slice(0, seq)
-  const listsOwn = earlier.find((change) => change.record.rotation.includes(deviceKey))
-  const seen =
+  const changeAddingDevice = earlier.find((change) => change.record.rotation.includes(deviceKey))
+  const lastCommonChange =
     earlier.findLast((change) => names.includes(change.name)) ??
-    earlier.findLast((change) => change.signer === deviceKey || change === listsOwn)
-  return (seen?.seq ?? 0) + 1
+    earlier.findLast((change) => change.signer === deviceKey || change === changeAddingDevice)
+  return (lastCommonChange?.seq ?? 0) + 1
 }
 
 /**
  * The deactivation or transfer that the registry has lost, if any.
  * @type {(passport: Passport, stored: Passport) => Loss['end']}
  */
-function lostEnd(passport, stored) {
+function lostFinalOperation(passport, stored) {
   if (stored.status === 'deactivated' && passport.status === 'active') return 'deactivate'
   if (stored.to && !passport.to && stored.to !== passport.country) return 'transfer'
   return undefined
@@ -102,7 +102,7 @@ function lostEnd(passport, stored) {
  * no key is added, because a recovery locks other devices out on purpose.
  * @type {(backup: PassportRecord, stored: PassportRecord, current: PassportRecord) => PassportRecord}
  */
-function merged(backup, stored, current) {
+function mergeRecords(backup, stored, current) {
   const removed = without(backup.strands, stored.strands)
   const staying = without(current.strands, removed)
   const added = without(stored.strands, [...backup.strands, ...staying])

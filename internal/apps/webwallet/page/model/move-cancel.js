@@ -39,7 +39,7 @@ export const cancelMove = (session, move, ask) =>
       const current = await openOrRestore(session, strand)
       const { to, frozen } = (await current.state()) ?? {}
       if (frozen) await current.recordStep({ to })
-      places.push({ here: current, to })
+      places.push({ current, to })
     }
 
     const findings = noFindings()
@@ -49,12 +49,12 @@ export const cancelMove = (session, move, ask) =>
     }
 
     for (const [index, trace] of move.traces.entries()) {
-      const { here, to } = places[index]
+      const { current, to } = places[index]
       if (!trace.gone && !trace.unreached) {
-        const deleted = await deleteTarget(session, here, trace, ask, findings)
+        const deleted = await deleteTarget(session, current, trace, ask, findings)
         if (!deleted) return { done: false, findings }
       }
-      if (!to || to.provider === trace.other.provider) await here.recordStep({ cancel: true })
+      if (!to || to.provider === trace.other.provider) await current.recordStep({ cancel: true })
     }
 
     forgetMove(session, move)
@@ -93,32 +93,32 @@ async function openOrRestore(session, strand) {
  * @param {Findings} findings
  */
 async function deleteTarget(session, current, { other: end }, ask, findings) {
-  const other = await Place.open(session, { ...current.strand, ...end })
+  const targetPlace = await Place.open(session, { ...current.strand, ...end })
   const guard = () => requireStillAt(session, current.strand)
-  const lossy = await current.lossy(await current.list()) // the copies may then be all that is left
-  const onlyCopies = await hasOnlyCopies(session, current, other)
+  const mayHaveLostFiles = await current.lossy(await current.list()) // the copies may then be all that is left
+  const onlyCopies = await hasOnlyCopies(session, current, targetPlace)
 
-  if (lossy || !onlyCopies) {
+  if (mayHaveLostFiles || !onlyCopies) {
     if (onlyCopies) {
-      const forward = new Copier(current, other, { guard })
-      forward.onlyCopies = true
-      await forward.updateLeftovers()
+      const forwardCopier = new Copier(current, targetPlace, { guard })
+      forwardCopier.onlyCopies = true
+      await forwardCopier.updateLeftovers()
     }
 
-    const back = new Copier(other, current, { guard, findings })
-    back.swapped = true
-    const names = await back.differences()
-    const question = { vault: other.vault, folder: current.strand.id, names, final: other.lacksTrash }
+    const backCopier = new Copier(targetPlace, current, { guard, findings })
+    backCopier.swapped = true
+    const names = await backCopier.differences()
+    const question = { vault: targetPlace.vault, folder: current.strand.id, names, final: targetPlace.lacksTrash }
     const choice = names.length > 0 ? await ask.offer(question) : 'fetch'
     if (!choice) return false
 
     await guard()
-    await revokeGrantsOf(session, other.strand)
-    if (choice === 'fetch') return drain(other, back, ask)
+    await revokeGrantsOf(session, targetPlace.strand)
+    if (choice === 'fetch') return drain(targetPlace, backCopier, ask)
   }
 
   await guard()
-  await other.remove()
+  await targetPlace.remove()
   return true
 }
 

@@ -51,10 +51,10 @@ export const storedMove = (session) => session.steps.get(moveTask)
  * @param {{ from: string, to: string }} move
  */
 export function forgetMove(session, { from, to }) {
-  const note = storedMove(session)
-  if (note?.from !== from || note.to !== to) return
+  const storedPlan = storedMove(session)
+  if (storedPlan?.from !== from || storedPlan.to !== to) return
   session.steps.end(moveTask)
-  for (const { id } of note.strands) session.store.remove(`copied/${id}`)
+  for (const { id } of storedPlan.strands) session.store.remove(`copied/${id}`)
 }
 
 /**
@@ -87,17 +87,17 @@ export async function findUnfinishedMoves(session) {
         silent.add(strand.provider)
         return []
       })
-      return Promise.all(traces.map((trace) => checkOther(session, trace)))
+      return Promise.all(traces.map((trace) => checkOtherVault(session, trace)))
     }),
   )
 
   const moves = groupIntoMoves(found.flat().filter((trace) => trace !== undefined))
 
-  const note = storedMove(session)
+  const storedPlan = storedMove(session)
   const sawEverything = silent.size === 0 && session.strandsListed
-  if (note && sawEverything && !moves.some(({ from, to }) => from === note.from && to === note.to)) {
+  if (storedPlan && sawEverything && !moves.some(({ from, to }) => from === storedPlan.from && to === storedPlan.to)) {
     // The stored move has ended, unless another tab is running it and holds the lock.
-    await session.exclusive(moveTask, async () => forgetMove(session, note)).catch(() => {})
+    await session.exclusive(moveTask, async () => forgetMove(session, storedPlan)).catch(() => {})
   }
   return { moves, silent }
 }
@@ -127,13 +127,13 @@ async function tracesOf(session, strand) {
   const current = await Place.open(session, strand)
   const { from, arrived, to } = (await current.state()) ?? {}
   const { earlier, undone } = placesBefore(session, strand)
-  const note = storedMove(session)
-  const recorded = note?.strands.find(({ id }) => id === strand.id)
+  const storedPlan = storedMove(session)
+  const plannedStrand = storedPlan?.strands.find(({ id }) => id === strand.id)
 
   /** @type {Trace[]} */
   const traces = []
   /** @type {(other: End | undefined, stage: Stage, options?: { inferred?: boolean }) => void} */
-  const add = (other, stage, { inferred } = {}) => {
+  const addTrace = (other, stage, { inferred } = {}) => {
     if (!other || other.provider === strand.provider) return
     if (traces.some((trace) => trace.other.provider === other.provider)) return
     if (stage === 'before' && undone.some((place) => samePlace(place, other))) stage = 'undone'
@@ -141,19 +141,19 @@ async function tracesOf(session, strand) {
   }
 
   // The best source is the gate.
-  if (!arrived) add(from, 'after')
-  add(to, 'before')
+  if (!arrived) addTrace(from, 'after')
+  addTrace(to, 'before')
 
   // An older gate stores no moves, so this browser's record comes next.
-  if (note && recorded) {
-    if (samePlace(recorded, strand)) add({ provider: note.to, path: '' }, 'before')
-    const knownToGate = from ? samePlace(from, recorded) : false
-    if (note.to === strand.provider && !knownToGate) add(recorded, 'after')
+  if (storedPlan && plannedStrand) {
+    if (samePlace(plannedStrand, strand)) addTrace({ provider: storedPlan.to, path: '' }, 'before')
+    const knownToGate = from ? samePlace(from, plannedStrand) : false
+    if (storedPlan.to === strand.provider && !knownToGate) addTrace(plannedStrand, 'after')
   }
 
   // The last resort is the passport's history.
-  for (const place of undone) add(place, 'undone', { inferred: true })
-  add(from ?? earlier[0], 'after', { inferred: true })
+  for (const place of undone) addTrace(place, 'undone', { inferred: true })
+  addTrace(from ?? earlier[0], 'after', { inferred: true })
   return traces
 }
 
@@ -163,7 +163,7 @@ async function tracesOf(session, strand) {
  * @param {Trace} trace
  * @returns {Promise<Trace | undefined>}
  */
-async function checkOther(session, trace) {
+async function checkOtherVault(session, trace) {
   const { strand, other, inferred } = trace
   try {
     const request = gateOf(session, other.provider).then((gate) => gate.places())
@@ -181,7 +181,7 @@ async function checkOther(session, trace) {
     const changes = session.passport.changes.filter((change) => change.undone)
     const undone = await lastSigned(session, end, place.disclosure, changes)
     return { ...trace, other: end, stage: undone ? 'undone' : trace.stage }
-  } catch (unreached) {
-    return inferred ? undefined : { ...trace, unreached }
+  } catch (error) {
+    return inferred ? undefined : { ...trace, unreached: error }
   }
 }

@@ -50,8 +50,8 @@ import { lacksTrash, lastSigned, samePlace, sameStrand, setStrands, strandOf } f
  */
 export async function previewMove(session, { from, to, strands: chosen }) {
   const listed = await listedAt(session, from)
-  const all = listed.grants.filter((grant) => !grant.ended)
-  const grantsOf = (/** @type {Strand} */ strand) => all.filter(({ content }) => belongsTo(content, strand))
+  const openGrants = listed.grants.filter((grant) => !grant.ended)
+  const grantsOf = (/** @type {Strand} */ strand) => openGrants.filter(({ content }) => belongsTo(content, strand))
 
   // A grant has one vault, so strands that share a grant move together. The loop also visits those that it adds.
   const strands = [...chosen]
@@ -62,9 +62,9 @@ export async function previewMove(session, { from, to, strands: chosen }) {
     }
   }
 
-  const waiting = strands.filter(({ id }) => strandOf(session, id)?.provider === from)
+  const notYetSwapped = strands.filter(({ id }) => strandOf(session, id)?.provider === from)
   const fileLists = await Promise.all(
-    waiting.map(async (strand) => {
+    notYetSwapped.map(async (strand) => {
       const place = await Place.open(session, strand)
       return place.list()
     }),
@@ -106,10 +106,10 @@ export const moveStrands = (session, plan, options) =>
     try {
       for (const old of plan.strands) await prepareLeg(session, plan, old, { legs, progress, findings })
 
-      const waiting = legs.filter(({ copier }) => !copier.swapped)
-      for (const { copier } of waiting) await copier.pass()
-      for (const { source, copier } of waiting) await source.recordStep({ to: copier.target.end, freeze: true })
-      for (const { copier } of waiting) await copier.untilEqual()
+      const notYetSwapped = legs.filter(({ copier }) => !copier.swapped)
+      for (const { copier } of notYetSwapped) await copier.pass()
+      for (const { source, copier } of notYetSwapped) await source.recordStep({ to: copier.target.end, freeze: true })
+      for (const { copier } of notYetSwapped) await copier.untilEqual()
 
       progress('swap')
       await swap(session, legs)
@@ -167,7 +167,7 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
   const target = await Place.open(session, strand)
   const copier = new Copier(source, target, {
     ...report,
-    guard: (after) => requireStillAt(session, after ? strand : old),
+    guard: (isAfterSwap) => requireStillAt(session, isAfterSwap ? strand : old),
   })
   copier.swapped = swapped
   copier.late = swapped

@@ -41,9 +41,9 @@ export async function gatherEvidence(host, { id, country, changes, disclosures }
     .catch(() => [])
 
   // A disclosure counts only if its digest is in a signed record.
-  const signed = JSON.stringify(changes.map((change) => change.record))
+  const signedRecordsJSON = JSON.stringify(changes.map((change) => change.record))
   const known = [...extra, ...disclosures, ...fromRegistry].filter((disclosure) =>
-    signed.includes(`"${disclosure.digest}"`),
+    signedRecordsJSON.includes(`"${disclosure.digest}"`),
   )
 
   const providers = new Set(known.map((disclosure) => disclosure.strand.provider))

@@ -5,7 +5,7 @@ import { Problem, isOutage } from './problem.js'
 
 /** @import { Session } from './session.js' */
 
-const step = 'move-country'
+const taskName = 'move-country'
 const maxMoves = 4
 const timeoutMs = 12_000
 
@@ -43,7 +43,7 @@ export async function beginMove(session, to) {
 export function moveToEnd(session) {
   const { closed, country, to } = session.passport
   if (closed && to) return { from: country, to }
-  return session.steps.get(step)
+  return session.steps.get(taskName)
 }
 
 /**
@@ -52,12 +52,12 @@ export function moveToEnd(session) {
  * @param {{ from: string, to: string }} move
  */
 export const endMove = (session, move) =>
-  session.exclusive(step, async () => {
-    session.steps.begin(step, move)
+  session.exclusive(taskName, async () => {
+    session.steps.begin(taskName, move)
     const { host, id, device, strands } = session
     const finish = () => finishMove(device.rotation, { id, ...move, disclosures: strands }, host.registry)
     await host.withEachNode(finish, isOutage)
-    session.steps.end(step)
+    session.steps.end(taskName)
 
     await session.operate(async () => undefined) // signs nothing, but waits until gates can see the move
   })

@@ -43,8 +43,8 @@ export function canRepair(session, loss) {
  * @param {string} reviewedHead the head of the history that the holder has looked at
  */
 export async function repair(session, reviewedHead) {
-  const present = session.passport.record.strands.map((entry) => entry['...'])
-  const disclosures = session.strands.filter((disclosure) => !present.includes(disclosure.digest))
+  const digestsAtRegistry = session.passport.record.strands.map((entry) => entry['...'])
+  const disclosures = session.strands.filter((disclosure) => !digestsAtRegistry.includes(disclosure.digest))
 
   /** @type {Parameters<Session['operate']>[0]} */
   async function sign(passport, when) {
@@ -54,15 +54,15 @@ export async function repair(session, reviewedHead) {
     if (passport.head !== reviewedHead) throw new Problem('error.repair.changed')
 
     const undo = firstUnwanted(session, loss)
-    const restoring = undo
+    const restoreOperation = undo
       ? await recover(key, passport, undo.name, loss.wanted, disclosures, when)
       : await update(key, passport, loss.wanted, disclosures, when)
-    if (!loss.end) return restoring
+    if (!loss.end) return restoreOperation
 
     // A deactivation or transfer was lost too. It follows the restored record, if that differs from the registry's.
     const needsBoth = undo !== undefined || !sameRecord(loss.wanted, passport.record)
-    if (needsBoth) await send(host, passport.country, restoring)
-    const head = needsBoth ? restoring : passport
+    if (needsBoth) await send(host, passport.country, restoreOperation)
+    const head = needsBoth ? restoreOperation : passport
     if (loss.end === 'deactivate') return deactivate(key, head, when)
     return transfer(key, head, loss.stored?.to ?? '', loss.wanted, when)
   }

@@ -187,14 +187,14 @@ export class Session {
   #initNews() {
     const { changes, seq } = this.passport
     const deviceKey = this.device.rotation.multikey
-    const since = changes.findIndex((change) => change.record.rotation.includes(deviceKey))
-    if (since < 0) return
+    const deviceAddedAt = changes.findIndex((change) => change.record.rotation.includes(deviceKey))
+    if (deviceAddedAt < 0) return
 
     const isOwn = (/** @type {Change} */ change) => change.signer === deviceKey && !displacesSheet(change, deviceKey)
-    const foreign = changes.find((change) => change.seq > since && !isOwn(change) && this.#canBeUndone(change))
+    const firstForeignChange = changes.find((change) => change.seq > deviceAddedAt && !isOwn(change) && this.#canBeUndone(change))
     const ownNames = changes.filter(isOwn).map((change) => change.name)
     this.store.append('made', ownNames)
-    this.store.set('seen', foreign ? foreign.seq - 1 : seq)
+    this.store.set('seen', firstForeignChange ? firstForeignChange.seq - 1 : seq)
   }
 
   /** Reads the passport and its strands again. */

@@ -67,14 +67,14 @@ async function shapedFiles(session, strand, shape) {
  */
 export async function shareableRecords(session, request) {
   const { shapes: requested = [], class: classes } = request.permission
-  const known = requested.filter((shape) => classes.includes(shapes[shape]?.class))
+  const knownShapes = requested.filter((shape) => classes.includes(shapes[shape]?.class))
   /** @type {unknown[]} */
   const errors = []
   const covered = coveredStrands(session, request)
 
   // For each shape, the strand that its new records go to.
   const lookups = await Promise.all(
-    known.map(async (shape) => {
+    knownShapes.map(async (shape) => {
       try {
         return { shape, strand: await findStrand(session, shape), failed: false }
       } catch (error) {
@@ -84,9 +84,9 @@ export async function shareableRecords(session, request) {
     }),
   )
 
-  const homes = lookups.flatMap(({ strand }) => strand ?? [])
+  const importTargets = lookups.flatMap(({ strand }) => strand ?? [])
   const shapesWithoutStrand = lookups.filter(({ strand, failed }) => !strand && !failed).map(({ shape }) => shape)
-  const allCovered = homes.every((home) => covered.some((strand) => samePlace(strand, home)))
+  const allCovered = importTargets.every((target) => covered.some((strand) => samePlace(strand, target)))
   if (!allCovered) errors.push(new Problem('error.request.otherKinds'))
 
   /** @param {Strand} strand */
@@ -94,7 +94,7 @@ export async function shareableRecords(session, request) {
     try {
       const lists = await Promise.all(requested.map((shape) => shapedFiles(session, strand, shape)))
       const files = lists.flat()
-      if (files.length === 0 && !homes.some((home) => samePlace(home, strand))) return undefined
+      if (files.length === 0 && !importTargets.some((target) => samePlace(target, strand))) return undefined
       await requireShapes(session, strand.provider)
       return { strand, files }
     } catch (error) {

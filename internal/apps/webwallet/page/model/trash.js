@@ -222,20 +222,20 @@ export async function versionsAt(session, strand, time) {
   if (failure) throw failure.error
 
   const deleted = gone.filter((version) => version.name && version.place === strand.id).reverse()
-  const live = new Map(files.map((file) => [file.name, Date.parse(file.stored ?? file.modified ?? '') || 0]))
-  const inUse =
-    [...live.values()].some((stored) => stored <= time) ||
+  const storedAtByName = new Map(files.map((file) => [file.name, Date.parse(file.stored ?? file.modified ?? '') || 0]))
+  const placeWasInUse =
+    [...storedAtByName.values()].some((stored) => stored <= time) ||
     deleted.some((version) => samePlace(version, strand) && version.stored && storedAt(version) <= time)
-  const moved = !inUse && (await formerPlaces(session, strand)).length > 0
+  const moved = !placeWasInUse && (await formerPlaces(session, strand)).length > 0
 
   const deletedSince = deleted.filter((version) => Date.parse(version.deleted ?? '') > time)
   const versionsByName = Map.groupBy(deletedSince, (version) => String(version.name))
-  const names = new Set([...live.keys(), ...versionsByName.keys()])
+  const names = new Set([...storedAtByName.keys(), ...versionsByName.keys()])
 
   const chosen = []
   const newer = []
   for (const name of [...names].sort()) {
-    const stored = live.get(name) ?? Infinity
+    const stored = storedAtByName.get(name) ?? Infinity
     const versions = versionsByName.get(name) ?? []
     versions.sort((a, b) => storedAt(a) - storedAt(b))
 
@@ -248,7 +248,7 @@ export async function versionsAt(session, strand, time) {
     } else if (moved) {
       const [oldest] = versions
       if (oldest && storedAt(oldest) < stored) chosen.push(oldest)
-    } else if (live.has(name)) {
+    } else if (storedAtByName.has(name)) {
       newer.push(name)
     }
   }

@@ -131,7 +131,7 @@ export async function retryRevocations(session, filter = () => true) {
     if (exp <= session.now()) removeEntry(session.store, name)
   }
   const due = loadEntries(session.store).filter((entry) => entry.ending && filter(entry))
-  const results = await Promise.allSettled(due.map((entry) => settleOne(session, entry)))
+  const results = await Promise.allSettled(due.map((entry) => retryRevocation(session, entry)))
   const failure = results.find((result) => result.status === 'rejected')
   if (failure) throw failure.reason
 }
@@ -140,10 +140,10 @@ export async function retryRevocations(session, filter = () => true) {
  * @param {Session} session
  * @param {JournalEntry} entry
  */
-async function settleOne(session, entry) {
-  const recent = session.now() < entry.iat + maxTransitSeconds
+async function retryRevocation(session, entry) {
+  const mayBeInTransit = session.now() < entry.iat + maxTransitSeconds
   let atVault = await grantsAt(session, entry.provider)
-  if (entry.text && recent && !atVault.some(({ name }) => name === entry.name)) {
+  if (entry.text && mayBeInTransit && !atVault.some(({ name }) => name === entry.name)) {
     await depositAgain(session, entry.text) // a gate can revoke only a grant that it has
     atVault = await grantsAt(session, entry.provider)
   }
@@ -153,7 +153,7 @@ async function settleOne(session, entry) {
   const grant = linkSuccessors([...elsewhere, ...atVault]).find(({ name }) => name === entry.name)
   if (grant) await revoke(session, grant)
 
-  const mayStillArrive = !grant && Boolean(entry.request) && recent
+  const mayStillArrive = !grant && Boolean(entry.request) && mayBeInTransit
   if (mayStillArrive) saveEntry(session.store, { ...entry, absent: true })
   else removeEntry(session.store, entry.name)
 }

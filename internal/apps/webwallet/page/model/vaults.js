@@ -121,20 +121,20 @@ export async function addStrand(session, wanted, invitation) {
 /**
  * Gets places from a provider, and adds their strands to the passport with one operation. It is safe to retry.
  * @param {Session} session
- * @param {Omit<Strand, 'path'>[]} all
+ * @param {Omit<Strand, 'path'>[]} wantedStrands
  * @param {string} [invitation]
  */
-export async function addStrands(session, all, invitation) {
-  const checkFree = (/** @type {Strand | undefined} */ old) => {
-    const takenByStrand = old !== undefined && !all.some((wanted) => sameStrand(old, { ...wanted, path: old.path }))
-    const takenByKey = session.record.keys.some((key) => all.some(({ id }) => id === key.id))
+export async function addStrands(session, wantedStrands, invitation) {
+  const requireFreeIds = (/** @type {Strand | undefined} */ old) => {
+    const takenByStrand = old !== undefined && !wantedStrands.some((wanted) => sameStrand(old, { ...wanted, path: old.path }))
+    const takenByKey = session.record.keys.some((key) => wantedStrands.some(({ id }) => id === key.id))
     if (takenByStrand || takenByKey) throw new Problem('error.folder.taken')
   }
 
-  for (const { id } of all) checkFree(strandOf(session, id))
+  for (const { id } of wantedStrands) requireFreeIds(strandOf(session, id))
 
   const strands = []
-  for (const wanted of all) {
+  for (const wanted of wantedStrands) {
     const gate = await activeGateOf(session, wanted.provider)
     const { path, disclosure } = await gate.place(wanted.id, invitation ? { invitation } : {})
     const strand = { ...wanted, path }
@@ -145,7 +145,7 @@ export async function addStrands(session, all, invitation) {
     strands.push(strand)
   }
 
-  await setStrands(session, strands, checkFree)
+  await setStrands(session, strands, requireFreeIds)
   return strands
 }
 
@@ -289,10 +289,10 @@ const digestsOf = (record) => ('strands' in record ? record.strands.map((entry) 
  * vault could make the strand public.
  * @param {Session} session
  * @param {Pick<Strand, 'provider' | 'path'>} place
- * @param {string} [shown] the disclosure that the vault has
+ * @param {string} [vaultDisclosure] the disclosure that the vault has
  */
-export async function lastSigned(session, place, shown = '', changes = session.passport.changes) {
-  const fromVault = await readDisclosure(shown).catch(() => undefined)
+export async function lastSigned(session, place, vaultDisclosure = '', changes = session.passport.changes) {
+  const fromVault = await readDisclosure(vaultDisclosure).catch(() => undefined)
   const disclosures = fromVault ? [...session.known, fromVault] : session.known
   const candidates = disclosures.filter((disclosure) => disclosure.strand && samePlace(disclosure.strand, place))
 
