@@ -1,5 +1,7 @@
 // Tests the copying of files between vaults, and the ZIP backup.
 //
+// A strand is one of the holder's data folders, and a place is its storage at one vault. A gate is a vault's server.
+//
 //   node custody.mjs DIRECTORY    writes two ZIP64 archives there, which the calling Go test reads
 import { deepStrictEqual, rejects } from 'node:assert'
 import { createHash } from 'node:crypto'
@@ -67,11 +69,13 @@ function fakePlace(texts, features = ['moves', 'deleted', 'digests']) {
   return place
 }
 
+/** A Copier that never checks the passport. `settings` overrides its public fields. */
 function copierOf(source, target, settings) {
   const copier = new Copier(source, target, { guard: async () => {} })
   return Object.assign(copier, settings)
 }
 
+// drain copies the remaining files and deletes the source. `choice` is the holder's answer, if any.
 // When a move is resumed late, the holder may have deleted the missing file on purpose, and must be asked.
 const missingFileCases = [
   { late: true, choice: undefined, want: { asked: [['gone']], atTarget: ['kept'], sourceRemoved: false } },
@@ -104,6 +108,7 @@ test('a file that an older gate has lost is skipped, and copied once it is resto
   deepStrictEqual(copier.damaged, ['lost'])
   deepStrictEqual(target.texts, { good: 'g' })
 
+  // The file is restored, and the move is resumed after the passport already points to the target.
   source.texts.lost = 'l'
   copier.swapped = true
   copier.late = true

@@ -15,6 +15,7 @@ test('a Decision applies to identical requests until it is forgotten', () => {
   deepStrictEqual(new Decision({ ...request, nonce: 'again' }).chosen, decision.chosen)
   strictEqual(decision.permission.since, '2026-05')
 
+  // A request that differs starts from its own defaults.
   const differences = [{ company: 'club' }, { days: 30 }, { permission: { ...permission, purpose: 'q' } }]
   for (const difference of differences) {
     strictEqual(new Decision({ ...request, ...difference }).chosen.since, '2026-02')
@@ -24,6 +25,7 @@ test('a Decision applies to identical requests until it is forgotten', () => {
   strictEqual(new Decision(request).chosen.days, 90)
 })
 
+// A request for a verified phone number, and the same identity link as an old grant shows it, with the optional name.
 const phone = { kind: 'mobile', assurance: 'low', claims: [], optional: ['name'] }
 const shown = [{ kind: 'mobile', claims: { name: 'Ada' }, content: { assurance: 'low' } }]
 

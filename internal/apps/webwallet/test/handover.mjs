@@ -15,10 +15,11 @@ const backedUpFlag = 0x10
 /** A passkey whose PRF secret is its id. */
 const fakeCredential = (rawId) => ({
   rawId,
-  response: { authenticatorData: new Uint8Array(37).fill(backedUpFlag) },
+  response: { authenticatorData: new Uint8Array(37).fill(backedUpFlag) }, // only the flags byte is read
   getClientExtensionResults: () => ({ prf: { results: { first: rawId } } }),
 })
 
+/** A fake navigator.credentials. */
 const credentials = {
   async create() {
     const credential = fakeCredential(crypto.getRandomValues(new Uint8Array(32)).buffer)
@@ -38,6 +39,7 @@ function fakeRequest(handler, members) {
   return request
 }
 
+/** A fake IndexedDB store on top of browser.database. */
 const objectStore = () => ({
   get: (key) => ({ result: browser.database.get(key) }),
   put: (value, key) => browser.database.set(key, value),
@@ -134,6 +136,7 @@ test('a prompt that is cancelled before the handover deletes the passkey, and st
   strictEqual(browser.deletedPasskeys.length, 1)
   strictEqual(await handOver(first, attempt), 'error.begin.stopped')
 
+  // A retry creates another passkey for the same passport. Only that one can receive it.
   browser.cancelsPrompts = false
   const retry = await begin(second)
   strictEqual(retry.pending.id, attempt.pending.id)

@@ -144,7 +144,7 @@ test('the statement has the CSV and the totals of the vectors', () => {
   for (const total of statement.totals) {
     const [debtor, amount, currency] = total.split(' ')
     const { sums } = totalOf(lines.filter((line) => line.content.grantee.id === debtor))
-    deepStrictEqual(sums.get(currency), BigInt(Math.round(amount * 10000)))
+    deepStrictEqual(sums.get(currency), BigInt(Math.round(amount * 10000))) // sums are in ten-thousandths
   }
 })
 
@@ -159,6 +159,7 @@ test('sealed wishes hide their length, and open only with their key and version'
   const emptyFile = await seal(secret, [])
   deepStrictEqual(file.size, emptyFile.size)
 
+  // The first byte is the version of the format.
   const newerFile = new Blob([Uint8Array.of(2), file.slice(1)])
   await rejects(unseal(secret, newerFile), { key: 'error.newer' })
 })

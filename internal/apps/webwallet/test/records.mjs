@@ -54,6 +54,8 @@ test('an import counts new transactions, and those that resemble a stored one un
     }
   }
 
+  // `fresh` counts the new records of each part, and `alike` those of them that resemble another. `had` has the ids
+  // that were already stored, for each batch to write.
   deepStrictEqual(compare(part('bank', paid('a'))), { fresh: [0], alike: [0], had: [] })
   deepStrictEqual(compare(part('bank', paid('a'), paid('a-2'))), { fresh: [1], alike: [0], had: [['a']] })
   deepStrictEqual(compare(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), { fresh: [3], alike: [1], had: [[]] })
@@ -74,6 +76,7 @@ test('undoing an import passes each shared record to the first later import that
   const addedByLater = () => later.map(({ added }) => added.get(month).join(''))
   const gone = new Map([[month, new Set('a')]])
 
+  // Only "a" is deleted: "b" and "d" pass to the first two later imports, and the second has added "c" itself.
   deepStrictEqual(planUndo(undone, later), { gone, heirs: new Set(later.slice(0, 2)) })
   deepStrictEqual(addedByLater(), ['be', 'dc', 'f'])
 
@@ -265,7 +268,7 @@ test('a search reads only the months that it needs, and resumes after a failure'
 
   vaultIsDown = false
   await search.reach(100)
-  deepStrictEqual(search.found.length, 18)
+  deepStrictEqual(search.found.length, 18) // nine months of two files, each with one record and one bad line
   deepStrictEqual(search.bad, 18)
   deepStrictEqual(search.complete, true)
 })

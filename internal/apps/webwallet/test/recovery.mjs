@@ -27,6 +27,7 @@ test('notes on a sheet are ignored', () => {
   deepStrictEqual(parseSheet(withNotes, wordList), sheet)
 })
 
+/** The same sheet, in the forms in which people bring it back. */
 const sources = {
   'UTF-16': Buffer.from(`\ufeff${withNotes.replaceAll('\n', '\r\n')}`, 'utf16le'),
   'rich text': Buffer.from(`{\\rtf1\\ansi\\f0\\fs24 \\cf0 ${withNotes.replaceAll('\n', '\\\n')}}`),
@@ -105,7 +106,8 @@ const accreditedVaults = new Map([['one'], ['two']])
 const addSheet = { signer: 'phone', rotation: ['sheet', 'phone'] }
 const addDiary = { ...addSheet, strands: ['original'] }
 
-// `step` is the last change, as it differs from addDiary.
+// `step` is the last change, as it differs from addDiary. `suspect`: it looks like a thief's. `familiar`: it needs no
+// review if no device was lost.
 const cases = [
   { step: { strands: ['tagged'] }, kind: 'strand.edited', suspect: false, familiar: true },
   { step: { strands: ['moved'] }, kind: 'strand.moved', suspect: false, familiar: true },

@@ -1,4 +1,6 @@
 // Answers a company's request with a grant, and opens a strand to everyone.
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault. A gate is a vault's server.
 import { covers } from '../../../../../registry/client/js/index.js'
 import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { supersede } from './companies.js'
@@ -41,12 +43,12 @@ export const coveredStrands = (session, request) =>
  * Creates an empty strand for the first class of data in a request, or returns the one that an earlier attempt created.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {string} name its id, unless that is taken
+ * @param {string} name the strand's id; a number is appended if it is taken
  * @param {{ provider: string, invitation: string }} home
  */
 export async function ensureEmptyStrand(session, request, name, { provider, invitation }) {
   const [kind] = request.permission.class
-  // A folder that the holder has taken out of her passport still has its files, and the vault would return it for the
+  // A strand that the holder has taken out of the passport still has its files, and the vault would return it for the
   // same id.
   const gate = await gateOf(session, provider)
   const { places } = await gate.holder()
@@ -58,6 +60,7 @@ export async function ensureEmptyStrand(session, request, name, { provider, invi
     const existing = strandOf(session, id)
     if (!existing) return !usedPlaces.some((place) => place.id === id)
     return (
+      // Only a strand that an earlier attempt could have created is reused.
       existing.provider === provider &&
       existing.visibility === 'granted' &&
       !existing.tags &&
@@ -93,6 +96,7 @@ export const acceptsOffer = ({ ended, end, status, content }, company, id) =>
  */
 export async function findEarlierApproval(session, request, provider) {
   const earlierProvider = new Map(session.store.get('answers')).get(requestKey(request))
+  // A grant is stored only at its own vault, so each vault that may have it is asked.
   const providers = new Set([earlierProvider, provider].filter(Boolean))
   if (request instanceof Offer) return findAcceptance(session, request, providers)
 

@@ -1,4 +1,6 @@
 // Lists the grants of one company, withdraws all of them, and revokes those that a new approval narrows.
+//
+// A grant is a signed permission for a company; its `aud` is the provider of the vault that enforces it.
 import { coveredBy, Refusal } from '../../../../../registry/client/js/index.js'
 import { offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
@@ -52,8 +54,8 @@ export async function grantsOfCompany(session, company) {
  * @property {number} time in seconds. Later grants are not affected
  * @property {string[]} names of the grants that were known then
  * @property {string[]} vaults the providers that have not confirmed it
- * @property {string[]} done the providers that have. A grant there is a later one, even if a gate's clock dates it
- *   earlier
+ * @property {string[]} done the providers that have confirmed it. A live grant there counts as newer than the
+ *   withdrawal, whatever its date
  */
 
 /**
@@ -84,7 +86,7 @@ const appliesTo = ({ time, done, names }, { name, provider, iat }) =>
   names.includes(name) || (iat < time && !done.includes(provider))
 
 /**
- * Whether the holder has taken back a grant, or one that it succeeds.
+ * Whether the holder has asked to revoke a grant, or one of its predecessors.
  * @param {Session} session
  * @param {VerifiedGrant} grant
  * @returns {boolean}
@@ -215,6 +217,7 @@ export async function withdrawAll(session, company, pending) {
   const done = new Set([...withdrawal.done, ...vaults.filter((vault) => !waitingProviders.has(vault))])
   const remainingWithdrawal = { ...withdrawal, names: failedGrants.map(({ name }) => name), vaults: [...waitingProviders], done: [...done] }
 
+  // A withdrawal that was started meanwhile must not be overwritten.
   const isLatest = withdrawals(session)[company]?.time === withdrawal.time
   if (isLatest) saveWithdrawal(session, company, error ? remainingWithdrawal : undefined)
   return { left, unreadable, count: open.length - left.length, error, unreached }

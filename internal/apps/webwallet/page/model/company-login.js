@@ -1,4 +1,7 @@
 // Signs the holder in at a company. A sign-in creates no grant, but refers to an earlier one that covers the request.
+//
+// A strand is one of the holder's data folders. The passport lists only a strand's digest; its disclosure has the
+// details.
 import { coveredBy, covers, nearItsEnd, signSignIn } from '../../../../../registry/client/js/index.js'
 import { checkRequest, coveredStrands, requestedSince } from './answer.js'
 import { isWithdrawn } from './companies.js'
@@ -36,6 +39,7 @@ function strandsAtApproval(session, { replaced, content }) {
   // While the registry is unreachable there is no history, so the current record is used.
   const change = session.passport.changes.findLast(({ time }) => time < (content.iat + 1) * 1000)
   const record = change?.record ?? session.record
+  // A record lists each strand as { '...': digest }.
   const digests = new Set('strands' in record ? record.strands.map((entry) => entry['...']) : [])
   return session.known.filter((disclosure) => digests.has(disclosure.digest)).map((disclosure) => disclosure.strand)
 }
@@ -69,7 +73,7 @@ function asksForEarlierMonths(session, request, grant) {
 
 /**
  * What the holder's newest grant for a company's purpose leaves out: the ids of strands that she could have given, and
- * the months before since, if she chose that.
+ * the first shared month (`since`), if she chose a later one than the company requested.
  * @param {Session} session
  * @param {GrantRequest} request
  */

@@ -1,5 +1,7 @@
 // The holder's answers to coalitions, which compare their members' answers to a list of questions. Each answer is
 // stored in a strand of its own, which is granted to the coalition.
+//
+// A strand is one of the holder's data folders.
 import { fetchCoalition } from '../../../../../registry/client/js/coalition.js'
 import { answerFile, answerStrandId, readAnswer, writeAnswer } from '../../../../../registry/client/js/compare.js'
 import { Refusal } from '../../../../../registry/client/js/index.js'
@@ -52,6 +54,7 @@ export const coalitionOf = (session, id) =>
 export const answerStrands = (session, id) =>
   session.strands
     .map((disclosure) => disclosure.strand)
+    // With an empty id for the questions, only the suffix that names the coalition is left.
     .filter((strand) => strand.id.endsWith(answerStrandId({ id: '' }, id)))
 
 /**
@@ -114,6 +117,7 @@ export const submitAnswer = (session, coalition, answer, consent) =>
     const { strand: old, grants, grant } = await membership(session, coalition)
 
     let strand = old
+    // A new grant is needed: revoke those that the coalition does not count, and prepare the strand.
     if (consent && !grant) {
       await revokeAll(session, grants)
       const { class: classes } = offer.permission

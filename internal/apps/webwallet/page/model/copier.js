@@ -1,6 +1,8 @@
 // Copies the files of a strand from its place at one vault to its place at another (FORMAT.md, "Moving a strand"). "The
 // swap" is the change of the passport that replaces the source by the target: before it the holder writes to the
 // source, and after it to the target. internal/holder/move_files.go has the same in Go.
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault.
 import { sha256, toHex } from '../../../../../registry/client/js/bytes.js'
 import { digestOf, Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
@@ -108,7 +110,7 @@ export class Copier {
   /** Compares both places once, copies what differs, and returns whether anything did. */
   async pass(step = 'copy') {
     const files = await this.#list()
-    const saveInterval = Math.ceil(files.length / 100)
+    const saveInterval = Math.ceil(files.length / 100) // at most about 100 saves in a pass
     let changed = false
     try {
       if (!this.swapped) changed = await this.#dropStale(files)
@@ -280,6 +282,7 @@ export class Copier {
       !this.#sourceIsLossy &&
       (this.onlyCopies || this.#uploaded.has(name) || (await this.#hasCopied(name, targetDigest)))
     const conflict = conflictName(name, targetDigest)
+    // The target's version may exist nowhere else, so it is saved under another name before it is overwritten.
     if (targetDigest !== damagedDigest && !isCopy && !this.#targetFiles.has(conflict)) {
       await this.#transfer(this.target, targetFile, conflict)
       this.#report('conflicts', conflict)
@@ -299,6 +302,7 @@ export class Copier {
 
     const wasDamaged = file.damaged || (await this.#hasCopied(name, neverCopied))
     const isMissing = !targetDigest && !wasDamaged
+    // In a resumed move, the holder may have deleted the file at the target on purpose, and must be asked.
     if (isMissing && this.late && this.decided.get(name) !== 'fetch') {
       if (!this.decided.has(name)) this.withheld.push(name)
       return false
@@ -394,6 +398,7 @@ export class Copier {
     const digest = await this.#transfer(this.source, file, targetName).catch((error) => {
       throw refusedAs(error, 'precondition') ? notStored() : error
     })
+    // Having to upload the same content twice means that the target did not keep it.
     if (this.#uploaded.get(targetName) === digest) throw notStored()
     this.#uploaded.set(targetName, digest)
     if (targetName === file.name) this.copied.set(targetName, { sha256: digest })

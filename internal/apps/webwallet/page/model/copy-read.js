@@ -1,5 +1,7 @@
 // Reads the ZIP backup that copy.js writes (FORMAT.md, "Her copy"). The file is untrusted, so all of it is checked
 // before any of it is used.
+//
+// A strand is one of the holder's data folders.
 import { isID, isLabel, isName, isPath } from '../../../../../registry/client/js/form.js'
 import { isFileName, Refusal } from '../../../../../registry/client/js/index.js'
 import { readZip } from '../../../../../registry/client/js/zip.js'
@@ -20,7 +22,7 @@ import { Problem } from './problem.js'
 
 const indexName = 'dcann.copy/index.json'
 const maxJSONBytes = 256 * 1024 * 1024
-const limits = { entries: 5_000_000, ratio: 1100 } // deflate itself reaches 1,032
+const limits = { entries: 5_000_000, ratio: 1100 } // deflate compresses by at most 1,032 to 1
 
 // Values in the header of a ZIP entry.
 const fileTypeMask = 0o170000
@@ -256,7 +258,7 @@ function fromDOSTime(packed) {
  */
 const sourceOf = (files) => ({
   list: async () => files,
-  lossy: async () => true,
+  lossy: async () => true, // a backup may lack files, so the Copier must delete none at the target
   hasLostFile: async () => false,
   digest: async ({ sha256 }) => String(sha256),
   async read(item) {

@@ -1,4 +1,6 @@
 // Writes the holder's backup: one ZIP file with all files, strands, grants and receipts (FORMAT.md, "Her copy").
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { cachedGrants } from './endings.js'
 import { nameOf } from './parties.js'
@@ -15,7 +17,7 @@ import { ZipWriter } from './zip-writer.js'
 /**
  * @typedef {object} CopiedFile
  * @property {string} name
- * @property {string} entry
+ * @property {string} entry the file's path in the ZIP
  * @property {number} size
  * @property {string} sha256
  * @property {string} [modified]
@@ -68,6 +70,7 @@ export async function makeCopy(session, strands, progress) {
   for (const listing of listings) {
     const strand = await archive.addStrand(listing)
     copied.push(strand)
+    // An incomplete strand keeps its earlier fingerprint, or gets one that matches nothing.
     if (strand.missing || listing.error) fingerprints[strand.id] ??= ''
     else fingerprints[strand.id] = await fingerprint(listing.files)
   }
@@ -236,6 +239,7 @@ class EntryNames {
   #folders = new Set()
 
   /**
+   * Reserves and returns the entry name STRAND/FILE, or after a collision STRAND~2/FILE and so on.
    * @param {string} strand
    * @param {string} name
    */

@@ -1,4 +1,6 @@
 // The holder's choices on the consent screen. Both the screen's text and the grant are derived from them.
+//
+// A strand is one of the holder's data folders.
 import { tabStore } from './store.js'
 
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
@@ -56,7 +58,7 @@ export class Decision {
   }
 
   /**
-   * Runs draw at once, and after each change.
+   * Calls the listener at once, and after each change.
    * @param {() => unknown} listener
    */
   follow(listener) {

@@ -1,5 +1,7 @@
 // The holder's name, email address and postal address. Each is one record in a strand of its own, so that she can share
 // them apart.
+//
+// A strand is one of the holder's data folders. A shape is a type of record, such as "purchase".
 import { checkRecord } from '../../../../../registry/client/js/shapes.js'
 import { Problem } from './problem.js'
 import { changeFile, ensureStrand, listFiles, readFile, strandsOf } from './records.js'
@@ -9,7 +11,7 @@ import { changeFile, ensureStrand, listFiles, readFile, strandsOf } from './reco
 
 /** @typedef {Record<string, string>} Details by OpenID Connect's names */
 
-/** The members of each shape that the holder can edit. Those of an address lie in its member address. */
+/** The members of each shape that the holder can edit. An address record nests them under `address`. */
 export const fields = {
   name: ['name', 'given_name', 'family_name'],
   email: ['email'],
@@ -72,6 +74,7 @@ export function withChanges(shape, record, changes) {
   if (!fields[shape].some((field) => field in members)) return undefined
 
   const changed = shape === 'address' ? { id: shape, ...record, address: members } : { id: shape, ...members }
+  // checkRecord returns what is wrong with the record, if anything.
   if (checkRecord(shape, changed)) throw new Problem(`error.details.${shape}`)
   return changed
 }

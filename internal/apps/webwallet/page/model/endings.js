@@ -1,4 +1,6 @@
 // Grants at an unreachable vault: reads them from this browser's cache, and ends them once the vault is back.
+//
+// A strand is one of the holder's data folders. A successor is the grant that replaces another.
 import { ends, readGrant, readReceipt } from '../../../../../registry/client/js/index.js'
 import { gateOf, remember } from './parties.js'
 import { belongsTo, endLeftBehind, grantsAt, verifyListedGrant } from './permissions.js'
@@ -78,6 +80,7 @@ export function saveEnding(session, ending, done = false) {
 export async function tryEndings(session) {
   await Promise.allSettled(
     pendingEndings(session).map((ending) =>
+      // `remember` shares a running attempt between callers, and forgets a failed one.
       remember(session, `ending ${JSON.stringify(ending)}`, Infinity, () => endOldGrants(session, ending)),
     ),
   )
@@ -92,6 +95,7 @@ export async function tryEndings(session) {
 async function endOldGrants(session, ending) {
   await gateOf(session, ending.from) // first, since it fails as long as the vault is dead
   await session.refresh()
+  // Without the current list of strands, a strand may have moved back, and its grants must stay.
   if (session.offline || !session.strandsListed) throw new Error('the passport may have these places again')
 
   const movedAway = ending.strands.filter((old) => !session.strands.some(({ strand }) => samePlace(strand, old)))

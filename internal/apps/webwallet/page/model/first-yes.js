@@ -1,4 +1,6 @@
 // Stores the first data of a holder who creates a passport while approving a request. Each step is safe to retry.
+//
+// A strand is one of the holder's data folders. A shape is a type of record, such as "purchase".
 import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { ensureEmptyStrand } from './answer.js'
 import { readDetails, saveDetails } from './details.js'
@@ -48,6 +50,7 @@ export async function requireSuitableVault(vault, { permission }, invitation) {
  */
 export async function storeInitialData(session, request, { home, filled, typed, parts, folder }, onStep) {
   onStep('vault')
+  // An earlier attempt may have used another vault, but a grant covers only one.
   const elsewhere = session.strands.find(({ strand }) => strand.provider !== home.provider)
   if (elsewhere) throw new Problem('error.first.elsewhere', { vault: await nameOf(session, elsewhere.strand.provider) })
   session.store.set('vault', home.provider)

@@ -47,7 +47,7 @@ const loadPending = async () => inMemory ?? inDatabase('readonly', (keys) => key
 export const clearPendingPassport = () => savePending(undefined)
 
 /**
- * Gives up an empty passport. Its passkey is deleted only if it cannot have got the passport.
+ * Gives up an empty passport. Its passkey is deleted only if no handover to it has started.
  * @param {PendingPassport} pending
  */
 const abandon = (pending) =>
@@ -190,15 +190,15 @@ export async function beginPassport(host, country, name) {
 export async function handOver(host, pending, device, sheet) {
   await markSigned(pending)
   const after = await commit(host, pending.id, async (passport, when) => {
-    if (passport.seq > 0) return undefined
+    if (passport.seq > 0) return undefined // it was handed over already
     const draft = new Draft({ ...passport.record, rotation: sheet ? [sheet] : [] }, device.decoys)
     draft.addDevice({ rotation: device.rotation.multikey, grant: device.grant.multikey, auth: device.auth.multikey })
     await draft.pad()
     return update(await fromCryptoKeys(pending.pair), passport, draft.record, [], when)
   })
 
-  // Whoever else has used the throw-away key may have kept a way back. And an earlier attempt may have listed other
-  // keys.
+  // Change 1 is the handover. It must come from this browser, since anyone else could have kept control of the
+  // passport. It must also list this passkey, and not that of an earlier attempt.
   const { name, record } = after.changes[1]
   const sentFromHere = new Store(pending.id).get('made')?.includes(name)
   if (!sentFromHere || !record.rotation.includes(device.rotation.multikey)) {

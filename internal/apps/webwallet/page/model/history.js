@@ -1,5 +1,9 @@
 // Interprets a passport's history: what each change did, and which keys the holder has added. A record's rotation keys
-// are ordered by strength: first the recovery sheet, if there is one, and then the devices.
+// are ordered by strength: first the recovery sheet, if there is one, and then the devices. In a change, `base` is the
+// record before, `record` the one after, and `act` the kind of operation.
+//
+// A strand is one of the holder's data folders. The passport lists only a strand's digest; its disclosure has the
+// details.
 import { isHandover, sheetOf } from './passport.js'
 
 /** @import { Change, Disclosure } from '../../../../../registry/client/js/index.js' */
@@ -53,7 +57,7 @@ export function effects(change, known) {
   const before = sheetOf(base)
   if (before !== sheetOf(record) && !isHandover(change)) {
     if (newSheet(change) && (!before || record.rotation.includes(before))) found.push({ kind: 'sheet.added' })
-    else if (before) found.push({ kind: 'sheet' })
+    else if (before) found.push({ kind: 'sheet' }) // removed or replaced
   }
 
   const added = without(devicesOf(record), base.rotation).length
@@ -94,6 +98,7 @@ export function strandEffects(base, record, known) {
     const old = removed.find(({ id }) => id === strand.id)
     const kind = kindOfChange(old, strand)
     const published = strand.visibility === 'public' && old?.visibility !== 'public'
+    // An edit that makes a strand public is reported only as "published".
     if (kind !== 'edited' || !published) add(kind, strand, old?.provider)
     if (published) add('published', strand)
   }

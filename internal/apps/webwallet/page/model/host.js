@@ -97,7 +97,7 @@ export class Host {
   }
 
   /**
-   * Begins to fetch a file that a screen will need. A failure shows then.
+   * Begins to fetch a file that a screen will need. That screen reports any failure.
    * @param {string} name
    */
   prefetch(name) {

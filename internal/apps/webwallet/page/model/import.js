@@ -1,5 +1,7 @@
 // Imports the records of a company's export into the holder's vault, and undoes imports (docs/records.md, "Import").
 //
+// A strand is one of the holder's data folders. A shape is a type of record, such as "purchase".
+//
 // An import first stores a note with the ids that it will add to each month, and the ids that the vault already had.
 // The note is a file in the strand, so any device can undo the import, even an interrupted one.
 import { fileName, isMonth, shapes } from '../../../../../registry/client/js/shapes.js'
@@ -28,10 +30,10 @@ import { filesOf } from './vaults.js'
 
 /** @typedef {{ signal?: AbortSignal, onProgress?: (done: number, of: number) => void }} Options */
 /**
- * @typedef {object} Note time is in ms
+ * @typedef {object} Note the file that records one import
  * @property {Strand} strand
  * @property {string} name
- * @property {number} time
+ * @property {number} time in ms
  * @property {string} shape
  * @property {string} source
  */
@@ -104,7 +106,7 @@ export class Import {
     })
   }
 
-  /** The companies whose permissions will show some of the new records. */
+  /** The companies whose grants will show some of the new records. */
   async readers() {
     const session = this.#session
     const names = new Set()
@@ -315,6 +317,7 @@ export const revertImport = (session, note, options) =>
     const later = notes.filter((other) => other.time > note.time && other.shape === shape && other.source === source)
     const [undoneIds, ...laterIds] = await Promise.all([note, ...later].map((each) => readNote(session, each)))
 
+    // `heirs` are the later imports that take over shared records. `gone` has the ids to delete, by month.
     const { gone, heirs } = planUndo(undoneIds, laterIds)
     for (const heir of heirs) {
       const files = await filesOf(session, strand)

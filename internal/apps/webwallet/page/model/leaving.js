@@ -1,4 +1,6 @@
 // Closes a passport in three steps: deletes its data, deactivates it, and after the recovery window erases it.
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault. A gate is a vault's server.
 import { deactivate, erase } from '../../../../../registry/client/js/index.js'
 import { gateOf, nameOf } from './parties.js'
 import { forgetPasskey } from './passkey.js'
@@ -18,7 +20,7 @@ import { samePlace } from './vaults.js'
  */
 /**
  * @typedef {(strands: string[]) => Promise<boolean>} ConfirmDeletion asks before it deletes strands that differ from
- *   the holder's last copy
+ *   the holder's last backup
  */
 
 const maxVaults = 64 // a limit, since each gate can refer to further vaults
@@ -113,6 +115,7 @@ async function deleteAll(session, confirm) {
   try {
     await atEachWorkingVault(async (places) => {
       for (const state of places) {
+        // A place that a move has frozen stays frozen.
         if (!state.frozen || isClosing(state)) toUnfreeze.add(state)
         if (!state.frozen) await state.place.recordStep({ to: state.to ?? state.place.end, freeze: true })
         if (await differsFromCopy(session, state.place)) changedStrandIds.add(state.place.strand.id)

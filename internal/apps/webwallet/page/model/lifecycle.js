@@ -8,7 +8,7 @@ import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../
 /** @import { Party } from '../../../../../registry/client/js/permission.js' */
 
 /**
- * @typedef {object} Facts
+ * @typedef {object} Facts what is known about one grant
  * @property {number} now in seconds
  * @property {string} held the status that its vault states without a signature, or unknown, or missing
  * @property {string} [end] the event of the verified receipt that has ended it
@@ -17,12 +17,12 @@ import { checkAccredited, covers, isActive, isOpen, Refusal } from '../../../../
  * @property {ListedKey[]} keys of the holder's passport
  * @property {Strand[]} strands of the holder's passport
  * @property {boolean} [offline] no registry was reached, so strands may be out of date
- * @property {Party} [provider] not judged if absent
- * @property {Party} [company] not judged if absent
+ * @property {Party} [provider] not checked if absent
+ * @property {Party} [company] not checked if absent
  *
  * @typedef {Pick<Grant, 'shown'> & { content: Draft }} GrantTerms
  * @typedef {{ successor?: string }} End of the receipt that has ended the old grant
- * @typedef {{ name: string, content: Draft, status: string }} Successor status is as judge gives it
+ * @typedef {{ name: string, content: Draft, status: string }} Successor status is from evaluateGrant
  */
 
 /**
@@ -122,7 +122,7 @@ export function expiry(old, now, life = 0) {
  * - done: the named successor is in force
  * - stop: the holder has decided otherwise on another device, so revoke the old grant unless it has ended
  *
- * After "done" and "stop", the caller revokes the strays.
+ * After "done" and "stop", the caller revokes the straySuccessors.
  * @param {End | undefined} end
  * @param {Draft} want
  * @param {Successor[]} successors that exist already, from an interrupted attempt or another device

@@ -1,5 +1,7 @@
 // Identity links: an attestor's signed statements about the holder, stored as files in a strand of their own. The
 // screens call one a confirmed identity.
+//
+// A strand is one of the holder's data folders.
 import { readAttestation, Refusal, showClaims, verifyAttestation } from '../../../../../registry/client/js/index.js'
 import { keyringOf, lookUpParty } from './parties.js'
 import { day, isLinkStrand, linkStrandId } from './permissions.js'

@@ -1,5 +1,7 @@
 // Lists the grants at all vaults, and verifies them on demand. Verifying a thousand takes a second, so a screen starts
 // with those that it shows.
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault. A gate is a vault's server.
 import { atEachVault, gateOf } from './parties.js'
 import { linkSuccessors, updateGrantCache, verifyListedGrant } from './permissions.js'
 import { peek, unreadableOf } from './unreadable.js'
@@ -62,9 +64,10 @@ export class Listing {
         const inPassport = session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)
         if (!inPassport) continue
 
+        // A gate sets `from` on the target of a move, `to` on its source, and `arrived` when the move is complete.
         if (from && !arrived) listing.moving = true
         if (to && to.provider !== provider) listing.moving = true
-        // A move to the same vault means that a device has begun to close the passport. This one offers to resume.
+        // A move to the same vault means that a device has begun to close the passport. This device offers to resume.
         if (to?.provider === provider) session.steps.begin('leave')
       }
     }

@@ -1,26 +1,28 @@
 // Detects that a registry, restored from a backup, has lost a passport's last changes. It compares the registry's
 // history with the passport that this browser has stored. repair.js signs the lost changes again.
+//
+// A history is a list of changes. `seq` is a change's index, and `head` the name of the last change. Each change yields
+// a record: `rotation` (the keys that may sign changes), other `keys`, and `strands` (the digests of data folders).
 
 /** @import { Passport } from './passport.js' */
 
 /** @typedef {Passport['record']} PassportRecord */
 
 /**
- * @typedef {object} Remembered what is stored beside a passport, except by earlier releases
- * @property {string[]} [names] of its last changes
- * @property {boolean} [hadNews] the holder had not confirmed all of them
+ * @typedef {object} Remembered extra members of a stored passport. Earlier releases did not write them
+ * @property {string[]} [names] the names of its last changes
+ * @property {boolean} [hadNews] the holder had not confirmed all of its changes
  */
 
 /**
  * @typedef {object} Loss
  * @property {Passport & Remembered} [stored] the stored passport; absent if only the host's resolver has seen the lost
  *   changes
- * @property {number} from the first seq at which the registry may have another change than this browser has seen
+ * @property {number} from the first seq at which the two histories may differ
  * @property {PassportRecord} backup the record that the restore brought back
  * @property {PassportRecord} wanted the record that a repair signs
- * @property {'deactivate' | 'transfer'} [end] a lost operation that must be signed after that record
- * @property {boolean} resumed the holder has signed since the restore, on some device, so nothing of that is to be
- *   undone
+ * @property {'deactivate' | 'transfer'} [end] a lost operation that must be signed after `wanted`
+ * @property {boolean} resumed the holder has signed changes since the restore, which the repair must keep
  */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
@@ -63,19 +65,22 @@ export function detectLoss(passport, stored, deviceKey) {
   const lastSigner = sinceRestore.at(-1)?.signer ?? ''
   const resumed = !resolverSawLoss && [deviceKey, ...stored.record.rotation].includes(lastSigner)
   const end = lostFinalOperation(passport, stored)
+
+  // With no newer changes to keep, the stored record is signed again as it is.
   if (!resumed) return { stored, from, backup, wanted: stored.record, end, resumed }
 
   const wanted = mergeRecords(backup, stored.record, record)
   const alreadySignedAgain = sinceRestore.some((change) =>
     sameRecord(/** @type {PassportRecord} */ (change.record), stored.record),
   )
+  // No repair is needed if the newer changes have made up for the lost ones.
   if (!end && (alreadySignedAgain || sameRecord(wanted, record))) return undefined
   return { stored, from, backup, wanted, end, resumed }
 }
 
 /**
- * The seq after the last change that both histories have. Without stored names, that is taken to be this device's last
- * one.
+ * The seq after the last change that both histories have. If no stored name matches, it falls back to the last change
+ * that this device signed or was added by.
  * @type {(passport: Passport, stored: Passport & Remembered, deviceKey: string) => number}
  */
 export function firstUnseen({ changes }, { names = [], seq }, deviceKey) {
@@ -99,13 +104,14 @@ function lostFinalOperation(passport, stored) {
 
 /**
  * A three-way merge: applies the lost changes to a record that has changed since the restore. If its keys have changed,
- * no key is added, because a recovery locks other devices out on purpose.
+ * only lost removals of keys are applied, because a recovery locks other devices out on purpose.
  * @type {(backup: PassportRecord, stored: PassportRecord, current: PassportRecord) => PassportRecord}
  */
 function mergeRecords(backup, stored, current) {
   const removed = without(backup.strands, stored.strands)
   const staying = without(current.strands, removed)
   const added = without(stored.strands, [...backup.strands, ...staying])
+  // The member '...' holds a strand's digest.
   const strands = [...staying, ...added].sort((a, b) => (a['...'] < b['...'] ? -1 : 1))
   if (sameKeys(current, backup)) return { ...stored, strands }
 

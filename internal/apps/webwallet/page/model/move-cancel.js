@@ -1,4 +1,8 @@
-// Cancels or abandons an unfinished move between two vaults. move-vault.js describes the steps of a move.
+// Cancels or abandons an unfinished move between two vaults. move-vault.js describes the steps of a move. "The swap"
+// is the step that points the passport to the new vault. Before it a move can be cancelled, and after it abandoned.
+// A move has one trace for each strand, whose `other` is the place that the passport does not name.
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault.
 import { Copier, noFindings } from './copier.js'
 import { forgetMove, moveTask, requireStillAt } from './move-state.js'
 import { drain, hasOnlyCopies } from './move-vault.js'
@@ -15,9 +19,9 @@ import { revokeGrantsOf, samePlace, setStrands } from './vaults.js'
 
 /**
  * @typedef {object} Questions
- * @property {OfferLeftovers} offer
+ * @property {OfferLeftovers} offer asks whether to fetch or drop the files that only the target has
  * @property {(vault: string) => Promise<boolean>} leave asks whether the files at a vault that does not answer may stay
- * @property {ConfirmLoss} agree
+ * @property {ConfirmLoss} agree asks before a deletion that loses damaged files, or cannot be undone
  */
 
 /**
@@ -38,7 +42,7 @@ export const cancelMove = (session, move, ask) =>
       await requireStillAt(session, strand)
       const current = await openOrRestore(session, strand)
       const { to, frozen } = (await current.state()) ?? {}
-      if (frozen) await current.recordStep({ to })
+      if (frozen) await current.recordStep({ to }) // without `freeze`, this unfreezes
       places.push({ current, to })
     }
 
@@ -50,10 +54,12 @@ export const cancelMove = (session, move, ask) =>
 
     for (const [index, trace] of move.traces.entries()) {
       const { current, to } = places[index]
+      // The target can be deleted only if it still exists, and its vault has answered.
       if (!trace.gone && !trace.unreached) {
         const deleted = await deleteTarget(session, current, trace, ask, findings)
         if (!deleted) return { done: false, findings }
       }
+      // A move to a third vault stays recorded.
       if (!to || to.provider === trace.other.provider) await current.recordStep({ cancel: true })
     }
 
@@ -106,7 +112,7 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
     }
 
     const backCopier = new Copier(targetPlace, current, { guard, findings })
-    backCopier.swapped = true
+    backCopier.swapped = true // preserves the files that the current place has
     const names = await backCopier.differences()
     const question = { vault: targetPlace.vault, folder: current.strand.id, names, final: targetPlace.lacksTrash }
     const choice = names.length > 0 ? await ask.offer(question) : 'fetch'
@@ -123,7 +129,7 @@ async function deleteTarget(session, current, { other: end }, ask, findings) {
 }
 
 /**
- * Gives up a move after the swap. The old places stay as they are.
+ * Abandons a move after the swap. The old places stay as they are.
  * @param {Session} session
  * @param {UnfinishedMove} move
  */

@@ -1,4 +1,7 @@
 // Moves strands away from an unreachable vault, with the files of the holder's backup (FORMAT.md, "Her copy").
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault. A successor is the grant that
+// replaces another.
 import { successorOf } from '../../../../../registry/client/js/index.js'
 import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
 import { Copier, noFindings } from './copier.js'
@@ -41,7 +44,7 @@ export function strandsIn(session, copy) {
 }
 
 /**
- * The grants of these strands that this browser or the copy knows, sorted as by classifyGrants.
+ * The grants of these strands that this browser or the backup knows, grouped by classifyGrants.
  * @param {Session} session
  * @param {Copy} copy
  * @param {Strand[]} strands
@@ -79,6 +82,7 @@ export const moveFromCopy = (session, copy, { grants, ...plan }, { signer, progr
     }
 
     /** @type {Ending} */
+    // Records, before the passport changes, that the old grants must be ended once the old vault answers.
     const ending = { from, to, strands, waiting: keep, uninformed: [], until: session.now() + maxLifeDays * day }
     saveEnding(session, ending)
     progress('swap')

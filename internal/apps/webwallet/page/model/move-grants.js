@@ -1,4 +1,6 @@
 // Handles grants when strands move to another vault. Each gets a successor at the new vault, or is revoked.
+//
+// A strand is one of the holder's data folders. A successor is the grant that replaces another.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { gateOf } from './parties.js'
 import { belongsTo, describeGrants, grantsAt, replaceGrant, revokeAll, revokeStrays } from './permissions.js'

@@ -1,4 +1,6 @@
 // Finds unfinished moves between vaults. The gates store the state of a move, so any device can resume it.
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault. A gate is a vault's server.
 import { gateOf, withShortTimeout } from './parties.js'
 import { Place } from './place.js'
 import { Problem } from './problem.js'
@@ -15,11 +17,12 @@ import { lastSigned, placesBefore, samePlace, strandOf } from './vaults.js'
  * @property {string} to the new provider
  * @property {Strand[]} strands as they were at the old vault
  * @property {string[]} keep the names of the grants that the holder has confirmed
- * @property {number} [asked] when the holder did that, in seconds. Earlier wallets noted neither this nor fresh
+ * @property {number} [asked] when the holder confirmed them, in seconds. Earlier releases stored no `asked` or `fresh`
  * @property {string[]} [fresh] the paths of the new places that were empty when the move began
  * @property {string} [invitation]
  *
- * @typedef {'before' | 'after' | 'undone'} Stage The passport has the old place; the new one; or the old one again.
+ * @typedef {'before' | 'after' | 'undone'} Stage where the passport points: still to the old place ("before"), to the
+ *   new one ("after"), or back to the old one, as after a recovery ("undone")
  *
  * @typedef {object} Trace a sign that the move of one strand is unfinished
  * @property {Strand} strand as the passport has it
@@ -140,7 +143,7 @@ async function tracesOf(session, strand) {
     traces.push({ strand, other: { provider: other.provider, path: other.path }, stage, inferred })
   }
 
-  // The best source is the gate.
+  // The best source is the gate: `from` marks the target of a move, `to` its source, and `arrived` its completion.
   if (!arrived) addTrace(from, 'after')
   addTrace(to, 'before')
 
@@ -170,6 +173,7 @@ async function checkOtherVault(session, trace) {
     const places = await (inferred ? withShortTimeout(request) : request)
     const place = places.find(({ id, path }) => id === strand.id && (!other.path || path === other.path))
     if (!place) {
+      // No gate has recorded this move, and the other vault has nothing to clean up.
       if (inferred || !other.path) return undefined
       return { ...trace, gone: true }
     }

@@ -1,6 +1,8 @@
 // Moves strands from one vault to another (FORMAT.md, "Moving a strand"): it copies the files, freezes the old places,
 // swaps the places in the passport, carries the grants over, and deletes the old places. No step loses data if the next
 // one fails, and any of the holder's devices can resume.
+//
+// A strand is one of the holder's data folders, and a place is its storage at one vault. A gate is a vault's server.
 import { Copier, maxPasses, noFindings } from './copier.js'
 import { carryGrants, classifyGrants } from './move-grants.js'
 import { forgetMove, moveTask, requireStillAt, storedMove } from './move-state.js'
@@ -106,6 +108,7 @@ export const moveStrands = (session, plan, options) =>
     try {
       for (const old of plan.strands) await prepareLeg(session, plan, old, { legs, progress, findings })
 
+      // Most files are copied while the old places are still writable, so that the freeze is short.
       const notYetSwapped = legs.filter(({ copier }) => !copier.swapped)
       for (const { copier } of notYetSwapped) await copier.pass()
       for (const { source, copier } of notYetSwapped) await source.recordStep({ to: copier.target.end, freeze: true })
@@ -144,7 +147,7 @@ async function prepareLeg(session, plan, old, { legs, ...report }) {
   const present = strandOf(session, old.id)
   if (!present) return // it was deleted since
   const swapped = present.provider === plan.to
-  if (!swapped && !samePlace(present, old)) return
+  if (!swapped && !samePlace(present, old)) return // it has moved elsewhere since
 
   const source = await Place.open(session, old)
   const files = swapped ? [] : await source.list()
@@ -287,6 +290,7 @@ async function deleteSource({ source, copier }, ask) {
  */
 async function reopenAfterLoss(source, target) {
   const { places, lost = [] } = await target.gate.holder()
+  // `lost` has the spans of time whose writes the new vault may have lost.
   if (lost.length === 0 || places.some(({ path, arrived }) => path === target.strand.path && arrived)) return false
   return source.reopen(({ deleted }) => lost.some(({ to }) => Date.parse(to) >= Date.parse(deleted)))
 }

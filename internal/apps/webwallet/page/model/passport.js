@@ -13,7 +13,7 @@ import { Store } from './store.js'
  *   Passport
  */
 
-const nodeTimeoutMs = 12_000 // for one node, in ms
+const nodeTimeoutMs = 12_000
 const proofTimeoutMs = 60_000
 const resolverTimeoutMs = 5000
 const maxAttempts = 3
@@ -73,6 +73,7 @@ export async function readPassport(host, id) {
 
   /** @param {typeof answer.proved} proved */
   const isInHistory = (proved) => !proved?.head || passport.changes[proved.seq]?.name === proved.head
+  // The resolver's cached answer may be out of date.
   if (!isInHistory(answer.proved)) answer = await askHost(host, id, true)
   if (!isInHistory(answer.proved)) throw new Problem('error.unverifiable')
 
@@ -138,6 +139,7 @@ export function displacesSheet({ signer, base, record }, passkey) {
  */
 export async function send(host, country, operation) {
   const store = new Store(operation.id)
+  // 'made' and 'hers' list the changes that the holder is not warned of.
   const made = new Set(store.get('made')).add(operation.head)
   store.set('made', [...made].slice(-maxStoredChanges))
   // Unlike 'made', this list never gets a change just because this device's key has signed it.

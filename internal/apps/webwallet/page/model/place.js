@@ -1,5 +1,7 @@
 // A place is where a vault stores the files of one strand. This class wraps the gate's operations on it, for moves,
 // backups and deletions.
+//
+// A strand is one of the holder's data folders. A gate is a vault's server.
 import { toHex } from '../../../../../registry/client/js/bytes.js'
 import { sha256Of } from '../../../../../registry/client/js/digest.js'
 import { Files, Refusal } from '../../../../../registry/client/js/index.js'

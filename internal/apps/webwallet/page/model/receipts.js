@@ -1,4 +1,6 @@
 // The receipts of all the holder's vaults, newest first. Each is checked before it is shown, a page at a time.
+//
+// A receipt is a vault's signed record of an event under a grant, such as an access.
 import { Chains, isAccess, owed, readReceipt } from '../../../../../registry/client/js/index.js'
 import { atEachVault, gateOf, isSignedBy, nameOf, wasSignedBy } from './parties.js'
 
@@ -54,7 +56,7 @@ class Source {
         continue
       }
 
-      const fault = this.#chains.add(receipt) // a void one still fills its place in the chain
+      const fault = this.#chains.add(receipt) // also if its key was not valid, so that the chain has no gap
       if (!isValid) {
         this.faults.push({ kind: 'void', provider })
         continue

@@ -1,4 +1,6 @@
 // Assesses a passport's recent changes for a recovery: which are the holder's own, and which look like a thief's.
+//
+// A strand is one of the holder's data folders. Rotation keys may sign changes to the passport.
 import { isActive } from '../../../../../registry/client/js/index.js'
 import { effects, isSerious, trustedKeys, trustedSheets } from './history.js'
 import { lookUpParty } from './parties.js'

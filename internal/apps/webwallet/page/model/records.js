@@ -1,5 +1,7 @@
 // Reads and writes the holder's records (docs/records.md). A shape is a type of record, such as "purchase". Its records
 // are stored as NDJSON files in the strands that have its class.
+//
+// A strand is one of the holder's data folders.
 import { parseName, parseRecords, shapes } from '../../../../../registry/client/js/shapes.js'
 import { gateOf } from './parties.js'
 import { Problem } from './problem.js'
@@ -172,6 +174,7 @@ export function withoutRepeats() {
    * @param {Entry[]} records
    */
   return function dropRepeats({ source }, records) {
+    // The source of a file that a company has appended starts with "added-".
     if (!source.startsWith('added-')) return records
     return records.filter((record) => {
       const key = JSON.stringify(record)

@@ -1,4 +1,6 @@
 // The operations that the recovery sheet's key signs: creating a passport, adding a device, undoing a thief's changes.
+//
+// Rotation keys may sign changes to the passport.
 import {
   Draft,
   create,
@@ -126,6 +128,7 @@ export async function listDevice(host, key, device, { seen, undo, alone }) {
 
     const nothingToUndo = !undo || passport.changes[undo.seq].undone
     const isListed = passport.record.rotation.includes(deviceKeys.rotation)
+    // An earlier attempt has already added the device.
     if (nothingToUndo && isListed && passport.status === 'active' && !passport.to) return undefined
 
     // The passport may have changed since it was reviewed.
@@ -137,7 +140,7 @@ export async function listDevice(host, key, device, { seen, undo, alone }) {
     const taken = passport.changes.flatMap((change) => change.record.keys.map(({ id }) => id))
     const grant = grantKeyOf(device, draft.record).multikey
     draft.addDevice({ ...deviceKeys, grant }, { after: alone ? key.multikey : undefined, taken })
-    if (draft.record.strands.length === 0) await draft.pad()
+    if (draft.record.strands.length === 0) await draft.pad() // adds decoy digests, which hide the number of strands
 
     if (undo) return recover(key, passport, undo.name, draft.record, [], when)
     return update(key, passport, draft.record, [], when)

@@ -29,6 +29,7 @@ export async function beginMove(session, to) {
 
   await session.askPasskey()
   await session.operate(async (passport, when) => {
+    // An earlier attempt has already signed the transfer.
     if (passport.to === to || passport.country === to) return undefined
     if (session.state !== 'active') throw new Problem(`error.${session.state}`)
     return transfer(session.device.rotation, passport, to, passport.record, when)
@@ -42,6 +43,7 @@ export async function beginMove(session, to) {
  */
 export function moveToEnd(session) {
   const { closed, country, to } = session.passport
+  // The old country has closed the passport, and the new one (`to`) does not have it yet.
   if (closed && to) return { from: country, to }
   return session.steps.get(taskName)
 }

@@ -1,4 +1,6 @@
 // Signs again the changes that a registry has lost when it was restored from a backup. loss.js detects that.
+//
+// A strand is one of the holder's data folders. Rotation keys may sign changes to the passport.
 import { deactivate, recover, transfer, undoable, update } from '../../../../../registry/client/js/index.js'
 import { sameRecord } from './loss.js'
 import { send } from './passport.js'
@@ -18,10 +20,12 @@ const maxPauseMs = 16_000
  * @param {Loss} loss
  */
 function firstUnwanted(session, { stored, from, resumed }) {
+  // Nothing is undone without a stored passport to compare with, or if the holder has signed since the restore.
   if (!stored || resumed) return undefined
   const { passport, device, news } = session
   const windowStart = session.now() - passport.recoveryWindowSeconds
   const candidates = undoable(passport, device.rotation.multikey, windowStart * 1000)
+  // The histories agree before the seq `from`. `news` has the unconfirmed changes from other devices.
   return candidates.find((change) => (change.seq < from ? stored.undone.includes(change.seq) : news.includes(change)))
 }
 
@@ -43,6 +47,7 @@ export function canRepair(session, loss) {
  * @param {string} reviewedHead the head of the history that the holder has looked at
  */
 export async function repair(session, reviewedHead) {
+  // The strands that the registry's record lacks are sent with the repair.
   const digestsAtRegistry = session.passport.record.strands.map((entry) => entry['...'])
   const disclosures = session.strands.filter((disclosure) => !digestsAtRegistry.includes(disclosure.digest))
 

@@ -1,4 +1,6 @@
 // Searches the holder's records, newest first. It reads only as many months as it needs for the visible rows.
+//
+// A shape is a type of record, such as "purchase".
 import { eachFile } from './records.js'
 
 /** @import { Entry, RecordFile } from './records.js' */
@@ -79,6 +81,7 @@ function mergeRepeats(found) {
   /** @type {Map<string, RecordFile[]>} */
   const seen = new Map()
   return found.filter((item) => {
+    // The source of a file that a company has appended starts with "added-".
     if (!item.file.source.startsWith('added-')) return true
 
     const key = JSON.stringify(item.record)

@@ -1,5 +1,8 @@
 // The state of an unlocked wallet: the passport, its strands, and this device's keys. It keeps them up to date, and
 // signs changes to the passport.
+//
+// A strand is one of the holder's data folders. The passport lists only a strand's digest; its disclosure has the
+// details.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
 import { grantKeyOf } from './grant-key.js'
 import { detectLoss, firstUnseen, lacksHeadOf } from './loss.js'
@@ -168,6 +171,7 @@ export class Session {
 
   /** The changes that were made elsewhere, and that the holder has not confirmed. */
   get news() {
+    // 'seen' is the last reviewed seq. 'made' and 'hers' name the holder's own and confirmed changes.
     const seen = this.store.get('seen') ?? Infinity
     const made = [...(this.store.get('made') ?? []), ...(this.store.get('hers') ?? [])]
     return this.passport.changes.filter((change) => change.seq > seen && !change.undone && !made.includes(change.name))
@@ -266,7 +270,7 @@ export class Session {
       const options = /** @type {const} */ ({ consistency: 'linearizable', signal: AbortSignal.timeout(watchInterval) })
       privateStrands = await registry
         .privateStrands(this.id, passport.country, this.device.rotation, options)
-        .catch(() => undefined) // only those of the holder's other devices are missing then, until the next look
+        .catch(() => undefined) // strands from other devices are then missing until the next refresh
       this.strandsListed = privateStrands !== undefined
       this.#listedDigests = new Set(privateStrands?.map((disclosure) => disclosure.digest))
     }

@@ -1,4 +1,7 @@
 // Finds and counts the records that a grant would share. Like the gate, it selects files by their names.
+//
+// A strand is one of the holder's data folders. A shape is a type of record, such as "purchase". A gate is a vault's
+// server.
 import { readFileName } from '../../../../../registry/client/js/permission.js'
 import { parseName, shapes } from '../../../../../registry/client/js/shapes.js'
 import { coveredStrands } from './answer.js'

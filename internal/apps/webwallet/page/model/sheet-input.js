@@ -82,6 +82,7 @@ export function readSheet(source, wordList) {
 }
 
 /**
+ * Picks the identifier and the numbered words out of any text. Returns undefined unless all are there.
  * @param {string | Uint8Array} source
  * @param {string[]} wordList
  * @returns {Sheet | undefined}

@@ -1,4 +1,7 @@
 // Computes what each company owes the holder, from grants and verified receipts. `dcann owed` prints the same lines.
+//
+// A receipt is a vault's signed record of an event under a grant, such as an access. A grant's `consideration` is what
+// the company promises in return.
 import { isAccess, owed } from '../../../../../registry/client/js/index.js'
 import { offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { csvLine } from './export.js'
@@ -173,6 +176,7 @@ export async function statementOf(session, signal, progress) {
   await ledger.readTo(Infinity, signal, () => progress(ledger.entries.length))
 
   const unreliable = new Set([...ledger.faults, ...ledger.unreached].map(({ provider }) => provider))
+  // A grant's receipts are complete if they reach back to the "granted" receipt, and its vault has shown no fault.
   const uses = grants.map(({ name, content, company, end }) => ({
     name,
     content,

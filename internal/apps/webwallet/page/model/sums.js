@@ -1,5 +1,7 @@
 // Sums up records of spending, listening and viewing. Amounts are decimal strings, and are added without floating
 // point.
+//
+// A shape is a type of record, such as "purchase".
 
 /** @import { Entry } from './records.js' */
 

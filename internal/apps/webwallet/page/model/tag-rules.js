@@ -1,6 +1,8 @@
 // The rules by which tags are suggested from the holder's records. The screen shows this table, and the wallet's
 // DESIGN.md has it too.
 //
+// A shape is a type of record, such as "purchase".
+//
 // No rule may suggest what hints at a special category of data: health, pregnancy, diet, religion, politics, a trade
 // union, origin or sex life. A tag comes only from this table, and never from the text of a record.
 import { wordsOf } from '../../../../../registry/client/js/matching.js'

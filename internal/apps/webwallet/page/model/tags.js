@@ -1,4 +1,6 @@
 // Suggests tags from the holder's records. A confirmed tag is added to a private strand, and is used to rank offers.
+//
+// A strand is one of the holder's data folders. A shape is a type of record, such as "purchase".
 import { Problem } from './problem.js'
 import { eachFile, ensureStrand, listFiles, readFile, withoutRepeats } from './records.js'
 import { yearUpTo } from './sums.js'

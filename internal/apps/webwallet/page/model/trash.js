@@ -1,4 +1,6 @@
 // Lists and restores deleted files and places (the storage of a whole strand), at current and former vaults.
+//
+// A strand is one of the holder's data folders. A gate is a vault's server.
 import { arrivals, atEachVault, gateOf, nameOf } from './parties.js'
 import { Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
@@ -53,6 +55,7 @@ export async function listTrash(session) {
 
     const isCurrent = (/** @type {string} */ path) => strands.some((strand) => samePlace(strand, { provider, path }))
     const isFormer = (/** @type {string} */ path) => formerLocations.some((end) => samePlace(end, { provider, path }))
+    // A file needs a strand to return to. A whole place needs its id to be free, unless the passport still names it.
     const restorable = deleted.filter((entry) => {
       if (isCurrent(entry.path)) return true
       if (entry.name) return isFormer(entry.path)
@@ -67,6 +70,7 @@ export async function listTrash(session) {
     return items.map((item) => /** @type {TrashItem} */ ({ ...item, provider, vault }))
   })
 
+  // An item without a time of deletion sorts first.
   const time = (/** @type {TrashItem} */ item) => Date.parse(item.deleted ?? '') || Number.MAX_SAFE_INTEGER
   return { gone: results.flat().sort((a, b) => time(b) - time(a)), unreached, former, final }
 }

@@ -137,6 +137,7 @@ export async function retryRevocations(session, filter = () => true) {
 }
 
 /**
+ * Revokes the grant of an entry, and removes the entry unless the grant's deposit may still arrive.
  * @param {Session} session
  * @param {JournalEntry} entry
  */

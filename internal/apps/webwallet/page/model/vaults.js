@@ -1,5 +1,7 @@
 // Adds, edits and deletes strands. A strand is an entry of the passport that points to a place with files at a vault.
 // The screens call it a folder.
+//
+// The passport lists only a strand's digest; its disclosure has the details. A gate is a vault's server.
 import { disclose, Files, Gate, isOpen, readDisclosure } from '../../../../../registry/client/js/index.js'
 import { activeGateOf, gateOf, nameOf } from './parties.js'
 import { belongsTo, listedAt, revokeAll } from './permissions.js'
@@ -151,7 +153,7 @@ export async function addStrands(session, wantedStrands, invitation) {
 
 /**
  * Changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. A change of
- * visibility ends its open grants: they would otherwise open the files again whenever it is public. It fails if another
+ * visibility ends its grants to anyone, which would otherwise revive whenever it is public. It fails if another
  * device has changed the strand since the holder saw it.
  * @param {Session} session
  * @param {Strand} original
@@ -212,6 +214,7 @@ async function waitUntilReady(session, disclosure) {
 }
 
 /**
+ * Sends a strand's disclosure to its gate, and returns the gate's entry for the place.
  * @param {Session} session
  * @param {Disclosure} disclosure
  */

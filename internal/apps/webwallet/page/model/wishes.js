@@ -1,5 +1,7 @@
 // The holder's wishes, by which offers are ranked. They are stored in the vault, so they outlast a cleared browser, and
 // encrypted, so the vault cannot read them (FORMAT.md, "Sealed wishes").
+//
+// A strand is one of the holder's data folders.
 import { Problem } from './problem.js'
 import { addStrand, filesOf, strandOf } from './vaults.js'
 
@@ -93,7 +95,7 @@ export async function readWishes(session) {
  * Reads the wishes, applies `edit`, and stores the result.
  * @param {Session} session
  * @param {(wishes: Wish[]) => Wish[]} edit
- * @param {{ provider: string, invitation?: string }} vault for the folder, if the holder has none yet
+ * @param {{ provider: string, invitation?: string }} vault for the strand, if the holder has none yet
  */
 export const changeWishes = (session, edit, { provider, invitation }) =>
   session.exclusive('wishes', async () => {
