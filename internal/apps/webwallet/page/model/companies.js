@@ -215,7 +215,12 @@ export async function withdrawAll(session, company, pending) {
   ]
   const waitingProviders = new Set([...attempt.unreachable, ...failedGrants.map(({ provider }) => provider)])
   const done = new Set([...withdrawal.done, ...vaults.filter((vault) => !waitingProviders.has(vault))])
-  const remainingWithdrawal = { ...withdrawal, names: failedGrants.map(({ name }) => name), vaults: [...waitingProviders], done: [...done] }
+  const remainingWithdrawal = {
+    ...withdrawal,
+    names: failedGrants.map(({ name }) => name),
+    vaults: [...waitingProviders],
+    done: [...done],
+  }
 
   // A withdrawal that was started meanwhile must not be overwritten.
   const isLatest = withdrawals(session)[company]?.time === withdrawal.time

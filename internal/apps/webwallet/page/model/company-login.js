@@ -55,7 +55,9 @@ function hasNewClass(session, request, grant) {
   const granted = session.strands
     .map((disclosure) => disclosure.strand)
     .filter((strand) => belongsTo(grant.content, strand))
-  const decidedClasses = new Set([...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []))
+  const decidedClasses = new Set(
+    [...strandsAtApproval(session, grant), ...granted].flatMap((strand) => strand.class ?? []),
+  )
   return coveredStrands(session, request).some((strand) => strand.class?.some((kind) => !decidedClasses.has(kind)))
 }
 

@@ -73,7 +73,8 @@ export async function readCopy(blob, passport, progress) {
   const grants = []
   for (const name of index.grants) {
     const { grant, receipts } = await readJSON(entries, `${root}dcann.copy/grants/${name}.json`)
-    if (typeof grant !== 'string' || !isList(receipts ?? [], isText)) throw damagedError(`dcann.copy/grants/${name}.json`)
+    if (typeof grant !== 'string' || !isList(receipts ?? [], isText))
+      throw damagedError(`dcann.copy/grants/${name}.json`)
     grants.push({ grant, receipts: receipts ?? [] })
   }
   return { made: new Date(index.made), strands, grants }

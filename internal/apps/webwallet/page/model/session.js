@@ -195,7 +195,9 @@ export class Session {
     if (deviceAddedAt < 0) return
 
     const isOwn = (/** @type {Change} */ change) => change.signer === deviceKey && !displacesSheet(change, deviceKey)
-    const firstForeignChange = changes.find((change) => change.seq > deviceAddedAt && !isOwn(change) && this.#canBeUndone(change))
+    const firstForeignChange = changes.find(
+      (change) => change.seq > deviceAddedAt && !isOwn(change) && this.#canBeUndone(change),
+    )
     const ownNames = changes.filter(isOwn).map((change) => change.name)
     this.store.append('made', ownNames)
     this.store.set('seen', firstForeignChange ? firstForeignChange.seq - 1 : seq)

@@ -128,7 +128,8 @@ export async function addStrand(session, wanted, invitation) {
  */
 export async function addStrands(session, wantedStrands, invitation) {
   const requireFreeIds = (/** @type {Strand | undefined} */ old) => {
-    const takenByStrand = old !== undefined && !wantedStrands.some((wanted) => sameStrand(old, { ...wanted, path: old.path }))
+    const takenByStrand =
+      old !== undefined && !wantedStrands.some((wanted) => sameStrand(old, { ...wanted, path: old.path }))
     const takenByKey = session.record.keys.some((key) => wantedStrands.some(({ id }) => id === key.id))
     if (takenByStrand || takenByKey) throw new Problem('error.folder.taken')
   }
