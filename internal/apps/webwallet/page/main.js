@@ -24,7 +24,7 @@ async function checkBrowser() {
 const home = () =>
   tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
 
-// The host lists the modules of a request's first screen in a template.
+// For a company's request, preload the modules of its first screen. The host (the server) lists them in a template.
 const opensRequest = location.hash.startsWith('#request=') || hasPendingRequest()
 if (opensRequest) document.head.append(document.querySelector('template')?.content ?? '')
 addEventListener('unhandledrejection', ({ reason }) => followUpgrade(reason))

@@ -83,7 +83,9 @@ export function sheetRequiredPage({ session }, reason, onLater = () => navigate(
 
   const start = async () => show(await newSheetPage(session.host, session.id, addKey, redraw))
 
+  // `sheetTaken`: the sheet's key was removed from the passport so recently that the sheet can still undo that.
   if (session.sheetTaken) session.store.remove('sheetShown') // the holder must not be told to destroy that sheet
+  // An earlier sheet was shown but never added. With a change still waiting in the outbox, that is not certain yet.
   const hasUnusedSheet =
     session.store.get('sheetShown') && pendingSheet?.id !== session.id && !session.store.get('outbox')
 
@@ -120,7 +122,10 @@ export function sheetReminderPage(session) {
 /** Warns that someone has taken the sheet's key out of the passport. */
 const takenNotice = () => notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
 
-/** @param {Session} session */
+/**
+ * The warning for a passport without a sheet, or undefined if it has one.
+ * @param {Session} session
+ */
 export function noSheetNotice(session) {
   if (session.sheetTaken) return takenNotice()
   if (session.hasSheet) return undefined

@@ -75,7 +75,9 @@ function countryStep({ host, signal }) {
   async function createWithSheet(_data, showProgress) {
     showProgress(t('begin.creating'))
     pending = await createPassport(host, chosenCountry())
+    // Stays set until the passport is first opened, so that a later visit can warn of the unfinished one.
     settings.set('begun', pending.id)
+    // A redraw of this screen, as after a change of language, aborts the signal too.
     if (!signal.aborted || location.hash === '#/begin') show(sheetStep(host, pending))
   }
 
@@ -104,6 +106,7 @@ const sheetStep = (host, passport) =>
   recoverySheetPage(host, passport, () => show(passkeyStep(host, passport)), { steps: [2, stepCount] })
 
 /**
+ * Creates a passkey, and uses the sheet's key to add it to the passport as a device.
  * @param {Host} host
  * @param {PendingPassport} passport
  */
@@ -111,7 +114,7 @@ function passkeyStep(host, passport) {
   /** @param {ShowProgress} showProgress */
   async function addPasskey(showProgress) {
     passport.device ??= await newPasskey(passport.id)
-    if (!passport.device) return
+    if (!passport.device) return // the holder declined to store keys in the browser
 
     showProgress(t('passkey.listing'))
     await listDevice(host, passport.key, passport.device, {})

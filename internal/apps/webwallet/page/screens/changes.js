@@ -17,6 +17,7 @@ import { folderName, listOf } from '../ui/words.js'
 export const evidenceOf = ({ host, passport, device, known }) => gatherEvidence(host, passport, device.rotation, known)
 
 /**
+ * The values for the placeholders in the text of an effect.
  * @param {Effect} effect
  * @param {Evidence} evidence
  * @returns {Record<string, unknown>}
@@ -27,6 +28,7 @@ function textParameters({ count, names = [], vault, from }, { vaults }) {
 }
 
 /**
+ * One sentence for each thing that a change did.
  * @param {Change} change
  * @param {Evidence} evidence
  * @returns {string[]}
@@ -86,6 +88,7 @@ export function undoConsequences(undone, evidence) {
   const lines = []
   if (ownCount > 0) lines.push(t('undo.hers', { count: ownCount }))
   if (['transfer', 'deactivate'].includes(last.act)) lines.push(t(`undo.${last.act}`))
+  // Compare the folders before the first change (`base`) with those after the last (`record`).
   for (const effect of strandEffects(first.base, last.record, evidence.known)) {
     lines.push(t(`undo.${effect.kind}`, textParameters(effect, evidence)))
   }

@@ -30,6 +30,7 @@ export default async function coalitionsScreen({ session }) {
 
   /** @type {Map<string, { title: string, detail?: string }>} */
   const coalitions = new Map()
+  // A coalition is recognized by its terms, which link to its questions. First come those already answered.
   for (const grant of grants) {
     const { terms, grantee } = grant.content
     if (isQuestions(terms?.uri) && isAnswered(grantee.id)) {
@@ -37,6 +38,7 @@ export default async function coalitionsScreen({ session }) {
     }
   }
 
+  // Add the coalitions with an open offer. Offers that fail verification are left out.
   const coalitionOffers = offers?.ranked.filter(({ offer }) => isQuestions(offer.terms)) ?? []
   for (const { offer } of coalitionOffers.slice(0, maxOffers)) {
     const verified = await verifyOffer(session, offer).catch(() => undefined)

@@ -1,4 +1,5 @@
 // The screen of one company, with all its grants. It also has the actions that revoke one grant or all.
+// The id "anyone" stands for the public, to whom published folders are granted.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { grantsOfCompany, withdrawAll, withdrawals } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
@@ -32,6 +33,7 @@ export default async function companyScreen({ session, params: [id], signal }) {
   const grants = await listing.of(id)
   const active = grants.filter(({ ended }) => !ended)
   const past = grants.filter(({ ended, successors }) => ended && successors.length === 0)
+  // The present and the former vaults that did not answer.
   const unreachable = [...listing.unreached, ...listing.former]
   const mayHaveAccess = active.length > 0 || listing.unreadable.length > 0 || unreachable.length > 0
 
@@ -81,6 +83,7 @@ export function unconfirmedNotices(session, signal, companyId) {
 }
 
 /**
+ * The revocations that a vault has yet to confirm: of all grants of a company ("withdrawals"), and of single grants.
  * @param {Session} session
  * @param {string} [companyId]
  */
@@ -192,12 +195,14 @@ export async function revokeCompany(session, id, company) {
   if (!error && unreadable.length > 0) throw new Problem('error.company.unreadable', { company })
   if (!error) return toast(t('company.revoked', { company }))
 
+  // Some revocation failed. If all that remains is access to folders, taking those out of the passport ends it too.
   const onlyFolders = unreadable.length === 0 && remaining.every(({ content }) => content.paths.length > 0)
   if (count === 0 && onlyFolders) {
     const removed = await offerTakeOutIfUnreachable(session, remaining, error)
     if (removed) return
   }
 
+  // Report what remains at each vault (a grant's `aud`), and what could not be checked.
   const byVault = Map.groupBy(remaining, ({ content }) => content.aud)
   const vaults = await Promise.all(
     [...byVault].map(async ([provider, grants]) =>

@@ -1,4 +1,6 @@
 // The form in which the holder answers a coalition's questions. The first answer also needs a grant to the coalition.
+// A coalition pools its members' answers, so that each can compare with peers. The answer is stored in a folder (a
+// strand). Identity links are attestations, such as of an ID document, that the coalition may require.
 import { coalitionOf, membership, submitAnswer } from '../model/compare.js'
 import { Decision } from '../model/decision.js'
 import { Problem } from '../model/problem.js'
@@ -29,6 +31,7 @@ export default async function answerQuestions({ session, host, params: [id] }) {
   // The choices of identity links are needed only for a new grant.
   const decision = new Decision(offer)
   const links = grant ? undefined : await linkChoices(session, decision)
+  // The holder lacks a required identity link. `missing` is the button that leads to adding it.
   if (links?.missing) return page(head, links.element, actions(links.missing))
 
   /**

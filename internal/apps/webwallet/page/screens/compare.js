@@ -1,5 +1,7 @@
 // Compares the holder's answer with those of a coalition's other members. The peer group that she selects stays in this
 // page: it is in no request, URL or storage.
+// A coalition pools answers and publishes them as a table of counts. Each question is answered with a range of values,
+// and its `edges` are the lower bounds of those ranges.
 import { distributionOf, minGroup, rankIn } from '../../../../../registry/client/js/compare.js'
 import { answerStrands, coalitionOf, membership, withdraw } from '../model/compare.js'
 import { nameOf } from '../model/parties.js'
@@ -78,6 +80,7 @@ export default async function compareScreen({ session, params: [id] }) {
 }
 
 /**
+ * The button that withdraws the holder's answer, or undefined if none is stored.
  * @param {Session} session
  * @param {string} id
  * @param {string} company

@@ -1,4 +1,6 @@
 // Sends the holder's answer to a company's request, and leads back to the company.
+// A request asks for a grant, for a sign-in (`signIn`), or for both. With `signInAlone`, it needs no grant. A Decision
+// holds the choices that the holder has made in the consent form.
 import { findEarlierApproval, grantRequest } from '../model/answer.js'
 import { signInRedirect } from '../model/company-login.js'
 import { usePasskey } from '../model/passkey.js'

@@ -1,5 +1,6 @@
 // The pages and controls that ask for consent to a company's request, in a locked or an open wallet. consent-answer.js
 // sends the answer.
+// A Decision holds the holder's choices. Its method `follow` runs a function at once, and again after each change.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { lookUpParty } from '../model/parties.js'
 import { actions, button, form, link } from '../ui/actions.js'
@@ -201,6 +202,7 @@ export function daysChoice(decision) {
 export function decisionForm(text, onYes, onNo, ...children) {
   const element = form({ text, beside: [button(t('request.no'), onNo, { kind: 'primary' })] }, onYes, children)
   element.classList.add('answer')
+  // Move the buttons, which are the form's last child, into the bar that stays in view.
   element.append(h('div', { class: 'decision' }, element.lastElementChild))
   return element
 }

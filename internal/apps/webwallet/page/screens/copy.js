@@ -26,6 +26,7 @@ export async function saveCopy(session, strands, name, showProgress) {
   const copy = await makeCopy(session, strands, (at, of) => showProgress(t('file.progress', { at, of })))
   const { content, missing, omitted, unreadable, silent: unreachable } = copy
 
+  // `omitted` counts files that the vaults cannot pass on, and `unreadable` counts grants that were left out.
   const gaps = []
   if (missing.length > 0) gaps.push(t('copy.missing', { names: shortFileList(missing) }))
   if (unreachable.length > 0) gaps.push(t('copy.silent', { vaults: listOf(unreachable) }))
@@ -47,6 +48,7 @@ export async function saveCopy(session, strands, name, showProgress) {
 export async function unrevokedNotice(session, ending) {
   const names = await vaultNames(session, ending)
   const uninformed = ending.uninformed.filter(({ exp }) => exp > session.now())
+  // Each company is listed with its successor: the grant that replaces its old one at the new vault.
   const companies = uninformed.map(({ company, successor }) =>
     h('li', null, company, h('p', { class: 'code' }, successor)),
   )

@@ -125,6 +125,7 @@ async function vaultNotices(session, listing, wasLeaving) {
       )
     }),
   )
+  // `session.steps` has the unfinished tasks that this browser knows of. Those have a banner already.
   if (listing.moving && !session.steps.get('move-vault')) {
     notices.push(notice('info', t('unfinished.move-vault'), ' ', h('a', { href: '#/move-vault' }, t('continue'))))
   }
@@ -135,6 +136,7 @@ async function vaultNotices(session, listing, wasLeaving) {
 }
 
 /**
+ * A region that fills with warnings of identity links (attestations, such as of an ID document) that expire.
  * @param {Session} session
  * @param {Strand[]} strands
  * @param {AbortSignal} signal
@@ -152,6 +154,7 @@ function expiringLinksRegion(session, strands, signal) {
 }
 
 /**
+ * A region that fills with warnings of grants that are still to be revoked at a former vault (stored as "endings").
  * @param {Session} session
  * @param {AbortSignal} signal
  */
@@ -224,6 +227,7 @@ export function audienceBadges(strands, allGrants, unreadable = []) {
 }
 
 /**
+ * A button that saves folders as a ZIP file.
  * @param {Session} session
  * @param {Strand[]} strands
  * @param {string} textKey

@@ -1,4 +1,5 @@
 // The trash: deleted files and removed folders, which the holder can restore.
+// In the model, a folder is a "strand". The `place` of an item in the trash is the id of its folder.
 import { isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { findUnconfirmedRestore, listTrash, restoreItem, versionsAt } from '../model/trash.js'
@@ -22,7 +23,9 @@ import { shortFileList } from './move-parts.js'
 /** @param {Context} context */
 export default async function deletedScreen({ session }) {
   const { gone: items, unreached, former: formerVaults, final: vaultsWithoutTrash } = await listTrash(session)
+  // A file that was restored although the request seemed to fail. The holder is told, so as not to try again.
   const reappeared = await findUnconfirmedRestore(session, items)
+  // The folders that have files in the trash, except the one that holds identity links.
   const folders = session.strands
     .map(({ strand }) => strand)
     .filter((strand) => !isLinkStrand(strand) && items.some(({ name, place }) => name && place === strand.id))
@@ -97,6 +100,7 @@ async function restoreToTime(session, data, showProgress) {
   const isInPast = time.getTime() <= latest // false for an invalid date too
   if (!isInPast) throw new Problem('error.deleted.time')
 
+  // `newer` names the files that did not exist then. `moved`: a move between vaults may have reset the files' times.
   const { chosen, newer, moved } = await versionsAt(session, strand, time.getTime())
   const body = [
     paragraph(

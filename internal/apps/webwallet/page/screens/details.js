@@ -45,7 +45,7 @@ export function cleanText(text) {
 }
 
 /**
- * @param {string} name of a member
+ * @param {string} name of the field, one of the keys of `autocomplete`
  * @param {string} [value]
  */
 export function detailField(name, value) {
@@ -61,6 +61,7 @@ export function detailField(name, value) {
 /** @param {Context} context */
 export default async function detailsScreen({ session, params: [returnTo] }) {
   const back = returnTo.startsWith('#') ? returnTo : '#/data'
+  // Name, email address and postal address are each a type of record (a shape), stored in folders (strands).
   const strands = Object.keys(fields).flatMap((shape) => strandsOf(session, shape))
   const places = strands.map((strand) => ({ strand }))
   const [{ details: stored, bad: badLines }, hasTrash] = await Promise.all([

@@ -23,6 +23,7 @@ const pictureTypes = /^image\/(png|jpeg|gif|webp|avif)$/
 export default async function fileScreen({ session, params: [id, name], signal }) {
   const strand = requireFolder(session, id)
   const files = await filesOf(session, strand)
+  // Set only if the vault has no trash, so that a deletion is permanent.
   const finalVaultName = await vaultWithoutTrash(session, strand)
   const directory = name.slice(0, name.lastIndexOf('/') + 1)
   const listing = await files.list(directory)
@@ -124,6 +125,7 @@ function decodeText(bytes) {
   let text
   try {
     text = new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes, {
+      // A truncated file may end in the middle of a character, which is no error in a stream.
       stream: bytes.length === maxTextBytes,
     })
   } catch {

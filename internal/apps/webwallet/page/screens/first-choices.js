@@ -1,4 +1,5 @@
 // The optional parts of the sign-up form (first-yes.js): country and vault, and an export file to import.
+// A shape is a type of record, such as purchase. A part is the records of one shape from one source.
 import { Problem } from '../model/problem.js'
 import { offerOf } from '../model/vaults.js'
 import { actions, button, runAction } from '../ui/actions.js'
@@ -59,11 +60,14 @@ export function homeChoice(host, vaults, draft, footer) {
   /** @type {Vault | undefined} */
   let vaultWithShownPrice
 
+  /**
+   * Updates the summary line, and opens the choices if the vault costs money, needs an invitation or does not answer.
+   */
   async function draw() {
     const vault = selectedVault()
     replace(summaryLine, homeText(country.value, vault))
     const offer = vault ? await offerOf(vault).catch(() => undefined) : undefined
-    if (vault !== selectedVault()) return
+    if (vault !== selectedVault()) return // another vault was selected meanwhile
 
     vaultWithShownPrice = offer ? vault : undefined
     if (offer?.price) replace(summaryLine, homeText(country.value, vault, priceOf(offer)))
@@ -100,7 +104,10 @@ export function homeChoice(host, vaults, draft, footer) {
   }
 }
 
-/** @param {VaultOffer} offer */
+/**
+ * A price is absent, "free", or an object with an amount.
+ * @param {VaultOffer} offer
+ */
 const costsMoney = (offer) => typeof offer.price === 'object'
 
 /**
@@ -143,12 +150,13 @@ export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) 
     const screen = /** @type {HTMLElement} */ (main.firstElementChild)
     const { createFlow, readAndContinue } = await import('./import.js')
     const flow = createFlow(visitor, [...(input.files ?? [])], '', signal)
+    // Replace the import's own preview screen with a summary inside this form.
     flow.preview = async (all) => {
       parts = all.parts.filter(({ shape }) => wantedShapes.includes(shape))
       answers = flow.answers
       if (parts.length > 0) replace(preview, await exportSummary(parts, decision, host.now(), () => flow.ask(all)))
       else replace(preview, notice('warning', t('first.export.none', { what })))
-      if (!screen.isConnected) show(screen)
+      if (!screen.isConnected) show(screen) // come back from the screen of questions
     }
 
     await readAndContinue(flow, signal, showProgress)
@@ -189,6 +197,7 @@ export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) 
 }
 
 /**
+ * Shows how many of the file's records would be shared, with totals, warnings and samples.
  * @param {Part[]} parts
  * @param {Decision} decision
  * @param {number} now

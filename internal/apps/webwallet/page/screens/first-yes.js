@@ -1,5 +1,6 @@
 // A company's request, for a person without a passport. One Yes creates the passport, stores the data that was entered,
 // and approves the request.
+// A request with `signInAlone` asks only for a sign-in, so it needs no vault and no data.
 import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { checkRequest } from '../model/answer.js'
 import { Decision } from '../model/decision.js'
@@ -126,6 +127,7 @@ function signUpForm(signUp, vaults, otherWays) {
   const { permission, signInAlone } = request
   const draft = tabDraft.get(company.id) ?? {}
   const readable = permission.actions.includes('read') ? shapesOfRequest(request) : []
+  // Dated records, such as purchases, come from an export file. The others are typed in.
   const importable = readable.filter((shape) => shapes[shape].dated)
   const fieldNames = Object.entries(fieldsByShape).flatMap(([shape, names]) => (readable.includes(shape) ? names : []))
 
@@ -142,6 +144,7 @@ function signUpForm(signUp, vaults, otherWays) {
   async function submit(data, showProgress) {
     const { days, since } = decision.chosen
     const typed = Object.fromEntries(fieldNames.map((name) => [name, cleanText(data.get(name))]))
+    // withChanges builds a record from the typed values, and returns undefined if they are all empty.
     const typedShapes = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
     if (fieldNames.length > 0 && typedShapes.length === 0) {
       dataCard.querySelector('input')?.focus()
@@ -244,7 +247,7 @@ class SignUp {
     await checkRequest(host.visitor, request).catch(rethrowAsProblem)
     const country = String(data.get('registry'))
     this.#passport ??= await this.#createOrResumePassport(country, (text) => beginStep('passport', text))
-    if (!this.#passport) return
+    if (!this.#passport) return // another passport was unlocked, and its own screens have taken over
     const { session, device } = this.#passport
     this.saveDraft(data, { passport: session.id })
 

@@ -1,4 +1,5 @@
 // The part of the consent form in which the holder chooses the folders (strands) to share.
+// A request asks either for whole folders, or only for records of some types ("shapes"), such as purchases.
 import { coveredStrands, ensureEmptyStrand } from '../model/answer.js'
 import { earlierExclusions } from '../model/company-login.js'
 import { nameOf } from '../model/parties.js'
@@ -72,6 +73,7 @@ export async function folderChoices(session, request, decision, signal) {
   })
   decision.follow(() => records.update(selectedStrands(decision, strands), decision.chosen.since))
 
+  // If records are asked for and all their folders are at one vault, the default selection needs no attention.
   const isCollapsed = Boolean(stored) && hasFolders && allAt(strands, strands[0].provider)
   const isUnavailable = !hasFolders && shapesWithoutFolder.length === 0 && warnings.length > 0
 
@@ -94,6 +96,7 @@ export async function folderChoices(session, request, decision, signal) {
         selected.push(...created)
         if (!allAt(selected, provider)) throw new Problem('error.folder.changed')
         if (selected.length > 0) return [...new Set(selected)]
+        // No folder fits the request, so an empty one is shared.
         return [await ensureEmptyStrand(session, request, folderFor(request), home)]
       }
 

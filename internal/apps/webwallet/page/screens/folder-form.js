@@ -1,4 +1,6 @@
 // The form that creates or edits a folder (a strand): its kinds of data, tags and visibility.
+// The kinds are IRIs from a vocabulary, and are stored in a strand's `class`. A `special` kind is especially sensitive,
+// and may not be public.
 import { covers, isOpen } from '../../../../../registry/client/js/index.js'
 import { grantsAt, linkStrandId } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
@@ -111,7 +113,10 @@ function folderFields(allKinds, existing) {
   ]
 }
 
-/** @param {string[]} kinds */
+/**
+ * A drop-down of kinds: the common ones first, then all in alphabetical order.
+ * @param {string[]} kinds
+ */
 function kindSelect(kinds) {
   /** @param {string} value */
   const option = (value) => h('option', { value }, kindName(value))
@@ -129,6 +134,7 @@ function kindSelect(kinds) {
 }
 
 /**
+ * Reads and validates the form's kinds, tags and visibility.
  * @param {FormData} data
  * @param {Record<string, { special?: boolean }>} classes
  */

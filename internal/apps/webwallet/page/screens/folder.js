@@ -99,6 +99,7 @@ async function deleteFolder(session, strand, vault) {
 }
 
 /**
+ * The folder's files, newest first, with the buttons to upload and download.
  * @param {Session} session
  * @param {Strand} strand
  */
@@ -201,7 +202,7 @@ async function uploadAll(place, files, showProgress, vault) {
 }
 
 /**
- * Stores a file, and asks before it replaces another.
+ * Stores a file, and asks before it replaces another. Returns false if the holder declines.
  * @param {Files} place
  * @param {File} file
  * @param {string} [vault]
@@ -211,6 +212,7 @@ async function upload(place, file, vault) {
   try {
     await place.put(name, file, { isNew: true })
   } catch (error) {
+    // The refusal "precondition" means that a file of this name exists.
     if (!(error instanceof Refusal) || error.reason !== 'precondition') throw error
     const body = [t('file.replace.body', { name }), vault && t('deleted.final', { vault })].filter(Boolean).join(' ')
     const question = { title: t('file.replace.title'), body, yes: t('file.replace') }

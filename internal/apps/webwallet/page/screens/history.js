@@ -14,6 +14,7 @@ export default async function historyScreen({ session }) {
   await session.refresh()
   if (session.passport.changes.length === 0) throw new Problem('error.registry.unavailable')
 
+  // What the wallet knows of keys, folders and vaults, so that the rows can name them.
   const evidence = await evidenceOf(session)
   const remaining = session.passport.changes.toReversed()
   const rows = list()

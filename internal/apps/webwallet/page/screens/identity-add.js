@@ -1,4 +1,5 @@
 // Adds an identity link: by logging in at an attestor, or from a file that an attestor has issued in person.
+// An identity link is an attestation that ties the passport to an ID document, a phone line or a bank account.
 import { linkKinds } from '../../../../../registry/client/js/index.js'
 import { beginLogin } from '../model/link-login.js'
 import { linkStrand, parseAttestation, storeLink } from '../model/links.js'
@@ -52,6 +53,7 @@ export default async function addIdentityScreen({ session, params: [method, kind
 }
 
 /**
+ * Asks for an attestor, and sends the holder to its login.
  * @param {Session} session
  * @param {Options} options
  */
@@ -108,6 +110,7 @@ async function loginPage(session, { kind, next, vault: vaultFields, homeIn }) {
 }
 
 /**
+ * Takes an attestation as a file or as pasted text.
  * @param {Session} session
  * @param {Options} options
  */

@@ -31,6 +31,7 @@ export default async function identityLogin({ session, signal }) {
       return navigate(next || '#/identities', { replace: true })
     }
 
+    // The attestor has sent the attestation, and only storing it in the vault has failed.
     const isOnlyUnsaved = Boolean(pending?.attestation)
     const canRetry = isOnlyUnsaved || /** @type {any} */ (error).key === 'error.link.unreachable'
     const retry = canRetry

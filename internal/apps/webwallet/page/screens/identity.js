@@ -1,4 +1,6 @@
 // One identity link: what it says, who has seen it, its renewal and its removal.
+// An identity link is an attestation that ties the passport to an ID document, a phone line or a bank account. A
+// grant's `shown` lists the attestations that it discloses to its company.
 import { beginLogin } from '../model/link-login.js'
 import { fileOf, isUsable, linksForSuccessor, listLinks, removeLink } from '../model/links.js'
 import { allGrants, replaceGrant } from '../model/permissions.js'

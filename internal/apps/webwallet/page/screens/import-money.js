@@ -1,5 +1,6 @@
 // The parts of an import's preview that concern money: totals, the importer's assumptions, and overlap with stored
 // records.
+// A part is the records of one type from one source.
 import { revertImport } from '../model/import.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
@@ -55,7 +56,7 @@ export function doubtLocation({ kind, file, row, text, count = 1 }) {
 }
 
 /**
- * A warning for each row that counts or is left out on an assumption.
+ * A warning for each row that the importer has included or left out by a guess, which the holder has not confirmed.
  * @param {Part} part
  */
 export function assumptionWarnings({ questions }) {

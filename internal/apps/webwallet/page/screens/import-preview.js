@@ -35,6 +35,7 @@ export function sampleRecords({ shape, months }) {
 }
 
 /**
+ * Shows what the files hold and, if any record is new, the form that stores them.
  * @param {Flow} flow
  * @param {Found} found
  * @param {Import} plan
@@ -60,6 +61,7 @@ export async function previewScreen(flow, found, plan) {
     )
   }
 
+  // The companies that could read the new records under their existing grants.
   const readers = await plan.readers()
   const needsVault = session.strands.length === 0
   const vaultFields = needsVault ? stack(await vaultChoice(session, t('import.vault'))) : undefined
@@ -88,6 +90,7 @@ async function ignoredFileList(names) {
  * @param {Import} plan
  */
 async function correctionButtons(flow, found, part, plan) {
+  // Answers are kept under a key that names the file's layout.
   const key = part.questions?.key ?? ''
   const sign = part.questions?.answers.sign
   const earlierImports = await plan.earlier(part)
@@ -134,6 +137,7 @@ function formatText({ profile, dateOrder, decimal, sign, currency }) {
 }
 
 /**
+ * The section for one part: its counts, totals, examples and warnings, each with the button that corrects it.
  * @param {Part} part
  * @param {Awaited<ReturnType<typeof correctionButtons>>} buttons
  * @param {{ fresh?: number } & Parameters<typeof overlapWarnings>[0]} [counts]

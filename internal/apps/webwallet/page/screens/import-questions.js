@@ -1,5 +1,7 @@
 // Asks how to read an export file: its columns, date format and so on. Each answer re-reads the file, so its effect
 // shows at once.
+// A part is the records of one type from one source. A doubt is a row that the importer is unsure about. The member
+// `settled` of the answers has the holder's choice for each doubt.
 import { Problem } from '../model/problem.js'
 import { form } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
@@ -66,6 +68,7 @@ export function questionScreen(flow, found) {
   let lastRead = Promise.resolve(true) // resolves to whether `found` reflects the latest answers
 
   /**
+   * Records changed answers under the key of the file's layout, and reads the files again.
    * @param {string} key
    * @param {Answers} changes
    */
@@ -79,7 +82,10 @@ export function questionScreen(flow, found) {
     lastRead = reread(AbortSignal.any([flow.signal, reading.signal]))
   }
 
-  /** @param {AbortSignal} signal */
+  /**
+   * Reads the files with the present answers and redraws. Returns false if that failed or was aborted.
+   * @param {AbortSignal} signal
+   */
   async function reread(signal) {
     let latest
     try {
@@ -175,6 +181,7 @@ function questionFields(part, questions, idPrefix, onChange) {
     { value: ',', label: '1.234,56' },
   ]
 
+  // `date` and `amount` are examples from the file. Banks mark a negative amount with a dash or with parentheses.
   const isNegative = /[-−–(]/.test(amount ?? '')
 
   return [
@@ -236,7 +243,10 @@ function columnFields(questions, idPrefix, onChange) {
   const chosen = questions.answers.columns ?? {}
   if (!header) return undefined
 
-  /** @param {number} index */
+  /**
+   * The first three values of a column, shortened.
+   * @param {number} index
+   */
   const samples = (index) =>
     rows
       .map((row) => row[index]?.trim().slice(0, 40))

@@ -1,5 +1,6 @@
 // Import: the holder chooses an export, or takes an earlier import back. The next steps are import-questions.js and
 // import-preview.js.
+// An export is a file of the holder's data from a bank or a service. A part is its records of one type ("shape").
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { Import, listImports, unfinishedImports } from '../model/import.js'
 import { Problem } from '../model/problem.js'
@@ -35,7 +36,7 @@ import { needsAnswers, questionScreen } from './import-questions.js'
  * @property {string} next the route to go on at, or ''
  * @property {Record<string, Answers>} answers for these files
  * @property {Record<string, Answers>} remembered from earlier imports
- * @property {(signal: AbortSignal, showProgress?: ShowProgress) => Promise<Found>} read reads her files with the
+ * @property {(signal: AbortSignal, showProgress?: ShowProgress) => Promise<Found>} read reads the files with the
  *   present answers
  * @property {(found: Found) => void} ask shows the questions
  * @property {(found: Found, signal: AbortSignal, showProgress: ShowProgress) => Promise<void>} preview remembers the
@@ -68,6 +69,7 @@ export default function importScreen({ session, signal, params: [returnTo] }) {
   })
 
   // From the second import on, a recovery sheet is required.
+  // Only folders of records other than name and addresses count as imported. Plain folders have no shape.
   const hasImported = session.strands.some(
     ({ strand }) => !['name', 'email', 'address', undefined].includes(shapeOf(strand.id)),
   )
@@ -108,10 +110,12 @@ export default function importScreen({ session, signal, params: [returnTo] }) {
 export async function readAndContinue(flow, readSignal, showProgress) {
   const found = await flow.read(readSignal, showProgress)
   const all = found.parts.flatMap(({ questions }) => questions ?? [])
+  // The columns are a guess if the bank is unknown, and no earlier import had this layout (`key`).
   const guessed = all.filter(({ key, answers, bank }) => answers.columns && !bank && !flow.remembered[key]?.columns)
   // A guess of the columns counts as the holder's answer while she looks at it. It is remembered only when she goes on.
   for (const { key, answers } of guessed) flow.answers[key] = { columns: answers.columns }
 
+  // If the columns were an open question, read again with the guess as their answer before asking.
   if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(readSignal, showProgress))
   else if (guessed.length > 0 || found.parts.some(needsAnswers)) flow.ask(found)
   else await flow.preview(found, readSignal, showProgress)
@@ -177,7 +181,10 @@ function rethrowAsProblem(error) {
   throw new Problem(hasText(key) ? key : 'error.import.damaged', { file })
 }
 
-/** @param {Session} session */
+/**
+ * The section that lists earlier imports, each with a button that undoes it.
+ * @param {Session} session
+ */
 async function earlierImports(session) {
   const imports = await listImports(session)
   const unfinished = await unfinishedImports(session, imports)

@@ -65,6 +65,7 @@ function confirmChanged(strands) {
 }
 
 /**
+ * After confirmation, deletes the holder's data at the vaults, and then closes the passport.
  * @param {Session} session
  * @param {ShowProgress} showProgress
  * @returns {Promise<void>}
@@ -87,6 +88,7 @@ async function deleteAndClose(session, showProgress) {
     const isRunningElsewhere = error instanceof Problem && error.key === 'error.otherTab'
     if (!session.steps.get('leave') || isRunningElsewhere) throw error
 
+    // The deletion has begun but could not finish. The holder may close the passport anyway.
     const body = [paragraph(explain(error)), paragraph(t('leave.anyway.body'))]
     const confirmed = await confirm({
       title: t('leave.anyway'),
@@ -104,6 +106,7 @@ async function deleteAndClose(session, showProgress) {
 }
 
 /**
+ * The page of a closed passport. It says until when the closing can be undone, and offers erasure after that.
  * @param {Session} session
  * @param {AbortSignal} signal
  * @returns {HTMLElement}
@@ -112,6 +115,7 @@ function closedPage(session, signal) {
   const closing = session.passport.changes.at(-1)
   if (!closing) throw new Problem('error.registry.unavailable')
   const finalTime = finalAt(session.passport, closing)
+  // With one second to spare.
   const remainingMs = finalTime + 1000 - session.now() * 1000
   session.onChange(redraw, signal)
   if (remainingMs <= 0) return erasePage(session)

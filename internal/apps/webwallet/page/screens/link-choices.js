@@ -1,4 +1,5 @@
 // The part of the consent form that chooses which identity links are shown to the company, and which of their claims.
+// An identity link is an attestation, such as of an ID document. A claim is one of its values, such as the birth date.
 import { fitsAsk } from '../../../../../registry/client/js/index.js'
 import { isUsable, listLinks } from '../model/links.js'
 import { link } from '../ui/actions.js'
@@ -50,6 +51,7 @@ export async function linkChoices(session, decision) {
 }
 
 /**
+ * The link that the holder has chosen for a kind, or else the first.
  * @param {Decision} decision
  * @param {string} kind
  * @param {UsableLink[]} links
@@ -94,6 +96,7 @@ function chooser(decision, requirement, links) {
 }
 
 /**
+ * Shows the claims that the company will see, a check box for each optional one, and which are withheld.
  * @param {LinkAsk} requirement
  * @param {UsableLink} link
  * @param {string[]} agreed

@@ -1,5 +1,7 @@
 // The tab "Who looked": a timeline and a chart of accesses, from the vaults' signed receipts (the ledger), and their
 // export.
+// An entry is the content of one receipt. As in a JWT, `iat` is its time in seconds, and `iss` the vault that issued
+// it.
 import { isAccess } from '../../../../../registry/client/js/index.js'
 import { cachedGrants } from '../model/endings.js'
 import { csvLine } from '../model/export.js'
@@ -56,6 +58,7 @@ export default async function accessLogScreen({ session, signal }) {
   const status = h('p', { class: 'note' })
   const checkAllButton = actions(button(t('looked.checkAll'), () => ledger.readTo(Infinity, signal, draw)))
 
+  /** Updates the warnings, the chart and the status line from the receipts that are read so far. */
   const draw = async () => {
     const { done } = ledger
     const count = ledger.entries.length
@@ -84,6 +87,7 @@ export default async function accessLogScreen({ session, signal }) {
   }
 
   const timeline = await lazyList(loadRows, (shown) => shown < ledger.entries.length || !ledger.done)
+  // Once the first rows are shown, check more receipts, and load all grants to find those without a receipt.
   whenShown(signal, async () => {
     await ledger.readTo(autoCheckLimit, signal, draw)
     const listing = await listingPromise
@@ -199,7 +203,7 @@ async function faultWarnings(session, ledger, grants) {
  * @param {VerifiedGrant[]} grants
  */
 function grantsWithoutReceipt(ledger, grants) {
-  if (!ledger.reaches(0)) return []
+  if (!ledger.reaches(0)) return [] // not yet read back to the beginning of time
   const withReceipt = new Set(ledger.entries.map((entry) => entry.grant))
   return grants.filter((grant) => !withReceipt.has(grant.name) && grant.content.iat < ledger.opened - 60)
 }
@@ -263,6 +267,7 @@ async function exportAll(session, format, signal, showProgress) {
   const columns = ['time', 'event', 'company', 'folders', 'file', 'companyId', 'grant'].map((name) =>
     t(`column.${name}`),
   )
+  // The byte order mark tells spreadsheets that the file is UTF-8.
   const lines = format === 'csv' ? ['\ufeff', csvLine(columns)] : grants.map((grant) => `${grant.text}\n`)
 
   const ledger = await Ledger.open(session, ({ text, content }) => {

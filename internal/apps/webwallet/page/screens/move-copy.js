@@ -1,5 +1,6 @@
 // Moves folders away from a vault that does not answer, using a copy that the holder downloaded earlier. The steps:
 // choose the file, the source vault and the destination, confirm, and see the result.
+// In the model, a folder is a "strand", and a vault is a "provider".
 import { readCopy } from '../model/copy-read.js'
 import { grantsIn, moveFromCopy, strandsIn } from '../model/move-copy.js'
 import { findUnfinishedMoves } from '../model/move-state.js'
@@ -71,9 +72,11 @@ export default async function moveCopyScreen({ session, params: [resume], signal
  */
 async function interruptedMove(session) {
   const { moves } = await findUnfinishedMoves(session)
+  // An inferred move is only guessed from the passport's history, and may have ended long ago.
   const move = moves.find(({ stage, inferred }) => stage === 'after' && !inferred)
   if (!move) return undefined
 
+  // The passport already has each folder's new place (vault and path), but a Move lists the old ones.
   const strands = move.traces.map(({ strand, other }) => ({ ...strand, ...other }))
   return { from: move.from, to: move.to, strands }
 }
@@ -119,6 +122,7 @@ async function confirmStep(session, copy, move, signal) {
    * @param {ShowProgress} showProgress
    */
   async function submit(data, showProgress) {
+    // A folder that is no longer in the passport moves only if its box in the field "back" is checked.
     const strands = move.strands.filter(
       (strand) => !removed.includes(strand) || data.getAll('back').includes(strand.id),
     )
@@ -153,6 +157,7 @@ async function confirmStep(session, copy, move, signal) {
 }
 
 /**
+ * Says how old the copy is. Copies from older wallets carry no time.
  * @param {Session} session
  * @param {Copy} copy
  */

@@ -1,4 +1,5 @@
 // Moves the passport to another country. The state of the passport says which page is shown.
+// The pages, in order: begin the transfer, wait until it can no longer be undone, and finish in the new country.
 import { finalAt } from '../model/passport.js'
 import { Problem } from '../model/problem.js'
 import { beginMove, endMove, movesLeft, moveToEnd } from '../model/relocation.js'
@@ -21,6 +22,7 @@ export default async function moveCountryScreen({ session, signal }) {
 
   const move = moveToEnd(session)
   if (move) return finishPage(session, move)
+  // `passport.to` is the destination of a transfer that has begun.
   if (!passport.to) return beginPage(session)
   return waitingPage(session, passport.to, signal)
 }
@@ -120,6 +122,7 @@ function beginPage(session) {
  */
 function finishPage(session, move) {
   const names = { from: countryName(move.from), to: countryName(move.to) }
+  // In this state the old country has closed the passport, and the new one does not have it yet.
   const between = session.state === 'between'
 
   /** @param {ShowProgress} showProgress */

@@ -1,4 +1,5 @@
 // What the screens of a move between vaults and of a move from the holder's copy have in common.
+// In the model, a folder is a "strand", and a vault is a "provider".
 import { nameOf } from '../model/parties.js'
 import { form } from '../ui/actions.js'
 import { choices, note, notice } from '../ui/parts.js'
@@ -27,6 +28,7 @@ export function shortFileList(names) {
 }
 
 /**
+ * The display names of the old and the new vault.
  * @param {Session} session
  * @param {{ from: string, to: string }} plan
  */

@@ -1,6 +1,7 @@
 // Moves the holder's folders to another vault. The steps: choose the source and the destination, confirm, and see the
-// result. An interrupted move can be resumed or cancelled. Its stage is "before" or "after" the passport was switched
+// result. An interrupted move can be resumed or given up. Its stage is "before" or "after" the passport was switched
 // to the new vault, or "undone" if a recovery has reversed that switch.
+// In the model, a folder is a "strand", a vault is a "provider", and a "place" is a vault with a path in it.
 import { abandonMove, cancelMove } from '../model/move-cancel.js'
 import { findUnfinishedMoves, storedMove } from '../model/move-state.js'
 import { moveStrands, previewMove } from '../model/move-vault.js'
@@ -34,6 +35,8 @@ import {
 /** @param {Context} context */
 export default async function moveVaultScreen({ session, signal }) {
   const { moves, silent: unreachable } = await findUnfinishedMoves(session)
+  // An inferred move is only guessed from the passport's history, and may have ended long ago. It gets a notice below.
+  // Any other unfinished move must be dealt with before a new one begins.
   const pending = moves.find(({ inferred }) => !inferred)
   if (pending) return resumeStep(session, pending, signal)
 
@@ -49,6 +52,7 @@ export default async function moveVaultScreen({ session, signal }) {
   )
   if (providers.length === 0) return page(head, emptyState('vault', paragraph(t('moveVault.none'))), fromCopyLink)
 
+  // A holder who has no recovery sheet must add one first.
   const sheetPage = sheetRequiredPage({ session }, 'move')
   if (sheetPage) return sheetPage
 
@@ -106,6 +110,7 @@ async function confirmStep(session, intent, signal) {
         ['clock', t('moveVault.resumes')],
       ]),
     ),
+    // `final`: the old vault has no trash. `earlier`: the new vault runs an older release.
     inventory.final && notice('warning', t('moveVault.final', names)),
     inventory.earlier && notice('info', t('moveVault.earlier', names)),
     form(
@@ -125,6 +130,7 @@ async function confirmStep(session, intent, signal) {
  * @param {AbortSignal} signal
  */
 async function runMove(session, intent, data, showProgress, signal) {
+  // `keep` names the grants to reissue at the new vault, and `asked` is when the holder chose them.
   const plan = { ...intent, keep: data.getAll('keep').map(String), asked: session.now() }
   const signer = plan.keep.length > 0 ? await session.grantSigner() : undefined
   const {
@@ -157,7 +163,10 @@ async function runMove(session, intent, data, showProgress, signal) {
   )
 }
 
-/** @type {ConfirmLoss} */
+/**
+ * Asks before a deletion that loses damaged files, or that cannot be undone.
+ * @type {ConfirmLoss}
+ */
 function confirmDeletion({ vault, folder, damaged }) {
   const parameters = { vault, folder: folderName(folder), names: shortFileList(damaged) }
   const body = t(damaged.length > 0 ? 'moveVault.agree.damaged' : 'moveVault.agree.final', parameters)
@@ -167,7 +176,7 @@ function confirmDeletion({ vault, folder, damaged }) {
 }
 
 /**
- * Offers to resume or cancel an interrupted move.
+ * Offers to resume or give up an interrupted move. The move has one "trace" for each folder that it has begun with.
  * @param {Session} session
  * @param {UnfinishedMove} pending
  * @param {AbortSignal} signal
@@ -179,12 +188,16 @@ async function resumeStep(session, pending, signal) {
   const head = { title, lead: t(`moveVault.${stage}`, names), back: '#/data' }
   const onGiveUp = () => giveUpMove(session, pending, signal)
 
+  // Rebuild what was to be moved. This browser has a saved plan only if it has run the move itself.
   const lastPlan = storedMove(session)
   const savedPlan = lastPlan?.from === from && lastPlan.to === to ? lastPlan : undefined
+  // A plan lists the folders at their old places. After the switch the passport has the new place, so the old one is
+  // taken from the trace.
   const strands = traces.map(({ strand, other }) => (stage === 'after' ? { ...strand, ...other } : strand))
   const notStarted = (savedPlan?.strands ?? []).filter(({ id }) => !strands.some((strand) => strand.id === id))
   const intent = { from, to, strands: [...strands, ...notStarted], invitation: savedPlan?.invitation }
 
+  // The passport names the old vault again. Giving up then offers to fetch back the files that only the new one has.
   if (stage === 'undone') {
     const moveAnyway = button(t('moveVault.afterAll', names), async () =>
       show(await confirmStep(session, intent, signal)),
@@ -194,6 +207,7 @@ async function resumeStep(session, pending, signal) {
   }
 
   const giveUp = button(t('moveVault.abandon'), onGiveUp)
+  // Resuming needs both vaults. If one fails, offer to retry, to finish from a downloaded copy, or to give up.
   let inventory
   try {
     for (const { unreached } of traces) if (unreached) throw unreached
@@ -211,8 +225,8 @@ async function resumeStep(session, pending, signal) {
   }
 
   /**
-   * Checks the grants that the holder chose to keep, and those issued since.
-   * @param {VerifiedGrant} permit
+   * Preselects the grants that the holder chose to keep and those issued (`iat`) since, or all without a saved plan.
+   * @param {VerifiedGrant} grant
    */
   const isChecked = ({ name, content }) =>
     !savedPlan || savedPlan.keep.includes(name) || content.iat > (savedPlan.asked ?? Infinity)
@@ -242,15 +256,17 @@ async function giveUpMove(session, pending, signal) {
     if (!confirmed) return
   }
 
+  // After the switch, the folders stay at the new vault, and what is left at the old one is not deleted.
   if (pending.stage === 'after') {
     await abandonMove(session, pending)
     return navigate('#/data', { replace: true })
   }
 
+  // Otherwise the copies at the new vault are deleted. If it is unreachable, the holder is asked whether they may stay.
   const leave = () => confirm({ ...question, body: t('moveVault.abandon.silent', names) })
   const { done, findings } = await cancelMove(session, pending, { offer: offerToFetch, leave, agree: confirmDeletion })
   if (signal.aborted) return
-  if (!done) return redraw()
+  if (!done) return redraw() // the holder has declined one of the questions
   show(
     page(
       { title: t('moveVault.cancelled', names) },

@@ -19,6 +19,8 @@ import { confirmKeysInBrowser, openSession, passkeyName } from './sign-in.js'
  */
 export async function newPassport({ host, signal }, country, showProgress) {
   showProgress(t('begin.creating'))
+  // The passport starts under a throw-away key, and is then handed over to the passkey. `handedOver` means that an
+  // earlier attempt has done that already.
   const { pending, device, handedOver } = await beginPassport(host, country, passkeyName)
   if (handedOver || device.backedUp) {
     await handOver(host, pending, device)

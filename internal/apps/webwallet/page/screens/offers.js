@@ -1,5 +1,6 @@
 // The list of companies' offers, and the page of one offer. They share a module, because loading a second one would
 // tell the host that the holder has opened an offer.
+// An offer that `hasQuestions` comes from a coalition, which pools answers. It is accepted on the comparison screens.
 import { findEarlierApproval, hasQuestions } from '../model/answer.js'
 import { Decision } from '../model/decision.js'
 import { lastOffers, offersOf, verifyOffer } from '../model/offers.js'
@@ -28,7 +29,10 @@ export default function offersScreen({ session, signal, params: [company, id] })
 /** @param {Session} session */
 async function offerList(session) {
   const { ranked, grantOf, wishError } = await offersOf(session)
-  /** @param {Ranked} ranked */
+  /**
+   * Whether any of the holder's wishes or tags match an offer.
+   * @param {Ranked} ranked
+   */
   const matches = ({ wishes, tags }) => wishes.length + tags.length > 0
   const matching = ranked.filter(matches)
   const others = ranked.filter((entry) => !matches(entry))
@@ -63,7 +67,7 @@ const dataIn = ({ permission }) => (permission.shapes ? [recordsIn(permission)] 
 const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
 
 /**
- * Nothing of an offer is shown unless it has passed every check.
+ * The row of an offer, or only a warning if the offer fails verification.
  * @param {Session} session
  * @param {Ranked} ranked
  * @param {VerifiedGrant} [grant]

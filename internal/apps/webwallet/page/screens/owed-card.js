@@ -10,6 +10,7 @@ import { earningsText } from '../ui/words.js'
 /** @import { Session } from '../model/session.js' */
 
 /**
+ * The card around an amount.
  * @param {HTMLElement} figure
  * @param {HTMLElement} [footer]
  * @returns {HTMLElement}
@@ -30,9 +31,13 @@ export function owedCard(session, grants, signal) {
   /** @type {Ledger | undefined} */
   let ledger
   const draw = () => replace(figure, earningsText(earned(grants, session.now(), ledger)))
+  // Whether some accesses are not counted yet. The time does not matter for that, hence the 0.
   const isIncomplete = () => earned(grants, 0, ledger).partial
 
-  /** @param {number} maxReceipts */
+  /**
+   * Loads receipts until the sum is complete or the limit is reached. The footer then offers to count the rest.
+   * @param {number} maxReceipts
+   */
   const countReceipts = async (maxReceipts) => {
     ledger ??= await Ledger.open(session)
     while (isIncomplete() && !ledger.done && ledger.entries.length < maxReceipts && !signal.aborted) {

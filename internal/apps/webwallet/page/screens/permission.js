@@ -1,4 +1,5 @@
 // The screen of one permission (a grant): what it allows, its status, and the buttons that revoke, confirm or renew it.
+// As in a JWT, a grant's content has `iat` and `exp` in seconds. Its `aud` is the vault.
 import { linksForSuccessor, listLinks } from '../model/links.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
@@ -27,6 +28,7 @@ export default async function permissionScreen({ session, host, params: [name], 
   const related = await listing.named([name])
   const grant = related.find((candidate) => candidate.name === name)
   const unreadable = await unreadableSection(session, listing.unreadable)
+  // The grant may be one that this wallet cannot read, or be at a vault that did not answer.
   if (!grant && unreadable) return page({ title: t('tab.permissions'), back: '#/permissions' }, unreadable)
   if (!grant) throw listing.unreached[0]?.error ?? new Problem('error.grant.missing')
 
@@ -75,6 +77,7 @@ function withPredecessors(grant) {
 function grantActions(session, grant) {
   const { status, ended } = grant
   const [successor] = grant.successors
+  // "key-gone": the key that signed the grant is no longer in the passport.
   const isRenewable = ['live', 'expired', 'key-gone'].includes(status) && !successor
 
   async function resume() {

@@ -1,4 +1,5 @@
 // Permissions: a row for each company, and what the holder is owed.
+// A permission is called a grant in the code. A listing has the grants that the holder's vaults have sent.
 import { cachedGrantsAt } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
 import { describeGrants } from '../model/permissions.js'
@@ -23,6 +24,7 @@ import { unreadableSection } from './unreadable.js'
 
 /** @param {Context} context */
 export default async function permissionsScreen({ session, signal }) {
+  // Go on with whichever comes first: the whole listing, or the first page of a vault that has more.
   const partial = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
   const complete = Listing.open(session, partial.resolve)
   const notices = unconfirmedNotices(session, signal)
@@ -30,6 +32,7 @@ export default async function permissionsScreen({ session, signal }) {
 
   const body = stack()
   if (listing.short) {
+    // There are so few grants that verifying all of them takes only a moment.
     replace(body, await completeView(session, complete, signal))
   } else {
     // Show the newest grants at once, and all of them when they have loaded.
@@ -105,8 +108,8 @@ function unreachableVaults(session, unreached) {
  * @param {VerifiedGrant[]} grants
  * @param {boolean} isComplete
  * @param {AbortSignal} signal
- * @param {string[]} [uncertain] companies with an unreadable grant, or one at a silent vault. They do not count as
- *   ended either
+ * @param {string[]} [uncertain] companies with an unreadable grant, or one at an unreachable vault. They do not
+ *   count as ended either
  */
 async function overview(session, grants, isComplete, signal, uncertain = []) {
   const latest = grants.filter(({ ended, successors }) => !ended || successors.length === 0)
@@ -133,6 +136,7 @@ async function overview(session, grants, isComplete, signal, uncertain = []) {
 }
 
 /**
+ * The section in which a company is listed: "urgent", "open" or "ended". One that is "unknown" is not listed.
  * @param {VerifiedGrant[]} grants of one company
  * @param {string[]} uncertain
  * @returns {string}

@@ -21,6 +21,7 @@ export default async function publishScreen({ session, host, params: [id] }) {
     lookUpParty(session, strand.provider),
   ])
   const head = { title: t('publish.title'), back: `#/data/${id}` }
+  // The folder (a strand) must say which kinds of data it holds (`class`), and none may be especially sensitive.
   if (!strand.class?.length) return page(head, notice('warning', t('error.form.kind')))
   if (strand.class.some((iri) => classes[iri]?.special)) return page(head, notice('warning', t('error.form.special')))
 

@@ -1,4 +1,5 @@
 // The part of the consent form that shows which records would be shared. A shape is a type of record, such as purchase.
+// A strand is a folder. Records of a `dated` shape are imported and filed by month; name and addresses are typed in.
 import { parseName, shapes, shows } from '../../../../../registry/client/js/shapes.js'
 import { readFile, withoutRepeats } from '../model/records.js'
 import { timeOf } from '../model/search.js'
@@ -57,7 +58,7 @@ export function monthChoice(decision, monthsWithRecords, now) {
 }
 
 /**
- * For a request with shapes.
+ * For a request that names shapes: the choice of the first month, and a preview of each shape.
  * @param {Session} session
  * @param {Decision} decision
  * @param {ShapedFile[]} files
@@ -83,6 +84,7 @@ export function shapeChoices(session, decision, files, signal) {
       ({ strand, name }) => strands.includes(strand) && shows({ shapes: requestedShapes, since }, name),
     )
     const { records, bad: badLines, other: otherFiles } = await countRecords(shared, signal)
+    // The shape is known, but the holder has no file of it that the request covers, whatever is selected.
     const hasNone = Boolean(shapes[shape]) && !ofShape.some(({ name }) => shows(permission, name))
 
     return [
@@ -171,6 +173,7 @@ function recordList(session, shape, files) {
    * @param {number} to
    */
   async function loadRows(from, to) {
+    // Read beyond `to`, so that the list knows whether there are more.
     while (records.length <= to && months.length > 0) {
       const ofMonth = await readMonth(session, shape, months[0])
       records = records.concat(ofMonth)
@@ -200,7 +203,7 @@ async function readMonth(session, shape, files) {
 }
 
 /**
- * For a request without shapes, which gives whole strands.
+ * For a request of whole folders: a note that says so, and a warning of how far back their records go.
  * @param {Session} session
  * @param {Permission} permission
  * @param {boolean} hasStrands

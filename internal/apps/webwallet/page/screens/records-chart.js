@@ -67,6 +67,7 @@ function periodSelect(months) {
 }
 
 /**
+ * Reads the files, adds up their records, and returns the charts.
  * @param {Session} session
  * @param {string} shape
  * @param {RecordFile[]} files
@@ -97,7 +98,10 @@ async function loadCharts(session, shape, files, signal, showProgress) {
   return [skippedLinesNotice(badLines), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]
 }
 
-/** @param {Totals} months */
+/**
+ * One bar for each month, oldest first.
+ * @param {Totals} months
+ */
 function byMonth(months) {
   return [...months.values()]
     .sort((a, b) => a.name.localeCompare(b.name))
@@ -123,6 +127,7 @@ function currencySection(currency, months, sellers) {
   /** @param {string} amount */
   const format = (amount) => money(amount, currency)
   const bars = ranked(sellers).map(({ name, value }) => ({ name: name || t('records.unnamed'), value }))
+  // Sum up the smallest sellers in one bar, unless it would stand for only one.
   if (bars.length > maxBars + 1) {
     const others = bars.splice(maxBars)
     bars.push({ name: t('spending.others', { count: others.length }), value: sumOf(others) })

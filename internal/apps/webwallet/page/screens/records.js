@@ -97,6 +97,7 @@ export default async function recordsScreen({ session, params: [shape], signal }
 }
 
 /**
+ * The list of matching records. Files are read only as far as the shown rows need.
  * @param {Session} session
  * @param {RecordFile[]} files
  * @param {string} query
@@ -142,6 +143,7 @@ async function searchResults(session, files, query, signal, showProgress) {
   async function loadRows(from, to) {
     /** @param {string} month */
     const onMonth = (month) => showProgress(t('records.reading', { month: monthName(month) }))
+    // Find one more than is shown, so that the list knows whether there are more.
     await search.reach(to + 1, { signal, onMonth }).finally(() => showProgress(''))
     const count = search.found.length
     const counted = t(`count.${files[0].shape}`, { count })
@@ -158,6 +160,7 @@ async function searchResults(session, files, query, signal, showProgress) {
 }
 
 /**
+ * The row of a record, with a button that deletes it from its file and from all that repeat it.
  * @param {Session} session
  * @param {Found} item
  * @param {HTMLElement | undefined} signatureBadge
@@ -196,6 +199,7 @@ function resultRow(session, { record, file, repeats = [] }, signatureBadge, onRe
 }
 
 /**
+ * The row of a source, such as a bank, with a button that deletes all its records.
  * @param {Session} session
  * @param {string} shape
  * @param {string} source
@@ -211,6 +215,7 @@ function sourceRow(session, shape, source, all) {
   const remove = async (showProgress) => {
     const files = ofSource(await listFiles(session, shape))
     const title = t('records.deleteAll.title', { source: name, kind: t(`shapes.${shape}`) })
+    // "added-" is the source of all records that companies have added.
     const signatureWarning = source === 'added-' ? t('records.deleteAll.signed') : undefined
     const confirmed = await confirmDeletion(session, files, title, signatureWarning)
     if (!confirmed) return

@@ -1,5 +1,7 @@
 // Uses the recovery sheet to add this device to a passport: beside the other devices (#/add-device), or in their place
 // (#/recover). The steps: enter the sheet, choose which recent changes to undo, and create a passkey.
+// The `rotation` keys of a passport are those that may change it: the sheet's and the devices'. In an opened sheet,
+// `open` lists the changes that it can still undo, and `evidence` is what is known of their keys, folders and vaults.
 import { readDisclosure } from '../../../../../registry/client/js/index.js'
 import { effects } from '../model/history.js'
 import { finalAt } from '../model/passport.js'
@@ -51,6 +53,7 @@ export default function sheetStep(context) {
     const saved = file.files?.[0]
     const sheet = saved ? await savedSheet(saved) : typedSheet(String(data.get('id')), words.value)
     const found = await openSheet(host, sheet)
+    // `refused`: the registry has lost a change in a restore, and that must be repaired before a device is added.
     if (found.passport.refused && mode !== 'recover') throw new Problem('error.repair.first') // before a passkey is made
 
     const storedStrands = new Store(found.passport.id).get('strands') ?? []
@@ -93,7 +96,7 @@ export default function sheetStep(context) {
 }
 
 /**
- * The change that must be undone before the sheet can list a device, if there is one.
+ * The change that must be undone before the sheet can add a device, if there is one.
  * @param {OpenedSheet} opened
  */
 function blockingChange({ open: undoable, key }) {
@@ -202,13 +205,13 @@ function passkeyStep(context, opened, undo) {
   /** @param {ShowProgress} showProgress */
   async function sign(showProgress) {
     device ??= await (reusesPasskey ? session.askPasskey() : newPasskey(passport.id))
-    if (!device) return
+    if (!device) return // the holder declined to store keys in the browser
     showProgress(t('passkey.listing'))
     const needsReview = replacesDevices || undone.length > 0
     const store = new Store(passport.id)
     if (needsReview) new Steps(store).begin('review')
     if (undo) {
-      // The registry forgets an undone strand, and the holder needs it to find the files that stay at its vault.
+      // The registry forgets an undone folder, and the holder needs it to find the files that stay at its vault.
       const strands = new Set([...(store.get('strands') ?? []), ...evidence.known.map((disclosure) => disclosure.text)])
       store.set('strands', [...strands])
     }

@@ -1,5 +1,10 @@
 // After the registry was restored from a backup: shows which changes of the passport were lost, and offers to sign them
 // again.
+// `session.loss` describes the loss:
+// - stored: this browser's copy of the passport, absent if only the wallet's host has seen the lost changes
+// - backup, wanted: the passport's record as it was restored, and as the repair will sign it
+// - end: a lost operation that must be signed after that record
+// - resumed: the holder has signed another change since the restore
 import { gatherEvidence } from '../model/recent.js'
 import { canRepair, repair } from '../model/repair.js'
 import { actions, button, isBusy, link } from '../ui/actions.js'
@@ -87,6 +92,7 @@ function theftAlarm({ news, device, loss }, evidence) {
  * @returns {HTMLElement}
  */
 function lostChanges(session, localCopy, lines) {
+  // The copy had changes made elsewhere, and its newest is not among those known to be the holder's ("hers").
   const unconfirmed = localCopy.hadNews && !session.store.get('hers')?.includes(localCopy.head)
   return section(
     t('repair.lost'),
@@ -101,6 +107,7 @@ function lostChanges(session, localCopy, lines) {
  * @returns {Child}
  */
 function repairActions(session, loss) {
+  // `refused`: the host has seen a lost change and waits for the holder to sign again, so giving up is not offered.
   const { head, refused } = session.passport
   const canSign = canRepair(session, loss)
 

@@ -1,4 +1,4 @@
-// What a request shows while the holder's wallet is locked.
+// What a company's request shows while the holder's wallet is locked.
 import { GrantRequest } from '../../../../../registry/client/js/index.js'
 import { checkRequest } from '../model/answer.js'
 import { cacheKeys, findExistingConsent, signInRedirect } from '../model/company-login.js'
@@ -27,6 +27,7 @@ import { localhostWarning, openSession, recoveryLinks } from './sign-in.js'
  */
 export default async function lockedScreen(context) {
   const { host } = context
+  // The company appends "&returning=1" if this browser has signed in there before.
   const hasPassport = new Store('settings').get('passport') || pendingRequest().endsWith('&returning=1')
   host.prefetch('vocabulary.json')
   if (!hasPassport) host.prefetch('providers.json')
@@ -43,6 +44,7 @@ export default async function lockedScreen(context) {
   /** @param {ShowProgress} showProgress */
   const unlock = (showProgress) => unlockAndAnswer(host, request, showProgress)
   const otherWays = collapsible(t('login.other'), stack(recoveryLinks(), actions(link(t('first.sheet'), '#/begin'))))
+  // A draft that names a passport belongs to an interrupted sign-up, which is resumed.
   const needsSignUp = !hasPassport || Boolean(tabDraft.get(company.id)?.passport)
   if (needsSignUp) return firstYes(context, request, company, { unlock, otherWays })
 
@@ -86,6 +88,7 @@ async function unlockAndAnswer(host, request, showProgress) {
  * @param {Device} device
  */
 async function signInWithoutConsent(session, request, device) {
+  // `news` are changes of the passport that were made elsewhere, and that the holder has not confirmed.
   if (session.state !== 'active' || session.news.length > 0) return undefined
   const covered = await findExistingConsent(session, request)
   if (!covered) return undefined

@@ -1,4 +1,5 @@
-// A company's request. Nothing of it is shown, and the holder is sent nowhere, unless it has passed every check.
+// The screen of a company's request for data or for a sign-in, in an unlocked wallet. The request is verified before
+// any of it is shown, and before the holder is redirected anywhere.
 import { GrantRequest } from '../../../../../registry/client/js/index.js'
 import { checkRequest, findEarlierApproval } from '../model/answer.js'
 import { findWiderGrants, grantsOfCompany } from '../model/companies.js'
@@ -47,6 +48,7 @@ export default async function requestScreen({ session, host, signal }) {
   }
 
   const { name } = company.record
+  // A sign-in skips the consent form if it asks for no data, or if an existing grant covers it.
   const covered = await findExistingConsent(session, request)
   if (covered) {
     return confirmationPage(request, company, {
@@ -118,6 +120,7 @@ export async function answerForm(session, request, company, decision, signal) {
   const onNo = () => declineRequest(session, request, decision)
 
   /**
+   * Stands in for the form when the request cannot be approved: the reason, a remedy, and No.
    * @param {Child} why
    * @param {Child} remedy
    * @returns {HTMLElement}
@@ -141,6 +144,7 @@ export async function answerForm(session, request, company, decision, signal) {
   const onYes = async (data, showProgress) => {
     const { days, since, claims } = decision.chosen
     const choice = { days, since, links: links.chosen() }
+    // Without folders, only identity links are shared, and the grant goes to the vault (provider) that holds them.
     const selection = await folders?.chosen(data)
     const { provider = linkStrand(session)?.provider, paths = [], makeStrands } = selection ?? {}
 
@@ -157,6 +161,7 @@ export async function answerForm(session, request, company, decision, signal) {
     await approveRequest(session, request, company, decision, { ...choice, signer, strands, wider })
   }
 
+  // The collapsed choices start open if the holder already shares less than was requested.
   const isNarrowed = decision.chosen.days < request.days || Object.values(decision.chosen.folders).includes(false)
   const limits = folders?.collapsed
     ? h(

@@ -86,5 +86,6 @@ async function applyChoices(session, shownNames, namesToKeep, showProgress) {
     else await revokeAll(session, [grant])
   }
 
+  // The reminder to review stays if a vault did not answer, or if there are grants that the holder has not seen.
   if (complete && decided.length === grants.length) session.steps.end('review')
 }

@@ -1,4 +1,7 @@
 // Safety: warnings, devices, and the ways to recover, move and leave.
+// A passport's `rotation` keys may change it: first the recovery sheet's, if there is one, and then one for each
+// device. A change leads from the record `base` to `record`. `session.news` has the changes that were made elsewhere
+// and are not acknowledged yet.
 import { undoable } from '../../../../../registry/client/js/index.js'
 import { devices } from '../model/history.js'
 import { finalAt, sheetOf } from '../model/passport.js'
@@ -19,7 +22,7 @@ import { localhostWarning } from './sign-in.js'
 /** @import { Context } from '../ui/router.js' */
 
 /**
- * Whether the holder has a sheet to recover with.
+ * Whether the holder has a sheet to recover with. One that was only just removed ("taken") still works.
  * @param {Session} session
  */
 const hadSheet = (session) => session.hasSheet || session.sheetTaken
@@ -116,6 +119,7 @@ async function alarm(session, changes) {
   const evidence = await evidenceOf(session)
   const { passport } = session
   const now = session.now() * 1000
+  // Prefer the sheet's key from before the changes, since a thief may have replaced it.
   const sheetBefore = sheetOf(changes[0]?.base ?? passport.record)
   const sheet = sheetBefore ?? sheetOf(passport.record) ?? ''
   const windowStart = now - passport.recoveryWindowSeconds * 1000
@@ -229,6 +233,7 @@ function explainAdding() {
 }
 
 /**
+ * Removes another device's keys from the passport, and goes on to the review of the grants that it has signed.
  * @param {Session} session
  * @param {ReturnType<typeof devices>[number]} device
  * @param {ShowProgress} showProgress

@@ -1,4 +1,5 @@
 // The recovery sheet, as it is shown, printed, saved and checked.
+// It has the passport's id and 24 words, which encode the recovery key.
 import { listedWord, qrCode, sheetLine, sheetText } from '../../../../../registry/client/js/index.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, form } from '../ui/actions.js'
@@ -18,8 +19,8 @@ const idSuffixLength = 6
  * Shows a new sheet to print or save, and then a second page on which the holder types parts of it back.
  * @param {Host} host
  * @param {Sheet} sheet
- * @param {(showProgress: ShowProgress) => unknown} onVerified runs when her copy has passed the check. If it throws,
- *   she can try again
+ * @param {(showProgress: ShowProgress) => unknown} onVerified runs when the copy has passed the check. If it throws,
+ *   the holder can try again
  * @param {{ steps?: [number, number], back?: string, lead?: string }} [options] steps numbers the first of the two
  *   pages
  * @returns {HTMLElement}
@@ -55,6 +56,7 @@ export function recoverySheetPage(host, sheet, onVerified, options = {}) {
 }
 
 /**
+ * Asks for three of the words and the end of the id, to check that the holder has kept the sheet.
  * @param {Host} host
  * @param {Sheet} sheet
  * @param {(showProgress: ShowProgress) => unknown} onVerified
@@ -105,7 +107,7 @@ function checkForm(host, { id, words }, onVerified, backButton) {
   )
 }
 
-/** What a person without a terminal does with the sheet. */
+/** The instructions that are printed on the sheet. */
 const advice = () => [t('sheet.use', { address: location.origin }), t('sheet.elsewhere')]
 
 /** @param {string} text */
@@ -124,7 +126,7 @@ function qrImage(text) {
 }
 
 /**
- * Translation is off: a browser would send the words to a service, and show other ones.
+ * The printable sheet. Translation is off: a browser would send the words to a service, and show other ones.
  * @param {Sheet} sheet
  */
 function sheetView(sheet) {

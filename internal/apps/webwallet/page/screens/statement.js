@@ -1,4 +1,6 @@
 // The statement of what each company owes the holder, with a download as CSV.
+// A line of the statement stands for one grant that promises money or a discount. A total has a sum for each currency,
+// and is `partial` if some accesses could not be counted.
 import { csvOf, statementOf, totalOf } from '../model/statement.js'
 import { actions, button } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'

@@ -34,6 +34,7 @@ export async function unreadableSection(session, grants) {
  * @param {Unreadable} grant
  */
 async function unreadableRow(session, grant) {
+  // The company's id is absent if it could not be read either, and "anyone" for a grant to the public.
   const { company: id, provider, name } = grant
   let company = t('unreadable.nobody')
   if (id) {

@@ -21,7 +21,7 @@ export function priceOf({ price }) {
 }
 
 /**
- * Gates count in powers of two, as their settings do.
+ * The space that a vault offers, rounded down to one decimal. A kilobyte is 1024 bytes here, as in a gate's settings.
  * @param {number} bytes
  */
 function spaceText(bytes) {
@@ -97,8 +97,8 @@ export function invitationField(value) {
  * The accredited vaults to choose from, and a field for an invitation. The holder's own comes first.
  * @param {Session} session
  * @param {string} legend
- * @param {string} [except]
- * @param {string} [chosen] comes before her own
+ * @param {string} [except] the id of a vault to leave out
+ * @param {string} [chosen] the id of a vault to put before the holder's own
  */
 export async function vaultChoice(session, legend, except, chosen) {
   const vaults = (await activeVaults(session)).filter(({ id }) => id !== except)

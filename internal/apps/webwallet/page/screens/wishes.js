@@ -60,6 +60,7 @@ function wishRow(session, { text, until }, today) {
  * @param {Date} now
  */
 async function wishForm(session, now) {
+  // The vault for the wish list. If there is none yet, the form asks for one.
   const provider = wishVault(session)
 
   /** @param {FormData} data */

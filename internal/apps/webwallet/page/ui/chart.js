@@ -1,4 +1,5 @@
 // Bar charts: how a peer group is distributed, and totals. Each is a table, so screen readers get its numbers.
+// The peers are members of a coalition, which pools their answers. Its counts have noise added, so one can be negative.
 import { h, svg } from './dom.js'
 import { badge, note } from './parts.js'
 import { language, locale, t } from './text.js'
@@ -13,7 +14,7 @@ export const textsOf = ({ texts }) => texts[language()] ?? texts.en
 
 /**
  * One range in words.
- * @param {number[]} edges
+ * @param {number[]} edges the lower bound of each range
  * @param {number} i
  */
 export function rangeName(edges, i) {
@@ -80,6 +81,7 @@ export function distributionChart(questions, { counts, countError }, ownRange) {
 }
 
 /**
+ * A bar with whiskers that show the margin of error.
  * @param {number} count
  * @param {number} margin
  * @param {number} axisMax
@@ -109,6 +111,7 @@ function tableHead(headings) {
  * @param {(value: string) => string} format
  */
 export function barChart(headings, bars, format) {
+  // MIN_VALUE, the smallest positive number, prevents a division by zero.
   const axisMax = Math.max(...bars.map(({ value }) => Number(value)), Number.MIN_VALUE)
   const rows = bars.map(({ name, by, value }) => {
     const suffix = by && h('span', { class: 'note' }, ' · ', h('bdi', null, by))

@@ -20,6 +20,7 @@ export const linkIcons = { passport: 'passport', mobile: 'phone', broadband: 'gl
 export function claimText({ claims }, claim) {
   const value = claims[claim]
   if (typeof value === 'boolean') return t(value ? 'claim.true' : 'claim.false')
+  // A postal address.
   if (typeof value === 'object') {
     const town = [value.postal_code, value.locality].filter(Boolean).join(' ')
     return joinWithDots(
@@ -57,7 +58,10 @@ export function claimFacts(attestation, attestor, claims = claimsOf(attestation)
   ])
 }
 
-/** @param {Link} link */
+/**
+ * Names a link by its kind. Without a valid attestation, the kind is taken from the start of the file's name.
+ * @param {Link} link
+ */
 export function linkTitle({ attestation, file }) {
   const kind = attestation?.kind ?? file.split('-')[0]
   return Object.hasOwn(linkKinds, kind) ? t(`link.kind.${kind}`) : file

@@ -9,6 +9,7 @@ import { dateTime, durationText, hasText, t } from './text.js'
  * @returns {string}
  */
 export function explain(error) {
+  // A passkey failed at once, as it does in an app's embedded browser.
   if (error?.mayBeEmbedded) return `${t(error.key)} ${t('embedded.advice')}`
   if (error instanceof Problem) return t(error.key, error.parameters)
   if (error instanceof SheetError) {

@@ -15,9 +15,10 @@ const maxLines = 6
 /**
  * What a grant allows, such as "Read and add to: Purchases".
  * @param {Session} session
- * @param {VerifiedGrant} permit
+ * @param {VerifiedGrant} grant
  */
 export function scopeText(session, { content, shown: identityLinks }) {
+  // The sorted actions form the key of a text, such as "may.append+read".
   const actions = content.actions
     .filter((action) => action !== 'subscribe')
     .toSorted()
@@ -26,6 +27,7 @@ export function scopeText(session, { content, shown: identityLinks }) {
   if (actions) parts.push(t(`may.${actions}`, { what: sharedIn(session, { content }) }))
   if (content.actions.includes('subscribe')) parts.push(t('may.subscribe'))
   if (identityLinks) {
+    // Without record types (shapes) and folders (paths), sharedIn names only the identity links.
     const linksOnly = { content: { ...content, shapes: undefined, paths: [] }, shown: identityLinks }
     parts.push(t('may.see', { what: sharedIn(session, linksOnly) }))
   }
@@ -69,6 +71,7 @@ function distinct(grants) {
 }
 
 /**
+ * What some grants allow, without repetitions.
  * @param {Session} session
  * @param {VerifiedGrant[]} grants
  */

@@ -1,4 +1,5 @@
 // Records in everyday words, and the parts that their screens share.
+// A shape is a type of record: name, email, address, purchase, transaction, listening or viewing.
 import { timeOf } from '../model/search.js'
 import { actions, button } from './actions.js'
 import { h, replace } from './dom.js'
@@ -55,6 +56,7 @@ export function recordSummary(shape, record) {
   }
 
   const time = timeOf(shape, record)
+  // A day without a time is read as local noon, so that no time zone shifts it.
   const when = time.includes('T') ? dateTime(new Date(time)) : date(new Date(`${time}T12:00`))
   if (shape === 'purchase') {
     const title = record.orderQuantity > 1 ? `${record.orderQuantity} × ${record.name}` : record.name
@@ -66,6 +68,7 @@ export function recordSummary(shape, record) {
   }
 
   const { amount, currency } = record.transactionAmount
+  // The other party: the payee of money spent, or the payer of money received.
   const party = amount.startsWith('-') ? record.creditorName : record.debtorName
   const text = record.remittanceInformationUnstructured
 

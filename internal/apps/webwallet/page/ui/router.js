@@ -124,7 +124,7 @@ export function enterSession(newSession, firstRoute) {
   session?.close()
   session = newSession
   session.watch(() => app.frame(routeOf(location.hash), session))
-  if (firstRoute && !hasPendingRequest()) destination.set('') // it was a screen of an earlier session
+  if (firstRoute && !hasPendingRequest()) destination.set('') // the destination was an earlier session's
   return firstRoute ? navigate(firstRoute, { replace: true }) : proceed()
 }
 
@@ -145,7 +145,7 @@ export function exitSession(screen) {
 const routeOf = (hash) => app.routes.find((route) => route.hash.test(hash))
 
 /**
- * The only screens that help in some states of a passport.
+ * Where the holder is redirected while the passport is in one of these states.
  * @type {Record<string, string | undefined>}
  */
 const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#/move-country', lost: '#/repair' }
@@ -158,7 +158,7 @@ function redirectFor(route) {
   if (!route) return session ? app.home() : '#/welcome'
   if (!session && location.hash === '#/welcome') return pendingRequest()
   if (route.access === 'public') return undefined
-  if (session?.loss && route.tab === 'permissions') return undefined // revoking still works
+  if (session?.loss && route.tab === 'permissions') return undefined // revoking works even before a repair
   if (session && route.access === 'any-state') return undefined
 
   const redirect = session ? screenOfState[session.state] : '#/welcome'
@@ -166,7 +166,7 @@ function redirectFor(route) {
   const mayRemember = !hasPendingRequest() || location.hash.startsWith('#request=')
   if (redirect && mayRemember) destination.set(location.hash)
 
-  if (!session && route.locked) return undefined
+  if (!session && route.locked) return undefined // the route has its own screen for a locked wallet
   return redirect
 }
 

@@ -68,6 +68,7 @@ function dataOf(permission, classes) {
 }
 
 /**
+ * The terms that the vault enforces: which data, for how long, and how often.
  * @param {Permission} permission
  * @param {Context} context
  * @returns {Term[]}
@@ -98,6 +99,7 @@ function enforcedTerms(permission, { howLong, classes }) {
 const noPromise = () => h('span', { class: 'unsaid warning' }, icon('warning'), t('terms.unsaid'))
 
 /**
+ * The terms that the company only promises: purpose, reward, retention, and passing the data on.
  * @param {Permission} permission
  * @returns {Term[]}
  */
@@ -146,6 +148,7 @@ const promisesCard = (permission, items) =>
  */
 export function terms(permission, context) {
   const enforcedSection = section(t('terms.enforced'), card(withIcons(enforcedTerms(permission, context))))
+  // A published folder has no purpose and no promises, only a licence.
   if (!permission.purpose) {
     return [
       enforcedSection,

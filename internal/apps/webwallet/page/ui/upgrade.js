@@ -8,6 +8,7 @@ export async function followUpgrade(error) {
   const isFailedImport = error instanceof TypeError && /module/i.test(error.message) // browsers tell no more than this
   if (!isFailedImport) return
 
+  // This module's own URL answers 404 once its release is gone.
   const response = await fetch(import.meta.url, { cache: 'no-store', signal: AbortSignal.timeout(15_000) }).catch(
     () => undefined,
   )

@@ -35,7 +35,7 @@ export const listOf = (names) => new Intl.ListFormat(locale()).format(names)
 export const joinWithDots = (...parts) => parts.filter(Boolean).join(' · ')
 
 /**
- * The shape for which the wallet has made a strand, if it has.
+ * The type of records ("shape") that a folder ("strand") was made for, or undefined for an ordinary folder.
  * @param {string} id of the strand
  */
 export const shapeOf = (id) =>
@@ -89,7 +89,7 @@ export function slugOf(text) {
 }
 
 /**
- * The name of the folder at a place, also of a past one.
+ * The name of the folder that is, or once was, at this vault (provider) and path.
  * @param {Session} session
  * @param {string} provider
  * @param {string} path
@@ -110,7 +110,7 @@ export const monthName = (month) =>
   new Date(`${month}-15T12:00`).toLocaleDateString(locale(), { month: 'long', year: 'numeric' })
 
 /**
- * A request may name a shape of a later release.
+ * The name of a shape, with a fallback for those of later releases.
  * @param {string} shape
  */
 export const shapeName = (shape) =>
@@ -147,7 +147,10 @@ export function sharedIn(session, { content, shown = [] }) {
   ])
 }
 
-/** @param {number} bytes */
+/**
+ * A size in kB, MB or GB, rounded up to one decimal.
+ * @param {number} bytes
+ */
 export function sizeText(bytes) {
   const exponent = Math.min(3, Math.max(1, Math.floor(Math.log10(bytes || 1) / 3)))
   const unit = ['', 'kilobyte', 'megabyte', 'gigabyte'][exponent]
@@ -226,7 +229,7 @@ export function statusBadge({ status, ended, superseded }) {
 }
 
 /**
- * A grant in the review. A successor's time is that of a renewal or a move.
+ * A grant's line on the review screen: its data, when it was given or last reissued, and its end.
  * @param {VerifiedGrant} grant
  * @param {string} data
  */
@@ -240,7 +243,7 @@ export function reviewed(grant, data) {
 
 /**
  * When a grant ends, or has ended.
- * @param {VerifiedGrant} permit
+ * @param {VerifiedGrant} grant
  */
 export function expiryText({ content, end, ended }) {
   const seconds = ended && end?.iat ? Math.min(end.iat, content.exp) : content.exp
