@@ -190,29 +190,29 @@ export async function revokeGrant(session, grant) {
  * @param {string} company its name
  */
 export async function revokeCompany(session, id, company) {
-  const { left: remaining, unreadable, count, error, unreached } = await withdrawAll(session, id)
-  if (count > 0 || !error) await redraw()
+  const { left: remaining, unreadable, count: revokedCount, error, unreached } = await withdrawAll(session, id)
+  if (revokedCount > 0 || !error) await redraw()
   if (!error && unreadable.length > 0) throw new Problem('error.company.unreadable', { company })
   if (!error) return toast(t('company.revoked', { company }))
 
   // Some revocation failed. If all that remains is access to folders, taking those out of the passport ends it too.
   const onlyFolders = unreadable.length === 0 && remaining.every(({ content }) => content.paths.length > 0)
-  if (count === 0 && onlyFolders) {
+  if (revokedCount === 0 && onlyFolders) {
     const removed = await offerTakeOutIfUnreachable(session, remaining, error)
     if (removed) return
   }
 
   // Report what remains at each vault (a grant's `aud`), and what could not be checked.
   const byVault = Map.groupBy(remaining, ({ content }) => content.aud)
-  const vaults = await Promise.all(
+  const remainingTexts = await Promise.all(
     [...byVault].map(async ([provider, grants]) =>
       t('company.left', { vault: await nameOf(session, provider), what: scopeTexts(session, grants).join('; ') }),
     ),
   )
-  const unknown = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
-  if (unreadable.length > 0) unknown.push(t('unreadable.left', { count: unreadable.length }))
+  const uncheckedTexts = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
+  if (unreadable.length > 0) uncheckedTexts.push(t('unreadable.left', { count: unreadable.length }))
   throw new Problem('error.company.left', {
-    what: [...vaults, ...unknown, t('company.again')].join(' '),
+    what: [...remainingTexts, ...uncheckedTexts, t('company.again')].join(' '),
     why: explain(error),
   })
 }

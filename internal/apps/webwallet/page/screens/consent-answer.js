@@ -37,7 +37,7 @@ export async function approveRequest(session, request, companyName, decision, ch
   attemptedChoices.add(JSON.stringify(decision.chosen))
   attempts.set(decision, attemptedChoices)
 
-  const { grant, earlier } = request.signInAlone
+  const { grant, earlier: previousGrant } = request.signInAlone
     ? {}
     : await grantRequest(session, request, choice).catch(rethrowAsProblem)
   let returnUrl
@@ -50,7 +50,7 @@ export async function approveRequest(session, request, companyName, decision, ch
   decision.forget()
 
   const choicesMayDiffer = !request.signIn || attemptedChoices.size > 1
-  if (earlier && choicesMayDiffer) show(alreadyAnsweredPage(request, companyName, earlier, returnUrl))
+  if (previousGrant && choicesMayDiffer) show(alreadyAnsweredPage(request, companyName, previousGrant, returnUrl))
   else leaveFor(returnUrl)
 }
 

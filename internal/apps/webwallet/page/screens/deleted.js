@@ -101,11 +101,11 @@ async function restoreToTime(session, data, showProgress) {
   if (!isInPast) throw new Problem('error.deleted.time')
 
   // `newer` names the files that did not exist then. `moved`: a move between vaults may have reset the files' times.
-  const { chosen, newer, moved } = await versionsAt(session, strand, time.getTime())
+  const { chosen: versions, newer, moved } = await versionsAt(session, strand, time.getTime())
   const body = [
     paragraph(
-      t(chosen.length > 0 ? 'deleted.at.chosen' : 'deleted.at.none', {
-        names: shortFileList(chosen.map((version) => String(version.name))),
+      t(versions.length > 0 ? 'deleted.at.chosen' : 'deleted.at.none', {
+        names: shortFileList(versions.map((version) => String(version.name))),
       }),
     ),
     newer.length > 0 && paragraph(t('deleted.at.newer', { names: shortFileList(newer) })),
@@ -113,7 +113,7 @@ async function restoreToTime(session, data, showProgress) {
   ]
 
   const title = t('deleted.at.title', { folder: folderName(strand.id), time })
-  if (chosen.length === 0) {
+  if (versions.length === 0) {
     await confirm({ title, body, yes: t('understood'), no: false })
     return
   }
@@ -121,20 +121,20 @@ async function restoreToTime(session, data, showProgress) {
   const confirmed = await confirm({ title, body, yes: t('deleted.back') })
   if (!confirmed) return
 
-  const failed = []
+  const failedNames = []
   let why = ''
-  for (const [at, version] of chosen.entries()) {
-    showProgress(t('file.progress', { at: at + 1, of: chosen.length }))
+  for (const [at, version] of versions.entries()) {
+    showProgress(t('file.progress', { at: at + 1, of: versions.length }))
     try {
       await restoreItem(session, version)
     } catch (error) {
       if (/** @type {any} */ (error).reason === 'unreachable') throw error
-      failed.push(String(version.name))
+      failedNames.push(String(version.name))
       why = explain(error)
     }
   }
 
   await redraw()
-  if (failed.length > 0) throw new Problem('error.deleted.some', { names: shortFileList(failed), why })
-  toast(t('deleted.at.done', { count: chosen.length }))
+  if (failedNames.length > 0) throw new Problem('error.deleted.some', { names: shortFileList(failedNames), why })
+  toast(t('deleted.at.done', { count: versions.length }))
 }

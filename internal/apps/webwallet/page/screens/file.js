@@ -24,7 +24,7 @@ export default async function fileScreen({ session, params: [id, name], signal }
   const strand = requireFolder(session, id)
   const files = await filesOf(session, strand)
   // Set only if the vault has no trash, so that a deletion is permanent.
-  const finalVaultName = await vaultWithoutTrash(session, strand)
+  const trashlessVault = await vaultWithoutTrash(session, strand)
   const directory = name.slice(0, name.lastIndexOf('/') + 1)
   const listing = await files.list(directory)
   const item = listing.files.find((file) => file.name === name)
@@ -37,8 +37,8 @@ export default async function fileScreen({ session, params: [id, name], signal }
   }
 
   async function remove() {
-    if (finalVaultName) {
-      const body = t('deleted.final', { vault: finalVaultName })
+    if (trashlessVault) {
+      const body = t('deleted.final', { vault: trashlessVault })
       const confirmed = await confirm({ title: t('file.delete.title'), body, yes: t('file.delete'), danger: true })
       if (!confirmed) return
     }
@@ -57,7 +57,7 @@ export default async function fileScreen({ session, params: [id, name], signal }
       button(t('file.download'), save, { kind: 'primary', icon: 'download' }),
       button(t('file.delete'), remove, { icon: 'trash' }),
     ),
-    note(finalVaultName ? t('deleted.final', { vault: finalVaultName }) : t('file.delete.note')),
+    note(trashlessVault ? t('deleted.final', { vault: trashlessVault }) : t('file.delete.note')),
   )
 }
 

@@ -216,16 +216,16 @@ async function exportSummary(parts, decision, now, ask) {
     replace(counts, lines)
   })
 
-  const unread = parts.reduce((sum, part) => sum + part.unread.length, 0)
+  const unreadCount = parts.reduce((sum, part) => sum + part.unread.length, 0)
   const allMonths = parts.flatMap((part) => [...part.months.keys()])
   const months = decision.permission.shapes ? monthChoice(decision, allMonths, now) : undefined
-  const assumed = parts.flatMap(assumptionWarnings)
+  const warnings = parts.flatMap(assumptionWarnings)
 
   return [
     h('div', null, note(t('request.goes')), counts),
     parts.map(currencyTotals),
-    assumed.length > 0 && [assumed, actions(button(t('import.assumed.change'), ask))],
-    unread > 0 && notice('warning', t('import.unread', { count: unread })),
+    warnings.length > 0 && [warnings, actions(button(t('import.assumed.change'), ask))],
+    unreadCount > 0 && notice('warning', t('import.unread', { count: unreadCount })),
     collapsible(
       t('request.look'),
       stack(months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sampleRecords)),

@@ -126,12 +126,14 @@ function signUpForm(signUp, vaults, otherWays) {
   const { context, request, company, decision } = signUp
   const { permission, signInAlone } = request
   const draft = tabDraft.get(company.id) ?? {}
-  const readable = permission.actions.includes('read') ? shapesOfRequest(request) : []
+  const readableShapes = permission.actions.includes('read') ? shapesOfRequest(request) : []
   // Dated records, such as purchases, come from an export file. The others are typed in.
-  const importable = readable.filter((shape) => shapes[shape].dated)
-  const fieldNames = Object.entries(fieldsByShape).flatMap(([shape, names]) => (readable.includes(shape) ? names : []))
+  const importableShapes = readableShapes.filter((shape) => shapes[shape].dated)
+  const fieldNames = Object.entries(fieldsByShape).flatMap(([shape, names]) =>
+    readableShapes.includes(shape) ? names : [],
+  )
 
-  const exportFile = exportChoice(context, decision, importable, Boolean(draft.picked))
+  const exportFile = exportChoice(context, decision, importableShapes, Boolean(draft.picked))
   const home = homeChoice(context.host, vaults, draft, [!signInAlone && daysChoice(decision), otherWays])
   const asksForData = fieldNames.length > 0 || Boolean(exportFile.element)
   const detailFields = fieldNames.map((name) => detailField(name, draft[name]))

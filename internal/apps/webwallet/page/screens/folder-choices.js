@@ -44,25 +44,25 @@ import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 export async function folderChoices(session, request, decision, signal) {
   const { permission } = request
   const isFreshSignIn = request.signIn && Object.keys(decision.chosen.folders).length === 0
-  const [stored, withheld] = await Promise.all([
+  const [shareable, withheld] = await Promise.all([
     permission.shapes ? shareableRecords(session, request) : undefined,
     isFreshSignIn ? earlierExclusions(session, request) : undefined,
   ])
   if (withheld) {
     // What the holder withheld from this company last time stays withheld by default.
-    const since = stored && withheld.since > decision.chosen.since ? withheld.since : decision.chosen.since
+    const since = shareable && withheld.since > decision.chosen.since ? withheld.since : decision.chosen.since
     decision.change({ since, folders: Object.fromEntries(withheld.folders.map((id) => [id, false])) })
   }
 
-  const strands = stored?.strands ?? coveredStrands(session, request)
-  const shapesWithoutFolder = stored?.shapesWithoutStrand ?? []
-  const warnings = [...new Set(stored?.errors.map(explain))].map((text) => notice('warning', text))
+  const strands = shareable?.strands ?? coveredStrands(session, request)
+  const shapesWithoutFolder = shareable?.shapesWithoutStrand ?? []
+  const warnings = [...new Set(shareable?.errors.map(explain))].map((text) => notice('warning', text))
   const hasFolders = strands.length > 0
-  const records = stored
-    ? shapeChoices(session, decision, stored.files, signal)
+  const recordChoices = shareable
+    ? shapeChoices(session, decision, shareable.files, signal)
     : wholeFolderChoices(session, permission, hasFolders, signal)
 
-  selectDefaults(decision, strands, Boolean(stored))
+  selectDefaults(decision, strands, Boolean(shareable))
   const folders = stack(
     hasFolders ? await folderCheckboxes(session, decision, strands) : await newFolderChoice(session, decision),
   )
@@ -71,14 +71,17 @@ export async function folderChoices(session, request, decision, signal) {
     if (name === 'folder') decision.change({ folders: { ...decision.chosen.folders, [value]: checked } })
     if (name === 'vault') decision.change({ vault: value })
   })
-  decision.follow(() => records.update(selectedStrands(decision, strands), decision.chosen.since))
+  decision.follow(() => recordChoices.update(selectedStrands(decision, strands), decision.chosen.since))
 
   // If records are asked for and all their folders are at one vault, the default selection needs no attention.
-  const isCollapsed = Boolean(stored) && hasFolders && allAt(strands, strands[0].provider)
+  const isCollapsed = Boolean(shareable) && hasFolders && allAt(strands, strands[0].provider)
   const isUnavailable = !hasFolders && shapesWithoutFolder.length === 0 && warnings.length > 0
 
   return {
-    element: [warnings, hasFolders ? [!isCollapsed && folders, records.element] : [records.element, folders]],
+    element: [
+      warnings,
+      hasFolders ? [!isCollapsed && folders, recordChoices.element] : [recordChoices.element, folders],
+    ],
     collapsed: isCollapsed ? folders : undefined,
     unavailable: isUnavailable ? warnings : undefined,
     async chosen(data) {
@@ -86,7 +89,7 @@ export async function folderChoices(session, request, decision, signal) {
       const provider = hasFolders ? selected[0]?.provider : chosenVault(data)
       if (!provider) throw new Problem('error.request.noFolder')
       if (!allAt(selected, provider)) throw new Problem('error.request.twoVaults')
-      if (stored) await requireShapes(session, provider)
+      if (shareable) await requireShapes(session, provider)
       if (permission.actions.includes('subscribe')) await requireSubscribe(session, provider)
 
       const home = { provider, invitation: invitationIn(data) }

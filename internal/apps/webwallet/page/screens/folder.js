@@ -104,8 +104,8 @@ async function deleteFolder(session, strand, vault) {
  * @param {Strand} strand
  */
 async function fileList(session, strand) {
-  const place = await filesOf(session, strand)
-  const { files, omitted } = await place.list()
+  const fileStore = await filesOf(session, strand)
+  const { files, omitted } = await fileStore.list()
   files.sort((a, b) => Date.parse(b.modified ?? '') - Date.parse(a.modified ?? '') || a.name.localeCompare(b.name))
 
   /** @param {typeof files} batch */
@@ -139,7 +139,7 @@ async function fileList(session, strand) {
         ),
       ),
     actions(
-      uploadButton(place, await vaultWithoutTrash(session, strand)),
+      uploadButton(fileStore, await vaultWithoutTrash(session, strand)),
       files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id),
     ),
     omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),
@@ -148,10 +148,10 @@ async function fileList(session, strand) {
 }
 
 /**
- * @param {Files} place
- * @param {string} [vault] its name, if it keeps no deleted files
+ * @param {Files} fileStore
+ * @param {string} [trashlessVault] the name of the vault, if it has no trash
  */
-function uploadButton(place, vault) {
+function uploadButton(fileStore, trashlessVault) {
   const input = h('input', { type: 'file', multiple: true, hidden: true })
   const control = button(t('folder.upload'), () => input.click(), { kind: 'primary', icon: 'upload' })
 
@@ -159,7 +159,7 @@ function uploadButton(place, vault) {
   async function onFilesChosen(showProgress) {
     const chosen = [...(input.files ?? [])]
     input.value = ''
-    await uploadAll(place, chosen, showProgress, vault)
+    await uploadAll(fileStore, chosen, showProgress, trashlessVault)
   }
 
   input.addEventListener('change', () => runAction(control, onFilesChosen))
@@ -168,19 +168,19 @@ function uploadButton(place, vault) {
 
 /**
  * Uploads files. One that this device cannot read is skipped. Any other failure stops the rest.
- * @param {Files} place
+ * @param {Files} fileStore
  * @param {File[]} files
  * @param {ShowProgress} showProgress
- * @param {string} [vault]
+ * @param {string} [trashlessVault]
  */
-async function uploadAll(place, files, showProgress, vault) {
+async function uploadAll(fileStore, files, showProgress, trashlessVault) {
   const unreadableNames = []
   let count = 0
   let stopMessage = ''
   for (const [at, file] of files.entries()) {
     showProgress(t('file.progress', { at: at + 1, of: files.length }))
     try {
-      const uploaded = await upload(place, file, vault)
+      const uploaded = await upload(fileStore, file, trashlessVault)
       if (uploaded) count++
     } catch (error) {
       if (!(error instanceof Refusal) || error.reason !== 'local-file') {
@@ -203,23 +203,25 @@ async function uploadAll(place, files, showProgress, vault) {
 
 /**
  * Stores a file, and asks before it replaces another. Returns false if the holder declines.
- * @param {Files} place
+ * @param {Files} fileStore
  * @param {File} file
- * @param {string} [vault]
+ * @param {string} [trashlessVault]
  */
-async function upload(place, file, vault) {
+async function upload(fileStore, file, trashlessVault) {
   const name = safeFileName(file.name)
   try {
-    await place.put(name, file, { isNew: true })
+    await fileStore.put(name, file, { isNew: true })
   } catch (error) {
     // The refusal "precondition" means that a file of this name exists.
     if (!(error instanceof Refusal) || error.reason !== 'precondition') throw error
-    const body = [t('file.replace.body', { name }), vault && t('deleted.final', { vault })].filter(Boolean).join(' ')
+    const body = [t('file.replace.body', { name }), trashlessVault && t('deleted.final', { vault: trashlessVault })]
+      .filter(Boolean)
+      .join(' ')
     const question = { title: t('file.replace.title'), body, yes: t('file.replace') }
     const confirmed = await confirm(question)
     if (!confirmed) return false
 
-    await place.put(name, file)
+    await fileStore.put(name, file)
   }
 
   return true

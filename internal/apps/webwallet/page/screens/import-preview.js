@@ -166,9 +166,9 @@ async function partSummary(part, buttons, { fresh = 0, ...counts } = {}) {
 
 /**
  * @param {Part} part
- * @param {number} fresh how many of its records are not stored yet
+ * @param {number} newCount how many of its records are not stored yet
  */
-function partFacts(part, fresh) {
+function partFacts(part, newCount) {
   const { shape, count, months, leftOut } = part
   const leftOutLines = leftOut.map(({ reason, count }) => {
     const why = shape === 'transaction' && reason === 'cancelled' ? 'unbooked' : reason
@@ -178,7 +178,10 @@ function partFacts(part, fresh) {
   return facts([
     [t('import.fact.found'), t(`count.${shape}`, { count })],
     [t('import.fact.months'), periodText([...months.keys()])],
-    [t('import.fact.new'), t(fresh < count ? 'import.new.some' : 'import.new.all', { fresh, old: count - fresh })],
+    [
+      t('import.fact.new'),
+      t(newCount < count ? 'import.new.some' : 'import.new.all', { fresh: newCount, old: count - newCount }),
+    ],
     [t('import.fact.readAs'), formatText(part.questions?.answers ?? {})],
     [t('import.fact.leftOut'), leftOutLines.length > 0 && leftOutLines],
   ])

@@ -73,8 +73,8 @@ export function questionScreen(flow, found) {
    * @param {Answers} changes
    */
   const onChange = (key, changes) => {
-    const all = { ...flow.remembered[key]?.settled, ...flow.answers[key]?.settled, ...changes.settled }
-    flow.answers[key] = { ...flow.answers[key], ...changes, settled: all }
+    const settledDoubts = { ...flow.remembered[key]?.settled, ...flow.answers[key]?.settled, ...changes.settled }
+    flow.answers[key] = { ...flow.answers[key], ...changes, settled: settledDoubts }
     body.parentElement?.querySelector('.error')?.remove()
 
     reading.abort()

@@ -60,12 +60,12 @@ export default function importScreen({ session, signal, params: [returnTo] }) {
     await stop.run((readSignal) => readAndContinue(flow, readSignal, showProgress))
   }
 
-  const earlier = h('div', { class: 'stack', hidden: true })
+  const earlierRegion = h('div', { class: 'stack', hidden: true })
   whenShown(signal, async () => {
     const content = await earlierImports(session).catch((error) =>
       notice('warning', t('import.unlisted'), ' ', explain(error)),
     )
-    replaceOrHide(earlier, content)
+    replaceOrHide(earlierRegion, content)
   })
 
   // From the second import on, a recovery sheet is required.
@@ -76,7 +76,7 @@ export default function importScreen({ session, signal, params: [returnTo] }) {
   const sheetPage =
     hasImported && !unfinished ? sheetRequiredPage({ session }, 'import', () => navigate(next || '#/data')) : undefined
   if (sheetPage) {
-    sheetPage.append(earlier) // undoing an import needs no sheet
+    sheetPage.append(earlierRegion) // undoing an import needs no sheet
     return sheetPage
   }
 
@@ -97,7 +97,7 @@ export default function importScreen({ session, signal, params: [returnTo] }) {
       field({ label: t('import.files'), hint: t('import.files.hint') }, fileInput),
     ),
     section(t('import.where'), card(directions), note(t('import.where.note'))),
-    earlier,
+    earlierRegion,
   )
 }
 
@@ -109,9 +109,11 @@ export default function importScreen({ session, signal, params: [returnTo] }) {
  */
 export async function readAndContinue(flow, readSignal, showProgress) {
   const found = await flow.read(readSignal, showProgress)
-  const all = found.parts.flatMap(({ questions }) => questions ?? [])
+  const allQuestions = found.parts.flatMap(({ questions }) => questions ?? [])
   // The columns are a guess if the bank is unknown, and no earlier import had this layout (`key`).
-  const guessed = all.filter(({ key, answers, bank }) => answers.columns && !bank && !flow.remembered[key]?.columns)
+  const guessed = allQuestions.filter(
+    ({ key, answers, bank }) => answers.columns && !bank && !flow.remembered[key]?.columns,
+  )
   // A guess of the columns counts as the holder's answer while she looks at it. It is remembered only when she goes on.
   for (const { key, answers } of guessed) flow.answers[key] = { columns: answers.columns }
 

@@ -77,7 +77,7 @@ async function interruptedMove(session) {
   if (!move) return undefined
 
   // The passport already has each folder's new place (vault and path), but a Move lists the old ones.
-  const strands = move.traces.map(({ strand, other }) => ({ ...strand, ...other }))
+  const strands = move.traces.map(({ strand, other: oldPlace }) => ({ ...strand, ...oldPlace }))
   return { from: move.from, to: move.to, strands }
 }
 
@@ -113,9 +113,9 @@ async function sourceStep(session, copy, signal) {
 async function confirmStep(session, copy, move, signal) {
   const names = await vaultNames(session, move)
   const grants = await grantsIn(session, copy, move.strands, move.to)
-  const copied = copy.strands.filter(({ id }) => move.strands.some((strand) => strand.id === id))
-  const listings = await Promise.all(copied.map(({ source }) => source.list()))
-  const removed = move.strands.filter(({ id }) => !strandOf(session, id))
+  const copiedFolders = copy.strands.filter(({ id }) => move.strands.some((strand) => strand.id === id))
+  const listings = await Promise.all(copiedFolders.map(({ source }) => source.list()))
+  const removedFolders = move.strands.filter(({ id }) => !strandOf(session, id))
 
   /**
    * @param {FormData} data
@@ -124,7 +124,7 @@ async function confirmStep(session, copy, move, signal) {
   async function submit(data, showProgress) {
     // A folder that is no longer in the passport moves only if its box in the field "back" is checked.
     const strands = move.strands.filter(
-      (strand) => !removed.includes(strand) || data.getAll('back').includes(strand.id),
+      (strand) => !removedFolders.includes(strand) || data.getAll('back').includes(strand.id),
     )
     if (strands.length === 0) throw new Problem('error.copy.unticked')
 
@@ -135,10 +135,10 @@ async function confirmStep(session, copy, move, signal) {
     if (!signal.aborted) show(await resultStep(session, names, result))
   }
 
-  const restoreOptions = removed.map(({ id }) => ({ value: id, label: folderName(id) }))
+  const restoreOptions = removedFolders.map(({ id }) => ({ value: id, label: folderName(id) }))
 
   return page(
-    { title: t('moveVault.confirm', names), lead: sizeSummary(copied.length, roomFor(listings.flat())) },
+    { title: t('moveVault.confirm', names), lead: sizeSummary(copiedFolders.length, roomFor(listings.flat())) },
     card(
       points([
         ['clock', ageText(session, copy)],
@@ -146,11 +146,11 @@ async function confirmStep(session, copy, move, signal) {
         ['vault', t('moveCopy.stays', names)],
       ]),
     ),
-    gapWarnings(session, copied, move.from, names),
+    gapWarnings(session, copiedFolders, move.from, names),
     form(
       { text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] },
       submit,
-      removed.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', several: true }, restoreOptions),
+      removedFolders.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', several: true }, restoreOptions),
       grantChoice(session, grants, names, () => false, t('moveCopy.keep.note')),
     ),
   )
@@ -169,16 +169,16 @@ function ageText(session, copy) {
 /**
  * Warns of files and folders that the copy lacks.
  * @param {Session} session
- * @param {Copy['strands']} copied
+ * @param {Copy['strands']} copiedFolders
  * @param {string} from the old vault
  * @param {{ from: string, to: string }} names
  */
-function gapWarnings(session, copied, from, names) {
-  const missing = copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`))
-  const incomplete = copied.filter((strand) => strand.incomplete)
+function gapWarnings(session, copiedFolders, from, names) {
+  const missing = copiedFolders.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`))
+  const incomplete = copiedFolders.filter((strand) => strand.incomplete)
   const notCopied = session.strands
     .map(({ strand }) => strand)
-    .filter(({ id, provider }) => provider === from && !copied.some((strand) => strand.id === id))
+    .filter(({ id, provider }) => provider === from && !copiedFolders.some((strand) => strand.id === id))
   /**
    * @param {string} key
    * @param {{ id: string }[]} folders
@@ -199,12 +199,12 @@ function gapWarnings(session, copied, from, names) {
  * @param {Awaited<ReturnType<typeof moveFromCopy>>} result
  */
 async function resultStep(session, names, result) {
-  const { dropped, findings, left: unrevoked } = result
+  const { dropped: droppedGrantCount, findings, left: unrevoked } = result
   return page(
     { title: t('moveVault.done', names) },
     notice('good', t('moveCopy.done', names)),
     unrevoked && (await unrevokedNotice(session, unrevoked)),
-    dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
+    droppedGrantCount > 0 && notice('warning', t('moveVault.dropped', { count: droppedGrantCount })),
     findingsNotices(findings),
     actions(link(t('request.home'), '#/data', { kind: 'primary' })),
   )

@@ -123,7 +123,7 @@ function beginPage(session) {
 function finishPage(session, move) {
   const names = { from: countryName(move.from), to: countryName(move.to) }
   // In this state the old country has closed the passport, and the new one does not have it yet.
-  const between = session.state === 'between'
+  const isBetweenCountries = session.state === 'between'
 
   /** @param {ShowProgress} showProgress */
   async function finish(showProgress) {
@@ -135,8 +135,8 @@ function finishPage(session, move) {
   }
 
   return page(
-    { title: t('move.end'), lead: t(between ? 'move.end.lead' : 'move.end.tell', names) },
-    between && notice('warning', t('move.end.paused')),
+    { title: t('move.end'), lead: t(isBetweenCountries ? 'move.end.lead' : 'move.end.tell', names) },
+    isBetweenCountries && notice('warning', t('move.end.paused')),
     actions(button(t('move.end'), finish, { kind: 'primary' })),
   )
 }

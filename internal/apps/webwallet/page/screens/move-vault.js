@@ -34,17 +34,17 @@ import {
 
 /** @param {Context} context */
 export default async function moveVaultScreen({ session, signal }) {
-  const { moves, silent: unreachable } = await findUnfinishedMoves(session)
+  const { moves, silent: unreachableVaults } = await findUnfinishedMoves(session)
   // An inferred move is only guessed from the passport's history, and may have ended long ago. It gets a notice below.
   // Any other unfinished move must be dealt with before a new one begins.
-  const pending = moves.find(({ inferred }) => !inferred)
-  if (pending) return resumeStep(session, pending, signal)
+  const unfinishedMove = moves.find(({ inferred }) => !inferred)
+  if (unfinishedMove) return resumeStep(session, unfinishedMove, signal)
 
   const head = { title: t('moveVault.title'), back: '#/data' }
   const strands = session.strands.map(({ strand }) => strand)
   const providers = [...new Set(strands.map((strand) => strand.provider))]
   const notices = await Promise.all([
-    ...[...unreachable].map((provider) => unreachableNotice(session, provider)),
+    ...[...unreachableVaults].map((provider) => unreachableNotice(session, provider)),
     ...moves.map((leftover) => leftoverNotice(session, leftover, signal)),
   ])
   const fromCopyLink = list(
@@ -134,7 +134,7 @@ async function runMove(session, intent, data, showProgress, signal) {
   const plan = { ...intent, keep: data.getAll('keep').map(String), asked: session.now() }
   const signer = plan.keep.length > 0 ? await session.grantSigner() : undefined
   const {
-    dropped,
+    dropped: droppedGrantCount,
     findings,
     stay: leftBehind,
   } = await moveStrands(session, plan, {
@@ -147,7 +147,7 @@ async function runMove(session, intent, data, showProgress, signal) {
   const names = await vaultNames(session, plan)
   if (signal.aborted) return // the holder has gone on to another screen
 
-  const remainingFolders = leftBehind.map(({ folder, damaged }) => {
+  const leftBehindNotices = leftBehind.map(({ folder, damaged }) => {
     const parameters = { ...names, folder: folderName(folder), names: shortFileList(damaged) }
     return notice('warning', t(damaged.length > 0 ? 'moveVault.stays.damaged' : 'moveVault.stays', parameters))
   })
@@ -155,8 +155,8 @@ async function runMove(session, intent, data, showProgress, signal) {
     page(
       { title: t('moveVault.done', names) },
       leftBehind.length === 0 && notice('good', t('moveVault.done.body', names)),
-      remainingFolders,
-      dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
+      leftBehindNotices,
+      droppedGrantCount > 0 && notice('warning', t('moveVault.dropped', { count: droppedGrantCount })),
       findingsNotices(findings),
       actions(link(t('request.home'), '#/data', { kind: 'primary' })),
     ),
@@ -178,39 +178,45 @@ function confirmDeletion({ vault, folder, damaged }) {
 /**
  * Offers to resume or give up an interrupted move. The move has one "trace" for each folder that it has begun with.
  * @param {Session} session
- * @param {UnfinishedMove} pending
+ * @param {UnfinishedMove} unfinishedMove
  * @param {AbortSignal} signal
  */
-async function resumeStep(session, pending, signal) {
-  const { from, to, stage, traces, inferred } = pending
-  const names = await vaultNames(session, pending)
+async function resumeStep(session, unfinishedMove, signal) {
+  const { from, to, stage, traces, inferred: isInferred } = unfinishedMove
+  const names = await vaultNames(session, unfinishedMove)
   const title = t(stage === 'undone' ? 'moveVault.resume.undone' : 'moveVault.resume.title')
   const head = { title, lead: t(`moveVault.${stage}`, names), back: '#/data' }
-  const onGiveUp = () => giveUpMove(session, pending, signal)
+  const onGiveUp = () => giveUpMove(session, unfinishedMove, signal)
 
   // Rebuild what was to be moved. This browser has a saved plan only if it has run the move itself.
   const lastPlan = storedMove(session)
   const savedPlan = lastPlan?.from === from && lastPlan.to === to ? lastPlan : undefined
   // A plan lists the folders at their old places. After the switch the passport has the new place, so the old one is
   // taken from the trace.
-  const strands = traces.map(({ strand, other }) => (stage === 'after' ? { ...strand, ...other } : strand))
-  const notStarted = (savedPlan?.strands ?? []).filter(({ id }) => !strands.some((strand) => strand.id === id))
-  const intent = { from, to, strands: [...strands, ...notStarted], invitation: savedPlan?.invitation }
+  const started = traces.map(({ strand, other: otherPlace }) =>
+    stage === 'after' ? { ...strand, ...otherPlace } : strand,
+  )
+  const notStarted = (savedPlan?.strands ?? []).filter(({ id }) => !started.some((strand) => strand.id === id))
+  const intent = { from, to, strands: [...started, ...notStarted], invitation: savedPlan?.invitation }
 
   // The passport names the old vault again. Giving up then offers to fetch back the files that only the new one has.
   if (stage === 'undone') {
-    const moveAnyway = button(t('moveVault.afterAll', names), async () =>
+    const moveAnywayButton = button(t('moveVault.afterAll', names), async () =>
       show(await confirmStep(session, intent, signal)),
     )
-    const fetchBack = button(t('moveVault.fetch'), onGiveUp, { kind: 'primary' })
-    return page(head, note(t('moveVault.undone.note', names)), actions(fetchBack, !inferred && moveAnyway))
+    const fetchBackButton = button(t('moveVault.fetch'), onGiveUp, { kind: 'primary' })
+    return page(
+      head,
+      note(t('moveVault.undone.note', names)),
+      actions(fetchBackButton, !isInferred && moveAnywayButton),
+    )
   }
 
-  const giveUp = button(t('moveVault.abandon'), onGiveUp)
+  const giveUpButton = button(t('moveVault.abandon'), onGiveUp)
   // Resuming needs both vaults. If one fails, offer to retry, to finish from a downloaded copy, or to give up.
   let inventory
   try {
-    for (const { unreached } of traces) if (unreached) throw unreached
+    for (const { unreached: vaultError } of traces) if (vaultError) throw vaultError
     inventory = await previewMove(session, intent)
   } catch (error) {
     return page(
@@ -219,7 +225,7 @@ async function resumeStep(session, pending, signal) {
       actions(
         button(t('again'), redraw, { kind: 'primary' }),
         stage === 'after' && link(t('moveCopy.title'), '#/move-vault/copy/again'),
-        giveUp,
+        giveUpButton,
       ),
     )
   }
@@ -235,7 +241,7 @@ async function resumeStep(session, pending, signal) {
     head,
     inventory.final && notice('warning', t('moveVault.final', names)),
     form(
-      { text: t('moveVault.goOn'), beside: [!inferred && giveUp] },
+      { text: t('moveVault.goOn'), beside: [!isInferred && giveUpButton] },
       (data, showProgress) => runMove(session, { ...intent, strands: inventory.strands }, data, showProgress, signal),
       grantChoice(session, inventory, names, isChecked, t('moveVault.keep.note')),
     ),
@@ -245,26 +251,30 @@ async function resumeStep(session, pending, signal) {
 /**
  * Gives a move up, or ends one that was undone.
  * @param {Session} session
- * @param {UnfinishedMove} pending
+ * @param {UnfinishedMove} unfinishedMove
  * @param {AbortSignal} signal
  */
-async function giveUpMove(session, pending, signal) {
-  const names = await vaultNames(session, pending)
+async function giveUpMove(session, unfinishedMove, signal) {
+  const names = await vaultNames(session, unfinishedMove)
   const question = { title: t('moveVault.abandon.title'), yes: t('moveVault.abandon'), danger: true }
-  if (pending.stage !== 'undone') {
-    const confirmed = await confirm({ ...question, body: t(`moveVault.abandon.${pending.stage}`, names) })
+  if (unfinishedMove.stage !== 'undone') {
+    const confirmed = await confirm({ ...question, body: t(`moveVault.abandon.${unfinishedMove.stage}`, names) })
     if (!confirmed) return
   }
 
   // After the switch, the folders stay at the new vault, and what is left at the old one is not deleted.
-  if (pending.stage === 'after') {
-    await abandonMove(session, pending)
+  if (unfinishedMove.stage === 'after') {
+    await abandonMove(session, unfinishedMove)
     return navigate('#/data', { replace: true })
   }
 
   // Otherwise the copies at the new vault are deleted. If it is unreachable, the holder is asked whether they may stay.
-  const leave = () => confirm({ ...question, body: t('moveVault.abandon.silent', names) })
-  const { done, findings } = await cancelMove(session, pending, { offer: offerToFetch, leave, agree: confirmDeletion })
+  const confirmLeavingCopies = () => confirm({ ...question, body: t('moveVault.abandon.silent', names) })
+  const { done, findings } = await cancelMove(session, unfinishedMove, {
+    offer: offerToFetch,
+    leave: confirmLeavingCopies,
+    agree: confirmDeletion,
+  })
   if (signal.aborted) return
   if (!done) return redraw() // the holder has declined one of the questions
   show(
@@ -280,17 +290,17 @@ async function giveUpMove(session, pending, signal) {
  * Asks whether to fetch or drop files that exist only at the vault that is being left.
  * @type {OfferLeftovers}
  */
-async function offerToFetch({ vault, folder, names, final, late }) {
-  const parameters = { vault, folder: folderName(folder), names: shortFileList(names) }
+async function offerToFetch({ vault, folder, names: fileNames, final: isPermanent, late: mayBeDeletedOnPurpose }) {
+  const parameters = { vault, folder: folderName(folder), names: shortFileList(fileNames) }
   const choice = choices(
     { legend: t('moveVault.offer.choice'), name: 'fetch' },
     ['fetch', 'drop'].map((value) => ({ value, label: t(`moveVault.offer.${value}`), checked: value === 'fetch' })),
   )
   const body = [
-    paragraph(t(late ? 'moveVault.offer.late' : 'moveVault.offer.body', parameters)),
+    paragraph(t(mayBeDeletedOnPurpose ? 'moveVault.offer.late' : 'moveVault.offer.body', parameters)),
     choice,
     note(t('moveVault.offer.then', parameters)),
-    final && notice('warning', t('deleted.final', parameters)),
+    isPermanent && notice('warning', t('deleted.final', parameters)),
   ]
   const confirmed = await confirm({ title: t('moveVault.offer', parameters), body, yes: t('continue') })
   if (!confirmed) return undefined

@@ -72,11 +72,11 @@ const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
  * @param {Ranked} ranked
  * @param {VerifiedGrant} [grant]
  */
-async function offerRow(session, { offer: listed, wishes, tags }, grant) {
-  const offer = await verifyOffer(session, listed).catch(() => undefined)
+async function offerRow(session, { offer: listedOffer, wishes, tags }, grant) {
+  const offer = await verifyOffer(session, listedOffer).catch(() => undefined)
   if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
 
-  const description = joinWithDots(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
+  const description = joinWithDots(listedOffer.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
   const badges = [
     offer.permission.consideration && badge(rewardText(offer.permission), 'good'),
     grant && badge(t('offers.accepted'), 'info'),
@@ -99,20 +99,20 @@ async function offerRow(session, { offer: listed, wishes, tags }, grant) {
  */
 async function offerPage(session, company, id, signal) {
   const { ranked, grantOf, classes } = await lastOffers(session)
-  const listed = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
+  const listedOffer = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
   /** @param {string} key */
   const errorPage = (key) => page({ title: t('offers.refused'), back: '#/offers' }, alertBox(t(key)))
-  if (!listed) return errorPage('offers.gone')
+  if (!listedOffer) return errorPage('offers.gone')
 
   let offer
   try {
-    offer = await verifyOffer(session, listed)
+    offer = await verifyOffer(session, listedOffer)
   } catch (error) {
     if (!isInvalidRequest(error)) throw error
     return errorPage(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
   }
 
-  const { name = company, domain } = listed.company.record ?? {}
+  const { name = company, domain } = listedOffer.company.record ?? {}
   const decision = new Decision(offer)
 
   return page(
@@ -126,7 +126,7 @@ async function offerPage(session, company, id, signal) {
       }),
     ),
     chosenTerms(decision, name, classes),
-    answerArea(session, offer, name, decision, signal, grantOf(listed)),
+    answerArea(session, offer, name, decision, signal, grantOf(listedOffer)),
   )
 }
 
@@ -144,10 +144,13 @@ function answerArea(session, offer, company, decision, signal, grant) {
   const area = stack()
 
   const showForm = async () => {
-    const earlier = await findEarlierApproval(session, offer)
+    const earlierGrant = await findEarlierApproval(session, offer)
     // Declining an offer leads back to the list, not to the company.
     const request = Object.assign(offer, { denied: () => '#/offers' })
-    replace(area, earlier ? acceptedView(earlier) : await answerForm(session, request, company, decision, signal))
+    replace(
+      area,
+      earlierGrant ? acceptedView(earlierGrant) : await answerForm(session, request, company, decision, signal),
+    )
 
     const heading = /** @type {HTMLElement | null} */ (area.querySelector('h2, .notice'))
     heading?.setAttribute('tabindex', '-1')
@@ -156,8 +159,8 @@ function answerArea(session, offer, company, decision, signal, grant) {
 
   // The company hears of a yes only through the holder's browser, which may not have got there.
   const notifyCompany = async () => {
-    const earlier = await findEarlierApproval(session, offer)
-    if (earlier) location.assign(offer.approved(earlier))
+    const earlierGrant = await findEarlierApproval(session, offer)
+    if (earlierGrant) location.assign(offer.approved(earlierGrant))
     else await showForm()
   }
 

@@ -27,9 +27,9 @@ export default async function permissionScreen({ session, host, params: [name], 
   const [listing, { classes }] = await Promise.all([Listing.open(session), host.file('vocabulary.json')])
   const related = await listing.named([name])
   const grant = related.find((candidate) => candidate.name === name)
-  const unreadable = await unreadableSection(session, listing.unreadable)
+  const unreadableView = await unreadableSection(session, listing.unreadable)
   // The grant may be one that this wallet cannot read, or be at a vault that did not answer.
-  if (!grant && unreadable) return page({ title: t('tab.permissions'), back: '#/permissions' }, unreadable)
+  if (!grant && unreadableView) return page({ title: t('tab.permissions'), back: '#/permissions' }, unreadableView)
   if (!grant) throw listing.unreached[0]?.error ?? new Problem('error.grant.missing')
 
   const { content } = grant
@@ -45,7 +45,7 @@ export default async function permissionScreen({ session, host, params: [name], 
     h('div', { class: 'marks' }, statusBadge(grant), expiryText(grant)),
     status !== 'live' && notice(ended ? 'info' : 'warning', t(`why.${status}`, { company, vault })),
     grantActions(session, grant),
-    unreadable,
+    unreadableView,
     card(
       facts([
         [t('grant.folders'), listOf(content.paths.map((path) => folderAt(session, content.aud, path)))],

@@ -25,21 +25,21 @@ import { unreadableSection } from './unreadable.js'
 /** @param {Context} context */
 export default async function permissionsScreen({ session, signal }) {
   // Go on with whichever comes first: the whole listing, or the first page of a vault that has more.
-  const partial = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
-  const complete = Listing.open(session, partial.resolve)
+  const firstPage = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
+  const wholeListing = Listing.open(session, firstPage.resolve)
   const notices = unconfirmedNotices(session, signal)
-  const listing = await Promise.race([complete, partial.promise])
+  const listing = await Promise.race([wholeListing, firstPage.promise])
 
   const body = stack()
   if (listing.short) {
     // There are so few grants that verifying all of them takes only a moment.
-    replace(body, await completeView(session, complete, signal))
+    replace(body, await completeView(session, wholeListing, signal))
   } else {
     // Show the newest grants at once, and all of them when they have loaded.
     const newest = await listing.newest(firstPageSize)
     replace(body, await overview(session, newest, false, signal))
     whenShown(signal, async () => {
-      const parts = await completeView(session, complete, signal)
+      const parts = await completeView(session, wholeListing, signal)
       // Wait for a running action, whose row must stay to show its error.
       while (body.querySelector('[aria-busy]') && !signal.aborted) await new Promise(requestAnimationFrame)
       if (!signal.aborted) replaceKeepingFocus(body, parts)
@@ -65,7 +65,7 @@ async function completeView(session, listingPromise, signal) {
   const grants = await listing.all(signal)
   const { unreached, former: formerVaults, unreadable } = listing
   const storedGrants = await cachedGrantsAt(session, unreached)
-  const uncertain = [
+  const uncertainIds = [
     ...storedGrants.map(({ content }) => content.grantee.id),
     ...unreadable.flatMap(({ company }) => company ?? []),
   ]
@@ -74,7 +74,7 @@ async function completeView(session, listingPromise, signal) {
   return [
     unreachableVaults(session, unreached),
     await unreadableSection(session, unreadable),
-    await overview(session, grants, true, signal, uncertain),
+    await overview(session, grants, true, signal, uncertainIds),
     grants.length + unreadable.length + unreached.length === 0 && emptyState('key', paragraph(t('permissions.none'))),
     formerVaults.map(({ name }) => note(t('permissions.unreached', { vault: name }))),
   ]
@@ -108,13 +108,13 @@ function unreachableVaults(session, unreached) {
  * @param {VerifiedGrant[]} grants
  * @param {boolean} isComplete
  * @param {AbortSignal} signal
- * @param {string[]} [uncertain] companies with an unreadable grant, or one at an unreachable vault. They do not
+ * @param {string[]} [uncertainIds] companies with an unreadable grant, or one at an unreachable vault. They do not
  *   count as ended either
  */
-async function overview(session, grants, isComplete, signal, uncertain = []) {
+async function overview(session, grants, isComplete, signal, uncertainIds = []) {
   const latest = grants.filter(({ ended, successors }) => !ended || successors.length === 0)
   const byCompany = Map.groupBy(latest, ({ content }) => content.grantee.id)
-  const byStatus = Map.groupBy(byCompany.values(), (ofCompany) => companyStatus(ofCompany, uncertain))
+  const byStatus = Map.groupBy(byCompany.values(), (ofCompany) => companyStatus(ofCompany, uncertainIds))
 
   /** @param {string} status */
   async function statusSection(status) {
@@ -138,12 +138,12 @@ async function overview(session, grants, isComplete, signal, uncertain = []) {
 /**
  * The section in which a company is listed: "urgent", "open" or "ended". One that is "unknown" is not listed.
  * @param {VerifiedGrant[]} grants of one company
- * @param {string[]} uncertain
+ * @param {string[]} uncertainIds
  * @returns {string}
  */
-function companyStatus(grants, uncertain) {
+function companyStatus(grants, uncertainIds) {
   const active = grants.filter(({ ended }) => !ended)
-  if (active.length === 0) return uncertain.includes(grants[0].content.grantee.id) ? 'unknown' : 'ended'
+  if (active.length === 0) return uncertainIds.includes(grants[0].content.grantee.id) ? 'unknown' : 'ended'
   return active.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
 }
 

@@ -36,13 +36,13 @@ export default function sheetStep(context) {
   const settings = new Store('settings')
   const knownId = session?.id ?? settings.get('begun') ?? settings.get('passport')
 
-  const file = h('input', { type: 'file' })
-  const words = h('textarea', { name: 'words', rows: 5, lang: 'en', ...secretField })
+  const fileInput = h('input', { type: 'file' })
+  const wordsInput = h('textarea', { name: 'words', rows: 5, lang: 'en', ...secretField })
   // Whichever was given last counts, the file or the words.
-  words.addEventListener('input', () => {
-    file.value = ''
+  wordsInput.addEventListener('input', () => {
+    fileInput.value = ''
   })
-  file.addEventListener('change', () => file.form?.querySelector('.error')?.remove())
+  fileInput.addEventListener('change', () => fileInput.form?.querySelector('.error')?.remove())
 
   /**
    * @param {FormData} data
@@ -50,8 +50,8 @@ export default function sheetStep(context) {
    */
   async function submit(data, showProgress) {
     showProgress(t('recover.checking'))
-    const saved = file.files?.[0]
-    const sheet = saved ? await savedSheet(saved) : typedSheet(String(data.get('id')), words.value)
+    const sheetFile = fileInput.files?.[0]
+    const sheet = sheetFile ? await savedSheet(sheetFile) : typedSheet(String(data.get('id')), wordsInput.value)
     const found = await openSheet(host, sheet)
     // `refused`: the registry has lost a change in a restore, and that must be repaired before a device is added.
     if (found.passport.refused && mode !== 'recover') throw new Problem('error.repair.first') // before a passkey is made
@@ -85,12 +85,12 @@ export default function sheetStep(context) {
     form(
       t('continue'),
       submit,
-      field({ label: t('recover.file'), hint: t('recover.file.hint') }, file),
+      field({ label: t('recover.file'), hint: t('recover.file.hint') }, fileInput),
       field(
         { label: t('sheet.number'), hint: t('recover.number.hint') },
         h('textarea', { name: 'id', rows: 3, class: 'code', ...secretField }, knownId),
       ),
-      field({ label: t('recover.words'), hint: t('recover.words.hint') }, words),
+      field({ label: t('recover.words'), hint: t('recover.words.hint') }, wordsInput),
     ),
   )
 }

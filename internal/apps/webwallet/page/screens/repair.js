@@ -40,7 +40,7 @@ export default async function repairScreen({ session, host, signal }) {
 
   // All lost changes as one. It joins the history here, so that its folders get their names.
   /** @type {Change} */
-  const lost = {
+  const lostChange = {
     ...passport.changes[passport.seq],
     seq: -1,
     signer: '',
@@ -52,7 +52,7 @@ export default async function repairScreen({ session, host, signal }) {
 
   const evidence = await gatherEvidence(
     host,
-    { ...passport, changes: [...passport.changes, lost] },
+    { ...passport, changes: [...passport.changes, lostChange] },
     device.rotation,
     known,
   )
@@ -61,7 +61,7 @@ export default async function repairScreen({ session, host, signal }) {
     { title: t('repair.title'), lead: t('repair.lead') },
     theftAlarm(session, evidence),
     loss.stored
-      ? lostChanges(session, loss.stored, effectTexts(lost, evidence))
+      ? lostChanges(session, loss.stored, effectTexts(lostChange, evidence))
       : notice('info', t('repair.elsewhere')),
     repairActions(session, loss),
     note(t('repair.meanwhile')),
@@ -93,11 +93,11 @@ function theftAlarm({ news, device, loss }, evidence) {
  */
 function lostChanges(session, localCopy, lines) {
   // The copy had changes made elsewhere, and its newest is not among those known to be the holder's ("hers").
-  const unconfirmed = localCopy.hadNews && !session.store.get('hers')?.includes(localCopy.head)
+  const isUnconfirmed = localCopy.hadNews && !session.store.get('hers')?.includes(localCopy.head)
   return section(
     t('repair.lost'),
     list(lines.map((title) => row({ icon: 'clock', title }))),
-    unconfirmed && notice('warning', t('repair.unconfirmed')),
+    isUnconfirmed && notice('warning', t('repair.unconfirmed')),
   )
 }
 

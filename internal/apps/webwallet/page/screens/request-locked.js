@@ -90,9 +90,9 @@ async function unlockAndAnswer(host, request, showProgress) {
 async function signInWithoutConsent(session, request, device) {
   // `news` are changes of the passport that were made elsewhere, and that the holder has not confirmed.
   if (session.state !== 'active' || session.news.length > 0) return undefined
-  const covered = await findExistingConsent(session, request)
-  if (!covered) return undefined
+  const existingConsent = await findExistingConsent(session, request)
+  if (!existingConsent) return undefined
 
   const signer = await session.grantSigner(device)
-  return signInRedirect(session, request, signer, covered.grant)
+  return signInRedirect(session, request, signer, existingConsent.grant)
 }

@@ -49,24 +49,24 @@ export default async function requestScreen({ session, host, signal }) {
 
   const { name } = company.record
   // A sign-in skips the consent form if it asks for no data, or if an existing grant covers it.
-  const covered = await findExistingConsent(session, request)
-  if (covered) {
+  const existingConsent = await findExistingConsent(session, request)
+  if (existingConsent) {
     return confirmationPage(request, company, {
-      lead: t(covered.grant ? 'login.covered' : 'login.alone'),
-      onContinue: () => signIn(session, request, covered.grant),
+      lead: t(existingConsent.grant ? 'login.covered' : 'login.alone'),
+      onContinue: () => signIn(session, request, existingConsent.grant),
       onCancel: () => cancelRequest(host, request, session),
     })
   }
 
-  const earlier = request.signIn ? undefined : await findEarlierApproval(session, request)
-  if (earlier) return alreadyAnsweredPage(request, name, earlier)
+  const earlierGrant = request.signIn ? undefined : await findEarlierApproval(session, request)
+  if (earlierGrant) return alreadyAnsweredPage(request, name, earlierGrant)
 
   const decision = new Decision(request)
   const answer = await answerForm(session, request, name, decision, signal)
 
-  return consentPage(host, request, company, decision, (further) => [
+  return consentPage(host, request, company, decision, (furtherTerms) => [
     existingGrantsNotice(session, request, name, signal),
-    further,
+    furtherTerms,
     answer,
   ])
 }

@@ -120,18 +120,18 @@ async function alarm(session, changes) {
   const { passport } = session
   const now = session.now() * 1000
   // Prefer the sheet's key from before the changes, since a thief may have replaced it.
-  const sheetBefore = sheetOf(changes[0]?.base ?? passport.record)
-  const sheet = sheetBefore ?? sheetOf(passport.record) ?? ''
+  const earlierSheetKey = sheetOf(changes[0]?.base ?? passport.record)
+  const sheetKey = earlierSheetKey ?? sheetOf(passport.record) ?? ''
   const windowStart = now - passport.recoveryWindowSeconds * 1000
-  const firstUndoable = undoable(passport, sheet, windowStart).find((change) => changes.includes(change))
+  const firstUndoable = undoable(passport, sheetKey, windowStart).find((change) => changes.includes(change))
 
-  let deadlineText = t(sheetBefore ? 'safety.final' : 'safety.final.noSheet')
+  let deadlineText = t(earlierSheetKey ? 'safety.final' : 'safety.final.noSheet')
   if (firstUndoable) {
     const deadline = finalAt(passport, firstUndoable)
     deadlineText = t('safety.left', { left: durationText(deadline - now), time: new Date(deadline) })
   }
 
-  const removed = session.state === 'removed'
+  const isRemoved = session.state === 'removed'
 
   const acknowledge = async () => {
     const confirmed = await confirm({
@@ -147,12 +147,12 @@ async function alarm(session, changes) {
 
   return notice(
     'danger',
-    h('h2', null, t(removed ? 'safety.removed' : 'safety.news')),
+    h('h2', null, t(isRemoved ? 'safety.removed' : 'safety.news')),
     changeList(changes, evidence, session.device.rotation.multikey),
     paragraph(deadlineText),
     actions(
-      link(t('safety.notMine'), hadSheet(session) || removed ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
-      removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), acknowledge),
+      link(t('safety.notMine'), hadSheet(session) || isRemoved ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
+      isRemoved ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), acknowledge),
     ),
   )
 }

@@ -46,9 +46,9 @@ export default function tagsScreen({ session, signal }) {
       signal,
       onProgress: (at, of) => showProgress(t('file.progress', { at, of })),
     })
-    const open = suggestions.filter(({ rule }) => taggedWith(session, rule.tag).length === 0)
-    if (open.length === 0) return emptyState('tag', paragraph(t('tags.none')), link(t('data.import'), '#/import'))
-    return list(open.map(({ rule, count }) => suggestionRow(rule, count, () => accept(rule))))
+    const unused = suggestions.filter(({ rule }) => taggedWith(session, rule.tag).length === 0)
+    if (unused.length === 0) return emptyState('tag', paragraph(t('tags.none')), link(t('data.import'), '#/import'))
+    return list(unused.map(({ rule, count }) => suggestionRow(rule, count, () => accept(rule))))
   }
 
   /** @param {Rule} rule */

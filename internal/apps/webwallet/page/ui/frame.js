@@ -45,16 +45,16 @@ export function mountFrame() {
 function lockWhenIdle() {
   let lastActivity = Date.now()
 
-  function check() {
+  function lockIfIdle() {
     const isWorking = isBusy() && !document.querySelector('dialog')
     if (isWorking || !isSignedIn()) lastActivity = Date.now()
     if (Date.now() - lastActivity > idleLimitMs) lock()
   }
 
-  setInterval(check, 10_000)
+  setInterval(lockIfIdle, 10_000)
   for (const type of ['pointerdown', 'keydown']) {
     addEventListener(type, () => {
-      check() // timers stand still while a phone sleeps
+      lockIfIdle() // timers stand still while a phone sleeps
       lastActivity = Date.now()
     })
   }
