@@ -1,4 +1,6 @@
 // Amazon's order history, which has a row for each item: Retail.OrderHistory.N.csv, and the newer Order History.csv.
+//
+// The tally collects the records, skipped rows and questions of an import.
 import { isNonZero, moneyText, readCurrency, splitAmount, valueOf } from './amounts.js'
 import { findHeader, overflows, readTable } from './csv.js'
 import { inferDateOrder, inUTC, readDate } from './dates.js'
@@ -9,6 +11,7 @@ import { oneLine } from './words.js'
 /** @import { Tally } from './tally.js' */
 /** @import { Reader } from './index.js' */
 
+/** Headings that differ between the two layouts. A | separates the alternatives. */
 const totalColumn = 'total owed|total amount'
 const quantityColumn = 'quantity|original quantity'
 
@@ -35,6 +38,8 @@ export function amazon(head, delimiter) {
       const dateOrder = tally.askDateOrder(inferDateOrder(dates))
       const totals = rows.map((row) => splitAmount(readCell(header, row, totalColumn)))
       const mark = tally.askDecimalMark(totals)
+
+      // The holder must answer a question first. The file is then read again.
       if (tally.waiting) return
       await tally.run.each(rows, (row) => addPurchase(row, { header, dateOrder, mark }, tally))
     },
@@ -78,6 +83,7 @@ function addPurchase(row, { header, dateOrder, mark }, tally) {
   const priceCurrency = readCurrency(cell('currency'))
   if (!priceCurrency) return tally.addUnread(row.line, 'currency', cell('currency'), price)
 
+  // A positive whole number, which a spreadsheet may have written as 2.00.
   const quantity = /^([1-9]\d{0,5})([.,]00?)?$/.exec(cell(quantityColumn))
   if (!quantity) return tally.addUnread(row.line, 'quantity', cell(quantityColumn), price)
 

@@ -78,6 +78,7 @@ export function splitAmount(text) {
 
   if (text.length > 60) return
 
+  // Capture what precedes the number, its digits with their separators, and what follows it.
   const match = /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
   if (!match) return
 
@@ -100,6 +101,7 @@ export function splitAmount(text) {
     }
   }
 
+  // The digits must form a number with at least one of the two decimal marks.
   const number = readNumber(digits, '.') ?? readNumber(digits, ',')
   return number ? amount : undefined
 }

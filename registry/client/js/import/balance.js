@@ -27,11 +27,14 @@
 
 /**
  * Counts the steps from one running balance to the next that the payments explain, and those that they do not.
- * The file may begin with its newest row, and a card's balance may count debt, so the best of four ways is returned.
+ * The file may begin with its newest row, and a card's balance may count debt, so both orders are tried with both
+ * signs, and the best result is returned.
  * @param {Payment[]} payments
  */
 export function followBalance(payments) {
   let best = follow(payments, 1)
+
+  // Every step agrees, so no other order or sign can do better.
   if (best.agree === payments.length - 1) return best
 
   const reversed = payments.toReversed()
@@ -95,6 +98,7 @@ function follow(payments, sign) {
       if (step === -account.sum) result.reversed++
       result.firstDiffering = Math.min(result.firstDiffering, at)
     } else {
+      // This is the account's first balance, so the payments before it cannot be checked.
       for (const older of account.since) before.push(older)
     }
 
@@ -142,7 +146,7 @@ export function matchesTurnovers(stated, payments) {
 }
 
 /**
- * Whether a row has a running balance that is not its amount.
+ * Whether a row has a running balance that is not its amount. A missing balance is NaN, which gives false.
  * @param {Payment} payment
  */
 const hasOwnBalance = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(value)) > 0
@@ -176,6 +180,7 @@ export function findSummaryRows(payments) {
 }
 
 /**
+ * Returns the summary rows if the ends of the table add up as this layout requires.
  * @param {Payment[]} payments the oldest first
  * @param {{hasBalances: boolean, footerRows: number}} layout
  * @returns {SummaryRows | undefined}

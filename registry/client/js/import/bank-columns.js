@@ -1,4 +1,7 @@
 // Guesses the columns of a bank's CSV, from names in a dozen languages or else from the values.
+//
+// A role is what a column holds, such as the date or the amount. `Columns` maps each role to a column's index. A
+// record's id is a hash of its cells, so reading other cells would import stored records again.
 import { readDirection, splitAmount } from './amounts.js'
 import { columnNames, directionOf, readStatus } from './bank-words.js'
 import { bankOf } from './banks.js'
@@ -192,6 +195,7 @@ export function guessColumns(table) {
   const sure = hasRequiredColumns(columns) && !hasOnlyOneSide
   addDateAndMoney(table, columns)
 
+  // If most amounts lack a minus, a separate column may say debit or credit.
   const { amount = -1 } = columns
   /** @param {Row} row */
   const isNegative = (row) => /[-−–(]/.test(row.cells[amount] ?? '')
@@ -213,6 +217,7 @@ export function guessColumns(table) {
 }
 
 /**
+ * Returns the columns that have no role yet, and whose heading does not rule them out.
  * @param {string[]} header
  * @param {Columns} columns
  */
@@ -295,6 +300,7 @@ function guessDirection({ header, rows }, columns, samples) {
 }
 
 /**
+ * Finds the column that says whether a row is booked, by its heading or else by its words.
  * @param {string[]} header
  * @param {Columns} columns
  * @param {Samples} samples

@@ -1,5 +1,9 @@
 // Reads a bank's CSV, for which there is no standard: it finds the tables, chooses their columns, and turns rows into
 // entries.
+//
+// An entry is a transaction as the file writes it; bank.js makes it a record. The tally collects the records, skipped
+// rows and questions of an import. A doubt is a question to the holder about what the file leaves open. A record's id
+// is a hash of its cells, so reading other cells would import stored records again.
 import { isNonZero, readCurrency, splitAmount } from './amounts.js'
 import { guessColumns, hasRequiredColumns, isHeader, maxDirectionWords, sampleSize } from './bank-columns.js'
 import { findTableByHeader, findTableByValues } from './bank-header.js'
@@ -71,6 +75,7 @@ export function sparseBankCSV(rows, delimiter) {
 }
 
 /**
+ * Builds the reader of a file. Its key identifies the layout, under which the holder's answers are remembered.
  * @param {string} delimiter
  * @param {TableStart} start
  * @returns {Reader}
@@ -91,6 +96,7 @@ function reader(delimiter, { header, key, top, firstLine }) {
 }
 
 /**
+ * Reads every table of a file, and adds the transactions to the tally.
  * @param {Table} file all rows of the file, under its first header
  * @param {Tally} tally
  */
@@ -138,6 +144,8 @@ function chooseColumns(table, tally) {
 
   const usable =
     hasRequiredColumns(columns) && Object.values(columns).every((i) => i === undefined || i in table.header)
+
+  // Unusable columns leave the question open. The null says that the holder's answer is already considered.
   tally.ask('columns', usable ? columns : undefined, null)
   if (!guess.sure && !tally.allAnswers.columns) questions.unsure = true
   if (table.bank) questions.bank = table.bank.name
@@ -199,6 +207,7 @@ async function tablesOf({ header, key, titles, rows }, tally) {
     const table = tables[tables.length - 1]
     const hasNumber = row.cells.some((cell) => /^\W*\d/.test(cell))
     if (!hasNumber && isHeader(row)) {
+      // The undated rows just above this header are the titles of the new table.
       const above = table.rows.slice(-20)
       const lastDated = above.findLastIndex(({ cells }) => cells.some(isDate))
       const titles = above.slice(lastDated + 1)
@@ -249,6 +258,7 @@ async function laterEntries(table, first, columns, currency, tally) {
 }
 
 /**
+ * Combines the columns of the first table with the guess for a further one, as laterEntries describes.
  * @param {Columns} first of the first table
  * @param {Columns} guess for a further table
  * @returns {Columns}
@@ -322,6 +332,7 @@ async function entriesOf(table, guess, origin, tally) {
     if (reason && amount) omitted.push({ row: row.line, date: cell('date'), written, amount })
     if (reason) return tally.leaveOut(reason === 'balance_label' ? 'no_transaction' : reason)
 
+    // Note the amounts of unused money columns, so that known.js can spot records that were imported from them.
     for (const column of unused) {
       const other = cellOf(row, column)
       if (isNonZero(other)) {
@@ -362,6 +373,7 @@ async function entriesOf(table, guess, origin, tally) {
     if (isNonZero(cell('fee'))) fees.push(feeOf(entry, cell('fee'), table, columns))
   })
 
+  // Ask what each unknown debit/credit word means.
   if (directionWords.size <= maxDirectionWords) {
     for (const [text, { line }] of directionWords) {
       tally.addDoubt({

@@ -1,5 +1,8 @@
 // Pairs a table's amount with its currency. A purchase abroad has two amounts, the shop's and the account's, and a
 // column of currencies belongs to only one of them.
+//
+// Throughout, `shop` is the index of the column that may hold the shop's currency, and `other` that of a second
+// currency column. A doubt is a question to the holder about what the file leaves open.
 import { isNonZero, readCurrency, splitAmount, valueOf } from './amounts.js'
 import { filledCells, isAmount, isHeadingOf, isRateHeading } from './bank-columns.js'
 import { rowText, takenColumns } from './bank-doubts.js'
@@ -86,7 +89,8 @@ export class Currencies {
   }
 
   /**
-   * Returns nothing if the table leaves no room for another currency than that of columns.
+   * Finds the column that may hold the shop's currency, and decides whether the amount is in that currency. Returns
+   * undefined if no row shows a conversion or an unexpected currency.
    * @param {Columns} columns
    * @param {{balance?: number, isAccount: boolean, isChosen: boolean}} known the column of the running balance, whether
    *   the amount is known to be the account's, and whether the holder has chosen it against the guess
@@ -118,6 +122,7 @@ export class Currencies {
     const answer = this.#allAnswers.settled?.[doubt.id] ?? ''
     if (doubt.choices.includes(answer)) return { ...pairing, isInShopCurrency: answer === 'yes' }
 
+    // The holder has answered with columns that do not use this one as the currency, which can amount to a "no".
     const isRemoved = columns.currency === undefined && isHeadingOf('currency', this.#names[shop])
     const isDeclined = this.#allAnswers.columns && !isAssigned && (isChosen || isRemoved)
     return { ...pairing, isInShopCurrency: isDeclined ? false : this.#byHeadings(pairing, columns, isAccount) }
@@ -136,6 +141,7 @@ export class Currencies {
     if (isAside || isRateHeading(name) || !this.#isFilled(secondAmount, pairing.shop)) return undefined
     if (columnNames.billed.test(name)) return secondAmount
 
+    // Otherwise it takes an amount's heading, a column of rates, and a single currency for the second amount.
     if (!varies || !isHeadingOf('amount', name) || !this.#names.some(isRateHeading)) return undefined
 
     const hasOneCurrency =
@@ -233,6 +239,8 @@ export class Currencies {
    */
   #secondAmountColumns(rows, columns, balance) {
     const taken = [...takenColumns(columns), balance]
+
+    // Columns that are named as amounts come first, and rates last.
     const ranks = this.#names.map((name) => {
       if (isRateHeading(name)) return 2
       return isHeadingOf('amount', name) || columnNames.foreign.test(name) || columnNames.billed.test(name) ? 0 : 1
@@ -378,6 +386,8 @@ function groupByCurrency(rows, column) {
  */
 function isConverted(rates, amongOthers, isNamed) {
   const validRates = rates.filter((rate) => rate > 0 && rate !== 1 && Number.isFinite(rate))
+
+  // Among several currencies, half of the rows suffice. A sole currency needs a rate in every row.
   if (amongOthers) return validRates.length * 2 >= rates.length
 
   const isSteady = validRates.length > 1 && Math.max(...validRates) < Math.min(...validRates) * 1.1

@@ -51,6 +51,7 @@ export function withAmount({ header }, rows, columns, amount) {
   /** @param {number} i */
   const hasCodes = (i) => filledCells(rows, i).length > 0 && filledCells(rows, i).every(readCurrency)
 
+  // Prefer currency codes to the right of the amount. Those to its left may belong to the previous amount column.
   let currency
   if (!headerCurrency(header, { amount })) {
     if (hasCodes(amount + 1)) {

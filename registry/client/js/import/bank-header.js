@@ -1,4 +1,7 @@
 // Finds where a bank's table begins: below its title, and below one or two rows of headings.
+//
+// The title is whatever a bank prints above the table, such as the account's name and balance. A record's id is a hash
+// of its cells, so reading other cells would import stored records again.
 import {
   columnsByHeading,
   hasDateAndAmount,
@@ -25,6 +28,7 @@ import { most } from './lists.js'
  * @property {number} firstLine the first line below the header
  */
 
+/** At most this many rows that look like a header are taken for sentences of the title. */
 const maxSentences = 10
 
 /** A title has at most this many rows with a date and an amount. */
@@ -60,6 +64,7 @@ function mergeHeading(upper = '', lower = '') {
 }
 
 /**
+ * Returns the start of a table whose header has two rows.
  * @param {Row} upper
  * @param {Row} lower
  * @param {string[]} key
@@ -96,6 +101,7 @@ function startAt(rows, at) {
   const { cells, line } = row
   const continuesBelow = hasHeadings(rows[at + 1]) && !isHeader(rows[at + 1])
   if (!isHeader(row)) {
+    // The row is no header by itself, but may form one with the row below.
     const endsAtValues = continuesBelow && hasHeadings(row) && !hasHeadings(rows[at + 2])
     if (!endsAtValues) return undefined
     const start = twoRowStart(row, rows[at + 1], rows[at + 1].cells)
@@ -208,7 +214,7 @@ export function findTableByHeader(head) {
 }
 
 /**
- * The place of the table's first row, or -1. A title may have dates and amounts too.
+ * The index of the table's first row, or -1. A title may have dates and amounts too.
  * @param {Row[]} rows
  */
 function firstRow(rows) {
@@ -218,6 +224,7 @@ function firstRow(rows) {
   /** @param {number} at */
   const headingsAbove = (at) => (hasHeadings(rows[at - 1]) ? filledCount(rows[at - 1]) : 0)
 
+  // Take the last row that stands right below headings, and above which all rows with values look like a title.
   const belowTitle = valueRows.slice(0, maxTitleValues).findLast((at, countAbove) => {
     /** @param {number} other */
     const isTitle = (other) => {
@@ -257,6 +264,7 @@ export function findTableByValues(head) {
   const isNamed = hasHeadings(lower) && filledCount(lower) >= filledCount(first)
   const key = isNamed ? lower.cells : first.cells.map(() => '')
 
+  // The header has two rows if the upper one names a column that the lower one leaves blank.
   const fillsGap =
     hasHeadings(lower) && hasHeadings(upper) && first.cells.some((cell, i) => cell && upper.cells[i] && !lower.cells[i])
   if (fillsGap) return { ...twoRowStart(upper, lower, key), isDense }

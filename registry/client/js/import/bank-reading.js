@@ -1,6 +1,10 @@
 // Chooses how to read a bank's table. Each doubt (an open question, such as "is this column a fee?") has a few choices.
 // A scenario picks one choice for every doubt, and a reading is a scenario checked against the file's balances.
 // The best reading wins. The holder is asked about the doubts that the balances do not decide.
+//
+// The tally collects the records, skipped rows and questions of an import. A reading's `agree` and `differ` count the
+// balances that its payments do and do not explain. Its other members are described at Score in bank-scorer.js and
+// BalanceCheck in balance.js.
 import { filledCells } from './bank-columns.js'
 import { rowDoubt } from './bank-doubts.js'
 import { cellOf, leftOutTest } from './bank-rows.js'
@@ -33,6 +37,7 @@ const minWorkPerScenario = 2000
  */
 
 /**
+ * Decides which columns and rows of a table count, and reports what remains uncertain.
  * @param {Table} table
  * @param {Columns} columns
  * @param {Origin} origin
@@ -48,6 +53,7 @@ export async function chooseReading(table, columns, origin, tally) {
     if (reason) leftOut.set(row, reason)
   })
 
+  // Guess the decimal mark from the rows that may be payments, which include those labelled as a balance.
   const body = table.rows.filter((row) => (leftOut.get(row) ?? 'balance_label') === 'balance_label')
   const written = filledCells(body, columns.amount ?? columns.debit ?? columns.credit ?? 0).join('\n')
   const mark = tally.allAnswers.decimal ?? (/,\d\d?(\D|$)/.test(written) ? ',' : '.')
@@ -69,6 +75,7 @@ export async function chooseReading(table, columns, origin, tally) {
     tally.addNote('gap', differing.line)
   }
 
+  // A row is confirmed if no balance differs, and the totals or the running balance include the row.
   const unchecked = new Set(best.unchecked.filter(({ value }) => value !== 0).map(({ at }) => scorer.rows[at]))
   /** @param {Row} row */
   const isFollowed = (row) => !unchecked.has(row) && best.currencies.has(cellOf(row, best.columns.currency))
@@ -83,7 +90,8 @@ export async function chooseReading(table, columns, origin, tally) {
 const isConfirmed = ({ fits, differ }) => fits && differ === 0
 
 /**
- * All combinations of choices that are worth the work.
+ * Returns the combinations of choices as `ways`. An answered doubt gets only its answer. A doubt that would exceed
+ * maxWork gets only its default, and its id is in `untried`.
  * @param {Doubt[]} doubts
  * @param {Scenario} settled
  * @param {number} rows

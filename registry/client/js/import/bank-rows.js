@@ -128,6 +128,7 @@ export function shiftedTest(header, columns) {
     if (!overflows(row, header.length)) return false
     if (!amountOf(row, columns, {}).amount) return true
 
+    // A shift moves each value to the right by at most the number of surplus cells.
     const surplus = row.cells.length - header.length
     /** @param {number} column */
     const after = (column) => row.cells.slice(column + 1, column + 1 + surplus).filter(Boolean)
@@ -163,6 +164,8 @@ export const wordId = (kind, text) =>
 export function amountOf(row, columns, settled) {
   /** @param {keyof Columns} role */
   const cell = (role) => cellOf(row, columns[role])
+
+  // Some banks fill both debit and credit, one of them with a zero.
   const filled = moneyRoles.filter(cell)
   const notZero = filled.length < 2 ? filled : filled.filter((role) => /[\p{L}1-9]/u.test(cell(role)))
   const role = notZero[0] ?? filled[0]

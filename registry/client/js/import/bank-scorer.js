@@ -1,5 +1,9 @@
 // Lists the doubts about a bank's table, and scores each scenario (one choice for every doubt) against the table's
 // balances. bank-reading.js picks the winner. Amounts are integers here, in ten-thousandths.
+//
+// A doubt is a question to the holder about what the file leaves open. A reading is a scenario with its columns and its
+// score. `leftOut` has the rows that their text excludes; those with the reason 'balance_label' may still prove to be
+// payments.
 import { isNonZero, readCurrency, splitAmount } from './amounts.js'
 import { findSummaryRows, followBalance, linksBalances, matchesTurnovers, sumOf } from './balance.js'
 import { filledCells, isHeadingOf, sampleSize } from './bank-columns.js'
@@ -57,7 +61,9 @@ const columnDoubtId = (column) => `column:${column + 1}`
 /** @param {Payment} payment */
 const hasBalance = ({ balance }) => !Number.isNaN(balance)
 
-/** The rows of a table that may be payments, as numbers. */
+/**
+ * Scores the scenarios of one table. Call doubts() first: it fills the sets and maps that readings() uses.
+ */
 export class TableScorer {
   /** The doubts that are worth trying, but not worth a question. */
   silentDoubts = new Set()
@@ -170,7 +176,10 @@ export class TableScorer {
     return all
   }
 
-  /** @param {number} [column] */
+  /**
+   * Returns a column's value in each row, or NaN where it has none.
+   * @param {number} [column]
+   */
   #column(column) {
     return this.#cached(`column ${column}`, () => this.#map((row) => this.#value(splitAmount(cellOf(row, column)))))
   }
@@ -231,7 +240,10 @@ export class TableScorer {
     }
   }
 
-  /** @param {number} column */
+  /**
+   * Lists what a further money column may be, the default first.
+   * @param {number} column
+   */
   #columnChoices(column) {
     if (column === this.#billedColumn) return ['amount', 'ignore', 'fee']
 
@@ -293,7 +305,10 @@ export class TableScorer {
     return repeats.length * 2 > rows.length
   }
 
-  /** @param {Set<Row>} rowsWithOwnBalance */
+  /**
+   * Asks of each unknown or suspected status word whether its rows are booked.
+   * @param {Set<Row>} rowsWithOwnBalance
+   */
   #statusDoubts(rowsWithOwnBalance) {
     const suspectedStatus = suspectedStatuses(this.#table, this.rows, this.#columns).filter(
       ({ doubt, rows }) => doubt.choices[0] === 'unbooked' || !rows.some((row) => rowsWithOwnBalance.has(row)),
@@ -345,6 +360,7 @@ export class TableScorer {
   }
 
   /**
+   * Returns which currency column goes with the amount. A known bank's own columns need no such check.
    * @param {Columns} columns
    * @param {number} [balance]
    */
@@ -365,6 +381,7 @@ export class TableScorer {
   }
 
   /**
+   * Turns the rows with these indexes into payments, each including its fee.
    * @param {number[]} places of rows
    * @param {{columns: Columns, balance?: number, pairing?: Pairing}} reading
    * @returns {Promise<Payment[]>}
@@ -372,6 +389,8 @@ export class TableScorer {
   async payments(places, { columns, balance, pairing }) {
     const amounts = await this.#amounts(columns)
     const fees = columns.fee === undefined ? [] : await this.#column(columns.fee)
+
+    // Fees reduce the balance, whether the bank writes them with a minus or without.
     const feeSign = fees.filter((value) => value < 0).length > fees.filter((value) => value > 0).length ? 1 : -1
     const balances = balance === undefined ? [] : await this.#column(balance)
     const account = accountColumn(this.#table.header)
@@ -503,6 +522,8 @@ export class TableScorer {
     const missesClosing = !matchesTotals && oneCurrency && this.closing !== undefined
     const differ = running.differ + (missesClosing ? 1 : 0)
     const fits = matchesTotals || mostAgree
+
+    // Half a point only decides between readings with equally many differing balances.
     const bonus = matchesTotals ? 0.5 : 0
     const onlySignsDiffer = differ > 0 && running.reversed === differ
     const nonZeroCount = booked.filter(({ value }) => value).length

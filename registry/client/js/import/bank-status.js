@@ -13,7 +13,10 @@ import { most } from './lists.js'
 
 /** @typedef {Map<string, Row[]>} Groups the rows that have each text of a column */
 
+/** A column with more distinct texts is no status. */
 const maxWords = 12
+
+/** The stricter limit for a column that is recognised by its values alone. */
 const maxUnknownWords = 5
 
 /**
@@ -104,6 +107,7 @@ export function unknownStatuses({ header }, rows, { status }) {
  * @param {Columns} columns
  */
 export function suspectedStatuses({ header, bank, words }, rows, columns) {
+  // A known bank's layout needs no guessing.
   if (bank) return []
 
   const used = Object.values({ ...columns, text: words?.text?.[0] ?? columns.text })
@@ -119,6 +123,7 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
     const groups = [...groupByWord(rows, column)].filter(([word]) => isFilled(word))
     const mayBeStatus = looksLikeStatus(rows, column) || (hasStatusHeading && !groups.some(([word]) => isDate(word)))
     if (hasOtherRole || hasStatus || !mayBeStatus) {
+      // This is probably not the status column, so ask only about words known to mean pending or cancelled.
       return groups.filter(([word]) => isUnbooked(word)).map(([word, wordRows]) => statusQuestion(word, wordRows))
     }
 

@@ -1,5 +1,8 @@
 // Chooses the columns for the names and the text of a record. Stored ids depend on the columns of guessColumns, so
 // those stay as they are, and the choice here changes only a record's words.
+//
+// In a result, `name` lists the columns for the payee, `payer` those for the payer, and `text` those for the
+// description. The first filled column of a list counts, and an empty list leaves the value out.
 import { filledCells, isHeadingOf, isUnwanted, sampleSize } from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
@@ -91,6 +94,7 @@ function partyColumns({ names, rows, distinctCounts, unused }, columns, table, t
     return { name: [payee], payer: [hasBoth ? payee : payer] }
   }
 
+  // Keep the guess if its names vary, or if its heading plainly means the other party.
   if (guessed === undefined || distinctCounts[guessed] > 1) return {}
 
   if (
@@ -179,6 +183,7 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
     return [candidates[0]]
   }
 
+  // An empty or constant text column gives way to a more varied one.
   const filled = filledCells(rows, text).length
   const isMostlyFilled = filled * 2 > Math.min(rows.length, sampleSize)
   const isConstant = distinctCounts[text] === 1 && filled > 1 && isMostlyFilled
@@ -193,6 +198,7 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
     : undefined
   if (specific !== undefined) return [specific, text]
 
+  // Keep the guess, and fill its gaps from the other text columns.
   return rows.every((row) => cellOf(row, text)) ? undefined : [text, ...named]
 }
 
@@ -205,7 +211,10 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
 function isMoreSpecific({ names, rows, distinctCounts }, column, text) {
   /** @param {number} i */
   const wordsIn = (i) => filledCells(rows, i).flatMap((cell) => plainName(cell).match(/\p{L}{2,}/gu) ?? [])
-  /** @param {string[]} words */
+  /**
+   * Whether at least two thirds of the words only name a kind of payment.
+   * @param {string[]} words
+   */
   const areKinds = (words) => words.filter((word) => kindWord.test(word)).length * 3 >= words.length * 2
   const guessedWords = wordsIn(text)
   const candidateWords = wordsIn(column)

@@ -32,6 +32,7 @@ import { signedValue, warnOfBalances } from './statement.js'
  */
 
 /**
+ * Returns an amount with the sign that the file gives it, or NaN if it is unreadable.
  * @param {Amount | undefined} amount
  * @param {'.' | ','} mark
  */
@@ -152,7 +153,7 @@ function isFooterLine(row, columns, isTotal) {
 }
 
 /**
- * The rows of the footer. last is the place of the last row with a date and an amount.
+ * The rows of the footer. `last` is the index of the last row with a date and an amount.
  * @param {Row[]} rows
  * @param {number} last
  * @param {Columns} columns
@@ -166,6 +167,8 @@ function footerRows(rows, last, columns, mark) {
   let above = zeroTurnover
   for (const [at, row] of rows.entries()) {
     const value = valueIn(row, columns, mark)
+
+    // A total equals a sum of the rows above, and does not merely repeat one of their amounts.
     const isTotal = !sizes.has(Math.abs(value)) && sumsBetween(above, zeroTurnover).some((sum) => sameSize(sum, value))
     const isFooter = at > last ? isFooterLine(row, columns, isTotal) : at === last && isTotal && hasTotalLabel(row)
     if (isFooter) {
@@ -213,6 +216,8 @@ function mislabelledPayments(table, columns, mark, leftOut) {
  */
 function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
   const wholeTable = payments.reduce((sum, { value }) => addPayment(sum, value), zeroTurnover)
+
+  // Pair each row with the turnover of the payments above it.
   let soFar = zeroTurnover
   const sums = rows.map((row) => {
     while (payments[soFar.count]?.row.line < row.line) soFar = addPayment(soFar, payments[soFar.count].value)
@@ -222,6 +227,8 @@ function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
   const unexplained = sums.filter(({ row, value, above }, at) => {
     const others = stated.filter((other) => other.row !== row).map((other) => other.value)
     const isInside = above.count > 0 && above.count < wholeTable.count
+
+    // The row is no payment if the balances around it agree without it.
     if (value === 0 || (confirmed && (isInside || linksBalances(others, wholeTable.received + wholeTable.spent)))) {
       return false
     }
@@ -288,6 +295,7 @@ export function askAboutTotals(leftOut, ledger, tally) {
 export function balanceSuspects({ table, columns, payments, stated, matchesTotals }) {
   if (table.bank || matchesTotals || payments.length < 2) return []
 
+  // A balance is carried forward at the older end. If both ends have the same date, it may be either.
   const ends = [payments[0], payments[payments.length - 1]]
   const dates = ends.map(({ row }) => cellOf(row, columns.date))
   const [top = '', bottom = ''] = dates.map((date) => readDate(date, inferDateOrder(dates)?.order ?? 'dmy'))

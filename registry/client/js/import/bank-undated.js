@@ -81,6 +81,7 @@ export function undatedDoubts({ header }, rows, columns, rowsWithOwnBalance) {
   const hasOtherDay = (row) => row.cells.some((cell) => isDate(cell) && !days.has(cell))
   const isDatedOnceADay = noDateRepeats && between.filter(hasOtherDay).length * 2 < between.length
 
+  // `isBooked` is the default answer for the group.
   const groups = [
     { members: undated.filter((row) => rowsWithOwnBalance.has(row)), isBooked: true, isPlain: true },
     { members: withoutBalance.filter(isAbove), isBooked: false, isPlain: true },

@@ -1,4 +1,7 @@
 // Turns the entries of a bank's file (CSV, OFX or CAMT) into transaction records.
+//
+// The tally collects the records, skipped rows and questions of an import. "Sign" is the answer to whether an amount
+// without a sign was 'received' or 'spent'.
 import { isNonZero, moneyText, readCurrency, valueOf } from './amounts.js'
 import { inferDateOrder, isDate, readDate } from './dates.js'
 import { most } from './lists.js'
@@ -31,7 +34,7 @@ import { withoutNumbers } from './words.js'
  */
 
 /**
- * The source of a bank's records.
+ * Returns the source, which names the origin of records in their files' names: "bank", or one such as "bank-savings".
  * @param {string} [account] the holder's name for the account
  */
 export function bankSource(account = '') {
@@ -53,6 +56,8 @@ export function bankSource(account = '') {
  */
 export function outgoingTest(amounts, sign) {
   const hasUnsigned = amounts.some((amount) => amount?.sign === '' && !amount.direction)
+
+  // A plus normally means money that arrives. It means spending only where it takes the place of unsigned amounts.
   const outgoingBySign = { '': sign === 'spent', '-': sign !== 'spent', '+': sign === 'spent' && !hasUnsigned }
 
   // Some banks write every debit with a minus, and some cards every credit. One that differs may be a refund or a slip.
@@ -102,8 +107,11 @@ export async function addTransactions(entries, tally, facts) {
   const currency = lacksCurrency ? tally.ask('currency', facts.currency) : undefined
   const amounts = entries.filter(({ out }) => out === undefined).map(({ amount }) => amount)
   const sign = facts.sign ?? chooseSign(entries, amounts, facts, tally)
+
+  // The holder must answer a question first. The file is then read again.
   if (tally.waiting) return
 
+  // Note the amounts that are left out, so that known.js can spot them among the stored records.
   await tally.run.each(facts.omitted ?? [], ({ date, amount }) => {
     const day = readDate(date, dateOrder)
     const value = amount ? valueOf(amount, decimal) : undefined

@@ -1,4 +1,6 @@
 // The account statement (CAMT.053) and the account report (CAMT.052) of ISO 20022, in all their versions.
+//
+// The tally collects the records, skipped rows and questions of an import.
 import { readDirection, splitAmount } from './amounts.js'
 import { wordId } from './bank-rows.js'
 import { readStatus } from './bank-words.js'
@@ -111,7 +113,7 @@ async function read(texts, tally) {
 }
 
 /**
- * Asks about a status that is not known.
+ * Whether an entry is booked. The holder is asked about an unknown status.
  * @param {Values} values
  * @param {number} row
  * @param {Tally} tally
@@ -143,7 +145,7 @@ function entryOf(values, row) {
   const payee = singleValue(isReversal ? values.debtor : values.creditor)
   const payer = singleValue(isReversal ? values.creditor : values.debtor)
 
-  // Banks differ in that, so the name of the account's owner decides.
+  // Not every bank swaps the parties of a reversal, so prefer the party that is not the account's owner.
   const owner = plainName(singleValue(values.owner))
   const others = [payee, payer].filter((name) => plainName(name) !== owner)
   const hasOneOtherParty = owner !== '' && others.length === 1 && (others[0] !== '' || isReversal)
@@ -183,6 +185,7 @@ function statementOf(entries, balances) {
       .filter((balance) => singleValue(balance.type) === type && singleValue(balance.currency) === currency)
       .map(({ amount, direction }) => signedValue(splitAmount(singleValue(amount)), singleValue(direction) === 'DBIT'))
 
+  // CLBD is the closing balance, OPBD the opening one, and PRCD the closing balance of the previous statement.
   const interim = balancesOfType('ITBD')
   const closing = balancesOfType('CLBD').at(-1) ?? interim.pop() ?? NaN
   const opening = balancesOfType('OPBD').at(0) ?? balancesOfType('PRCD').at(0) ?? interim.at(0) ?? NaN
@@ -229,6 +232,7 @@ async function eachRoot(texts, visit) {
         continue
       }
 
+      // The token is an end tag.
       const element = stack.pop()
       if (element?.name !== name) throw refusal('damaged')
 

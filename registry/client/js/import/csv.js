@@ -32,7 +32,7 @@ export class CsvReader {
   push(text) {
     /** @type {Row[]} */
     const rows = []
-    let from = 0
+    let from = 0 // the start of the text that is not yet copied to the cell
     for (let i = 0; i < text.length; i++) {
       const char = text[i]
       const endsCRLF = char === '\n' && this.#afterCR

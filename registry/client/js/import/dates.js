@@ -159,6 +159,7 @@ export function inUTC(text, order) {
  * @returns {{example: string, order?: Order} | undefined}
  */
 export function inferDateOrder(texts) {
+  // Drop the times, so that each day is examined once.
   const distinct = new Set()
   for (const text of texts) distinct.add(text.replace(/[T ]\d\d?:\d\d.{0,20}$/, ''))
   const ambiguous = [...distinct].filter((text) => !readDate(text) && isDate(text))
@@ -171,6 +172,7 @@ export function inferDateOrder(texts) {
     return { order, dates, allValid: sorted.length === ambiguous.length, span }
   })
 
+  // If all dates read the same in both orders, as 03/03/2026 does, either order will do.
   const differing = ambiguous.find((_, i) => dmy.dates[i] !== mdy.dates[i])
   const fitting = differing ? [dmy, mdy].filter(({ allValid }) => allValid) : [dmy]
 

@@ -1,4 +1,7 @@
 // Turns the exports of banks, Amazon, Spotify and Netflix into records. It makes no request.
+//
+// The holder is the person whose data is imported. A shape is a standard kind of record, such as a purchase. A source
+// names where records come from, such as "amazon".
 import { Refusal } from '../form.js'
 import { monthOf } from '../shapes.js'
 import { readCurrency } from './amounts.js'
@@ -64,7 +67,7 @@ export { limits }
  * @property {string} [assumed] the choice that the records go by
  * @property {string} [answer] the holder's choice
  *
- * @typedef {object} Note A guess or a finding that she must be shown.
+ * @typedef {object} Note A guess or a finding that the holder must be shown.
  * @property {'sign' | 'card' | 'minus' | 'types' | 'gap' | 'encoding' | 'sheets' | 'name' | 'currency'} kind
  *   - sign: the sign is guessed from most rows
  *   - card: the same, in what looks like a card's statement
@@ -277,6 +280,7 @@ function validAnswers({ dateOrder, decimal, sign, currency, ...rest } = {}) {
 }
 
 /**
+ * Builds the result for the files of one layout. It has no records while a question is open.
  * @param {Kind} kind
  * @param {Tally} tally
  * @returns {Promise<Part>}

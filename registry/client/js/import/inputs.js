@@ -18,7 +18,7 @@ import { isWorkbook, readWorkbook } from './xlsx.js'
 /** @import { Run } from './tally.js' */
 
 /**
- * The shapes of the services. All other kinds are a bank's.
+ * The shape (kind of record) that each service's export gives. All other exports are a bank's.
  * @type {Partial<Record<Kind, string>>}
  */
 export const serviceShapes = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
@@ -111,6 +111,7 @@ function recognise(head, layouts) {
  * @param {Run} run
  */
 async function zipInputs(entries, ignored, run) {
+  // Office documents are ZIPs too, and these entries give them away.
   if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) throw refusal('spreadsheet')
 
   const inputs = []
@@ -141,6 +142,7 @@ async function zipInputs(entries, ignored, run) {
   throw format ? formatRefusal(format) : refusal('unknown_kind')
 }
 
+/** Matches a row with digits in two cells, which may be a payment that was not recognised. */
 const twoNumbersInARow = /^[^\d\n]*\d[^\t\n]*\t[^\d\n]*\d/m
 
 /**

@@ -52,9 +52,10 @@ function parseOneByOne(text, inArray) {
       if (char === '"') {
         inString = false
       } else if (char === '\\') {
-        i++
+        i++ // skip the escaped character
       }
     } else if (depth === 0) {
+      // Outside an array, only white space is allowed.
       if (char === '[') {
         depth = 1
       } else if (char > ' ') {

@@ -1,4 +1,8 @@
 // Compares an export with the holder's stored records, to find what is new, duplicated or missing. It does no I/O.
+//
+// A shape is a standard kind of record, such as a purchase. A source names where records come from, such as "bank". A
+// part is the result for an export's files of one layout: `spans` are the periods that they cover, and `omitted` the
+// amounts that were left out.
 import { addToGroup } from './lists.js'
 
 /** @import { DataRecord, Part } from './index.js' */
@@ -280,6 +284,7 @@ export class Known {
     const { sharedIds, others, expected } = this.#storedNear(part, transactions)
     if (others.size === 0) return { alike: 0, near: 0, lacking: [] }
 
+    // Pair new transactions with stored ones, by the strictest key first.
     const fresh = transactions.filter(({ id }) => !sharedIds.has(id))
     const matcher = new Matcher(fresh, others)
     const inWrongCurrency = expected.filter((record) => hasShopCurrency(part, record))
@@ -296,6 +301,7 @@ export class Known {
       expected.filter((record) => matcher.stored.has(record) && freshWords.has(dayAndWords(record))),
     )
 
+    // The same amount a day apart counts in any source, and up to four days apart among the expected records.
     let near = matcher.match(others, dayAndAmount, amountOnNearbyDays([-1, 1]))
     near += matcher.match(expected, dayAndAmount, amountOnNearbyDays([-2, 2, -3, 3, -4, 4]))
 

@@ -32,6 +32,7 @@ const sections = [
 const tag = /<(\/?)([\p{L}_][\p{L}\p{N}_.:-]*)((?:\s+[^\s<>="'/]+\s*=\s*(?:"[^"<]*"|'[^'<]*'))*)\s*(\/?)>/uy
 const attribute = /\s([^\s=]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g
 
+/** A streaming tokenizer. It keeps an incomplete token until the next piece of text arrives. */
 export class Tokenizer {
   #rest = ''
 

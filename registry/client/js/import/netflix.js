@@ -1,4 +1,7 @@
 // Netflix's ViewingActivity.csv, which has the whole household, and the short list of one profile.
+//
+// The tally collects the records, skipped rows and questions of an import. While `tally.waiting` is set, a question is
+// open and no records are made.
 import { findHeader, overflows, readTable } from './csv.js'
 import { inferDateOrder, readDate, readTime, timeText } from './dates.js'
 import { refusal } from './refusals.js'
@@ -49,6 +52,7 @@ export function netflix(head, delimiter) {
 const idOf = (tally, date, name) => tally.id(`${date}|${name}`)
 
 /**
+ * Adds the viewings of the short list, which has only titles and dates.
  * @param {Row[]} rows
  * @param {Header} header
  * @param {Tally} tally
@@ -91,6 +95,7 @@ function chooseProfile(names, tally) {
 }
 
 /**
+ * Adds the viewings of the holder's profile in ViewingActivity.csv.
  * @param {Row[]} rows
  * @param {Header} header
  * @param {Tally} tally

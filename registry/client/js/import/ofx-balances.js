@@ -1,4 +1,7 @@
 // Finds the balances that some banks list among the transactions of an OFX statement.
+//
+// A line is a transaction with its signed value. Given the lines that are taken for balances, reconcile() counts the
+// steps from balance to balance that add up (`agree`), and lists the others (`differing`).
 import { isBalanceLabel, mentionsBalance } from './bank-words.js'
 import { entryDoubt, maxSuspects, reconcile, warnOfBalances } from './statement.js'
 
@@ -23,6 +26,7 @@ export const isLabelled = (entry) => wordsOf(entry).length > 0 && wordsOf(entry)
 export function balanceLines(statement, tally) {
   const labelled = new Set(statement.lines.filter(({ entry }) => wordsOf(entry).some(mentionsBalance)))
 
+  // Try two ways to find balances that lack a label. A way counts only if all its steps add up.
   for (const candidates of [runningBalances(statement.lines), withoutReference(statement.lines)]) {
     const unlabelled = candidates.find((line) => !labelled.has(line))
     if (!unlabelled) continue
@@ -106,6 +110,7 @@ function withoutPayments(labelled, statement, tally) {
     }
   }
 
+  // No sum explains the remaining lines. Likely balances get a warning, and the others a question.
   const suspects = unexplained()
   const isLikelyBalance = (/** @type {Line} */ { entry }) =>
     isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
@@ -126,6 +131,7 @@ function withoutPayments(labelled, statement, tally) {
 const doubtOf = ({ entry }) => entryDoubt('row', entry, ['balance', 'payment'])
 
 /**
+ * Asks whether a line is a balance or a payment. Returns the holder's answer, or else the assumption.
  * @param {Line} line
  * @param {string} assumed
  * @param {Tally} tally

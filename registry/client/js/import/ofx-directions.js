@@ -1,4 +1,7 @@
 // Decides whether money leaves or arrives in OFX. The standard wants signed amounts, but some banks give only the type.
+//
+// `sign` says what an amount without a sign means: 'received', as in the standard, or 'spent'. The tally collects the
+// records, skipped rows and questions of an import.
 import { isNonZero } from './amounts.js'
 import { outgoingTest } from './bank.js'
 import { isLabelled } from './ofx-balances.js'
@@ -45,14 +48,17 @@ export function setDirections(entries, tally) {
   const isOutgoing = outgoingTest(amounts, sign)
   for (const entry of entries) {
     if (debitsLackMinus && isCredit(entry) && !hasMinus(entry)) {
+      // This bank does not sign its debits, so the type marks a credit.
       entry.out = false
     } else if (isLabelled(entry) && !anyMinus) {
+      // The entry is labelled as a balance, which may have a minus even if no payment does.
       entry.out = hasMinus(entry) || (sign === 'spent' && isDebit(entry))
     } else {
       entry.out = entry.amount ? isOutgoing(entry.amount) : undefined
     }
   }
 
+  // Ask about the entries whose direction follows from neither sign nor type.
   const unsigned = payments.filter(({ amount }) => amount?.sign === '' && !amount.direction)
   const undecided = unsigned.filter((entry) => !isDebit(entry) && !isCredit(entry))
   if (sign === 'spent' && (!anyMinus || unsigned.some(isCredit))) {
@@ -97,7 +103,10 @@ function standardSign(payments, tally) {
   return tally.ask('sign', 'received')
 }
 
-/** @param {TypedEntry} entry */
+/**
+ * Guesses the direction of an ambiguous type. Interest (INT) is charged on a card, and earned on an account.
+ * @param {TypedEntry} entry
+ */
 function likelyDirection({ type, isCard }) {
   if (type === 'INT') return isCard ? 'spent' : 'received'
   if (type === 'PAYMENT') return 'received'

@@ -1,4 +1,6 @@
 // OFX 1 (SGML, where values have no end tags) and OFX 2 (XML), for accounts and cards.
+//
+// The tally collects the records, skipped rows and questions of an import.
 import { inferDecimalMark, splitAmount } from './amounts.js'
 import { addTransactions } from './bank.js'
 import { addToGroup } from './lists.js'
@@ -70,6 +72,8 @@ async function read(texts, tally) {
   const omitted = new Set()
   /** @type {ReturnType<typeof reconcile>[]} */
   const results = []
+
+  // Leave out the entries that are really balances. This must wait while a question to the holder is open.
   await tally.run.each(tally.waiting ? [] : accounts, ([{ values }, accountEntries]) => {
     const statement = statementOf(values, accountEntries, isSigned, mark)
     const balances = balanceLines(statement, tally)
@@ -136,6 +140,7 @@ function statementOf({ CURDEF = '', BALAMT = '', DTASOF, DTEND }, entries, isSig
     })),
   )
 
+  // BALAMT is the closing balance, DTASOF its date, and DTEND the end of the statement's period.
   const ledger = splitAmount(BALAMT.trim())
   const lastDay = lines[lines.length - 1].entry.date
   const day = dayOf(DTASOF) || lastDay
@@ -171,12 +176,14 @@ async function transactionsOf(texts) {
         continue
       }
 
+      // STMTRS is a statement (CCSTMTRS a card's), STMTTRN a transaction, and STMTTRNP a pending one.
       const open = token.open?.toUpperCase() ?? ''
       const close = token.close?.toUpperCase() ?? ''
       if (open === 'OFX' || close === 'OFX') ended = close === 'OFX'
       if (open === 'STMTTRNP') pending++
       if (open.endsWith('STMTRS')) account = { values: {}, isCard: open === 'CCSTMTRS' }
 
+      // Choose the object that receives the next values, and the elements to collect for it.
       if (open === 'STMTTRN') {
         target = { ...account.values }
         wanted = transactionMembers

@@ -10,7 +10,7 @@ export const limits = {
   table: 64 * MiB,
   /** bytes of an XLSX file, unpacked */
   workbook: 256 * MiB,
-  /** of one import */
+  /** rows of one import */
   rows: 1_000_000,
   /** characters of a row, a tag or a text between tags */
   length: MiB,

@@ -31,6 +31,8 @@ async function read(texts, tally) {
 }
 
 /**
+ * Adds the record of one play to the tally, or reports why there is none. The extended history names its members in
+ * snake_case, and the short one in camelCase.
  * @param {any} play
  * @param {number} row
  * @param {Tally} tally

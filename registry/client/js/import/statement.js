@@ -1,5 +1,8 @@
 // Checks the entries of OFX and CAMT statements against their balances. Amounts are whole numbers here, in
 // ten-thousandths.
+//
+// A doubt is a question to the holder about what the file leaves open. The tally collects the records, skipped rows and
+// questions of an import.
 import { valueOf } from './amounts.js'
 import { readDate } from './dates.js'
 import { addToGroup } from './lists.js'
@@ -47,6 +50,7 @@ export function reconcile({ lines, opening, closing, mayDiffer }, balances = new
   let start = 0
 
   /**
+   * Compares a stated balance with the running sum, and starts the next step. A step with a NaN is not counted.
    * @param {number} stated
    * @param {number} end the last line of the step
    */

@@ -1,4 +1,7 @@
 // Collects what becomes of each row, and gives records their ids.
+//
+// A doubt is a question to the holder about what the file leaves open. A note is a warning that needs no answer. Their
+// types are in index.js.
 import { inferDecimalMark } from './amounts.js'
 import { limits, refusal } from './refusals.js'
 import { oneLine, shortened, withoutNumbers } from './words.js'
@@ -116,7 +119,7 @@ export class Run {
   }
 }
 
-/** The records and questions of one part, whose files are read one after another. */
+/** The records and questions of all files with one layout, which are read one after another. */
 export class Tally {
   /** @type {Map<string, DataRecord | undefined>} by id; undefined if it is withheld */
   records = new Map()
@@ -165,7 +168,10 @@ export class Tally {
     this.questions = { key, open: [], answers: allAnswers.account ? { account: allAnswers.account } : {} }
   }
 
-  /** @param {Input} input */
+  /**
+   * Starts the next file or sheet.
+   * @param {Input} input
+   */
   begin(input) {
     this.#input = input
     this.files.push(input.name)
@@ -265,7 +271,7 @@ export class Tally {
   }
 
   /**
-   * Lists a doubt, and returns the holder's answer if she has given one.
+   * Lists a doubt, and returns the holder's answer if there is one.
    * @param {Doubt} doubt
    * @param {string} [assumed]
    */
@@ -312,14 +318,20 @@ export class Tally {
     return answer
   }
 
-  /** @param {ReturnType<typeof import('./dates.js').inferDateOrder>} inferred */
+  /**
+   * Returns the order of day, month and year, and asks for it if the dates leave it open.
+   * @param {ReturnType<typeof import('./dates.js').inferDateOrder>} inferred
+   */
   askDateOrder(inferred) {
     if (!inferred) return
     if (!this.questions.open.includes('dateOrder')) this.questions.date = inferred.example
     return this.ask('dateOrder', inferred.order)
   }
 
-  /** @param {(import('./amounts.js').Amount | undefined)[]} amounts all of this file */
+  /**
+   * Returns the decimal mark if an amount needs one, and asks for it if the amounts leave it open.
+   * @param {(import('./amounts.js').Amount | undefined)[]} amounts all of this file
+   */
   askDecimalMark(amounts) {
     const inferred = inferDecimalMark(amounts.filter((amount) => amount && !this.#input?.numerals?.has(amount.digits)))
     if (!inferred) return

@@ -44,6 +44,7 @@ function guessEncoding(sample) {
   const inWords = sample.filter((byte, i) => byte >= 0xc0 && sample[i - 1] >= 0xc0 && sample[i + 1] >= 0xc0).length
   if (inWords * 3 > high) return 'windows-1251'
 
+  // Otherwise take the encoding in which the most letters belong to one language.
   let best = { encoding: '', fit: -1 }
   for (const [encoding, languages] of Object.entries(alphabets)) {
     const letters = [...beyondASCII(encoding)]

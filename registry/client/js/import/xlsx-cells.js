@@ -61,6 +61,7 @@ export function numberFormat(id, customCode) {
  * @param {string} code
  */
 function fixedSign(code) {
+  // A semicolon separates formats for positive and negative numbers, so no sign applies to all.
   if (code.includes(';')) return undefined
 
   const shown = code.replace(/\[[^\]]*\]|[_*].|["\\]/g, '').trim()
@@ -92,6 +93,7 @@ export function cellText({ value, hasFormula }, attributes, { strings, formats, 
   const text = type === 's' ? strings[number] : value
   if (text === undefined) throw refusal('damaged')
 
+  // XLSX escapes a character as _x000D_.
   const unescaped = text.replace(/_x([\da-fA-F]{4})_/g, (_, hex) => String.fromCharCode(parseInt(hex, 16)))
   return unescaped.replace(/[\0\r\n]/g, ' ')
 }
@@ -102,6 +104,7 @@ export function cellText({ value, hasFormula }, attributes, { strings, formats, 
  * @param {boolean} date1904
  */
 function dateTimeText(days, { hasDate, hasTime }, date1904) {
+  // Day 0 is 30 December 1899, since Excel counts a 29 February 1900 that never was.
   const epoch = date1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30)
   const [date, time] = new Date(epoch + Math.round(days * 86_400_000)).toISOString().split(/[T.]/)
   if (!hasDate) return time

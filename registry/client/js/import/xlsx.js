@@ -39,6 +39,7 @@ export async function readWorkbook(entries, run) {
   return new Workbook(entries, run).sheets()
 }
 
+/** Reads the parts of a workbook, which are the XML files in its ZIP. */
 class Workbook {
   #parts
   #run
@@ -102,7 +103,10 @@ class Workbook {
     return { byId, byType }
   }
 
-  /** @param {string} path */
+  /**
+   * Reads the shared strings (si), to which cells refer by index.
+   * @param {string} path
+   */
   async #readStrings(path) {
     let text = ''
     await this.#eachElement(path, (element) => {
@@ -114,7 +118,10 @@ class Workbook {
     })
   }
 
-  /** @param {string} path */
+  /**
+   * Reads the number format of each cell style (xf). The workbook's own formats (numFmt) precede the styles.
+   * @param {string} path
+   */
   async #readFormats(path) {
     const formats = new Map()
     await this.#eachElement(path, ({ name, attributes, parent }) => {
@@ -190,7 +197,10 @@ class Workbook {
     if (this.#characters > limits.table) throw refusal('too_large')
   }
 
-  /** @param {Row[]} rows */
+  /**
+   * Writes rows as tab-separated UTF-8 with a byte order mark. Blank lines keep the row numbers.
+   * @param {Row[]} rows
+   */
   async #toCSV(rows) {
     const width = rows.reduce((most, { cells }) => Math.max(most, cells.length), 0)
     this.#count(rows.length * width + rows[rows.length - 1].line)
