@@ -37,11 +37,11 @@ export function amazon(head, delimiter) {
       const dates = rows.map((row) => readCell(header, row, 'order date'))
       const dateOrder = tally.askDateOrder(inferDateOrder(dates))
       const totals = rows.map((row) => splitAmount(readCell(header, row, totalColumn)))
-      const mark = tally.askDecimalMark(totals)
+      const decimalMark = tally.askDecimalMark(totals)
 
       // The holder must answer a question first. The file is then read again.
       if (tally.waiting) return
-      await tally.run.each(rows, (row) => addPurchase(row, { header, dateOrder, mark }, tally))
+      await tally.run.each(rows, (row) => addPurchase(row, { header, dateOrder, mark: decimalMark }, tally))
     },
   }
 }
@@ -60,7 +60,7 @@ const readCell = (header, row, column) => header.cell(row, column).replace(/^Not
  * @param {{header: Header, dateOrder?: Order, mark?: '.' | ','}} format
  * @param {Tally} tally
  */
-function addPurchase(row, { header, dateOrder, mark }, tally) {
+function addPurchase(row, { header, dateOrder, mark: decimalMark }, tally) {
   /** @param {string} column */
   const cell = (column) => readCell(header, row, column)
   if (overflows(row, header.width)) return tally.addUnread(row.line, 'columns')
@@ -77,7 +77,7 @@ function addPurchase(row, { header, dateOrder, mark }, tally) {
   if (!name) return tally.addUnread(row.line, 'name', '', price)
 
   const total = splitAmount(price)
-  const value = total?.sign === '' ? valueOf(total, mark) : undefined
+  const value = total?.sign === '' ? valueOf(total, decimalMark) : undefined
   if (!value) return tally.addUnread(row.line, 'amount', header.cell(row, totalColumn))
 
   const priceCurrency = readCurrency(cell('currency'))

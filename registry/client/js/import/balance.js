@@ -32,13 +32,13 @@
  * @param {Payment[]} payments
  */
 export function followBalance(payments) {
-  let best = follow(payments, 1)
+  let best = checkSteps(payments, 1)
 
   // Every step agrees, so no other order or sign can do better.
   if (best.agree === payments.length - 1) return best
 
   const reversed = payments.toReversed()
-  for (const check of [follow(payments, -1), follow(reversed, 1), follow(reversed, -1)]) {
+  for (const check of [checkSteps(payments, -1), checkSteps(reversed, 1), checkSteps(reversed, -1)]) {
     if (check.agree - check.differ > best.agree - best.differ) best = check
   }
   return best
@@ -50,7 +50,7 @@ export function followBalance(payments) {
  * @param {number} sign 1, or -1 if the balance counts debt
  * @returns {BalanceCheck}
  */
-function follow(payments, sign) {
+function checkSteps(payments, sign) {
   const result = {
     agree: 0,
     differ: 0,
@@ -199,13 +199,13 @@ function matchSummary(payments, { hasBalances, footerRows }) {
   // Each other row of the footer must be a different turnover.
   const debits = body.reduce((total, { value }) => total - Math.min(value, 0), 0)
   const turnovers = [debits, sum + debits]
-  const others = footer.filter((row) => row !== closing).map(({ value }) => Math.abs(value))
-  if (new Set(others).size < others.length) return
-  if (!others.every((value) => turnovers.includes(value))) return
+  const turnoverSizes = footer.filter((row) => row !== closing).map(({ value }) => Math.abs(value))
+  if (new Set(turnoverSizes).size < turnoverSizes.length) return
+  if (!turnoverSizes.every((value) => turnovers.includes(value))) return
 
   // A sum without cents matches by chance more easily, so it needs more distinct amounts.
   const distinct = new Set(body.slice(0, 50).map(({ value }) => Math.abs(value))).size
-  const required = sum % 10_000 === 0 ? 6 : 3
-  const sure = distinct >= required && footer.every(({ day }) => day === footer[0].day)
+  const minDistinct = sum % 10_000 === 0 ? 6 : 3
+  const sure = distinct >= minDistinct && footer.every(({ day }) => day === footer[0].day)
   return { first: hasBalances && !hasOwnBalance(opening) ? opening : undefined, last: footer, sure }
 }

@@ -143,10 +143,10 @@ export function isHeader({ cells }) {
 /**
  * The money of a table whose headings do not name it: one column, or two of which each row fills one.
  * @param {Row[]} rows
- * @param {number[]} numbers the columns that may have it
+ * @param {number[]} numericColumns the columns that may have it
  * @returns {Columns}
  */
-function moneyByValues(rows, numbers) {
+function moneyByValues(rows, numericColumns) {
   /**
    * @param {number} i
    * @param {RegExp} pattern
@@ -156,10 +156,10 @@ function moneyByValues(rows, numbers) {
   const negative = /^-/
   const signedOrDecimal = /^-|[.,]\d\d?(\D|$)/
 
-  const amount = numbers.find((i) => count(i, signedOrDecimal) > 0) ?? numbers[0]
+  const amount = numericColumns.find((i) => count(i, signedOrDecimal) > 0) ?? numericColumns[0]
   if (count(amount, nonZero) === rows.length && count(amount, negative) > 0) return { amount }
 
-  const partlyFilled = numbers.filter((i) => count(i, nonZero) > 0 && count(i, nonZero) < rows.length)
+  const partlyFilled = numericColumns.filter((i) => count(i, nonZero) > 0 && count(i, nonZero) < rows.length)
   for (let i = 0; i + 1 < partlyFilled.length; i++) {
     const pair = partlyFilled.slice(i, i + 2)
     const eachRowFillsOne = rows.every(
@@ -288,10 +288,10 @@ function columnWithMostLetters(candidates, samples) {
  * @param {Samples} samples
  */
 function guessDirection({ header, rows }, columns, samples) {
-  const named = header.findIndex((name) => columnNames.direction.test(plainName(name)))
-  const markedRows = rows.filter(({ cells }) => cells[columns.amount ?? -1] && cells[named])
-  const words = new Set(markedRows.map(({ cells }) => cells[named]))
-  if (words.size > 1 && words.size <= maxDirectionWords) return named
+  const namedColumn = header.findIndex((name) => columnNames.direction.test(plainName(name)))
+  const markedRows = rows.filter(({ cells }) => cells[columns.amount ?? -1] && cells[namedColumn])
+  const words = new Set(markedRows.map(({ cells }) => cells[namedColumn]))
+  if (words.size > 1 && words.size <= maxDirectionWords) return namedColumn
 
   return unusedColumns(header, columns).find((i) => {
     const isMostlyFilled = samples[i].length * 2 > Math.min(rows.length, sampleSize)
@@ -312,8 +312,8 @@ function guessStatus(header, columns, samples) {
     candidates.push(columns.text)
   }
 
-  const named = candidates.find((i) => columnNames.status.test(plainName(header[i])))
-  if (named !== undefined) return named
+  const namedColumn = candidates.find((i) => columnNames.status.test(plainName(header[i])))
+  if (namedColumn !== undefined) return namedColumn
 
   /** @param {string} cell */
   const statusOf = (cell) => (/\p{L}/u.test(cell) ? readStatus(cell) : undefined)

@@ -102,7 +102,7 @@ function reader(delimiter, { header, key, top, firstLine }) {
  */
 async function importTables(file, tally) {
   const { questions } = tally
-  const [first, ...later] = await tablesOf(file, tally)
+  const [first, ...furtherTables] = await tablesOf(file, tally)
   const { columns, origin, usable } = chooseColumns(first, tally)
   questions.header ??= file.header.map((name) => oneLine(name))
   questions.rows ??= previewRows(first, columns, file.rows)
@@ -117,9 +117,9 @@ async function importTables(file, tally) {
   const { bank } = first
   const currency = headerCurrency(file.header, result.columns) ?? bank?.currency ?? result.homeCurrency
   let { entries } = result
-  for (const table of later) {
-    const more = await laterEntries(table, first, columns, currency, tally)
-    entries = entries.concat(more)
+  for (const table of furtherTables) {
+    const furtherEntries = await laterEntries(table, first, columns, currency, tally)
+    entries = entries.concat(furtherEntries)
   }
 
   const isCard = isCardStatement(file, entries)
@@ -181,14 +181,14 @@ function isCardStatement({ header, titles }, entries) {
 /**
  * Returns the columns of an earlier import, or else the guess. The holder may have confirmed a wrong guess then, so a
  * known bank's money columns take precedence.
- * @param {Columns | undefined} earlier
+ * @param {Columns | undefined} earlierColumns
  * @param {Columns} guess
  * @param {Table} table
  */
-function rememberedColumns(earlier, guess, { bank }) {
-  if (!earlier) return guess
+function rememberedColumns(earlierColumns, guess, { bank }) {
+  if (!earlierColumns) return guess
 
-  const columns = { ...earlier }
+  const columns = { ...earlierColumns }
   for (const role of /** @type {const} */ (['amount', 'currency', 'direction'])) {
     if (bank?.columns?.[role]) columns[role] = guess[role]
   }
@@ -240,10 +240,10 @@ async function tablesOf({ header, key, titles, rows }, tally) {
 async function laterEntries(table, first, columns, currency, tally) {
   const hasSameHeader = String(table.header) === String(first.header)
   const guess = hasSameHeader ? columns : guessColumns(table).columns
-  const chosen = laterColumns(columns, guess)
-  if (first.words) table.words = hasSameHeader ? first.words : wordColumns(table, chosen, tally)
+  const tableColumns = laterColumns(columns, guess)
+  if (first.words) table.words = hasSameHeader ? first.words : wordColumns(table, tableColumns, tally)
 
-  const result = await entriesOf(table, chosen, 'guessed', tally)
+  const result = await entriesOf(table, tableColumns, 'guessed', tally)
   const { entries } = result
   const tableCurrency = headerCurrency(table.header, result.columns) ?? result.homeCurrency
   if (tableCurrency !== currency) {
@@ -306,7 +306,7 @@ const hasMinus = ({ amount }) => amount?.sign === '-'
 async function entriesOf(table, guess, origin, tally) {
   const { header, key = header, rows } = table
   const { columns, leftOut, kept, confirms, unused, shopPairing } = await chooseReading(table, guess, origin, tally)
-  const borrowed = fallbackDates(rows, columns)
+  const fallbackDateByRow = fallbackDates(rows, columns)
   /** @type {Entry[]} */
   const entries = []
   /** @type {Entry[]} */
@@ -334,9 +334,9 @@ async function entriesOf(table, guess, origin, tally) {
 
     // Note the amounts of unused money columns, so that known.js can spot records that were imported from them.
     for (const column of unused) {
-      const other = cellOf(row, column)
-      if (isNonZero(other)) {
-        omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) })
+      const unusedAmount = cellOf(row, column)
+      if (isNonZero(unusedAmount)) {
+        omitted.push({ row: row.line, date: cell('date'), written: unusedAmount, amount: splitAmount(unusedAmount) })
       }
     }
 
@@ -348,7 +348,7 @@ async function entriesOf(table, guess, origin, tally) {
     }
     if (unclear) return tally.addUnread(row.line, 'direction', unclear, written)
 
-    const date = isBlank(cell('date')) || kept.has(row) ? (borrowed.get(row) ?? cell('date')) : cell('date')
+    const date = isBlank(cell('date')) || kept.has(row) ? (fallbackDateByRow.get(row) ?? cell('date')) : cell('date')
     const shopCurrency = readCurrency(cellOf(row, shopPairing?.shop))
     const entry = {
       row: row.line,

@@ -85,9 +85,9 @@ function twoRowStart(upper, lower, key) {
 function improves(single, double) {
   const before = columnsByHeading(single)
   const after = columnsByHeading(double)
-  const same = (/** @type {(keyof typeof before)[]} */ ...roles) => roles.every((role) => before[role] === after[role])
+  const keepsRoles = (/** @type {(keyof typeof before)[]} */ ...roles) => roles.every((role) => before[role] === after[role])
 
-  return isHeader({ cells: double }) && (same('date', 'name', 'payer', 'text') || !same('amount', 'debit', 'credit'))
+  return isHeader({ cells: double }) && (keepsRoles('date', 'name', 'payer', 'text') || !keepsRoles('amount', 'debit', 'credit'))
 }
 
 /**
@@ -217,7 +217,7 @@ export function findTableByHeader(head) {
  * The index of the table's first row, or -1. A title may have dates and amounts too.
  * @param {Row[]} rows
  */
-function firstRow(rows) {
+function firstRowIndex(rows) {
   const valueRows = [...rows.keys()].filter((at) => hasDateAndAmount(rows[at]))
   /** @param {number} at */
   const dateColumn = (at) => rows[at].cells.findIndex(isDate)
@@ -249,7 +249,7 @@ function firstRow(rows) {
  */
 export function findTableByValues(head) {
   const rows = joinSentences(head)
-  const at = firstRow(rows)
+  const at = firstRowIndex(rows)
   if (at < 0) return undefined
 
   const first = rows[at]

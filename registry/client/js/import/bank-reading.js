@@ -55,8 +55,8 @@ export async function chooseReading(table, columns, origin, tally) {
 
   // Guess the decimal mark from the rows that may be payments, which include those labelled as a balance.
   const body = table.rows.filter((row) => (leftOut.get(row) ?? 'balance_label') === 'balance_label')
-  const written = filledCells(body, columns.amount ?? columns.debit ?? columns.credit ?? 0).join('\n')
-  const mark = tally.allAnswers.decimal ?? (/,\d\d?(\D|$)/.test(written) ? ',' : '.')
+  const amountTexts = filledCells(body, columns.amount ?? columns.debit ?? columns.credit ?? 0).join('\n')
+  const mark = tally.allAnswers.decimal ?? (/,\d\d?(\D|$)/.test(amountTexts) ? ',' : '.')
   classifyTotals(table, columns, mark, leftOut)
 
   const scorer = new TableScorer(table, { columns, origin, mark }, leftOut, tally)
@@ -66,13 +66,13 @@ export async function chooseReading(table, columns, origin, tally) {
   const kept = await applyReading(leftOut, table, scorer, best, tally)
   warnOfUncheckedRows(leftOut, scorer, best, tally)
 
-  const differing = scorer.rows[best.firstDiffering] ?? scorer.closing
+  const differingRow = scorer.rows[best.firstDiffering] ?? scorer.closing
 
   // Amounts that lack their direction are wrong under each answer about the sign, so nothing can be assumed.
   if (best.unsigned || (best.differ > 0 && !best.fits)) {
-    tally.addDoubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned })
+    tally.addDoubt({ ...rowDoubt('balance', differingRow, best.columns, ['ignore']), firm: best.unsigned })
   } else if (best.differ > 0) {
-    tally.addNote('gap', differing.line)
+    tally.addNote('gap', differingRow.line)
   }
 
   // A row is confirmed if no balance differs, and the totals or the running balance include the row.
@@ -163,7 +163,7 @@ async function bestReading(scorer, tally) {
 
   // The sums may need one of several rows that are called a balance to be a payment, and not say which.
   const labelledIds = [...scorer.labelledRows.values()]
-  const ambiguous = labelledIds.some((id) => best.scenario[id] === 'payment' && isOpen(id))
+  const ambiguousIds = labelledIds.some((id) => best.scenario[id] === 'payment' && isOpen(id))
     ? labelledIds.filter(isOpen)
     : []
 
@@ -173,7 +173,7 @@ async function bestReading(scorer, tally) {
     const needsAnswer = isOpen(id) && !scorer.silentDoubts.has(id)
     if (settled[id] || dropsOnSuspicion || needsAnswer) {
       tally.addDoubt(doubt, best.scenario[id])
-    } else if (ambiguous.includes(id)) {
+    } else if (ambiguousIds.includes(id)) {
       tally.addDoubt({ ...doubt, optional: true }, best.scenario[id])
     }
   }
@@ -213,8 +213,8 @@ function warnOfUncheckedRows(leftOut, scorer, { matchesTotals, before, after, be
   if (matchesTotals || before.length + after.length === 0) return
 
   // A bank that prints one balance a day has included the other rows of the first day.
-  const daily = between > before.length ? scorer.rows.filter((row) => cellOf(row, balance)) : []
-  const days = new Set(daily.map((row) => cellOf(row, columns.date)))
+  const dailyBalanceRows = between > before.length ? scorer.rows.filter((row) => cellOf(row, balance)) : []
+  const days = new Set(dailyBalanceRows.map((row) => cellOf(row, columns.date)))
 
   for (const end of [before.filter(({ day }) => !days.has(day)), after]) {
     const rows = end

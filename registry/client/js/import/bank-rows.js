@@ -131,15 +131,15 @@ export function shiftedTest(header, columns) {
     // A shift moves each value to the right by at most the number of surplus cells.
     const surplus = row.cells.length - header.length
     /** @param {number} column */
-    const after = (column) => row.cells.slice(column + 1, column + 1 + surplus).filter(Boolean)
-    if (marksCanFollow && after(lastValue).some(isMark)) return true
-    if (after(header.length - 1).some(isUnbooked)) return true
+    const cellsAfter = (column) => row.cells.slice(column + 1, column + 1 + surplus).filter(Boolean)
+    if (marksCanFollow && cellsAfter(lastValue).some(isMark)) return true
+    if (cellsAfter(header.length - 1).some(isUnbooked)) return true
 
     // An amount with its decimals, right after a date or a currency, is no piece of a text.
-    const before = cellOf(row, firstAmount - 1)
-    const followsValue = isDate(before) || readCurrency(before)
+    const cellBeforeAmount = cellOf(row, firstAmount - 1)
+    const followsValue = isDate(cellBeforeAmount) || readCurrency(cellBeforeAmount)
     if (followsValue && fee < 0 && /[.,]\d\d$/.test(cellOf(row, amount))) return false
-    if (after(lastNumber).some(splitAmount)) return true
+    if (cellsAfter(lastNumber).some(splitAmount)) return true
 
     // An empty cell can be pushed out too, as when a debit moves into the column of the credits.
     const hasGap = cellOf(row, lastNumber + 1) === ''
@@ -166,13 +166,13 @@ export function amountOf(row, columns, settled) {
   const cell = (role) => cellOf(row, columns[role])
 
   // Some banks fill both debit and credit, one of them with a zero.
-  const filled = moneyRoles.filter(cell)
-  const notZero = filled.length < 2 ? filled : filled.filter((role) => /[\p{L}1-9]/u.test(cell(role)))
-  const role = notZero[0] ?? filled[0]
+  const filledRoles = moneyRoles.filter(cell)
+  const nonZeroRoles = filledRoles.length < 2 ? filledRoles : filledRoles.filter((role) => /[\p{L}1-9]/u.test(cell(role)))
+  const role = nonZeroRoles[0] ?? filledRoles[0]
   const written = role ? cell(role) : ''
   const amount = splitAmount(written)
   const directionWord = cell('direction')
-  if (notZero.length > 1) return { written, amount, unclear: notZero.map(cell).join(', ') }
+  if (nonZeroRoles.length > 1) return { written, amount, unclear: nonZeroRoles.map(cell).join(', ') }
 
   if (amount && role !== 'amount') {
     amount.direction = role

@@ -382,11 +382,11 @@ export class TableScorer {
 
   /**
    * Turns the rows with these indexes into payments, each including its fee.
-   * @param {number[]} places of rows
+   * @param {number[]} rowIndexes of rows
    * @param {{columns: Columns, balance?: number, pairing?: Pairing}} reading
    * @returns {Promise<Payment[]>}
    */
-  async payments(places, { columns, balance, pairing }) {
+  async payments(rowIndexes, { columns, balance, pairing }) {
     const amounts = await this.#amounts(columns)
     const fees = columns.fee === undefined ? [] : await this.#column(columns.fee)
 
@@ -395,7 +395,7 @@ export class TableScorer {
     const balances = balance === undefined ? [] : await this.#column(balance)
     const account = accountColumn(this.#table.header)
 
-    return places.map((at) => {
+    return rowIndexes.map((at) => {
       const row = this.rows[at]
       return {
         at,
@@ -506,12 +506,12 @@ export class TableScorer {
     const { sums, endRowsDoubt } =
       oneCurrency && !linksBalances(stated, sumOf(payments)) ? this.#summaryRows(payments) : { sums: [] }
     let booked = payments.filter((payment) => !sums.includes(payment))
-    const running = followBalance(booked)
-    const mostAgree = running.agree > 0 && running.agree >= running.differ
+    const balanceCheck = followBalance(booked)
+    const mostAgree = balanceCheck.agree > 0 && balanceCheck.agree >= balanceCheck.differ
 
     // Where all older rows have a balance, the newest ones without it are pending.
-    const isPending = mostAgree && running.between === 0 && !linksBalances(stated, sumOf(booked))
-    const pending = new Set(isPending ? running.after : [])
+    const isPending = mostAgree && balanceCheck.between === 0 && !linksBalances(stated, sumOf(booked))
+    const pending = new Set(isPending ? balanceCheck.after : [])
     booked = booked.filter((payment) => !pending.has(payment))
 
     const sum = sumOf(booked)
@@ -520,16 +520,16 @@ export class TableScorer {
     const matchesTotals = booked.length > 0 && oneCurrency && matchesSummary
 
     const missesClosing = !matchesTotals && oneCurrency && this.closing !== undefined
-    const differ = running.differ + (missesClosing ? 1 : 0)
+    const differ = balanceCheck.differ + (missesClosing ? 1 : 0)
     const fits = matchesTotals || mostAgree
 
     // Half a point only decides between readings with equally many differing balances.
     const bonus = matchesTotals ? 0.5 : 0
-    const onlySignsDiffer = differ > 0 && running.reversed === differ
+    const onlySignsDiffer = differ > 0 && balanceCheck.reversed === differ
     const nonZeroCount = booked.filter(({ value }) => value).length
 
     return {
-      ...running,
+      ...balanceCheck,
       differ,
       fits,
       matchesTotals,

@@ -65,8 +65,8 @@ export function looksLikeStatus(rows, column) {
   if (words.length <= 2 && words.length < groups.size) return rows.length > groups.size
 
   // At least a quarter of the filled cells must repeat an earlier word.
-  const filled = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
-  return words.length * 4 <= filled * 3
+  const filledCount = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
+  return words.length * 4 <= filledCount * 3
 }
 
 /**
@@ -110,11 +110,11 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
   // A known bank's layout needs no guessing.
   if (bank) return []
 
-  const used = Object.values({ ...columns, text: words?.text?.[0] ?? columns.text })
+  const usedColumns = Object.values({ ...columns, text: words?.text?.[0] ?? columns.text })
   const hasStatus = columnNames.status.test(plainName(header[columns.status ?? -1] ?? ''))
 
   return header.flatMap((title, column) => {
-    if (used.includes(column)) return []
+    if (usedColumns.includes(column)) return []
 
     const name = plainName(title)
     const hasStatusHeading = columnNames.statusPart.test(name)

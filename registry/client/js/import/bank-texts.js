@@ -34,7 +34,7 @@ export function wordColumns(table, columns, tally) {
     const find = (list) =>
       list
         ?.split('|')
-        .map((one) => names.indexOf(one))
+        .map((heading) => names.indexOf(heading))
         .filter((i) => i >= 0)
     return { name: find(name), payer: find(payer), text: find(text) }
   }
@@ -84,8 +84,8 @@ function partyColumns({ names, rows, distinctCounts, unused }, columns, table, t
   const sides = [columns.name ?? [], columns.text ?? [], parties].flat().filter((i) => !isTextHeading(names[i]))
   const payer = columns.payer ?? sides.find(isPayer)
   const payee = sides.find(isPayee)
-  const guessed = columns.name ?? columns.payer
-  const hasOwnColumn = guessed !== payer && guessed !== payee && distinctCounts[guessed ?? -1] > 1
+  const guessedColumn = columns.name ?? columns.payer
+  const hasOwnColumn = guessedColumn !== payer && guessedColumn !== payee && distinctCounts[guessedColumn ?? -1] > 1
   const hasBothSides = payer !== undefined && payee !== undefined && distinctCounts[payer] + distinctCounts[payee] > 0
 
   if (hasBothSides && !hasOwnColumn) {
@@ -95,36 +95,36 @@ function partyColumns({ names, rows, distinctCounts, unused }, columns, table, t
   }
 
   // Keep the guess if its names vary, or if its heading plainly means the other party.
-  if (guessed === undefined || distinctCounts[guessed] > 1) return {}
+  if (guessedColumn === undefined || distinctCounts[guessedColumn] > 1) return {}
 
   if (
-    distinctCounts[guessed] === 1 &&
-    (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))
+    distinctCounts[guessedColumn] === 1 &&
+    (names[guessedColumn].includes('merchant') || columnNames.party.test(names[guessedColumn]))
   ) {
     return {}
   }
 
   // The guessed column is empty or constant, so prefer one with more names.
-  const better = parties.find(
+  const betterColumn = parties.find(
     (i) =>
-      distinctCounts[i] > distinctCounts[guessed] &&
+      distinctCounts[i] > distinctCounts[guessedColumn] &&
       (isHeadingOf('name', names[i]) || columnNames.party.test(names[i])),
   )
-  if (better !== undefined) return { name: [better], payer: [better] }
+  if (betterColumn !== undefined) return { name: [betterColumn], payer: [betterColumn] }
 
   // One name on all rows, whatever their text and direction, is the holder's, or that of a merchant who gave a refund.
   const mayBeHolder =
-    rows.every((row) => cellOf(row, guessed)) &&
-    namesByDirection(rows, columns, guessed).length > 1 &&
+    rows.every((row) => cellOf(row, guessedColumn)) &&
+    namesByDirection(rows, columns, guessedColumn).length > 1 &&
     distinctCounts[columns.text ?? -1] > 2
   if (!mayBeHolder) return {}
 
-  const name = cellOf(rows[0], guessed)
+  const name = cellOf(rows[0], guessedColumn)
   const holder = holderReader(table)(rows[0])
-  const isHolder = holder ? plainName(holder) === plainName(name) : isPayer(guessed)
+  const isHolder = holder ? plainName(holder) === plainName(name) : isPayer(guessedColumn)
   if (isHolder) return { name: [], payer: [] }
 
-  if (!holder && !columnNames.payee.test(names[guessed])) tally.addNote('name', rows[0].line, withoutNumbers(name))
+  if (!holder && !columnNames.payee.test(names[guessedColumn])) tally.addNote('name', rows[0].line, withoutNumbers(name))
   return {}
 }
 
@@ -184,19 +184,19 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
   }
 
   // An empty or constant text column gives way to a more varied one.
-  const filled = filledCells(rows, text).length
-  const isMostlyFilled = filled * 2 > Math.min(rows.length, sampleSize)
-  const isConstant = distinctCounts[text] === 1 && filled > 1 && isMostlyFilled
-  const better =
-    isConstant || filled === 0 ? candidates.find((i) => distinctCounts[i] > distinctCounts[text]) : undefined
-  if (better !== undefined) return [better, text]
+  const filledCount = filledCells(rows, text).length
+  const isMostlyFilled = filledCount * 2 > Math.min(rows.length, sampleSize)
+  const isConstant = distinctCounts[text] === 1 && filledCount > 1 && isMostlyFilled
+  const betterColumn =
+    isConstant || filledCount === 0 ? candidates.find((i) => distinctCounts[i] > distinctCounts[text]) : undefined
+  if (betterColumn !== undefined) return [betterColumn, text]
 
   // Where rows run on beyond the header, wordReader joins the columns.
   const mayBeKind = isMostlyFilled && !rows.some((row) => overflows(row, names.length))
-  const specific = mayBeKind
+  const specificColumn = mayBeKind
     ? candidates.find((i) => isMoreSpecific({ names, rows, distinctCounts, unused }, i, text))
     : undefined
-  if (specific !== undefined) return [specific, text]
+  if (specificColumn !== undefined) return [specificColumn, text]
 
   // Keep the guess, and fill its gaps from the other text columns.
   return rows.every((row) => cellOf(row, text)) ? undefined : [text, ...named]
@@ -244,8 +244,8 @@ export function wordReader(table, columns) {
   const holderOf = holderReader(table)
 
   // Cells beyond the header continue its last column.
-  const last = header.findLastIndex(Boolean)
-  const continuesText = last === columns.text || (words && last >= 0 && isTextHeading(names[last]))
+  const lastColumn = header.findLastIndex(Boolean)
+  const continuesText = lastColumn === columns.text || (words && lastColumn >= 0 && isTextHeading(names[lastColumn]))
 
   /**
    * @param {Row} row
@@ -266,7 +266,7 @@ export function wordReader(table, columns) {
 
     let text = firstFilled(row, words?.text)
     if (continuesText && overflows(row, header.length)) {
-      const pieces = new Set([text ?? cellOf(row, columns.text), ...row.cells.slice(last)])
+      const pieces = new Set([text ?? cellOf(row, columns.text), ...row.cells.slice(lastColumn)])
       text = [...pieces].join(' ')
     }
 

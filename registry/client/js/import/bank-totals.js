@@ -219,17 +219,17 @@ function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
 
   // Pair each row with the turnover of the payments above it.
   let soFar = zeroTurnover
-  const sums = rows.map((row) => {
+  const candidates = rows.map((row) => {
     while (payments[soFar.count]?.row.line < row.line) soFar = addPayment(soFar, payments[soFar.count].value)
     return { row, value: valueIn(row, columns, mark), above: soFar }
   })
 
-  const unexplained = sums.filter(({ row, value, above }, at) => {
-    const others = stated.filter((other) => other.row !== row).map((other) => other.value)
+  const unexplained = candidates.filter(({ row, value, above }, at) => {
+    const otherStated = stated.filter((other) => other.row !== row).map((other) => other.value)
     const isInside = above.count > 0 && above.count < wholeTable.count
 
     // The row is no payment if the balances around it agree without it.
-    if (value === 0 || (confirmed && (isInside || linksBalances(others, wholeTable.received + wholeTable.spent)))) {
+    if (value === 0 || (confirmed && (isInside || linksBalances(otherStated, wholeTable.received + wholeTable.spent)))) {
       return false
     }
 
@@ -243,12 +243,12 @@ function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
     if (running.some((balance) => sameSize(balance, value))) return false
 
     // The payments may lead from it to a nearby balance, or to one in the title or footer.
-    const near = sums.slice(Math.max(at - 3, 0), at + 4)
-    const atEnds = others.flatMap((other) => [
+    const nearbyRows = candidates.slice(Math.max(at - 3, 0), at + 4)
+    const atEnds = otherStated.flatMap((other) => [
       { value: other, above: zeroTurnover },
       { value: other, above: wholeTable },
     ])
-    const balances = near.filter((other) => !other.row.cells.some(isTurnoverLabel))
+    const balances = nearbyRows.filter((other) => !other.row.cells.some(isTurnoverLabel))
     for (const other of [...balances, ...atEnds]) {
       const [net] = sumsBetween(above, other.above)
       if (other.value !== value && sameSize(other.value - value, net)) return false
@@ -256,7 +256,7 @@ function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
 
     // It may be a total. A dated row needs a label for that: a payment that empties an account is such a sum too.
     const mayBeTotal = !isDate(cellOf(row, columns.date)) || hasTotalLabel(row)
-    const totals = [zeroTurnover, wholeTable, ...near.map((other) => other.above)].flatMap((other) =>
+    const totals = [zeroTurnover, wholeTable, ...nearbyRows.map((other) => other.above)].flatMap((other) =>
       sumsBetween(above, other),
     )
     const isTotal = mayBeTotal && totals.some((total) => sameSize(total, value))

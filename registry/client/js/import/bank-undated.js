@@ -19,13 +19,13 @@ import { isDate } from './dates.js'
 export function fallbackDates(rows, { date }) {
   /** @type {Map<Row, string>} */
   const dates = new Map()
-  let above = filledCells(rows, date ?? -1).find(isDate)
+  let dateAbove = filledCells(rows, date ?? -1).find(isDate)
   for (const row of rows) {
     const cell = cellOf(row, date)
     if (/\d/.test(cell) && isDate(cell)) {
-      above = cell
-    } else if (above) {
-      dates.set(row, row.cells.find(isDate) ?? above)
+      dateAbove = cell
+    } else if (dateAbove) {
+      dates.set(row, row.cells.find(isDate) ?? dateAbove)
     }
   }
   return dates
@@ -38,10 +38,10 @@ export function fallbackDates(rows, { date }) {
  * @param {Columns} columns
  */
 function bookingColumn(header, rows, { date }) {
-  const named = [...header.keys()].filter(
+  const namedColumns = [...header.keys()].filter(
     (i) => columnNames.booking.test(plainName(header[i])) && filledCells(rows, i).some(isDate),
   )
-  return named.includes(date ?? -1) ? date : (named[0] ?? date)
+  return namedColumns.includes(date ?? -1) ? date : (namedColumns[0] ?? date)
 }
 
 /**
@@ -55,9 +55,9 @@ function bookingColumn(header, rows, { date }) {
  * @returns {{doubt: Doubt, rows: Row[], isPlain: boolean}[]}
  */
 export function undatedDoubts({ header }, rows, columns, rowsWithOwnBalance) {
-  const booking = bookingColumn(header, rows, columns)
+  const bookingIndex = bookingColumn(header, rows, columns)
   /** @param {Row} row */
-  const isDated = (row) => !isBlank(cellOf(row, booking))
+  const isDated = (row) => !isBlank(cellOf(row, bookingIndex))
   const dated = rows.filter(isDated)
   if (dated.length === 0 || dated.length === rows.length) return []
 
@@ -74,9 +74,9 @@ export function undatedDoubts({ header }, rows, columns, rowsWithOwnBalance) {
 
   // Some banks print the date only on the first row of each day.
   const noDateRepeats =
-    booking === columns.date &&
-    dated.every((row, i) => i === 0 || cellOf(row, booking) !== cellOf(dated[i - 1], booking))
-  const days = new Set(dated.map((row) => cellOf(row, booking)))
+    bookingIndex === columns.date &&
+    dated.every((row, i) => i === 0 || cellOf(row, bookingIndex) !== cellOf(dated[i - 1], bookingIndex))
+  const days = new Set(dated.map((row) => cellOf(row, bookingIndex)))
   /** @param {Row} row */
   const hasOtherDay = (row) => row.cells.some((cell) => isDate(cell) && !days.has(cell))
   const isDatedOnceADay = noDateRepeats && between.filter(hasOtherDay).length * 2 < between.length

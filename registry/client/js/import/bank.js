@@ -135,11 +135,11 @@ export async function addTransactions(entries, tally, facts) {
  * @param {Tally} tally
  */
 function chooseDateOrder(entries, { bank }, tally) {
-  const inferred = inferDateOrder(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
-  if (!inferred) return undefined
+  const orderGuess = inferDateOrder(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
+  if (!orderGuess) return undefined
   const fitsBank = entries.every(({ date }) => !isDate(date) || readDate(date, bank?.dateOrder))
-  if (fitsBank) inferred.order ??= bank?.dateOrder
-  return tally.askDateOrder(inferred)
+  if (fitsBank) orderGuess.order ??= bank?.dateOrder
+  return tally.askDateOrder(orderGuess)
 }
 
 /**
@@ -196,17 +196,17 @@ function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, sourc
 
   if (!entry.confirmed) tally.unconfirmed.add(code)
   tally.extendSpan(bookingDate)
-  const signed = out && value !== '0' ? `-${value}` : value
+  const signedAmount = out && value !== '0' ? `-${value}` : value
   const name = withoutNumbers(out ? entry.payee : entry.payer)
   const text = withoutNumbers(entry.text)
   const betterName = out ? words?.payee : words?.payer
   const idCode = entry.currency === 'RUR' ? 'RUR' : code // stored ids have that code, where the platform knows it
-  const key = [source, bookingDate, signed, idCode, identity(entry, name + text)].join('|')
+  const key = [source, bookingDate, signedAmount, idCode, identity(entry, name + text)].join('|')
   tally.add({
     id: tally.id(key, row),
     bookingDate,
     valueDate: readDate(entry.valueDate ?? '', dateOrder),
-    transactionAmount: { amount: moneyText(signed, code), currency: code },
+    transactionAmount: { amount: moneyText(signedAmount, code), currency: code },
     [out ? 'creditorName' : 'debtorName']: betterName === undefined ? name : withoutNumbers(betterName),
     remittanceInformationUnstructured: words?.text === undefined ? text : withoutNumbers(words.text),
   })

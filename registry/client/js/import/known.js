@@ -53,7 +53,7 @@ const addDays = (date, days) => new Date(Date.parse(date) + days * 86_400_000).t
  * @param {Part} part
  * @param {AnyRecord} record
  */
-const omits = ({ omitted }, record) => omitted?.has(dayAndSize(record))
+const omitsAmount = ({ omitted }, record) => omitted?.has(dayAndSize(record))
 
 /** @param {AnyRecord} record */
 const dayAndSize = ({ bookingDate, transactionAmount }) => `${bookingDate} ${Math.abs(transactionAmount.amount)}`
@@ -72,7 +72,7 @@ const hasShopCurrency = ({ omitted }, record) =>
  * @param {AnyRecord} record
  */
 const covers = (part, record) =>
-  part.spans?.some(([from, to]) => from <= record.bookingDate && record.bookingDate <= to) || omits(part, record)
+  part.spans?.some(([from, to]) => from <= record.bookingDate && record.bookingDate <= to) || omitsAmount(part, record)
 
 /**
  * Returns a test for records whose absence says nothing: the export has another currency, or they may be among its
@@ -294,7 +294,7 @@ export class Known {
 
     // A record with the same day and words but another amount was pending, or was read from another column.
     // Two accounts may also have such a pair, so it takes a shared record or an omitted amount as evidence.
-    const mayHaveChanged = sharedIds.size > 0 ? expected : expected.filter((record) => omits(part, record))
+    const mayHaveChanged = sharedIds.size > 0 ? expected : expected.filter((record) => omitsAmount(part, record))
     alike += matcher.match(mayHaveChanged, dayAndWords)
     const freshWords = new Set(matcher.fresh.filter(hasWords).map(dayAndWords))
     const sameWords = new Set(
@@ -315,7 +315,7 @@ export class Known {
     const isAbsenceExplained = explainedAbsenceTest(part, transactions)
     const lacking = expected.filter(
       (record) =>
-        matched.has(record) || omits(part, record) || hasShopCurrency(part, record) || !isAbsenceExplained(record),
+        matched.has(record) || omitsAmount(part, record) || hasShopCurrency(part, record) || !isAbsenceExplained(record),
     )
     return { alike, near, lacking }
   }

@@ -38,7 +38,7 @@ export function balanceLines(statement, tally) {
     // Chance can explain one step, and two equal amounts in a row prove nothing.
     const repeats = statement.lines.filter((line, at, lines) => balances.has(line) && balances.has(lines[at - 1]))
     const assumed = agree - repeats.length > 1 ? 'balance' : 'payment'
-    const answer = ask(unlabelled, assumed, tally)
+    const answer = askBalanceOrPayment(unlabelled, assumed, tally)
     if (answer === 'balance') return balances
   }
 
@@ -117,12 +117,12 @@ function withoutPayments(labelled, statement, tally) {
   for (const line of suspects) {
     if (isLikelyBalance(line)) continue
     const assumed = isLabelled(line.entry) ? 'balance' : 'payment'
-    const answer = ask(line, assumed, tally)
+    const answer = askBalanceOrPayment(line, assumed, tally)
     if (answer === 'payment') balances.delete(line)
   }
 
-  const likely = suspects.filter((line) => isLikelyBalance(line) && line.value !== 0)
-  const payments = warnOfBalances(likely, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)
+  const likelyBalances = suspects.filter((line) => isLikelyBalance(line) && line.value !== 0)
+  const payments = warnOfBalances(likelyBalances, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)
   for (const line of payments) balances.delete(line)
   return balances
 }
@@ -136,4 +136,4 @@ const doubtOf = ({ entry }) => entryDoubt('row', entry, ['balance', 'payment'])
  * @param {string} assumed
  * @param {Tally} tally
  */
-const ask = (line, assumed, tally) => tally.addDoubt(doubtOf(line), assumed) ?? assumed
+const askBalanceOrPayment = (line, assumed, tally) => tally.addDoubt(doubtOf(line), assumed) ?? assumed

@@ -19,7 +19,7 @@ import { reconcile, reportBalances, signedValue } from './statement.js'
 /** @typedef {Record<string, string>} Values by the name of their element */
 /** @typedef {{values: Values, isCard: boolean}} Account what a statement says beside its transactions */
 
-const maxValue = 2000 // characters; the standard allows 390
+const maxValueLength = 2000 // characters; the standard allows 390
 
 const transactionMembers = new Set([
   'TRNTYPE',
@@ -164,41 +164,41 @@ async function transactionsOf(texts) {
   /** @type {Account} */
   let account = { values: {}, isCard: false }
   let target = account.values
-  let wanted = statementMembers
+  let wantedElements = statementMembers
   let name = '' // of the element whose text is being collected
   let pending = 0
-  let ended = false
+  let sawEndTag = false
 
   for await (const tokens of tokensOf(texts)) {
     for (const token of tokens) {
       if (token.text !== undefined) {
-        if (name) target[name] = (target[name] + token.text).slice(0, maxValue)
+        if (name) target[name] = (target[name] + token.text).slice(0, maxValueLength)
         continue
       }
 
       // STMTRS is a statement (CCSTMTRS a card's), STMTTRN a transaction, and STMTTRNP a pending one.
       const open = token.open?.toUpperCase() ?? ''
       const close = token.close?.toUpperCase() ?? ''
-      if (open === 'OFX' || close === 'OFX') ended = close === 'OFX'
+      if (open === 'OFX' || close === 'OFX') sawEndTag = close === 'OFX'
       if (open === 'STMTTRNP') pending++
       if (open.endsWith('STMTRS')) account = { values: {}, isCard: open === 'CCSTMTRS' }
 
       // Choose the object that receives the next values, and the elements to collect for it.
       if (open === 'STMTTRN') {
         target = { ...account.values }
-        wanted = transactionMembers
+        wantedElements = transactionMembers
         transactions.push({ values: target, account })
       } else if (/STMTRS$|^(LEDGER|AVAIL)BAL$/.test(open) || /^(STMTTRN|BANKTRANLIST|LEDGERBAL)$/.test(close)) {
         target = account.values
-        wanted = open === 'LEDGERBAL' ? ledgerMembers : statementMembers
+        wantedElements = open === 'LEDGERBAL' ? ledgerMembers : statementMembers
       }
       if (transactions.length + pending > limits.rows) throw refusal('too_many_rows')
 
-      name = wanted.has(open) ? open : ''
+      name = wantedElements.has(open) ? open : ''
       if (name) target[name] = ''
     }
   }
 
-  if (!ended) throw refusal('damaged')
+  if (!sawEndTag) throw refusal('damaged')
   return { transactions, pending }
 }

@@ -56,8 +56,8 @@ function withoutEmpty(record) {
     if (record[member]) continue
 
     const copy = /** @type {DataRecord} */ ({})
-    for (const other in record) {
-      if (record[other]) copy[other] = record[other]
+    for (const name in record) {
+      if (record[name]) copy[name] = record[name]
     }
     return copy
   }
@@ -307,8 +307,8 @@ export class Tally {
   ask(question, suggested, holderAnswer = this.allAnswers[question]) {
     const { open, answers } = this.questions
     const answer = holderAnswer ?? suggested
-    const outdated = suggested !== undefined && answer !== suggested && this.currentAnswers[question] === undefined
-    if ((answer === undefined || outdated) && !open.includes(question)) open.push(question)
+    const isContradicted = suggested !== undefined && answer !== suggested && this.currentAnswers[question] === undefined
+    if ((answer === undefined || isContradicted) && !open.includes(question)) open.push(question)
 
     if (open.includes(question)) {
       delete answers[question]
@@ -320,12 +320,12 @@ export class Tally {
 
   /**
    * Returns the order of day, month and year, and asks for it if the dates leave it open.
-   * @param {ReturnType<typeof import('./dates.js').inferDateOrder>} inferred
+   * @param {ReturnType<typeof import('./dates.js').inferDateOrder>} guess
    */
-  askDateOrder(inferred) {
-    if (!inferred) return
-    if (!this.questions.open.includes('dateOrder')) this.questions.date = inferred.example
-    return this.ask('dateOrder', inferred.order)
+  askDateOrder(guess) {
+    if (!guess) return
+    if (!this.questions.open.includes('dateOrder')) this.questions.date = guess.example
+    return this.ask('dateOrder', guess.order)
   }
 
   /**
@@ -333,10 +333,10 @@ export class Tally {
    * @param {(import('./amounts.js').Amount | undefined)[]} amounts all of this file
    */
   askDecimalMark(amounts) {
-    const inferred = inferDecimalMark(amounts.filter((amount) => amount && !this.#input?.numerals?.has(amount.digits)))
-    if (!inferred) return
-    if (!this.questions.open.includes('decimal')) this.questions.amount = inferred.example
-    return this.ask('decimal', inferred.mark)
+    const guess = inferDecimalMark(amounts.filter((amount) => amount && !this.#input?.numerals?.has(amount.digits)))
+    if (!guess) return
+    if (!this.questions.open.includes('decimal')) this.questions.amount = guess.example
+    return this.ask('decimal', guess.mark)
   }
 
   get #currentFile() {

@@ -13,7 +13,7 @@ const central = ['áčďéěíňóřšťúůýž', 'áäčďéíĺľňóôŕšť
 const alphabets = { 'windows-1252': western, 'windows-1250': central, macintosh: western }
 
 // Without stream, some releases of Node.js decode Windows-1252 as Latin-1, and lose the euro sign.
-const stream = { stream: true }
+const streaming = { stream: true }
 
 /**
  * The encoding that the first bytes of a file state, by a byte order mark or by the zeros of UTF-16.
@@ -33,16 +33,16 @@ function guessEncoding(sample) {
   /** @param {string} encoding */
   const beyondASCII = (encoding) =>
     new TextDecoder(encoding)
-      .decode(sample, stream)
+      .decode(sample, streaming)
       .replace(/[\0-\x7f]+/g, '')
       .toLowerCase()
   const utf8 = beyondASCII('utf-8')
   if (utf8.replaceAll('\ufffd', '').length * 2 > utf8.length) return 'utf-8' // some banks cut a field within a letter
 
   // Only Cyrillic text has whole words of high bytes.
-  const high = sample.filter((byte) => byte >= 0xc0).length
+  const highBytes = sample.filter((byte) => byte >= 0xc0).length
   const inWords = sample.filter((byte, i) => byte >= 0xc0 && sample[i - 1] >= 0xc0 && sample[i + 1] >= 0xc0).length
-  if (inWords * 3 > high) return 'windows-1251'
+  if (inWords * 3 > highBytes) return 'windows-1251'
 
   // Otherwise take the encoding in which the most letters belong to one language.
   let best = { encoding: '', fit: -1 }
@@ -130,7 +130,7 @@ export async function* decode(chunks, onMisfit) {
    */
   const startDecoding = (encoding) => {
     decoder = new TextDecoder(encoding)
-    return decoder.decode(buffer, stream)
+    return decoder.decode(buffer, streaming)
   }
 
   /**
@@ -147,10 +147,10 @@ export async function* decode(chunks, onMisfit) {
     const hasSample = buffer.length >= (isLast ? 1 : sampleSize)
     if (!hasSample) return encoding ? text + startDecoding(encoding) : text
 
-    const chosen = encoding ?? guessEncoding(buffer)
-    const sample = text + startDecoding(chosen)
-    if (onMisfit && !chosen.startsWith('utf')) {
-      const word = implausibleWord(sample, chosen)
+    const chosenEncoding = encoding ?? guessEncoding(buffer)
+    const sample = text + startDecoding(chosenEncoding)
+    if (onMisfit && !chosenEncoding.startsWith('utf')) {
+      const word = implausibleWord(sample, chosenEncoding)
       if (word) onMisfit(word)
     }
     return sample
@@ -160,7 +160,7 @@ export async function* decode(chunks, onMisfit) {
     for (let at = 0; at < chunk.length; at += sampleSize) {
       const piece = chunk.subarray(at, at + sampleSize)
       if (decoder) {
-        yield decoder.decode(piece, stream)
+        yield decoder.decode(piece, streaming)
       } else {
         buffer = concat(buffer, piece)
         if (buffer.length >= sampleSize) yield decodeBuffer(false)

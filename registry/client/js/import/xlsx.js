@@ -58,11 +58,11 @@ class Workbook {
 
   async sheets() {
     /** @type {Record<string, string>[]} */
-    const listed = []
+    const listedSheets = []
     await this.#eachElement(workbookPath, ({ name, attributes }) => {
       if (name === 'workbookPr' && /^(1|true)$/.test(attributes.date1904)) this.#lookups.date1904 = true
-      if (name === 'sheet') listed.push(attributes)
-      if (listed.length > limits.zip.entries) throw refusal('damaged')
+      if (name === 'sheet') listedSheets.push(attributes)
+      if (listedSheets.length > limits.zip.entries) throw refusal('damaged')
     })
 
     const { byId, byType } = await this.#relationships()
@@ -70,7 +70,7 @@ class Workbook {
     if (byType.has('styles')) await this.#readFormats(byType.get('styles'))
 
     const sheets = []
-    for (const attributes of listed) {
+    for (const attributes of listedSheets) {
       const { name = '', state = 'visible' } = attributes
       if (state !== 'visible') {
         sheets.push({ name })
@@ -206,12 +206,12 @@ class Workbook {
     this.#count(rows.length * width + rows[rows.length - 1].line)
 
     const pieces = ['\ufeff']
-    let previous = 1
+    let previousLine = 1
     await this.#run.each(rows, ({ line, cells }) => {
       const quoted = Array.from({ length: width }, (_, i) => (cells[i] ? `"${cells[i].replaceAll('"', '""')}"` : ''))
       // A CSV that was opened with the wrong delimiter has each whole line in one cell.
-      pieces.push('\n'.repeat(line - previous), width === 1 ? cells[0] : quoted.join('\t'))
-      previous = line
+      pieces.push('\n'.repeat(line - previousLine), width === 1 ? cells[0] : quoted.join('\t'))
+      previousLine = line
     })
     return new Blob([pieces.join('')])
   }
