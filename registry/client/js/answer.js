@@ -1,4 +1,4 @@
-// Decides whether an HTTP response comes from a gate, or from a proxy in front of it.
+// Decides whether an HTTP response comes from a gate (a provider's file server), or from a proxy in front of it.
 // registry/vault/answer.go has the same rules in Go.
 import { isLabel, plain, Refusal } from './form.js'
 
@@ -66,6 +66,8 @@ export const forms = {
  */
 export async function isFromGate(answer, { method, form }, strict) {
   if (answer.headers.has('dcann-gate')) return true
+
+  // An older gate lacks that header, so judge by the answer's form.
   if (answer.status < 300) {
     if (strict && !hasGateHeaders(answer)) return false
     return !form || form(answer)

@@ -30,7 +30,7 @@ import { isSignedInTime } from './receipts.js'
 
 const maxText = 4096
 const maxLifeDays = 90
-const clockSkew = 60
+const clockSkew = 60 // seconds
 
 const isSalt = matches(/^[\w-]{21}[AQgw]$/) // 16 bytes in base64url
 

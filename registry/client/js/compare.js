@@ -32,7 +32,7 @@ import {
 /** The size of the smallest group in which a rank is given. */
 export const minGroup = 200
 
-/** The name of an answer in its strand. */
+/** The name of the file with an answer, in its strand (a folder in the holder's vault). */
 export const answerFile = 'answer.json'
 
 const tableMembers = ['v', 'iss', 'id', 'period', 'iat', 'questions', 'by', 'edges', 'epsilon', 'counts']
@@ -187,6 +187,8 @@ export function distributionOf({ questions: { names, edges }, counts: all }, gro
   }
 
   const counts = edges.value.map((_, range) => sum(rows.map((row) => row[range])))
+
+  // The noise of each cell has a standard deviation of 2.
   const errorOf = (/** @type {number} */ cells) => Math.ceil(4 * Math.sqrt(cells))
   return {
     size: sum(counts),
@@ -215,6 +217,8 @@ export function rankIn({ size, counts, rows }, value) {
   function shareBelow(range) {
     const below = sum(counts.slice(0, range))
     const rest = size - below
+
+    // Propagate the noise of the cells to the quotient below / size.
     const spread = range * rest * rest + (counts.length - range) * below * below
     return { percent: (100 * below) / size, error: (400 * Math.sqrt(rows * spread)) / size / size }
   }

@@ -32,6 +32,7 @@ export async function deriveDeviceKeys(secret) {
     }),
   )
 
+  // The decoy key is a hash of the rotation key in PEM form.
   const base64 = btoa(String.fromCharCode(...pkcs8(rotation)))
   const pem = `-----BEGIN PRIVATE KEY-----\n${base64}\n-----END PRIVATE KEY-----\n`
   const decoySecret = await sha256(utf8('dcann-decoy-v1\n' + pem))

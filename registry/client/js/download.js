@@ -75,13 +75,13 @@ async function resume(get, first) {
       next = await get(headers)
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
-      if (error.status === 416) return get({})
+      if (error.status === 416) return get({}) // the range is past the file's end
       if (error.reason !== 'unreachable') throw error
       failure = error
       continue
     }
 
-    if (next.status === 200) return next
+    if (next.status === 200) return next // the server has started over
 
     const range = next.headers.get('content-range') ?? ''
     const [, from, total] = (/^bytes (\d+)-\d+\/(\d+)$/.exec(range) ?? []).map(Number)

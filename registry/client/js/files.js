@@ -1,4 +1,5 @@
-// Lists, reads and writes the files of one place (the folder of a strand) at a provider's gate.
+// Lists, reads and writes the files of one place at a provider's gate. A place is the folder of a strand, one of the
+// holder's data sets.
 import { forms } from './answer.js'
 import { toHex, utf8 } from './bytes.js'
 import { hashedAtOnce, sha256Of } from './digest.js'
@@ -113,6 +114,7 @@ export class Files {
     const folders = [startFolder]
     let omitted = 0
 
+    // The loop also visits the subfolders that it appends.
     for (const folder of folders) {
       const route = `${folder ? this.#route(folder.slice(0, -1)) : this.#path}/`
       const query = namePrefix && folder === startFolder ? `?${new URLSearchParams({ prefix: namePrefix })}` : ''

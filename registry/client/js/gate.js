@@ -269,7 +269,7 @@ export class Gate {
   }
 
   /**
-   * The error for a false answer.
+   * The error for an answer that breaks the protocol.
    * @param {string} what
    */
   wrong(what) {

@@ -26,6 +26,8 @@ const isText = (/** @type {unknown} */ value) => typeof value === 'string'
 const decoder = new TextDecoder()
 
 const maxOffers = 20 // of one company
+
+/** Reused for decoding the offers of each company. An offer has at most 8192 bytes. */
 const buffer = new Uint8Array(maxOffers * 8192)
 const comma = 0x2c
 
@@ -191,7 +193,7 @@ export function rankOffers(offers, { tags = [], wishes = [], today = new Date().
     const words = currentWishes.length > 0 ? wordsOf(`${offer.title} ${offer.tags.join(' ')}`) : []
     const candidates = lookUp(wishesByWord, words)
     const matchingTags = lookUp(tagsByStem, stems)
-    if (matchingTags[1]) matchingTags.sort()
+    if (matchingTags[1]) matchingTags.sort() // only if there are several
     return { offer, wishes: matchingWishes(candidates, stems, words), tags: matchingTags }
   })
   return sortByWorth(ranked)

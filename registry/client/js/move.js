@@ -142,6 +142,8 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
   if (!(await hasArrived())) {
     // A strand that is left out now never reaches the recipient, so a failure of this read ends the attempt.
     const privateStrands = await donor.privateStrands(id, from, key, linearizable)
+
+    // Hand over the private strands (data sets) that the closed record still lists.
     const candidates = [...disclosures, ...privateStrands].filter(({ strand }) => strand?.visibility === 'granted')
     const { record } = await verifyHistory(id, historyIn(closingProof), { recoveryWindowSeconds: Infinity })
     const { strands } = /** @type {import('./index.js').Passport} */ (record)

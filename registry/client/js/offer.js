@@ -51,7 +51,7 @@ export class Offer extends GrantRequest {
   }
 
   /**
-   * As for a request.
+   * Refuses an expired offer, and then verifies it as GrantRequest.check does.
    * @param {import('./permission.js').Party} company
    * @param {number} now in seconds
    */

@@ -8,7 +8,7 @@ import { day, ensure, ensureKnownMembers, isDigest, isLabel, isUniqueList, match
  * @typedef {object} Permission The gate enforces actions, class, shapes, since and frequency. The rest is the company's
  *   signed promise.
  * @property {('read' | 'append' | 'subscribe')[]} actions empty if only identity links are shared
- * @property {string[]} class likewise
+ * @property {string[]} class the categories of data; empty if actions is
  * @property {string[]} [shapes] if set, only the files with records of these shapes
  * @property {string} [since] with shapes: the first month, such as 2026-01
  * @property {string} [purpose] none in an open grant
@@ -209,7 +209,7 @@ export function checkAccredited(permission, life, company) {
       use.purpose.includes(permission.purpose ?? '') && permission.class.every((name) => use.class.includes(name)),
   )
   const exceeded = uses.map((use) => exceededBound(permission, life, use.max))
-  if (exceeded.includes(undefined)) return
+  if (exceeded.includes(undefined)) return // one use has no exceeded bound
 
   const why = uses.length
     ? `is accredited for this use only with ${exceeded[0]}`

@@ -97,6 +97,7 @@ function multiply(a, b) {
 }
 
 /**
+ * Returns the check bytes: the remainder of the data divided by the generator polynomial.
  * @param {number[]} data
  * @param {number} length
  */

@@ -94,7 +94,7 @@ export async function readReceipt(text) {
   return receipt
 }
 
-const propagationDelay = 600_000 // how long news of a retirement may take to reach a gate
+const propagationDelay = 600_000 // ms that news of a retirement may take to reach a gate
 
 /**
  * Throws a Refusal with the reason bad-signature, unless the provider has signed with a key that was valid then.

@@ -196,7 +196,7 @@ export class GrantRequest {
 }
 
 /**
- * Also accepts the name EdDSA, and a high s.
+ * Verifies leniently: alg may be EdDSA, and an ES256 signature may have a high s.
  * @param {ReturnType<typeof split>} signed
  * @param {string} multikey
  */

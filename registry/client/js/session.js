@@ -1,4 +1,5 @@
-// An authenticated session at a gate, with the calls for places (the folders of strands), grants and receipts.
+// An authenticated session at a gate, with the calls for places (the folders of the holder's data sets, or strands),
+// grants and receipts.
 // files.js has the calls for files.
 import { forms, hasGateHeaders } from './answer.js'
 import { shownName } from './files.js'

@@ -35,7 +35,7 @@ const faults = {
   other: 'the words are those of another passport',
 }
 
-/** What is wrong with a sheet. It names the place of a word, and never a word. */
+/** What is wrong with a sheet. It gives a word's position, but never the secret word itself. */
 export class SheetError extends Error {
   /**
    * @param {keyof typeof faults} fault

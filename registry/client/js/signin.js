@@ -14,7 +14,7 @@ import { promises } from './permission.js'
  */
 
 const typ = 'dcann-signin+jwt'
-const maxLife = 300
+const maxLife = 300 // seconds
 
 /**
  * Signs the holder in with a grant key of the passport. Pass the result to request.signedIn.

@@ -18,6 +18,7 @@ import { Refusal } from './form.js'
  * @property {number} [ratio] of that size to the size of the ZIP; the first MiB is free
  */
 
+/** The signatures that begin each kind of record. */
 const endMark = 0x06054b50
 const end64Mark = 0x06064b50
 const locatorMark = 0x07064b50
@@ -35,7 +36,7 @@ const headerSize = 30
 const stored = 0
 const deflated = 8
 
-const inZip64 = 0xffffffff
+const inZip64 = 0xffffffff // stands for a number that is in the ZIP64 field
 const maxBytesPerEntry = 4096 // of the directory, on average
 
 const damaged = () => new Refusal('zip_damaged', 'the ZIP is incomplete or damaged: download it again')
@@ -115,6 +116,7 @@ async function findDirectory(blob) {
   const length = Math.min(blob.size, locatorSize + endSize + maxComment)
   const tail = await readView(blob, blob.size - length, length)
 
+  // A comment of unknown length follows the end record, so search backwards.
   let at = length - endSize
   while (at >= 0) {
     const commentLength = u16(tail, at + 20)

@@ -1,5 +1,8 @@
 #!/usr/bin/env node
 // The wallet's import as a command. It writes a folder for each shape, which "dcann vault put" takes.
+//
+// A shape is a standard kind of record, such as a purchase. A part is what readExport makes of all files with one
+// layout.
 import { openAsBlob } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -49,6 +52,7 @@ async function planImport(parts, { out, takeBackCode, allowDoubles }) {
 }
 
 /**
+ * Writes the new records of a part to the output folder, and says how to upload them.
  * @param {Part} part
  * @param {string} out
  */
@@ -62,6 +66,7 @@ async function store(part, out) {
 }
 
 /**
+ * Deletes earlier transactions from the output folder, and says how to update the vault.
  * @param {import('./folder.js').IdsByFile} ids
  * @param {string} out
  */

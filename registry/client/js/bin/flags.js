@@ -4,6 +4,7 @@ import { readCurrency } from '../import/amounts.js'
 
 /** @import { Answers, Columns } from '../import/index.js' */
 
+/** What a column of a bank's table can hold. */
 const roles = [
   'date',
   'valueDate',

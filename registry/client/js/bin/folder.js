@@ -1,4 +1,7 @@
 // The output folder of dcann-import: compares an export with the stored records, and adds and deletes records.
+//
+// `out` is the folder's path. A part is what readExport makes of all files with one layout. Its records are stored as
+// SHAPE/MONTH.SOURCE.ndjson, such as purchase/2026-03.amazon.ndjson.
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { merge } from '../import/index.js'

@@ -1,5 +1,8 @@
 // What dcann-import prints about each part of an export (one account or service): its records, sums, warnings and
 // open questions.
+//
+// A doubt is a question to the holder about what the file leaves open. A firm doubt must be answered; the others are
+// printed as warnings.
 import { oneLine } from '../import/words.js'
 import { formatColumns } from './flags.js'
 import { fileOf } from './folder.js'

@@ -1,6 +1,8 @@
 // Tests compare.js and coalition.js, with the vectors that the Go code is tested with too.
 //
 //   node compare.mjs internal/protocols/compare/testdata/vectors.json
+//
+// A coalition is a company that publishes questions, and a signed table of counts of its members' answers.
 import { deepStrictEqual, rejects, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -98,6 +100,7 @@ await test('a table that is signed with an unlisted or retired key is refused', 
 })
 
 await test('fetchCoalition refuses a file without offers, an oversized file and a redirect', async (t) => {
+  // The coalition's web server. Each case below sets its response.
   let respond
   const server = createServer((_, response) => respond(response)).listen(0, 'localhost')
   t.after(() => server.close().closeAllConnections())

@@ -21,6 +21,7 @@ export function csv(rows, delimiter = ',', lineEnd = '\r\n') {
   return rows.map((row) => row.map(quote).join(delimiter) + lineEnd).join('')
 }
 
+/** A German bank's table, with two equal payments and a pending one. */
 export const bankRows = [
   [
     'Auftragskonto',
@@ -51,6 +52,7 @@ export const bankRows = [
   ].map((row) => ['87654321', ...row]),
 ]
 
+/** A statement in OFX 1, with an unescaped name, mixed decimal marks and a foreign currency. */
 export const ofx1 = `OFXHEADER:100
 DATA:OFXSGML
 VERSION:102
@@ -97,6 +99,7 @@ export const orders = [
   ['302-1-3', '2026-02-15T08:00:00Z', 'B000000004', 'Kettle', 0, 'Not Available', 'Cancelled'],
 ]
 
+/** Writes Amazon's order history. The newer layout renames two columns, and sorts all of them. */
 export function amazon(items = orders, { newer = false } = {}) {
   const rows = items.map(([order, time, asin, name, quantity, total, status = 'Closed']) => ({
     Website: 'Amazon.de',
@@ -126,6 +129,7 @@ export const plays = [
   ['2026-03-15T07:00:00Z', null, null, 600_000, { episode_name: 'News' }],
 ]
 
+/** Writes Spotify's extended streaming history. */
 export const spotify = (all = plays) =>
   JSON.stringify(
     all.map(([ts, artist, track, ms, more]) => ({
@@ -158,6 +162,7 @@ export const spotify = (all = plays) =>
     2,
   )
 
+/** Writes Spotify's short history, whose times have no seconds. */
 export const spotifyShort = (all = plays.slice(0, 3)) =>
   JSON.stringify(
     all.map(([ts, artistName, trackName, msPlayed]) => ({

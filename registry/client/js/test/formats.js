@@ -89,6 +89,8 @@ function styleSheet(numberFormat, dateFormat) {
 /** The parts of a workbook with these sheets. A cell is a text, a number, a Date, or {xml}. */
 export function xlsxParts(sheets, { inline = false, date1904 = false, dateFormat, numberFormat = '#,##0.00' } = {}) {
   const strings = []
+
+  // In a cell, r is its reference, s its style (see styleSheet), and t its type. Shared texts go into `strings`.
   const cell = (value, reference) => {
     if (value === '') return ''
     if (value.xml) return value.xml

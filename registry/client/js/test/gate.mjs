@@ -2,6 +2,8 @@
 //
 // internal/e2e/javascript/gate_test.go starts the servers. It passes, as JSON, the records of the vault and the shop,
 // the keys, a link with the shop's request, and the URL of a faulty server. The place has one file, a.txt.
+//
+// A gate is a provider's file server, a place is one of the holder's folders there, and a grant lets a company use it.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
@@ -89,6 +91,7 @@ await test('a file with URL syntax in its name is stored, listed, deleted and re
   await files.delete(name)
   await assertRefused('not-found', files.get(name))
 
+  // Restore the file, and read only its first two bytes.
   const [deleted] = await holder.deleted()
   await holder.undelete(deleted.id)
   const { content, etag } = await files.get(name, { most: 2 })
@@ -120,6 +123,7 @@ await test('put replaces another Unicode normalisation of the name, unless exact
 })
 
 await test('content that is altered in transit is refused', async () => {
+  // This fetch replaces the body of each upload, and of each download of a.txt.
   const session = await holderThrough(async (url, init) => {
     if (init.method === 'PUT') return fetch(url, { ...init, body: 'other' })
     const response = await fetch(url, init)
@@ -184,6 +188,7 @@ await test('holder and shop get all receipts of those two grants, newest first',
 })
 
 await test('a grant with shapes shows only the months that the holder has chosen', async () => {
+  // The shop asks for purchase records since January. The holder can choose a later month, but no earlier one.
   Object.assign(request.permission, { shapes: ['purchase'], since: '2026-01' })
   assert.equal(approve({ since: '2025-01' }).since, '2026-01')
 

@@ -87,6 +87,7 @@ await test('approving the example request gives the example grant', async () => 
   assert.equal(request.approved(grant), examples.answer)
   assert.equal(request.denied(), 'https://shop.example/back?state=state-1&error=access_denied')
 
+  // The grant verifies only with the holder's key, and only if that is listed for grants.
   const listed = { id: 'grant-1', key: holderKey.multikey, use: ['grant'] }
   const otherKey = { ...listed, key: shopKey.multikey }
   const otherUse = { ...listed, use: ['auth'] }
@@ -136,6 +137,7 @@ await test('requests are accepted as other libraries write them', async () => {
 
 const withTermsAt = (uri) => ({ permission: { terms: { uri, s256: 'a'.repeat(43) } } })
 
+// Arguments for checkVariant, by the reason with which each must be refused. Clocks may differ by 60 seconds.
 const badVariantsByReason = {
   'bad-signature': [{ key: holderKey }, { header: { alg: 'ES256' } }, { editSignature: (bytes) => bytes.subarray(1) }],
   'key-gone': [{ key: vaultKey, header: { kid: 'old' } }, { header: { kid: 'other' } }],
@@ -218,7 +220,7 @@ const secondReceipt = await readReceipt(exampleJWS('second receipt', 'first rece
 
 await test("a receipt needs its provider's key, valid at the time of signing", async () => {
   const signedAt = secondReceipt.content.iat * 1000
-  const tolerance = 600_000
+  const tolerance = 600_000 // ms; propagationDelay in receipts.js
   const key = { id: 'sign-1', key: vaultKey.multikey }
   const verify = (span) => verifyReceipt(secondReceipt, grantClaims.aud, [{ ...key, ...span }])
 

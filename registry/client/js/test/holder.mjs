@@ -2,6 +2,9 @@
 // starts a registry, and writes the file with the word list, a passport's sheet, QR codes and a passkey's test vector.
 //
 //   node holder.mjs http://127.0.0.1:7400 made.json
+//
+// A strand is one of the holder's folders of data, kept by a provider. A passport lists the digests of its strands,
+// padded with decoys to a power of two, at least 8.
 import { deepStrictEqual, ok, rejects, strictEqual, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -136,6 +139,7 @@ await test("a new strand replaces only a decoy that the caller names, or one of 
   strictEqual(second.record.strands.length, 16)
   deepStrictEqual(second.removed, [])
 
+  // Now the phone has decoys of its own to replace.
   const third = await updatePassport(phone.key, (draft) => draft.addStrand(strands[2]))
   strictEqual(third.removed.length, 1)
   ok(!digestsOf(first.record).includes(third.removed[0]), "the replaced digest is not one of the phone's decoys")
@@ -162,12 +166,15 @@ await test('the recovery key undoes a takeover by the stolen phone', async () =>
   })
   const stolen = await fetchPassport()
 
+  // Changes 2 to 5 are the phone's: three strands and the takeover. Only a stronger key can undo them, and only in
+  // time.
   const windowStart = Date.now() - policy.recoveryWindowSeconds * 1000
   const undoableSeqs = (key, since) => client.undoable(stolen, key.multikey, since).map((change) => change.seq)
   deepStrictEqual(undoableSeqs(recoveryKey, windowStart), [2, 3, 4, 5])
   deepStrictEqual(undoableSeqs(phone.key, windowStart), [])
   deepStrictEqual(undoableSeqs(recoveryKey, Date.now() + 60_000), [])
 
+  // Undo the takeover, and replace all devices with a new phone.
   const takeover = stolen.changes[5]
   const draft = new client.Draft(takeover.base, phone.decoys)
   const newPhone = await deviceOf(new Uint8Array(32).fill(9))
@@ -211,6 +218,7 @@ await test('verifyHistory follows a move from xz to xy, and refuses forged ones'
   deepStrictEqual(await locate(pending, recovery), { country: 'xz', to: undefined })
   deepStrictEqual(await locate(arrived, update), { country: 'xy', to: undefined })
 
+  // Forged histories.
   await rejects(locate(pending, update), /is moving to xy/)
   await rejects(locate(arrived, recovery), /cannot be undone/)
   await rejects(locate(await arrival(strangerKey, 'xz')), /no key of the rotation/)

@@ -1,5 +1,7 @@
 // Tests how the import of a bank's table pairs amounts with currencies, tells balances from payments, and finds the
 // header.
+//
+// A doubt is a question to the holder about what the file leaves open.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { readExport } from '../import/index.js'
@@ -179,6 +181,7 @@ test('a debt that is carried forward under unknown words is shown', async () => 
 
 test('a row without a booking date is pending, unless balances include it or dates are printed once a day', async () => {
   const cases = [
+    // `days` has the day of March of each record, and `doubts` the kinds of the doubts.
     { file: paymentsBetween([',Kiosk,-4'], []), days: '2 2 4', doubts: '' },
     { file: table('Amount,BookDate', '-5,2026-03-02', '-4,'), days: '1', doubts: '' },
     { file: [...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,76'], days: '1 2 2', doubts: '' },
@@ -229,6 +232,7 @@ test('the table is found below a title, under two rows of headings, and above a 
 })
 
 test('a workbook whose table is not found is refused with no_table', async () => {
+  // The date is a bare serial number, without a date format.
   await assert.rejects(read(xlsxFile({ sheet: [[46_083, 'Tea', -5]] })), { reason: 'no_table' })
 })
 
@@ -254,6 +258,7 @@ test('a booked CAMT entry may have only a value date', async () => {
   )
 })
 
+// A table with running balances, 26.00 of debits and 900.00 of credits, between further lines.
 const newestFirst = (above, below) => [
   'Date,Text,Debit,Credit,Balance',
   ...above,
@@ -276,6 +281,7 @@ test('totals of debits and credits are proved, with or without a date or a pendi
     }
   }
 
+  // A total that does not add up is asked about, and can be kept as a fourth payment.
   assert.equal((await readWithChoice(newestFirst([], ['2026-03-31,Total debits,27.00,,']), 'payment')).count, 4)
 })
 
@@ -333,6 +339,7 @@ test('of two amounts, that of the account is taken, unless the holder chooses th
     assert.equal(doubtKinds, '', file[0])
     assert.deepEqual((await read(file, questions.answers)).records, records, file[0])
 
+    // The holder chooses the shop's amount and currency instead.
     const shops = await read(file, { columns: { date: 0, text: 1, amount: 2, currency: 3 } })
     assert.equal(shops.amounts, '-5 -20USD', file[0])
     assert.deepEqual(shops.records[0].id, records[0].id, file[0])

@@ -9,6 +9,7 @@ import { forEveryLayout } from './import-answers.js'
 
 const folder = new URL('banks/', import.meta.url)
 
+// The name of a bank's sample file: "Wise (history)" has wise-history.csv.
 const fileOf = (name) =>
   `${name
     .toLowerCase()
@@ -92,6 +93,6 @@ test("a known bank's amount replaces one that the holder has confirmed for an ea
 test("a known bank's second table needs no question about its sign", async () => {
   const { questions, count } = await read(`${textOf('comdirect.csv').trim()}
 Buchungstag;Umsatztag;Vorgang;Referenz;Buchungstext;Umsatz in EUR\n18.03.2026;18.03.2026;Gutschrift;1;Aufladung;100,00`)
-  assert.equal(count, 4)
+  assert.equal(count, 4) // the sample's three, and the new one
   assert.equal(questions.doubts, undefined)
 })

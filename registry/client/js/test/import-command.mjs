@@ -1,4 +1,6 @@
 // Runs dcann-import as a user does.
+//
+// Exit status 0 is success, and 1 means unread rows or a failed write. With 2, the command has refused to write.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -44,6 +46,8 @@ test('an import that cannot write leaves the folder as it was', () => {
 
   const state = () => [list('full'), readFileSync(join(dir, 'full/purchase/2026-01.amazon.ndjson'), 'utf8')]
   const before = state()
+
+  // A file size limit of 0 makes every write fail.
   const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, command, 'more', '--out', 'full']
   assert.equal(spawnSync('sh', limited, { cwd: dir }).status, 1)
   assert.deepEqual(state(), before)
@@ -143,6 +147,8 @@ test('a file that was read from the wrong column is not added twice, and the off
     2,
     /may count twice[^]*2026-03.bank.ndjson: 2026-03-03 -90.00 EUR Hotel[^]*Nothing was written: the code/,
   )
+
+  // The wrong code 0 was refused. Run the command with the right code, as the output offers it.
   const result = spawnSync(/run:\n(.*)/.exec(output)[1], { cwd: dir, encoding: 'utf8', shell: true })
   assert.match(`${result.stdout}${result.stderr}exit ${result.status}`, /added 1 [^]*Took back 1 .*\nexit 0$/)
   assert.deepEqual(readFileSync(march, 'utf8').match(/-\d+\.00|her own note/g), ['-700.00', 'her own note', '-81.00'])
@@ -158,6 +164,7 @@ test('a currency is asked for, and a record with the wrong one can be taken back
   )
   run(`${line} --answer currency:4-3=yes`, 0, /WARNING: inn:2: the file names the currency USD/)
 
+  // The corrected answer conflicts with the stored record, until that is taken back.
   const output = run(`${line} --answer currency:4-3=no`, 2, /wrong currency.*\n.*-18.00 USD Inn/)
   run(`${line} --answer currency:4-3=no ${/--take-back \w+/.exec(output)[0]}`, 0, /Took back 1 /)
   assert.deepEqual(readFileSync(join(dir, 'trip/transaction/2026-03.bank.ndjson'), 'utf8').match(/EUR|USD/g), ['EUR'])

@@ -1,4 +1,7 @@
 // Tests the import of OFX, CAMT and XLSX, and the choice of status, names and text in a bank's table.
+//
+// A doubt is a question to the holder about what the file leaves open. A note is a warning. An OFX row is [type, day of
+// March, amount, name, optional id], and `ledger` is the closing balance.
 import assert from 'node:assert/strict'
 import { File } from 'node:buffer'
 import { test } from 'node:test'
@@ -44,9 +47,11 @@ test('OFX balances are no transactions, and check the sums', async () => {
   assert.equal(right.confirmed, true)
   assert.deepEqual(right.findings, [])
 
+  // Without the loan's payment, the sum misses the closing balance.
   const short = [rows[0], rows[2]]
   assert.deepEqual((await read(ofxFile(short, { ledger: 65 }))).findings, ['row', 'balance'])
 
+  // A closing balance from after the period may differ without a doubt of its own.
   const later = await read(ofxFile(short, { ledger: 65, asOf: '20260420' }))
   assert.equal(later.confirmed, false)
   assert.deepEqual(later.findings, ['row'])
@@ -99,6 +104,7 @@ test('OFX without signs goes by its types, and asks about a transfer', async () 
   assert.deepEqual(typed.findings, ['types'])
   assert.equal((await read(ofxFile(rows.slice(0, 1), { isCard: true }))).amounts, '7.00')
 
+  // A transfer can go either way, so there are no records until the holder answers.
   const file = ofxFile([...rows, ['XFER', 4, 1, 'Savings'], ['XFER', 5, 2, 'Savings']])
   const { count, doubts } = await read(file)
   const settled = { [doubts[0].id]: 'received', [doubts[1].id]: 'spent' }
@@ -127,6 +133,7 @@ test('CAMT balances check the sums, and a report has the ids of the statement', 
 })
 
 test('a status is found by its values', async () => {
+  // One row for each status word. The amounts are -1, -2, -4, so they show which rows count.
   const table = (name, ...words) => [
     `Date,Text,Amount EUR,${name}`,
     ...words.map((word, i) => `${march(i + 1)},Shop ${i},-${2 ** i}.00,${word}`),
@@ -135,6 +142,7 @@ test('a status is found by its values', async () => {
   assert.equal(known.amounts, '-1.00')
   assert.deepEqual(known.findings, [])
 
+  // Unknown words are asked about.
   const unknown = table('Tila', 'Kirjattu', 'Kirjattu', 'Odottaa')
   assert.deepEqual(
     (await read(unknown)).doubts.map(({ text }) => text),
@@ -144,10 +152,12 @@ test('a status is found by its values', async () => {
 
   assert.deepEqual((await read(table('Buchungsstatus', 'Verbucht', 'Disponiert'))).findings, ['status', 'status'])
 
+  // Some banks mark only the pending rows.
   const sparse = await read(table('Xyz', '', '', 'Pending'))
   assert.equal(sparse.amounts, '-1.00 -2.00')
   assert.deepEqual(sparse.findings, ['status'])
 
+  // A category is no status, even if one of its words looks like "reserved".
   assert.deepEqual((await read(table('Category', 'Food', 'Food', 'Travel'))).findings, [])
   assert.equal((await read(table('Category', 'Food', 'Food', 'Reservations'))).count, 3)
   assert.equal((await read(table('Xyz', 'Food', 'Food', 'Reservations'))).count, 3)
@@ -158,6 +168,7 @@ test('text beyond the header is kept, and a shifted value is not misread', async
   assert.deepEqual(part.words, ['/Bread rolls 12'])
   assert.deepEqual(part.failed, ['3 columns'])
 
+  // In each of these, a surplus cell may have shifted an amount, a direction or a status.
   const tables = [
     ['Date,Text,Amount EUR,Note', '2026-03-01,Gate,12,-4.20,Tea'],
     ['Date,Amount EUR,Text,Status', '2026-03-01,-4.20,Shop,Inc,Pending'],
@@ -195,11 +206,13 @@ test('the holder is not her own payer', async () => {
     assert.deepEqual(words, ['Inn/', 'Werft/'], header)
   }
 
+  // The title names the holder.
   const titled = await read(['Account holder,Ana', 'Date,Amount EUR,Payee,Text', '2026-03-02,9,ANA,Wages'], {
     sign: 'received',
   })
   assert.deepEqual(titled.words, ['/Wages'])
 
+  // In CAMT, the account's owner is Ana.
   const entries = [{ day: 2, amount: 4, isReversal: true, debtor: 'Inn', creditor: 'Ana' }]
   assert.deepEqual((await read(camtFile([{ entries }]))).words, ['Inn/'])
   assert.deepEqual((await read(camtFile([{ entries: [{ ...entries[0], debtor: '' }] }]))).words, ['/'])
@@ -225,7 +238,7 @@ test('one name on all rows stays, unless the file shows that it is the holder', 
     assert.deepEqual(part.findings, findings, title + column)
     for (const { id } of part.records) ids.add(id)
   }
-  assert.equal(ids.size, 3)
+  assert.equal(ids.size, 3) // all cases give the same three ids
 
   const shared = await read(['Date,Amount EUR,Merchant,Name', '2026-03-01,-4,Inn,Ana', '2026-03-02,-5,Inn,Ben'])
   assert.deepEqual(shared.words, ['Inn/', 'Inn/'])
@@ -282,6 +295,7 @@ test('an encoding that fits badly gives a warning', async () => {
     assert.deepEqual(await findings(encoding, text), ['encoding'], encoding)
   }
 
+  // UTF-8 that was encoded twice.
   const { notes } = await read(['Date,Amount EUR,Text', '2026-03-01,-4,Zum BÃ¤cker'])
   assert.equal(notes[0].text, 'BÃ¤cker')
 })

@@ -47,6 +47,7 @@ function damage(content) {
   return bytes
 }
 
+// Answers to the usual questions, so that a damaged file still gives records.
 const answers = forEveryLayout({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' })
 
 const xlsx = xlsxParts({

@@ -3,6 +3,9 @@
 //
 // EARLIER_CLIENT may name the client's folder of an earlier release. A file that it imports correctly must keep its
 // ids, and get no new question.
+//
+// A layout is a GeneratedFile of layouts.js: `days` has its correct sums, `truth` the correct answers, and `settle`
+// answers a doubt (a question about a row, a column or a word).
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
@@ -14,7 +17,7 @@ import { forEveryLayout } from './import-answers.js'
 
 const count = Number(process.argv[2] ?? 2000)
 const below = seeded(Number(process.argv[3] ?? 1))
-const maxCompared = 500
+const maxCompared = 500 // files of each format that the earlier release imports too
 const earlierDir = process.env.EARLIER_CLIENT
 const earlier = earlierDir ? await import(pathToFileURL(`${earlierDir}/import/index.js`)) : undefined
 
@@ -50,6 +53,7 @@ async function importWithAnswers({ text, file = text, truth, settle }, read = re
   assert.fail(`the questions do not end:\n${text}`)
 }
 
+// Lists the non-zero sums as sorted "day cents" texts, for comparison.
 const withoutZeros = (days) =>
   Object.entries(days)
     .filter(([, sum]) => sum !== 0)
@@ -94,6 +98,7 @@ async function changeSinceEarlier(layout, part, asked) {
   return added.length > 0 ? `it has new questions: ${added}` : undefined
 }
 
+// Imports `count` files from the generator `draw`, and counts the outcomes. `wrong` describes each failure.
 async function importRandomFiles(draw, count) {
   let refused = 0
   let askedForColumns = 0

@@ -1,4 +1,7 @@
 // Tests readExport: the records of each kind of export, the questions that it asks, and the files that it refuses.
+//
+// A part is the result for all files of one layout. A doubt is a question to the holder about what the file leaves
+// open.
 import assert from 'node:assert/strict'
 import { File } from 'node:buffer'
 import { test } from 'node:test'
@@ -131,6 +134,8 @@ for (const [name, text] of Object.entries(samples)) {
     assert.deepEqual(clean.failed, [])
 
     for (const secret of secrets) assert.ok(!JSON.stringify(clean.records).includes(secret), secret)
+
+    // Other packaging, line ends and encodings must give the same records.
     const withoutBOM = text.replace('\ufeff', '')
     const variants = [
       await zip({ 'a/b': text, 'read me': '%PDF-1.4' }),
@@ -204,6 +209,8 @@ test('equal payments from two accounts stay two', async () => {
 test('an id does not give away the last digits of the account', async () => {
   const ids = new Set()
   for (let n = 1000; n < 1100; n++) ids.add((await read(`Date,Amount,Account Number\n2026-03-14,-1 EUR,${n}`)).ids[0])
+
+  // An id depends on only six bits of the account, so 100 accounts share at most 64 ids.
   assert.ok(ids.size > 30 && ids.size <= 64, `${ids.size} ids`)
 })
 
@@ -240,6 +247,7 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
     assert.deepEqual(questions.rows, [['03/04/2026', 'Rent', '1,250', '7']])
   }
 
+  // Valid answers give records. A column that does not exist is asked for again.
   const answers = { currency: 'usd', dateOrder: 'mdy', decimal: '.', sign: 'spent' }
   assert.deepEqual((await read(text, answers)).lines, ['2026-03-04|-1250.00|USD|Rent'])
   assert.deepEqual((await read(text, { ...answers, dateOrder: 'dmy', columns: { date: 0, credit: 3 } })).lines, [
@@ -248,6 +256,7 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
   assert.deepEqual((await read(text, { ...answers, columns: { date: 0, amount: 4 } })).open, ['columns'])
 
   const cases = [
+    // The order is asked for unless exactly one fits all dates.
     { dates: '13/01/2026 01/14/2026', open: ['dateOrder'] },
     { dates: '26/03/14 26/03/15', open: ['dateOrder'] },
     { dates: '14/03/26 15/03/26', open: [] },
@@ -258,6 +267,7 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
     assert.deepEqual((await read(`Date,Amount\n${dates.replace(/ |$/g, ',-1 EUR\n')}`)).open, open, dates)
   }
 
+  // The questions of OFX and Netflix.
   assert.deepEqual((await read(ofx1.replace(/<CURDEF>USD|(?<=AMT>)-/g, ''))).open, ['currency'])
   assert.deepEqual((await read(samples.netflix)).questions.profiles, ['Ana', 'Kids'])
   assert.deepEqual((await read(samples.netflix)).open, ['profile'])
@@ -371,6 +381,7 @@ test('common layouts and encodings of banks are read', async () => {
     assert.deepEqual(part.failed, [], text)
   }
 
+  // The first non-ASCII byte comes only after 4000 rows, beyond the first 64 KiB.
   const moreCases = [
     { bytes: 'P\xf8\xedjem \xe8aj', name: 'Příjem čaj' },
     { bytes: 'Op\xb3ata', name: 'Opłata' },
@@ -385,6 +396,8 @@ test('common layouts and encodings of banks are read', async () => {
 })
 
 test('a balance confirms a reading, has gaps, or differs', async () => {
+  // Imports payments of 1, 2, 3 and 4 with these balances. Returns whether they are confirmed, and then "kind line" for
+  // each note and doubt.
   const checkBalances = async (...balances) => {
     const rows = balances.map((balance, i) => `2026-03-0${i + 1},-${i + 1}.00,${balance}`)
     const { sums, notes, questions } = await read(['Date,Amount EUR,Balance', ...rows].join('\n'), { sign: 'received' })
@@ -475,6 +488,9 @@ test('a footer with a date confirms the sums, unless a row is unread', async () 
 
 test('comparing with stored records finds likely duplicates and missing transactions', async () => {
   const file = (...rows) => read(['Date,Text,Amount EUR', ...rows].join('\n'))
+
+  // Compares a later import with an earlier one. `alike` counts likely duplicates, `near` equal amounts on nearby days,
+  // and `lacking` has the dates of earlier records that the later import should have, but lacks.
   const overlap = async (earlier, later) => {
     const known = new Known()
     known.compare([await earlier])
@@ -593,6 +609,7 @@ test('a row that cannot be read is named, and stops nothing', async () => {
   ])
   assert.deepEqual(bank.lines, ['2026-03-01|-1.00|EUR|[2Jk'])
 
+  // A minus contradicts the debit/credit column.
   const flagged = await read(
     'Date,Amount EUR,\n2026-03-01,1,D\n2026-03-01,2,D\n2026-03-01,-3,D\n2026-03-01,4,C\n2026-03-01,-5,C',
   )
@@ -700,6 +717,7 @@ test('refusals name their reason and the file', async () => {
 })
 
 test('an import shows its progress, lets timers run, and can be interrupted', async (t) => {
+  // Each look at the clock advances it beyond the 20 ms after which an import yields.
   let now = 0
   t.mock.method(performance, 'now', () => (now += 25))
   const history = spotify(Array.from({ length: 1000 }, (_, i) => plays[0].with(3, i ** 3)))

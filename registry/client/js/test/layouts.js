@@ -1,5 +1,8 @@
 // Generates a random ledger for March 2026, and writes it as a bank's CSV or XLSX in a random layout. Amounts are in
 // cents.
+//
+// Each draw function makes random choices. A role is what a column holds, such as 'date'; the role 'shop' is the amount
+// in the shop's currency. A doubt is a question to the holder about what the file leaves open.
 import { csv } from './exports.js'
 import { march, xlsxFile } from './formats.js'
 import { languages } from './layout-languages.js'
@@ -105,6 +108,8 @@ function drawLedger({ below, pick, oneIn }, { has, labels, isFiltered }) {
     day += below(3)
 
     const text = i === 2 && oneIn(8) ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKLMNOP'[i]}`
+
+    // A purchase abroad also has an amount in USD, at a rate of 1.17.
     const foreign = has.foreign && oneIn(3) ? Math.round(value * 1.17) : undefined
     payments.push({ day, text, value, fee, status, foreign, balance: status === 'booked' ? balance : undefined })
   }
@@ -144,6 +149,7 @@ function drawRows({ pick, oneIn, nonsenseWord }, { has, labels, summary, isFilte
     rows.unshift(balanceRow(1, pick(...texts), opening))
   }
 
+  // Half of the files list the newest row first. Some end with the totals of debits and credits.
   if (oneIn(2)) rows.reverse()
   if (!summary && !isFiltered && oneIn(3)) {
     const texts = [
@@ -245,6 +251,7 @@ function twoRowHeader(roles, headings, keepsDateOnTop) {
   return lower.some(Boolean) ? [upper, lower] : [upper]
 }
 
+/** Sometimes returns many lines of text, as banks print them above or below a table. */
 function drawSmallPrint({ below, oneIn, nonsenseWord }) {
   const length = oneIn(8) ? 30 + below(50) : 0
   return Array.from({ length }, () => [nonsenseWord()])
@@ -288,6 +295,8 @@ function correctChoice({ id, kind, text }, row, { headings, statuses, directions
       if (text === headings.amount) return 'amount'
       return text === headings.fee ? 'fee' : 'ignore'
     case 'currency':
+
+      // The id ends with the number of the amount's column. Only the shop's amount is in the shop's currency.
       return id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no'
     case 'row':
       return row && (row.isSummary || row.status !== 'booked') ? 'balance' : 'payment'

@@ -1,4 +1,7 @@
 // Tests identity links: attestations, the requests and grants that carry them, and the login. It needs no server.
+//
+// An attestation is an attestor's signed statement of claims about a holder, such as her name. A grant shows a company
+// some of those claims.
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { test } from 'node:test'

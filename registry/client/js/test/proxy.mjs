@@ -52,7 +52,7 @@ function readCase(read, select = (result) => result) {
   }
 }
 
-/** Runs a Case with a fault after so many requests. It returns whether the method got as far as the fault. */
+/** Runs a Case with a fault after `skip` requests. It returns whether the method got as far as the fault. */
 async function runWithFault({ prepare = () => `name-${runCount}`, call, verify, retryReason }, fault, skip, isOutage) {
   runCount++
   const argument = await prepare()
@@ -82,6 +82,7 @@ async function checkMethod(label, testCase, isOutage) {
         throw new Error(`${label}, ${fault.name} at request ${skip + 1}`, { cause })
       })
       if (!injected) {
+        // The method ended before the fault, so all its requests have been tried.
         assert.ok(skip > 0, `${label} makes no request`)
         return
       }

@@ -1,4 +1,6 @@
 // Tests shapes.js against the vectors and the schemas of registry/shape. Usage: node shapes.mjs registry/shape
+//
+// A shape is a standard kind of record, such as a purchase.
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'

@@ -57,6 +57,7 @@ test('readSignIn accepts only well-formed sign-ins', async () => {
 
 test('coveredBy decides whether an earlier grant covers a request', () => {
   for (const { about, covers, ask, grant, link, shown } of vectors.covers) {
+    // `ask` and `grant` change the two permissions. `link` is a requested bank link, and `shown` the grant's claims.
     const links = link ? [{ kind: 'bank', claims: [], ...link }] : []
     const request = { permission: withChanges(vectors.permission, ask), links }
 

@@ -3,6 +3,7 @@
 import { camtFile, ofxFile } from './formats.js'
 import { randomChoices } from './random.js'
 
+/** Generates payments with their running balance, and the sum of each day. A few are worded like a balance. */
 function drawLedger(below) {
   const opening = below(300_000) - 50_000
   let balance = opening
@@ -37,7 +38,7 @@ export function drawOFX(below) {
     ['Opening balance', 'Closing balance'],
     ['Alussa', 'Lopussa'],
   )
-  const balanceId = pick('', undefined)
+  const balanceId = pick('', undefined) // no id, or the default of ofxFile
   const balanceLine = (day, value, text) => ({
     day,
     value,
@@ -64,6 +65,8 @@ export function drawOFX(below) {
 
   const mark = pick('.', ',')
   const number = (cents) => (cents / 100).toFixed(2).replace('.', mark)
+
+  // The closing balance is absent, correct, or that of a later day.
   const ledger = pick({}, { ledger: number(closing) }, { ledger: number(closing - 999), asOf: '20260420' })
   const transactions = lines.map(({ type, day, value, text, id }) => {
     const bySigns = { signed: value, none: Math.abs(value), reversed: -value }
@@ -83,6 +86,8 @@ export function drawOFX(below) {
 export function drawCAMT(below) {
   const { pick, oneIn } = randomChoices(below)
   const { rows, opening, closing, days } = drawLedger(below)
+
+  // Kirjattu (booked) and Odottaa (pending) are statuses that the importer does not know.
   const booked = pick('BOOK', 'BOOK', 'Kirjattu')
   const entries = rows.map(({ day, value, text }) => ({
     day,
@@ -93,6 +98,7 @@ export function drawCAMT(below) {
   }))
   if (oneIn(3)) entries.push({ day: 30, amount: -4.5, status: pick('PDNG', 'INFO', 'Odottaa') })
 
+  // OPBD and PRCD are opening balances, ITBD is an interim one, and CLBD the closing one. CLAV must be ignored.
   const first = [pick('OPBD', 'PRCD'), opening / 100]
   const interim = ['ITBD', rows[1].balance / 100]
   const last = [pick('CLBD', 'ITBD'), closing / 100]

@@ -31,6 +31,7 @@ function withoutHeaders(headers, names) {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !names.includes(name)))
 }
 
+// Forwards each request to the gate, and closes the connection after `breakAfter` bytes of the response's body.
 const proxy = createServer(async (incoming, response) => {
   const { breakAfter = Infinity, droppedHeaders = [], onRequest, onChunk } = faults
   requestCount++
@@ -90,6 +91,8 @@ await test('a download of 100 MB resumes after each of many breaks', async () =>
   await store(large)
 
   await assertDownloads(withFaults({ breakAfter: 4e6 }).get('file'), large)
+
+  // 100 MB in parts of at most 4 MB.
   assert.ok(requestCount >= 25, `got ${requestCount} requests, want at least 25`)
 })
 
