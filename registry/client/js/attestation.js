@@ -144,9 +144,9 @@ export async function verifyAttestation(attestation, { passport, attestor, keyri
  */
 export function showClaims({ text, kind, disclosures }, claims) {
   const [jws] = text.split('~')
-  const chosen = linkKinds[kind].filter((claim) => claims.includes(claim))
-  const shown = chosen.flatMap((claim) => disclosures[claim] ?? [])
-  return [jws, ...shown, ''].join('~')
+  const chosenClaims = linkKinds[kind].filter((claim) => claims.includes(claim))
+  const shownDisclosures = chosenClaims.flatMap((claim) => disclosures[claim] ?? [])
+  return [jws, ...shownDisclosures, ''].join('~')
 }
 
 /**

@@ -70,9 +70,9 @@ async function resume(get, first) {
     const headers = { range: `bytes=${size}-` }
     if (tag) headers['if-range'] = tag
 
-    let next
+    let nextPart
     try {
-      next = await get(headers)
+      nextPart = await get(headers)
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
       if (error.status === 416) return get({}) // the range is past the file's end
@@ -81,18 +81,18 @@ async function resume(get, first) {
       continue
     }
 
-    if (next.status === 200) return next // the server has started over
+    if (nextPart.status === 200) return nextPart // the server has started over
 
-    const range = next.headers.get('content-range') ?? ''
+    const range = nextPart.headers.get('content-range') ?? ''
     const [, from, total] = (/^bytes (\d+)-\d+\/(\d+)$/.exec(range) ?? []).map(Number)
-    const isNextPart = from === size && size + next.body.size <= total
-    const sameVersion = versionIn(next.headers) === versionIn(first.headers)
+    const isNextPart = from === size && size + nextPart.body.size <= total
+    const sameVersion = versionIn(nextPart.headers) === versionIn(first.headers)
     if (!isNextPart || !sameVersion) return get({})
 
-    parts.push(next.body)
-    size += next.body.size
+    parts.push(nextPart.body)
+    size += nextPart.body.size
     if (size === total) return { headers: first.headers, body: new Blob(parts) }
-    if (next.body.size > 0) tries = 0
+    if (nextPart.body.size > 0) tries = 0
   }
   throw failure
 }

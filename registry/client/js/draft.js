@@ -146,9 +146,9 @@ export function likelyDecoy({ changes }, undisclosed) {
   const seen = new Set()
   const groups = changes.map(({ record }) => {
     const { strands } = /** @type {Passport} */ (record)
-    const fresh = strands.map((strand) => strand['...']).filter((digest) => !seen.has(digest))
-    for (const digest of fresh) seen.add(digest)
-    return { size: fresh.length, candidates: fresh.filter((digest) => undisclosed.includes(digest)) }
+    const newDigests = strands.map((strand) => strand['...']).filter((digest) => !seen.has(digest))
+    for (const digest of newDigests) seen.add(digest)
+    return { size: newDigests.length, candidates: newDigests.filter((digest) => undisclosed.includes(digest)) }
   })
 
   groups.sort((a, b) => b.size - a.size)

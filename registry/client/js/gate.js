@@ -159,8 +159,8 @@ export class Gate {
     if (!matches(/^[\w.~+/=-]+$/)(token.access_token)) throw this.wrong('gave no bearer token')
 
     const locations = token.authorization_details?.flatMap((detail) => detail.locations)
-    const foreign = locations?.find((location) => !this.pathOf(location))
-    if (foreign !== undefined) throw this.wrong(`names the location ${quote(foreign)}, which is not below it`)
+    const foreignLocation = locations?.find((location) => !this.pathOf(location))
+    if (foreignLocation !== undefined) throw this.wrong(`names the location ${quote(foreignLocation)}, which is not below it`)
     return token
   }
 

@@ -84,7 +84,7 @@ export function readOffers(list, now = Date.now() / 1000) {
   ensure(list?.v === 1 && Array.isArray(list.companies), 'expected a list of offers')
 
   /** @type {Listed[]} */
-  const all = []
+  const validOffers = []
   for (const { offers, ...company } of list.companies) {
     const texts = Array.isArray(offers) ? offers.slice(0, maxOffers) : []
     const payloads = payloadsOf(texts)
@@ -97,11 +97,11 @@ export function readOffers(list, now = Date.now() / 1000) {
 
       const isWellFormed = isText(id) && isText(title) && isText(currency) && Array.isArray(tags) && tags.every(isText)
       if (isWellFormed && iss === company.id && now < exp && worth >= 0) {
-        all.push({ text: texts[i], company, id, title, tags, days, worth, currency, terms: terms?.uri })
+        validOffers.push({ text: texts[i], company, id, title, tags, days, worth, currency, terms: terms?.uri })
       }
     }
   }
-  return all
+  return validOffers
 }
 
 /**

@@ -39,9 +39,9 @@ async function locate(id, registries, country, options) {
     } catch (error) {
       if (donor && isRefusal(error, 'misdirected', 'not-found')) return donor
       if (!isRefusal(error, 'misdirected')) throw error
-      const elsewhere = /** @type {{ country?: string }} */ (error).country
-      if (!elsewhere) throw error
-      country = elsewhere
+      const otherCountry = /** @type {{ country?: string }} */ (error).country
+      if (!otherCountry) throw error
+      country = otherCountry
     }
   }
   throw new Error(`${id}: the registries redirect to another country more than ${maxMoves} times`)
@@ -147,9 +147,9 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
     const candidates = [...disclosures, ...privateStrands].filter(({ strand }) => strand?.visibility === 'granted')
     const { record } = await verifyHistory(id, historyIn(closingProof), { recoveryWindowSeconds: Infinity })
     const { strands } = /** @type {import('./index.js').Passport} */ (record)
-    const granted = strands.flatMap((strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [])
+    const listedDisclosures = strands.flatMap((strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [])
 
-    closingProof = await donor.bundle(id, { ...linearizable, disclosures: granted })
+    closingProof = await donor.bundle(id, { ...linearizable, disclosures: listedDisclosures })
     try {
       await submitProof(recipient, '/v1/arrivals', closingProof)
     } catch (error) {

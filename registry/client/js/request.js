@@ -61,8 +61,8 @@ export class GrantRequest {
     ensure(signIns.length < 2, 'authorization_details: expected urn:dcann:signin once')
     for (const detail of signIns) ensureKnownMembers(detail, 'the entry urn:dcann:signin', ['type'])
 
-    const others = details.filter((detail) => !signIns.includes(detail))
-    const { permission, days } = others.length > 0 ? readDetail(others[0], others.length > 1) : emptyDetail()
+    const grantDetails = details.filter((detail) => !signIns.includes(detail))
+    const { permission, days } = grantDetails.length > 0 ? readDetail(grantDetails[0], grantDetails.length > 1) : emptyDetail()
     const kid = String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`
 
     this.text = text
@@ -71,13 +71,13 @@ export class GrantRequest {
     this.nonce = /** @type {string} */ (payload.nonce)
     this.permission = permission
     /** The identity links that the company asks for. */
-    this.links = readLinkAsks(others.slice(1))
+    this.links = readLinkAsks(grantDetails.slice(1))
     /** For how long the company asks. */
     this.days = days
     /** The company asks the holder to sign in: answer with signedIn, not with approved. */
     this.signIn = signIns.length > 0
     /** It asks for nothing else. The permission is empty then. */
-    this.signInAlone = others.length === 0
+    this.signInAlone = grantDetails.length === 0
   }
 
   /**

@@ -136,7 +136,7 @@ export function parseSheet(source, wordList, { mistyped } = {}) {
 
   const words = Array(wordCount).fill('')
   let id = ''
-  let next = 1
+  let wordNumber = 1
   for (const [token] of plain.matchAll(tokenPattern)) {
     if (token.startsWith(versionPrefix)) {
       if (token !== versionPrefix + '1') throw new SheetError('version')
@@ -144,12 +144,12 @@ export function parseSheet(source, wordList, { mistyped } = {}) {
       if (!mistyped && !isIdentifier(token)) throw new SheetError('identifier')
       id = token
     } else if (/^\d/.test(token)) {
-      next = Number(token)
+      wordNumber = Number(token)
     } else if (!token.endsWith(':')) {
-      if (words[next - 1] !== '') throw new SheetError('surplus', next)
-      words[next - 1] = listedWord(token, wordList)
-      if (!words[next - 1]) throw new SheetError('unknown', next)
-      next++
+      if (words[wordNumber - 1] !== '') throw new SheetError('surplus', wordNumber)
+      words[wordNumber - 1] = listedWord(token, wordList)
+      if (!words[wordNumber - 1]) throw new SheetError('unknown', wordNumber)
+      wordNumber++
     }
   }
 

@@ -33,13 +33,13 @@ const entrySize = 46
 const headerSize = 30
 
 // Compression methods.
-const stored = 0
-const deflated = 8
+const methodStored = 0
+const methodDeflated = 8
 
 const inZip64 = 0xffffffff // stands for a number that is in the ZIP64 field
 const maxBytesPerEntry = 4096 // of the directory, on average
 
-const damaged = () => new Refusal('zip_damaged', 'the ZIP is incomplete or damaged: download it again')
+const damagedError = () => new Refusal('zip_damaged', 'the ZIP is incomplete or damaged: download it again')
 
 /**
  * Whether a file that begins with these bytes is a ZIP.
@@ -59,18 +59,18 @@ export function isZip(head) {
  * @returns {Promise<Entry[]>}
  */
 export async function readZip(blob, { entries = 100_000, size = Infinity, ratio = 200 } = {}) {
-  let all
+  let files
   try {
     const { count, start, length } = await findDirectory(blob)
     if (count > entries) throw new Refusal('zip_entries', `the ZIP has more than ${entries} entries: unpack it first`)
-    if (length > count * maxBytesPerEntry) throw damaged()
-    all = readDirectory(blob, await readView(blob, start, length), count)
+    if (length > count * maxBytesPerEntry) throw damagedError()
+    files = readDirectory(blob, await readView(blob, start, length), count)
   } catch (error) {
-    throw error instanceof RangeError ? damaged() : error
+    throw error instanceof RangeError ? damagedError() : error
   }
 
   // The ratio is that of the whole, so that entries gain nothing by sharing their data.
-  const total = all.reduce((sum, entry) => sum + entry.size, 0)
+  const total = files.reduce((sum, entry) => sum + entry.size, 0)
   if (total > size) throw new Refusal('zip_size', `the ZIP unpacks to more than ${size / 2 ** 20} MiB: unpack it first`)
   if (total > 2 ** 20 + ratio * blob.size) {
     throw new Refusal(
@@ -78,7 +78,7 @@ export async function readZip(blob, { entries = 100_000, size = Infinity, ratio 
       `the ZIP unpacks to more than ${ratio} times its size: unpack it first, if you trust it`,
     )
   }
-  return all
+  return files
 }
 
 /**
@@ -87,7 +87,7 @@ export async function readZip(blob, { entries = 100_000, size = Infinity, ratio 
  * @param {number} length
  */
 async function readView(blob, start, length) {
-  if (start < 0 || start + length > blob.size) throw damaged()
+  if (start < 0 || start + length > blob.size) throw damagedError()
   return new DataView(await blob.slice(start, start + length).arrayBuffer())
 }
 
@@ -123,14 +123,14 @@ async function findDirectory(blob) {
     if (u32(tail, at) === endMark && at + endSize + commentLength <= length) break
     at--
   }
-  if (at < 0) throw damaged()
+  if (at < 0) throw damagedError()
 
   const locator = at - locatorSize
   const isZip64 = locator >= 0 && u32(tail, locator) === locatorMark
   if (!isZip64) return { count: u16(tail, at + 10), length: u32(tail, at + 12), start: u32(tail, at + 16) }
 
   const end = await readView(blob, u64(tail, locator + 8), end64Size)
-  if (u32(end, 0) !== end64Mark) throw damaged()
+  if (u32(end, 0) !== end64Mark) throw damagedError()
   return { count: u64(end, 32), length: u64(end, 40), start: u64(end, 48) }
 }
 
@@ -142,11 +142,11 @@ async function findDirectory(blob) {
  */
 function readDirectory(blob, directory, count) {
   /** @type {Entry[]} */
-  const all = []
+  const files = []
   const decoder = new TextDecoder()
   let at = 0
   for (let i = 0; i < count; i++) {
-    if (u32(directory, at) !== entryMark) throw damaged()
+    if (u32(directory, at) !== entryMark) throw damagedError()
     const flags = u16(directory, at + 8)
     const method = u16(directory, at + 10)
     const time = u32(directory, at + 12)
@@ -166,12 +166,12 @@ function readDirectory(blob, directory, count) {
 
     if (name.endsWith('/')) continue
     if (flags & 1) throw new Refusal('zip_encrypted', 'the ZIP is encrypted: unpack it with its password first')
-    if (method !== stored && method !== deflated) {
+    if (method !== methodStored && method !== methodDeflated) {
       throw new Refusal('zip_method', 'the ZIP is compressed with another method than deflate: unpack it first')
     }
 
     const header = { offset, flags, method, time, mode }
-    all.push({
+    files.push({
       name,
       size,
       packedSize,
@@ -180,8 +180,8 @@ function readDirectory(blob, directory, count) {
     })
   }
 
-  if (at < directory.byteLength) throw damaged() // a count that is too low would hide files
-  return all
+  if (at < directory.byteLength) throw damagedError() // a count that is too low would hide files
+  return files
 }
 
 /**
@@ -222,25 +222,25 @@ function streamEntry(blob, { offset, method, size, packedSize, crc }) {
       const nameLength = u16(header, 26)
       const extraLength = u16(header, 28)
       const start = offset + headerSize + nameLength + extraLength
-      if (u32(header, 0) !== headerMark || start + packedSize > blob.size) throw damaged()
+      if (u32(header, 0) !== headerMark || start + packedSize > blob.size) throw damagedError()
       const packed = blob.slice(start, start + packedSize)
-      const stream = method === stored ? packed.stream() : inflate(packed, crc, size)
+      const stream = method === methodStored ? packed.stream() : inflate(packed, crc, size)
       reader = stream.getReader()
     },
     async pull(controller) {
-      const result = await reader?.read().catch(() => Promise.reject(damaged()))
+      const result = await reader?.read().catch(() => Promise.reject(damagedError()))
       const value = result?.value
       if (!value) {
-        if (bytesRead !== size || (method === stored && actualCRC !== crc)) throw damaged()
+        if (bytesRead !== size || (method === methodStored && actualCRC !== crc)) throw damagedError()
         return controller.close()
       }
 
       bytesRead += value.length
       if (bytesRead > size) {
         await reader?.cancel().catch(() => {})
-        throw damaged()
+        throw damagedError()
       }
-      if (method === stored) actualCRC = crc32(value, actualCRC)
+      if (method === methodStored) actualCRC = crc32(value, actualCRC)
       controller.enqueue(value)
     },
     cancel: () => reader?.cancel().catch(() => {}),
@@ -262,7 +262,7 @@ function inflate(packed, crc, size) {
   const batch = 512 * 1024
   let at = 0
   return new ReadableStream({
-    start: (controller) => controller.enqueue(Uint8Array.of(0x1f, 0x8b, deflated, 0, 0, 0, 0, 0, 0, 0xff)),
+    start: (controller) => controller.enqueue(Uint8Array.of(0x1f, 0x8b, methodDeflated, 0, 0, 0, 0, 0, 0, 0xff)),
     async pull(controller) {
       const bytes = new Uint8Array(await packed.slice(at, at + batch).arrayBuffer())
       for (let i = 0; i < bytes.length; i += piece) controller.enqueue(bytes.subarray(i, i + piece))

@@ -137,10 +137,10 @@ export function formatColumns(columns = {}) {
  * @param {string} code
  */
 export function takeBackCommand(args, code) {
-  const others = args.filter((arg, i) => !/^--take-back(=|$)/.test(arg) && args[i - 1] !== '--take-back')
+  const otherArgs = args.filter((arg, i) => !/^--take-back(=|$)/.test(arg) && args[i - 1] !== '--take-back')
   const script = process.argv[1]
   const program = script.endsWith('.js') ? ['node', script] : [script]
-  return [...program, '--take-back', code, ...others].map(quoteForShell).join(' ')
+  return [...program, '--take-back', code, ...otherArgs].map(quoteForShell).join(' ')
 }
 
 /** @param {string} arg */

@@ -154,11 +154,11 @@ export async function appendRecords({ shape, source, months }, out) {
     const path = join(out, fileName(shape, month, source))
     const text = await unlessMissing(readFile(path, 'utf8'), '')
     const existing = parseRecords(shape, text, month).records
-    const { records: all, added } = merge(existing, records)
+    const { records: merged, added } = merge(existing, records)
     if (added === 0) continue
 
     const lineEnd = text && !text.endsWith('\n') ? '\n' : ''
-    await replaceFile(out, path, text + lineEnd + formatRecords(all.slice(existing.length)))
+    await replaceFile(out, path, text + lineEnd + formatRecords(merged.slice(existing.length)))
     total += added
   }
   return total

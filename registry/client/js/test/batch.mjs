@@ -61,8 +61,8 @@ await test('only status 429 is retried, and the results keep their order and dup
 })
 
 await test('the results so far are returned when retryFor runs out', async () => {
-  for (const second of [0, 'refused']) {
-    const requests = serve(1, second)
+  for (const secondBudget of [0, 'refused']) {
+    const requests = serve(1, secondBudget)
     deepStrictEqual(await lookUp('ab', { retryFor: 9000 }), 'a200 b429')
     deepStrictEqual(requests, ['0s ab', '5s b'])
   }
@@ -80,10 +80,10 @@ await test('nothing is retried without retryFor', async () => {
 await test('an abort signal ends the wait', async () => {
   const stop = new AbortController()
   const requests = serve(0)
-  const stopped = registry.records(['a'], { retryFor: 60_000, signal: stop.signal })
+  const lookup = registry.records(['a'], { retryFor: 60_000, signal: stop.signal })
   await nextTick()
   stop.abort()
 
-  await rejects(stopped, { name: 'AbortError' })
+  await rejects(lookup, { name: 'AbortError' })
   deepStrictEqual(requests, ['0s a'])
 })

@@ -63,10 +63,10 @@ await test("another provider's gate is refused", async () => {
 
 await test('tokens are issued although the clock jumps while the client runs', async () => {
   let offset = 0
-  const skewed = await Gate.discover(fixture.vault, { now: () => Date.now() / 1000 + offset })
+  const skewedGate = await Gate.discover(fixture.vault, { now: () => Date.now() / 1000 + offset })
   for (const seconds of [90, -90, 420, -420, 7200, -7200, 0]) {
     offset = seconds
-    await skewed.token(authKey, 'holder')
+    await skewedGate.token(authKey, 'holder')
   }
 })
 
@@ -129,11 +129,11 @@ await test('content that is altered in transit is refused', async () => {
     const response = await fetch(url, init)
     return url.endsWith('a.txt') ? new Response('hallo', response) : response
   })
-  const altered = new Files(session, place.path)
+  const alteredFiles = new Files(session, place.path)
 
-  await assertRefused('damaged', altered.put('b.txt', new Blob(['sent'])))
+  await assertRefused('damaged', alteredFiles.put('b.txt', new Blob(['sent'])))
   for (const options of [{}, { most: 100 }]) {
-    await assert.rejects(altered.get('a.txt', options), { reason: 'damaged', file: 'a.txt' })
+    await assert.rejects(alteredFiles.get('a.txt', options), { reason: 'damaged', file: 'a.txt' })
   }
 })
 
@@ -145,13 +145,13 @@ await test('SHA-256 in parts agrees with Node.js for every length of padding', a
   }
 })
 
-const appends = 55 // more than the first page of receipts
+const appendCount = 55 // more than the first page of receipts
 
 await test('a grant gives access until it is replaced, and its successor until it is revoked', async () => {
   const grant = await signGrant(grantKey, approve())
   await holder.deposit(grant)
   assert.equal(await readText(shopFiles(grant), 'a.txt'), 'hello')
-  for (let i = 0; i < appends; i++) await shopFiles(grant).append(new Blob(['x']))
+  for (let i = 0; i < appendCount; i++) await shopFiles(grant).append(new Blob(['x']))
 
   const successor = await signGrant(grantKey, successorOf(grant, gate.now()))
   await holder.deposit(successor)
@@ -183,7 +183,7 @@ await test('holder and shop get all receipts of those two grants, newest first',
     }
 
     assert.deepEqual(chains.finish(), [])
-    assert.equal(events.join(' '), `revoked read replaced granted ${'appended '.repeat(appends)}read granted`)
+    assert.equal(events.join(' '), `revoked read replaced granted ${'appended '.repeat(appendCount)}read granted`)
   }
 })
 

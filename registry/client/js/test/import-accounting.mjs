@@ -213,15 +213,15 @@ test('a row without a booking date is pending, unless balances include it or dat
 
 test('the table is found below a title, under two rows of headings, and above a footer', async () => {
   const prose = Array(80).fill('Small print')
-  const split = ['2026-03-02,Tea,5,', '2026-03-02,Rent,70,', '2026-03-04,Wages,,200']
+  const debitCreditRows = ['2026-03-02,Tea,5,', '2026-03-02,Rent,70,', '2026-03-04,Wages,,200']
   const files = [
     [...prose, ...paymentsBetween([], prose)],
     ['Due date,Amount due', '2026-04-15,33.00', ...paymentsBetween([], [])],
-    ['Date,Text,Amount,', ',,Debit,Credit', ...split],
-    ['Booking,Payment,Money,Money', 'date,details,out,in', ...split],
-    ['Date,Text,,', ',,Debit,Credit', ...split],
-    [...prose, 'Jääk,2026-03-01,33.00', 'Päev,Selgitus,Välja,Sisse', ...split, ...prose],
-    ['Date,Text,Amount,', ',,Debit,Credit', split[0], 'Date,Text,Amount,', ',,Debit,Credit', ...split.slice(1)],
+    ['Date,Text,Amount,', ',,Debit,Credit', ...debitCreditRows],
+    ['Booking,Payment,Money,Money', 'date,details,out,in', ...debitCreditRows],
+    ['Date,Text,,', ',,Debit,Credit', ...debitCreditRows],
+    [...prose, 'Jääk,2026-03-01,33.00', 'Päev,Selgitus,Välja,Sisse', ...debitCreditRows, ...prose],
+    ['Date,Text,Amount,', ',,Debit,Credit', debitCreditRows[0], 'Date,Text,Amount,', ',,Debit,Credit', ...debitCreditRows.slice(1)],
   ]
 
   for (const file of files) {
@@ -295,9 +295,9 @@ test('a row outside the balances is shown, and is not confirmed', async () => {
   )
   assert.equal(sums[0].confirmed, false)
 
-  const without = await readWithChoice(file, 'balance')
-  assert.equal(without.count, 3)
-  assert.equal(without.sums[0].confirmed, true)
+  const withoutRow = await readWithChoice(file, 'balance')
+  assert.equal(withoutRow.count, 3)
+  assert.equal(withoutRow.sums[0].confirmed, true)
 })
 
 test('the balances of one account do not confirm another', async () => {
@@ -340,9 +340,9 @@ test('of two amounts, that of the account is taken, unless the holder chooses th
     assert.deepEqual((await read(file, questions.answers)).records, records, file[0])
 
     // The holder chooses the shop's amount and currency instead.
-    const shops = await read(file, { columns: { date: 0, text: 1, amount: 2, currency: 3 } })
-    assert.equal(shops.amounts, '-5 -20USD', file[0])
-    assert.deepEqual(shops.records[0].id, records[0].id, file[0])
+    const inShopCurrency = await read(file, { columns: { date: 0, text: 1, amount: 2, currency: 3 } })
+    assert.equal(inShopCurrency.amounts, '-5 -20USD', file[0])
+    assert.deepEqual(inShopCurrency.records[0].id, records[0].id, file[0])
   }
 })
 

@@ -48,8 +48,8 @@ test('an import that cannot write leaves the folder as it was', () => {
   const before = state()
 
   // A file size limit of 0 makes every write fail.
-  const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, command, 'more', '--out', 'full']
-  assert.equal(spawnSync('sh', limited, { cwd: dir }).status, 1)
+  const shellArgs = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, command, 'more', '--out', 'full']
+  assert.equal(spawnSync('sh', shellArgs, { cwd: dir }).status, 1)
   assert.deepEqual(state(), before)
 })
 

@@ -42,17 +42,17 @@ test('OFX balances are no transactions, and check the sums', async () => {
     ['DEBIT', 2, -30, 'Closing balance of loan'],
     ['DEBIT', 3, -5, 'Tea'],
   ]
-  const right = await read(ofxFile(rows, { ledger: 65 }))
-  assert.equal(right.amounts, '-30.00 -5.00')
-  assert.equal(right.confirmed, true)
-  assert.deepEqual(right.findings, [])
+  const balanced = await read(ofxFile(rows, { ledger: 65 }))
+  assert.equal(balanced.amounts, '-30.00 -5.00')
+  assert.equal(balanced.confirmed, true)
+  assert.deepEqual(balanced.findings, [])
 
   // Without the loan's payment, the sum misses the closing balance.
-  const short = [rows[0], rows[2]]
-  assert.deepEqual((await read(ofxFile(short, { ledger: 65 }))).findings, ['row', 'balance'])
+  const withoutLoan = [rows[0], rows[2]]
+  assert.deepEqual((await read(ofxFile(withoutLoan, { ledger: 65 }))).findings, ['row', 'balance'])
 
   // A closing balance from after the period may differ without a doubt of its own.
-  const later = await read(ofxFile(short, { ledger: 65, asOf: '20260420' }))
+  const later = await read(ofxFile(withoutLoan, { ledger: 65, asOf: '20260420' }))
   assert.equal(later.confirmed, false)
   assert.deepEqual(later.findings, ['row'])
 })
@@ -122,14 +122,14 @@ test('CAMT balances check the sums, and a report has the ids of the statement', 
       entries: [{ day: 2, amount: -30 }],
     },
   ]
-  const right = await read(camtFile(statements(-20)))
-  const wrong = await read(camtFile(statements(20)))
+  const balanced = await read(camtFile(statements(-20)))
+  const unbalanced = await read(camtFile(statements(20)))
 
-  assert.equal(right.confirmed, true)
-  assert.deepEqual(right.findings, [])
-  assert.equal(wrong.confirmed, false)
-  assert.deepEqual(wrong.findings, ['balance'])
-  assert.deepEqual((await read(camtFile(statements(-20), { isReport: true }))).records, right.records)
+  assert.equal(balanced.confirmed, true)
+  assert.deepEqual(balanced.findings, [])
+  assert.equal(unbalanced.confirmed, false)
+  assert.deepEqual(unbalanced.findings, ['balance'])
+  assert.deepEqual((await read(camtFile(statements(-20), { isReport: true }))).records, balanced.records)
 })
 
 test('a status is found by its values', async () => {
@@ -252,15 +252,15 @@ test('a filled column beats a constant or empty one, changes no id, and yields t
       `2026-03-02,-5,${description},Rent`,
     ]
     const part = await read(table)
-    const without = await read(table.map((line) => line.replace(/,\w+$/, '')))
+    const withoutMemo = await read(table.map((line) => line.replace(/,\w+$/, '')))
 
     assert.deepEqual(part.words, ['/Tea', '/Rent'])
     assert.deepEqual(
       part.records.map(({ id }) => id),
-      without.records.map(({ id }) => id),
+      withoutMemo.records.map(({ id }) => id),
     )
     assert.deepEqual((await read(table, { columns: { date: 0, amount: 1 } })).words, ['/', '/'])
-    assert.deepEqual((await read(table.with(0, 'Date,Amount EUR,Description,Anschrift'))).words, without.words)
+    assert.deepEqual((await read(table.with(0, 'Date,Amount EUR,Description,Anschrift'))).words, withoutMemo.words)
   }
 })
 
@@ -283,7 +283,7 @@ test('an encoding that fits badly gives a warning', async () => {
     assert.deepEqual(await findings(encoding, text), [], text)
   }
 
-  const moreCases = [
+  const unsupportedEncodings = [
     { encoding: 'windows-1253', text: 'Αγορά με κάρτα' },
     { encoding: 'windows-1254', text: 'Alışveriş' },
     { encoding: 'koi8-r', text: 'Оплата услуг' },
@@ -291,7 +291,7 @@ test('an encoding that fits badly gives a warning', async () => {
     { encoding: 'windows-1255', text: 'כרטיס אשראי' },
     { encoding: 'windows-1257', text: 'Mokėjimas už šildymą' },
   ]
-  for (const { encoding, text } of moreCases) {
+  for (const { encoding, text } of unsupportedEncodings) {
     assert.deepEqual(await findings(encoding, text), ['encoding'], encoding)
   }
 
@@ -313,12 +313,12 @@ test('XLSX gives the records of the same CSV, with no question about dates or de
     [new Date('2026-03-02T23:59:59.7Z'), 'Fuel', -1.234],
   ]
 
-  const optionss = [
+  const workbookStyles = [
     {},
     { inline: true, date1904: true },
     { dateFormat: '[$-407]d\\. mmm yy h:mm', numberFormat: '[Red]0.0 "d"' },
   ]
-  for (const options of optionss) {
+  for (const options of workbookStyles) {
     assert.deepEqual((await read(xlsxFile({ rows }, options))).records, records)
   }
   assert.equal((await read(xlsxFile({ rows: [header, rows[4]] }))).amounts, '-1.234')

@@ -11,7 +11,7 @@ import { xlsxParts } from './formats.js'
 import { forEveryLayout } from './import-answers.js'
 
 const rounds = Number(process.argv[2] ?? 60)
-const below = seeded(Number(process.argv[3] ?? 1))
+const randomBelow = seeded(Number(process.argv[3] ?? 1))
 
 /** Texts that have a meaning in CSV, XML or JSON. */
 const specialTexts = [
@@ -30,15 +30,15 @@ const specialTexts = [
 /** Applies one to three random edits. */
 function damage(content) {
   let bytes = Buffer.from(content)
-  for (let n = 1 + below(3); n > 0; n--) {
-    const at = below(bytes.length + 1)
-    const copyFrom = below(bytes.length + 1)
-    const kind = below(4)
+  for (let n = 1 + randomBelow(3); n > 0; n--) {
+    const at = randomBelow(bytes.length + 1)
+    const copyFrom = randomBelow(bytes.length + 1)
+    const kind = randomBelow(4)
     const edits = [
-      { insert: Buffer.from([below(256)]), remove: 1 },
-      { insert: Buffer.from(specialTexts[below(specialTexts.length)]), remove: below(2) },
+      { insert: Buffer.from([randomBelow(256)]), remove: 1 },
+      { insert: Buffer.from(specialTexts[randomBelow(specialTexts.length)]), remove: randomBelow(2) },
       { insert: bytes.subarray(copyFrom, copyFrom + 40), remove: 0 },
-      { insert: Buffer.alloc(0), remove: below(20) },
+      { insert: Buffer.alloc(0), remove: randomBelow(20) },
     ]
     const { insert, remove } = edits[kind]
     bytes = Buffer.concat([bytes.subarray(0, at), insert, bytes.subarray(at + remove)])
@@ -60,7 +60,7 @@ const xlsx = xlsxParts({
 /** Damages one part before it is packed, since the ZIP's checksum would find any later damage. */
 function damageWorkbook() {
   const names = Object.keys(xlsx)
-  const name = names[below(names.length)]
+  const name = names[randomBelow(names.length)]
   return zip({ ...xlsx, [name]: damage(xlsx[name]) })
 }
 
@@ -115,7 +115,7 @@ for (const [name, parse] of Object.entries(parsers)) {
 
     for (let i = 0; i < rounds; i++) {
       const text = damage(samples[name]).toString()
-      const chunkSize = 1 + below(30)
+      const chunkSize = 1 + randomBelow(30)
       const chunks = text.match(new RegExp(`[^]{1,${chunkSize}}`, 'g'))
       assert.deepEqual(await outcome(chunks), await outcome([text]), text)
     }

@@ -16,10 +16,10 @@ import { drawCAMT, drawOFX } from './statements.js'
 import { forEveryLayout } from './import-answers.js'
 
 const count = Number(process.argv[2] ?? 2000)
-const below = seeded(Number(process.argv[3] ?? 1))
+const randomBelow = seeded(Number(process.argv[3] ?? 1))
 const maxCompared = 500 // files of each format that the earlier release imports too
 const earlierDir = process.env.EARLIER_CLIENT
-const earlier = earlierDir ? await import(pathToFileURL(`${earlierDir}/import/index.js`)) : undefined
+const earlierRelease = earlierDir ? await import(pathToFileURL(`${earlierDir}/import/index.js`)) : undefined
 
 /**
  * Imports a file, and answers each question correctly until none is left. It sets the sign only if that is asked, or
@@ -81,7 +81,7 @@ const hasCorrectSums = (part, layout) => String(withoutZeros(sumsByDay(part))) =
  * rows.
  */
 async function changeSinceEarlier(layout, part, asked) {
-  const before = await importWithAnswers(layout, earlier.readExport).catch(() => undefined)
+  const before = await importWithAnswers(layout, earlierRelease.readExport).catch(() => undefined)
   if (!before) return undefined
 
   const neededHelp = [...before.asked].some((name) => /^(columns|doubt)/.test(name))
@@ -106,13 +106,13 @@ async function importRandomFiles(draw, count) {
   const wrong = []
 
   for (let i = 0; i < count; i++) {
-    const layout = await draw(below)
+    const layout = await draw(randomBelow)
     const { part, asked } = await importWithAnswers(layout)
     const days = sumsByDay(part)
     const isExact = hasCorrectSums(part, layout)
     const isConfirmed = part.sums[0]?.confirmed
 
-    if (earlier && i < maxCompared) {
+    if (earlierRelease && i < maxCompared) {
       const change = await changeSinceEarlier(layout, part, asked)
       if (change) wrong.push(`layout ${i}\n${layout.text}${change}`)
     }
@@ -136,7 +136,7 @@ async function importRandomFiles(draw, count) {
 // This runs before the tests, whose tracking of promises would slow it down.
 const results = {
   CSV: await importRandomFiles(drawLayout, count),
-  XLSX: await importRandomFiles((below) => drawLayout(below, true), Math.ceil(count / 20)),
+  XLSX: await importRandomFiles((randomBelow) => drawLayout(randomBelow, true), Math.ceil(count / 20)),
   OFX: await importRandomFiles(drawOFX, Math.ceil(count / 2)),
   CAMT: await importRandomFiles(drawCAMT, Math.ceil(count / 8)),
 }

@@ -382,14 +382,14 @@ test('common layouts and encodings of banks are read', async () => {
   }
 
   // The first non-ASCII byte comes only after 4000 rows, beyond the first 64 KiB.
-  const moreCases = [
+  const encodingCases = [
     { bytes: 'P\xf8\xedjem \xe8aj', name: 'Příjem čaj' },
     { bytes: 'Op\xb3ata', name: 'Opłata' },
     { bytes: 'Cr\xe8me br\xfbl\xe9e', name: 'Crème brûlée' },
     { bytes: '\xcc\xe0\xe3\xe0\xe7\xe8\xed', name: 'Магазин' },
     { bytes: 'M\x9fller B\x8acker', name: 'Müller Bäcker' },
   ]
-  for (const { bytes, name } of moreCases) {
+  for (const { bytes, name } of encodingCases) {
     const long = `Date,Amount,Name\n${'2026-03-14,-1 EUR,Shop\n'.repeat(4000)}2026-03-15,-1 EUR,${bytes}`
     assert.equal((await read(Buffer.from(long, 'latin1'))).records.at(-1).creditorName, name)
   }

@@ -59,8 +59,8 @@ async function attest({ kind = 'passport', claims = person, ...changes } = {}) {
   return [jws, ...parts, ''].join('~')
 }
 
-const text = await attest()
-const attestation = await readAttestation(text)
+const attestationText = await attest()
+const attestation = await readAttestation(attestationText)
 
 await test('the claims of each kind of link are read', async () => {
   assert.equal(attestation.kind, 'passport')
@@ -103,16 +103,16 @@ await test('malformed and altered attestations are refused', async () => {
     await assertRefused('invalid', () => readAttestation(malformed), JSON.stringify(changes))
   }
 
-  await assertRefused('invalid', () => readAttestation(text.slice(0, -1)), 'cut off')
+  await assertRefused('invalid', () => readAttestation(attestationText.slice(0, -1)), 'cut off')
   await assertRefused(
     'invalid',
-    () => readAttestation(`${text}${attestation.disclosures.birthdate}~`),
+    () => readAttestation(`${attestationText}${attestation.disclosures.birthdate}~`),
     'a disclosure twice',
   )
   await assertRefused('false-link', () =>
     readAttestation(`${showClaims(attestation, [])}${disclosure('given_name', 'Eve')}~`),
   )
-  await assertRefused('too-large', () => readAttestation(text.padEnd(4097, '~')))
+  await assertRefused('too-large', () => readAttestation(attestationText.padEnd(4097, '~')))
 })
 
 await test('verifyAttestation checks the subject, the attestor, the key and the time', async () => {
@@ -233,7 +233,7 @@ await test('approval needs a link with the required assurance and claims', async
 
 await test('a grant with malformed links is refused', async () => {
   const aboutBob = await attest({ sub: bob })
-  const cases = [{ paths: [] }, { links: [] }, { links: [text, text] }, { links: [aboutBob] }, { links: [1] }]
+  const cases = [{ paths: [] }, { links: [] }, { links: [attestationText, attestationText] }, { links: [aboutBob] }, { links: [1] }]
   for (const changes of cases) {
     const { jws } = await signText(key, 'dcann-grant+jwt', { ...grantPayload, ...changes }, `${alice}#grant-1`)
     await assertRefused('invalid', () => readGrant(jws), JSON.stringify(changes))
