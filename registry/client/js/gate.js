@@ -160,7 +160,8 @@ export class Gate {
 
     const locations = token.authorization_details?.flatMap((detail) => detail.locations)
     const foreignLocation = locations?.find((location) => !this.pathOf(location))
-    if (foreignLocation !== undefined) throw this.wrong(`names the location ${quote(foreignLocation)}, which is not below it`)
+    if (foreignLocation !== undefined)
+      throw this.wrong(`names the location ${quote(foreignLocation)}, which is not below it`)
     return token
   }
 

@@ -147,7 +147,9 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
     const candidates = [...disclosures, ...privateStrands].filter(({ strand }) => strand?.visibility === 'granted')
     const { record } = await verifyHistory(id, historyIn(closingProof), { recoveryWindowSeconds: Infinity })
     const { strands } = /** @type {import('./index.js').Passport} */ (record)
-    const listedDisclosures = strands.flatMap((strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [])
+    const listedDisclosures = strands.flatMap(
+      (strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [],
+    )
 
     closingProof = await donor.bundle(id, { ...linearizable, disclosures: listedDisclosures })
     try {

@@ -62,7 +62,8 @@ export class GrantRequest {
     for (const detail of signIns) ensureKnownMembers(detail, 'the entry urn:dcann:signin', ['type'])
 
     const grantDetails = details.filter((detail) => !signIns.includes(detail))
-    const { permission, days } = grantDetails.length > 0 ? readDetail(grantDetails[0], grantDetails.length > 1) : emptyDetail()
+    const { permission, days } =
+      grantDetails.length > 0 ? readDetail(grantDetails[0], grantDetails.length > 1) : emptyDetail()
     const kid = String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`
 
     this.text = text

@@ -85,9 +85,13 @@ function twoRowStart(upper, lower, key) {
 function improves(single, double) {
   const before = columnsByHeading(single)
   const after = columnsByHeading(double)
-  const keepsRoles = (/** @type {(keyof typeof before)[]} */ ...roles) => roles.every((role) => before[role] === after[role])
+  const keepsRoles = (/** @type {(keyof typeof before)[]} */ ...roles) =>
+    roles.every((role) => before[role] === after[role])
 
-  return isHeader({ cells: double }) && (keepsRoles('date', 'name', 'payer', 'text') || !keepsRoles('amount', 'debit', 'credit'))
+  return (
+    isHeader({ cells: double }) &&
+    (keepsRoles('date', 'name', 'payer', 'text') || !keepsRoles('amount', 'debit', 'credit'))
+  )
 }
 
 /**

@@ -167,7 +167,8 @@ export function amountOf(row, columns, settled) {
 
   // Some banks fill both debit and credit, one of them with a zero.
   const filledRoles = moneyRoles.filter(cell)
-  const nonZeroRoles = filledRoles.length < 2 ? filledRoles : filledRoles.filter((role) => /[\p{L}1-9]/u.test(cell(role)))
+  const nonZeroRoles =
+    filledRoles.length < 2 ? filledRoles : filledRoles.filter((role) => /[\p{L}1-9]/u.test(cell(role)))
   const role = nonZeroRoles[0] ?? filledRoles[0]
   const written = role ? cell(role) : ''
   const amount = splitAmount(written)

@@ -124,7 +124,8 @@ function partyColumns({ names, rows, distinctCounts, unused }, columns, table, t
   const isHolder = holder ? plainName(holder) === plainName(name) : isPayer(guessedColumn)
   if (isHolder) return { name: [], payer: [] }
 
-  if (!holder && !columnNames.payee.test(names[guessedColumn])) tally.addNote('name', rows[0].line, withoutNumbers(name))
+  if (!holder && !columnNames.payee.test(names[guessedColumn]))
+    tally.addNote('name', rows[0].line, withoutNumbers(name))
   return {}
 }
 

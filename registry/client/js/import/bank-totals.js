@@ -229,7 +229,10 @@ function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
     const isInside = above.count > 0 && above.count < wholeTable.count
 
     // The row is no payment if the balances around it agree without it.
-    if (value === 0 || (confirmed && (isInside || linksBalances(otherStated, wholeTable.received + wholeTable.spent)))) {
+    if (
+      value === 0 ||
+      (confirmed && (isInside || linksBalances(otherStated, wholeTable.received + wholeTable.spent)))
+    ) {
       return false
     }
 

@@ -315,7 +315,10 @@ export class Known {
     const isAbsenceExplained = explainedAbsenceTest(part, transactions)
     const lacking = expected.filter(
       (record) =>
-        matched.has(record) || omitsAmount(part, record) || hasShopCurrency(part, record) || !isAbsenceExplained(record),
+        matched.has(record) ||
+        omitsAmount(part, record) ||
+        hasShopCurrency(part, record) ||
+        !isAbsenceExplained(record),
     )
     return { alike, near, lacking }
   }

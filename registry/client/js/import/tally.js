@@ -307,7 +307,8 @@ export class Tally {
   ask(question, suggested, holderAnswer = this.allAnswers[question]) {
     const { open, answers } = this.questions
     const answer = holderAnswer ?? suggested
-    const isContradicted = suggested !== undefined && answer !== suggested && this.currentAnswers[question] === undefined
+    const isContradicted =
+      suggested !== undefined && answer !== suggested && this.currentAnswers[question] === undefined
     if ((answer === undefined || isContradicted) && !open.includes(question)) open.push(question)
 
     if (open.includes(question)) {

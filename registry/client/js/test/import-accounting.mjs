@@ -221,7 +221,14 @@ test('the table is found below a title, under two rows of headings, and above a 
     ['Booking,Payment,Money,Money', 'date,details,out,in', ...debitCreditRows],
     ['Date,Text,,', ',,Debit,Credit', ...debitCreditRows],
     [...prose, 'Jääk,2026-03-01,33.00', 'Päev,Selgitus,Välja,Sisse', ...debitCreditRows, ...prose],
-    ['Date,Text,Amount,', ',,Debit,Credit', debitCreditRows[0], 'Date,Text,Amount,', ',,Debit,Credit', ...debitCreditRows.slice(1)],
+    [
+      'Date,Text,Amount,',
+      ',,Debit,Credit',
+      debitCreditRows[0],
+      'Date,Text,Amount,',
+      ',,Debit,Credit',
+      ...debitCreditRows.slice(1),
+    ],
   ]
 
   for (const file of files) {

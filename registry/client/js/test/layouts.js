@@ -295,7 +295,6 @@ function correctChoice({ id, kind, text }, row, { headings, statuses, directions
       if (text === headings.amount) return 'amount'
       return text === headings.fee ? 'fee' : 'ignore'
     case 'currency':
-
       // The id ends with the number of the amount's column. Only the shop's amount is in the shop's currency.
       return id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no'
     case 'row':

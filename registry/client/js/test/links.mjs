@@ -233,7 +233,13 @@ await test('approval needs a link with the required assurance and claims', async
 
 await test('a grant with malformed links is refused', async () => {
   const aboutBob = await attest({ sub: bob })
-  const cases = [{ paths: [] }, { links: [] }, { links: [attestationText, attestationText] }, { links: [aboutBob] }, { links: [1] }]
+  const cases = [
+    { paths: [] },
+    { links: [] },
+    { links: [attestationText, attestationText] },
+    { links: [aboutBob] },
+    { links: [1] },
+  ]
   for (const changes of cases) {
     const { jws } = await signText(key, 'dcann-grant+jwt', { ...grantPayload, ...changes }, `${alice}#grant-1`)
     await assertRefused('invalid', () => readGrant(jws), JSON.stringify(changes))
