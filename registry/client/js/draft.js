@@ -167,7 +167,7 @@ export function likelyDecoy({ changes }, undisclosed) {
  * @returns {Change[]}
  */
 export function undoable({ changes }, multikey, since) {
-  // An open change is one that is not final yet.
+  // An open change is one that a recovery may name.
   const open = changes.filter((change) => change.open)
   return open.filter(({ time, base: { rotation } }, at) => {
     const rank = rotation.indexOf(multikey) // 0 is the strongest
