@@ -12,8 +12,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-const day = 24 * time.Hour
-
 // runDaily runs a schedule with --every 24h for a span of virtual time. It returns when each backup began, counted from the start.
 // backUp gets a function that stores a backup.
 func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store func() error) error) (began []time.Duration) {
