@@ -23,6 +23,7 @@ func found(o *operator) {
 	o.wantNodesWaiting()
 
 	o.follow("Found the registry")
+	o.wantMembers(3, 0)
 	o.createPassports(10)
 	o.wantProof()
 	o.wantOutput("a second founding", o.shell("! on node-1 cluster found 2>&1"), "founded already")
