@@ -8,7 +8,7 @@ function drawLedger(below) {
   const opening = below(300_000) - 50_000
   let balance = opening
   let day = 1
-  const rows = Array.from({ length: 3 + below(10) }, (_, i) => {
+  const payments = Array.from({ length: 3 + below(10) }, (_, i) => {
     const value = (below(4) === 0 ? 1 : -1) * (100 + below(200_000))
     balance += value
     day += below(3)
@@ -22,17 +22,17 @@ function drawLedger(below) {
   })
 
   const days = {}
-  for (const row of rows) days[row.day] = (days[row.day] ?? 0) + row.value
-  return { rows, opening, closing: balance, days }
+  for (const payment of payments) days[payment.day] = (days[payment.day] ?? 0) + payment.value
+  return { payments, opening, closing: balance, days }
 }
 
 export function drawOFX(below) {
   const { pick, oneIn } = randomChoices(below)
-  const { rows, opening, closing, days } = drawLedger(below)
-  const signs = pick('signed', 'signed', 'none', 'reversed')
+  const { payments, opening, closing, days } = drawLedger(below)
+  const signStyle = pick('signed', 'signed', 'none', 'reversed')
 
   // Some banks list balances as transactions: at both ends, or after each day.
-  const listedBalances = signs === 'reversed' ? 'none' : pick('none', 'ends', 'days')
+  const listedBalances = signStyle === 'reversed' ? 'none' : pick('none', 'ends', 'days')
   const [openingLabel, closingLabel] = pick(
     ['Saldo Anterior', 'Saldo do dia'],
     ['Opening balance', 'Closing balance'],
@@ -49,16 +49,16 @@ export function drawOFX(below) {
   })
 
   const lines = listedBalances === 'none' ? [] : [balanceLine(1, opening, openingLabel)]
-  for (const [i, row] of rows.entries()) {
+  for (const [i, payment] of payments.entries()) {
     const types =
-      row.value < 0 ? ['DEBIT', 'POS', 'ATM', 'CHECK', 'FEE', 'REPEATPMT'] : ['CREDIT', 'DEP', 'DIRECTDEP', 'DIV']
-    const ambiguousTypes = signs === 'reversed' ? [] : ['XFER', 'OTHER', row.value < 0 ? 'PAYMENT' : 'INT']
-    lines.push({ ...row, type: pick(...types, ...ambiguousTypes) })
+      payment.value < 0 ? ['DEBIT', 'POS', 'ATM', 'CHECK', 'FEE', 'REPEATPMT'] : ['CREDIT', 'DEP', 'DIRECTDEP', 'DIV']
+    const ambiguousTypes = signStyle === 'reversed' ? [] : ['XFER', 'OTHER', payment.value < 0 ? 'PAYMENT' : 'INT']
+    lines.push({ ...payment, type: pick(...types, ...ambiguousTypes) })
 
-    const next = rows[i + 1]
-    const endsDay = next?.day !== row.day
+    const next = payments[i + 1]
+    const endsDay = next?.day !== payment.day
     const hasBalance = (listedBalances === 'days' && endsDay) || (listedBalances === 'ends' && !next)
-    if (hasBalance) lines.push(balanceLine(row.day, row.balance, closingLabel))
+    if (hasBalance) lines.push(balanceLine(payment.day, payment.balance, closingLabel))
   }
 
   if (oneIn(2)) lines.reverse()
@@ -67,29 +67,29 @@ export function drawOFX(below) {
   const number = (cents) => (cents / 100).toFixed(2).replace('.', mark)
 
   // The closing balance is absent, correct, or that of a later day.
-  const ledger = pick({}, { ledger: number(closing) }, { ledger: number(closing - 999), asOf: '20260420' })
+  const balanceOptions = pick({}, { ledger: number(closing) }, { ledger: number(closing - 999), asOf: '20260420' })
   const transactions = lines.map(({ type, day, value, text, id }) => {
-    const bySigns = { signed: value, none: Math.abs(value), reversed: -value }
-    return [type, day, number(bySigns[signs]), text, id]
+    const amountByStyle = { signed: value, none: Math.abs(value), reversed: -value }
+    return [type, day, number(amountByStyle[signStyle]), text, id]
   })
-  const text = ofxFile(transactions, { ...ledger, isXML: oneIn(2), isCard: signs === 'reversed' })
+  const text = ofxFile(transactions, { ...balanceOptions, isXML: oneIn(2), isCard: signStyle === 'reversed' })
 
-  const settle = ({ kind, row }) => {
-    const line = lines[row - 1]
+  const settle = ({ kind, row: lineNumber }) => {
+    const line = lines[lineNumber - 1]
     if (kind === 'direction') return line.value < 0 ? 'spent' : 'received'
     if (kind === 'row') return line.isBalance ? 'balance' : 'payment'
     if (kind === 'balance') return 'ignore'
   }
-  return { text, days, settle, truth: { sign: signs === 'signed' ? 'received' : 'spent' } }
+  return { text, days, settle, truth: { sign: signStyle === 'signed' ? 'received' : 'spent' } }
 }
 
 export function drawCAMT(below) {
   const { pick, oneIn } = randomChoices(below)
-  const { rows, opening, closing, days } = drawLedger(below)
+  const { payments, opening, closing, days } = drawLedger(below)
 
   // Kirjattu (booked) and Odottaa (pending) are statuses that the importer does not know.
   const booked = pick('BOOK', 'BOOK', 'Kirjattu')
-  const entries = rows.map(({ day, value, text }) => ({
+  const entries = payments.map(({ day, value, text }) => ({
     day,
     amount: value / 100,
     status: booked,
@@ -100,7 +100,7 @@ export function drawCAMT(below) {
 
   // OPBD and PRCD are opening balances, ITBD is an interim one, and CLBD the closing one. CLAV must be ignored.
   const first = [pick('OPBD', 'PRCD'), opening / 100]
-  const interim = ['ITBD', rows[1].balance / 100]
+  const interim = ['ITBD', payments[1].balance / 100]
   const last = [pick('CLBD', 'ITBD'), closing / 100]
   const whole = [{ balances: [first, ['CLAV', 7777], last], entries }]
   const pages = [
