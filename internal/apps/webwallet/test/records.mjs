@@ -42,7 +42,11 @@ test('an import counts new transactions, and those that resemble a stored one un
   const paid = (id, amount = '-3.20') => transaction(amount, { id })
   const part = (source, ...records) => ({ shape: 'transaction', source, months: new Map([['2026-03', records]]) })
 
-  /** Compares the parts of an export with a vault that has only the transaction "a". */
+  /**
+   * Compares the parts of an export with a vault that has only the transaction "a". `fresh` counts the new records of
+   * each part, and `alike` those of them that resemble another. `had` has the ids that were already stored, for each
+   * batch to write.
+   */
   function compare(...parts) {
     const known = new Known()
     known.add({ shape: 'transaction', month: '2026-03', source: 'bank' }, [paid('a')])
@@ -54,12 +58,19 @@ test('an import counts new transactions, and those that resemble a stored one un
     }
   }
 
-  // `fresh` counts the new records of each part, and `alike` those of them that resemble another. `had` has the ids
-  // that were already stored, for each batch to write.
+  // The stored transaction again: there is nothing to write.
   deepStrictEqual(compare(part('bank', paid('a'))), { fresh: [0], alike: [0], had: [] })
+
+  // A second, equal payment beside "a" is new, and no likely duplicate.
   deepStrictEqual(compare(part('bank', paid('a'), paid('a-2'))), { fresh: [1], alike: [0], had: [['a']] })
+
+  // Two new ids have the day and amount of "a", but only one of them can be its duplicate.
   deepStrictEqual(compare(part('bank', paid('b'), paid('b-2'), paid('c', '-4'))), { fresh: [3], alike: [1], had: [[]] })
+
+  // The same id from another source is new, and resembles "a".
   deepStrictEqual(compare(part('bank-visa', paid('a'))), { fresh: [1], alike: [1], had: [[]] })
+
+  // A part is also compared with the parts before it: "d" resembles "c".
   deepStrictEqual(compare(part('bank', paid('c', '-4')), part('bank', paid('d', '-4.00'))), {
     fresh: [1, 1],
     alike: [0, 1],
@@ -69,7 +80,9 @@ test('an import counts new transactions, and those that resemble a stored one un
 
 test('undoing an import passes each shared record to the first later import that had it', () => {
   const month = '2026-03'
-  // Each letter is the id of a record.
+
+  // An import's note lists the records that it added, and those of its records that the vault already had. Each letter
+  // is the id of a record.
   const note = ({ added, had }) => ({ added: new Map([[month, [...added]]]), had: new Map([[month, [...had]]]) })
   const undone = note({ added: 'abcd', had: 'z' })
   const later = [note({ added: 'e', had: 'bz' }), note({ added: 'c', had: 'bd' }), note({ added: 'f', had: 'c' })]
@@ -88,15 +101,18 @@ test('undoing an import passes each shared record to the first later import that
 test('an append that a company has repeated is counted once', () => {
   const dropRepeats = withoutRepeats()
   const countFrom = (source) => dropRepeats({ source }, [purchase(), purchase({ id: 'q' })]).length
-  deepStrictEqual(countFrom('added-a'), 2)
-  deepStrictEqual(countFrom('added-b'), 0)
-  deepStrictEqual(countFrom('amazon'), 2)
+
+  // A source that starts with "added-" is a company's append. All three files have the same two records.
+  deepStrictEqual(countFrom('added-a'), 2) // the first append
+  deepStrictEqual(countFrom('added-b'), 0) // its repeat
+  deepStrictEqual(countFrom('amazon'), 2) // an import, which never counts as a repeat
 })
 
 test('an append that a company has repeated is found once', async () => {
+  // An append, its repeat and an import have the same purchase. The empty query matches every record.
   const files = ['added-a', 'added-b', 'amazon'].map((source) => ({ shape: 'purchase', month: '2026-03', source }))
   const search = new Search(files, '', async () => ({ records: [purchase()], bad: 0 }))
-  await search.reach(9)
+  await search.reach(9) // more results than there are, so every file is read
 
   const found = search.found.map(({ file, repeats }) => ({ file, repeats }))
   deepStrictEqual(found, [

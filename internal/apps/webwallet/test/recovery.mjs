@@ -12,7 +12,7 @@ import german from '../page/texts/de.js'
 
 const wordList = process.argv[2].split(' ')
 
-// Release 443de071 wrote this file. All releases with sheets wrote the same format.
+// Release 0.7.0 wrote this file. All releases with sheets wrote the same format.
 const released = readFileSync(new URL('released-sheet.txt', import.meta.url))
 const sheet = readSheet(released, wordList)
 const { id, words } = sheet

@@ -18,13 +18,18 @@ import {
 
 const consentTitle = 'Corner Shop asks for your data'
 
+// One holder gives the shop grants ("permissions" on screen), and then revokes them. Each numbered step builds on the
+// grants of the steps before. `openAsGrantee` uses a grant as the shop, and so asserts that it is live. `checkScreen`
+// checks accessibility and layout.
 test('a company has one row; a narrower yes ends the first; she is told what remains, and one button ends all', async () => {
   const phone = await newPhone()
   const assertRevoked = (name, vault) => assert.rejects(openAsGrantee(name, vault), { reason: 'revoked' })
 
   /**
-   * Approves a request of the shop for one folder, and returns the grant's name. `notice` must appear on the consent
-   * screen, `detail` changes the request, and `days` shortens the grant.
+   * Approves a request of the shop for one folder, and returns the grant's name.
+   * - `detail` changes the request.
+   * - `notice` must appear on the consent screen. Without `detail`, that screen also goes through `checkScreen`.
+   * - `days` shortens the grant. The wallet must then offer to end the earlier, wider grants, and the holder agrees.
    */
   async function approve(folder, { notice, detail, days } = {}) {
     await visit(phone, await requestLink({ detail }), consentTitle)
@@ -52,7 +57,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await addFolder(phone, 'Purchases')
   await waitForText(phone, /^Private$/)
 
-  // An equal grant leaves the first one live. A narrower one ends both.
+  // 1. An equal grant leaves the first one live. A narrower one ends both.
   const firstGrant = await approve('purchases')
   const equalGrant = await approve('purchases')
   await openAsGrantee(firstGrant)
@@ -65,7 +70,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await waitForText(phone, 'Shared with 1 company')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /Private/)
 
-  // The shop gets more grants, at two vaults, and still has one row.
+  // 2. The shop gets more grants, at two vaults, and still has one row.
   const appendGrant = await grantOne(phone, { detail: { actions: ['append'] } })
   await phone.page.goto(testbed.shop.url)
   await followLink(phone, 'Connect your passport')
@@ -74,22 +79,23 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await followLink(phone, 'See or end what we may do')
   await unlockWallet(phone)
   await waitForScreen(phone, 'Corner Shop')
-  await waitForText(phone, 'Current (3)')
-  await addFolder(phone, 'Returns', { vault: 'Vault Two' })
+  await waitForText(phone, 'Current (3)') // narrowerGrant, appendGrant, and the grant from the shop's own site
 
+  // Two paid grants at Vault Two make five.
+  await addFolder(phone, 'Returns', { vault: 'Vault Two' })
   const paidTerms = { consideration: { kind: 'money', amount: '0.25', currency: 'EUR', per: 'once' } }
   const paidGrant = await approve('returns', { notice: 'May add to: Purchases', detail: paidTerms })
   await approve('returns', { notice: 'May read: Returns', detail: paidTerms })
   await openAsGrantee(paidGrant, testbed.vault2)
 
   await visit(phone, '#/permissions', 'Permissions')
-  await waitForText(phone, 'Current (1)')
+  await waitForText(phone, 'Current (1)') // this screen counts companies, not grants
   const texts = ['May read: Purchases', 'May read and add to: Purchases', 'May read: Returns', 'Paid: €0.25 once']
   for (const text of texts) {
     await waitForText(phone, text)
   }
 
-  // Revoking one of the five grants offers to revoke the other four.
+  // 3. Revoking one of the five grants offers to revoke the other four.
   await checkScreen(phone.page, 'companies')
   await followLink(phone, 'Corner Shop')
   await waitForText(phone, 'Current (5)')
@@ -103,7 +109,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await checkScreen(phone.page, 'company-remains')
   await assertRevoked(appendGrant)
 
-  // One vault is unreachable. The grants of the other end all the same.
+  // 4. The holder accepts while Vault Two is unreachable. The grants at Vault One end all the same.
   await phone.page.route(`${testbed.vault2.url}/**`, (route) => route.abort())
   await answerDialog(phone, 'Take all back')
   await waitForError(phone, /At Vault Two, this is not taken back yet: “May read: Returns”\. Anything/)
@@ -115,7 +121,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await waitForText(phone, 'Your permissions at Vault Two are missing')
   assert.doesNotMatch(await phone.page.locator('main').innerText(), /Ended/i)
 
-  // The holder takes the unreachable vault's folder out of her passport. The wallet still remembers the pending
+  // 5. The holder takes the unreachable vault's folder out of her passport. The wallet still remembers the pending
   // revocation, and repeats it when it is next opened.
   await press(phone, 'See how')
   await answerDialog(phone, 'Take out of my passport')
@@ -126,7 +132,7 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await waitForText(phone, 'no confirmation yet from Vault Two')
   await checkScreen(phone.page, 'company-unconfirmed')
 
-  // The pending revocation must spare a later grant, even if the vault's clock dates that grant earlier. Moving the
+  // 6. The pending revocation must spare a later grant, even if the vault's clock dates that grant earlier. Moving the
   // stored time of the revocation ten minutes ahead simulates such a clock.
   await phone.page.evaluate(() => {
     const key = Object.keys(localStorage).find((name) => name.endsWith('/withdrawals'))
@@ -137,6 +143,9 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
 
   const laterGrant = await approve('purchases')
   await visit(phone, '#/permissions', 'Permissions')
+
+  // Vault Two is reachable again, so the reopened wallet repeats the revocation. A stored revocation lists the `vaults`
+  // that have not confirmed it: once that member is gone from localStorage, the retry has finished.
   await phone.page.unrouteAll({ behavior: 'wait' })
   await phone.page.reload()
   await unlockWallet(phone)
@@ -146,10 +155,12 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await openAsGrantee(laterGrant)
   await assertRevoked(paidGrant, testbed.vault2)
 
-  // The company screen copes with an organisation without grants, and with a text that is no identifier.
+  // 7. The company screen copes with an organisation without grants, and with a text that is no identifier.
   await visit(phone, `#/company/${encodeURIComponent(testbed.vault.id)}`, 'Vault One')
   await waitForText(phone, 'has no permission')
   await visit(phone, '#/company/Call%20this%20number', 'My data')
+
+  // 8. The shop's site, which was connected in step 2, notices that its grant was revoked in step 4.
   await phone.page.goto(testbed.shop.url)
   await phone.page.getByText('You have taken your permission back').waitFor()
 })

@@ -90,6 +90,9 @@ function chooseProfile(names, tally) {
   const answer = tally.allAnswers.profile
   let profile = profiles.find((name) => name === answer)
   if (answer === undefined && profiles.length === 1) profile = profiles[0]
+
+  // This records the profile as the answer, or opens the question if it is undefined. The null keeps the tally from
+  // using the holder's answer, which was checked above.
   if (profiles.length > 0) tally.ask('profile', profile, null)
   return profile
 }
@@ -103,7 +106,12 @@ function chooseProfile(names, tally) {
 async function addActivity(rows, { cell, width }, tally) {
   /** @param {Row} row */
   const profileOf = (row) => oneLine(cell(row, 'profile name'))
-  /** @param {Row} row */
+
+  /**
+   * Netflix's times begin with a digit. Any other row may be damaged or a repeated header, so its profile cell is not
+   * offered as a profile.
+   * @param {Row} row
+   */
   const hasStartTime = (row) => /^\d/.test(cell(row, 'start time'))
 
   const holderProfile = chooseProfile(rows.filter(hasStartTime).map(profileOf), tally)
@@ -113,6 +121,7 @@ async function addActivity(rows, { cell, width }, tally) {
   /** @type {{start: number, seconds: number, name: string}[]} */
   const viewings = []
   await tally.run.each(rows, (row) => {
+    // Only a row with a start time counts as someone else's. A damaged row goes on to the checks below.
     if (profileOf(row) !== holderProfile && hasStartTime(row)) return tally.leaveOut('other_profile')
     if (overflows(row, width)) return tally.addUnread(row.line, 'columns')
     if (cell(row, 'supplemental video type')) return tally.leaveOut('trailer')
@@ -120,6 +129,9 @@ async function addActivity(rows, { cell, width }, tally) {
     const start = readTime(cell(row, 'start time'), order)
     const name = oneLine(cell(row, 'title'))
     const duration = /^(\d\d?):([0-5]\d):([0-5]\d)$/.exec(cell(row, 'duration'))
+
+    // Another profile gets this far only if its time begins with no digit, so the time is reported as the fault.
+    // readTime accepts some such times ("March 14, 2026 20:15"), and the row must not become the holder's viewing.
     if (start === undefined || profileOf(row) !== holderProfile) {
       tally.addUnread(row.line, 'date', cell(row, 'start time'))
     } else if (!duration) {
@@ -131,8 +143,8 @@ async function addActivity(rows, { cell, width }, tally) {
     }
   })
 
-  // Netflix lists the newest first. Numbered from the oldest, a viewing keeps its id when a later one of that day is
-  // added.
+  // Viewings of one title on one day get the ids ID, ID-2 and so on, in the order in which they are added. Netflix
+  // lists the newest first. Adding the oldest first keeps the ids the same when a later export has one more viewing.
   viewings.sort((a, b) => a.start - b.start)
   await tally.run.each(viewings, ({ start, seconds, name }) =>
     tally.add({

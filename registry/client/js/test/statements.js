@@ -1,4 +1,8 @@
-// Generates a random ledger, and writes it as OFX or CAMT. Each result is a GeneratedFile (see layouts.js).
+// Generates a random ledger, and writes it as OFX or CAMT. Each result is a GeneratedFile (see layouts.js):
+//   - `text` is the file, and `days` has the correct sum of each day.
+//   - `truth` has the correct answers to the importer's questions about the whole file.
+//   - `settle` returns the correct answer to a doubt, which is a question about one line, status or balance.
+//
 // Amounts are in cents, and `below(n)` returns a seeded random integer from 0 to n - 1.
 import { camtFile, ofxFile } from './formats.js'
 import { randomChoices } from './random.js'
@@ -26,9 +30,12 @@ function drawLedger(below) {
   return { payments, opening, closing: balance, days }
 }
 
+/** Generates an OFX statement of a bank account or a credit card. */
 export function drawOFX(below) {
   const { pick, oneIn } = randomChoices(below)
   const { payments, opening, closing, days } = drawLedger(below)
+
+  // Which amounts have a minus: money spent ('signed'), none at all, or money received ('reversed', for a card).
   const signStyle = pick('signed', 'signed', 'none', 'reversed')
 
   // Some banks list balances as transactions: at both ends, or after each day.
@@ -66,7 +73,7 @@ export function drawOFX(below) {
   const mark = pick('.', ',')
   const number = (cents) => (cents / 100).toFixed(2).replace('.', mark)
 
-  // The closing balance is absent, correct, or that of a later day.
+  // The closing balance is absent, correct, or that of a later day. OFX calls it the ledger balance.
   const balanceOptions = pick({}, { ledger: number(closing) }, { ledger: number(closing - 999), asOf: '20260420' })
   const transactions = lines.map(({ type, day, value, text, id }) => {
     const amountByStyle = { signed: value, none: Math.abs(value), reversed: -value }
@@ -80,9 +87,12 @@ export function drawOFX(below) {
     if (kind === 'row') return line.isBalance ? 'balance' : 'payment'
     if (kind === 'balance') return 'ignore'
   }
+
+  // `sign` says what an amount without a sign means.
   return { text, days, settle, truth: { sign: signStyle === 'signed' ? 'received' : 'spent' } }
 }
 
+/** Generates a CAMT statement or report: whole, in two pages, without balances, or (rarely) lacking a payment. */
 export function drawCAMT(below) {
   const { pick, oneIn } = randomChoices(below)
   const { payments, opening, closing, days } = drawLedger(below)
@@ -107,6 +117,9 @@ export function drawCAMT(below) {
     { balances: [first, interim], entries: entries.slice(0, 2) },
     { balances: [interim, last], entries: entries.slice(2) },
   ]
+
+  // The first payment is missing, so the imported sums cannot match `days`. The importer must raise a doubt about the
+  // balance, and import-law.mjs then counts the file as refused instead of silently wrong.
   const incomplete = [{ balances: [first, last], entries: entries.slice(1) }]
   const statements = oneIn(40) ? incomplete : pick(whole, pages, [{ entries }])
 
