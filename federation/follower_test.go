@@ -24,6 +24,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// The zone is a TUF repository. The fixture's follower starts with version 1 of root and targets, which two of anna, ben and
+// cleo must sign. The key "online" signs timestamp and snapshot. "got 1, want 2" counts valid signatures.
 func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	t.Parallel()
 
@@ -218,6 +220,7 @@ func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 	}
 }
 
+// The root expires after a year. The keeper cannot renew it: that takes a signed proposal that includes the board.
 func TestBoardRenewsExpiredZone(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -255,6 +258,7 @@ func TestKeeperSurvivesRollbackUnlessDecisionIsLost(t *testing.T) {
 	fx.wantError(fx.runKeeper(), registry.Unverifiable, "rolled back")
 }
 
+// The keeper signs once with a clock that is 30 days ahead. After the clock is corrected, followers accept its files.
 func TestKeeperRecoversFromWrongClock(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -46,6 +46,7 @@ func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
 
+	// resolveAfter advances the clock, resolves a passport, and expects an answer that is stale or fresh.
 	resolveAfter := func(later time.Duration, stale bool) {
 		t.Helper()
 		r, err := resolve(later)

@@ -50,6 +50,8 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
+
+			// Any decision will do: it publishes targets version 2 for the follower to fetch.
 			fx.setStatus(federation.Leaving)
 
 			host := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -155,7 +157,7 @@ func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
 	}
 }
 
-// TUF 5.1
+// TUF 5.1: the clock passes the timestamp's 24 hours during the refresh, which must still succeed.
 func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -163,7 +165,7 @@ func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 	fx.must(fx.follower.RefreshFrom(t.Context(), hookedSource{fx.dir, func(string) { fx.now = fx.now.Add(25 * time.Hour) }}))
 }
 
-// TUF 5.3.10
+// TUF 5.3.10: the root expires after a year. The follower may then only look for the next root.
 func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -175,7 +177,8 @@ func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
 	}}), registry.Unverifiable, "root expired")
 }
 
-// TUF 5.3.11
+// TUF 5.3.11: a thief raises the timestamp's version. After a rotation of the online key the follower must accept lower
+// versions again, even if the board has since returned to the first key.
 func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -227,6 +230,7 @@ func TestRootChainResumesAfterLimit(t *testing.T) {
 			func(r *metadata.RootType) { r.Version = version }, "anna", "ben")
 	}
 
+	// Each call advances by at most two versions: from 1 to 3, and then to 4.
 	newest := federation.File{Text: fx.root}
 	for _, want := range []string{"3.root.json", "4.root.json"} {
 		chain, err := federation.RootsUpTo(t.Context(), newest.Text, fx.dir, 2)

@@ -37,6 +37,8 @@ func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*re
 // errorOf returns only the error of a lookup.
 func errorOf(_ *resolver.Result, err error) error { return err }
 
+// The fixture's zone starts at targets version 1. Each setStatus publishes the next version, with the decision "2027/1" and
+// the reason "a reason".
 func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -100,6 +102,7 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	}
 }
 
+// When the zone replaces a country's accreditation key or log key, answers under the old key fail, even cached ones.
 func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(c, other *federation.Country){
@@ -197,8 +200,13 @@ func TestOwnTrustFileAddsToZoneRequirements(t *testing.T) {
 		return errorOf(resolve(0))
 	}
 
+	// The file's witness has not cosigned the registry's log.
 	fx.wantError(resolveWithTrustFile(fx.registry.Key()), resolver.Unreachable, `quorum "own"`)
+
+	// The file names a log key for this country that the zone does not list.
 	fx.wantError(resolveWithTrustFile(rogue.New().Key()), resolver.Untrusted, "root zone lacks")
+
+	// A file about another country does not affect the lookup.
 	fx.must(resolveWithTrustFile(newCountry("xa").Logs[0].Key))
 }
 

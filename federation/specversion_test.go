@@ -45,6 +45,7 @@ var withSpecVersion = map[string]func(fx *fixture, spec string){
 	},
 }
 
+// A file of any TUF version 1.x is accepted. Any other version is refused, and the follower keeps its last good zone.
 func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {

@@ -124,6 +124,8 @@ func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 	return tr.fixture.tryAt(tr.action, rule, &site)
 }
 
+// Whichever of its requests the proxy disturbs, a command must either really succeed, or exit as unavailable and succeed on
+// a retry. actionTrial.validate in proxy_faults_test.go checks that.
 func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
@@ -152,6 +154,7 @@ func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 
 		for _, name := range []string{"vault put", "vault get", "vault ls", "vault rm", "vault rm, a strand", "vault undelete", "owed"} {
 			f.runAction(name, holderActions[name], func(requests []string) []faultproxy.Rule {
+				// Keep only the faults that look like a success (2xx), and only at the command's last three requests.
 				return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
 					return r.Fault.Status/100 != 2 || r.Skip < len(requests)-3
 				})

@@ -51,6 +51,7 @@ var withoutActions = map[string]string{
 	"org recheck":       "asks only the applicant's domain",
 }
 
+// Every command that can talk to a gate must be in an action table or in withoutActions. Its flags give it away.
 func TestEveryGateCommandHasFaultCase(t *testing.T) {
 	t.Parallel()
 	unused := map[string]bool{}
@@ -158,6 +159,8 @@ func (tr *actionTrial) validate(got outcome) {
 		tr.failed = tries
 	case got.code != cli.ExitOK && !already:
 		wrong = "the wrong exit code"
+
+	// A success is false if it had no effect, or if the command's only request met the fault.
 	case !tr.done(got) || got.hit && len(got.requests) == 1 && !tr.needsNoGate:
 		wrong = "a false success"
 	}

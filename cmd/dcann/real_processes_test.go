@@ -51,6 +51,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		return stdout
 	}
 
+	// organisation registers and accredits an organisation, and returns its identifier.
 	organisation := func(name string, flags ...string) string {
 		orgAdmin.mustRun("key", "new", "--name", name)
 		orgAdmin.mustRun("key", "new", "--name", name+"-sign")
@@ -67,10 +68,12 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		"--data", orgAdmin.file("gate"), "--http", "127.0.0.1:"+port, "--admin", "off", "--min-free", "1MiB",
 		"--trust", dir+"/trust.txt", "--registry", registries))
 
+	// Alice creates a wallet and stores a file at the gate.
 	runUntilOK(alice, "wallet", "init")
 	runUntilOK(alice, "vault", "add", "purchases", "--class", purchases, "--provider", provider)
 	runUntilOK(alice, "vault", "put", "purchases", alice.writeFile("2026.json", "shoes"))
 
+	// The shop asks for access, Alice approves, and the shop reads the file.
 	link := runUntilOK(orgAdmin, "request", shop, "--key", "shop-sign", "--class", purchases, "--purpose", "Marketing", "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back")
 	back := runUntilOK(alice, "grant", "approve", "--yes", link)
@@ -80,6 +83,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		t.Errorf("the shop reads %q: expected shoes", got)
 	}
 
+	// After Alice revokes the grant, the same read is refused.
 	runUntilOK(alice, "grant", "revoke", shop)
 	testkit.Eventually(t, "the shop gets an answer", func() bool {
 		code, out, output := orgAdmin.run(t.Context(), read...)

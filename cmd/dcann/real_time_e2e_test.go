@@ -70,6 +70,7 @@ func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 		fmt.Sprintf("%s  accepted %s\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s",
 			ann, annStrand, bob, bobStrand), append(accept, "--provider", vault, list)...)
 
+	// Resolving the list appends columns to each row. In an expected output, TIME stands for any timestamp.
 	p.writeFile("wallet/trust.txt", p.mustRun("trust")+"\n")
 	if annStrand[0] == '-' { // CSV output escapes what looks like a formula
 		annStrand = "'" + annStrand
@@ -81,6 +82,8 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 "B;b";%s ;shop;active;shop=https://a.example/grant/;;;TIME;`, ann, annStrand, key.Public().Multikey(), strings.ToUpper(bob)),
 		"resolve", list, "-o", "csv")
 
+	// The first watch prints no change. Then the vault moves and withdraws Bob's strand. A watch that cannot reach the
+	// registry must not lose these changes.
 	watch := []string{"watch", "--until-now", list}
 	p.expectResult(cli.ExitOK, "", watch...)
 	p.mustRun("org", "update", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
@@ -110,6 +113,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	}
 }
 
+// The first attempt at each file and at the token gets a 429. The wallet must wait as long as Retry-After says.
 func TestWalletHonoursRetryAfter(t *testing.T) {
 	t.Parallel()
 	d := newDeployment(t)
@@ -143,6 +147,8 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 	p.expectExit(cli.ExitUnavailable, "rate", "vault", "ls", "purchases")
 }
 
+// A provider manages a running gate with the subcommands of dcann gate. expectGate takes the expected exit code, a part of
+// the expected output, and then the arguments.
 func TestGateProviderCommands(t *testing.T) {
 	t.Parallel()
 	f := newGateFixture(t, "")
@@ -158,6 +164,7 @@ func TestGateProviderCommands(t *testing.T) {
 		return nil
 	})
 
+	// An invitation admits Alice, who then has one file, a.txt.
 	f.expectGate(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
 	code, _, _ := strings.Cut(f.expectGate(cli.ExitOK, "valid for one passport", "invite"), "\n")
 	c := f.onboardAlice(code)
@@ -171,6 +178,7 @@ func TestGateProviderCommands(t *testing.T) {
 		t.Errorf("the list is\n%s\nexpected Alice's place, with 1 file of 5 bytes", list)
 	}
 
+	// The shop cannot read while Alice is blocked. The empty reason means that the read succeeds.
 	f.expectGate(cli.ExitOK, "blocked", "block", alice)
 	f.expectGate(cli.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
 	c.expectShopRead(name, grant.StrandGone)
@@ -178,6 +186,7 @@ func TestGateProviderCommands(t *testing.T) {
 	c.expectShopRead(name, "")
 	f.expectGate(cli.ExitRefused, "never had a folder", "block", string(f.shop))
 
+	// The provider removes the file, and then the whole place.
 	f.expectGate(cli.ExitOK, "removed", "file", "remove", f.path+"/a.txt")
 	c.expectShopRead(name, vault.NotFound)
 	f.expectGate(cli.ExitRefused, "no such file", "file", "remove", f.path+"/a.txt")
@@ -193,6 +202,7 @@ func TestGateProviderCommands(t *testing.T) {
 		t.Errorf("metrics/readyz has %q, %v: expected mine", text, err)
 	}
 
+	// --gone lists a place once its passport is deactivated.
 	f.expectGate(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
 	f.mustRun("passport", "deactivate", "--key", f.file("alice.pem"), alice)
 	f.until(func() error {

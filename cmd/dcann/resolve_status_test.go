@@ -60,6 +60,7 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 	})
 }
 
+// Even with --unverified, resolve must pass on a resolver's warnings: for one identifier, for several, and in CSV.
 func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

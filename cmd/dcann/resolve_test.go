@@ -63,6 +63,8 @@ func resolveList(t *testing.T, url, list string, flags ...string) (code int, std
 func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 	t.Parallel()
 	const lines = wire.MaxResolve + 2500
+
+	// The invalid lines, by line number. Two lie at the border of a batch, which has wire.MaxResolve identifiers.
 	bad := map[int]string{
 		1: "x", 2: "caf\xe9 in Latin-1", 3: strings.Repeat("€", 2000), 4000: "did:dcann:xz:short",
 		wire.MaxResolve: strings.Repeat("y", 100_000), wire.MaxResolve + 1: "\x1b[2J", lines: "z",
@@ -118,6 +120,7 @@ func TestResolveListSummarisesFailures(t *testing.T) {
 		"one is rate-limited": {[]registry.Kind{registry.Quota, registry.NotFound}, cli.ExitUnavailable,
 			"quota: %s: 2 not-found, 1 quota"},
 	} {
+		// Lookups 1 and 3 are refused with the last of the case's kinds, and lookup 2 with the first.
 		url := listServer(t, func(n int, id string) wire.ResolveLine { return refusedLine(tt.kinds[n%len(tt.kinds)], id) })
 		want := fmt.Sprintf(tt.want, "3 of 3 identifiers were not resolved")
 		code, _, stderr := resolveList(t, url, strings.Repeat(string(registry.NewID("xz", registry.OpIDOf([32]byte{})))+"\n", 3))

@@ -95,6 +95,7 @@ func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 				t.Fatal(err)
 			}
 
+			// The last argument is the certificate's serial number, by which checkProcess tells certificates apart.
 			pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 1)
 			writeText(t, s.file("server.yaml"), s.settings+"\n"+s.alias+": 127.0.0.1:0\n"+
 				"data: of-file\nready-file: of-file.json\ntls-cert: cert.pem\ntls-key: key.pem\nlog-format: json\nshutdown-delay: 10ms\n")
@@ -159,6 +160,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 	}
 	await(func() error { return s.probe(ready, 1) })
 
+	// With an expired certificate (serial number 3), the server stays ready and warns.
 	pemtest.WriteCertificateUntil(t, s.file("cert.pem"), s.file("key.pem"), 3, time.Now().Add(-time.Minute))
 	const expired = "this server's HTTPS certificate expired on "
 	await(func() error {
@@ -166,6 +168,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 	})
 	await(testkit.Condition("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
 
+	// It survives SIGHUP, and serves a renewed certificate (serial number 2).
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
 	p.Signal(syscall.SIGHUP) // await notices if it has ended
 	await(testkit.Condition("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))

@@ -32,7 +32,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The tests here belong to packages below internal. A test program for each would take longer to link than they take to run.
+// These tests cover packages below internal. They are here because linking a test binary for each would take longer than
+// running them. expect takes an exit code and parts of the output; a leading "!" marks a part that must be absent.
 
 // runAt runs a command with a new wallet, at a registry of the test. Without an address, the registry refuses everything.
 func runAt(t *testing.T, address string, args ...string) commandResult {
@@ -64,6 +65,7 @@ func keyFileOf(t *testing.T, key jws.PrivateKey) string {
 
 var unregisteredID = string(registry.NewID("xz", registry.OpIDOf([32]byte{})))
 
+// help.Install makes list/ls and remove/rm aliases of each other, unless the group already has both commands.
 func TestAliasDoesNotShadowCommand(t *testing.T) {
 	t.Parallel()
 	group := &cobra.Command{Use: "group"}
@@ -116,6 +118,7 @@ func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	return rogue.Must(ask())
 }
 
+// In --link KIND:CLAIMS, a question mark makes a claim optional, even at the very end of the value.
 func TestLinkFlagKeepsTrailingClaimOptional(t *testing.T) {
 	t.Parallel()
 	got := parseAskFlags(t, "link= Passport: birthdate?, age_over_18, given_name? ", "link=mobile", "assurance=high").Links
@@ -175,6 +178,7 @@ func checkSettings(t *testing.T, role, own string) commandResult {
 	return runAt(t, "", "config", "check", "--server", role, privateFile(t, text+"\nadmin: off"))
 }
 
+// An attestor accepts a dcann key or an RSA key of at least 2048 bits, in a file that only its owner can read.
 func TestClientKeysOfAnAttestor(t *testing.T) {
 	t.Parallel()
 	rsaKey := func(bits int) string {
@@ -210,6 +214,7 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 	}
 }
 
+// An unknown member is reported as a typo in version 1 of the format. In a later version it calls for an upgrade.
 func TestMistypedQuestions(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"edge":[0]}`: "did you mean edges?", `{"v":2,"edge":[0]}`: "newer release"} {
@@ -243,6 +248,8 @@ func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 	} {
 		runAgainstCoalition(t, "status", s).expect(cli.ExitOK, want)
 	}
+
+	// Publishing warns if fewer than 200 members were counted.
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
 		runAgainstCoalition(t, "publish",
 			coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(cli.ExitOK, want)

@@ -77,11 +77,12 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 				// The wallet directory is a file, so the wallet can keep nothing.
 				code, _, stderr := p.run(t.Context(), append(command, "--wallet", p.file("vault"))...)
 				if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
-					t.Errorf("exit code %d, %s: expected to be told that nothing is sent", code, stderr)
+					t.Errorf("%s: exit code %d, %s: expected to be told that nothing is sent", name, code, stderr)
 				}
 			}
 			expectNothingSent()
 
+			// The registry takes the operation, but its response is lost.
 			p.interceptPosts(dropResponse)
 			_, _, stderr := p.run(t.Context(), command...)
 			expectNothingSent()
@@ -99,6 +100,7 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 				t.Errorf("the registry has not taken %s: %s", l.Op, history)
 			}
 
+			// Although the outbox is gone, the wallet has the disclosure that was sent.
 			op, err := registry.ParseOperation([]byte(l.Object))
 			if err != nil {
 				t.Fatal(err)

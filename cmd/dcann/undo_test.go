@@ -62,6 +62,7 @@ func TestUndoableOperations(t *testing.T) {
 		{name: "only what comes after one's own", signers: []jws.PrivateKey{middle, daily}, by: middle, now: soon, last: 1},
 		{name: "too weak", signers: []jws.PrivateKey{middle}, by: daily, now: soon, last: 0},
 		{name: "a stranger", signers: []jws.PrivateKey{daily}, by: testkit.Key(), now: soon, last: 0},
+		// The recovery window is 72 hours.
 		{name: "too late", signers: []jws.PrivateKey{daily}, by: safe, now: historyStart.Add(73 * time.Hour), last: 0},
 		{name: "nothing happened", by: safe, now: soon, last: 0},
 	} {
@@ -80,6 +81,7 @@ func TestUndoableOperations(t *testing.T) {
 	}
 }
 
+// passport recover picks the operation to undo by itself if there is exactly one. If there are several, it lists them.
 func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -29,15 +29,18 @@ func testWalletRoundTrip(t *testing.T, h keyHolder) {
 	sealing := "--passphrase-file=" + h.file("passphrase")
 	there := "--wallet=" + h.file("there")
 
+	// An export needs a passphrase, and never overwrites a file.
 	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
 	h.mustRun("wallet", "export", sealing, export)
 	h.expectExit(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
 
+	// An import needs an empty wallet directory, the passphrase, and a file that is an export.
 	h.expectExit(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
 	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
 	h.expectExit(cli.ExitUsage, "not a wallet export", "wallet", "import", there, h.file("safe"))
 	h.mustRun("wallet", "import", there, sealing, export)
 
+	// The new wallet has the fixture's passport with its strand "purchases", and the large file.
 	h.expectStdoutMatches(h.id+` +active .* purchases`, "passport", "list", there)
 	if copied, err := os.ReadFile(h.file("there/large")); err != nil || !bytes.Equal(copied, large) {
 		t.Errorf("the imported file has %d bytes, %v: expected the same %d as were exported", len(copied), err, len(large))

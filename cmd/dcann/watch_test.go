@@ -32,6 +32,8 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 			return commandResult{t: t, code: code, stdout: stdout.String(), stderr: stderr.String()}
 		}
 
+		// Alice's key is removed, and Bob joins the list. The removal is reported once. "-" reads the list from stdin, and a
+		// leading "!" marks a text that the output must not have.
 		watch("-", alice).expect(cli.ExitOK, "first answers: 1 active", "!--state")
 		update("--remove", "one")
 		watch(alice+" "+carol).expect(cli.ExitOK, "first answers: 2 active") // an unrelated watch must not consume the change

@@ -44,6 +44,8 @@ func (p *person) readOnlyKey() string {
 	return key
 }
 
+// A signed change is saved before it is sent, so that a retry sends the same one. That must not need a writable directory
+// beside the key.
 func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -61,6 +63,7 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 			t.Errorf("the second command made %s, and the first another: %s", id, stderr)
 		}
 
+		// With nowhere to save the change, the command warns and goes on.
 		id, stderr := p.runWithoutWallet(create...)
 		if !strings.Contains(stderr, "WARNING: the signed change cannot be saved") {
 			t.Errorf("without a wallet directory: %s: expected a warning", stderr)
@@ -73,6 +76,8 @@ func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 	})
 }
 
+// An unusable wallet directory stops strand add. With none at all it succeeds, and prints the digest that is needed to
+// remove the strand later.
 func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

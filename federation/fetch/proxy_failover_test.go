@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// The test replaces outbound.Lookup, so it does not run in parallel.
+// When a host has several addresses, the transport skips one that hangs, and avoids one that has answered 503 before. The
+// second case relies on the 503 of the first. The test replaces outbound.Lookup, so it does not run in parallel.
 func TestProxiedTransportAvoidsFailingAddresses(t *testing.T) {
 	serve := func(status int) string {
 		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))

@@ -37,6 +37,8 @@ func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.U
 	return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()}
 }
 
+// The transport uses a proxy only if proxied is set. It resolves the name itself, and asks the proxy only for a public
+// address. In each case example.com resolves to address, and wantConnect is the target of CONNECT, or "" for none.
 func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())
@@ -116,6 +118,8 @@ func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	}
 }
 
+// With byName, the proxy gets the host's name, so no local DNS is needed. Literal private addresses and plain HTTP are still
+// refused. wantConnect is the target of CONNECT, or "" for none.
 func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())

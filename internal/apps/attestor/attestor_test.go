@@ -28,6 +28,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// The fixture's attestor issues links for 30 days with high assurance. Its login provider reports +33 6 12 34 56 78.
 func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	s := newFixture(t)
 	a, err := s.client.LogIn(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
@@ -115,6 +116,8 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 	}
 }
 
+// Each case overrides a claim of the provider's ID token, or a parameter of its redirect. The wallet must get no code. The
+// fixture reads the phone number from the claim msisdn, and requires the level (acr) "strong".
 func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	s := newFixture(t)
 	begin := func() string { return s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL).URL }
@@ -254,6 +257,8 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	expect(late, used)
 }
 
+// A token request that fails because the registry is down does not use up the code. The code still works only once, and for
+// one request at a time.
 func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
 	s := newFixture(t)
 	l := s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL)
@@ -276,6 +281,8 @@ func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
 	expect("after its use", registry.Forbidden)
 }
 
+// An account at the login provider is linked to one passport at a time. Logins use the account customer-1, unless the test
+// overrides the claim sub.
 func TestAccountLinksToOneActivePassport(t *testing.T) {
 	s := newFixture(t)
 	expect := func(p gatetest.Passport, want error) {

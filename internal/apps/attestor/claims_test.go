@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
+// With RequireVerified, a number is attested only if the provider marks that very number as verified. The fixture's provider
+// calls the claim msisdn; "our name" for it is phone_number.
 func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	type claims = map[string]any
 	const (
@@ -85,6 +87,7 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	}
 }
 
+// The fixture's provider has no endpoint for pushed requests, and accepts only PS256 from clients. newKey is for ES256.
 func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 	s := newFixture(t)
 	tests := map[string]func(*attestor.Provider){

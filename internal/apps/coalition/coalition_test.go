@@ -21,10 +21,14 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// The fixture's table has 2 age ranges and 3 value ranges, so answer(age, value) counts in cell 3*age + value. nextPeriod
+// ends the month, and checks how many members had each outcome.
 func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(1, 2))
+
+		// Four bad answers: an age out of range, a value out of range, no file, and an oversized file.
 		for _, bad := range []string{answer(2, 0), answer(0, -1), "", answer(0, 0) + strings.Repeat(" ", compare.MaxAnswer)} {
 			s.addMember(s.vault, bad)
 		}
@@ -151,6 +155,8 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 	})
 }
 
+// Three members join: with a link from an active attestor (Counted), from a suspended one (Refused), and with no link
+// (WrongTerms).
 func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
@@ -237,6 +243,8 @@ func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 	})
 }
 
+// No period gets a second table, whatever happens to the clock or the questions. The fixture starts on 20 January 2027, with
+// monthly tables.
 func TestPeriodHasOneTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -21,6 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// A marker file beside the store records the last published period, so that restoring an old store cannot publish it again.
+// The fixture starts in January 2027, with monthly tables.
 func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -116,6 +118,7 @@ func (s *fixture) listProviders(err error, more ...registry.ID) {
 	}
 }
 
+// If the members cannot all be listed, the coalition waits for s.Wait before it publishes, however overdue the table is.
 func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -200,6 +203,7 @@ func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 	})
 }
 
+// MaxMembers applies to each vault. Only a partial table (Publish with true) can be made, without the overfull vault.
 func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -240,6 +244,7 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 	})
 }
 
+// answer(age, value) counts in cell 3*age + value, so the two members are in cells 0 and 4.
 func TestMoveToFullGateKeepsMember(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)

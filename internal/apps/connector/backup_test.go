@@ -58,6 +58,8 @@ func backupOf(t *testing.T, customers int) ([]byte, map[string]string) {
 	if err := WriteBackup(t.Context(), &backup, newRows(t, content), company); err != nil {
 		t.Fatal(err)
 	}
+
+	// Leases are not restored.
 	delete(content, leases+"news")
 	return backup.Bytes(), content
 }
@@ -79,6 +81,8 @@ func TestVerifyBackupDetectsTruncationAndBitFlips(t *testing.T) {
 	}
 }
 
+// Restore commits in batches of rows, so a truncated backup leaves a half-filled store. That store must not open, but must
+// accept another restore.
 func TestFailedRestoreCanBeRetried(t *testing.T) {
 	large, _ := backupOf(t, 2*batch+1)
 	to := newRows(t, nil)
@@ -94,6 +98,7 @@ func TestFailedRestoreCanBeRetried(t *testing.T) {
 		t.Fatalf("second Restore: got %v, want success and only the rows of the second backup", err)
 	}
 
+	// A complete store, or another program's, is never overwritten.
 	for _, used := range []storage.Rows{to, newRows(t, map[string]string{"gate": "x"})} {
 		before := contentOf(t, used)
 		if _, err := Restore(t.Context(), bytes.NewReader(large), used); err == nil || !maps.Equal(contentOf(t, used), before) {

@@ -47,6 +47,7 @@ var (
 	secrets = []string{"Quillfeather", "countess", "Marrowbone"}
 )
 
+// Connectors are killed at random moments: a single one on the embedded store, and two that share PostgreSQL.
 func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
 	t.Parallel() // the leases of a killed connector last 15 seconds
 	t.Run("embedded", func(t *testing.T) {
@@ -379,6 +380,8 @@ func (s *fixture) checkFiles(p *process, h *holder) {
 		}
 		for _, text := range secrets {
 			forms := []string{text}
+
+			// The base64 form of a text depends on its offset modulo 3, so search for all three alignments.
 			for skip := range 3 {
 				forms = append(forms, base64.RawURLEncoding.EncodeToString([]byte(text[skip:skip+6])))
 			}

@@ -10,9 +10,12 @@ import (
 	"testing"
 )
 
-// This test needs the binary, because zitadel/oidc writes to the default logger of the process.
+// Of 300 refused requests, some but fewer than 50 may be logged. This test needs the binary, because zitadel/oidc writes to
+// the default logger of the process.
 func TestBadRequestsDoNotFloodTheLog(t *testing.T) {
 	t.Parallel()
+
+	// One connector runs on the embedded store. Nothing is killed, so the seed does not matter.
 	s := newFixture(t, "", 1, 0)
 	p := s.connectors[0]
 	const rounds = 100

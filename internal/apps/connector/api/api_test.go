@@ -16,7 +16,9 @@ import (
 )
 
 // TestResponsesMatchOpenAPI provokes every successful response that openapi.yaml lists. The fixture validates each against it.
-// In the arguments of expect, a leading "!" marks a text that must be absent.
+// In the arguments of expect, a leading "!" marks a text that must be absent. The first argument of send is the secret of an
+// application, "shop" or "blog"; get uses "shop". Every holder has the file a.txt with the text "hello". A buyer also has
+// the purchases a (2020-01) and b (futureMonth), and one invalid line.
 func TestResponsesMatchOpenAPI(t *testing.T) {
 	s := newFixture(t)
 	s.accreditForPhones()
@@ -128,6 +130,8 @@ func TestBadRequestsAreRejected(t *testing.T) {
 	s.get(h.apiPath+"/records/purchase?permission=x").expect(403, permanentError("no-permission"))
 }
 
+// An application gets only what its scopes allow, even if the grant allows more. admit takes the application and its scopes:
+// "recent" covers purchases since last month, "read" only reads purchases, and "drop" only appends files.
 func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)

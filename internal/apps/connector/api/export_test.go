@@ -33,6 +33,8 @@ func (s *fixture) exportTo(name string) export.Config {
 	}
 }
 
+// An export that is interrupted and then meets a failing vault must end with each record exactly once. Each buyer has two
+// purchases and one invalid line. Bob gets 600 more, so the CSV has 2 + 602 + 2 rows and a header.
 func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	s := newFixture(t)
 	other := s.Vault(unlimited)
@@ -124,6 +126,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	}
 }
 
+// An export resumes only its own unfinished, unedited file. A failing vault keeps the first run unfinished.
 func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 	s := newFixture(t)
 	s.newBuyer(s.vault)

@@ -25,6 +25,8 @@ func (s *fixture) expectFileCount(h *holder, n int) {
 	}
 }
 
+// A POST that is repeated with the same key gets the first answer again, and stores nothing more. A buyer starts with 3
+// files. The body has records of two months, so it adds 2.
 func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
@@ -37,6 +39,8 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s.expectFileCount(h, 3)
 
 	first := s.post(to, "k", body).expect(201, "2021-01.", "2021-02.") // a refused request has left its key free
+
+	// Another connector on the same store knows the key too.
 	s.start()
 	if again := s.post(to, "k", body).expect(201, first.body); again.Header.Get("Idempotent-Replayed") != "true" {
 		t.Error("the answer is not marked as replayed")
@@ -60,6 +64,8 @@ func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s.post(to, "k", "[\n"+purchase("f", "2021-03")+"]").expect(201, "2021-03.")
 }
 
+// A key is locked while its request runs, until that connector counts as dead. The holder starts with one file, so 2 files
+// mean that the upload was stored once.
 func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 	s := newFixture(t)
 	h := s.newHolder(s.vault, nil)
@@ -113,8 +119,11 @@ func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 		return s.post(h.apiPath+route, "k", body)
 	}
 
+	// A new holder has one file, so 2 files mean that the upload was stored once.
 	retryAfterLostResponse(files, "/files", "bill").expect(201)
 	s.expectFileCount(files, 2)
+
+	// Without the right to read, the connector cannot find out whether the first attempt arrived.
 	retryAfterLostResponse(appendOnly, "/files", "bill").expect(409, permanentError("outcome-unknown"))
 	s.expectFileCount(appendOnly, 2)
 	retryAfterLostResponse(records, "/records/purchase", purchase("c", "2021-01")).expect(201)

@@ -96,6 +96,7 @@ func (h *fixture) permissions(application string) []customers.Permission {
 	return rogue.Must(h.Customer(h.Context(), application, did(1))).Permissions
 }
 
+// A successor that covers fewer months still replaces the original grant, so its revocation reaches the shop.
 func TestSuccessorGrantMayStartInLaterMonth(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()
@@ -132,6 +133,8 @@ func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
 	h.expectEvents("club", "granted")
 }
 
+// The shop gives up a permission with an offer and the subscribing scope "news". A later login for "purchases" alone must
+// bring back neither, so the change raises no event.
 func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()
@@ -148,6 +151,7 @@ func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
 	}
 }
 
+// A passport can have at most 50 permissions at an application.
 func TestPermissionsPerPassportAreLimited(t *testing.T) {
 	h := newFixture(t)
 	var last *grant.Grant

@@ -12,6 +12,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
+// Prune removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered ones, and the
+// next run goes on from there, even in a newly opened store.
 func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -36,7 +38,8 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		raised := rogue.Must(s.Events(ctx, "shop", "", all))
 		time.Sleep(DefaultKeep)
 
-		// Before each run, one event is delivered, so that it may be pruned.
+		// Before each run, the event with the index taken is delivered. removed is the total that must be gone after the
+		// run.
 		steps := []struct{ taken, removed int }{
 			{taken: len(raised) - 1, removed: 0}, // the run stops before it reaches the last event
 			{taken: 0, removed: 1},               // it resumes, so it finds the last event and not the first

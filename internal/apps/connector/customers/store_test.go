@@ -26,7 +26,8 @@ func newRows(t *testing.T) storage.Rows {
 
 func did(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d", n)) }
 
-// newStore returns a store with three customers of the shop, each with a grant at the vault did(0), and its clock.
+// newStore returns a store and its clock. The shop has the customers did(1) to did(3), with the grants "1" to "3" at the
+// vault did(0). Their admissions have raised three events: 3, 2 and 1 hours ago.
 func newStore(t *testing.T) (*customers.Store, *time.Time) {
 	now := new(time.Now())
 	s := rogue.Must(customers.Open(t.Context(), newRows(t), nil, customers.Options{
@@ -78,6 +79,7 @@ func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 	}
 }
 
+// A cursor is too old if an event after it has been pruned, because the reader would miss that event.
 func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	s, now := newStore(t)
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
@@ -96,6 +98,7 @@ func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	}
 }
 
+// The page revokes grant 1, and reports changes under grants 1 and 2. Only the grants' vault, did(0), may say so.
 func TestNewsPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}

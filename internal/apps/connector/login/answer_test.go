@@ -31,6 +31,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		}
 	}
 
+	// Each case has the scopes beside openid, a part of the expected error, and the wallet's answer.
 	tests := []struct {
 		scope, refusal string
 		answer         func(*grant.Request) string
@@ -61,6 +62,8 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 	if log := s.log.String(); strings.Contains(log, "did:") || !strings.Contains(log, "key-gone") {
 		t.Errorf("got the log %q, want reasons and no identifier", log)
 	}
+
+	// The first case counts as denied, the other eight as refused, and the registry's outage as failed.
 	if got := s.provider.Stats(); got.Denied != 1 || got.Refused != 8 || got.Failed != 1 || got.SignedIn != 0 {
 		t.Errorf("got the stats %+v, want 1 denied, 8 refused, 1 failed and none signed in", got)
 	}
@@ -189,6 +192,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	}
 }
 
+// Both scopes cover the same data under the same grant, but only "address" has the action Subscribe.
 func TestLoginSubscribesOnlyWithSubscribeScope(t *testing.T) {
 	s := newFixture(t)
 	subscribing := scope()

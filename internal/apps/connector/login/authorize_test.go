@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// authorize sends a valid request, with the given pairs of name and value as overrides. A bad client or redirect URI gets an
+// error page. All other errors are redirected to the application.
 func TestAuthorizeRejectsBadRequests(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
@@ -35,6 +37,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		{parameter: "state", value: "the state" + strings.Repeat("x", 3000), wantError: "invalid_request", wantText: "too long"},
 		{parameter: "nonce", value: "\xff", wantError: "invalid_request", wantText: "ASCII"},
 		{parameter: "scope", value: "email", wantError: "invalid_scope", wantText: "must have openid"},
+		// The fixture's scope "kept" has another retention than email, and the shop is not accredited for "viewing".
 		{parameter: "scope", value: "openid email kept", wantError: "invalid_scope", wantText: "email and kept differ"},
 		{parameter: "scope", value: "openid viewing", wantError: "unauthorized_client", wantText: "no accredited use"},
 	}
@@ -135,6 +138,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 	}
 }
 
+// Merged scopes ask for all their actions, shapes and links, with the shortest life and the longest history.
 func TestScopesMergeIntoOnePermission(t *testing.T) {
 	with := func(s login.Scope, edit func(*login.Scope)) login.Scope {
 		edit(&s)
@@ -183,6 +187,7 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 		}
 	}
 
+	// Scopes do not merge if they mix shapes with plain files, or differ in frequency, terms or a link's claims.
 	for _, names := range []string{"email files", "email rare", "email terms", "mobile number", "unknown"} {
 		if _, err := ask(names); err == nil {
 			t.Errorf("the scopes %q were merged, want an error", names)

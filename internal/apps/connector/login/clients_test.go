@@ -20,6 +20,8 @@ func (b *browser) finish(page reply) reply {
 	return b.send(approvalURL(b.alice, request, nil), nil)
 }
 
+// An application's setting Require names the weakest protection that its logins may have: PKCE (the default), a nonce, or
+// only a state. A refusal names the setting that would allow the request; an empty refusal means success.
 func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 	s := newFixture(t)
 
@@ -37,6 +39,7 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 		{"nonce", nonce, ""},
 		{"state", nonce, ""},
 		{"state", state, ""},
+		// Incomplete or plain PKCE is refused even where PKCE is optional.
 		{"state", []string{"code_challenge_method", "plain"}, "S256"},
 		{"state", []string{"code_challenge", ""}, "S256"},
 	}
@@ -54,6 +57,7 @@ func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 			return s.callbackQuery(b.finish(b.authorize(c.sends...))).Get("code")
 		}
 
+		// A code needs a verifier exactly if its login had a challenge. redeem sends one by default, and signIn uses PKCE.
 		s.expectResponse(s.redeem(code(), "code_verifier", ""), 200, "id_token")
 		s.expectResponse(s.redeem(code()), 400, "had no code_challenge")
 		s.expectResponse(s.redeem(s.signIn(), "code_verifier", ""), 400, "does not match")
@@ -109,8 +113,10 @@ func TestClientSecretInURLWorksWithWarning(t *testing.T) {
 		"redirect_uri":  {callback},
 		"code_verifier": {verifier},
 	}), 200, "id_token")
+
+	// The fixture's secret ends in "shop". URL escaping leaves that word alone, so this finds the secret in either form.
 	if log := s.log.String(); !strings.Contains(log, "deprecated") || strings.Contains(log, "shop") {
-		t.Errorf("got the log %q, want a deprecation warning without the secret", log)
+		t.Errorf("got the log %q, want a deprecation warning without \"shop\", the last word of the secret", log)
 	}
 }
 
