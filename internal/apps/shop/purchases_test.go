@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// The shop's page sums purchases in euros. Each of Alice's costs 20.00, and each POST /buy adds olive oil for €11.
 func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	w := gatetest.New(t)
 	v := w.Vault(nil)
@@ -74,7 +75,7 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	visit("POST", "/buy")
 	visit("GET", "/", "€31.00", "3 purchases since", "Signed by us: 1.")
 
-	// A grant of files covers all purchases.
+	// A grant of files also covers the old purchase: 20 + 20 + 11. The fixture's file a.txt cannot be read as purchases.
 	connect("/ask", "€51.00", "4 purchases.", "as purchases: 1.")
 	visit("POST", "/buy")
 	visit("GET", "/", "€62.00", "4 purchases.")

@@ -27,6 +27,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 		"bob":   {request: &grant.Request{Ask: grant.Ask{State: "his"}}},
 	}
 
+	// The answer is a denial with Alice's state, so only her cookie gets as far as Denied.
 	for cookie, want := range map[string]grant.Reason{
 		"":        company.WrongAnswer,
 		"unknown": company.WrongAnswer,
@@ -45,6 +46,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 	}
 }
 
+// The sum is 2.50 + 38 + 2. File b counts despite its byte order mark, and file c is reported as unreadable.
 func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
 	ShowHTML(answer, nil, Page{

@@ -68,6 +68,8 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 	return answer
 }
 
+// A host answers 421 (Misdirected Request) under any name but its own, except for health and metrics. Plain localhost works
+// only if all its countries are test countries, as xz is and fr is not.
 func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	testOnly := newHost(t, LocalName, "xz")
 	mixed := newHost(t, LocalName, "xz", "fr")
@@ -157,6 +159,7 @@ func checkContentTypes(t *testing.T, h *Host) {
 	}
 }
 
+// staticImports follows imports and re-exports, also through a cycle. It skips dynamic imports, comments and strings.
 func TestStaticImports(t *testing.T) {
 	got := staticImports(map[string][]byte{
 		"/page/main.js": []byte("import { a,\n  b } from './ui/a.js';\nimport '../../../c/c.js';\n// import './no.js'\n" +

@@ -18,6 +18,7 @@ import (
 
 var only = flag.String("journeys", "", "play only the journeys whose names begin with these `texts`, with | between them")
 
+// TestJourneys runs all.mjs with Node. It also checks how many journeys passed, so that a mistyped filter fails.
 func TestJourneys(t *testing.T) {
 	_, err := os.Stat("node_modules/playwright-core")
 	testkit.Need(t, "the npm packages of internal/e2e/browser", err)

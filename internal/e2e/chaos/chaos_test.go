@@ -58,6 +58,9 @@ func TestSeededBug(t *testing.T) {
 // TestRunFailsOnViolationOrTooLittleWork: a run fails if it finds a violation, and also if it did too little to prove anything.
 func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
 	t.Parallel()
+
+	// By default, a run of one minute needs 300 acknowledged operations and one fault of each chosen kind. At most 1% of its
+	// passports (subjects) may be left undecided.
 	tests := []struct {
 		args                                          string
 		violations, acknowledged, subjects, undecided int

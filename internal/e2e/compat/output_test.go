@@ -9,6 +9,8 @@ import (
 	"strings"
 )
 
+// This file turns the output of commands and servers into facts (see facts_test.go), which later releases must keep.
+
 // addJSON adds the members of the JSON values at the start of text, with their types. It returns the first value.
 func (f facts) addJSON(subject, text string) (first any) {
 	values := json.NewDecoder(strings.NewReader(text))

@@ -12,6 +12,7 @@ import (
 // TestProgramForFirstReleaseStillWorks runs a program that uses the deprecated names: with the release that it was
 // written against, and with this tree. Each talks to its own node.
 func TestProgramForFirstReleaseStillWorks(t *testing.T) {
+	// Each line is printed by testdata/program/main.go. What matters is that both builds print the same.
 	const want = `before: true true true
 names: true true
 history: Vault active 1 shop true true

@@ -33,6 +33,8 @@ func situationWith(e ...excuse) situation {
 	return situation{e, []signed{op("xa", ""), op("xa", "xb")}, now}
 }
 
+// The passport lives in xb. In each case the resolver refuses it with an error of this kind, some seconds after its last
+// proof. want says whether that is acceptable. An outage alone never is, because the last answer can stand in.
 func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -113,6 +115,8 @@ func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 	}
 }
 
+// The passport lives in xb, and its strand's provider in xc. The strand was last proved 10 seconds ago, so an excuse that
+// ended 20 seconds ago no longer counts.
 func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -139,6 +143,8 @@ func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 	}
 }
 
+// An outage can begin after a changed passport is proved, and before its provider (in xb) is. Only then may the strand be
+// withheld without an excuse. whole is the last complete answer, and got the one that is judged.
 func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
@@ -164,6 +170,8 @@ func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	}
 }
 
+// A gate refuses a read for a passport in xb. An excuse that has ended still counts for about 20 seconds, or about 90 if the
+// reason is CountryUnreachable. That grace does not apply to a gate that was down.
 func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -198,6 +206,7 @@ func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 	}
 }
 
+// judgeRead takes the content that was read, the content that was stored, and whether the grant was already revoked.
 func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 	t.Parallel()
 	left := situationWith(excuse{cause: suspended, country: "xb", from: ago(100)})

@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// The passport lives in xa. Its history has its creation, and a second operation that was acknowledged just now. The correct
+// answer shows the creation alone, with a proof that is no newer than the second operation.
 func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 	t.Parallel()
 	p := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()})
@@ -24,13 +26,16 @@ func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 
 	// Each case spoils a correct answer in one way. Its key is a part of the error that the harness must report.
 	tests := map[string]func(*answer){
-		"<nil>":          func(*answer) {},
-		"nobody":         func(a *answer) { a.record.Record = nil },
-		"did not live":   func(a *answer) { a.record.Proof.Origin = "h/xb" },
-		"shown before":   func(*answer) { seen = 1 },
-		"lacks":          func(a *answer) { a.record.Proof.AsOf += 1000 },
-		"its strand":     func(a *answer) { a.record.Strands[0].Endpoint[0] += "x" },
-		"disagree":       func(a *answer) { a.stale = true },
+		// The unaltered answer passes.
+		"<nil>":        func(*answer) {},
+		"nobody":       func(a *answer) { a.record.Record = nil },
+		"did not live": func(a *answer) { a.record.Proof.Origin = "h/xb" },
+		"shown before": func(*answer) { seen = 1 },
+		// A proof from a second later would have to show the second operation.
+		"lacks":      func(a *answer) { a.record.Proof.AsOf += 1000 },
+		"its strand": func(a *answer) { a.record.Strands[0].Endpoint[0] += "x" },
+		"disagree":   func(a *answer) { a.stale = true },
+		// An answer from a country that has been unreachable for a minute must be marked as stale.
 		"and not marked": func(*answer) { cutOff = now.Add(-time.Minute) },
 	}
 

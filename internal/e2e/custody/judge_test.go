@@ -118,6 +118,8 @@ func (f *file) last() *write {
 	return f.writes[len(f.writes)-1]
 }
 
+// Each case has the last write, what is then found in the file, and the expected failure, or "" for none. The wallet has
+// warned that writes in the span at(10) may be lost.
 func TestJudgeClassifiesFileContent(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
 	tests := map[string]struct {

@@ -17,6 +17,9 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
+// The functions that return a fault set up rows of the table in table_test.go. That test calls inject, expects health to
+// match the pattern cause, calls repair, and expects the node to work again.
+
 // readOnlyState lets a single node create no file in the directory of its state.
 func readOnlyState(t *testing.T) fault {
 	s := newSite(t)

@@ -18,6 +18,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
+// The functions that return a fault set up rows of the table in table_test.go. That test calls inject, expects health to
+// match the pattern cause, calls repair, and expects the servers to work again.
+
 // restoredRegistry restores the registry under a running gate and witness, whose trust file then lacks the new log.
 func restoredRegistry(t *testing.T) fault {
 	s := newSite(t)

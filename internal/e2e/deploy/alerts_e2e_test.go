@@ -21,8 +21,8 @@ func writeYAML(t *testing.T, path string, v object) {
 	check(t, os.WriteFile(path, text, 0o600))
 }
 
-// TestAlertsFire has promtool play the cases. Each alert gets files of its own, or promtool would evaluate all rules
-// in each minute of each case.
+// TestAlertsFire runs the cases of testdata/alerts.yaml through promtool: in minute At, an alert must fire for each of its
+// Fires and for none of its Quiet. Each alert gets its own files, or promtool would evaluate all rules every time.
 func TestAlertsFire(t *testing.T) {
 	needTools(t, "promtool")
 	run(t, files, "promtool", "check", "config", "--lint-fatal", "prometheus.yaml") // and the rules that it names
@@ -45,7 +45,8 @@ func TestAlertsFire(t *testing.T) {
 	run(t, dir, command...)
 }
 
-// inputOf turns a case into promtool's input_series.
+// inputOf turns a case such as "up 1 0 0 & dcann_ready 1x3" into promtool's input_series. A series without a job gets
+// default labels.
 func inputOf(text string) (all []object) {
 	for one := range strings.SplitSeq(text, " & ") {
 		series, values, _ := strings.Cut(one, " ")

@@ -61,6 +61,7 @@ func readCases(t *testing.T) (all map[string]cases) {
 	return all
 }
 
+// Every alert in rules.yaml needs a section in the runbook, a summary, a severity, and test cases of both kinds.
 func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
 	var sections []string
 	for _, heading := range regexp.MustCompile(`(?m)^##+ (.*)$`).FindAllStringSubmatch(read(t, top+"/docs/runbook.md"), -1) {
@@ -83,6 +84,7 @@ func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
 	}
 }
 
+// The release has one example configuration for each kind of server. prometheus.yaml must have a job for each.
 func TestPrometheusWatchesEveryServer(t *testing.T) {
 	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // one for each unit
 	check(t, err)

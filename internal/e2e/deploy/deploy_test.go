@@ -43,6 +43,7 @@ var build = sync.OnceValue(func() error {
 	return os.Chmod(bin, 0o755)
 })
 
+// needTools marks the test as parallel, and requires these programs to be installed.
 func needTools(t *testing.T, names ...string) {
 	t.Helper()
 	t.Parallel()

@@ -86,6 +86,7 @@ func (p prometheus) expectNone(expr string) error {
 	return err
 }
 
+// These patterns pick the parts of a PromQL expression apart. shown finds the labels in a summary or a legend.
 var (
 	selector = regexp.MustCompile(`\b(up|(?:dcann|process|go)_\w+)\b(?:\{([^}]*)\})?`)
 	matcher  = regexp.MustCompile(`(\w+)(=~|!~|!=|=)"([^"]*)"`)
@@ -98,6 +99,8 @@ var (
 // program has. A value that only a failure produces must be in the help of its metric, or in the gate's description.
 func (p prometheus) fits(expr, text, gateAPI string) error {
 	has := map[string]bool{}
+
+	// Each metric must exist, with the labels and values that the expression selects.
 	for _, s := range selector.FindAllStringSubmatch(expr, -1) {
 		all, err := p.query(s[1])
 		var help map[string][]struct{ Help string }
@@ -121,6 +124,8 @@ func (p prometheus) fits(expr, text, gateAPI string) error {
 			}
 		}
 	}
+
+	// Each label that is grouped by or shown must belong to one of those metrics.
 	for _, list := range slices.Concat(grouping.FindAllStringSubmatch(expr, -1), shown.FindAllStringSubmatch(text, -1)) {
 		for label := range strings.SplitSeq(list[1], ", ") {
 			if !has[label] {
@@ -128,6 +133,8 @@ func (p prometheus) fits(expr, text, gateAPI string) error {
 			}
 		}
 	}
+
+	// A label that is shown must survive every grouping.
 	for _, label := range shown.FindAllStringSubmatch(text, -1) {
 		for _, kept := range grouping.FindAllStringSubmatch(expr, -1) {
 			if !slices.Contains(strings.Split(kept[1], ", "), label[1]) {
@@ -141,6 +148,8 @@ func (p prometheus) fits(expr, text, gateAPI string) error {
 // variables has values for those of the dashboard.
 var variables = strings.NewReplacer("$job", "dcann.*", "$instance", ".*", "$__rate_interval", "1m")
 
+// A real Prometheus scrapes one server of each kind. The alert rules and the dashboard may use only metrics and labels that
+// those servers export, and every panel must show data.
 func TestQueriesFitThePrograms(t *testing.T) {
 	needTools(t, "prometheus", "curl")
 	var dashboard struct {
@@ -157,6 +166,8 @@ func TestQueriesFitThePrograms(t *testing.T) {
 		}
 		return nil
 	})
+
+	// Every server exports these metrics: the query lists the jobs that lack one.
 	for _, metric := range []string{"dcann_build_info", "dcann_disk_free_bytes", "dcann_http_connections", "process_open_fds"} {
 		check(t, p.expectNone("up unless on (job) "+metric))
 	}
@@ -183,6 +194,8 @@ func TestQueriesFitThePrograms(t *testing.T) {
 	until(t, func() error {
 		return p.expectNone(`ALERTS{severity="page",alertname!~"DcannDisk(FillsUp|Slow)|DcannFlushFails"}`)
 	})
+
+	// Prometheus has loaded every rule, and evaluates it without an error.
 	var loaded struct {
 		Groups []struct {
 			Rules []struct{ Name, Health, LastError string }

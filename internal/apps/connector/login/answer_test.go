@@ -168,7 +168,9 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 			t.Fatal("one address has no limit")
 		}
 	}
-	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390) // the first ten cost twice
+
+	// All addresses share a budget of 400. The ten logins above are charged again without a new row, which leaves 390 rows.
+	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390)
 
 	// A login is still invalidated when the limits are used up.
 	otherBrowser, ownBrowser := s.browser(), s.browser()

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// An image, fetch, frame or prefetch must get a 403 and no cookie, and must not use up the wallet's answer.
 func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
@@ -47,6 +48,7 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 		t.Errorf("image request: got %d and the cookies %v, want 403 and none", r.StatusCode, r.Cookies())
 	}
 
+	// A silent check in a frame (prompt=none) gets the usual OpenID Connect error instead.
 	b.header.Set("Accept", "text/html,image/webp,*/*;q=0.8")
 	setFetchHeaders(fetchHeaders{dest: "iframe", mode: "navigate"})
 	s.expectErrorRedirect(b.authorize("prompt", "none"), "login_required", "")
@@ -56,9 +58,13 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 		setFetchHeaders(request)
 		b.code(approvalURL(s.alice, b.begin("openid"), nil))
 	}
+
+	// The answer that was refused in the background is still valid.
 	b.code(answer)
 }
 
+// By default nginx allows about 4 KB of response headers, and 8 KB for each line of a request. A login must fit, even with
+// the longest URLs and 1500 bytes of state and nonce. Slashes are used because escaping triples them.
 func TestHeadersStayWithinTheDefaultsOfNginx(t *testing.T) {
 	s := newFixture(t)
 	long := func(url string) string { return url + strings.Repeat("/", grant.MaxURL-len(url)) }

@@ -56,6 +56,8 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	request := b.begin("openid profile email address offline_access")
+
+	// The records also have members that must not become claims, such as a forged sub and email_verified.
 	g := s.storeAndGrant(s.alice, request, `{"id":"a","address":{"locality":"Bonn","floor":"second"}}`,
 		`{"id":"e","email":"ada@example.org","email_verified":true,"EMAIL":"x@y","name":"Eve"}`,
 		`{"id":"n","name":"Ada Byron","sub":"eve"}`)
@@ -82,6 +84,7 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	s.expectJSON(s.idToken(s.redeem(emailCode).json()), identity+email+"}")
 	s.expectJSON(s.idToken(s.redeem(s.signIn()).json()), fmt.Sprintf(`{"sub":%q}`, s.alice.ID))
 
+	// After a revocation only the identity is left, and the connector has kept no personal data.
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
 	s.expectJSON(s.userinfo(tokens["access_token"]).json(), identity+"}")
 	storeAndLog := strings.Join(s.rows(""), "\n") + s.log.String()
@@ -94,6 +97,8 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	if own := strings.Join(s.rows("login/"), "\n") + s.log.String(); strings.Contains(own, string(s.alice.ID)) {
 		t.Error("the rows of logins or the log contain the passport")
 	}
+
+	// Forgetting the customer invalidates the access token.
 	if err := s.config.Store.Forget(t.Context(), "shop", s.alice.ID); err != nil {
 		t.Fatal(err)
 	}
@@ -196,6 +201,8 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 	}
 }
 
+// Signing keys rotate every keyPeriod, and live in the store. /keys lists the current key, then the next one, and then the
+// previous one if there is one.
 func TestKeysRotateAndAreShared(t *testing.T) {
 	s := newFixtureWithoutKeys(t)
 	published := func() (ids []string) {

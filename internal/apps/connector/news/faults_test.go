@@ -23,10 +23,13 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// A notice tells the connector to fetch a vault's news. Anybody can send one, so it must name an active provider.
 func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
+
+		// Malformed notices, and one above the limit of 1 KiB, are refused.
 		for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, long} {
 			if got := s.serve("POST", "/.well-known/dcann-notices", body).Code; got != http.StatusBadRequest {
 				t.Errorf("notice %.40q: got status %d, want 400", body, got)
@@ -35,6 +38,8 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 
 		suspended := s.Vault(nil)
 		suspended.Accredit(registry.OrgSuspended, 1)
+
+		// A passport, a company, a suspended provider and an unknown identifier get a 202, but nothing is stored.
 		for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, rogue.New().Alice} {
 			if got := s.notify(id); got != http.StatusAccepted || strings.Contains(s.dump(), "vault/") {
 				t.Errorf("notice for %s: got status %d, want 202 and no stored vault; the store has:\n%s", id, got, s.dump())
@@ -84,6 +89,9 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 
 		asked := int(requests.Load())
 		lookups := s.Lookups(stranger)
+
+		// Fetches that bring nothing are limited to a burst of 10 and then 2 a second; the test allows 2 more requests. One
+		// sender can cause a burst of 10 lookups, and then 1 a second.
 		if asked > 12+2*seconds || lookups > 10+seconds {
 			t.Errorf("in %d s the vault got %d requests, and the registry %d, want at most %d and %d", seconds, asked, lookups, 12+2*seconds, 10+seconds)
 		}
@@ -95,6 +103,7 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 	})
 }
 
+// No notice is sent here, so only polling can find the revocation. A poll costs one request, even with two customers.
 func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
@@ -118,6 +127,7 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 	})
 }
 
+// Nine customers move to a vault that never answers. Events about customers at other vaults must still arrive.
 func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -155,6 +165,8 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	})
 }
 
+// A restored gate pauses the grants in its backup, and does not know later ones. The connector suspends both kinds. A grant
+// that was revoked after the backup stays revoked.
 func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -166,7 +178,7 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 		s.revoke(revoked)
 		s.drain(s.vault)
 
-		// Restore the gate from the backup, into empty stores.
+		// Restore the backup into empty stores. Sibling starts a new gate on them.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.Stores(&s.vault.Config)
 		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))

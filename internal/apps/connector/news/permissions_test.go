@@ -18,6 +18,8 @@ import (
 
 const day = 24 * time.Hour
 
+// The fixture's grants last 90 days, and let the company keep data for 30 days after they end. expectEvents lists all of a
+// customer's events so far, and returns the data of the last one.
 func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -56,6 +58,8 @@ func TestGateNoticesRaiseChangedAndRevokedEvents(t *testing.T) {
 	})
 }
 
+// The connector hears of a grant twice: at the login (admit), and in the vault's receipts (which drain has it read). Either
+// order must raise one event "granted". A receipt alone creates no customer.
 func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -80,6 +84,7 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	})
 }
 
+// When a holder moves a grant to another vault (replace), the application's permission keeps its ID.
 func TestSuccessorGrantKeepsPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -209,10 +214,14 @@ func TestAcceptedOfferCreatesPermissionOnlyOnItsTerms(t *testing.T) {
 		}
 
 		s.drain(s.vault)
+
+		// The holder who changed the terms gets no event at all.
 		s.expectEvents(alteredTerms)
 	})
 }
 
+// "expiring" is raised some days before a grant ends, but not before half of its life. h has a grant for 90 days, and short
+// one for 2 days. Pass advances the clock: to about day 1, 84, 91 and 151.
 func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -241,6 +250,8 @@ func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
+
+		// The holder removes the strand from the passport. The connector asks the vault 90 seconds after it hears of that.
 		h.Swap(h.strand.Digest, "")
 		s.announce(h.ID)
 		s.Pass(91 * time.Second)
@@ -248,6 +259,7 @@ func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 			t.Errorf("got the reason %q, want %q", got.Reason, grant.StrandGone)
 		}
 
+		// The holder adds the strand again.
 		h.Swap("", h.strand.Digest)
 		s.stop()
 		s.Pass(61 * time.Minute) // the check comes without any event
@@ -265,6 +277,7 @@ func TestOwnershipChangeSuspendsPermissions(t *testing.T) {
 		h := s.newCustomer(s.vault)
 		testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
 
+		// A new owner takes the company from epoch 1 to epoch 2. The connector asks the vault 90 seconds later.
 		s.shop.Accredit(registry.OrgActive, 2)
 		testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
 		s.Pass(91 * time.Second)
@@ -274,6 +287,7 @@ func TestOwnershipChangeSuspendsPermissions(t *testing.T) {
 	})
 }
 
+// The applications shop and club share one grant. It is revoked at the vault only when neither uses it any more.
 func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)

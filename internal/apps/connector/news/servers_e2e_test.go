@@ -65,6 +65,8 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 	testkit.Until(t, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
+
+		// The first two customers have one event each, and every later holder has two.
 		if len(s.delivered) != 2+2*len(holders) {
 			return fmt.Errorf("%d webhooks: expected each once", len(s.delivered))
 		}

@@ -137,6 +137,8 @@ func (s *fixture) acceptAll() {
 	s.status = func(registry.ID) int { return http.StatusNoContent }
 }
 
+// Four customers have five events each. None may be pruned while undelivered, although the store keeps events for only an
+// hour. Retries slow down to one in five minutes, which is 288 a day for each customer.
 func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		for i := range 20 {
@@ -168,6 +170,7 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 	})
 }
 
+// The webhooks of 100 customers keep failing. That of customer 0 must still be delivered at once.
 func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 	for _, failure := range []int{hang, http.StatusFound, http.StatusGone} {
 		status := func(id registry.ID) int {
@@ -182,6 +185,8 @@ func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 			}
 			s.deliveredAfter(2 * time.Minute)
 			s.raise(0)
+
+			// The bound allows 100 first attempts, and 16 retries a second for just over two minutes.
 			const maxAttempts = 100 + 16*121
 			if delivered := s.deliveredAfter(0); len(delivered) != 1 || s.attempts > maxAttempts {
 				s.Errorf("status %d: got %d deliveries in %d attempts, want 1 in at most %d", failure, len(delivered), s.attempts, maxAttempts)
@@ -190,6 +195,8 @@ func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 	}
 }
 
+// Each case maps a Retry-After header to the expected wait. An invalid header leaves the first backoff of one second. The
+// clock of synctest starts at midnight on 1 January 2000.
 func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 	for header, want := range map[string]time.Duration{
 		"600":                           10 * time.Minute,
@@ -205,7 +212,7 @@ func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 			s.raise(0)
 			s.deliveredAfter(0)
 			if s.sender.Stats()["shop"].Failing {
-				s.Error("Failing is true after one failure, want false")
+				s.Errorf("Retry-After %s: Failing is true after one failure, want false", header)
 			}
 			s.acceptAll()
 			if early, late := len(s.deliveredAfter(want-time.Millisecond)), len(s.deliveredAfter(time.Second)); early != 0 || late != 1 {
@@ -215,6 +222,7 @@ func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 	}
 }
 
+// The word "hidden" marks the secret parts of the settings, which no error may repeat.
 func TestNewRejectsBadURLOrSecret(t *testing.T) {
 	tests := []struct{ url, secret, wantErr string }{
 		{"application.test/hook?key=hidden", webhooks.NewSecret(), "must begin with"},

@@ -198,6 +198,8 @@ func TestFrozenDiskBlocksAndFullDiskFailsWrites(t *testing.T) {
 	if err := <-written; err != nil {
 		t.Errorf("blocked write after the thaw: got %v, want success", err)
 	}
+
+	// A ballast file fills the disk. Once it is freed, not even a power cut may bring it back.
 	if err := d.fill(0); err != nil {
 		t.Fatal(err)
 	}

@@ -40,6 +40,7 @@ func TestAtMostOneVoterIsClaimed(t *testing.T) {
 		}
 	}
 
+	// Six goroutines claim and release at random: usually one node, and one time in ten all of them.
 	var lanes sync.WaitGroup
 	for seed := range uint64(6) {
 		lanes.Go(func() {
