@@ -22,6 +22,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 		}
 	}
 
+	// Zero selects the default. The bounds, 50 ms and 2.5 s, are valid themselves.
 	for _, d := range []time.Duration{0, minElectionTimeout, maxElectionTimeout} {
 		if err := configWith(d).Validate(); err != nil {
 			t.Errorf("election timeout %v: got %v, want nil", d, err)
@@ -48,6 +49,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	}
 }
 
+// The largest election timeout that a node accepts gives the longest leader lease that package cluster allows.
 func TestMaxElectionTimeoutGivesMaxLease(t *testing.T) {
 	t.Parallel()
 	c := Config{ElectionTimeout: maxElectionTimeout}

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// Validate accepts good settings. For a bad one, its message names the setting or value and what is expected.
 func TestConfigValidate(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

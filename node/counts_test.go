@@ -11,8 +11,10 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// The state's counts become metrics, but only after the first count. Time stands still under synctest, so the age is exact.
 func TestCountMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		// samples returns the value of each metric, keyed by its name and label values.
 		samples := func(counts state.Counts) map[string]float64 {
 			got := map[string]float64{}
 			for _, m := range countMetrics {

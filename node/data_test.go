@@ -39,6 +39,8 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 	}
 
 	c := Config{Data: data, HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}
+
+	// The first round makes the files and loosens their permissions. The second start must correct the directories.
 	for _, first := range []bool{true, false} {
 		n, err := openNode(t, c)
 		if err != nil {
@@ -73,6 +75,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 		}
 	}
 
+	// restrictDir also corrects the files inside a directory.
 	optionFiles, err := filepath.Glob(filepath.Join(data, "state", "OPTIONS-*"))
 	if err != nil || len(optionFiles) == 0 {
 		t.Fatalf("found no OPTIONS file in the state: %v", err)
@@ -153,6 +156,8 @@ func TestRaftLogIsMissing(t *testing.T) {
 	}
 }
 
+// devKey makes the accreditation key of a development registry, and later loads it. The file may be open to its group, but
+// not to others.
 func TestWorldReadableAccreditationKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -118,6 +118,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 		}
 	}
 
+	// create writes a passport, and waits until the page has its event.
 	create := func(n *running) {
 		t.Helper()
 		if _, err := n.client(t).Submit(t.Context(), newPassport(t).Bytes()); err != nil {
@@ -134,6 +135,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// During the restart, the page reconnects twice to a node that is still opening its data.
 	opening := &Node{stopping: make(chan struct{})} // a node that has no session yet
 	waits := "its data"
 	opening.waiting.Store(&waits)
@@ -153,6 +155,8 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 	n = runNode(t, func(c *Config) { c.Data, c.HTTP = data, address })
 	create(n)
 	create(n)
+
+	// The page must have seen exactly the events of the journal.
 	var want []string
 	each := func(e wire.Event) error {
 		want = append(want, e.Cursor.String())

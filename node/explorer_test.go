@@ -33,7 +33,8 @@ func (r *running) explore(t *testing.T, route, want string) (status int, page st
 	return status, page
 }
 
-// The journeys of internal/e2e/browser show the explorer with a root zone, witnesses and organisations.
+// The explorer's pages work on a development node of the country xz, which has one passport and no root zone, witnesses or
+// organisations. Those are covered by internal/e2e/browser.
 func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	t.Parallel()
 	r := runNode(t, nil)
@@ -41,6 +42,8 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	if _, err := r.client(t).Submit(t.Context(), op.Bytes()); err != nil {
 		t.Fatal(err)
 	}
+
+	// Wait until the passport can be proved.
 	if _, _, err := r.client(t).Bundle(t.Context(), op.ID, proof.Query{}, true); err != nil {
 		t.Fatal(err)
 	}
@@ -53,13 +56,16 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 		{"", 200, "Healthy"},
 		{"/", 200, "no protection against its operator"},
 		{"/style.css", 200, "--accent"},
+		// An identifier is recognised in capitals, and with quotes and punctuation around it.
 		{"/record?id=" + url.QueryEscape(` "`+strings.ToUpper(string(op.ID))+`".`), 200, "This record has 1 operation;"},
 		{"/record?id=" + string(op.ID), 200, "No witness was demanded"},
 		{"/record?id=" + string(absent), 404, "proves that it never had"},
 		{"/record?id=" + strings.Replace(string(absent), ":xz:", ":fr:", 1), 404, "has no keys of FR"},
+		// The visitor's input is escaped.
 		{"/record?id=" + url.QueryEscape(`"><script>`), 200, `value="&#34;&gt;&lt;script&gt;"`},
 		{"/record?id=" + string(op.ID), 200, "Operation 0: create"},
 		{"/record?id=" + string(op.ID), 200, `href="../v1/records/` + string(op.ID) + `/jwks"`},
+		// A fragment of an identifier is an error. Other text is searched for as a name.
 		{"/record?id=" + string(op.ID)[:40], 400, "Not an identifier"},
 		{"/record?id=" + string(op.ID)[13:50], 400, "Not an identifier"},
 		{"/record?id=Alice", 200, "None was found"},
@@ -76,6 +82,7 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	}
 }
 
+// Behind a trusted proxy, the rate limit applies to each address in X-Forwarded-For separately.
 func TestExplorerRateLimitIsPerVisitor(t *testing.T) {
 	t.Parallel()
 	r := runNode(t, func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} })

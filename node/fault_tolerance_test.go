@@ -10,9 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// There is a warning if the loss of one machine would leave no healthy majority of voters. An empty want means no warning.
 func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 	t.Parallel()
-	// Each word is the host of a member. ! marks one that is not healthy, and + a replica.
+	// Each word is the host of a member, named n1, n2 and so on. ! marks one that is not healthy, and + a replica.
 	for members, want := range map[string]string{
 		"10.0.0.1 10.0.0.2 10.0.0.3":                    "",
 		"10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4 !10.0.0.5": "",
@@ -22,7 +23,8 @@ func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 		"!10.0.0.1 10.0.0.2 10.0.0.3":  "is left (not healthy: n1)",
 		"10.0.0.1 !10.0.0.2 !10.0.0.3": "even now (not healthy: n2, n3)",
 		"10.0.0.1 10.0.0.2 10.0.0.2":   "the machine of n2 and n3,",
-		"127.0.0.2 localhost [::1]":    "the machine of n1 and n2 and n3,",
+		// All loopback addresses are one machine.
+		"127.0.0.2 localhost [::1]": "the machine of n1 and n2 and n3,",
 	} {
 		var o wire.Overview
 		for i, word := range strings.Fields(members) {
@@ -46,6 +48,7 @@ func (h readyHosts) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
+// There is a warning if the loss of one machine would leave no ready endpoint. Only 10.0.0.1 and 10.0.0.2 are ready.
 func TestSinglePointOfFailureAmongEndpoints(t *testing.T) {
 	t.Parallel()
 	for urls, want := range map[string]string{

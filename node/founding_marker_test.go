@@ -9,6 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// The founding marker is a file that records that the registry was founded. A node that cannot write it runs with a warning,
+// and keeps trying.
 func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
 	t.Parallel()
 	markerDir := filepath.Join(t.TempDir(), "missing")

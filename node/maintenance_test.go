@@ -15,6 +15,8 @@ func TestReloadRereadsCertificateImmediately(t *testing.T) {
 	t.Parallel()
 	certFile := filepath.Join(t.TempDir(), "c.pem")
 	keyFile := filepath.Join(t.TempDir(), "k.pem")
+
+	// The last argument is the certificate's serial number.
 	pemtest.WriteCertificate(t, certFile, keyFile, 1)
 	c, err := service.OpenCertificate(certFile, keyFile)
 	if err != nil {

@@ -14,7 +14,10 @@ func limitedTo(cgroupMiB int64) Config {
 	return Config{Parts: Parts{MemoryLimit: memory.RuntimeLimit(cgroupMiB << 20)}}
 }
 
+// The budgets shrink with the memory limit, down to fixed minima. An explicit cache size is kept whatever the limit.
 func TestMemoryBudgets(t *testing.T) {
+	// The fields are the bytes for the block cache, a memtable, the answer cache and requests, and the number of
+	// connections.
 	defaults := memoryBudgets{128 << 20, 16 << 20, 128 << 20, 192 << 20, 4096}
 	ownCache := limitedTo(384)
 	ownCache.CacheBytes = 1 << 30
@@ -35,10 +38,11 @@ func TestMemoryBudgets(t *testing.T) {
 	}
 }
 
-// The minima are those of the table in docs/sizing.md.
+// A node that warns of too little memory names the limit that it needs. That limit must be enough, and 128 MiB less must
+// not. The expected limits are those of the table in docs/sizing.md.
 func TestNeededMemoryEndsTheWarning(t *testing.T) {
 	for passports, wantMiB := range map[int64]int64{100_000: 384, 1_000_000: 448, 10_000_000: 768, 100_000_000: 3520} {
-		mapBytes := 7 * passports
+		mapBytes := 7 * passports // the Merkle map's size in memory
 		gotMiB := memory.CgroupLimitFor(limitedTo(64).neededMemory(mapBytes)) >> 20
 		if gotMiB != wantMiB {
 			t.Errorf("%d passports need %d MiB, want %d", passports, gotMiB, wantMiB)
@@ -49,6 +53,7 @@ func TestNeededMemoryEndsTheWarning(t *testing.T) {
 	}
 }
 
+// Even under a tiny memory limit, the budget for requests lets one body grow to more than twice wire.MaxAttached.
 func TestLargestRequestFitsTheSmallestBudget(t *testing.T) {
 	const step = 64 << 10
 	total := limitedTo(16).memoryBudgets().requests

@@ -29,13 +29,17 @@ func TestRaftMessageDeadlineFollowsProgress(t *testing.T) {
 		answers      bool
 		wantDuration time.Duration
 	}{
-		"a slow link":                  {deadline: raftTimeout, chunksRead: chunks, answers: true, wantDuration: chunks * time.Second},
+		// Reading takes longer than the deadline, but each chunk extends it.
+		"a slow link": {deadline: raftTimeout, chunksRead: chunks, answers: true, wantDuration: chunks * time.Second},
+		// The write fails maxWriteTimeout after the last chunk was read.
 		"a receiver that stands still": {deadline: 24 * time.Hour, chunksRead: 2, wantDuration: 2*time.Second + maxWriteTimeout},
+		// The wait for the reply allows chunkTransit for each chunk, since it may still be in a buffer on the way.
 		"entries in a line's buffers": {
 			deadline:     raftTimeout,
 			chunksRead:   chunks,
 			wantDuration: chunks*(time.Second+chunkTransit) + raftTimeout,
 		},
+		// The wait for the reply never exceeds maxReplyTimeout.
 		"no answer": {deadline: 24 * time.Hour, chunksRead: chunks, wantDuration: chunks*time.Second + maxReplyTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {

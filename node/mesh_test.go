@@ -114,6 +114,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 		writers.Wait()
 	})
 
+	// Send twice as many writes as there are connections for them. All block at node b.
 	for range 2 * peer.CallsPerNode {
 		writers.Go(func() { _, _ = a.Call(ctx, "b", calls.MethodSubmit, nil) })
 	}

@@ -107,6 +107,7 @@ func TestMetricsTable(t *testing.T) {
 	}
 }
 
+// budgetMetric matches a metric in backquotes, and captures its name and its optional label and value.
 var budgetMetric = regexp.MustCompile("`(\\w+)(?:\\{(\\w+)=\"(\\w+)\"\\})?`")
 
 // thousands finds the comma in a number like 4,096.
@@ -141,6 +142,7 @@ func TestBudgetsTable(t *testing.T) {
 		t.Fatalf("the table has %d budgets, want at least 15", len(rows))
 	}
 
+	// The first rows must state the limits that the code has.
 	for i, want := range []string{
 		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", service.MinDescriptors),
 		fmt.Sprintf("connections to the public address | %d, or half of the descriptors if that is less | %d; an IPv6 /64 counts as one address, and a /48 may have %d;",
@@ -156,6 +158,7 @@ func TestBudgetsTable(t *testing.T) {
 		}
 	}
 
+	// The last cell of each row must name metrics that exist.
 	for _, row := range rows {
 		cells := strings.Split(strings.Trim(row, "| "), " | ")
 		metrics := budgetMetric.FindAllStringSubmatch(cells[len(cells)-1], -1)

@@ -133,6 +133,7 @@ func newPassport(t *testing.T) *registry.Operation {
 	return op
 }
 
+// The Go client works against a real node: batches, live events, lookups and a repeated write.
 func TestClientAndNode(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
@@ -165,6 +166,7 @@ func TestClientAndNode(t *testing.T) {
 		})
 	}()
 
+	// A batch is answered line by line, in order.
 	var got []registry.ID
 	if err := c.SubmitBatch(t.Context(), slices.Values(ops), func(l wire.BatchLine) error {
 		if l.Status != http.StatusCreated {
@@ -179,6 +181,7 @@ func TestClientAndNode(t *testing.T) {
 		t.Fatalf("%d answers, want those of %d operations in their order", len(got), many)
 	}
 
+	// Each write gives one event, which has the passport's subject but not its identifier.
 	subjects := map[wire.Subject]bool{}
 	for _, id := range ids {
 		subjects[wire.Subject(id.Subject())] = true
@@ -201,6 +204,7 @@ func TestClientAndNode(t *testing.T) {
 		t.Errorf("the stream ended with %v, want context.Canceled", err)
 	}
 
+	// In a bulk lookup, an unknown identifier fails only its own line.
 	unknown := newPassport(t).ID
 	found, at := 0, 0
 	asked := slices.Insert(slices.Clone(ids), many/2, unknown)
@@ -310,6 +314,8 @@ func TestAddressInUse(t *testing.T) {
 	}
 }
 
+// A node serves HTTP/2 over TLS, and uses a new certificate after a reload. The certificates have the serial numbers 1 and
+// 2.
 func TestTLSWithReload(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -357,6 +363,7 @@ func TestTLSWithReload(t *testing.T) {
 	}
 }
 
+// A node that never ran can be closed, even twice, and releases its directory.
 func TestCloseWithoutRun(t *testing.T) {
 	t.Parallel()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Dev: true, MinFree: 1 << 20}
@@ -385,6 +392,7 @@ func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
 	}
 }
 
+// Free space is logged only when it crosses the minimum of 10: here at 5, and at the first 30.
 func TestDiskLog(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer

@@ -37,6 +37,8 @@ func signedPolicy(t *testing.T, country registry.Country) (path string, p *regis
 	return path, p
 }
 
+// A node's settings must not contradict the policy that its registry has stored. want lists parts of the error, or is nil if
+// the settings are accepted. Each call of signedPolicy uses a new accreditation key.
 func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 	t.Parallel()
 	file, inForce := signedPolicy(t, "fr")
@@ -64,6 +66,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 			inForce,
 			[]string{string(inForce.Accreditation[0]), "stored policy", "to another registry"},
 		},
+		// The stored policy has the default recovery window of 72 hours.
 		{"another window", Config{Dev: true, RecoveryWindow: time.Hour}, &dev, []string{"1h0m0s", "72h0m0s"}},
 		{"dev on a real registry", Config{Dev: true}, inForce, []string{"dev", "fr"}},
 		{"dev whose key is gone", Config{Dev: true}, &dev, nil},
@@ -107,6 +110,7 @@ func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	}
 }
 
+// A development node is refused if the accreditation key in its data directory is not the one in the stored policy.
 func TestWrongAccreditationKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -141,6 +145,7 @@ func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 	}
 }
 
+// A new registry takes its first policy from a file, or makes one in development mode. An empty want means success.
 func TestFirstPolicy(t *testing.T) {
 	t.Parallel()
 	file, _ := signedPolicy(t, "fr")

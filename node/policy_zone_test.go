@@ -9,6 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// If a policy lists checkpoint keys, all must be in the root zone, and one must be a current key of the log that is being
+// published. In each case, origin names that log, keys are the policy's, and an empty refusal means success.
 func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 	t.Parallel()
 	// Checkpoint keys in the root zone. Each begins with the origin of its log.
@@ -26,9 +28,11 @@ func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 	}{
 		{"xa.example/xa", nil, ""},
 		{"xa.example/xa", []string{ended, present, next}, ""},
-		{"xa.example/xa", []string{ended}, "lists no checkpoint key"},
-		{"xa.example/xa", []string{next}, "lists no checkpoint key"},
-		{"", []string{next}, ""}, // after a restore, nothing is published before this policy
+		{"xa.example/xa", []string{ended}, "lists no checkpoint key"}, // the key is no longer current
+		{"xa.example/xa", []string{next}, "lists no checkpoint key"},  // the key is for another log
+		{"", []string{next}, ""},                                      // after a restore, nothing is published before this policy
+
+		// The second key is not in the root zone.
 		{"xa.example/xa", []string{present, "xa.example/xa+4+d"}, "add xa.example/xa+4+d to logs"},
 	} {
 		err := checkAdmitted(c, &registry.Policy{Checkpoint: tc.keys}, tc.origin)

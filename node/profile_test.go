@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// A node's configured list of nodes must have every voter at its right address. It may have a node that is still joining,
+// but no replica or unknown node. An empty want means no mistake.
 func TestProfileListMistakes(t *testing.T) {
 	t.Parallel()
 	members := []wire.NodeStatus{
@@ -38,6 +40,8 @@ func TestProfileListMistakes(t *testing.T) {
 	}
 }
 
+// A profile is the settings that a node reports. Differences between voters give a warning (log-host) or a note
+// (election-timeout, by default 500 ms). Replicas are not compared, and the voter "old" reports no profile.
 func TestProfileDifferences(t *testing.T) {
 	t.Parallel()
 	o := wire.Overview{Nodes: []wire.NodeStatus{

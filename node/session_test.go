@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestRequestsWaitForASession checks that requests wait while a node opens its data, and are answered then.
-// Probes are answered at once, without a session. So are all requests if the node itself waits for other
-// nodes.
+// A session is the time for which a node has its data open. Without one, a request waits for up to openingWait. Probes do
+// not wait, and no request does if the node itself waits for other nodes. The stub handlers answer 200 in a session and 503
+// outside; status 0 means that neither ran.
 func TestRequestsWaitForASession(t *testing.T) {
 	t.Parallel()
 	others := "the other nodes"
@@ -29,11 +29,11 @@ func TestRequestsWaitForASession(t *testing.T) {
 			path: "/v1/x", meanwhile: func(n *Node, _ context.CancelFunc) { n.current.Store(new(session)) },
 			status: http.StatusOK, after: time.Second,
 		},
-		{name: "ready?", path: wire.PathReady, status: http.StatusServiceUnavailable},
-		{name: "alive?", path: wire.PathLive, status: http.StatusServiceUnavailable},
+		{name: "readiness probe", path: wire.PathReady, status: http.StatusServiceUnavailable},
+		{name: "liveness probe", path: wire.PathLive, status: http.StatusServiceUnavailable},
 		{name: "waits for others", path: "/v1/x", waits: &others, status: http.StatusServiceUnavailable},
 		{
-			name: "finds that it waits",
+			name: "begins to wait for others",
 			path: "/v1/x", meanwhile: func(n *Node, _ context.CancelFunc) { n.waiting.Store(&others) },
 			status: http.StatusServiceUnavailable, after: time.Second,
 		},
@@ -43,7 +43,7 @@ func TestRequestsWaitForASession(t *testing.T) {
 			status: http.StatusServiceUnavailable, after: time.Second,
 		},
 		{
-			name: "nobody waits any more",
+			name: "the client gives up",
 			path: "/v1/x", meanwhile: func(_ *Node, leave context.CancelFunc) { leave() }, after: time.Second,
 		},
 		{name: "takes long", path: "/v1/x", status: http.StatusServiceUnavailable, after: openingWait},

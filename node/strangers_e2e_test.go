@@ -60,6 +60,7 @@ func openIdleConnections(t *testing.T, address string, count int) {
 func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	t.Parallel()
 	nodes := runNodes(t, func(n *Node) {
+		// Reopen each node's port with a handshake timeout of an hour.
 		config := n.peerConfig()
 		config.Listen, config.HandshakeTimeout = n.mesh.Addr(), time.Hour // strangers do not leave by themselves
 		_ = n.mesh.Close()
@@ -78,6 +79,8 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	})
 
 	others := slices.Delete(slices.Clone(nodes), leader, leader+1)
+
+	// Open twice as many idle connections to each follower as it has handshake slots.
 	for _, n := range others {
 		openIdleConnections(t, n.mesh.Addr(), 2*n.descriptors.handshakes())
 	}
@@ -89,6 +92,8 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 		})
 	}
 	_ = nodes[leader].mesh.Close() // the other nodes no longer hear from the leader
+
+	// A write succeeds only if the followers elect a new leader.
 	c := others[0].client(t)
 	op := newPassport(t).Bytes()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

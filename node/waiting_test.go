@@ -57,6 +57,7 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 			t.Errorf("%s: got status %d, want 200", wire.PathLive, status)
 		}
 
+		// Poll /readyz until it names the cause. It must never show the peer's address to the public.
 		for lastBody := ""; !strings.Contains(lastBody, "n1 (connection refused)"); {
 			status, body := get(wire.PathReady)
 			lastBody = body
@@ -79,6 +80,8 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 		if err := n.Close(); err != nil {
 			t.Error(err)
 		}
+
+		// The first run has left a Raft directory for the second to find.
 		if _, err := os.Stat(filepath.Join(c.Data, raftDir)); err != nil {
 			t.Fatal(err)
 		}

@@ -20,6 +20,7 @@ func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 	}
 
 	for iat, good := range cases {
+		// Any well-formed identifier serves as the issuer. Key b is one of the record's rotation keys, a and b.
 		content := AskContent{Iss: unknownProvider(), Aud: "de", Iat: iat}
 		text := must(content.Sign(key(t, "b")))(t).Compact()
 		ask := must(ParseAsk([]byte(text)))(t)
@@ -34,6 +35,7 @@ func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 
 // FuzzAsk signs arbitrary payloads, and checks that ParseAsk accepts only those with all required members.
 func FuzzAsk(f *testing.F) {
+	// The seeds are a valid ask, one with a list as aud, one of an unknown version, and one without iss.
 	f.Add([]byte(`{"v":1,"iss":"` + unknownProvider() + `","aud":"de","iat":1}`))
 	f.Add([]byte(`{"v":1,"iss":"` + unknownProvider() + `","aud":["de"],"iat":1}`))
 	f.Add([]byte(`{"v":2,"iss":"` + unknownProvider() + `","aud":"de","iat":1}`))

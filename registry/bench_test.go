@@ -16,6 +16,7 @@ func typicalCreate(tb testing.TB, rotation string) []byte {
 	return must(content.Sign(k, d))(tb).Bytes()
 }
 
+// BenchmarkParseOperation measures the parsing of a submitted operation, for each type of key.
 func BenchmarkParseOperation(b *testing.B) {
 	for name, rotation := range sorted(map[string]string{"Ed25519": "a b", "P-256": "p256-a p256-b"}) {
 		b.Run(name, func(b *testing.B) {
@@ -52,6 +53,8 @@ func BenchmarkParseStored(b *testing.B) {
 	}
 }
 
+// BenchmarkCheck measures the rules alone, on one history: a create, an update by the weaker key b, and its undoing by key
+// a. A nil Lineage stands for a record that does not exist yet.
 func BenchmarkCheck(b *testing.B) {
 	p := policy(b, "fr")
 	create := must(ParseOperation(typicalCreate(b, "a b")))(b)

@@ -10,6 +10,8 @@ import (
 func TestSignedContentRoundTrips(t *testing.T) {
 	t.Parallel()
 	x := disclosure(t, strand("x", Public))
+
+	// Parsing checks only the form, so any well-formed identifier and operation name will do.
 	id := unknownProvider()
 	op := unknownProvider().Create()
 	person := passport(t, "a p256-b", x)
@@ -36,10 +38,11 @@ func TestSignedContentRoundTrips(t *testing.T) {
 		"create":              {Act: Create, Country: "fr", Iat: 1, Record: person},
 		"create organisation": {Act: Create, Country: "fr", Iat: 1, Record: full},
 		"create bare":         {Act: Create, Country: "fr", Iat: 1, Record: bare},
-		"update":              {Act: Update, ID: id, Prev: op, Seq: 1, Iat: 1<<53 + 1, Record: person},
-		"recover":             {Act: Recover, ID: id, Prev: op, Seq: 1<<64 - 1, Iat: 1, Undo: op, Record: person},
-		"deactivate":          {Act: Deactivate, ID: id, Prev: op, Seq: 1, Iat: 1},
-		"erase":               {Act: Erase, ID: id, Prev: op, Seq: 1, Iat: 1},
+		// These large numbers would not survive a conversion to float64.
+		"update":     {Act: Update, ID: id, Prev: op, Seq: 1, Iat: 1<<53 + 1, Record: person},
+		"recover":    {Act: Recover, ID: id, Prev: op, Seq: 1<<64 - 1, Iat: 1, Undo: op, Record: person},
+		"deactivate": {Act: Deactivate, ID: id, Prev: op, Seq: 1, Iat: 1},
+		"erase":      {Act: Erase, ID: id, Prev: op, Seq: 1, Iat: 1},
 	}
 
 	for name, c := range cases {
@@ -75,7 +78,7 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 	t.Parallel()
 	cases := map[string]Content{
 		"no act": {Iat: 1},
-		"transfer": {
+		"transfer without a destination": {
 			Act:    Transfer,
 			ID:     unknownProvider(),
 			Prev:   unknownProvider().Create(),
@@ -90,7 +93,7 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 			Act:     Create,
 			Country: "fr",
 			Iat:     1,
-			Record:  &Record{Kind: Passport, Rotation: keys(t, "a"), Strands: decoys(65)},
+			Record:  &Record{Kind: Passport, Rotation: keys(t, "a"), Strands: decoys(65)}, // one more than MaxStrands
 		},
 	}
 
@@ -109,6 +112,8 @@ func TestSignRefusesMalformedContent(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
+// A disclosure is a strand with a random salt, and a record lists only its digest. Each new one has its own salt, parses
+// back unchanged, and needs a valid strand.
 func TestNewDisclosure(t *testing.T) {
 	t.Parallel()
 	s := strand("x", Granted)
@@ -130,7 +135,7 @@ func TestNewDisclosure(t *testing.T) {
 func TestPadStrands(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]int{0: 8, 1: 8, 8: 8, 9: 16, 16: 16, 17: 32, 33: 64, 64: 64} {
-		real := decoys(n)
+		real := decoys(n) // any n digests serve as the real ones
 		padded := PadStrands(real)
 		r := passport(t, "a")
 		r.Strands = padded

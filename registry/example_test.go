@@ -43,6 +43,7 @@ func newKey() jws.PrivateKey {
 	return k
 }
 
+// submit signs c with k, and applies it to the history at the time now, which is in milliseconds.
 func submit(h *registry.Replay, now registry.Millis, k jws.Signer, c registry.Content) *registry.Operation {
 	c.Iat = now.Unix()
 	op, err := c.Sign(k)

@@ -64,6 +64,8 @@ func (k testKey) Sign(input []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Use the lower of s and n-s, which is the canonical form of the signature.
 	n := elliptic.P256().Params().N
 	if low := new(big.Int).Sub(n, s); low.Cmp(s) < 0 {
 		s = low
@@ -152,6 +154,7 @@ func disclosureText(tb testing.TB, plain []byte) Disclosure {
 // unknownProvider is a well-formed identifier of an organisation that nobody registered.
 func unknownProvider() ID { return NewID("de", OpIDOf(sha256.Sum256([]byte("an unknown provider")))) }
 
+// strand returns a strand (a pointer to data in a vault) of purchases at the path s/<id>.
 func strand(id string, v Visibility) Strand {
 	return Strand{ID: id, Provider: unknownProvider(), Path: "s/" + id, Visibility: v, Class: []string{purchases}}
 }

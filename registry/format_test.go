@@ -75,6 +75,7 @@ func TestFormatExamples(t *testing.T) {
 		}
 	}
 
+	// signed signs the example with the label payload by the named key. An empty kid stands for the key's Multikey.
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {

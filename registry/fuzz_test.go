@@ -36,6 +36,7 @@ func wantParseError(t *testing.T, err error) {
 	}
 }
 
+// Any input is either refused with a parser's error, or gives an operation that round-trips and has a valid identifier.
 func FuzzParseOperation(f *testing.F) {
 	forEachHistoryStep(f, func(_ history, st step) {
 		if st.Operation != "" && len(st.Operation) < 4096 {
@@ -96,6 +97,7 @@ func FuzzPayload(f *testing.F) {
 	})
 }
 
+// An accepted disclosure keeps its text and digest. The seeds are the parts of operations after the JWS, which have no dots.
 func FuzzParseDisclosure(f *testing.F) {
 	seen := map[string]bool{}
 	forEachHistoryStep(f, func(_ history, st step) {
@@ -126,6 +128,7 @@ func FuzzParseDisclosure(f *testing.F) {
 	})
 }
 
+// An identifier has one spelling: 69 lower-case characters, of which the first 13 are "did:dcann:", the country and a colon.
 func FuzzParseID(f *testing.F) {
 	id := string(unknownProvider())
 	for _, s := range []string{id, strings.ToUpper(id), id[:68], id + "a", "did:dcann:xk:" + id[13:], "did:web:example.org", ""} {
@@ -180,12 +183,15 @@ func FuzzParseAcceptance(f *testing.F) {
 	})
 }
 
+// The fuzzer's payload is signed, so that it reaches the checks of a policy. An accepted policy can be signed and parsed
+// again.
 func FuzzParsePolicy(f *testing.F) {
 	p := policy(f, "fr")
 	k := key(f, "registry")
 	payload := must(encodeJSON(p))(f)
 	f.Add(payload)
 
+	// Each further seed inserts a duplicate or unknown member.
 	for _, change := range []string{`"v":2`, `"version":0`, `"country":"FR"`, `"recoveryWindowSeconds":1`, `"x":1`} {
 		name, _, _ := strings.Cut(change, ":")
 		at := bytes.Index(payload, []byte(name))
@@ -219,6 +225,7 @@ func FuzzParsePolicy(f *testing.F) {
 	})
 }
 
+// An accepted endpoint is a canonical https URL, from which a strand's path cannot escape.
 func FuzzEndpointURL(f *testing.F) {
 	for _, s := range append(badEndpoints, goodEndpoints...) {
 		f.Add(s)

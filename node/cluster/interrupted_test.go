@@ -41,6 +41,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 			return err
 		}
 
+		// Each case lists the files that a restore leaves if it is killed at that stage.
 		for what, leftovers := range map[string][]string{
 			"while it received": {"restoring", "state-0-0-1.partial/x"},
 			"before the log":    {"restoring", "state-0-0-1/x", "state.current"},
@@ -68,10 +69,13 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 			}
 		}
 
+		// The node starts from the last restored directory, and has all data.
 		n1.start()
 		f.mustHavePassports("n1", all...)
 
 		n1.halt()
+
+		// A restore that fails with an error cleans up after itself.
 		n1.moveTo(t.TempDir())
 		if err := restore(bytes.NewReader(backup.Bytes()[:backup.Len()/2])); err == nil || RestoreInterrupted(n1.dir) {
 			t.Errorf("half a backup: got %v, want it to be refused, and nothing to be left", err)
@@ -92,6 +96,7 @@ func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 			t.Fatalf("got %v, %v, want tables of the state", tables, err)
 		}
 
+		// Flip one bit in the middle of each table of more than 32 KiB.
 		for _, path := range tables {
 			content, err := os.ReadFile(path)
 			if err != nil {

@@ -134,6 +134,8 @@ func (n *node) eraseForEver() error {
 	}
 }
 
+// A child process writes to one directory and is killed, four times over. Every write and erasure that it acknowledged must
+// be there afterwards.
 func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	const rounds = 4

@@ -107,7 +107,7 @@ func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 		network := newNet()
 		var elected atomic.Bool
 		network.onCall = func(from, _, _ string, _ []byte) error {
-			if from == "n3" && !elected.Load() { // it answers, but does not learn that all founders are there
+			if from == "n3" && !elected.Load() { // n3 answers calls, but does not learn that all founders are there
 				return errors.New("connection refused")
 			}
 			return nil

@@ -48,6 +48,7 @@ func (n *node) waitDurable(t *testing.T) {
 	testkit.Eventually(t, "what is applied is durable", func() bool { return n.Status().Durable >= applied })
 }
 
+// Each write becomes durable in the state without an explicit flush, because FlushInterval passes.
 func TestStateIsFlushedPeriodically(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = 10 * time.Millisecond })
@@ -88,8 +89,11 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 		}
 		mustKeep("while a snapshot is open")
 
+		// The larger limit applies although the snapshot is still open.
 		n.growLog(t, maintenance.SnapshotLogFactor*limit)
 		mustCut("beyond the larger limit")
+
+		// After the snapshot is closed, the log is kept for the time set by KeepLogFor.
 		if err := snapshot.Close(); err != nil {
 			t.Fatal(err)
 		}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// An operator's request at n1 founds the registry on all three nodes. After it has ended, one wiped node still joins by itself,
-// but three wiped nodes wait.
+// The nodes found a registry only while an operator requests it, here at n1. Without that request, one wiped node still
+// rejoins by itself, but three wiped nodes wait instead of founding a second registry.
 func TestManualFoundingDoesNotRepeatAfterAllDisksAreLost(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var requested atomic.Bool
@@ -18,12 +18,14 @@ func TestManualFoundingDoesNotRepeatAfterAllDisksAreLost(t *testing.T) {
 		f.waitSettled()
 		requested.Store(false)
 
+		// One node loses its disk, and gets the data back from the others.
 		n3 := f.server("n3")
 		n3.halt()
 		n3.wipe()
 		n3.start()
 		f.mustHavePassports("n3", passports...)
 
+		// All nodes lose their disks.
 		f.halt()
 		for _, name := range []string{"n1", "n2", "n3"} {
 			f.server(name).wipe()

@@ -30,6 +30,8 @@ func TestNodesJoin(t *testing.T) {
 		leader := f.waitSettled()
 		all := f.createPassports("n1", 20)
 		follower := f.server(f.followers(leader)[0]).node()
+
+		// Join r1 as a replica (true) and n4 as a voter. Repeating a join is harmless.
 		for _, s := range []*server{f.add("r1", true), f.add("n4", false)} {
 			s.start()
 			follower.mustJoin(t, calls.Peer{Name: s.name, Address: s.address}, s.replica)
@@ -45,11 +47,13 @@ func TestNodesJoin(t *testing.T) {
 			t.Errorf("voters: got %v, want n1 to n4", v)
 		}
 
+		// A write through the replica reaches the new voter.
 		p, op := newPassport()
 		f.write("r1", op)
 		f.mustHavePassports("n4", append(all, p)...)
 		f.mustAgree()
 
+		// Invalid changes of membership are refused.
 		for what, bad := range map[string]func() error{
 			"an address that another has": func() error {
 				return follower.Join(timeoutContext(t), calls.Peer{Name: "n5", Address: addressOf("n1")}, false)
@@ -88,6 +92,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 			t.Errorf("overview: got %+v, want n2 as a voter and not a replica", o.Nodes)
 		}
 
+		// Restart the voter with the settings of a replica.
 		s.halt()
 		s.replica = true
 		s.start()
@@ -159,6 +164,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 	})
 }
 
+// Leadership can be transferred to each named voter. With an empty name, it goes to any other voter.
 func TestLeadershipIsHandedOver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -187,6 +193,7 @@ func TestNodesAreRemoved(t *testing.T) {
 			t.Errorf("removing an unknown node: got %v, want NotFound", err)
 		}
 
+		// With one of three voters dead, removing a live one would leave no majority.
 		f.server(others[1]).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead one counts as dead", func() bool {
 			return time.Since(leader.reports.All()[others[1]].At) > report.MaxAge
@@ -225,6 +232,8 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		f.mustHavePassports("r1", f.createPassports("n1", 1)...)
 
 		r.crash(vfs.CrashCloneCfg{})
+
+		// Of four voters, the first that dies is removed.
 		first := f.followers(f.leader())[0]
 		f.server(first).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead voter is removed", func() bool { return len(f.leader().voters()) == 3 })
@@ -234,6 +243,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 			t.Errorf("voters: got %v, want the dead %s removed", leader.voters(), first)
 		}
 
+		// The second stays a member, because only two voters would remain.
 		second := f.followers(leader)[0]
 		f.server(second).crash(vfs.CrashCloneCfg{})
 		dead := time.Now()
@@ -247,6 +257,8 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		if !begin.IsMember(leader.members(), "r1") {
 			t.Error("a dead replica was removed")
 		}
+
+		// Both nodes that stayed members catch up when they return.
 		f.server(second).start()
 		r.start()
 		p, op := newPassport()
@@ -288,8 +300,8 @@ func TestEveryNodeServesLeadersOverview(t *testing.T) {
 	})
 }
 
-// A level is raised only when every member is known to support it. Any other member would stop at the first
-// command of the new level.
+// The cluster version (level) is raised only when every member is known to support it. Any other member would stop at the
+// first command of the new level.
 func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -315,7 +327,7 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 		leader.reports.Forget("n3")
 		expectRefusal("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
 
-		// The report counts for as long as the test takes.
+		// Now n3 reports an old release. The report is dated an hour ahead, so that it does not expire during the test.
 		leader.reports.Put("n3", report.Received{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
 		expectRefusal("n3 is of old", state.MaxLevel, "node n3 runs version of old, which supports levels up to 0:")
 	})

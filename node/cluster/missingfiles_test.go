@@ -74,6 +74,7 @@ func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		// Each case deletes, truncates or overwrites the matching files in a fresh copy of the node's directory.
 		for _, tt := range []struct {
 			files   string
 			corrupt func(path string) error

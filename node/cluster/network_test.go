@@ -387,7 +387,7 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 	return ctx.Err()
 }
 
-// TestMemNetInjectsFaults tests the network in memory itself.
+// Each step changes the in-memory network, and then checks whether a call from node a to node b succeeds.
 func TestMemNetInjectsFaults(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := newNet()
@@ -418,17 +418,17 @@ func TestMemNetInjectsFaults(t *testing.T) {
 			ok   bool
 		}{
 			{
-				what: "calm",
+				what: "no faults",
 				do:   func() {},
 				ok:   true,
 			},
 			{
-				what: "cut there",
+				what: "cut from a to b",
 				do:   func() { n.cutOneWay("a", "b") },
 				ok:   false,
 			},
 			{
-				what: "cut back",
+				what: "cut from b to a",
 				do: func() {
 					n.clearFaults()
 					n.cutOneWay("b", "a")
@@ -449,12 +449,12 @@ func TestMemNetInjectsFaults(t *testing.T) {
 				ok:   true,
 			},
 			{
-				what: "lossy",
+				what: "all messages lost",
 				do:   func() { n.lose("*", "*", 1) },
 				ok:   false,
 			},
 			{
-				what: "calm again",
+				what: "faults cleared",
 				do:   n.clearFaults,
 				ok:   true,
 			},

@@ -193,7 +193,7 @@ var serial atomic.Int64
 // newPassport makes a passport with new keys, and the operation that creates it.
 func newPassport() (*passport, *registry.Operation) { return newPassportAhead(0) }
 
-// newPassportAhead is like create, but the clock of the wallet is ahead.
+// newPassportAhead is like newPassport, but the clock of the wallet is ahead.
 func newPassportAhead(ahead time.Duration) (*passport, *registry.Operation) {
 	p := &passport{key: testkit.Key(), ahead: ahead}
 	op := p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: p.record("first")})
@@ -201,6 +201,7 @@ func newPassportAhead(ahead time.Duration) (*passport, *registry.Operation) {
 	return p, op
 }
 
+// record returns a record with the passport's rotation key, and one new authentication key named keyID.
 func (p *passport) record(keyID string) *registry.Record {
 	return &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{p.key.Public().Multikey()},
@@ -208,6 +209,7 @@ func (p *passport) record(keyID string) *registry.Record {
 	}
 }
 
+// spare returns a new public key that signs nothing.
 func (p *passport) spare() jws.Multikey { return testkit.Key().Public().Multikey() }
 
 // next signs an operation that follows the head. It does not change the head; setHead does.

@@ -41,14 +41,17 @@ func (n *node) growLogPast(t *testing.T, size int64) {
 	}
 }
 
-// A witness that tells only its size, or whose page lags, still keeps a node from signing a second history.
+// A node is started from an old copy of its data, after its witness has cosigned a longer log. The node must not sign a
+// second history, even if the witness tells only its size, has an outdated monitoring page, or is down at first.
 func TestRolledBackNodeSignsNoFork(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"no page", "the page lags", "all files are lost", "away at first"} {
 		runInBubble(t, name, func(t *testing.T) {
-			ws := newWitnessGroup(t, 1, 1)
+			ws := newWitnessGroup(t, 1, 1) // one witness, and a quorum of one
 			dir := t.TempDir()
 			old := t.TempDir()
+
+			// Publish a checkpoint, and copy the node's files to old.
 			n := start(t, dir, ws.configure)
 			ws.publishesWithQuorum(t, n)
 			page := n.st.Log().Published().Note
@@ -61,6 +64,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 				}
 			}
 
+			// Publish more. The rollback will lose this part of the log.
 			n = start(t, dir, ws.configure)
 			n.growLogPast(t, n.st.Log().Published().Size+10)
 			ws.publishesWithQuorum(t, n)
@@ -85,6 +89,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 				ws.servers[0].Fail(registry.Unavailable)
 			}
 
+			// Roll back, and let the new history grow beyond the lost one.
 			signed := ws.signatures()
 			n = start(t, old, ws.configure)
 			n.growLogPast(t, lostSize)
@@ -107,6 +112,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 	}
 }
 
+// A witness that rejects the log's consistency proof (status 422) raises an objection, which stops publishing.
 func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
@@ -135,7 +141,7 @@ func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 // it.
 func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newWitnessGroup(t, 2, 1)
+		ws := newWitnessGroup(t, 2, 1) // the witnesses w0 and w1, and a quorum of one
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
 		ws.servers[0].Answer(claimsLongerLog)
 		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
@@ -147,6 +153,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 			})
 		}
 
+		// The next leader does not sign either, although the witness is down by then.
 		ws.servers[0].Fail(registry.Unavailable)
 		signed := ws.signatures()
 		f.server(first.cfg.Name).halt()
@@ -156,6 +163,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 			t.Fatalf("%d checkpoints were signed since the objection, want 0 and a hint at the command overrule", ws.signatures()-signed)
 		}
 
+		// Overruling the objecting witness, w0, at a follower lets the leader sign again.
 		ws.servers[0].Answer(claimsLongerLog)
 		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
 			t.Errorf("overruling a witness without an objection: got %v, want NotFound", err)
@@ -175,6 +183,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 	})
 }
 
+// An overruling lasts only until the witness cosigns again. Its next objection, in the second round, counts anew.
 func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
@@ -207,6 +216,7 @@ func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 	})
 }
 
+// All three nodes are rolled back to old copies of their data while the witness is down. No leader signs the new history.
 func TestRolledBackClusterSignsNoFork(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
@@ -228,6 +238,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 		f.createPassports("n1", 1)
 		f.mustPublish()
 
+		// Copy the data of all nodes, and then publish three more passports.
 		copies := map[*server]string{}
 		whileHalted(func(s *server) {
 			copies[s] = t.TempDir()
@@ -239,6 +250,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 		f.createPassports(f.leader().cfg.Name, 3)
 		lostSize := f.mustPublish().Size
 
+		// Roll all nodes back to the copies.
 		signed := 0
 		whileHalted(func(s *server) {
 			s.dir = copies[s]
@@ -286,7 +298,8 @@ func (f *fleet) waitForVote(name string) {
 	})
 }
 
-// The witness has cosigned a checkpoint that was never published. Only the node that signed it knew that.
+// The witness cosigns a checkpoint, but its answer is lost, so only the signer, n1, knows that checkpoint. Later leaders
+// must not take it for a sign of a rollback, whatever becomes of n1.
 func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {

@@ -39,6 +39,8 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 		f.makeLeader("n1")
 		n3 := f.server("n3").node()
 
+		// expectClientsToRead waits until n3 is out of touch, and checks the errors of its readiness check and of both kinds
+		// of read.
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)
@@ -56,6 +58,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 			t.Errorf("Overview: got %+v, %v, want it to name %s", o, err, host)
 		}
 
+		// A known local fault is reported in place of the unreachable leader.
 		local.Set(errors.New("a cause on this machine"))
 		expectClientsToRead("a cause on this machine", "n1")
 

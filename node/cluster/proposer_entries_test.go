@@ -12,6 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// splitBatch divides a batch into several Raft entries. Storing them must cost Bolt at most a quarter more bytes in pages
+// than the commands have.
 func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
 	const (
 		batches      = 20
@@ -54,12 +56,13 @@ type endedApply struct {
 func (f endedApply) Error() error  { return f.err }
 func (f endedApply) Response() any { return f.results }
 
+// If leadership is lost between the entries of one batch, each proposal gets the outcome of its own entry.
 func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		cases := []struct{ fromRaft, want error }{
-			{nil, nil},
-			{raft.ErrLeadershipLost, errOutcomeUnknown},
-			{raft.ErrNotLeader, calls.ErrNoLeader},
+			{nil, nil}, // committed
+			{raft.ErrLeadershipLost, errOutcomeUnknown}, // appended, and perhaps committed by the next leader
+			{raft.ErrNotLeader, calls.ErrNoLeader},      // never appended
 		}
 
 		outcomes := make([]chan outcome, len(cases))
@@ -73,7 +76,7 @@ func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 		}
 
 		p := start(t, t.TempDir(), nil).newProposer() // it does not run
-		p.slots <- struct{}{}
+		p.slots <- struct{}{}                         // a batch in flight holds one slot
 		p.finish(entries)
 
 		for i, c := range cases {

@@ -54,6 +54,8 @@ func (f *fleet) mustPublish() (p *state.Publication) {
 	return p
 }
 
+// The origin is the name of the log in its checkpoints. A new leader keeps it. A restored registry may have lost entries, so
+// it must sign under a new origin: the old one with a suffix.
 func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := &keyModule{Signer: testkit.Key()}
@@ -70,6 +72,7 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 			t.Fatalf("want the next leader to extend the log under the same origin, got:\n%s", newer.Note)
 		}
 
+		// Restore the backup to a new cluster, with the same key and an empty record of signatures.
 		m = &keyModule{Signer: m.Signer}
 		g := newFleet(t, 3, newNet(), m.configure)
 		for _, s := range g.servers {
@@ -87,6 +90,8 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 	})
 }
 
+// While the checkpoint key is unusable, the node accepts writes and tells the operator. It publishes them when the key is
+// back.
 func TestWritesContinueWhileSigningFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
@@ -107,6 +112,7 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 			t.Errorf("the published size is %d, want more than %d", p.Size, position)
 		}
 
+		// After a restart with a wrong key, the node also accepts writes, but signs nothing.
 		other := &keyModule{Signer: testkit.Key()}
 		n = n.restart(t, func(c *Config) {
 			other.configure("", c)
@@ -171,6 +177,7 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 	}
 }
 
+// Only n3 has no checkpoint key. It warns of that while it is still a follower.
 func TestFollowerWithoutCheckpointKeyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages

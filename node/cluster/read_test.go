@@ -35,8 +35,8 @@ func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 	})
 }
 
-// A request that comes while a confirmation is in flight must not share it, because the confirmation may have
-// begun before the request.
+// Linearizable reads share a round in which the leader confirms its leadership. A read must not join a round that has begun,
+// because that confirmation may be older than the read.
 func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
 	t.Parallel()
 	r := newReadRounds()
@@ -56,6 +56,7 @@ func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
 	}
 }
 
+// WaitIndex returns when the given Raft index is applied, or with an error when its context ends.
 func TestWaitIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -110,6 +111,8 @@ func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 	})
 }
 
+// The test makes the node's record of its leadership one term older than Raft's term. Linearizable reads and writes must
+// then fail. Reads with bounded staleness still work, because the node is the only voter.
 func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -135,7 +138,8 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 	})
 }
 
-// With a longer lease, no node ever answers a bounded read.
+// The cluster must settle with the longest lease that is allowed. With a longer one, no node would ever answer a bounded
+// read.
 func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {

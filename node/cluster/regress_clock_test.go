@@ -39,11 +39,14 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 
 		leader := f.waitAllUp()
 		name := leader.cfg.Name
+
+		// The leader's clock jumps an hour ahead, while its requests for a transfer (TimeoutNow) are lost.
 		transfersLost.Store(true)
 		clocks[name].ahead.Store(int64(time.Hour))
 		testkit.Eventually(t, "the node tries to hand over", func() bool { return tried.Load() > 0 })
 		testkit.Eventually(t, "the node may not propose", func() bool { return leader.leadership.Leading() == nil })
 
+		// With the clock and the network mended, writes work through every node.
 		clocks[name].ahead.Store(0)
 		transfersLost.Store(false)
 		for _, s := range f.servers {
@@ -59,6 +62,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
+			// The run with guardOff disables the check of clocks, and must show the damage.
 			withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 				var machine fakeClock
 				f := startCluster(t, 3, func(name string, c *Config) {
@@ -82,7 +86,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 				}
 
 				if !guardOff {
-					f.leader("n1")
+					f.leader("n1") // waits for a leader other than n1
 				}
 				machine.ahead.Store(0)
 				p, op := newPassport()
@@ -123,6 +127,8 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 		})
 
 		n1 := f.makeLeader("n1")
+
+		// With a wrong clock and no way to hand over, n1 rightly blames its clock.
 		transfersLost.Store(true)
 		machine.ahead.Store(int64(time.Hour))
 		_, op := newPassport()
@@ -132,6 +138,7 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 		}
 		testkit.Eventually(t, "n1 says that it cannot write because of its clock", blamesClock)
 
+		// Then n1 loses its leadership, and its clock is corrected.
 		network.isolate("n1")
 		testkit.Eventually(t, "n1 does not lead", func() bool { return n1.raft.State() != raft.Leader && n1.leader() == "" })
 		machine.ahead.Store(0)

@@ -71,6 +71,8 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 		wiped := f.followers(leader)[0]
 		other := f.server(f.followers(leader)[1]).node()
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
+
+		// While the other follower cannot append, the demotion cannot be committed.
 		release := other.blockAppends(t)
 		demoted := false
 		testkit.Eventually(t, "the leader alone knows that the node does not vote", func() bool {
@@ -143,6 +145,7 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 			return checkMinimumKept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
 		})
 
+		// A third dead voter must stay, because only two would remain.
 		f.server(gone[2]).crash(vfs.CrashCloneCfg{})
 		last := time.Now()
 		testkit.Eventually(t, "the third has been silent for long", func() bool {
@@ -166,6 +169,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 			return begin.IsMember(raft.DecodeConfiguration(data), name)
 		})
 
+		// Block the followers' logs, so that changes of membership queue up in Raft.
 		var releases []func()
 		for _, other := range f.followers(leader) {
 			releases = append(releases, f.server(other).node().blockAppends(t))
@@ -233,6 +237,7 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			}
 		}
 
+		// These two calls are open to nodes that are not members.
 		for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
 			if err := leader.callAs(timeoutContext(t), gone, method, calls.None{}); err != nil {
 				t.Errorf("%s by a removed node: got %v, want nil", method, err)
@@ -326,6 +331,8 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 		}()
 
 		<-waits
+
+		// While Admit waits for the lock, leadership goes to n2 and back.
 		before := n1.leadership.Leading()
 		testkit.Eventually(t, "n2 leads", func() bool {
 			_ = n1.handover.TransferTo("n2")

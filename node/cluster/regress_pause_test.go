@@ -18,6 +18,8 @@ func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		resume := n1.pauseRaft(t)
 		report := f.server("n2").node().follower.ownReport()
+
+		// Cut n1 off, and write through the leader that the other two elect.
 		f.net.isolate("n1")
 		p, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
@@ -45,6 +47,7 @@ func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 // data to be as fresh as before, and did not doubt its leadership. The wall clock shows how long the machine
 // was suspended.
 func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
+	// In the run with guardOff the wall clock hides the suspension, and the bug must show.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, clocks := startSuspendable(t, guardOff)
 		n1 := f.makeLeader("n1")
@@ -65,6 +68,7 @@ func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
 	})
 }
 
+// A follower also counts the time for which its machine was suspended as staleness.
 func TestSuspendedFollowerReportsTrueStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, clocks := startSuspendable(t, false)

@@ -212,7 +212,7 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 		name      string
 		after     int64
 		candidate bool
-	}{{"before it", 0, false}, {"within it", partialSnapshotBytes, false}, {"to a candidate", partialSnapshotBytes, true}} {
+	}{{"before the first byte", 0, false}, {"within the snapshot", partialSnapshotBytes, false}, {"to a candidate", partialSnapshotBytes, true}} {
 		runInBubble(t, tt.name, func(t *testing.T) {
 			f, stall := startWithStalledSender(t, tt.after)
 			if tt.candidate {
@@ -241,7 +241,8 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 	}
 }
 
-// Raft refuses the state of an earlier term, but reads it to its end in its main loop.
+// Raft refuses a snapshot of an earlier term, but reads it to its end in its main loop. If the sender stalls, the receiver
+// must still get new writes.
 func TestStalledSnapshotOfDeposedLeaderDoesNotBlockReceiver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, stall := startWithStalledSender(t, partialSnapshotBytes)
@@ -259,6 +260,7 @@ func TestStalledSnapshotOfDeposedLeaderDoesNotBlockReceiver(t *testing.T) {
 	})
 }
 
+// A node can be shut down while it waits for the rest of a snapshot.
 func TestNodeStopsWhileReceivingSnapshot(t *testing.T) {
 	t.Parallel()
 	for _, after := range []int64{0, partialSnapshotBytes} {
@@ -272,6 +274,7 @@ func TestNodeStopsWhileReceivingSnapshot(t *testing.T) {
 	}
 }
 
+// A leader can be shut down while its snapshot is stuck in the network.
 func TestNodeStopsWhileSendingSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

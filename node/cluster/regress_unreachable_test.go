@@ -58,6 +58,7 @@ func (f *fleet) offerLeadership(to *node) {
 
 // Former bug: a leader that the others could not call never accepted a write, and led for ever.
 func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
+	// In the run with guardOff the leader waits an hour for reports, and the bug must show.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var messages operatorMessages
 		f, _ := startUnreachableLeader(t, true, func(name string, c *Config) {
@@ -73,6 +74,7 @@ func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 			return
 		}
 
+		// A write succeeds through a leader other than n1.
 		_, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
 		if messages.count("reach it at n1:7500") == 0 {

@@ -38,6 +38,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 				n3.start()
 			}
 
+			// expectRemovalReported waits until n3 has logged its removal so many times in all, and checks its answers.
 			expectRemovalReported := func(times int) {
 				t.Helper()
 				testkit.Eventually(t, "n3 knows that it was removed", func() bool {
@@ -68,6 +69,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 			n3.start()
 			expectRemovalReported(2)
 
+			// Joining n3 again, as a voter, ends the reports.
 			leader.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
 			testkit.Eventually(t, "n3 is ready", func() bool {
 				n := n3.node()

@@ -70,6 +70,7 @@ func TestGracefulRestartReplaysNothing(t *testing.T) {
 	})
 }
 
+// The snapshot that Raft sees only describes the live state: its index, term and members. The only member here is "a".
 func TestSyntheticSnapshotDescribesState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -138,6 +139,7 @@ func TestRecoveredConfigurationIsPersisted(t *testing.T) {
 	})
 }
 
+// Truncating the log never removes an entry that the durable state lacks.
 func TestSnapshotLeavesNoLogGap(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -170,6 +172,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 	})
 }
 
+// A log that exceeds TrailingBytes loses its oldest entries, but not all of them.
 func TestLogIsTrimmedByBytes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
@@ -187,6 +190,7 @@ func TestLogIsTrimmedByBytes(t *testing.T) {
 	})
 }
 
+// If the entries to be trimmed are already durable in the state, trimming does not flush the state again.
 func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
@@ -218,6 +222,7 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 	})
 }
 
+// The interval of the periodic flush counts from the last flush of any kind.
 func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -271,6 +276,8 @@ func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 	})
 }
 
+// A node refuses to start if its Raft log does not continue its state. The cases call store with the first index, the last
+// index and the term of the entries to write.
 func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -358,6 +365,7 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 	}
 }
 
+// A data directory belongs to the node that made it, which open names "a" by default.
 func TestRenamedNodeIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -375,6 +383,7 @@ func TestRenamedNodeIsRefused(t *testing.T) {
 	})
 }
 
+// A first start that crashed after storing the term, but before the first entry, does not prevent the next start.
 func TestInterruptedBootstrapResumes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -411,12 +420,13 @@ func TestSecondNodeOnSameDirectoryIsRefused(t *testing.T) {
 func TestConfigIsValidated(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Config{
-		{Name: "a"},
-		{Dir: "x"},
-		{Dir: "x", Name: "A b"},
+		{Name: "a"},             // no directory
+		{Dir: "x"},              // no name
+		{Dir: "x", Name: "A b"}, // an invalid name
 		{Dir: "x", Name: "a", Pipeline: -1},
-		{Dir: "x", Name: "a", BatchCommands: 1 << 20},
-		{Dir: "x", Name: "a", BatchBytes: 1},
+		{Dir: "x", Name: "a", BatchCommands: 1 << 20}, // too many
+		{Dir: "x", Name: "a", BatchBytes: 1},          // too few
+		// The lease must not be longer than the heartbeat timeout.
 		{Dir: "x", Name: "a", HeartbeatTimeout: 100 * time.Millisecond, LeaseTimeout: 200 * time.Millisecond},
 		{Dir: "x", Name: "a", FlushBytes: -1},
 	} {

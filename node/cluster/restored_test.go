@@ -58,6 +58,8 @@ func TestBackupIsRestored(t *testing.T) {
 			restored := newFleet(t, count, newNet(), nil)
 			for _, s := range restored.servers {
 				s.onDisk()
+
+				// Damaged archives are refused.
 				bad := bytes.Clone(data)
 				bad[len(bad)/2] ^= 1
 				for what, r := range map[string]io.Reader{
@@ -70,6 +72,7 @@ func TestBackupIsRestored(t *testing.T) {
 					}
 				}
 
+				// The intact archive is restored, but only into an empty directory.
 				if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 					t.Fatal(err)
 				}
@@ -124,6 +127,7 @@ func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
 			t.Fatalf("n3 exited with %v, want an error of kind invalid that says what to do", err)
 		}
 
+		// With an empty directory, n3 is admitted again.
 		n3.halt()
 		n3.onDisk()
 		n3.start()
@@ -171,6 +175,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 			}
 		}
 
+		// Once n3 is restored too, the registry works.
 		n3.halt()
 		restoreAndStart(n3)
 		_, op := newPassport()
@@ -179,6 +184,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 			restored.mustHavePassports(s.name, all...)
 		}
 
+		// Restore n2 a second time.
 		n2.halt()
 		restoreAndStart(n2)
 		testkit.Eventually(t, "n2 gives up", func() bool { return n2.err() != nil })
@@ -262,7 +268,8 @@ func TestRestoredNodeMayStartLate(t *testing.T) {
 	})
 }
 
-// A backup may be older than the time after which a clock is distrusted.
+// After a restore, a clock that is 40 days ahead of the backup is trusted, because backups may be old. A clock that is
+// behind the backup is not.
 func TestRestoreOfOldBackupCausesNoClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

@@ -65,6 +65,7 @@ func (s *server) mustBeClean(t *testing.T, p *passport) {
 	}
 }
 
+// Two scrub periods after an erasure, no file of any node holds the erased passport's key.
 func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, withScrubbing)
@@ -91,6 +92,7 @@ func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 	})
 }
 
+// A scrub truncates the Raft log, but a follower that is away for less than a period can still catch up without a snapshot.
 func TestScrubKeepsLogForBrieflyAbsentFollower(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, withScrubbing)
@@ -114,6 +116,8 @@ func TestScrubKeepsLogForBrieflyAbsentFollower(t *testing.T) {
 	})
 }
 
+// An open backup holds a snapshot with erased data. A scrub names it as the obstacle, and the snapshot is removed before the
+// deadline for erasures.
 func TestSnapshotWithErasedDataIsNamedAndExpires(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, withScrubbing)
@@ -145,6 +149,7 @@ func TestSnapshotWithErasedDataIsNamedAndExpires(t *testing.T) {
 	})
 }
 
+// With only 100 bytes free, the node warns that it cannot scrub. It scrubs as soon as there is space.
 func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk := newSizedDisk(100)
@@ -167,6 +172,7 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 	})
 }
 
+// Scrubs keep the log entries after a backup's index while the backup is open, and for a short time after it.
 func TestScrubKeepsEntriesThatFollowSlowBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, withScrubbing)

@@ -40,6 +40,7 @@ func filesWith(t *testing.T, dir string, needle []byte) (found []string) {
 	return found
 }
 
+// A scrub removes an erased passport's operation, key and record from all files of the node, and keeps the other passports.
 func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -57,6 +58,8 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 		if len(filesWith(t, n.dir, secret)) == 0 {
 			t.Fatal("precondition not met: the signed text is in no file")
 		}
+
+		// Deactivate and erase the passport, and scrub.
 		deactivate := p.next(registry.Deactivate)
 		n.mustSubmit(t, deactivate)
 
@@ -98,8 +101,8 @@ func scrub(t *testing.T, n *node) {
 	}
 }
 
-// A scrub writes the log's file anew. A value that is not copied is lost. For example, without the record of
-// its restore, a node would look to the others of that backup as if it had never been restored.
+// A scrub rewrites the Raft log's file, which also holds key-value pairs (Raft's stable store). All must be copied. Without
+// the record of its restore, for example, a node would look to its peers as if it had never been restored.
 func TestScrubKeepsStableStoreValues(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -146,6 +146,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 			})
 		}
 
+		// Write at the last cluster version (level) without a transparency log.
 		raise(state.LogLevel - 1)
 		before := f.createPassports("n1", 50)
 		if count := f.waitSettled().seals(t); count != 0 {
@@ -156,6 +157,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
 		}
 
+		// Keep writing while the nodes report the new release and the level is raised.
 		stop := make(chan struct{})
 		writing := make(chan []*passport, 1)
 		go func() {
@@ -183,6 +185,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 		f.mustHavePassports("n3", during...)
 		f.mustAgree()
 
+		// The upgrade adds the policy in force to the journal, exactly once.
 		entries, err := f.waitSettled().st.Journal(0, 1000)
 		if err != nil {
 			t.Fatal(err)

@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 )
 
-// Raft reads the rest of a state that it refuses or cannot store. Former bug: nothing limited that wait.
+// Raft reads the rest of a snapshot that it cannot store (here, all zeros) or refuses (here, of the unknown version 99). If
+// the sender stalls, the receiver must give up and get new writes. Former bug: nothing limited that wait.
 func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	t.Parallel()
 	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {
@@ -34,6 +35,8 @@ func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	}
 }
 
+// Check compares the states of all nodes. It waits for a node that scans slowly, but gives up on one that is silent for 20
+// s.
 func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -41,6 +44,8 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 		f := startClusterOn(t, 3, network, inMemory, nil)
 		leader := f.waitAllUp()
 		name := f.followers(leader)[0]
+
+		// Holding this lock delays the follower's scan.
 		scanning := &f.server(name).node().hasher.Scanning
 		scanning.Lock()
 		time.AfterFunc(time.Minute, scanning.Unlock)
@@ -48,6 +53,7 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 			t.Errorf("check with a scan of one minute: got %+v, %v, want equal states", report, err)
 		}
 
+		// In the second check, the follower is also cut off after a second.
 		scanning.Lock()
 		defer time.AfterFunc(time.Minute, scanning.Unlock).Stop()
 		time.AfterFunc(time.Second, func() { f.net.isolate(name) })
@@ -64,6 +70,8 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 	})
 }
 
+// The new node gets no Raft messages, so Join waits for it to catch up. When the node is cut off, Join must fail and say
+// why.
 func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), inMemory, nil)

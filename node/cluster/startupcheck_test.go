@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: a founder that had heard nothing since the founding did not count. So a majority that was there
-// elected nobody.
+// A starting node checks that it reaches a majority. Here n3 has received no Raft entry, and must still form one with n1.
+// Former bug: such a founder did not count, so no leader was elected.
 func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -56,6 +56,8 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 		all := f.createPassports("n1", 3)
 		f.mustHavePassports("r", all...)
 		r.halt()
+
+		// While the replica r is down, n4 and n5 replace n1 and n2.
 		for joined, removed := range map[string]string{"n4": "n1", "n5": "n2"} {
 			join(joined, false)
 			testkit.Eventually(t, joined+" votes", func() bool { return !f.leader().data.IsNonvoter(joined) })

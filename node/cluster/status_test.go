@@ -46,6 +46,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		}
 		expectReady(false, "before a leader was heard")
 
+		// recordCommit takes the time of the leader's report, the leader's commit index, and this node's applied index.
 		c.freshness.recordCommit(ago(2*MaxContactAge), 10, 9)
 		expectReady(false, "behind what the leader had committed when it was first heard")
 		c.freshness.recordCommit(ago(time.Second), 12, 9)
@@ -77,6 +78,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 	})
 }
 
+// A change of leader is counted when a leader is seen in a new term. An empty name means that no leader is known.
 func TestLeaderChanges(t *testing.T) {
 	t.Parallel()
 	var r knownLeader

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// Submitting an operation again returns its first result, marked as known, and adds nothing to the Raft log.
 func TestSubmitIsIdempotent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -59,6 +60,7 @@ func TestChainedOperationsAreAccepted(t *testing.T) {
 	})
 }
 
+// Of several updates that follow the same head, one is accepted. The others get a conflict that names the winner.
 func TestExactlyOneOfConcurrentUpdatesWins(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -101,6 +103,7 @@ func TestExactlyOneOfConcurrentUpdatesWins(t *testing.T) {
 	})
 }
 
+// Concurrent writes are batched, at least four to a batch on average, and each caller gets its own result.
 func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -133,6 +136,8 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		s := n.Status()
 		commands := s.Commands - before.Commands
 		batches := s.Batches - before.Batches
+
+		// The seals that the node made meanwhile are commands too.
 		if want := uint64(submitters*each + sealed - seals); commands != want {
 			t.Errorf("%d commands proposed, want %d", commands, want)
 		}
@@ -166,6 +171,8 @@ func TestBatchRespectsCommandLimit(t *testing.T) {
 	})
 }
 
+// The proposer waits for more commands only while another batch is in flight: at most for batchWait, and not at all if many
+// commands are queued. A value in p.slots stands for a batch in flight.
 func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -193,6 +200,7 @@ func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 	})
 }
 
+// Each command is just over a third of the limit, so two fit into a batch and the third is carried over.
 func TestBatchRespectsByteLimit(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
@@ -234,6 +242,7 @@ func TestRefusalIsRevalidatedAfterReadBarrier(t *testing.T) {
 	})
 }
 
+// Submit returns at its context's deadline even if the log's disk hangs.
 func TestSubmitReturnsAtDeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

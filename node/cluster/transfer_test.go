@@ -22,6 +22,8 @@ type pausedTransfer struct {
 	resume func()
 }
 
+// startPausedTransfer returns when the transfer has paused. It goes on when resume is called; copies counts the snapshots
+// sent.
 func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTransfer {
 	p := new(pausedTransfer)
 	var line gate
@@ -54,6 +56,8 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	return p
 }
 
+// Scrubs truncate the Raft log. While a node receives a snapshot, they must keep the entries after it, also on the next
+// leader. Otherwise the node would need a second snapshot.
 func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startPausedTransfer(t, withScrubbing)
@@ -90,6 +94,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 	})
 }
 
+// A snapshot transfer that never ends may delay a scrub only until the deadline EraseWithin.
 func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const deadline = 3 * scrubPeriod
@@ -109,6 +114,7 @@ func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
 	})
 }
 
+// A joining node with only 10 MiB free is sent no snapshot. It catches up by itself once it has space.
 func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var copies atomic.Int32
@@ -145,6 +151,7 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 	})
 }
 
+// A large batch is split into several Raft entries. Raft's limit of entries in a message must allow 64 such batches.
 func TestOneMessageCarries64SplitBatches(t *testing.T) {
 	entriesPerBatch := len(splitBatch(make([]proposal, largeBatch)))
 	if got := raftConfig(Config{}, nil).MaxAppendEntries / entriesPerBatch; got < 64 {
@@ -159,6 +166,8 @@ func TestRepeatedAppendIsComparedByItsFirstEntry(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
 		index, term := n.st.Applied()
 
+		// If the first entry has the stored term, the filter sets PrevLogEntry to 0, so that Raft skips its check of the
+		// predecessor. Otherwise the request stays as it is.
 		for sentTerm, wantPrevious := range map[uint64]uint64{term: 0, term + 1: index - 1} {
 			request := &raft.AppendEntriesRequest{
 				PrevLogEntry: index - 1, PrevLogTerm: term, Entries: []*raft.Log{{Index: index, Term: sentTerm}},

@@ -116,6 +116,7 @@ func (f *faultyFleet) others(name string) (names []string) {
 	return slices.DeleteFunc(names, func(other string) bool { return other == name })
 }
 
+// restart stops a node, by a crash or gracefully, and starts it again. The host keeps its fault.
 func (f *faultyFleet) restart(name string, crash bool) {
 	s, h := f.server(name), f.hosts[name]
 	h.stopping.Store(true)

@@ -40,7 +40,7 @@ func TestClusterToleratesUnhealthyMinority(t *testing.T) {
 	runFaultScenarios(t, scenarios)
 }
 
-// Heartbeats, pings and reports pass, so only the entries show the fault.
+// A leader whose entries are lost in the network must step down, although its heartbeats, pings and reports arrive.
 func TestLeaderWhoseEntriesAreLostStepsDown(t *testing.T) {
 	t.Parallel()
 	faults := []*lastingFault{largeLost}
@@ -170,6 +170,8 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 	unhealthy := names[:len(run.faults)]
 	limit := writesAfterError
 	run.asked = names[len(unhealthy):]
+
+	// Inject the faults.
 	for i, fault := range run.faults {
 		if fault == keyMissing && i > 0 { // first, since it needs a fleet that works
 			run.injectFault(unhealthy[i], fault)
@@ -185,6 +187,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 		}
 	}
 
+	// Restart an unhealthy node or the leader, at random moments.
 	for _, event := range run.meanwhile {
 		run.tryCreate(unhealthy[0])
 		time.Sleep(time.Duration(run.rng.Int64N(int64(3 * time.Second))))
@@ -195,6 +198,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 		run.restart(name, run.rng.IntN(3) > 0)
 	}
 
+	// The cluster must work, report the unhealthy nodes, and settle on one leader.
 	writes, proofs = run.mustWork(limit, true)
 	term, worked := run.term(), time.Now()
 	for _, name := range unhealthy {

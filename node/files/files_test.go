@@ -50,6 +50,7 @@ func TestDirectoriesThatCannotBeRead(t *testing.T) {
 	}
 }
 
+// Create never overwrites a file, Replace does, and RemoveTemporary deletes what an interrupted write left behind.
 func TestReplace(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "key")

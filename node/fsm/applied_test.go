@@ -6,6 +6,7 @@ import (
 	"testing"
 )
 
+// Each waiter returns once the applied index has reached its own, and none stays registered.
 func TestAppliedIndexWakesWaiters(t *testing.T) {
 	t.Parallel()
 	var a appliedIndex
@@ -22,6 +23,8 @@ func TestAppliedIndexWakesWaiters(t *testing.T) {
 		a.advance(i)
 	}
 	wg.Wait()
+
+	// A cancelled wait returns an error.
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := a.wait(ctx, nil, 1000); err == nil {

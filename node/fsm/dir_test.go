@@ -15,6 +15,8 @@ import (
 // because they take space: a checkpoint holds on to files that the state has long replaced.
 func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	t.Parallel()
+
+	// The active state is either the one that a new node begins with, or one received at index 9 and term 1.
 	for _, active := range []string{firstState, statePrefix + "9-1-1"} {
 		t.Run(active, func(t *testing.T) {
 			t.Parallel()
@@ -29,6 +31,8 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 				}
 			}
 
+			// Beside the log and the active state, make two checkpoints, an unused state, a partial state and a temporary
+			// pointer.
 			for _, name := range []string{
 				"raft", active, firstState, // the first state may have been active before
 				path.Base(stateDir.snapshotPath()), path.Base(stateDir.snapshotPath()),
@@ -57,8 +61,8 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	}
 }
 
-// Former bug: a start removed everything whose name began with state- or checkpoint-, and the second try of a
-// restore everything that began with state.
+// OpenDir and RemoveAll leave an operator's files alone, even if their names resemble the node's own. Former bug: they
+// removed files by the prefixes state and checkpoint-.
 func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -48,6 +48,7 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// Make the sender's snapshot, of a state with one entry.
 	senderDir, err := OpenDir(vfs.NewMem(), "data")
 	if err != nil {
 		t.Fatal(err)
@@ -77,6 +78,9 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 
 	h := stream.Header()
 	snaps := New(st, stateDir, fakeNode{term: h.Term}).Snapshots()
+
+	// expectStalled checks whether the sender would count as stalled after an hour without progress. It should only while
+	// the receiver is waiting for bytes.
 	expectStalled := func(when string, want bool) {
 		t.Helper()
 		if got := snaps.stalledAt(clock.Steady() + time.Hour); got != want {

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// A snapshot whose files cannot be deleted stays listed, so that ExpireSnapshots tries again.
 func TestSnapshotStaysListedUntilItsRemovalWorks(t *testing.T) {
 	removal := error(syscall.EPERM)
 	d, err := OpenDir(errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -30,6 +31,7 @@ func TestSnapshotStaysListedUntilItsRemovalWorks(t *testing.T) {
 	}
 	defer st.Close()
 
+	// VerifyCopy takes a temporary snapshot, which it then fails to remove.
 	if err := d.VerifyCopy(t.Context(), st); err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The witness has no monitoring page, and signs with the library that other witnesses use.
+// A cosignature with a post-quantum ML-DSA key counts towards the quorum, for the registry and for a client. The fake
+// witness has no monitoring page, and signs with the library that other witnesses use.
 func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	t.Parallel()
 	private, public, err := formats.GenerateMLDSAKey("witness.example")
@@ -25,7 +26,7 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	}
 
 	signer := rogue.Must(formats.NewSignerForCosignatureV1(private))
-	r := rogue.New()
+	r := rogue.New() // a test registry that has the passport r.Alice
 	server := rogue.NewNode()
 	defer server.Close()
 
@@ -34,6 +35,9 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 			http.NotFound(w, r)
 			return
 		}
+
+		// Blank lines separate the request's proof, checkpoint text and signatures. The reply is only the new signature
+		// line.
 		text := bytes.Split(rogue.Must(io.ReadAll(r.Body)), []byte("\n\n"))[1]
 		signed := rogue.Must(note.Sign(&note.Note{Text: string(text) + "\n"}, signer))
 		_, line, _ := bytes.Cut(signed, []byte("\n\n"))
@@ -43,6 +47,8 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.Key(), public, server.URL)))
 	ws := NewWitnesses(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
 	defer ws.Close()
+
+	// As a new leader does, consult the witness about the published checkpoint, and then ask it to cosign the next one, v.
 	published, v := r.Seal(), r.Seal()
 	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, Inherited: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)

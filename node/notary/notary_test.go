@@ -41,7 +41,8 @@ func (c *countingSigner) Sign(text []byte) ([]byte, error) {
 	return c.Signer.Sign(text)
 }
 
-// The guard file records the last checkpoint that was signed. In each case that is size 5 of epoch 7.
+// The notary signs a checkpoint only if it extends the last one that it signed, or belongs to a later restore epoch. Its
+// guard file records the last one: in each case, size 5 of epoch 7 in the honest log.
 func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	t.Parallel()
 	const origin = "registry.example/xa"
@@ -98,6 +99,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 				return
 			}
 
+			// The signed checkpoint must verify with an independent parser.
 			text, _ := VerifierKey(origin, key.Public())
 			verifier, _ := note.NewVerifier(text)
 			c, _, _, parseErr := formats.ParseCheckpoint([]byte(signed), origin, verifier)

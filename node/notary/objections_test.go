@@ -46,6 +46,7 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	}
 }
 
+// A file of objections that is truncated, or of a newer format, gives an error and is not overwritten.
 func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"obj`: "cannot be read", `{"v":2}`: "newer release"} {
@@ -61,6 +62,7 @@ func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 	}
 }
 
+// Merging two states of one objection keeps the later one, in either order of the arguments.
 func TestObjectionMergeKeepsLaterState(t *testing.T) {
 	t.Parallel()
 	// The states of one objection, from the earliest to the latest.
@@ -79,6 +81,8 @@ func TestGuardFileVersions(t *testing.T) {
 	t.Parallel()
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
+
+	// The fields of Last are epoch, size and the index of the Raft configuration. An unknown version gives nil.
 	for second, want := range map[string]*Last{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
 		n := &Notary{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
 		if err := os.WriteFile(n.Guard, []byte(first+second), 0o600); err != nil {

@@ -41,7 +41,9 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	v := r.Seal()
 	good := rogue.Must(c.Cosign(v.Note, v.Time))
 	for answer, want := range map[string]string{
-		good + good + "— other AAAAAAAA\n":               good,
+		// Repeated lines and those of other signers are dropped.
+		good + good + "— other AAAAAAAA\n": good,
+		// The rest are refused: two signatures of other texts, an oversized response, and an empty one.
 		rogue.Must(c.Cosign("other."+v.Note, v.Time)):    "",
 		"\n" + rogue.Must(c.Cosign(v.Note+"\n", v.Time)): "",
 		strings.Repeat(good, 2000):                       "",
@@ -56,6 +58,9 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	}
 }
 
+// Before a leader signs, Consult asks the witnesses what they have cosigned. A GET reads a witness's monitoring page, and a
+// POST answered with 409 tells its size. "too few" means that the answer does not count towards the quorum. The published
+// checkpoint has size 7, and lost is a fork of the log.
 func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -91,6 +96,8 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	}
 }
 
+// A refusal to cosign is an objection only if it shows that the witness knows another history. Status 409 reports a conflict
+// with the witness's checkpoint. Status 422 rejects the proof or, from a witness that audits, the log's content.
 func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -175,6 +182,7 @@ type roundTripper func(*http.Request) *http.Response
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
+// Once the quorum is reached, a further witness is awaited only if it is known to answer within a second.
 func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 	t.Parallel()
 	var delay atomic.Int64
@@ -210,6 +218,8 @@ func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 	})
 }
 
+// After status 429, a witness is not asked again until Retry-After has passed. The pause is capped, and has a default for an
+// invalid header. Virtual time begins at midnight on 1 January 2000.
 func TestWitnessRetryAfterIsHonoured(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]time.Duration{
@@ -240,6 +250,7 @@ type unreadableLog struct{ logWithEmptyProofs }
 
 func (unreadableLog) Holds(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
 
+// A failure to read the node's own log must not be taken for a disagreement with the witness.
 func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -272,6 +283,7 @@ func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 		t.Errorf("Consult after the disk recovered: got %v and %v, want nil and no objection", err, ws.Objections())
 	}
 
+	// In contrast, a readable log that lacks the witness's root gives an objection.
 	q.Log = fakeLog{}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
 		t.Errorf("another root: got %v and %v, want an error and one proved objection", err, ws.Objections())

@@ -19,6 +19,8 @@ func TestClose(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 		m1, m2 := open(t, c1), open(t, c2)
+
+		// Open a Raft connection, a call that is never answered, and an unfinished handshake.
 		echo(t, m1.Raft())
 		serveCalls(t, m1)
 		r2 := m2.Raft()
@@ -35,7 +37,7 @@ func TestClose(t *testing.T) {
 			waiting <- err
 		}()
 
-		stranger, err := send(m1.Addr(), "\x16")
+		stranger, err := send(m1.Addr(), "\x16") // only the first byte of a TLS handshake
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -44,6 +46,7 @@ func TestClose(t *testing.T) {
 			return m1.connsOfKind(kindRaft) == 1 && m1.connsOfKind(kindCalls) == 1 && m1.connsOfKind(kindNew) == 1
 		})
 
+		// Closing twice is harmless.
 		for _, m := range []*Mesh{m1, m2} {
 			if err := m.Close(); err != nil {
 				t.Error(err)
@@ -55,6 +58,8 @@ func TestClose(t *testing.T) {
 				t.Errorf("%s: %d connections after Close, want 0", m.config.Name, n)
 			}
 		}
+
+		// Every connection has ended, and no new one can be made.
 		expectClosed(t, stranger)
 		if _, err := raftConn.Read(make([]byte, 1)); err == nil || errors.Is(err, io.ErrNoProgress) {
 			t.Errorf("Read after Close: got %v, want a closed connection", err)

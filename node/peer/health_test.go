@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// A node warns before its certificate expires. Afterwards, both it and a peer that dials it name the expiry as the cause.
 func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -36,11 +37,13 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 		_, err := n2.Raft().Dial(raftTarget(n1), 0)
 		expect(cause.Of(err), "its certificate has expired")
 
+		// A renewed certificate ends the warning.
 		ca.issue(t, "n1")
 		if _, err := n1.Reload(); err != nil || n1.Warnings() != nil {
 			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.Warnings())
 		}
 
+		// An hour before the authority itself expires, the warning is about the authority.
 		time.Sleep(time.Until(ca.authority.Expires()) - time.Hour)
 		ca.issue(t, "n1")
 		_, _ = n1.Reload()
@@ -48,11 +51,14 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	})
 }
 
+// n1 listens on a loopback address. That is a fault only if it has a peer on another machine, and no peer has connected.
 func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		n1 := open(t, ca.issue(t, "n1"))
+
+		// Every dial of n1 is refused, without any use of the network.
 		n1.network.dial = func(_ context.Context, _, address string) (net.Conn, error) {
 			return nil, &net.OpError{Op: "dial", Addr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)), Err: syscall.ECONNREFUSED}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// Each case spoils the valid configuration or files of node n1. Open must fail, and name the file or setting and the cause.
 func TestOpenRefuses(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -20,12 +21,14 @@ func TestOpenRefuses(t *testing.T) {
 		{
 			name: "wrong name",
 			edit: func(t *testing.T, ca *testAuthority, c *Config) {
+				// This replaces n1's files by a certificate for n2.
 				ca.issueAt(t, "n1", ca.authority, time.Now(), "n2")
 			},
 			want: []string{"n1-cert.pem", `is for "n2", "localhost", expected "n1"`},
 		},
 		{
 			name: "name not first",
+			// The certificate lists localhost too, but only its first name identifies the node.
 			edit: func(_ *testing.T, _ *testAuthority, c *Config) { c.Name = "localhost" },
 			want: []string{"n1-cert.pem", `"n1"`, `expected "localhost" as the first`},
 		},
@@ -136,6 +139,8 @@ func TestReload(t *testing.T) {
 		next := newTestAuthority(t)
 		oldCA, _ := os.ReadFile(ca.path("ca"))
 		newCA, _ := os.ReadFile(next.path("ca"))
+
+		// A certificate of the new CA is refused while that CA is not trusted, and the old one stays in use.
 		ca.issueAt(t, "n1", next.authority, time.Now(), "n1")
 		changed, err := m1.Reload()
 		if changed {
@@ -153,6 +158,7 @@ func TestReload(t *testing.T) {
 
 		ping(t, probe)
 
+		// With both CAs trusted, old and new connections work.
 		replaceFile(t, ca.path("ca"), append(oldCA, newCA...))
 		for _, m := range []*Mesh{m1, m2} {
 			if changed, err := m.Reload(); !changed || err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// raftTarget returns the address at which Raft dials m, in the form NAME=HOST:PORT.
 func raftTarget(m *Mesh) raft.ServerAddress {
 	return raft.ServerAddress(Target(m.config.Name, m.Addr()))
 }
@@ -75,6 +76,7 @@ func TestRaft(t *testing.T) {
 				t.Errorf("local address %q, want %q", got, raftTarget(m1))
 			}
 
+			// The term in a reply shows which node has answered.
 			grantVotes(t, t1, 7)
 			grantVotes(t, t2, 8)
 			var vote raft.RequestVoteResponse
@@ -108,6 +110,8 @@ func TestRaft(t *testing.T) {
 		if err := <-connected; err != nil {
 			t.Errorf("connection made between two transports: got %v, want it accepted", err)
 		}
+
+		// If no next transport comes, the connection is refused.
 		t1.Close()
 
 		t2.CloseStreams()
@@ -186,6 +190,7 @@ func call(ctx context.Context, c *http.Client, url string) (string, error) {
 	return string(b), err
 }
 
+// Nodes call each other over HTTP by name. The server learns the caller's name, and connections are reused.
 func TestCalls(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -211,6 +216,7 @@ func TestCalls(t *testing.T) {
 			t.Errorf("call from n1 to itself: got %q, %v, want a reply that names n1 twice", got, err)
 		}
 
+		// A call fails at its deadline, for an unknown node, and with another scheme than http.
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if _, err := call(ctx, c1, "http://N2.registry.example/wait"); !errors.Is(err, context.DeadlineExceeded) {
@@ -265,6 +271,7 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	})
 }
 
+// NameOf gives the peer's name only for a connection of a mesh.
 func TestNameOfForeignConnectionIsEmpty(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()

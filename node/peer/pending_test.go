@@ -86,12 +86,13 @@ type remote struct {
 
 func (r remote) RemoteAddr() net.Addr { return r.addr }
 
-// There are four slots for connections before their handshake. Each case adds connections in order, and lists
-// those that are not evicted.
+// There are four slots for unauthenticated connections. When they are full, the oldest connection of the largest group is
+// evicted. Groups are compared first as members or strangers, then by address, and then as silent or handshaking. Each case
+// adds connections in order, and lists those that are not evicted.
 func TestPendingConnectionEvictionOrder(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name, add, remaining string // each an address; ! has begun a handshake; those of 10.0.0.0/8 are members'
+		name, add, remaining string // addresses; "!" marks a begun handshake, and 10.0.0.1 is a member's
 	}{
 		{"places for all", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4"},
 		{"the oldest", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5", "1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5"},

@@ -19,6 +19,8 @@ import (
 // connection, and log the reason for the operator.
 func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	t.Parallel()
+
+	// After the TLS handshake, a peer sends one byte for the kind of connection: "R" for Raft, or "C" for calls.
 	for _, tt := range []struct {
 		name    string
 		connect func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error)
@@ -198,16 +200,19 @@ func TestDialRefuses(t *testing.T) {
 		echo(t, m1.Raft())
 		r2 := m2.Raft()
 
+		// The target has an invalid port, or no node name.
 		_, err := r2.Dial(raftTarget(m2)+"x", 0)
 		expectErrorWith(t, err, "node n2 at")
 		_, err = r2.Dial("127.0.0.1:1", 0)
 		expectErrorWith(t, err, "expected NAME=HOST:PORT")
 
+		// Node n3 is expected at the address where n1 listens.
 		at := "node n3 at " + m1.Addr()
 		other := &Mesh{config: Config{Name: "n3"}, listener: m1.listener}
 		_, err = r2.Dial(raftTarget(other), 0)
 		expectErrorWith(t, err, at, `certificate for "n3"`, "valid for n1")
 
+		// n1 does not admit n9.
 		_, err = m9.Raft().Dial(raftTarget(m1), 0)
 		expectErrorWith(t, err, "node n1 at "+m1.Addr(), `knows no member named \"n9\"`)
 
@@ -286,6 +291,7 @@ func TestWildcardCertificateIsRefused(t *testing.T) {
 	})
 }
 
+// MaxConns limits each kind of connection separately, so calls cannot lock Raft out. A closed connection frees its place.
 func TestMaxConns(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -366,7 +372,7 @@ func TestUnacceptedConnectionIsClosed(t *testing.T) {
 		var log logBuffer
 		c.Log = log.logger()
 		m1, m2 := open(t, c), open(t, ca.issue(t, "n2"))
-		m1.Calls()
+		m1.Calls() // a listener on which nobody calls Accept
 		conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -378,6 +384,7 @@ func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	})
 }
 
+// Refusals of one host are logged at most once in refusalEvery. The next line counts those that were left out.
 func TestRefusalLogIsRateLimited(t *testing.T) {
 	t.Parallel()
 	var r refusals
@@ -398,6 +405,7 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 		}
 	}
 
+	// The table of hosts is bounded, and has room again when its entries expire.
 	for i := range 3 * maxRefusals {
 		r.allow(fmt.Sprint(i), now)
 	}

@@ -19,6 +19,8 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
+
+		// The intruder has its own copy of n2's files.
 		stolen := c2
 		for _, file := range []*string{&stolen.Cert, &stolen.Key, &stolen.CA} {
 			text, err := os.ReadFile(*file)
@@ -81,8 +83,12 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 
 		previous, _, _ := ca.authority.PEM()
 		trusted, _, _ := next.PEM()
+
+		// Step 1: trust both authorities.
 		replaceFile(t, ca.path("ca"), append(trusted, previous...))
 		reload()
+
+		// Step 2: use certificates of the new authority.
 		ca.issueAt(t, "n1", next, time.Now(), "n1")
 		ca.issueAt(t, "n2", next, time.Now(), "n2")
 		reload()
@@ -91,6 +97,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 			ping(t, conn) // its certificate is still trusted
 		}
 
+		// Step 3: trust only the new authority. This must close the intruder's connections, but not the honest one.
 		replaceFile(t, ca.path("ca"), trusted)
 		reload()
 
@@ -128,6 +135,7 @@ func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		// The certificates are valid for 24 hours. closeUnverified checks them as of the given time.
 		m1.closeUnverified(time.Now().Add(23 * time.Hour))
 		ping(t, conn)
 		m1.closeUnverified(time.Now().Add(25 * time.Hour))

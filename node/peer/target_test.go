@@ -2,6 +2,8 @@ package peer
 
 import "testing"
 
+// A target has the form NAME=HOST:PORT. All three parts are required, and the name must be a valid node name, not an IP
+// address.
 func TestTarget(t *testing.T) {
 	t.Parallel()
 	name, hostport, err := parseTarget(Target("n2", "[::1]:7500"))
@@ -15,6 +17,7 @@ func TestTarget(t *testing.T) {
 	}
 }
 
+// Whatever parseTarget accepts, Target writes back unchanged.
 func FuzzParseTarget(f *testing.F) {
 	for _, seed := range []string{"n2=127.0.0.1:7500", "n2=[::1]:1", "a.b-c_d=h:http", "n2==:", "=", ""} {
 		f.Add(seed)

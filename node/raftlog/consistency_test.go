@@ -21,8 +21,8 @@ func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	return l
 }
 
-// An installed state can leave a gap of a million entries in the log. Former bug: the node deleted each of
-// the missing entries one by one.
+// FitTo trims the log to match an installed snapshot. Here the log has the entries 1 to 10, and five more after the snapshot
+// at index 1,000,000. Former bug: the node deleted each of the missing entries one by one.
 func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
@@ -60,6 +60,8 @@ func (f *countingFile) DeleteRange(first, last uint64) error {
 func TestFitToSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	const index, term, last = 600, 2, 10_000
+
+	// All entries have term 1, so they contradict the snapshot, which has term 2 at index 600.
 	l := logAfterInstall(t, term, entries(1, last, 1)...)
 	crashes := 0
 	for !l.fitToAndCrash(t, index, term) {

@@ -44,6 +44,7 @@ func newLog(t *testing.T, last, durable uint64) *Guarded {
 	return g
 }
 
+// store writes the entries from..to, both included, with the given term.
 func store(t *testing.T, s raft.LogStore, from, to, term uint64) {
 	t.Helper()
 	if err := s.StoreLogs(entries(from, to, term)); err != nil {
@@ -88,6 +89,8 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 	return first, last
 }
 
+// The guard lets Raft delete old entries only as far as the state is durable. Deleting a tail with applied entries stops the
+// node. The unguarded cases show the damage that this prevents.
 func TestDeleteRange(t *testing.T) {
 	t.Parallel()
 	const (
@@ -132,6 +135,7 @@ func TestDeleteRange(t *testing.T) {
 				t.Fatalf("DeleteRange: got %v and the fatal error %v, want errors: %t", err, fatalErr, tt.stops)
 			}
 
+			// Probe whether the log still accepts writes, and remove the probe.
 			if err := s.StoreLog(&raft.Log{Index: last + 1, Term: 2}); (err != nil) != tt.stops {
 				t.Errorf("StoreLog afterwards: got %v, want an error: %t", err, tt.stops)
 			}
@@ -176,6 +180,7 @@ func TestTailOfAFailedWriteIsCut(t *testing.T) {
 	}
 }
 
+// Only a write or resize that finds no space counts as a full disk. A failed sync does not, because data may have been lost.
 func TestIsFull(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -196,6 +201,7 @@ func TestIsFull(t *testing.T) {
 	}
 }
 
+// A write error other than a full disk is fatal, and the log refuses all later writes.
 func TestPermanentWriteErrorStopsLog(t *testing.T) {
 	t.Parallel()
 	var fatalErr error
@@ -212,6 +218,7 @@ func TestPermanentWriteErrorStopsLog(t *testing.T) {
 	}
 }
 
+// Deleting a large entry leaves free pages in Bolt's file. Rewrite makes a file without them.
 func TestRewriteGivesFreePagesBack(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
@@ -346,6 +353,7 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// Entry 3 becomes undecodable, and entry 2 disappears.
 	err = db.Update(func(tx *bbolt.Tx) error { // as a disk fault does
 		logs := tx.Bucket([]byte("logs"))
 		return errors.Join(logs.Put(bigEndian(3), []byte{0x80}), logs.Delete(bigEndian(2)))

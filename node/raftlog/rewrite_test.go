@@ -48,7 +48,9 @@ func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 	}
 }
 
-// Most entries are copied while the log is written. What changes meanwhile must be in the new file too.
+// A rewrite copies the log to a new file while writes go on (copyAhead), and then swaps the files (replace). Each case
+// changes a log of the entries 1 to 300 between these steps, and the new file must have the change. The numbers passed to
+// store are the first index, the last index and the term.
 func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -125,7 +127,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 // Entries are appended, overwritten and deleted while the log's file is rewritten, again and again.
 func TestRewriteWithConcurrentWriter(t *testing.T) {
 	t.Parallel()
-	s := newLog(t, 500, 1<<40)
+	s := newLog(t, 500, 1<<40) // 500 entries; the huge durable index lets any prefix be deleted
 	want := termsOf(t, s)
 	stop := make(chan struct{})
 	var writer sync.WaitGroup
@@ -138,6 +140,7 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 			default:
 			}
 
+			// In each term, drop the last 0, 5 or 10 entries and append 20. Beyond 600 entries, also drop the first 100.
 			from := last - 5*(term%3)
 			if from < last {
 				if err := s.DeleteRange(from+1, last); err != nil {

@@ -7,10 +7,12 @@ import (
 	"go.etcd.io/bbolt"
 )
 
+// sizeEstimate tracks the bytes in the log, with a precision of markEvery bytes. retained is their sum, and trailing(limit)
+// is how many of the newest entries fit into limit.
 func TestSizeCutsToTheLimit(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
-	s.start(0, 0, 0)
+	s.start(0, 0, 0) // an empty log
 	const entryBytes = 1000
 	for i := uint64(1); i <= 10_000; i++ {
 		s.stored(i, entryBytes)
@@ -35,6 +37,8 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 	}
 }
 
+// At the start, only the range of indexes (1001 to 2000) and the size (10 MiB) are known. All entries count as equally
+// large.
 func TestSizeFoundAtStart(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
@@ -47,6 +51,7 @@ func TestSizeFoundAtStart(t *testing.T) {
 	}
 }
 
+// For small and large entries, the estimate is close to the space that Bolt really uses.
 func TestSizeEstimateMatchesBoltUsage(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{50, 700, 3000, 45_000} {

@@ -32,6 +32,8 @@ func mustSucceed(err error) {
 // setOne is an update that stores a value of one byte.
 func setOne([]byte) []byte { return []byte{1} }
 
+// A sweep deletes cached answers above a given age, but nothing on the store's other shelves (kinds of data). A store on a
+// full disk can be read, but not written.
 func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
@@ -41,6 +43,8 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 
 	s := open(1)
 	wantKept := map[resolver.Shelf]int{resolver.Answers: 1, resolver.Counts: 2, resolver.Homes: 2, resolver.Logs: 2}
+
+	// Each shelf gets two values. At the sweep they are two hours and one hour old, and the limit is 90 minutes.
 	for i := range byte(2) {
 		for shelf := range wantKept {
 			mustSucceed(s.Update(shelf, resolver.Key{i}, setOne))
@@ -52,6 +56,7 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	s = open(math.MaxUint64) // with this reserve, every disk is full
 	defer s.db.Close()
 	for shelf, want := range wantKept {
+		// Each value is one byte long, so the lengths count the values.
 		n := len(rogue.Must(s.Get(shelf, resolver.Key{0}))) + len(rogue.Must(s.Get(shelf, resolver.Key{1})))
 		if n != want {
 			t.Errorf("the sweep kept %d %s, want %d", n, shelf, want)
@@ -88,6 +93,7 @@ func (d fullDiskFS) Create(name string, category vfs.DiskWriteCategory) (vfs.Fil
 	return d.FS.Create(name, category)
 }
 
+// If Pebble has no space to flush a table, the store returns errors instead of waiting for it.
 func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	t.Parallel()
 	disk := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}
@@ -98,17 +104,20 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	s := rogue.Must(open())
 	mustSucceed(s.Update(resolver.Counts, resolver.Key{1}, setOne))
 	mustSucceed(s.db.Close())
+
+	// The disk is full when the store opens.
 	disk.full.Store(true)
 	if _, err := open(); !errors.Is(err, syscall.ENOSPC) || strings.Contains(err.Error(), "damaged") {
 		t.Errorf("open on a full disk: got %v, want ENOSPC and no mention of damage", err)
 	}
 
+	// The disk fills while the store runs.
 	running := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}
 	s = rogue.Must(openStoreOn(running, dir, 1, time.Now, slog.New(slog.DiscardHandler)))
 	mustSucceed(s.Update(resolver.Counts, resolver.Key{1}, setOne))
 	running.full.Store(true)
 	flushed := rogue.Must(s.db.AsyncFlush())
-	<-s.background.first
+	<-s.background.first // the first background error
 	if s.check() == nil || s.Update(resolver.Counts, resolver.Key{2}, setOne) == nil {
 		t.Error("after a failed flush: check or Update succeeded, want errors from both")
 	}
@@ -118,6 +127,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	mustSucceed(s.db.Close())
 }
 
+// A count protects against the rollback of a record. So Get may return it only once it is durable.
 func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 	t.Parallel()
 	dir, disk := t.TempDir(), vfs.NewCrashableMem()
@@ -137,6 +147,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 		}
 	})
 
+	// Simulate a power failure at the moment at which each count becomes visible.
 	var crashes []vfs.FS
 	for i := range byte(8) {
 		for rogue.Must(s.Get(resolver.Counts, resolver.Key{i})) == nil {
@@ -154,6 +165,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 	}
 }
 
+// The health check names a checkpoint file with truncated JSON. Its result is cached for filesCheckedFor.
 func TestHealthCheckFindsCorruptCheckpoint(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
@@ -227,7 +239,7 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	}
 
 	fault.Off()
-	if err := s.checkReadable(); err != nil { // no look-up comes to a resolver that is not ready
+	if err := s.checkReadable(); err != nil { // must recover without a Get, as an unready resolver has no traffic
 		t.Errorf("checkReadable after the fault: got %v, want nil", err)
 	}
 }

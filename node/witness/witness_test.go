@@ -60,7 +60,8 @@ func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.Response
 	return out
 }
 
-// In each case, a witness that has cosigned the checkpoint first gets one more request.
+// In each case, a witness that has cosigned the checkpoint named first gets one more request. Request(n) builds a request
+// with a consistency proof from the old size n. A refusal must leave the witness's checkpoint unchanged.
 func TestAddCheckpointStatuses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -84,22 +85,26 @@ func TestAddCheckpointStatuses(t *testing.T) {
 		"growth":                   {[]byte(good), 200, ""},
 		"the same again":           {first.Request(first.Size).Bytes(), 200, ""},
 		"an unknown signature too": {[]byte(good + "— other.example AAAAAAAA\n"), 200, ""},
-		"no body":                  {nil, 400, ""},
-		"a leading zero":           {changed("old ", "old 0"), 400, ""},
-		"a negative size":          {changed("old ", "old -"), 400, ""},
-		"a line that is no hash":   {changed("\n", "\nAAAA\n"), 400, ""},
+		// Malformed requests get 400. A proof may have at most 63 hashes.
+		"no body":                {nil, 400, ""},
+		"a leading zero":         {changed("old ", "old 0"), 400, ""},
+		"a negative size":        {changed("old ", "old -"), 400, ""},
+		"a line that is no hash": {changed("\n", "\nAAAA\n"), 400, ""},
 		"64 hashes": {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 64),
 			Checkpoint: next.Note}.Bytes(), 400, ""},
 		"63 hashes": {wire.AddCheckpoint{Old: first.Size, Growth: make([]merkle.Hash, 63),
 			Checkpoint: next.Note}.Bytes(), 422, "unproved"},
-		"old above the size":     {older.Request(first.Size).Bytes(), 400, ""},
-		"another key":            {rogue.New().Seal().Request(0).Bytes(), 403, ""},
-		"a wrong signature":      {changed(hash, first.Root.String()+"\n"), 403, ""},
-		"an unknown origin":      {changed("\n\n", "\n\nother."), 404, ""},
-		"old is 0":               {next.Request(0).Bytes(), 409, ""},
-		"old is too large":       {next.Request(next.Size).Bytes(), 409, ""},
-		"an older checkpoint":    {older.Request(older.Size).Bytes(), 409, ""},
-		"an endless body":        {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
+		"old above the size": {older.Request(first.Size).Bytes(), 400, ""},
+		// The checkpoint must be signed by a known log.
+		"another key":       {rogue.New().Seal().Request(0).Bytes(), 403, ""},
+		"a wrong signature": {changed(hash, first.Root.String()+"\n"), 403, ""},
+		"an unknown origin": {changed("\n\n", "\n\nother."), 404, ""},
+		// If the old size is not the witness's, it answers 409 with its own size.
+		"old is 0":            {next.Request(0).Bytes(), 409, ""},
+		"old is too large":    {next.Request(next.Size).Bytes(), 409, ""},
+		"an older checkpoint": {older.Request(older.Size).Bytes(), 409, ""},
+		"an endless body":     {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
+		// A signed checkpoint that does not extend the witness's is stored, as evidence if it proves a fork.
 		"an invalid proof":       {changed("\n", "\n"+hash), 422, "unproved"},
 		"another root":           {sameSizeFork.Request(first.Size).Bytes(), 422, "fork.evidence"},
 		"another root, old is 0": {sameSizeFork.Request(0).Bytes(), 409, "fork.evidence"},
@@ -119,6 +124,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 				t.Errorf("after a refusal the witness shows %q, want %q", shown, cosigned)
 			}
 
+			// Only a proved fork sets the metric, and leaves evidence that an auditor accepts.
 			dir := rogue.Must(MakeDir(config.Data, r.Origin))
 			evidence := ""
 			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] { // the first file is the checkpoint
@@ -142,6 +148,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 	}
 }
 
+// The witness also serves logs that are not registries: with any origin, and with extension lines in their checkpoints.
 func TestWitnessCosignsGenericLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -152,8 +159,11 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 		t.Errorf("before the first cosignature: got status %d, want 404", out.Code)
 	}
 
+	// A checkpoint of size 0 must have the root of the empty tree.
 	w.post(t, []byte("old 0\n\n"+r.Sign(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
 	w.post(t, v.With(nil).Request(0).Bytes(), 200)
+
+	// A request from size 0 must have no proof.
 	signed := r.Sign(v.Text() + "an extension line\n")
 	w.post(t, []byte("old 0\n"+v.Root.String()+"\n\n"+signed), 422)
 	line := w.post(t, []byte("old 0\n\n"+signed), 200).Body.String()
@@ -164,7 +174,8 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 	}
 }
 
-// All branches pass the check before any is stored.
+// Eight forks of a log are submitted at once, and only one may be cosigned. Approve holds them until all have passed the
+// checks, so that they race to be stored.
 func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 	t.Parallel()
 	const branches = 8
@@ -197,6 +208,7 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 	}
 }
 
+// A witness gives out a cosignature only after it has stored the checkpoint, and does not start if that file is damaged.
 func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -204,6 +216,8 @@ func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	w := rogue.Must(Open(config))
 	body := r.Seal().Request(0).Bytes()
 	path := rogue.Must(MakeDir(config.Data, r.Origin)).File(checkpointFile)
+
+	// A directory in place of the file makes the write fail.
 	mustSucceed(os.Mkdir(path, 0o700))
 	if out := w.post(t, body, 500); strings.Contains(out.Body.String(), "—") {
 		t.Errorf("got %q, want no cosignature when the checkpoint cannot be stored", out.Body)
@@ -211,12 +225,15 @@ func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 
 	mustSucceed(os.Remove(path))
 	w.post(t, body, 200)
+
+	// Change the size in the stored checkpoint from 7 to 3.
 	mustSucceed(os.WriteFile(path, bytes.Replace(rogue.Must(os.ReadFile(path)), []byte("\n7\n"), []byte("\n3\n"), 1), 0o600))
 	if _, err := Open(config); !errors.Is(err, registry.Invalid) {
 		t.Errorf("Open with a damaged checkpoint: got %v, want Invalid", err)
 	}
 }
 
+// One key must not cosign under two names, such as a witness's and an auditor's.
 func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -232,6 +249,7 @@ func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 	}
 }
 
+// No bytes around an honest checkpoint may cause a server error, or make the witness accuse the log of a fork.
 func FuzzAddCheckpoint(f *testing.F) {
 	r := rogue.New()
 	w, v := rogue.Must(Open(configFor(f, r))), r.Seal()

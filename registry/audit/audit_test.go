@@ -50,12 +50,15 @@ func wantViolation(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	}
 }
 
-// Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log.
+// Each case writes to the log of a rogue.Registry, which enforces no rules, and then audits that log. An empty want means no
+// violation. The registry begins with the passport r.Alice, its accepted strand, and the accredited organisation r.Vault.
+// Append takes a leaf's type, key and sequence number.
 func TestCheckProvesEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
 	keyOf := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
 
+	// erase deactivates Alice's passport, and erases it after the given time. The rules demand 72 hours.
 	erase := func(r R, after time.Duration) {
 		r.Deactivate()
 		r.Skew += after
@@ -183,6 +186,7 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], ruleEvidence(unsigned), ruleEvidence(otherLeaves))
 }
 
+// No edit of false evidence may convict an honest registry. The fuzzer replaces cut bytes at an offset by a fragment.
 func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 	r, files := falseEvidence()
 	for i := range files {
@@ -209,7 +213,8 @@ func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	wantViolation(t, r, ruleEvidence(view, foreignPolicy...), "")
 }
 
-// A fork is proved at all sizes, from tiles and from the proof that a witness is sent.
+// For each pair of sizes m <= n, Compare accepts a true prefix of the log, and gives valid evidence against another log's
+// first m leaves.
 func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	t.Parallel()
 	r, other := rogue.New(), rogue.New()

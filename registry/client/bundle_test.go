@@ -43,7 +43,8 @@ func logOf(size int64, epoch uint64) (proof.Checkpoint, map[string][]byte) {
 	return proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log.Root()}, tiles
 }
 
-// Each case checks an older checkpoint against a log of 700 leaves.
+// CheckGrowth accepts an older checkpoint only if the server's tiles prove it to be a prefix of the newer log. Here that log
+// has 700 leaves of epoch 1, so epoch 2 is a fork.
 func TestCheckGrowth(t *testing.T) {
 	t.Parallel()
 	newer, tiles := logOf(700, 1)
@@ -60,6 +61,7 @@ func TestCheckGrowth(t *testing.T) {
 		{size: 701, epoch: 1, want: "has shrunk from 701 to 700"},
 		{size: 700, epoch: 2, want: "two checkpoints of size 700"},
 		{size: 300, epoch: 2, want: "has forked: its first 300 entries"},
+		// A tile has 256 hashes. So level 0 has two full tiles and a partial one of 188, and level 1 has two hashes.
 		{size: 300, epoch: 1, altered: "/tile/0/001", want: "tiles of the log"},
 		{size: 300, epoch: 1, altered: "/tile/0/002.p/188", want: "tiles of the log"},
 		{size: 300, epoch: 1, altered: "/tile/1/000.p/2", want: "tiles of the log"},
@@ -86,6 +88,7 @@ func TestCheckGrowth(t *testing.T) {
 	}
 }
 
+// The client asks for the latest proof of id, and the server answers every request with the same bad page.
 func TestBundleRefusesBadPages(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("xa", registry.OpIDOf([32]byte{1}))
@@ -95,9 +98,10 @@ func TestBundleRefusesBadPages(t *testing.T) {
 		page proof.Bundle
 		want string
 	}{
-		{proof.Bundle{}, "something else"},
-		{proof.Bundle{Record: &proof.History{ID: other}}, "something else"},
-		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"},
+		{proof.Bundle{}, "something else"},                                                     // no record
+		{proof.Bundle{Record: &proof.History{ID: other}}, "something else"},                    // another record
+		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"}, // a version that was not asked for
+		// This page announces more, and then comes again.
 		{proof.Bundle{Record: &proof.History{ID: id, Entries: make([]proof.Entry, 1), More: true}}, "repeats"},
 		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
 	}

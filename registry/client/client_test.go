@@ -112,6 +112,8 @@ func TestRecordWithWrongIDIsRefused(t *testing.T) {
 	}
 }
 
+// The server refuses the first request, and accepts the second. The client retries only temporary errors, and only within
+// the period Options.Retry.
 func TestRetry(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -189,6 +191,8 @@ func TestRefusedConnectionIsUnavailable(t *testing.T) {
 	}
 }
 
+// Every response carries the index 42. After a write, but not after a read, the client sends it as min_index, so that any
+// node shows the client its own write.
 func TestReadsWaitForOwnWrites(t *testing.T) {
 	t.Parallel()
 	operations := [][]byte{[]byte("op~")}
@@ -284,6 +288,7 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	})
 }
 
+// A batch is split into requests of at most batchLines lines and batchBytes bytes. The answers keep their order.
 func TestBatchIsSentInParts(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int32
@@ -312,6 +317,7 @@ func TestBatchIsSentInParts(t *testing.T) {
 		return nil
 	}
 
+	// operations yields n numbered operations, each with size bytes of padding.
 	operations := func(n, size int) func(func([]byte) bool) {
 		return func(yield func([]byte) bool) {
 			for i := range n {
@@ -377,6 +383,7 @@ func TestCallbackErrorIsNotRetried(t *testing.T) {
 	})
 }
 
+// An error inside a DID resolution result becomes an error of the matching kind, with the registry's message.
 func TestResolutionErrors(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {

@@ -23,6 +23,8 @@ func TestEventsResume(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
+
+		// Each response has the two events after the cursor, and then breaks. Five events therefore need three connections.
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			from := 0
 			if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
@@ -74,6 +76,8 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 		for _, live := range []bool{false, true} {
 			var calls atomic.Int32
 			c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+				// Requests 1 and 3 are refused. Requests 2 and 4 get one event with that position, and the connection of 2
+				// then breaks.
 				n := calls.Add(1)
 				if n == 1 || n == 3 {
 					writeProblem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
@@ -163,6 +167,7 @@ func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 	})
 }
 
+// Positions must rise. This server sends position 3 twice.
 func TestEventsRefuseRepeatedPosition(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {

@@ -98,6 +98,7 @@ func TestFailoverToNextNode(t *testing.T) {
 			first: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
 			calls: []int32{1, 2, 0},
 		},
+		// These refusals are final, so no other node is asked.
 		{name: "quota", first: refuseWith(registry.Quota), calls: []int32{2, 0, 0}, wantKind: registry.Quota},
 		{name: "conflict", first: refuseWith(registry.Conflict), calls: []int32{2, 0, 0}, wantKind: registry.Conflict},
 		{name: "internal", first: refuseWith(registry.Internal), calls: []int32{2, 0, 0}, wantKind: registry.Internal},
@@ -155,6 +156,7 @@ func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 			t.Errorf("calls %v, want each once", got)
 		}
 
+		// With retries, the third node accepts in the third round.
 		nodes, c = startNodes(t, 3, Options{Retry: time.Minute})
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
@@ -342,9 +344,9 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 		case !slices.Equal(got, []uint64{0, 1, 2, 3, 4, 5, 6, 7}):
 			t.Errorf("stream over several nodes: got = %v, want %v", got, []uint64{0, 1, 2, 3, 4, 5, 6, 7})
 		case nodes[2].calls.Load() == 0:
-			t.Error("stream over several nodes: all[2].calls.Load() is not set")
+			t.Error("stream over several nodes: the third node was never asked")
 		case disconnects < 3:
-			t.Errorf("stream over several nodes: lost = %v, want at least 3", disconnects)
+			t.Errorf("stream over several nodes: got %v disconnections, want at least 3", disconnects)
 		}
 
 		// If no node answers, the stream never begins.
@@ -396,6 +398,8 @@ func TestFreshness(t *testing.T) {
 	}
 
 	at := wire.CursorAt(7, 42)
+
+	// The key is the staleness header, in seconds. Anything but a plausible number leaves the staleness unknown.
 	cases := map[string]Freshness{
 		"0":                       {at, 0, true},
 		"7":                       {at, 7 * time.Second, true},

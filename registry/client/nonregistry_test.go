@@ -107,6 +107,7 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 				`it leads to "https://registry.example/"`,
 			},
 			{fixedResponse(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
+			// A successful status with a body that no registry would send gets a hint at a proxy.
 			{fixedResponse(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
 			{fixedResponse(200, "application/octet-stream", "Back soon"), "a proxy"},
 			{fixedResponse(200, wire.TypeJSON, `{"status":200}`+"\n"), "a proxy"},

@@ -23,6 +23,7 @@ type history struct {
 	page wire.History
 }
 
+// passportOf returns a record with these rotation keys, the strongest first.
 func passportOf(keys ...jws.PrivateKey) *registry.Record {
 	r := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands(nil)}
 	for _, k := range keys {
@@ -90,6 +91,8 @@ func (h *history) fetch() (*registry.Replay, error) {
 	return replayed, err
 }
 
+// A thief uses the weaker, daily key to take the passport over, and the stronger, safe key undoes that. Replay must arrive
+// at the recovered record.
 func TestReplayAcceptsValidHistory(t *testing.T) {
 	t.Parallel()
 	safe, daily, thief := testkit.Key(), testkit.Key(), testkit.Key()
@@ -164,6 +167,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 	}
 }
 
+// A registry serves an erased record's history without the operations' texts.
 func TestReplayOfErasedRecordIsGone(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()

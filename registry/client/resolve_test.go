@@ -54,6 +54,8 @@ func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string,
 	return got, err
 }
 
+// Resolve asks again for only the rate-limited identifiers, as long as the wait fits into Options.Retry. The server allows d
+// after 1 s and b after 40 s, and always says to wait 20 s. asked lists the time and identifiers of each request.
 func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -88,6 +90,7 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 	}
 }
 
+// The context ends during the wait for b. Answers are delivered in order, so c is held back and only a arrives.
 func TestResolveStopsWaitingWithItsContext(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -103,6 +106,8 @@ func TestResolveStopsWaitingWithItsContext(t *testing.T) {
 	})
 }
 
+// Answers behind a rate-limited line are held back to keep their order, but only up to maxHeldBytes. The padded lines for
+// "x" use that up, so "last" is dropped and requested again.
 func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -32,6 +32,7 @@ func refuseCursor(w http.ResponseWriter, err registry.Error) {
 // serveRestoredEvents answers like a registry whose journal had the positions 0 to 3 in incarnation 7, and was then
 // restored to 0 and 1.
 func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
+	// These are the cursors that are still valid, each with the next position to send.
 	from := map[string]int{"": 0, "7.1": 2, "8.1": 2, "8.3": 4}
 	next, good := from[r.URL.Query().Get(wire.ParamAfter)]
 	if !good {
@@ -107,10 +108,10 @@ func TestBareCursorAdoptsIncarnationOfFirstResponse(t *testing.T) {
 		switch {
 		case err != errStop:
 			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
-		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}):
+		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // as given, with the learnt incarnation, after the rollback
 			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
 		case lastShared != wire.CursorAt(8, 1):
-			t.Errorf("stream from cursor 3: forgot = %v, want %v", lastShared, wire.CursorAt(8, 1))
+			t.Errorf("stream from cursor 3: last shared cursor = %v, want %v", lastShared, wire.CursorAt(8, 1))
 		}
 	})
 }
@@ -152,6 +153,7 @@ func TestReadsAfterARestore(t *testing.T) {
 			t.Errorf("second read: got %v with min_index %q, want success without min_index", err, asked.Load())
 		}
 
+		// A live stream reports the lost write to Disconnected, and goes on.
 		write()
 		stop := errors.New("enough")
 		var reported error

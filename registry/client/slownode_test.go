@@ -37,6 +37,8 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	silent, slow := delayed(time.Hour, healthy), delayed(21*s, healthy)
 
 	var began atomic.Pointer[time.Time]
+
+	// electing is unavailable for the first 5 seconds, like a node during an election.
 	electing := func(w http.ResponseWriter, r *http.Request) {
 		if time.Since(*began.Load()) < 5*s {
 			down(w, r)
@@ -65,7 +67,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 		"all are silent": {
 			nodes:    [3]http.HandlerFunc{silent, silent, silent},
 			wantKind: registry.Unavailable,
-			first:    34 * s,
+			first:    34 * s, // the third node is asked after 4 s, and times out 30 s later
 			next:     34 * s,
 		},
 		"all are slow": {
@@ -114,6 +116,8 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	}
 }
 
+// The client stays with a slow node that shows signs of life, and leaves it after 2 seconds of silence. The country in the
+// answer tells which node gave it.
 func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -157,6 +161,7 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 	})
 }
 
+// The first node hangs. The second sends its headers at once and its four events 10 seconds later, and all must arrive.
 func TestStreamStaysOpenAfterFailover(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

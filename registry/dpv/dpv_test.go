@@ -9,6 +9,8 @@ import (
 	"testing"
 )
 
+// Terms of the Data Privacy Vocabulary are found by their exact IRI. Classes of personal data and purposes are separate
+// lists, and sensitive classes are marked as special.
 func TestVocabulary(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -18,9 +20,9 @@ func TestVocabulary(t *testing.T) {
 		{iri: "https://w3id.org/dpv/pd#PurchasesAndSpendingHabit", known: true, special: false},
 		{iri: "https://w3id.org/dpv/pd#Biometric", known: true, special: true},
 		{iri: "https://w3id.org/dpv/pd#BloodType", known: true, special: true},
-		{iri: "https://w3id.org/dpv/pd#bloodtype", known: false, special: false},
-		{iri: "https://w3id.org/dpv#ServicePersonalisation", known: false, special: false},
-		{iri: "iri", known: false, special: false},
+		{iri: "https://w3id.org/dpv/pd#bloodtype", known: false, special: false},           // wrong case
+		{iri: "https://w3id.org/dpv#ServicePersonalisation", known: false, special: false}, // a purpose
+		{iri: "iri", known: false, special: false},                                         // not a term
 		{iri: "", known: false, special: false},
 	}
 

@@ -25,6 +25,7 @@ func wantPlainText(t *testing.T, w grant.Words) {
 	}
 }
 
+// A grant that parses has a plain description, does not make Check panic, and can be signed again. Only the seed verifies.
 func FuzzGrant(f *testing.F) {
 	fuzzParts(f, exampleGrant().Text(), func(t *testing.T, text string) {
 		g, err := grant.Parse(text)
@@ -43,6 +44,7 @@ func FuzzGrant(f *testing.F) {
 	})
 }
 
+// A request that parses has a plain description, and its approval gives a grant that answers it. Only the seed passes Check.
 func FuzzRequest(f *testing.F) {
 	fuzzParts(f, exampleRequest().Text(), func(t *testing.T, text string) {
 		r, err := grant.ParseLink("https://wallet.example/#request=" + text)
@@ -60,6 +62,7 @@ func FuzzRequest(f *testing.F) {
 	})
 }
 
+// An assertion that parses has a bounded lifetime, and does not make Verify panic.
 func FuzzAssertion(f *testing.F) {
 	const issuer = "https://vault.example/"
 	fuzzParts(f, must(grant.Assert(shop, issuer, now)), func(t *testing.T, text string) {
@@ -74,6 +77,7 @@ func FuzzAssertion(f *testing.F) {
 	})
 }
 
+// A receipt that parses has the same content after it is signed and parsed again.
 func FuzzReceipt(f *testing.F) {
 	fuzzParts(f, receiptChain(grant.EventGranted, grant.EventRead)[1].Text(), func(t *testing.T, text string) {
 		if r, err := grant.ParseReceipt(text); err == nil {

@@ -49,6 +49,7 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 		fault func()
 	}{
 		{"", func() {}},
+		// The example grant allows four accesses in 30 days, and lasts for 90 days.
 		{grant.TooFrequent, func() { f.Accesses.Recent = []int64{now.Unix() - 9000, now.Unix(), now.Unix(), now.Unix()} }},
 		{grant.ClassChanged, func() { f.Strands[1].Digest = "digest" }},
 		{grant.StrandGone, func() { f.Strands = nil }},
@@ -92,6 +93,8 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 
 		var all []time.Time
 		var lastRead time.Time
+
+		// The pauses, in seconds, lie around the boundaries of an hour and a day.
 		for _, pause := range rapid.SliceOfN(rapid.SampledFrom([]int{0, 1, 3599, 3600, 82800, 86400}), 1, 40).Draw(t, "pauses") {
 			f.Now = f.Now.Add(time.Duration(pause) * time.Second)
 			f.Action = rapid.SampledFrom(g.Actions).Draw(t, "action")
@@ -119,6 +122,8 @@ func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 	})
 }
 
+// A request must be unexpired, signed by a current key of an active company, and within that company's accreditation. The
+// shop is accredited for purchases for up to 90 days, and the request is valid for ten minutes.
 func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 	cases := []struct {
 		name string
@@ -155,6 +160,8 @@ func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 	}
 }
 
+// A redirect must use https on the company's domain or a subdomain, without a fragment. For localhost, it must use http and
+// the same port.
 func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 	for domain, cases := range map[string]map[string]bool{
 		"shop.example": {
@@ -193,6 +200,7 @@ func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 
 	// Each case sets the header, or replaces old by new in the payload.
 	cases := []struct{ header, old, new, wantText string }{
+		// This one is valid: EdDSA is accepted as the algorithm's name, and other OAuth members are ignored.
 		{header: `"alg":"EdDSA","kid":"sign-1"`, old: `"state"`, new: `"scope":"openid","nbf":1.5,"state"`},
 		{header: `"alg":"Ed25519","kid":"sign-1","typ":"dcann-grant+jwt"`, wantText: "header.typ"},
 		{header: `"alg":"none","kid":"sign-1"`, wantText: "header.alg"},
@@ -220,6 +228,7 @@ func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 	}
 }
 
+// ParseLink finds the request despite brackets, quotes, a byte order mark, a line break or a tracking parameter.
 func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 	r := exampleRequest()
 	link := r.Link("https://wallet.example/")
@@ -243,6 +252,7 @@ func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 	}
 }
 
+// The redirect for a denial keeps the company's own query, and returns the state without letting it inject parameters.
 func TestDeniedRedirectEscapesState(t *testing.T) {
 	a := exampleAsk()
 	a.RedirectURI = "https://shop.example/back?from=mail"
@@ -260,6 +270,8 @@ func TestDeniedRedirectEscapesState(t *testing.T) {
 	}
 }
 
+// A grant answers a request if it has its nonce, terms and company, and lasts no longer than asked. Each key is a part of
+// the expected error. The empty key is the valid case: a grant that ends a day earlier.
 func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 	cases := map[string]func(*grant.Content){
 		"":       func(c *grant.Content) { c.Exp -= 86400 },
@@ -278,15 +290,17 @@ func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 	}
 }
 
+// Receipts are numbered from 0, and each names the one before. Each key is a part of the one expected error, or empty for
+// none.
 func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 	good := receiptChain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
 	other := receiptChain(grant.EventGranted, grant.EventRevoked)
 	cases := map[string][]*grant.Receipt{
-		"":                {good[0], good[1], good[1], good[2], good[3]},
+		"":                {good[0], good[1], good[1], good[2], good[3]}, // a repeated receipt is harmless
 		"before number 1": {good[1], good[2]},
 		"between 0 and 2": {good[0], good[2], good[3]},
-		"two histories":   {good[0], good[1], other[1]},
-		"signed evidence": good,
+		"two histories":   {good[0], good[1], other[1]}, // two different receipts with number 1
+		"signed evidence": good,                         // a read after the revocation
 	}
 
 	for wantText, receipts := range cases {
@@ -307,6 +321,7 @@ func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 	}
 }
 
+// The key is retired at the time of the first receipt. The second is signed a minute later.
 func TestReceiptNeedsKeyValidAtSigningTime(t *testing.T) {
 	receipts := receiptChain(grant.EventGranted, grant.EventRead)
 	record := recordOf(vault, registry.UseSign)

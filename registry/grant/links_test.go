@@ -41,6 +41,8 @@ func bankParty() grant.Party {
 	}
 }
 
+// An attestation is a JWS followed by its disclosures, each part ending in "~". Show keeps only the named claims'
+// disclosures. The cases map a malformed text to a part of its error.
 func TestParseAttestationRefusesMalformedText(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	other := must(bankClaims().Sign(bank))
@@ -87,6 +89,7 @@ func TestParseAttestationRefusesMalformedText(t *testing.T) {
 	}
 }
 
+// Each claim has a fixed format. Sign accepts the good value, and refuses each bad one.
 func TestAttestationValidatesClaimValues(t *testing.T) {
 	cases := []struct {
 		kind  grant.LinkKind
@@ -100,6 +103,7 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 			good:  "+33612345678",
 			bad:   []any{"0612345678", "+33 6 12", "+33612345678\n", 33612345678.0},
 		},
+		// The first bad IBAN has wrong check digits.
 		{kind: grant.LinkBank, claim: "iban", good: iban, bad: []any{"DE88370400440532013000", strings.ToLower(iban)}},
 		{kind: grant.LinkPassport, claim: "birthdate", good: "2000-02-29", bad: []any{"2001-02-29", "2000-2-9", "2000"}},
 		{kind: grant.LinkPassport, claim: "age_over_18", good: false, bad: []any{"true", nil}},
@@ -128,6 +132,8 @@ func TestAttestationValidatesClaimValues(t *testing.T) {
 	}
 }
 
+// An attestation holds for its 90 days, if an active attestor signed it with a key that was valid then. A later retirement
+// of the key does no harm, but a theft does. A case without want is valid.
 func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	hour := registry.MillisOf(now.Add(time.Hour))
@@ -182,6 +188,7 @@ func linkOnlyAsk() grant.Ask {
 	return a
 }
 
+// A request for identity links keeps its terms when signed, needs accreditation for its claims, and must be well-formed.
 func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	r := must(linkOnlyAsk().Sign(shop, now, time.Minute))
 	accredited := shopParty()
@@ -206,6 +213,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 		}
 	}
 
+	// Each edit makes the request malformed. Its key is a part of the error.
 	cases := map[string]func(*grant.Ask){
 		"kind bank is asked for twice": func(a *grant.Ask) { a.Links = append(a.Links, a.Links[0]) },
 		"iban is asked for twice":      func(a *grant.Ask) { a.Links[0].Optional = []string{"iban"} },
@@ -225,6 +233,8 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	}
 }
 
+// The request asks for one bank link of substantial assurance, with the IBAN and optionally the name. Text discloses all
+// claims, and Show only the named ones. "<nil>" means no error.
 func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 	signed := func(edit func(*grant.Attested)) string {
 		a := bankClaims()
@@ -251,7 +261,7 @@ func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 		{"at most one", []string{a.Text(), a.Text()}},
 		{"at least substantial", []string{signed(func(a *grant.Attested) { a.Assurance = grant.AssuranceLow })}},
 		{"expected an attestation of", []string{signed(func(a *grant.Attested) { a.Sub = idOf("bob") })}},
-		{"paths has 0", nil},
+		{"paths has 0", nil}, // a grant with neither links nor paths
 	}
 
 	for _, c := range cases {

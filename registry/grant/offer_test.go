@@ -32,6 +32,7 @@ func offerWith(by grant.Signer, typ, old, new string) string {
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, []byte(payload))).Compact()
 }
 
+// FORMAT.md must show the payload and signature that the code makes for the example offer.
 func TestOfferVector(t *testing.T) {
 	want := fmt.Sprintf("The offer's payload:\n\n    %s\n\nThe offer's signature:\n\n    %s\n",
 		payloadOf(exampleOffer().Text()), strings.Split(exampleOffer().Text(), ".")[2])
@@ -40,6 +41,7 @@ func TestOfferVector(t *testing.T) {
 	}
 }
 
+// A company signs offers, requests and assertions with one key. The header's typ must keep one from passing as another.
 func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 	const issuer = "https://vault.example/"
 	assertion := must(grant.Assert(shop, issuer, now))
@@ -63,6 +65,8 @@ func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 	}
 }
 
+// CheckOffers judges each line of a company's file of offers. The cases change the example offer, whose company is
+// accredited for purchases for up to 90 days. offerWith with two empty strings leaves the payload as it is.
 func TestCheckOffersReportsBadOffers(t *testing.T) {
 	with := func(old, new string) string { return offerWith(shop, grant.TypOffer, old, new) }
 	forger := grant.Signer{ID: shop.ID, KeyID: shop.KeyID, Key: vault.Key}
@@ -75,19 +79,20 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 		"of another company": {must(exampleListing().Sign(vault, now, time.Hour)).Text(), registry.Forbidden},
 		"expired":            {must(exampleListing().Sign(shop, now.Add(-time.Hour), time.Hour)).Text(), grant.Expired},
 		"in the future":      {must(exampleListing().Sign(shop, now.Add(time.Hour), time.Hour)).Text(), registry.Invalid},
-		"valid too long":     {with(`"exp":1797592000`, `"exp":1797592001`), registry.Invalid},
-		"another class":      {with(purchases, health), grant.UseNotAccredited},
-		"beyond a bound":     {with(`"life":"P90D"`, `"life":"P91D"`), grant.UseNotAccredited},
-		"foreign redirect":   {with("shop.example", "evil.example"), registry.Forbidden},
-		"huge":               {with("Money", strings.Repeat("x", grant.MaxText)), registry.TooLarge},
-		"a long title":       {with("Money", strings.Repeat("x", grant.MaxTitle)), registry.Invalid},
-		"an escape":          {with("Money", `\u001b[2J`), registry.Invalid},
-		"right to left":      {with("Money", `\u202eMoney`), registry.Invalid},
-		"markup in a tag":    {with("sport", "<b>"), registry.Invalid},
-		"a tag twice":        {with("sport", "bicycle"), registry.Invalid},
-		"a colon in the id":  {with("city-bike", "a:b"), registry.Invalid},
-		"a nonce":            {with(`"v":1`, `"v":1,"nonce":"n"`), registry.Invalid},
-		"a later version":    {with(`"v":1`, `"v":2`), registry.Invalid},
+		// This is one second more than MaxOfferLife.
+		"valid too long":    {with(`"exp":1797592000`, `"exp":1797592001`), registry.Invalid},
+		"another class":     {with(purchases, health), grant.UseNotAccredited},
+		"beyond a bound":    {with(`"life":"P90D"`, `"life":"P91D"`), grant.UseNotAccredited},
+		"foreign redirect":  {with("shop.example", "evil.example"), registry.Forbidden},
+		"huge":              {with("Money", strings.Repeat("x", grant.MaxText)), registry.TooLarge},
+		"a long title":      {with("Money", strings.Repeat("x", grant.MaxTitle)), registry.Invalid},
+		"an escape":         {with("Money", `\u001b[2J`), registry.Invalid},
+		"right to left":     {with("Money", `\u202eMoney`), registry.Invalid},
+		"markup in a tag":   {with("sport", "<b>"), registry.Invalid},
+		"a tag twice":       {with("sport", "bicycle"), registry.Invalid},
+		"a colon in the id": {with("city-bike", "a:b"), registry.Invalid},
+		"a nonce":           {with(`"v":1`, `"v":1,"nonce":"n"`), registry.Invalid},
+		"a later version":   {with(`"v":1`, `"v":2`), registry.Invalid},
 	}
 
 	for name, c := range cases {
@@ -115,12 +120,13 @@ func TestCheckOffersReportsBadOffers(t *testing.T) {
 	case lines[0].Err != nil:
 		t.Errorf("30 copies of one offer: lines[0].Err = %v, want nil", lines[0].Err)
 	case lines[1].Err == nil:
-		t.Error("30 copies of one offer: lines[1].Err is not set")
+		t.Error("30 copies of one offer: the second was accepted, want an error for its repeated id")
 	case !errors.Is(lines[20].Err, registry.TooLarge):
 		t.Errorf("30 copies of one offer: lines[20].Err = %v, want %v", lines[20].Err, registry.TooLarge)
 	}
 }
 
+// A wallet turns an offer into a request with a new nonce. Only a grant for such a request, on the same terms, accepts it.
 func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 	o := exampleOffer()
 	r := o.Request()

@@ -40,6 +40,8 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 	}
 }
 
+// A grant may begin at a later month than was asked for, but not earlier; an empty month means no limit. It must have
+// exactly the shapes that were asked for, in any order.
 func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 	ask := exampleRequest().Ask
 	ask.Shapes = []string{"purchase", "name"}
@@ -68,6 +70,7 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 	}
 }
 
+// The description for the holder gains one sentence about shapes, beside the usual three. So does that of a grant to anyone.
 func TestWordsDescribeShapes(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
 	g := exampleGrant().Content

@@ -58,6 +58,7 @@ func signedBy(by grant.Signer, typ string, payload []byte) string {
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, payload)).Compact()
 }
 
+// A request's authorization_details ask for a permission, for a sign-in alone, or for both. Each vector says which.
 func TestParseRequestRecognisesSignIn(t *testing.T) {
 	var claims members
 	if err := json.Unmarshal(must(jws.Parse([]byte(exampleRequest().Text()), grant.MaxText)).Payload(), &claims); err != nil {
@@ -80,6 +81,7 @@ func TestParseRequestRecognisesSignIn(t *testing.T) {
 		}
 	}
 
+	// Unlike a request, an offer must not ask for a sign-in.
 	ask := grant.Ask{SignIn: true, RedirectURI: "https://shop.example/"}
 	offer := grant.Listing{Ask: ask, ID: "a", Title: "A", Tags: []string{"a"}}
 	if _, err := offer.Sign(shop, now, time.Hour); err == nil {
@@ -87,6 +89,7 @@ func TestParseRequestRecognisesSignIn(t *testing.T) {
 	}
 }
 
+// Each vector changes members of a valid sign-in, and says whether the result still parses.
 func TestParseSignInVectors(t *testing.T) {
 	vectors := signInVectors()
 	vectors.Text["iss"] = alice.ID
@@ -107,6 +110,8 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 		return p
 	}
 
+	// CoveredBy tells whether an existing grant already gives all that a request asks for. Each vector changes a base
+	// permission for both sides, and may add a requested bank link and the claims that the grant shows.
 	for _, v := range vectors.Covers {
 		ask := grant.Ask{Permission: permission(v.Ask)}
 		g := grant.Content{Permission: permission(v.Grant)}
@@ -122,6 +127,7 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 		}
 	}
 
+	// NearItsEnd depends on a grant's whole life and on the time left, both in seconds.
 	for _, v := range vectors.Ends {
 		end := now.Unix() + v.Left
 		g := grant.Content{Iat: end - v.Life, Exp: end}
@@ -131,6 +137,7 @@ func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 	}
 }
 
+// No change of a sign-in's header or payload may verify under the original signature.
 func FuzzSignIn(f *testing.F) {
 	seed := must(grant.SignInContent{Aud: shop.ID, Nonce: "n", Iat: now.Unix(), Exp: now.Unix() + 60}.Sign(alice))
 	fuzzParts(f, seed.Text(), func(t *testing.T, text string) {

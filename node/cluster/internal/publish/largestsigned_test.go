@@ -14,7 +14,9 @@ func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
 	const epoch = 2
 	n := newTestNode(t)
 
-	// Voter b has signed size 5 under the founding configuration.
+	// In every case voter b has signed size 5 under the founding configuration. The size counts as known if all voters
+	// answer, and the members have not changed since the founding or since a signature in this epoch. Last.Members is the
+	// index of the Raft configuration at the time of signing, and configIndex is that of the current one.
 	for _, tc := range []struct {
 		name        string
 		configIndex uint64
@@ -42,6 +44,7 @@ func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
 	}
 }
 
+// All voters answer, but each look at the members finds a newer configuration, so a voter may have been missed.
 func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
 	n := newTestNode(t)
 	n.replies = map[string]RootReply{"b": {Signed: &notary.Last{}}, "c": {Signed: &notary.Last{}}}
@@ -56,6 +59,7 @@ func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
 	}
 }
 
+// A node reports its last signed checkpoint only when it neither leads nor signs. Otherwise the answer could be outdated.
 func TestNodeThatMayStillSignReportsNoLastCheckpoint(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())

@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/node/notary"
 )
 
+// The leader, a, signs a checkpoint only if one of the other two voters reports the same root hash. If both report another
+// hash for the same size, the leader's own state is wrong, and it quarantines itself.
 func TestSigningNeedsMajorityForRootHash(t *testing.T) {
 	for _, tc := range []struct {
 		b, c           string // the other voters
@@ -50,6 +52,7 @@ func TestSigningNeedsMajorityForRootHash(t *testing.T) {
 	}
 }
 
+// A checkpoint that was prepared in term 1 is not signed after that term, even if the node leads again.
 func TestCheckpointOfEndedTermIsNotSigned(t *testing.T) {
 	for name, current := range map[string]*lifecycle.LeaderTerm{"deposed": nil, "elected again": {Term: 3}} {
 		t.Run(name, func(t *testing.T) {
@@ -65,6 +68,7 @@ func TestCheckpointOfEndedTermIsNotSigned(t *testing.T) {
 	}
 }
 
+// Once a checkpoint is published, the node refuses to sign the next one with a key that the policy does not allow.
 func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())

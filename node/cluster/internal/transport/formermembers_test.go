@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/node/begin"
 )
 
-// The operator is told once that there are two sides. The message does not say which one to wipe, because the
-// node cannot know that.
+// Node n1 was recovered at journal position 7 without its former member n2, which now calls it again. The operator is told
+// once that the cluster has split. The message does not say which side to wipe, because the node cannot know that.
 func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	var messages []string
