@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// ISO 3166 leaves aa, qm to qz, xa to xz and zz to users. xk is in use for Kosovo.
+// UserAssigned is true for the country codes that ISO 3166 leaves to users: aa, qm to qz, xa to xz and zz. The exception
+// is xk, which is in use for Kosovo.
 func TestUserAssigned(t *testing.T) {
 	t.Parallel()
 	cases := map[Country]bool{
@@ -39,14 +40,18 @@ func TestUnparsedID(t *testing.T) {
 		if id.Country() != "" || id.Create() != "" {
 			t.Errorf("ID %q: got country %q and create %q, want both empty", id, id.Country(), id.Create())
 		}
+
+		// Such an identifier has no country, so the registry of fr is not its home.
 		wantKind(t, Home(nil).Check(id, "fr"), Misdirected)
 	}
 
+	// unknownProvider returns a well-formed identifier.
 	if unknownProvider().Subject() != sha256.Sum256([]byte(unknownProvider())) {
 		t.Error("the subject of an identifier is not its SHA-256")
 	}
 }
 
+// Millis truncates a time to whole milliseconds. It never rounds up, not even 1 ns before the next second.
 func TestMillis(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 11, 21, 12, 0, 0, 999_999_999, time.UTC)
@@ -61,6 +66,7 @@ func TestMillis(t *testing.T) {
 	}
 }
 
+// KindOf finds the kind of a wrapped error. An error that has no kind counts as Internal.
 func TestKindOf(t *testing.T) {
 	t.Parallel()
 	if k := KindOf(errors.New("disk")); k != Internal {

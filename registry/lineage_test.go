@@ -6,7 +6,8 @@ import (
 )
 
 // In these tests, "a b" lists the rotation keys of a passport, strongest first. A stronger key can undo the operations
-// of a weaker one for 72 hours.
+// of a weaker one for 72 hours, with an operation called recover. The single letter passed to mustApply and wantRefused
+// is the key that signs. The "" passed to wantRefused accepts any error text.
 
 // Former bug: a thief with a weak key retired the holder's keys. The recover that undid this could not list
 // the keys as they had been, because it was compared with the thief's record.
@@ -15,6 +16,8 @@ func TestRecoverUndoesKeyRetirement(t *testing.T) {
 	s := newScene(t)
 	original := passport(t, "a b")
 	s.mustApply("a", s.draft(Create, original))
+
+	// The thief uses b to retire a key. An ordinary update cannot take that back, but a recover can.
 	stolen := passport(t, "a b")
 	retired := s.now.Unix()
 	stolen.Keys[0].Retired = &retired
@@ -38,6 +41,8 @@ func TestRecoverUndoesKeyRetirement(t *testing.T) {
 func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
+
+	// wantFinalAt checks until when some operation can still be undone. 0 means that none can.
 	wantFinalAt := func(want Millis) {
 		t.Helper()
 		got, _ := s.reg.Lineage(s.id).FinalAt(DefaultRecoveryWindow)

@@ -93,6 +93,8 @@ func (m *model) validate(r *modelRecord, op *modelOp, now Millis) Kind {
 	if r != nil && !r.consistent(op, now) || retiresInFuture(op, now) {
 		return Invalid
 	}
+
+	// The time of signing (iat) may be at most 600 seconds from the clock.
 	if off := op.Iat - int64(now)/1000; off > 600 || off < -600 {
 		return Invalid
 	}
@@ -120,6 +122,7 @@ func rank(op *modelOp, signer string) int {
 	return noRank
 }
 
+// top returns the newest operation on the stack, and last the newest one that was accepted.
 func (r *modelRecord) top() *modelOp  { return r.stack[len(r.stack)-1] }
 func (r *modelRecord) last() *modelOp { return r.accepted[len(r.accepted)-1] }
 

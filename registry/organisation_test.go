@@ -2,12 +2,13 @@ package registry
 
 import "testing"
 
-// Withhold says why the endpoint of a strand is not shown. If there are several reasons, it gives one that
-// concerns the provider.
+// A strand is a passport's pointer to data at a provider. Withhold says why its endpoint is not shown, or returns "" if
+// it is shown. If there are several reasons, it gives one that concerns the provider.
+// The provider must be active and accredited, and must have accepted the strand.
 func TestWithhold(t *testing.T) {
 	t.Parallel()
-	yes := &AcceptanceState{Accepted: true}
-	no := &AcceptanceState{}
+	yes := &AcceptanceState{Accepted: true} // the provider has accepted the strand
+	no := &AcceptanceState{}                // the provider has withdrawn its acceptance
 
 	good := ProviderView{
 		Known:     true,

@@ -14,9 +14,11 @@ func signedPolicy(t *testing.T, p *Policy, signer string) []byte {
 	return []byte(must(jws.Sign(k, string(k.multikey()), TypPolicy, must(encodeJSON(p))(t)))(t).Compact())
 }
 
+// A policy must have the next version and the same country, and be signed by an accreditation key of the current policy.
+// Version 1 is signed by a key that it lists itself.
 func TestPolicySuccession(t *testing.T) {
 	t.Parallel()
-	first := policy(t, "fr")
+	first := policy(t, "fr") // version 1, with the accreditation key named "registry"
 	next := func(change func(*Policy)) *Policy {
 		p := *first
 		p.Version = 2
@@ -84,6 +86,8 @@ func TestPolicySuccession(t *testing.T) {
 	}
 }
 
+// Each case makes one setting of a valid policy invalid. ParsePolicy and Sign must both refuse the result. RecoveryWindow
+// is in seconds. It starts at 72 hours, the minimum outside test countries such as qm.
 func TestMalformedPolicyIsRefused(t *testing.T) {
 	t.Parallel()
 	cases := map[string]func(*Policy){

@@ -133,6 +133,8 @@ func (p *randomHistory) drawContent(t *rapid.T, act Act) Content {
 		c.Country = mostly(t, "country", Country("fr"), "de")
 		return c
 	}
+
+	// There is no record yet, so the operation names one that does not exist.
 	if len(p.ids) == 0 {
 		c.ID = NewID("fr", OpIDOf([32]byte{}))
 		c.Prev = OpIDOf([32]byte{})
@@ -337,6 +339,7 @@ func (p *randomHistory) compare(t *rapid.T) {
 			t.Fatalf("got lineage %+v, but the model has status %s and head %+v", l, status, r.last())
 		}
 
+		// The deadlines for undoing must agree, unless both have passed.
 		if final, _ := l.FinalAt(DefaultRecoveryWindow); final != r.finalAt(p.now) && max(final, r.finalAt(p.now)) >= p.now {
 			t.Fatalf("final at %d: the model says %d, at %d", final, r.finalAt(p.now), p.now)
 		}
@@ -356,6 +359,7 @@ func (p *randomHistory) compare(t *rapid.T) {
 			t.Fatalf("in force is %d %s: the model says %d %s", l.RecordSeq, got, r.inForce().Seq, want)
 		}
 
+		// An operation is marked as undone exactly if it is not on the model's stack.
 		standing := make(map[OpID]bool)
 		for _, o := range r.stack {
 			standing[o.name] = true

@@ -6,6 +6,7 @@ import (
 	"time"
 )
 
+// A Replay holds the state of one record. Before its first operation, every accessor returns an empty value.
 func TestEmptyReplayHasNoState(t *testing.T) {
 	t.Parallel()
 	reg := newMemRegistry(policy(t, "fr"))
@@ -32,13 +33,17 @@ func TestEmptyReplayHasNoState(t *testing.T) {
 func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
+
+	// "a b" lists the passport's rotation keys, strongest first. The single letter is the key that signs.
 	s.mustApply("a", s.draft(Create, passport(t, "a b")))
 	weak := s.mustApply("b", s.draft(Update, passport(t, "a b")))
 
+	// The new policy has a recovery window of 1 second, and allows 3 operations an hour.
 	short := *policy(t, "fr")
 	short.RecoveryWindow, short.PerHour = 1, 3
 	s.reg.SetPolicy(&short)
 
+	// Each accepted operation takes a second. After this third one, the quota is used up and weak is too old to undo.
 	s.mustApply("b", s.draft(Update, passport(t, "a b")))
 	s.wantRefused(Quota, "3 operations an hour", "b", s.draft(Update, passport(t, "a b")))
 	s.wantRefused(Forbidden, "at most 1s old", "a", s.draftRecover(weak, passport(t, "a b")))
@@ -64,7 +69,7 @@ func TestReplayClone(t *testing.T) {
 	}
 }
 
-// Parse refuses what ParseOperation refuses, also if the history has the keys already.
+// Replay.Parse gives the same results as ParseOperation, also for keys that it has seen in earlier operations.
 func TestReplayParse(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -101,6 +106,8 @@ func TestReplayPastIgnoresLimitsOfLaterPolicy(t *testing.T) {
 	strict := *policy(t, "fr")
 	strict.PerHour, strict.MaxClockSkew = 1, 1
 	h.SetPolicy(&strict)
+
+	// This is the second operation within an hour, and is applied 30 minutes after its iat. strict would allow neither.
 	must(h.Apply(s.mustApply("a", s.draft(Update, passport(t, "a b"))), s.now.Add(time.Hour/2)))(t)
 	if strict.PerHour != 1 {
 		t.Errorf("SetPolicy changed its argument: PerHour = %d, want 1", strict.PerHour)

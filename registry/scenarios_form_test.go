@@ -49,6 +49,7 @@ func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 	}
 }
 
+// An expected error text of "" matches any message. The scene's clock starts at the iat 1794900000.
 var jsonScenarios = map[string]scenario{
 	"invalid_json_duplicate_member": {"JSON is strict: no duplicate members, at any depth (DESIGN 4)", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "duplicate member",
@@ -177,6 +178,8 @@ var jsonScenarios = map[string]scenario{
 		)
 
 		s.wantEditsInvalid(passport(s, "a"), "payload.v", `"v":1,`, ``)
+
+		// Each row replaces part with by in the payload, so that the act lacks a member or has one that it may not have.
 		for _, c := range []struct{ act, part, by string }{
 			{"update", `"id"`, `"country":"fr","id"`}, // only a create has a country
 			{"update", `"prev":` + op + `,`, ``},
@@ -203,6 +206,8 @@ var jsonScenarios = map[string]scenario{
 	"invalid_identifier": {"an identifier has one spelling (DESIGN 3)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
 		id := string(s.id)
+
+		// The identifier is "did:dcann:fr:" (13 bytes, the country at 10 and 11) and the name of the create (56 bytes).
 		for _, bad := range []string{
 			strings.ToUpper(id), id[:13] + strings.ToUpper(id[13:]), id[:10] + "FR" + id[12:], "DID" + id[3:],
 			id[:len(id)-1], id + "a", id + "=", "", id[:13],
@@ -328,6 +333,8 @@ var signatureScenarios = map[string]scenario{
 		good := s.sign("a", s.draft(Create, passport(s, "a")))
 		msg := must(ParseOperation(good))(s).Message()
 		header, payload, sig := msg.Parts()
+
+		// Flip a bit near each end of R (bytes 0 to 31) and of S (bytes 32 to 63).
 		for _, at := range []int{0, 31, 32, 62} {
 			bad := bytes.Clone(sig)
 			bad[at] ^= 1
@@ -365,7 +372,7 @@ var signatureScenarios = map[string]scenario{
 		s.wantTextRefused(BadSignature, "", with(rawSignature(new(big.Int), low)))
 		s.wantTextRefused(BadSignature, "", with(rawSignature(r, new(big.Int))))
 		s.wantTextRefused(BadSignature, "", with(rawSignature(low, r)))
-		s.submitText(with(rawSignature(r, low)), false, "", "")
+		s.submitText(with(rawSignature(r, low)), false, "", "") // the valid form is accepted
 	}},
 	"invalid_algorithm": {"the key fixes the algorithm; a header never chooses (DESIGN 4)", func(s *scene) {
 		payload := string(must(s.draft(Create, passport(s, "a")).encode())(s))

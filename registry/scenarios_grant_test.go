@@ -40,6 +40,8 @@ func atLevel7(run func(*scene)) func(*scene) {
 	}
 }
 
+// In Bounds, Life and Retention are days, written like "P90D". Frequency{4, 30} is 4 times in 30 days, written "4/P30D".
+// wantEditsInvalid takes a part of the expected error, and then pairs of a text in the payload and its replacement.
 var grantScenarios = map[string]scenario{
 	"valid_bounds": {"a use may have a longest life, a frequency and a retention (DESIGN 5)", atLevel7(func(s *scene) {
 		for _, b := range []Bounds{
@@ -78,7 +80,7 @@ var grantScenarios = map[string]scenario{
 			old := use(&Bounds{Life: 90}, purchases, biometric)
 			added := use(nil, purchases)
 			s.mustApply("a", s.draft(Create, shop(s, old)))
-			s.wantAccreditedUses()
+			s.wantAccreditedUses() // none before the first status
 
 			s.mustSetStatus(s.draftStatus(OrgActive, 1))
 			s.wantAccreditedUses(old)

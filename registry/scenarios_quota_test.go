@@ -10,6 +10,8 @@ import (
 // TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
 // "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
 
+// The scene's clock begins at start, counts milliseconds, and advances by a second with each accepted operation. The
+// create counts towards the quotas. file.Level = 7 marks a rule that holds only from cluster version 7 on.
 var quotaScenarios = map[string]scenario{
 	"invalid_quota_hour": {"10 operations an hour; a recover still passes (DESIGN 6, rule 7)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -37,6 +39,8 @@ var quotaScenarios = map[string]scenario{
 		}
 
 		s.wantRefused(Quota, "10 operations an hour", "c", s.draft(Update, passport(s, "c d")))
+
+		// Undoing the theft refunds everything but the create, which leaves room for 9 updates.
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a")))
 		for range 9 {
 			s.mustApply("a", s.draft(Update, passport(s, "a")))
@@ -86,11 +90,13 @@ var quotaScenarios = map[string]scenario{
 			s.mustApply("a", s.draftRecover(deactivation, passport(s, "a b")))
 		}
 		s.wantRefused(Quota, "3 deactivations a day", "b", s.draft(Deactivate, nil))
-		s.wantRetryAfter(24*time.Hour - 6*time.Second)
+		s.wantRetryAfter(24*time.Hour - 6*time.Second) // the first deactivation was 6 operations ago
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 	}},
 	"invalid_quota_longest_wait": {"the wait told is the longest of those due (DESIGN 6, rule 7)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
+
+		// With the create, these are 30 operations in a day, and 10 of them are in the last hour.
 		for hour, n := range []int{0, 10, 9, 10} {
 			s.now = max(s.now, start.Add(time.Duration(hour)*time.Hour))
 			for range n {
@@ -113,6 +119,7 @@ func (s *scene) wantRetryAfter(want time.Duration) {
 
 // In each of these scenarios, two or more things are wrong. The error must be the one that DESIGN 6 names
 // first.
+// The numbers are HTTP statuses. signBadly makes the signature invalid, and shiftIat(-9999) makes the operation too old.
 var orderScenarios = map[string]scenario{
 	"invalid_order_form_first": {"400 form comes before 421 home and all that follows", func(s *scene) {
 		content := s.draft(Create, passport(s, "b"))

@@ -50,6 +50,8 @@ func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(
 	}
 }
 
+// passport returns a record with the listed key grant-1, and organisation a provider with one endpoint. wantEditsInvalid
+// takes a part of the expected error ("" for any), and then pairs of a text in the payload and its replacement.
 var recordScenarios = map[string]scenario{
 	"invalid_record_keys": {"1 to 5 rotation keys, at most 16 others, no key and no id twice, uses as the kind has them (DESIGN 5)", func(s *scene) {
 		k := func(id, name string, uses ...Use) Key {
@@ -291,6 +293,8 @@ func (s *scene) wantStrandsInvalid(changes map[string]func(*Strand)) {
 	}
 }
 
+// A record lists only digests of its strands. The disclosures, which have the contents, are sent beside the operation:
+// they are the last arguments of mustApply and wantRefused. A decoy is a digest without a disclosure.
 var strandScenarios = map[string]scenario{
 	"invalid_strand_path": {"a path has 1 to 4 segments, never . or .. (DESIGN 5)", func(s *scene) {
 		changes := make(map[string]func(*Strand))

@@ -13,8 +13,11 @@ import (
 // TestHistories runs each scenario, and compares its steps with a file in testdata/histories. Keys have names:
 // "a" signs with the key a, and "a b" lists a record's rotation keys, strongest first. scene_test.go has the helpers.
 
+// window is the time for which a stronger key can undo an operation: 72 hours.
 const window = DefaultRecoveryWindow
 
+// wantRefused takes the kind of error, a part of its text, the signing key and the operation. The head is the newest
+// operation of a record. Each accepted operation advances the clock by 1000 ms.
 var sequenceScenarios = map[string]scenario{
 	"valid_acts": {"every act in its turn (DESIGN 5, 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -142,11 +145,13 @@ func (c Content) shiftIat(seconds int64) Content {
 	return c
 }
 
+// draftRecover(op, r) undoes op and all later operations, and makes r the record. The signer's strength is judged by the
+// base of op: the record that was in force before it.
 var recoverScenarios = map[string]scenario{
 	"valid_recover_at_72h": {"for exactly 72 h a stronger key can undo (DESIGN 6, rule 3)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
-		s.now = (start + 1000).Add(window)
+		s.now = (start + 1000).Add(window) // the theft was at start + 1000 ms
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a c")))
 	}},
 	"invalid_recover_base_of_recover": {"the base of a recover is that of what it undid, not what it undid (DESIGN 6, rule 3)", func(s *scene) {
@@ -159,7 +164,7 @@ var recoverScenarios = map[string]scenario{
 	"invalid_recover_after_72h": {"1 ms after 72 h it is too late (DESIGN 6, rule 3)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "b")))
-		s.now = (start + 1000).Add(window) + 1
+		s.now = (start + 1000).Add(window) + 1 // the theft was at start + 1000 ms
 		s.wantRefused(Forbidden, "undo", "a", s.draftRecover(theft, passport(s, "a c")))
 	}},
 	"invalid_recover_rank": {"only a stronger key of the rotation below can undo (DESIGN 6, rule 3)", func(s *scene) {
@@ -234,6 +239,7 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("b", s.draft(Update, passport(s, "b")))
 		s.mustApply("a", s.draftRecover(op, passport(s, "a"))) // exactly 72 h after op
 	}},
+	// This scenario and the next are checked by the final state in their files in testdata/histories.
 	"valid_final_at": {"an operation by the strongest key is final at once, and so is what it signed on top of (DESIGN 6, rule 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
@@ -268,7 +274,7 @@ var deactivationScenarios = map[string]scenario{
 	"valid_deactivation_undone": {"a stronger key undoes a deactivation (DESIGN 6, rule 3)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
-		s.now = (start + 1000).Add(window)
+		s.now = (start + 1000).Add(window) // exactly 72 h after the deactivation
 		s.mustApply("a", s.draftRecover(deactivation, passport(s, "a")))
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
 	}},
@@ -287,7 +293,7 @@ var deactivationScenarios = map[string]scenario{
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.wantRefused(Forbidden, "until", "b", s.draft(Erase, nil))
 
-		s.now = (start + 2000).Add(window)
+		s.now = (start + 2000).Add(window)                          // the deactivation was at start + 2000 ms
 		s.wantRefused(Forbidden, "until", "b", s.draft(Erase, nil)) // exactly 72 h: it can still be undone
 		s.wantRefused(Forbidden, "rotation", "a", s.draftRecover(deactivation, passport(s, "a")))
 

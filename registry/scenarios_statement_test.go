@@ -19,6 +19,8 @@ func (s *scene) draftStatus(status OrgStatus, epoch uint64) StatusContent {
 	return StatusContent{Sub: s.id, Head: s.head(), Status: status, Epoch: epoch}
 }
 
+// The number passed to draftStatus is the epoch of the accreditation, and "registry" names the accreditation key. The
+// submit helpers first take the expected kind of error and a part of its text. Two empty strings mean success.
 var organisationScenarios = map[string]scenario{
 	"valid_accreditation": {"an organisation is pending until a status names its head (DESIGN 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a b", "Vault")))
@@ -78,6 +80,8 @@ var organisationScenarios = map[string]scenario{
 		c := s.draftStatus(OrgActive, 1)
 		c.Iat = s.now.Unix()
 		text := must(c.Sign(key(s, "registry")))(s).Compact()
+
+		// The last argument says whether the registry must report the statement as known already.
 		s.submitStatusText("", "", text, false)
 		s.submitStatusText("", "", text, true)
 		s.mustSetStatus(s.draftStatus(OrgSuspended, 1))
@@ -141,6 +145,8 @@ var organisationScenarios = map[string]scenario{
 	}},
 	"invalid_status_iat": {"a status is not older than the one in force, and 10 minutes from the clock at most (DESIGN 6)", func(s *scene) {
 		s.mustApply("a", s.draft(Create, organisation(s, "a", "Vault")))
+
+		// 660,000 ms are 11 minutes.
 		s.submitStatus(Invalid, "iat", "registry", s.draftStatus(OrgActive, 1).withIat(s.now-660_000))
 		s.submitStatus(Invalid, "iat", "registry", s.draftStatus(OrgActive, 1).withIat(s.now+660_000))
 		now := s.now
@@ -154,6 +160,7 @@ var organisationScenarios = map[string]scenario{
 		payload = strings.Replace(payload, `"v":0`, `"v":1`, 1)
 		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, key(s, "registry").multikey(), TypStatus)
 
+		// wantInvalid replaces part with by in the payload, and expects an error that contains wantText.
 		wantInvalid := func(wantText, part, by string) {
 			text := string(s.signText("registry", header, strings.Replace(payload, part, by, 1)))
 			s.submitStatusText(Invalid, wantText, strings.TrimSuffix(text, "~"), false)
@@ -220,6 +227,8 @@ func (s *scene) draftAcceptance(vault ID, d Disclosure) AcceptanceContent {
 	return AcceptanceContent{Iss: vault, Sub: s.id, Strand: d.Digest}
 }
 
+// After the expected error, submitAcceptance takes the name of the key that really signs, and the key id that the header
+// claims.
 var acceptanceScenarios = map[string]scenario{
 	"valid_acceptance": {"a provider accepts a strand, withdraws, and accepts again (DESIGN 6)", func(s *scene) {
 		x, y, _, vault := s.createPassportWithStrands()
@@ -301,6 +310,9 @@ var acceptanceScenarios = map[string]scenario{
 	}},
 	"invalid_acceptance_iat": {"an acceptance is not older than the one in force, and 10 minutes from the clock at most (DESIGN 6)", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
+
+		// at submits an acceptance or a withdrawal with this iat, in seconds. It expects this kind of error, or success
+		// for "".
 		at := func(kind Kind, iat int64, accepted bool) {
 			c := s.draftAcceptance(vault, x)
 			c.Iat = iat
@@ -334,6 +346,7 @@ var acceptanceScenarios = map[string]scenario{
 		payload := fmt.Sprintf(`{"v":1,"iss":"%s","sub":"%s","strand":"%s","accepted":true,"iat":%d}`,
 			vault, s.id, x.Digest, s.now.Unix())
 
+		// wantInvalid signs with this kid in the header, after replacing part with by in the payload.
 		wantInvalid := func(wantText, kid, part, by string) {
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, kid, TypAcceptance)
 			text := string(s.signText("sign-1", header, strings.Replace(payload, part, by, 1)))

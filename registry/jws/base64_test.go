@@ -5,6 +5,7 @@ import (
 	"testing"
 )
 
+// DecodeBase64 accepts only canonical base64url: no padding, no white space, and no unused bit that is set.
 func TestBase64(t *testing.T) {
 	t.Parallel()
 
@@ -51,6 +52,7 @@ func TestBase64(t *testing.T) {
 	}
 }
 
+// FuzzBase64 checks that any bytes survive a round trip, and that no two accepted texts decode to the same bytes.
 func FuzzBase64(f *testing.F) {
 	for _, s := range []string{"", "A", "AA", "AB", "AA==", "AA\n", "-_-_", "+/+/", "AAAA.AAAA"} {
 		f.Add(s)

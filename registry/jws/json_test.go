@@ -40,6 +40,7 @@ func (k *checkedKey) UnmarshalText(b []byte) error {
 	return err
 }
 
+// A valid text fills a field of each type. Its strings contain null, -0 and 1.5, which are refused only outside strings.
 func TestDecodeJSON(t *testing.T) {
 	t.Parallel()
 	var v body
@@ -84,8 +85,12 @@ func TestDecodeJSON(t *testing.T) {
 	}
 }
 
+// DecodeJSON is stricter than JSON: it also refuses null, fractions, unknown or duplicate members, and deep nesting. Each
+// case is a text and a part of the expected error, which must be one short line. An empty part matches any error.
 func TestDecodeJSONRefuses(t *testing.T) {
 	t.Parallel()
+
+	// deep returns a text with n levels of nesting, including the outer object.
 	deep := func(n int) string {
 		return `{"any":` + strings.Repeat("[", n-1) + strings.Repeat("]", n-1) + "}"
 	}
@@ -198,6 +203,7 @@ func TestDecodeJSONRefuses(t *testing.T) {
 		})
 	}
 
+	// Texts within the limit on nesting are accepted.
 	var v body
 	if err := DecodeJSON([]byte(deep(16)), &v); err != nil {
 		t.Errorf("nesting of %d is refused: %v", MaxDepth, err)
@@ -264,6 +270,8 @@ func FuzzDecodeJSON(f *testing.F) {
 	})
 }
 
+// closingQuote returns the index of the first unescaped quote after the opening one, or the text's length if there is
+// none.
 func TestClosingQuote(t *testing.T) {
 	for text, want := range map[string]int{
 		`""`: 1, `"a","b"`: 2, `"\""`: 3, `"\\",null"`: 3, `"\\\"" "`: 5, `"`: 1, `"\`: 2, `"\"`: 3, `"a\"\"b"`: 7,

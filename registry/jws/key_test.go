@@ -52,7 +52,8 @@ func wantError(tb testing.TB, err error, kind Kind, part string) {
 	}
 }
 
-// The keys of RFC 8032 section 7.1, the did:key method's test vectors, and RFC 7515 appendix A.3.
+// Published keys parse, and are written as the same text again. They come from RFC 8032 section 7.1, the test vectors of
+// did:key, and RFC 7515 appendix A.3.
 func TestKnownMultikeys(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -96,6 +97,7 @@ func TestKnownMultikeys(t *testing.T) {
 	}
 }
 
+// A Multikey is "z" and the base58 of a codec number and a key. Only Ed25519 and compressed P-256 keys are accepted.
 func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(Ed25519)
@@ -112,10 +114,11 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	compressed := append([]byte{2 | full[64]&1}, full[1:33]...)
+	compressed := append([]byte{2 | full[64]&1}, full[1:33]...) // the parity of y, then x
 	good := string(key.Public().Multikey())
 	b58 := multibase.Encoding(multibase.Base58BTC)
 
+	// Each case is a text and a part of the expected error.
 	cases := map[string]struct{ text, message string }{
 		"empty":                 {"", "Multikey"},
 		"z alone":               {"z", "base58btc"},
@@ -176,6 +179,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 		})
 	}
 
+	// As a control, both keys are accepted when they are encoded properly.
 	for _, b := range [][]byte{compressed, ed} {
 		codec := multicodec.P256Pub
 		if len(b) == 32 {
@@ -214,6 +218,8 @@ func torsion(tb testing.TB) []*edwards25519.Point {
 	return points
 }
 
+// An Ed25519 key must be the canonical encoding of a point of prime order. ParseMultikey and NewPublicKey refuse all
+// others.
 func TestEd25519Subgroup(t *testing.T) {
 	t.Parallel()
 	refused := func(what string, b []byte, message string) {
@@ -235,6 +241,7 @@ func TestEd25519Subgroup(t *testing.T) {
 		refused("a point of small order", p.Bytes(), "small or mixed order")
 	}
 
+	// The sum of a valid key and a point of small order has mixed order. small[0] is the identity, so it is left out.
 	for range 8 {
 		key, err := GenerateKey(Ed25519)
 		if err != nil {
@@ -311,6 +318,7 @@ func TestBelowFieldPrime(t *testing.T) {
 	}
 }
 
+// NewPublicKey refuses everything but a valid ed25519.PublicKey or an *ecdsa.PublicKey on P-256.
 func TestNewPublicKey(t *testing.T) {
 	t.Parallel()
 	p384, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)

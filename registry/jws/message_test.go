@@ -13,6 +13,7 @@ func compact(header, payload string, sig []byte) string {
 	return EncodeBase64([]byte(header)) + "." + EncodeBase64([]byte(payload)) + "." + EncodeBase64(sig)
 }
 
+// A signed message keeps its header, payload, signature and name (the hash of its signing input) when it is parsed again.
 func TestRoundTrip(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
@@ -67,6 +68,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
+// A message is three non-empty parts in canonical base64url, joined by dots. The signature has 64 bytes.
 func TestParseRefusesMalformedMessages(t *testing.T) {
 	t.Parallel()
 	_, m := signedMessage(t, Ed25519)
@@ -76,7 +78,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 	p := EncodeBase64(payload)
 	s := EncodeBase64(sig)
 
-	// Each part has a length that leaves unused bits in its last character.
+	// The cases about padding and stray bits need a header whose last base64 character has unused bits.
 	unalignedHeader := EncodeBase64(append(bytes.Clone(header), ' '))
 	for len(unalignedHeader)%4 == 0 {
 		unalignedHeader = EncodeBase64(append(bytes.Clone(header), "  "...))
@@ -88,6 +90,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		return s[:len(s)-1] + alphabet[i^1:i^1+1]
 	}
 
+	// Each case is a text and a part of the expected error. "e30" is the base64url of {}.
 	cases := map[string]struct{ text, message string }{
 		"nothing":              {"", "1 parts"},
 		"a word":               {"hello", "1 parts"},
@@ -142,9 +145,10 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 	})
 }
 
+// A header must be strict JSON with exactly the members alg, kid and typ. Each case is a header and a part of its error.
 func TestParseValidatesHeader(t *testing.T) {
 	t.Parallel()
-	sig := make([]byte, 64)
+	sig := make([]byte, 64) // Parse does not verify the signature
 	cases := map[string]struct{ header, message string }{
 		"empty object":        {`{}`, "alg"},
 		"no alg":              {`{"kid":"k","typ":"t"}`, "alg"},
@@ -256,6 +260,7 @@ func TestEveryCharacterIsSigned(t *testing.T) {
 	}
 }
 
+// FromParts returns no error. If the header is invalid (here it lacks kid and typ), the message fails Verify instead.
 func TestFromPartsWithInvalidHeaderFailsVerify(t *testing.T) {
 	t.Parallel()
 	key, m := signedMessage(t, Ed25519)

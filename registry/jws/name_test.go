@@ -23,6 +23,8 @@ func libraryName(tb testing.TB, code uint64, input []byte) string {
 	return s
 }
 
+// The name of some bytes is their SHA-256 multihash in lower-case base32, after the prefix "b". ParseName returns the
+// digest.
 func TestName(t *testing.T) {
 	t.Parallel()
 	// SHA-256 of "abc" (FIPS 180-2), written by python3's hashlib and base64.
@@ -33,7 +35,7 @@ func TestName(t *testing.T) {
 	for _, input := range []string{"", "a", "abc", strings.Repeat("x", 1000)} {
 		name := NameOf([]byte(input))
 		if want := libraryName(t, multihash.SHA2_256, []byte(input)); name != want {
-			t.Errorf("got %s, want %s as go-multihash has it", name, want)
+			t.Errorf("NameOf(%q) = %s, want %s as go-multihash has it", input, name, want)
 		}
 
 		digest, err := ParseName(name)
@@ -51,6 +53,7 @@ func TestName(t *testing.T) {
 	}
 }
 
+// A name has only one valid spelling. Each case is another text and a part of its error.
 func TestParseNameRefusesMalformedNames(t *testing.T) {
 	t.Parallel()
 	good := NameOf([]byte("abc"))
@@ -114,6 +117,7 @@ func TestParseNameAcceptsOnlySHA256Prefix(t *testing.T) {
 	}
 }
 
+// FuzzName checks that ParseName accepts the same names as the libraries of the multiformats project.
 func FuzzName(f *testing.F) {
 	for _, s := range []string{"", "b", NameOf(nil), NameOf([]byte("abc")), strings.ToUpper(NameOf(nil)), NameOf(nil) + "\n"} {
 		f.Add(s)

@@ -18,6 +18,7 @@ import (
 	"testing"
 )
 
+// A private key survives a round trip through PEM, even with white space around the block.
 func TestPrivateKeyPEM(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
@@ -43,10 +44,11 @@ func TestPrivateKeyPEM(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := key.Public().Verify([]byte("x"), sig); err != nil {
-			t.Errorf("signature of the parsed key does not verify: %v", err)
+			t.Errorf("%s: signature of the parsed key does not verify: %v", alg, err)
 		}
 	}
 
+	// EdDSA is not accepted as another name for Ed25519.
 	_, err := GenerateKey("EdDSA")
 	wantError(t, err, Invalid, `"EdDSA"`)
 
@@ -64,6 +66,7 @@ func TestPrivateKeyPEM(t *testing.T) {
 	}
 }
 
+// A key file must be exactly one PEM block with an unencrypted Ed25519 or P-256 key in PKCS#8.
 func TestParsePrivateKeyRefuses(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(ES256)
@@ -152,6 +155,7 @@ func TestPrivateKeyHidesItsSecret(t *testing.T) {
 			strings.Trim(fmt.Sprintf("%#v", scalar[:8]), "[]byte{}"),
 		}
 
+		// Print the key with slog, fmt and JSON, both alone and inside other values.
 		var logged bytes.Buffer
 		for _, h := range []slog.Handler{slog.NewTextHandler(&logged, nil), slog.NewJSONHandler(&logged, nil)} {
 			slog.New(h).Info("key", "key", key, "pointer", &key, "in", struct{ K PrivateKey }{key}, "hidden",
@@ -194,6 +198,7 @@ type badSigner struct {
 
 func (s badSigner) Sign([]byte) ([]byte, error) { return s.sig, s.err }
 
+// Sign returns an error rather than a malformed message.
 func TestSignRefuses(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(ES256)
@@ -205,6 +210,7 @@ func TestSignRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// The signer must return 64 raw bytes, r and then s, with s in the lower half of its range.
 	high := append(make([]byte, 32), bytes.Repeat([]byte{0xff}, 32)...)
 	for name, s := range map[string]badSigner{
 		"DER": {key, der, nil}, "high s": {key, high, nil}, "none": {key, nil, nil}, "short": {key, high[:63], nil},
@@ -219,6 +225,7 @@ func TestSignRefuses(t *testing.T) {
 		t.Errorf("got %v, want the signer's own error", err)
 	}
 
+	// kid, typ and payload must not be empty, and kid and typ must be UTF-8.
 	for _, c := range []struct{ kid, typ, payload string }{
 		{"", "t", "{}"}, {"k", "", "{}"}, {"k", "t", ""}, {"\xff", "t", "{}"}, {"k", "\xff", "{}"},
 	} {
@@ -279,6 +286,7 @@ func mustPEM(tb testing.TB, key any) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: der})
 }
 
+// FuzzPrivateKey checks that every key that parses can sign, and survives a round trip through PEM.
 func FuzzPrivateKey(f *testing.F) {
 	p256, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

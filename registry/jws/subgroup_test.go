@@ -53,6 +53,7 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 		}
 	}
 
+	// Add each of the eight points of small order to random points. Exactly one of the eight sums has prime order.
 	seen := map[bool]int{}
 	for range 200 {
 		p := anyPoint(t)
@@ -72,10 +73,11 @@ func TestInPrimeOrderSubgroup(t *testing.T) {
 		}
 	}
 
-	if seen[true] != 200*4 { // one of eight has prime order; two points, with both signs
+	if seen[true] != 200*4 { // 200 rounds, each with 2 points and 2 signs
 		t.Errorf("saw %d points of prime order and %d others, want 800 of prime order", seen[true], seen[false])
 	}
 
+	// Every key from the standard library has prime order.
 	for range 200 {
 		key, _, err := ed25519.GenerateKey(nil)
 		if err != nil {

@@ -42,6 +42,7 @@ func vectors(tb testing.TB) []vector {
 	return vs
 }
 
+// Each message in testdata/vectors.json parses to the listed values, and verifies both here and with the library jwx.
 func TestVectors(t *testing.T) {
 	t.Parallel()
 	for _, v := range vectors(t) {
@@ -70,6 +71,7 @@ func TestVectors(t *testing.T) {
 			t.Errorf("%s: jwx says %v", v.Note, err)
 		}
 
+		// If the vector has the private key, signing again must give the same text.
 		if v.Seed == "" {
 			continue
 		}

@@ -15,10 +15,13 @@ import (
 	"filippo.io/edwards25519"
 )
 
+// A message verifies only with the key that signed it, and only if its header names the algorithm of that key.
 func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 	t.Parallel()
 	ed, m := signedMessage(t, Ed25519)
 	es, n := signedMessage(t, ES256)
+
+	// The text of every P-256 key begins with zDn, and that of every Ed25519 key with z6Mk.
 	wantError(t, m.Verify(es.Public()), BadSignature, `alg is "Ed25519", but the key zDn`)
 	wantError(t, n.Verify(ed.Public()), BadSignature, `alg is "ES256", but the key z6Mk`)
 	wantError(t, m.Verify(PublicKey{}), BadSignature, "no key")
@@ -46,6 +49,8 @@ func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 	wantError(t, FromParts(m.rawHeader, k.payload, m.sig).Verify(ed.Public()), BadSignature, "does not match the key")
 }
 
+// A P-256 signature is r and s, 32 bytes each, and s is at most half the group order n. Each case is an invalid signature
+// and a part of its error.
 func TestVerifyP256Signatures(t *testing.T) {
 	t.Parallel()
 	key, m := signedMessage(t, ES256)
@@ -107,6 +112,7 @@ func digestOf(m Message) []byte {
 	return digest[:]
 }
 
+// Verify refuses malformed Ed25519 signatures, including those that more lenient verifiers accept.
 func TestVerifyEd25519Signatures(t *testing.T) {
 	t.Parallel()
 	key, m := signedMessage(t, Ed25519)

@@ -28,8 +28,8 @@ var benchMaps = map[int]func() *benchMap{
 // newBenchMap builds a map of n random subjects.
 func newBenchMap(n int) *benchMap {
 	r := rand.New(rand.NewPCG(1, uint64(n)))
-	f := &benchMap{memStore: newMemStore(12), keys: make([]Key, n)}
-	row := Row(nil).With(1, Opening{Count: 1, Standing: Active})
+	f := &benchMap{memStore: newMemStore(12), keys: make([]Key, n)} // 2^12 shards
+	row := Row(nil).With(1, Opening{Count: 1, Standing: Active})    // one version, valid from log size 1
 	for i := range f.keys {
 		f.keys[i] = randomKey(r)
 		f.set(f.keys[i], row)

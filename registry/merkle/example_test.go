@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// rows has one subject. A registry reads its database instead.
+// rows implements merkle.Rows for a single subject. A registry reads its database instead.
 type rows struct {
 	key merkle.Key
 	row merkle.Row
@@ -25,11 +25,16 @@ func (r rows) Next() (merkle.Key, merkle.Row, error) { return merkle.Key{}, nil,
 // A registry accepts a passport, and proves later that it is active, and that another does not exist.
 func Example() {
 	passport := merkle.RecordKey("did:dcann:fr:bciqgtx7wlmessfxvwna5f33y6k6pry47vn3easchjntadmn6vgaw7za")
+
+	// The last three arguments are the sequence number, the time in milliseconds, and the commitment to the signed
+	// operation.
 	leaf, err := merkle.NewLeaf(merkle.TypeCreate, passport, 0, 1795000000000, [32]byte{1})
 	if err != nil {
 		log.Fatal(err)
 	}
 	journal, _ := merkle.Log{}.Append(leaf)
+
+	// The map has an opening for each subject: a summary of its leaves in the log.
 	opening := merkle.Opening{}.Next(leaf)
 	changes := []merkle.Change{{Key: passport, Opening: opening}}
 	m, err := merkle.Map{}.Update(journal.Size(), changes, rows{}, nil)

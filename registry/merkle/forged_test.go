@@ -15,6 +15,7 @@ type badLeaf struct {
 
 // badLeaves returns what ParseLeaf must refuse.
 func badLeaves(leaf, seal Leaf) []badLeaf {
+	// change returns l with one byte replaced. A leaf has 82 bytes: byte 0 is its version, and byte 1 its type.
 	change := func(l Leaf, at int, b byte) []byte {
 		l.b[at] = b
 		return l.Bytes()
@@ -30,9 +31,9 @@ func badLeaves(leaf, seal Leaf) []badLeaf {
 		{"type 20", change(leaf, 1, 20)},
 		{"type 34", change(leaf, 1, 34)},
 		{"type 254", change(leaf, 1, 254)},
-		{"time", change(leaf, atTime, 0x80)},
-		{"zero bytes", change(seal, 81, 1)},
-		{"zero bytes", change(leaf, 1, 255)},
+		{"time", change(leaf, atTime, 0x80)}, // a negative time
+		{"zero bytes", change(seal, 81, 1)},  // a seal must end in zeros
+		{"zero bytes", change(leaf, 1, 255)}, // an ordinary leaf with the type of a seal
 	}
 }
 
@@ -43,7 +44,8 @@ type forgery struct {
 	proof []byte
 }
 
-// forgeProofs returns proofs that look like a valid one for k, and must be refused.
+// forgeProofs returns altered copies of a valid proof for k, all of which must be refused. The first byte of a proof is
+// its form: the subject is present, it is absent, or the map is empty.
 func forgeProofs(proof []byte, k Key) []forgery {
 	all := []forgery{
 		{"nothing", k, nil},
@@ -107,6 +109,7 @@ func malformedTrees() (all []malformed) {
 	value := o.Value()
 	sibling := Hash{1}
 
+	// On the way from the root to a leaf, the numbers of the branching bits must rise. In these trees they do not.
 	for _, c := range []struct {
 		why  string
 		bits []int
@@ -129,6 +132,7 @@ func malformedTrees() (all []malformed) {
 		all = append(all, malformed{forgery{c.why, k, proof}, h})
 	}
 
+	// The last tree has a subject that is present without any leaves in the log.
 	o.Count = 0
 	value = o.Value()
 	return append(all, malformed{forgery{"a count of 0", k, o.append([]byte{proofPresent})}, leafOf(&k, &value)})

@@ -5,13 +5,14 @@ import (
 	"testing"
 )
 
+// FuzzParseLeaf checks that every leaf that parses can be rebuilt from its fields, byte for byte.
 func FuzzParseLeaf(f *testing.F) {
 	leaves := exampleLeaves(f)
 	for _, l := range leaves {
 		f.Add(l.Bytes())
 	}
 
-	for _, bad := range badLeaves(leaves[0], leaves[3]) {
+	for _, bad := range badLeaves(leaves[0], leaves[3]) { // leaves[3] is a seal
 		f.Add(bad.leaf)
 	}
 
@@ -31,6 +32,7 @@ func FuzzParseLeaf(f *testing.F) {
 	})
 }
 
+// FuzzParseEntries checks that every list of leaves that parses encodes to the same bytes again.
 func FuzzParseEntries(f *testing.F) {
 	var bundle []byte
 	for _, l := range exampleLeaves(f) {
@@ -55,6 +57,7 @@ func FuzzParseEntries(f *testing.F) {
 	})
 }
 
+// FuzzParseTile checks that a tile has only one path, and that In is false for a tile that ends beyond the log.
 func FuzzParseTile(f *testing.F) {
 	for _, path := range []string{"tile/0/000", "tile/entries/x001/234.p/5", "tile/data/000", "tile/63/999", "tile/8/0/000"} {
 		f.Add(path, int64(70_000))
@@ -78,7 +81,7 @@ func FuzzParseTile(f *testing.F) {
 func FuzzCheckSubject(f *testing.F) {
 	m, contents, store := randomMap(f, 12)
 	for _, c := range changesOf(contents)[:3] {
-		for _, k := range []Key{c.Key, Key(flipped(c.Key[:], 100))} {
+		for _, k := range []Key{c.Key, Key(flipped(c.Key[:], 100))} { // a present key and an absent one
 			proof, err := m.Prove(k, store.cursor())
 			if err != nil {
 				f.Fatal(err)
@@ -125,6 +128,7 @@ func FuzzCheckLog(f *testing.F) {
 			proof = append(proof, Hash(hashes))
 		}
 
+		// The log has a single leaf, so no other index and no growth may be proved.
 		if err := CheckLeaf(proof, size, root, index, leaf); err == nil && (size != 1 || index != 0) {
 			t.Errorf("leaf %d of %d was proved", index, size)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 )
 
+// ParseLeaf and NewLeaf refuse what is not a valid leaf. badLeaves corrupts an ordinary leaf and a seal (leaves[3]).
 func TestMalformedLeafIsRefused(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
@@ -18,12 +19,13 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 		}
 	}
 
+	// The types 0 and 9 do not exist, and a seal is made with NewSeal.
 	for _, typ := range []Type{0, TypeSeal, 9} {
 		_, err := NewLeaf(typ, Key{}, 0, 0, [32]byte{})
 		wantKind(t, err, Invalid)
 	}
 
-	_, err := NewLeaf(TypeCreate, Key{}, 0, -1, [32]byte{})
+	_, err := NewLeaf(TypeCreate, Key{}, 0, -1, [32]byte{}) // a negative time
 	wantKind(t, err, Invalid)
 }
 
@@ -42,10 +44,12 @@ func TestOpeningTracksStanding(t *testing.T) {
 		{[]Type{TypeCreate, TypeTransfer}, Active},
 		{[]Type{TypeCreate, TypeTransfer, TypeMoved}, Moved},
 		{[]Type{TypeCreate, TypeTransfer, TypeMoved, TypeArrived}, Active},
+		// An organisation's standing combines its accreditation with the status of its record.
 		{[]Type{TypeCreate, TypeActive}, OrgActive | Active},
 		{[]Type{TypeCreate, TypeActive, TypeUpdate, TypePending}, OrgPending | Active},
 		{[]Type{TypeCreate, TypeActive, TypeSuspended}, OrgSuspended | Active},
 		{[]Type{TypeCreate, TypeActive, TypeRevoked, TypeDeactivate}, OrgRevoked | Deactivated},
+		// For subjects other than records, the standing is the number of the last leaf's type.
 		{[]Type{TypeAccepted, TypeWithdrawn}, 33},
 		{[]Type{TypeCredentialValid, TypeCredentialRevoked}, 50},
 		{[]Type{TypePolicy}, 64},
@@ -88,18 +92,20 @@ func TestRowKeepsOnlyNeededVersions(t *testing.T) {
 		t.Errorf("just before the second version: count %d, want 1", got)
 	}
 
+	// Sizes 30 and 35 both read the third version, so the first two are dropped.
 	row = row.With(40, opening(4), 30, 35)
 	if len(row) != 2*versionSize || row.At(35).Count != 3 {
 		t.Errorf("%d bytes, count %d at 35, want two versions", len(row), row.At(35).Count)
 	}
 
+	// No older size must stay readable, so only the new version remains.
 	row = row.With(50, opening(5))
 	if len(row) != versionSize {
 		t.Errorf("%d bytes, want one version", len(row))
 	}
 }
 
-// TestDocExample checks the example of the package comment.
+// TestDocExample recomputes the two tables in the package comment, and checks that doc.go contains them exactly.
 func TestDocExample(t *testing.T) {
 	t.Parallel()
 	doc, err := os.ReadFile("doc.go")

@@ -49,6 +49,8 @@ func distinctLeaves(n int) []Leaf {
 func TestLogMatchesReferenceImplementations(t *testing.T) {
 	t.Parallel()
 	leaves := distinctLeaves(70_000)
+
+	// The reference is a log of x/mod that holds all leaves.
 	var all []Hash
 	reference := tlog.HashReaderFunc(func(indexes []int64) ([]Hash, error) {
 		hashes := make([]Hash, len(indexes))
@@ -132,6 +134,7 @@ func checkProofs(t *rapid.T, log Log, tiles Tiles, leaves []Leaf) {
 		t.Errorf("the reference refuses the consistency proof: %v", err)
 	}
 
+	// A flipped bit in any hash makes the consistency proof fail.
 	for i := range proof {
 		bad := slices.Clone(proof)
 		bad[i][5] ^= 1
@@ -147,6 +150,7 @@ func bytesOf(proof []Hash) [][]byte {
 	return all
 }
 
+// In a log of 1,000 leaves, bad arguments are Invalid, wrong proofs are Unproven, and corrupt storage is Damaged.
 func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	t.Parallel()
 	tiles := tileStore{}
@@ -186,7 +190,7 @@ func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 		wantKind(t, CheckGrowth(proof, size, root, 300, root), Unproven)
 	}
 
-	// Damaged tiles.
+	// Damaged tiles. A tile has 256 hashes, so tile 001 covers leaves 256 to 511, and tile 003 is the last one.
 	tiles["tile/0/001"][40] ^= 1
 	_, err = log.ProveLeaf(300, tiles)
 	wantKind(t, err, Damaged)

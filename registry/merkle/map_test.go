@@ -26,6 +26,7 @@ func TestMapModel(t *testing.T) {
 		var m, published Map
 		publishedContents := map[Key]Opening{} // the contents of the published map
 
+		// Apply random batches. After each, check the newest map and the one that was published last.
 		for range rapid.IntRange(1, 8).Draw(t, "batches") {
 			batch := map[Key]Opening{}
 			for range rapid.IntRange(0, 40).Draw(t, "changes") {
@@ -96,6 +97,7 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 		t.Fatalf("%d subjects at size %d have the root %x, want %x", len(contents), m.Size(), got[:], want[:])
 	}
 
+	// Ask for up to eight subjects, and for keys that differ from them in one bit.
 	asked := []Key{{}}
 	for i, c := range changesOf(contents) {
 		if i%(1+len(contents)/8) == 0 {
@@ -121,6 +123,8 @@ func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	if err != nil || loaded.Root() != m.Root() {
 		t.Fatalf("loaded %x, %v, want %x", loaded.Root(), err, m.Root())
 	}
+
+	// Undoing the changes since the published size must give the published root.
 	var changes []Change
 	for k, row, _ := store.cursor().Seek(Key{}); row != nil; k, row, _ = rowAfter(store, k) {
 		if o := row.At(published.Size()); o != row.At(m.Size()) {
@@ -132,6 +136,8 @@ func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	if err != nil || back.Root() != published.Root() {
 		t.Fatalf("went back to %x, %v, want %x", back.Root(), err, published.Root())
 	}
+
+	// Building the map from the rows alone must give the same root and buckets.
 	again := newMemStore(3)
 	built, err := BuildMap(m.Size(), store.cursor(), again.save)
 	if err != nil || built.Root() != m.Root() || !maps.Equal(again.buckets, store.buckets) {

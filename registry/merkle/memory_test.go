@@ -24,6 +24,7 @@ type storedRow struct {
 	row Row
 }
 
+// newMemStore returns an empty store with 2^bits shards.
 func newMemStore(bits int) *memStore {
 	return &memStore{bits, make([][]storedRow, 1<<bits), map[string]Hash{}}
 }
@@ -109,7 +110,8 @@ func (c *cursor) Next() (Key, Row, error) {
 	return r.key, r.row, nil
 }
 
-// write stores changes at a size of the log, as a registry does for the leaves of a batch.
+// write stores changes at a size of the log, as a registry does for the leaves of a batch. kept lists the older sizes at
+// which the rows must stay readable.
 func (m *memStore) write(size int64, changes []Change, kept ...int64) {
 	for _, c := range changes {
 		m.set(c.Key, m.row(c.Key).With(size, c.Opening, kept...))
@@ -126,6 +128,8 @@ func referenceRoot(contents map[Key]Opening) Hash {
 	return referenceTree(contents, slices.Collect(maps.Keys(contents)), 0)
 }
 
+// referenceTree splits the keys at this bit and hashes both halves. The first byte of each hashed text says what it is: 1
+// for a subject's value, 2 for a leaf node, and 3 for an inner node.
 func referenceTree(contents map[Key]Opening, keys []Key, bit int) Hash {
 	switch len(keys) {
 	case 0:

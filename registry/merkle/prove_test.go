@@ -25,7 +25,7 @@ func randomMap(tb testing.TB, n int) (Map, map[Key]Opening, *memStore) {
 	return m, contents, store
 }
 
-// TestAlteredProofs changes every bit of proofs of presence and of absence, and tries the forgeries.
+// CheckSubject refuses a proof of presence or absence after any change: a flipped bit, a forged path, or another root.
 func TestAlteredProofs(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 50, 1000} {
@@ -44,7 +44,7 @@ func TestAlteredProofs(t *testing.T) {
 				t.Fatal(err)
 			}
 			if o, err := CheckSubject(proof, m.Root(), k); err != nil || o != contents[k] {
-				t.Fatalf("proved %+v, %v, want %+v", o, err, contents[k])
+				t.Fatalf("map of %d, key %x: proved %+v, %v, want %+v", n, k, o, err, contents[k])
 			}
 
 			for bit := range 8 * len(proof) {
@@ -138,6 +138,9 @@ func TestDamagedRow(t *testing.T) {
 // TestLoadMapRefuses gives LoadMap buckets that are not those of one map.
 func TestLoadMapRefuses(t *testing.T) {
 	t.Parallel()
+
+	// Each case lists names of buckets. A name is a prefix of key bits, ended by a 1 bit: 0x40 is the prefix 0, 0x60 is
+	// 01, and 0xc0 is 1.
 	cases := map[string][]string{
 		"no bit":       {"\x00"},
 		"empty":        {""},

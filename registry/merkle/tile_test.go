@@ -5,6 +5,8 @@ import (
 	"testing"
 )
 
+// Tile paths follow C2SP tlog-tiles. The index is written in groups of three digits, and ".p/N" marks a partial tile of N
+// hashes.
 func TestTilePaths(t *testing.T) {
 	t.Parallel()
 
@@ -26,6 +28,7 @@ func TestTilePaths(t *testing.T) {
 		}
 	}
 
+	// Paths that are incomplete, out of range or not canonical are refused.
 	for _, path := range []string{
 		"", "tile", "tile/", "tile/0", "tile/0/", "tile/0/0", "tile/0/0000", "tile/00/000", "tile/-1/000",
 		"tile/64/000", "tile/data/000",
@@ -43,7 +46,8 @@ func TestTilePaths(t *testing.T) {
 	}
 }
 
-// TestTilesInLog has the example of C2SP tlog-tiles: a log of 70,000 leaves.
+// Tile.In reports whether a log has all hashes of a tile {level, index, width}. The log is the example of C2SP
+// tlog-tiles: it has 70,000 = 273*256 + 112 hashes at level 0, 273 = 256 + 17 at level 1, and one at level 2.
 func TestTilesInLog(t *testing.T) {
 	t.Parallel()
 	cases := map[Tile]bool{
@@ -70,6 +74,7 @@ func TestTilesInLog(t *testing.T) {
 	}
 }
 
+// ParseEntries reads back what AppendEntry wrote, and refuses empty, truncated, oversized or corrupt input.
 func TestEntries(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
@@ -88,7 +93,7 @@ func TestEntries(t *testing.T) {
 	badLength := slices.Clone(bundle)
 	badLength[1]++
 	badVersion := slices.Clone(bundle)
-	badVersion[2+LeafSize+2] = 0
+	badVersion[2+LeafSize+2] = 0 // the first byte of the second leaf
 
 	for _, bad := range [][]byte{nil, bundle[1:], bundle[:len(bundle)-1], tooMany, badLength, badVersion} {
 		_, err := ParseEntries(bad)

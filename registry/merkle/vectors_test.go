@@ -172,6 +172,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
+// makeVectors computes the contents of testdata/vectors.json.
 func makeVectors(t *testing.T) vectors {
 	v := vectors{About: "Examples for the package comment of registry/merkle. Made by go test ./registry/merkle -run TestVectors -update"}
 	strand := StrandKey(examplePassport, exampleDisclosure)
@@ -209,6 +210,7 @@ func makeVectors(t *testing.T) vectors {
 	return v
 }
 
+// logVectors appends the leaves one at a time, and returns the root and two proofs for each size of the log.
 func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 	tiles, l := tileStore{}, Log{}
 	for size := int64(0); ; size++ {
@@ -251,6 +253,7 @@ func openingVectors(contents map[Key]Opening) []openingVector {
 	return all
 }
 
+// mapVectors returns five maps, each with valid proofs of presence and absence, and with forgeries of these proofs.
 func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 	near := map[Key]Opening{}
 	for i := range 40 { // keys that share many bits

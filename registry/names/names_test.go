@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The names are of real organisations, or written like them.
+// Check accepts ordinary names of organisations in many scripts. These are real, or written like real ones.
 func TestRealNamesPass(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
@@ -32,6 +32,8 @@ func TestRealNamesPass(t *testing.T) {
 	}
 }
 
+// Check refuses names with invisible, look-alike or misplaced characters, with which one organisation could pose as
+// another.
 func TestDeceptiveNamesAreRefused(t *testing.T) {
 	t.Parallel()
 	cases := []struct{ what, name, wantText string }{
@@ -105,16 +107,18 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 	}
 }
 
+// Free text may have symbols and mixed scripts, but no invisible, control or private characters. true means valid.
 func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	t.Parallel()
 	cases := map[string]bool{
 		"":                            true,
 		"complaint 17 ✔ of «Pаypal»®": true,
-		"بیمه\u200cهای":               true,
-		"lost \u202edata":             false,
-		"lost\u200bdata":              false,
-		"lost\ndata":                  false,
-		"lost \uf8ff":                 false,
+		// In Persian, this non-joiner changes the shape of the letters, so it is allowed.
+		"بیمه\u200cهای":   true,
+		"lost \u202edata": false,
+		"lost\u200bdata":  false,
+		"lost\ndata":      false,
+		"lost \uf8ff":     false,
 	}
 
 	for text, good := range cases {
@@ -124,7 +128,7 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	}
 }
 
-// The results are those of Unicode's form NFC.
+// Normal composes letters with their marks, and orders the marks, as Unicode's form NFC does.
 func TestNormal(t *testing.T) {
 	t.Parallel()
 	cases := map[string]string{
@@ -149,7 +153,7 @@ func TestNormal(t *testing.T) {
 		"\u304b\u3099":       "\u304c",
 		"\u0628\u0651\u064e": "\u0628\u064e\u0651",
 		"\u0627\u0653":       "\u0622",
-		"\u212b":             "\u212b",
+		"\u212b":             "\u212b", // the Angstrom sign is left alone, unlike in full NFC
 	}
 
 	for from, to := range cases {

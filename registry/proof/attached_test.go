@@ -15,6 +15,7 @@ import (
 // FuzzDetach parses the body of an arrival: a signed statement with a proof bundle attached. Anybody can post one, so
 // any input must parse or fail as invalid or too large.
 func FuzzDetach(f *testing.F) {
+	// The seed is a well-formed arrival of Alice's passport, built from an in-memory registry.
 	r := rogue.New()
 	b := r.Seal().Bundle(r.Alice, proof.Query{})
 	b.Record.Closings = []proof.Closing{{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map}}

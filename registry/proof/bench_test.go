@@ -37,7 +37,8 @@ func (reg *memRegistry) padTrees(keys ...merkle.Key) {
 	}
 }
 
-// BenchmarkVerify measures the cases for which DESIGN 15 names numbers. No witness cosigned.
+// BenchmarkVerify measures the time and size of the proof bundles that DESIGN 15 lists, without cosignatures of
+// witnesses.
 func BenchmarkVerify(b *testing.B) {
 	trust := trustOf(b, strings.Replace(trustText, "quorum both", "quorum none", 1))
 	s := newScene(b)
@@ -62,6 +63,8 @@ func BenchmarkVerify(b *testing.B) {
 		merkle.StrandKey(string(bob), s.strand.Text), merkle.PolicyKey("fr"))
 	s.publish()
 
+	// These earlier answers are what the verifier already knows. The number passed to bundle is how many entries to leave
+	// out.
 	vault, err := Verify(s.bundle(s.vault, 0), trust, nil, s.clock())
 	check(b, err)
 	before, err := Verify(s.bundle(bob, 0), trust, nil, s.clock())

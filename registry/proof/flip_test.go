@@ -16,7 +16,7 @@ func TestVerifyRefusesFlippedBits(t *testing.T) {
 }
 
 // flipBits flips one bit at a time in the JSON of two bundles, and expects each result to be refused. Of every 16
-// bytes, it tries the first parts.
+// bytes, it tries as many as parts says: 1 tries every 16th byte, and 16 tries them all.
 func flipBits(t *testing.T, parts int) {
 	s := newScene(t)
 
@@ -37,9 +37,11 @@ func flipBits(t *testing.T, parts int) {
 
 	s.mustApply("safe", s.draft(registry.Update, s.alice, passport([]string{"safe"}, s.strand)))
 	s.publish()
+
+	// The passport's bundle leaves out the 4 entries that the verifier has seen. The organisation's bundle is complete.
 	for name, b := range map[string]*Bundle{"passport": s.bundle(s.alice, 4, s.strand), "organisation": s.bundle(s.vault, 0)} {
 		text := b.JSON()
-		s.verify(b, known)
+		s.verify(b, known) // without a flipped bit, the bundle is valid
 		seal := bytes.Index(text, []byte(`"seal"`))
 		for part := range parts {
 			t.Run(name, func(t *testing.T) {

@@ -28,6 +28,10 @@ func (q *verifyArgs) republish() {
 }
 
 // forgeries lists ways in which a registry could deceive a verifier, each with a part of the expected error.
+// In the scene, Alice's passport has 4 entries: a create, an update, a theft and its recovery. Her provider, the vault,
+// has 3: a create, the standing "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the
+// quorum "both" needs the auditor and one witness. Times may be five minutes off, so the cases use six. The number passed
+// to bundle is how many entries to leave out at the start.
 var forgeries = map[string]struct {
 	tamper   func(*verifyArgs)
 	wantText string

@@ -39,6 +39,8 @@ func FuzzParseBundle(f *testing.F) {
 	})
 }
 
+// FuzzParsePages checks that every failure has the kind Unverifiable. The seed is a history that is split after its first
+// entry.
 func FuzzParsePages(f *testing.F) {
 	s := newScene(f)
 	first := s.bundle(s.alice, 0)
@@ -53,6 +55,7 @@ func FuzzParsePages(f *testing.F) {
 	})
 }
 
+// FuzzParseCheckpoint checks that a parsed checkpoint is written as the same text that was signed.
 func FuzzParseCheckpoint(f *testing.F) {
 	s := newScene(f)
 	c, _ := s.bundle(s.alice, 0).Checkpoint()
@@ -64,6 +67,7 @@ func FuzzParseCheckpoint(f *testing.F) {
 	})
 }
 
+// FuzzParseTrust checks that a trust file is either refused as Invalid, or safe to verify with.
 func FuzzParseTrust(f *testing.F) {
 	s := newScene(f)
 	b := s.bundle(s.vault, 0)

@@ -57,6 +57,7 @@ func TestHistories(t *testing.T) {
 
 			reg.publish()
 			for id := range reg.records {
+				// Verify the whole history (from entry 0), as a verifier that knows nothing yet (nil).
 				reg.compare(t, id, reg.bundle(id, 0), nil, false)
 			}
 		})
@@ -86,6 +87,7 @@ func (reg *memRegistry) compare(t fataler, id registry.ID, b *Bundle, known Know
 		return a
 	}
 
+	// The proved history must give the same head, record, accreditation and acceptances as the registry has.
 	got := *r.History().Lineage()
 	expected := *want.Lineage()
 	got.Recent, expected.Recent = nil, nil // a verifier judges no quotas

@@ -131,6 +131,7 @@ func (reg *memRegistry) tick() {
 	}
 }
 
+// setPolicy signs p with the named key, and puts it in force.
 func (reg *memRegistry) setPolicy(p registry.Policy, signer string) {
 	reg.Helper()
 	msg, err := p.Sign(key(signer))
@@ -138,6 +139,7 @@ func (reg *memRegistry) setPolicy(p registry.Policy, signer string) {
 	reg.logPolicy(&p, msg.Compact())
 }
 
+// logPolicy logs the signed text of p and puts p in force, without any checks.
 func (reg *memRegistry) logPolicy(p *registry.Policy, text string) {
 	k := merkle.PolicyKey("fr")
 	s := reg.subject(k)
@@ -349,7 +351,8 @@ func (reg *memRegistry) history(id registry.ID, from uint64) *History {
 	return h
 }
 
-// bundle returns everything about a record at the last seal, and these strands of it.
+// bundle returns the proof of a record and of the shown strands at the last seal. It leaves out the record's first
+// leaves, as many as from says, so 0 gives the whole history.
 func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Disclosure) *Bundle {
 	b := &Bundle{V: 1, Log: reg.proof, Seal: reg.seal, Record: reg.history(id, from)}
 	if len(b.Record.Entries) > 0 {

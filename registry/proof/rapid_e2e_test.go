@@ -14,6 +14,8 @@ func TestVerifyMatchesRegistryLargeSample(t *testing.T) {
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }
 
+// A proof bundle is refused whichever byte has a flipped bit. A plain go test tries one of every 16 bytes, and this tries
+// all 16.
 func TestVerifyRefusesFlippedBitInEveryByte(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 16)

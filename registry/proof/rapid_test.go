@@ -51,6 +51,7 @@ type randomHistory struct {
 
 var keyNames = []string{"safe", "phone", "thief"}
 
+// passport draws a record with one to three rotation keys, and perhaps the scene's strand.
 func (p *randomHistory) passport(t *rapid.T) *registry.Record {
 	rotation := rapid.Permutation(keyNames).Draw(t, "rotation")[:rapid.IntRange(1, 3).Draw(t, "keys")]
 	if rapid.Bool().Draw(t, "strand") {
@@ -122,6 +123,7 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 	}
 }
 
+// status tries to accredit or suspend an organisation. The rules may refuse it.
 func (p *randomHistory) status(t *rapid.T) {
 	id := rapid.SampledFrom(p.organisations).Draw(t, "id")
 	err := p.submitStatus(registry.StatusContent{
@@ -135,6 +137,7 @@ func (p *randomHistory) status(t *rapid.T) {
 	t.Logf("status: %v", err)
 }
 
+// acceptance has the vault accept or withdraw the strand of a passport. The rules may refuse it.
 func (p *randomHistory) acceptance(t *rapid.T) {
 	id := rapid.SampledFrom(p.passports).Draw(t, "id")
 	t.Logf("acceptance: %v", p.submitAcceptance(id, p.strand, rapid.Bool().Draw(t, "accepted"), "sign-1"))
@@ -148,7 +151,7 @@ func (p *randomHistory) accreditationKey(n int) string {
 	return fmt.Sprint("desk", n)
 }
 
-// newPolicy replaces the accreditation key, or allows more.
+// newPolicy either replaces the accreditation key, or adds a day to the recovery window and draws a new clock skew.
 func (p *randomHistory) newPolicy(t *rapid.T) {
 	p.skipUndoStack = p.skipUndoStack || p.batch
 	next := *p.policy

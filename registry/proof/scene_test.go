@@ -87,6 +87,8 @@ type scene struct {
 func newScene(tb testing.TB) *scene {
 	tb.Helper()
 	s := &scene{memRegistry: newMemRegistry(tb)}
+
+	// Keys are derived from names. "vault" is the vault's rotation key, and "desk" the registry's accreditation key.
 	create := s.mustApply("vault", s.draft(registry.Create, "", organisation("Vault One", "https://one.example/")))
 	s.vault = create.ID
 	check(tb, s.submitStatus(registry.StatusContent{Sub: s.vault, Head: create.Name, Status: registry.OrgActive, Epoch: 1}, "desk"))

@@ -10,10 +10,13 @@ import (
 
 var update = flag.Bool("update", false, "write testdata anew")
 
-// The files of testdata are an example for other implementations. Example verifies them.
+// testdata has an example bundle and trust file for other implementations. Both must be what the code produces today. The
+// scene's keys and clock are fixed, so the bytes are the same in every run.
 func TestExampleFilesAreUpToDate(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
+
+	// The bundle has the whole histories (from entry 0) of Alice and of her provider, so it can be verified alone.
 	alice := s.bundle(s.alice, 0, s.strand)
 	alice.Providers[0] = *s.history(s.vault, 0)
 

@@ -11,6 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// A trust file names logs, witnesses, groups of witnesses, and the quorum that must cosign a checkpoint. Each case is a
+// file and a part of the expected error, or "" if the file is valid.
 func TestParseTrust(t *testing.T) {
 	t.Parallel()
 	log := "log " + verifierKey(originFR, logKeyType, key(originFR))
@@ -97,6 +99,7 @@ func TestCosignatureOfAnotherImplementation(t *testing.T) {
 	witness, err := formats.NewSignerForCosignatureV1(signerKey("w.example/1", key("1")))
 	check(t, err)
 
+	// Add the witness's signature to the checkpoint that the log has signed.
 	log, err := note.NewVerifier(verifierKey(originFR, logKeyType, key(originFR)))
 	check(t, err)
 	n, err := note.Open([]byte(checkpoint), note.VerifierList(log))
@@ -104,6 +107,7 @@ func TestCosignatureOfAnotherImplementation(t *testing.T) {
 	signed, err := note.Sign(n, witness)
 	check(t, err)
 
+	// Both signatures are recognised: the log's and the witness's.
 	trust := trustOf(t, "log "+verifierKey(originFR, logKeyType, key(originFR))+
 		"\nwitness w "+verifierKey("w.example/1", cosignerKeyType, key("1"))+"\nquorum w")
 	c, err := openCheckpoint(string(signed), trust)

@@ -8,6 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// Verify returns the records and strands that a bundle proves. newScene supplies an accredited provider (the vault), and
+// Alice's passport with a strand there and four operations: a create, an update, a theft and its recovery. In this file,
+// s.bundle(id, n) leaves out the first n entries, and the last argument of s.verify is what was proved earlier.
 func TestVerify(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -75,6 +78,7 @@ func TestVerifySelfContainedBundle(t *testing.T) {
 	}
 }
 
+// A bundle can prove that an identifier was never registered.
 func TestVerifyAbsence(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -85,12 +89,13 @@ func TestVerifyAbsence(t *testing.T) {
 	}
 }
 
+// An erased passport is proved without its history, and a verifier that has seen the erasure accepts nothing after it.
 func TestVerifyErased(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	alice := s.verify(s.bundle(s.alice, 0), nil)
 	s.mustApply("safe", s.draft(registry.Deactivate, s.alice, nil))
-	s.now = s.now.Add(73 * time.Hour)
+	s.now = s.now.Add(73 * time.Hour) // past the recovery window of 72 hours
 	s.mustApply("safe", s.draft(registry.Erase, s.alice, nil))
 	s.publish()
 
@@ -107,6 +112,8 @@ func TestVerifyErased(t *testing.T) {
 	again.Salt = s.appendLeaf(merkle.TypeCreate, k, 0, again.JWS)
 	s.publish()
 	b := s.bundle(s.vault, 0)
+
+	// The new create follows 6 entries: the scene's 4, the deactivation and the erasure.
 	b.Record = &History{ID: s.alice, Map: s.mapProof(k), From: 6, Entries: []Entry{again}}
 	_, err := Verify(b, s.trust(), erased.Subject, s.clock())
 	wantUnverifiable(t, err, "the entries begin after 6 others, and the asker knows 0")
@@ -124,8 +131,10 @@ func TestVerifySubject(t *testing.T) {
 	for text, want := range map[string]merkle.Standing{s.strand.Text: merkle.Standing(merkle.TypeAccepted), "another": 0} {
 		k := merkle.StrandKey(string(s.alice), text)
 		a := s.verify(&Bundle{V: 1, Log: s.proof, Seal: s.seal, Subject: &Lookup{Key: Bytes32(k), Map: s.mapProof(k)}}, nil)
+
+		// The scene's strand is accepted. An unknown disclosure is proved absent, with the standing 0.
 		if got := a.Subject(k); got == nil || got.Opening.Standing != want {
-			t.Errorf("got %+v, want standing %d", got, want)
+			t.Errorf("disclosure %q: got %+v, want standing %d", text, got, want)
 		}
 	}
 }
@@ -185,6 +194,7 @@ func TestJoinCombinesPages(t *testing.T) {
 		t.Errorf("the joined history ends with the endpoint %s, want https://two.example/", got)
 	}
 
+	// Join refuses a page that leaves a gap, or is about another record.
 	_, err = Join(first, s.bundle(s.vault, 3))
 	wantUnverifiable(t, err, "the page begins after 3 entries: expected 2")
 	_, err = Join(first, s.bundle(s.alice, 2))
@@ -204,6 +214,7 @@ func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	old := s.bundle(s.vault, 0)
 	vault := s.verify(old, nil)
 
+	// The suspension is the vault's fourth entry. Alice's bundle has only the vault's opening, its summary in the map.
 	check(t, s.submitStatus(registry.StatusContent{
 		Sub:    s.vault,
 		Head:   s.vault.Create(),

@@ -57,8 +57,11 @@ func countLines(name, month string, r io.Reader) (records int, bad []shape.Line,
 	return records, bad, nil
 }
 
+// A shape is the schema of one kind of record, such as a purchase. The cases are in testdata/vectors.json.
 func TestShapeVectors(t *testing.T) {
 	v := readShapeVectors(t)
+
+	// A single record gives either its month, or the reason why it is invalid.
 	for _, r := range v.Records {
 		s, _ := shape.Find(r.Shape)
 		month, err := s.Month(r.Record)
@@ -67,6 +70,7 @@ func TestShapeVectors(t *testing.T) {
 		}
 	}
 
+	// A file has the listed numbers of valid and invalid lines.
 	for _, f := range v.Files {
 		if records, bad, err := countLines(f.Shape, f.Month, strings.NewReader(f.Text)); records != f.Records || len(bad) != f.Bad {
 			t.Errorf("%s: got %d records, bad lines %v, %v, want %d records and %d bad lines",
@@ -74,6 +78,7 @@ func TestShapeVectors(t *testing.T) {
 		}
 	}
 
+	// A file name splits into its parts, and the vectors' permission either shows or hides it.
 	for _, n := range v.Names {
 		parts, ok := shape.ParseName(n.Name)
 		if parts != n.Parts || ok && parts.String() != n.Name || v.Permission.Shows(n.Name) != n.Shown {
@@ -82,6 +87,8 @@ func TestShapeVectors(t *testing.T) {
 	}
 }
 
+// Each shape has a known data class, a valid example, and id as its first member. docs/records.md lists its other
+// members.
 func TestEachShapeIsValidAndDocumented(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/records.md")
 	if err != nil {
@@ -113,6 +120,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 	}
 }
 
+// Lines reports an overlong or undecodable line and goes on. A read error ends it.
 func TestLongLinesAndBrokenReads(t *testing.T) {
 	// padded returns a valid record of n bytes, and a line end.
 	padded := func(n int) string {
@@ -120,6 +128,8 @@ func TestLongLinesAndBrokenReads(t *testing.T) {
 		return begin + strings.Repeat("p", n-len(begin)-2) + "\"}\r\n"
 	}
 
+	// Lines 1 and 5 are valid: the byte order mark does not count towards the limit. Lines 2 and 3 are too long, and 4 is
+	// Latin-1.
 	text := "\ufeff" + padded(shape.MaxLine) + padded(shape.MaxLine+1) + padded(3<<20) + "{\"name\":\"\xe9\"}\n" + padded(99)
 	records, bad, err := countLines("viewing", "", strings.NewReader(text))
 	if records != 2 || len(bad) != 3 || err != nil {
@@ -132,6 +142,7 @@ func TestLongLinesAndBrokenReads(t *testing.T) {
 		}
 	}
 
+	// A line that is cut off by a read error is not reported as a bad line.
 	cut := io.MultiReader(strings.NewReader(padded(99)+`{"id"`), iotest.ErrReader(io.ErrUnexpectedEOF))
 	if records, bad, err := countLines("viewing", "", cut); records != 1 || bad != nil || err != io.ErrUnexpectedEOF {
 		t.Errorf("failing reader: got %d records, bad lines %v, %v, want 1 record, no bad line and ErrUnexpectedEOF",
@@ -139,6 +150,7 @@ func TestLongLinesAndBrokenReads(t *testing.T) {
 	}
 }
 
+// FuzzLines checks that Lines and Check agree on whether each record is valid.
 func FuzzLines(f *testing.F) {
 	for _, file := range readShapeVectors(f).Files {
 		f.Add([]byte(file.Text))

@@ -31,6 +31,7 @@ func signedExample(t testing.TB) (file []byte, shop grant.Signer, alice registry
 	return file, shop, id("alice")
 }
 
+// FORMAT.md must show exactly the file that Sign produces, as an indented code block.
 func TestFormatHasTheSignedExample(t *testing.T) {
 	file, _, _ := signedExample(t)
 	indented := regexp.MustCompile(`(?m)^\{`).ReplaceAll(file, []byte("    {"))
@@ -70,6 +71,7 @@ func TestSignatureVectors(t *testing.T) {
 				Keyring:  registry.Keyring{c.Key},
 			}
 
+			// The outcome is "none" for an unsigned file, "valid", or the reason for the refusal.
 			got := "none"
 			_, signature, err := sh.CutSignature([]byte(file), cmp.Or(registry.ID(c.Passport), alice))
 			if signature != nil {
@@ -86,6 +88,7 @@ func TestSignatureVectors(t *testing.T) {
 	}
 }
 
+// FuzzCutSignature checks that the returned lines are a prefix of the file, and that an error comes without a signature.
 func FuzzCutSignature(f *testing.F) {
 	example, _, alice := signedExample(f)
 	f.Add(example)

@@ -29,6 +29,7 @@ type actor struct {
 	remembered provedSubjects // of a client that verifies all records at each checkpoint
 }
 
+// newActor returns a store and a model that both have a policy and two organisations.
 func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	fx := fixtureOn(rt, openMem(rt, fs))
 
@@ -293,6 +294,7 @@ func (a *actor) actOrg() {
 	}
 }
 
+// sendStatus accredits or suspends o in the store and in the model, and compares the results.
 func (a *actor) sendStatus(o *org) {
 	st := rapid.SampledFrom([]registry.OrgStatus{
 		registry.OrgActive, registry.OrgActive, registry.OrgSuspended,
@@ -411,6 +413,7 @@ func (a *actor) replay() {
 	}
 }
 
+// tick applies an entry that only lets the store sweep, that is, delete the disclosures that have expired.
 func (a *actor) tick() {
 	at := a.m.nextTime(a.now)
 	a.propose(TickProposal().Command())
@@ -457,6 +460,7 @@ func TestStateMatchesModelOnRandomHistories(t *testing.T) {
 		a.checkIntegrity()
 		want := dump(rt, a.store)
 
+		// A second store applies the same Raft log in random batches.
 		other := a.openReplica(vfs.NewMem())
 		defer other.Close()
 		other.writer.limit = rapid.SampledFrom([]int{0, 5000, maxOverlay}).Draw(rt, "limit")

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// An empty store has no policy. Both the leader's check and Apply refuse an operation then, and nothing is written.
 func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -35,6 +36,8 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	}
 }
 
+// A new passport reads back with its keys and its strand. The strand has no endpoint, as its provider has not accepted it
+// yet.
 func TestCreateAndReadBack(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -45,7 +48,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, rec, d)
 	first := fx.mustApply(p, op)
 
-	// Positions 0 to 3 are the policy and the provider's three entries.
+	// Journal positions 0 to 3 are the policy, and the provider's create, its standing "pending" and its accreditation.
 	switch {
 	case first.ID != op.ID:
 		t.Errorf("result of the create: ID = %v, want %v", first.ID, op.ID)
@@ -120,6 +123,7 @@ func TestCreateAndReadBack(t *testing.T) {
 	fx.checkIntegrity()
 }
 
+// A strand shows its provider's endpoint from the provider's acceptance until its withdrawal.
 func TestAcceptance(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -135,10 +139,12 @@ func TestAcceptance(t *testing.T) {
 		t.Errorf("result of the acceptance: ID = %v, want %v", r.ID, p.id)
 	}
 
+	// Current reports whether a cached view may still be served.
 	if fx.store.Current(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}
 
+	// The URL joins the fixture's provider endpoint and the strand's path.
 	v := fx.record(p.id)
 	switch s := v.Strands[0]; {
 	case s.Withheld != "":
@@ -213,6 +219,8 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 	fx.checkIntegrity()
 }
 
+// An organisation's standing follows the registry's status statements and its own changes of name. Each change is
+// journaled.
 func TestStandingOfOrganisations(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -284,12 +292,13 @@ func TestStandingOfOrganisations(t *testing.T) {
 	if again := fx.mustSucceed(fx.submit(Proposal{}, &Result{Known: true}, nil)); !again.Known {
 		t.Error("submit dropped the Known flag of a result")
 	}
-	if accredited.Position != first+2 {
+	if accredited.Position != first+2 { // after the create and "pending"
 		t.Errorf("accredited at position %d, want %d", accredited.Position, first+2)
 	}
 	fx.checkIntegrity()
 }
 
+// The store keeps Raft's membership configuration, but outside the state hash.
 func TestConfigurationAndLevel(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -322,6 +331,8 @@ func TestConfigurationAndLevel(t *testing.T) {
 	case index != 41:
 		t.Errorf("after SetConfiguration: index = %v, want 41", index)
 	}
+
+	// The level is the cluster version. The fixture is at MaxLevel, and can go neither beyond it nor back.
 	if _, err := fx.store.LevelProposal(MaxLevel + 1); !errors.Is(err, registry.Invalid) {
 		t.Errorf("proposing an unknown level: got %v, want invalid", err)
 	}

@@ -24,6 +24,8 @@ func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
 	n.wantRefused(registry.Conflict, "never left", errorOf(unaware.submitOnePage(ArrivalCommand, n.xb.arrivalOf(alice, alice.id))))
 }
 
+// An acceptance that was signed before a move is refused in the new country. Otherwise a holder could use it to cancel
+// the provider's later withdrawal.
 func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
@@ -34,7 +36,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 
 	// Just before the move is final, the provider signs an acceptance, and then logs a withdrawal.
 	old := n.xa.signAcceptance(vault, alice.id, d.Digest, true)
-	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
+	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false)) // false withdraws
 	n.advance(2 * time.Minute)
 
 	// The holder leaves the withdrawal out of the bundle for the new country.
@@ -48,6 +50,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 }
 
 // The proof that closes a passport in its old country includes every version of that country's policy.
+// With 220 more versions, that proof would be too large, so the move is refused at its first step.
 func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 	n := newNetwork(t)
 	for range 220 {
@@ -61,6 +64,8 @@ func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 	n.wantRefused(registry.Forbidden, "all versions of this registry's policy", err)
 }
 
+// A passport returns to a country whose log has an outdated acceptance of its strand. The strand resolves as not
+// accepted.
 func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.createProvider("Coffre")
@@ -83,6 +88,8 @@ func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	}
 }
 
+// A provider's statement must not be older than its last one. The old country cannot abuse that rule to block a
+// withdrawal.
 func TestFutureDatedAcceptanceDoesNotBlockWithdrawalAfterMove(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xc.createProvider("Dritter")

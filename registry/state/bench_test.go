@@ -77,7 +77,7 @@ func (g *createGenerator) create() []byte {
 	return []byte(jws.FromParts([]byte(header), []byte(payload), g.bytes(64)).Compact() + "~" + text + "~")
 }
 
-// fill applies n synthetic creates in batches of 256 and returns every step-th identifier.
+// fill creates 50 providers and n synthetic passports, in batches of 256. It returns every step-th identifier.
 func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
 	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix()}
 	for i := range 50 {
@@ -128,12 +128,13 @@ func benchRows(b *testing.B, def int) int {
 	return def
 }
 
+// BenchmarkApplyCreates measures creates in a nearly empty store on disk, without seals.
 func BenchmarkApplyCreates(b *testing.B) {
 	s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 	must(b, err)
 	defer s.Close()
 	fx := fixtureOn(b, s)
-	fx.fill(1, 1, 1)
+	fx.fill(1, 1, 1) // for the providers that the creates refer to
 	fx.benchCreates(b, 2, false)
 }
 
@@ -258,6 +259,7 @@ func BenchmarkPublished(b *testing.B) {
 	})
 }
 
+// BenchmarkRecord measures reads among 1,000 passports and among all, and the check that a cached view is still current.
 func BenchmarkRecord(b *testing.B) {
 	s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 	must(b, err)
@@ -300,6 +302,7 @@ func BenchmarkRecord(b *testing.B) {
 	})
 }
 
+// BenchmarkCheckCreate measures the check that a leader makes before it proposes a create.
 func BenchmarkCheckCreate(b *testing.B) {
 	fx := fixtureOn(b, openMem(b, vfs.NewMem()))
 	p := newPerson(b)

@@ -63,7 +63,8 @@ func (fx *fixture) bundle(id registry.ID, q proof.Query) (*proof.Bundle, error) 
 // provedSubjects is what a verifier has proved so far.
 type provedSubjects map[merkle.Key]*proof.Subject
 
-// fetchAndVerify fetches all pages that are not in m yet, and verifies them.
+// fetchAndVerify fetches all pages that are not in m yet, verifies them, and adds the result to m. version names an
+// earlier version of the record to prove as well, or is empty.
 func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version registry.OpID) *proof.Answer {
 	fx.t.Helper()
 	own := merkle.RecordKey(string(id))
@@ -167,6 +168,8 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 	want, err := fx.bundle(alice.id, proof.Query{})
 	must(t, err)
 
+	// Write and seal four times without publishing. The provider withdraws and accepts in turn, and the store restarts
+	// twice.
 	for i := range 4 {
 		fx.now += 1000
 		fx.mustSucceed(fx.submitAcceptance(vault, alice.id, d.Digest, i%2 == 1))
@@ -190,6 +193,7 @@ func TestBundlesStayAtPublishedSeal(t *testing.T) {
 		t.Errorf("PendingTile: unexpected error: %v", err)
 	}
 
+	// The next checkpoint makes the changes visible.
 	fx.publish()
 	m := provedSubjects{}
 	fx.fetchAndVerify(vault.id, m, "")
@@ -243,6 +247,7 @@ func TestCorruptHashIsDetectedBeforeSigning(t *testing.T) {
 	}
 }
 
+// Only a correctly signed checkpoint of the newest seal can be published.
 func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -257,6 +262,8 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 
 	// One with a wrong signature or root stops the node.
 	forged := fx.checkpointCommand(c)
+
+	// The log has 3 leaves: the policy and two seals. Changing this size breaks the signature.
 	forged.Bytes = bytes.Replace(forged.Bytes, []byte("\n3\n"), []byte("\n2\n"), 1)
 	c.Root[0] ^= 1
 
@@ -274,6 +281,7 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	}
 }
 
+// A restore from a backup begins a new incarnation. Its log has a new origin, and a checkpoint from before it is refused.
 func TestNewIncarnationStartsNewLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -327,6 +335,7 @@ func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
 	}
 }
 
+// A history of more than proof.MaxEntries entries is served in pages, which together prove the record's head.
 func TestLongHistoriesHavePages(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -346,7 +355,7 @@ func TestLongHistoriesHavePages(t *testing.T) {
 	fx.publish()
 	for _, p := range []*person{alice, &vault.person} {
 		if first, err := fx.bundle(p.id, proof.Query{}); err != nil || !first.Record.More {
-			t.Errorf("want a first page with More set, got error %v", err)
+			t.Errorf("%s: want a first page with More set, got error %v", p.id, err)
 		}
 		if head := fx.fetchAndVerify(p.id, provedSubjects{}, "").Record(p.id).History().Lineage().Head; head != p.head {
 			t.Errorf("proved the head %s, want %s", head, p.head)
@@ -375,6 +384,8 @@ func TestStrandsInBundles(t *testing.T) {
 	})
 	must(t, err)
 
+	// The four public strands name odd providers: the passport itself, another passport, a foreign record and an unknown
+	// one.
 	all := []registry.Disclosure{
 		granted,
 		fx.newStrand("own", alice.id),

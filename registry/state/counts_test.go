@@ -48,6 +48,8 @@ func checkCounts(t failer, s *Store) Counts {
 	return got
 }
 
+// The store keeps a tally of passports by status. If an earlier release has written without updating it, the store counts
+// again in steps, and reports no counts until it has finished.
 func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
@@ -87,12 +89,14 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 		must(t, fx.store.finishPassportScan(it, 4))
 	}
 
+	// The three rounds have deactivated 3 passports each. That leaves 3 of the 12 active, and this one makes 4.
 	fx.createPassport()
 	restart()
 	if got := fx.store.Counts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
 		t.Errorf("right after a restart, the counts are %v, want 4 active and 9 deactivated", got)
 	}
 
+	// Counting from scratch changes no replicated row.
 	rows := dump(t, fx.store)
 	must(t, fx.store.db.Delete(keyPassports, pebble.NoSync))
 	restart()
@@ -100,6 +104,7 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 	wantSameDump(t, "after counting", dump(t, fx.store), rows)
 }
 
+// classOf reads the kind and status from a stored row. That must also work for a row with a list of moves.
 func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
 	lineage := lineageRow{
 		Kind:   codeOf(kindCodes, registry.Passport),
@@ -130,6 +135,7 @@ func TestCountsOfApplications(t *testing.T) {
 
 	expect(0, 0)
 
+	// A new organisation is an application until it is accredited or deactivated.
 	first := fx.createOrganisation("First")
 	applied := fx.now
 	expect(1, applied)
@@ -163,5 +169,5 @@ func TestCountsOfApplications(t *testing.T) {
 	for range organisationsPerStep + 1 {
 		fx.createOrganisation("Another")
 	}
-	expect(organisationsPerStep+2, oldest)
+	expect(organisationsPerStep+2, oldest) // the new ones and the first
 }

@@ -79,13 +79,14 @@ func TestCrashWhileErasing(t *testing.T) {
 	fx := fixtureOn(t, s)
 	p, _, _ := fx.createDeactivatedPassport(fx.createProvider("Vault"))
 
-	fx.now += window + 10
+	fx.now += window + 10 // the deactivation is final now
 	fx.mustErase(p)
 	must(t, s.Flush())
 	want := dump(t, s)
 	before, err := allQueuedKeys(s)
 	must(t, err)
 
+	// CrashClone copies the disk as a power cut would leave it. Here it races with the compaction.
 	crashed := make(chan *vfs.MemFS, 1)
 	go func() {
 		crashed <- fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rand.New(rand.NewPCG(1, 2))})
@@ -140,6 +141,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 					t.Errorf("torn read: got %+v, want 2 rotation keys, 1 strand and ordered times", v)
 				}
 
+				// These reads only have to run without a data race or a panic.
 				_, _, _ = fx.store.History(id, nil, 5)
 				_, _ = fx.store.Journal(0, 10)
 				_, _, _ = fx.store.Organisations(OrganisationQuery{Name: "va"})
@@ -148,6 +150,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 		})
 	}
 
+	// Meanwhile, update the passport. Every tenth write changes the provider's endpoint instead.
 	for i := range 50 {
 		fx.now += 3 * hourMillis
 		if i%10 == 9 {
@@ -178,6 +181,8 @@ func TestCheckpoint(t *testing.T) {
 	p := fx.createPassport()
 	want := dump(t, s)
 	must(t, s.Checkpoint("copy"))
+
+	// This update, seq 1, comes after the checkpoint and must not be in it.
 	fx.mustUpdate(p, firstKey, p.record())
 	c, err := Open("copy", Options{FS: fs, ReadOnly: true, CacheBytes: 1 << 20})
 	must(t, err)
@@ -208,7 +213,7 @@ func TestClose(t *testing.T) {
 	fx.createPassport()
 	want := dump(t, s)
 	must(t, s.Close())
-	again := openMem(t, fs.CrashClone(vfs.CrashCloneCfg{}))
+	again := openMem(t, fs.CrashClone(vfs.CrashCloneCfg{})) // the clone has only what was synced
 	defer again.Close()
 	wantSameDump(t, "after closing", dump(t, again), want)
 }
@@ -220,6 +225,8 @@ func TestVerifyContentFindsDamage(t *testing.T) {
 	p := fx.createPassport()
 	fx.checkIntegrity()
 	ref, _ := refOf(p.id)
+
+	// Add a row for an operation that never happened.
 	must(t, fx.store.db.Set(ref.operation(7), []byte{1}, pebble.NoSync))
 	if err := fx.store.VerifyContent(t.Context()); err == nil {
 		t.Error("VerifyContent with an extra row = nil, want an error")
@@ -227,6 +234,8 @@ func TestVerifyContentFindsDamage(t *testing.T) {
 
 	must(t, fx.store.db.Delete(ref.operation(7), pebble.NoSync))
 	fx.checkIntegrity()
+
+	// Delete the row of the record itself.
 	must(t, fx.store.db.Delete(ref.key(), pebble.NoSync))
 	if err := fx.store.VerifyContent(t.Context()); err == nil {
 		t.Error("VerifyContent with a missing row = nil, want an error")

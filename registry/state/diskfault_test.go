@@ -89,11 +89,14 @@ func TestDiskFull(t *testing.T) {
 			t.Errorf("DiskError() = %v, want ENOSPC", s.DiskError())
 		}
 
+		// Writes and reads still work, in memory.
 		for range 50 {
 			fx.createPassport()
 		}
 
 		fx.record(p.id)
+
+		// With space again, everything reaches the disk. The crash clone has only what was synced.
 		disk.full.Store(false)
 		testkit.Eventually(t, "the store recovers", func() bool { return s.DiskError() == nil && s.Flush() == nil })
 		want := dump(t, s)
@@ -118,7 +121,7 @@ func TestApplyWaitsForSpace(t *testing.T) {
 
 		go func() {
 			defer close(done)
-			fx.fill(1000, 100, 9)
+			fx.fill(1000, 100, 9) // 1,000 passports, far more than the memory tables hold
 		}()
 
 		testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
@@ -175,7 +178,7 @@ func TestDiskBroken(t *testing.T) {
 		}
 
 		before := failures.Load()
-		time.Sleep(time.Second)
+		time.Sleep(time.Second) // fake time
 		if n := failures.Load() - before; n > 20 {
 			t.Errorf("%d write attempts in a second, want at most 20", n)
 		}

@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Former bug: only a flush cleared a disk error, and a node that refuses writes has nothing to flush.
+// A disk error from a compaction ends by itself once the disk works again. Former bug: only a flush cleared it, and a
+// node that refuses writes has nothing to flush. testkit.Virtual runs these tests on a fake clock.
 func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -39,6 +40,7 @@ func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 
+		// The error stays for as long as no file can be created.
 		time.Sleep(5 * diskQuiet)
 		if err := s.DiskError(); !errors.Is(err, syscall.EIO) {
 			t.Errorf("while the disk fails: DiskError() = %v, want EIO", err)
@@ -59,6 +61,8 @@ func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
 		defer d.close()
 		must(t, d.probe())
 
+		// Each failed write pauses for diskRetry. So this lasts three times diskQuiet, the time after which an error may
+		// be cleared.
 		for range 3 * diskQuiet / diskRetry {
 			_ = d.do(func() error { return syscall.EFBIG })
 		}

@@ -42,6 +42,8 @@ func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclo
 	return p, []registry.Disclosure{one, two}, ops
 }
 
+// Erasing a passport deletes its operations, strands and salts. The passport here has four operations (seq 0 to 3) and
+// two acceptances, so with the erasure it has 7 journal entries.
 func TestErase(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -130,6 +132,7 @@ func TestErase(t *testing.T) {
 	fx.checkIntegrity()
 }
 
+// An organisation cannot be erased, even after the recovery window of its deactivation has passed.
 func TestOrganisationsAreNotErased(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -158,6 +161,8 @@ func TestEraseALongHistory(t *testing.T) {
 
 	_, _, err := fx.store.History(p.id, nil, 10)
 	fx.wantRefused(registry.Gone, err)
+
+	// Each tick deletes some more rows.
 	for i := 0; fx.store.DueTick(fx.now); i++ {
 		if i > 5 {
 			t.Fatalf("a tick is still due after %d ticks", i)
@@ -270,12 +275,14 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 		t.Fatal("the disclosure is not in the files before its removal")
 	}
 
+	// The weaker key removes the strand. That can be undone, so the disclosure is kept.
 	fx.mustUpdate(p, secondKey, p.record())
 	must(t, s.CompactErased(t.Context()))
 	if !strings.Contains(diskContents(t, s, dir), d.Text) {
 		t.Error("the disclosure has left the files within the recovery window")
 	}
 
+	// After the recovery window, a tick drops the disclosure, and queues its rows for removal from the files.
 	fx.now += window + 10
 	fx.propose(TickProposal().Command())
 	rows, err := allQueuedKeys(s)

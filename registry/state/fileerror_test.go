@@ -12,7 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Former bug: after a file was damaged, a node's log was full of stack traces, and had the line about an error
+// The error for a corrupt table file is one line, also in the log. Former bug: it had a stack trace, and a line about an
+// error
 // "carrier" that Pebble adds for its own use.
 func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	t.Parallel()
@@ -29,6 +30,7 @@ func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 		}
 	}
 
+	// The damage may be noticed when the store opens, or only at the first read.
 	s, err := Open("state", Options{FS: fs})
 	if err == nil {
 		defer s.Close()

@@ -12,12 +12,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// A provider in country xb can accept and withdraw a strand of a passport in xa, if it attaches the proof (bundle) of its
+// own record. acceptFrom attaches it; its last argument is true to accept and false to withdraw.
 func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
 
+	// wantWithheld checks the reason that xa gives for showing no endpoint, both in its view and in its proof.
 	wantWithheld := func(want registry.Withheld) {
 		t.Helper()
 		node := n.xa.record(alice.id).Strands[0]
@@ -30,16 +33,17 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	wantWithheld(registry.NotAccepted)
 	n.wantRefused(registry.NotFound, "must attach its bundle", errorOf(n.xa.submitAcceptance(vault, alice.id, d.Digest, true)))
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
-	wantWithheld(registry.ProviderForeign)
+	wantWithheld(registry.ProviderForeign) // accepted, but only xb knows the endpoint
 	if !n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Known {
 		t.Error("the same acceptance again: Known = false, want true")
 	}
 
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
 	wantWithheld(registry.Withdrawn)
-	n.fork(n.xa)
+	n.fork(n.xa) // checks that replaying the Raft log gives the same state
 }
 
+// A foreign acceptance needs the signature of the strand's provider, and a fresh proof that this provider is active.
 func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
@@ -91,6 +95,7 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	alice := fx.createPassport()
 	epoch := fx.store.Incarnations().Present().Number
 
+	// submitNextPolicy signs a policy with the key by. The policy makes to the accreditation key.
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {
 		p := *fx.store.Policy()
 		p.Version++
@@ -102,6 +107,7 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 		n.setZone(proof.SuccessorLine(proof.Origin("heir.example", country, epoch), successor.Public().Multikey()))
 	}
 
+	// The successor is refused until the zone names it for exactly this log.
 	trustBefore := n.trust
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 	nameSuccessor("xa", epoch+1) // for another incarnation
@@ -110,6 +116,7 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	nameSuccessor("xb", epoch) // for another country
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor)))
 
+	// The successor takes over, and the old operator's key stops working.
 	nameSuccessor("xa", epoch)
 	fx.mustSucceed(submitNextPolicy(successor, successor))
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(fx.accreditationKey, fx.accreditationKey)))
@@ -117,6 +124,7 @@ func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	fx.mustSucceed(submitNextPolicy(successor, testkit.Key()))
 	n.wantRefused(registry.Forbidden, "", errorOf(submitNextPolicy(successor, successor))) // once only
 
+	// A verifier accepts the takeover only if its trust file names the successor.
 	n.prove(n.fork(fx), alice.id)
 	b, _ := fx.publishBundle(alice.id, proof.Query{})
 	if _, err := proof.Verify(b, trustBefore, nil, fx.now.Time()); !errors.Is(err, registry.Unverifiable) {

@@ -55,7 +55,7 @@ type fixture struct {
 	now              registry.Millis
 	index            uint64
 	log              []Entry
-	accreditationKey jws.PrivateKey // accreditation key
+	accreditationKey jws.PrivateKey // signs policies and status statements
 
 	country registry.Country // empty: testCountry
 }
@@ -67,6 +67,7 @@ func must(t failer, err error) {
 	}
 }
 
+// openMem opens the store in the directory "state" of fs. Opening the same fs again is a restart.
 func openMem(t failer, fs vfs.FS) *Store {
 	t.Helper()
 	s, err := Open("state", Options{FS: fs, CacheBytes: 8 << 20, MemTableBytes: 1 << 20})
@@ -218,6 +219,7 @@ func (fx *fixture) wantRefused(kind registry.Kind, err error) {
 	}
 }
 
+// record reads the public view of a record, which must exist.
 func (fx *fixture) record(id registry.ID) *View {
 	fx.t.Helper()
 	v, err := fx.store.Record(id)
@@ -246,6 +248,7 @@ func newPerson(t failer) *person {
 	return &person{keys: []jws.PrivateKey{testkit.Key(), testkit.Key()}, grantKey: testkit.Key()}
 }
 
+// record returns a passport record with the keys of p and these strands.
 func (p *person) record(strands ...registry.Digest) *registry.Record {
 	r := &registry.Record{
 		Kind:    registry.Passport,

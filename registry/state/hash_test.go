@@ -38,6 +38,7 @@ func TestHashAt(t *testing.T) {
 	fx.log = append(fx.log, configuration)
 	recordHash()
 
+	// A second store applies the same log in one call.
 	for _, limit := range []int{maxOverlay, 0} { // one commit for all entries, then one for each
 		fs := vfs.NewMem()
 		s := openMem(t, fs)
@@ -61,6 +62,7 @@ func TestHashAt(t *testing.T) {
 			}
 		}
 
+		// After a restart, only the hash of the last entry is known.
 		must(t, s.Close())
 		again := openMem(t, fs)
 		for index := range fx.index + 5 {
@@ -162,6 +164,8 @@ func TestResultIndex(t *testing.T) {
 	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.mustApply(p, update)
+
+	// Operations that are proposed a second time get the index of the new entry.
 	command := Command{Type: OperationCommand, Bytes: create.Bytes()}
 
 	for _, r := range fx.propose(command, Command{Type: OperationCommand, Bytes: late.Bytes()}) {
@@ -177,6 +181,7 @@ func TestResultIndex(t *testing.T) {
 	_, err := fx.submit(fx.store.Check(a, fx.now))
 	must(t, err)
 
+	// Check reports each kind of known object with the store's present index.
 	fx.propose(TickProposal().Command())
 	cases := map[string]func() (Proposal, *Result, error){
 		"create":     func() (Proposal, *Result, error) { return fx.store.Check(create, fx.now) },
@@ -193,6 +198,7 @@ func TestResultIndex(t *testing.T) {
 		}
 	}
 
+	// An entry that was applied before is skipped, and keeps its own index.
 	again, err := fx.store.ApplyBatch(fx.log[:1])
 	must(t, err)
 	if r := again[0][0]; r.Index != fx.log[0].Index || r.Err == nil {
@@ -278,7 +284,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		must(t, db.Flush())
 		must(t, db.Close())
 
-		for range 2 {
+		for range 2 { // the first run must not change what the second finds
 			if err := verify(name); (err == nil) != (name == "nothing") {
 				t.Errorf("change %q: VerifyContent = %v, want an error exactly if a row was changed", name, err)
 			}

@@ -105,7 +105,7 @@ func (p *player) step(st historyStep) (Result, error) {
 // must have the result that its file names.
 func TestHistories(t *testing.T) {
 	t.Parallel()
-	playHistories(t, 8)
+	playHistories(t, 8) // at earlier levels, only every eighth history
 }
 
 // playHistories plays each history at the newest level. At each earlier level, it plays one history out of oneIn.
@@ -211,6 +211,7 @@ func playHistory(t *testing.T, h history, level uint32) string {
 		}
 	}
 
+	// Play the steps. Each must succeed or be refused as the file says.
 	for i, st := range h.Steps {
 		if s.DueTick(st.Time) {
 			if _, err := p.submit(st.Time, TickProposal(), nil, nil); err != nil {
@@ -242,7 +243,7 @@ func playHistory(t *testing.T, h history, level uint32) string {
 			t.Fatal(err)
 		}
 		if v.Status != want.Status || v.Head != want.Head || v.Seq != want.Seq || v.FinalAt != want.FinalAt {
-			t.Errorf("ends as %s, %s, %d, final at %d, want %+v", v.Status, v.Head, v.Seq, v.FinalAt, want)
+			t.Errorf("%s ends as %s, %s, %d, final at %d, want %+v", want.ID, v.Status, v.Head, v.Seq, v.FinalAt, want)
 		}
 		if want.Standing != "" && (v.Organisation.Standing != want.Standing || v.Organisation.Epoch != want.Epoch) {
 			t.Errorf("got standing %s and epoch %d, want %+v", v.Organisation.Standing, v.Organisation.Epoch, want)

@@ -14,6 +14,8 @@ import (
 // An incarnation is the life of a registry between two restores. Its Position and Index say how much of the journal
 // and of the Raft log it shares with the incarnation before it.
 
+// A registry gets its name and its first incarnation when its level (cluster version) rises above 1. Each write then
+// reports the incarnation in which it was made.
 func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -38,12 +40,14 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 		t.Errorf("first incarnation: Number = %d, want at least the time, %d", first.Number, fx.now)
 	}
 
+	// Position is 2, because the journal had the two passports when the level rose.
 	wantFirst := Incarnation{Number: first.Number, Name: name, Position: 2, Index: fx.index, Began: fx.index}
 	if first != wantFirst {
 		t.Errorf("first incarnation: got %+v, want %+v", first, wantFirst)
 	}
 
-	// The clock stands still, and the number rises all the same.
+	// A restore to position 1 and Raft index 2 begins a second incarnation. Its number is higher, although the clock
+	// stands still.
 	r := fx.mustSucceed(fx.submit(IncarnationProposal(1, 2), nil, nil))
 	second := fx.store.Incarnations().Present()
 	switch {
@@ -94,6 +98,7 @@ func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	wantSameDump(t, "another node", dump(t, other), want)
 }
 
+// An incarnation cannot claim to share more of the journal or of the Raft log than exists.
 func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -140,6 +145,7 @@ func TestSharedHistory(t *testing.T) {
 		{Number: 40, Position: 5, Index: 20},
 	}
 
+	// The keys are numbers of incarnations. 11 and 50 never existed.
 	cases := map[uint64]struct {
 		position, index uint64
 		known           bool

@@ -19,6 +19,7 @@ func TestJournalAfterATime(t *testing.T) {
 		t.Errorf("empty journal: got count %d, %v, want no entries", count, err)
 	}
 
+	// Write five entries, a minute apart.
 	first := fx.store.NextPosition()
 	var times []registry.Millis
 	for range 5 {
@@ -27,6 +28,7 @@ func TestJournalAfterATime(t *testing.T) {
 		times = append(times, fx.store.LastTime())
 	}
 
+	// Ask from 1 ms before each entry, with a limit of 2. The count includes the entries beyond the limit.
 	for i, at := range times {
 		entries, count, err := fx.store.JournalAfter(at-1, 2)
 		switch {

@@ -16,7 +16,7 @@ import (
 func TestJournal(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	grown := fx.store.Grown(false)
+	grown := fx.store.Grown(false) // closed by the next entry that is not a seal
 	o := fx.createProvider("Vault")
 
 	select {
@@ -31,6 +31,9 @@ func TestJournal(t *testing.T) {
 	fx.now += 1000
 	fx.mustUpdate(p, firstKey, p.record(d.Digest))
 	fx.mustAccept(o, p.id, d.Digest)
+
+	// The entries are the policy (0), the provider's create, "pending" and "active" (1 to 3), the passport's create and
+	// update (4 and 5), and the acceptance (6).
 	entries, err := fx.store.Journal(0, 100)
 	must(t, err)
 	switch {
@@ -58,6 +61,7 @@ func TestJournal(t *testing.T) {
 		t.Errorf("two entries of one command have the times %d and %d, want the same", entries[1].Time, entries[2].Time)
 	}
 
+	// A passport's entry reveals neither its identifier nor its text.
 	create := entries[4]
 	switch {
 	case create.ID != "":
@@ -144,6 +148,7 @@ func commitmentOf(salt [32]byte, jws string) [32]byte {
 	return sum256(append(salt[:], jws...))
 }
 
+// History lists all operations of a record, including undone ones, and each earlier version can still be read.
 func TestHistoryAndVersions(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -256,12 +261,14 @@ func TestHistoryAndVersions(t *testing.T) {
 		}
 	}
 
+	// entries is still the page after seq 1, so entries[0] is the deactivation.
 	v, err := fx.store.RecordAtTime(p.id, entries[0].Time-1)
 	must(t, err)
 	if v.Version != update.Name {
 		t.Errorf("1 ms before the deactivation: got version %s, want %s", v.Version, update.Name)
 	}
 
+	// There is no version before the create, and none for an operation of another record.
 	_, err = fx.store.RecordAtTime(p.id, start-1)
 	fx.wantRefused(registry.NotFound, err)
 	_, err = fx.store.RecordAtVersion(p.id, o.head)

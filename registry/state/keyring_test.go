@@ -73,7 +73,8 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 }
 
 // A provider accepts a strand, and then its keys change. Node, proof and resolver must agree on whether the acceptance
-// still counts, also after the passport has moved to another country and back.
+// still counts, also after the passport has moved to another country and back. It counts unless its key was declared
+// stolen as of an earlier time, or was removed without being retired. Changes that were undone are ignored.
 func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
@@ -180,6 +181,7 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	}
 }
 
+// Acceptances stay valid through any number of normal rotations. Four customers join, in rounds 0, 33, 66 and 99.
 func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.createProvider("Vault")
@@ -241,7 +243,7 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n.wantAccepted(false, n.xa, alice, n.xa, vault)
 }
 
-// Nodes of earlier releases count undone operations, and all nodes must judge alike.
+// Undone operations count towards the quota below level 7 (grantsLevel), as they do on nodes of earlier releases.
 func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 	t.Parallel()
 	for _, level := range []uint32{grantsLevel - 1, grantsLevel} {
@@ -251,6 +253,7 @@ func TestUndoneOperationsCountBelowLevel7(t *testing.T) {
 		fx.raiseTo(level)
 		p := fx.createPassport()
 
+		// The create and 9 updates use up the quota of 10 an hour. The recover then undoes all updates.
 		var ops []registry.OpID
 		for range 9 {
 			ops = append(ops, fx.mustApply(p, fx.signOp(p, registry.Update, secondKey, noUndo, p.record())).Op)

@@ -19,8 +19,8 @@ import (
 
 // The level is the cluster version: it says which commands and members all nodes understand.
 
-// A committed command was readable on the node that proposed it, so other nodes have applied it. A node that
-// refused it would silently go on with another state.
+// A committed command that this release cannot read stops the node, and changes nothing.
+// Other nodes have applied it, so a node that merely refused it would silently go on with another state.
 func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -75,7 +75,7 @@ func TestUnreadableCommandStopsNode(t *testing.T) {
 	}
 
 	for _, tt := range cases {
-		b := Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}, tt.Command}}
+		b := Batch{Time: fx.now, Commands: []Command{{Type: TickCommand}, tt.Command}} // the unreadable one is command 1
 		data, err := b.Encode()
 		must(t, err)
 		_, err = fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}})
@@ -105,6 +105,7 @@ func (fx *fixture) anyAcceptance() string {
 	return fx.signAcceptance(o, fx.createPassport(d).id, d.Digest, true).Message().Compact()
 }
 
+// An object that uses a new feature is refused until the cluster has reached the level of that feature.
 func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 	t.Parallel()
 
@@ -142,6 +143,7 @@ func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 		}
 	}
 
+	// Every real feature belongs to a level that an upgrade can reach.
 	if i := slices.IndexFunc(additions, func(a addition) bool { return a.level <= firstLevel || a.level > MaxLevel }); i >= 0 {
 		t.Errorf("%s belongs to level %d, want %d to MaxLevel, %d", additions[i].name, additions[i].level, firstLevel+1, MaxLevel)
 	}
@@ -262,7 +264,7 @@ func readAsProposer(typ CommandType, msg jws.Message, disclosures string) []byte
 // level.
 func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 	t.Parallel()
-	// Functions of the packages strings and bytes.
+	// These functions of the packages strings and bytes use Go's Unicode tables.
 	tables := []string{"ToLower", "ToUpper", "ToTitle", "Title", "EqualFold", "TrimSpace", "Fields"}
 	files := 0
 

@@ -77,6 +77,7 @@ func TestFollowLog(t *testing.T) {
 		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, fx.store.NextPosition())
 	}
 
+	// The first node follows its journal fully, while writes go on.
 	stop := follow(t, fx.store)
 	fx.applySyntheticCreates(5)
 	stop()
@@ -87,6 +88,8 @@ func TestFollowLog(t *testing.T) {
 	}
 
 	fx.checkIntegrity()
+
+	// Its state after the upgrade is the one that all others must reach.
 	before := fx.index
 	fx.raiseToMaxLevel()
 
@@ -98,6 +101,7 @@ func TestFollowLog(t *testing.T) {
 	fx.checkIntegrity()
 	want := dump(t, fx.store)
 
+	// Two other nodes have not followed before the upgrade. One of them does so during it.
 	for _, following := range []bool{false, true} { // while the level rises
 		other := open(vfs.NewMem())
 		_, err := other.ApplyBatch(fx.log[:before])
@@ -117,6 +121,7 @@ func TestFollowLog(t *testing.T) {
 		must(t, other.Close())
 	}
 
+	// A node that has crashed catches up from the Raft log.
 	crashed := open(fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rand.New(rand.NewPCG(1, 2))}))
 	defer crashed.Close()
 	must(t, crashed.VerifyContent(t.Context()))
@@ -162,6 +167,8 @@ func follow(t *testing.T, s *Store) (stop func()) {
 	}
 }
 
+// From LogLevel on, a seal is due a minute after the last one, or a second after it if something was written. It is due
+// at once if there is no seal yet, or if sealEntries entries are waiting.
 func TestSealDue(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -213,6 +220,7 @@ func TestSealIsDueWhenTheLevelRises(t *testing.T) {
 	}
 }
 
+// A seal adds one journal entry, whose subject is the root of the map. A Raft entry may have only one seal.
 func TestSealCommand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -255,6 +263,7 @@ func TestSealCommand(t *testing.T) {
 	}
 }
 
+// The channel of Grown(true) is closed by any journal entry. That of Grown(false) ignores seals.
 func TestSealWakesOnlySealWatchers(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -363,13 +372,14 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 				if err := fx.store.VerifyContent(t.Context()); err == nil || !strings.Contains(err.Error(), c.wantText) {
 					t.Errorf("row %q, byte %d: got %v, want an error that says %q", key, i, err, c.wantText)
 				}
-				flip(key, i)
+				flip(key, i) // repairs the row
 			}
 		}
 	}
 
 	fx.checkIntegrity()
 
+	// A corrupt head is found as soon as the store opens.
 	flip([]byte("lH"), 7)
 	must(t, fx.store.Close())
 	if _, err := Open("state", Options{FS: fs}); err == nil || !strings.Contains(err.Error(), "the log") {
@@ -387,6 +397,7 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 	secrets := make(map[string][]byte)
 	p, ds, ops := fx.createDeactivatedPassport(o)
 
+	// Collect the bytes that must disappear.
 	for _, op := range ops {
 		secrets["signature of "+string(op.Act)] = op.Message().Signature()
 	}

@@ -10,18 +10,21 @@ import (
 
 // These are the exhaustive versions of tests of which a plain go test runs only a sample.
 
+// This runs the two property tests with 60 random histories each.
 func TestModelAndCrashLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
 	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)
 }
 
+// Every history in registry/testdata has its recorded results at each cluster version that supports it.
 func TestEveryHistoryAtEveryLevel(t *testing.T) {
 	t.Parallel()
-	playHistories(t, 1)
+	playHistories(t, 1) // 1 skips no history
 }
 
+// A passport survives four moves among three countries, on each of the 16 possible routes.
 func TestFourMovesOnAllRoutes(t *testing.T) {
 	t.Parallel()
-	moveFourTimes(t, 1)
+	moveFourTimes(t, 1) // 1 skips no route
 }

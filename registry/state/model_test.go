@@ -85,6 +85,7 @@ func (m *model) operation(op *registry.Operation, now registry.Millis) (known bo
 	}
 	m.appendEntry(actEntries[op.Act], now)
 
+	// The operation is accepted, so update the record.
 	next := v.Next()
 	if r == nil {
 		r = &modelRecord{
@@ -294,6 +295,7 @@ func (r *sortedRows) Next() (k merkle.Key, row merkle.Row, err error) {
 	return k, row.With(0, r.openings[k]), nil
 }
 
+// compareStrands checks that the view shows exactly the disclosed strands of the record in force, with their acceptances.
 func (m *model) compareStrands(t failer, r *modelRecord, v *View) {
 	t.Helper()
 	n := 0
@@ -319,6 +321,7 @@ func (m *model) compareStrands(t failer, r *modelRecord, v *View) {
 	}
 }
 
+// compareHistory checks each operation's name, whether it is undone, and which of its disclosures are still held.
 func (m *model) compareHistory(t failer, s *Store, id registry.ID, r *modelRecord) {
 	t.Helper()
 	entries, more, err := s.History(id, nil, len(r.ops)+1)

@@ -129,6 +129,8 @@ func (fx *fixture) countTraces(p *person) (n int) {
 	return n
 }
 
+// A passport with a public and a private (granted) strand moves from xa to xb, and both countries crash after each step.
+// It never has two homes, and keeps its strands and their acceptances.
 func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
@@ -171,7 +173,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	crash(nil)
 	n.wantRefused(registry.Conflict, "has not arrived", errorOf(n.reportArrival(alice, from, to)))
 
-	// The arrival.
+	// The arrival. The public view shows only the public strand.
 	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id, hidden)))
 	crash(to)
 	switch v := to.record(alice.id); {
@@ -245,6 +247,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	}
 }
 
+// Only a passport can move, and only to another country of the zone (xa, xb and xc).
 func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n := newNetwork(t)
 	fx := n.xa
@@ -254,6 +257,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.wantRefused(registry.Invalid, "another country", errorOf(fx.submitOp(fx.signTransfer(alice, "xa"))))
 	n.wantRefused(registry.Forbidden, "cannot verify proofs from country xd", errorOf(fx.submitOp(fx.signTransfer(alice, "xd"))))
 
+	// A pending transfer blocks updates and further transfers.
 	fx.mustApply(alice, fx.signTransfer(alice, "xb"))
 	n.wantRefused(registry.Forbidden, "is moving",
 		errorOf(fx.submitOp(fx.signOp(alice, registry.Update, firstKey, noUndo, alice.record()))))
@@ -284,21 +288,27 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.wantRefused(registry.Invalid, "level 6", errorOf(old.submitOp(old.signTransfer(old.createPassport(), "xb"))))
 }
 
+// An arrival needs the holder's signature, and the proof that the old country has closed this passport for this
+// destination.
 func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
 	alice, bob := from.createPassport(), from.createPassport()
 	arrive := func(raw []byte) (Result, error) { return to.submitAllPages(ArrivalCommand, raw) }
+
+	// Bob's passport is closed, but Alice's is not.
 	n.transferAndClose(bob, from, to)
 	n.wantRefused(registry.Conflict, "has not closed", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Invalid, "another record", errorOf(arrive(from.arrivalOf(alice, bob.id))))
 
+	// Alice arrives too early, then in the wrong country, and then with Bob's keys.
 	from.mustApply(alice, from.signTransfer(alice, "xb"))
 	n.wantRefused(registry.Conflict, "can still be undone", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.advance(untilFinal)
 	n.wantRefused(registry.Misdirected, "xb", errorOf(n.xc.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Forbidden, "rotation", errorOf(arrive(from.arrivalOf(&person{id: alice.id, keys: bob.keys}, alice.id))))
 
+	// The statement must name the seal of the attached proof, and that seal must not be in the new country's future.
 	_, pages := from.publishBundle(alice.id, proof.Query{})
 	n.wantRefused(registry.Invalid, "seal.root", errorOf(arrive(proof.Attach(from.signArrival(alice, new(proof.Bundle)), pages))))
 	good := from.arrivalOf(alice, alice.id)
@@ -323,12 +333,14 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id)))) // that would be a second home
 	n.wantHome(alice, n.xc)
 
+	// An arrival cannot bring an erased passport back.
 	n.xc.mustDeactivate(alice)
 	n.advance(untilFinal)
 	n.xc.mustErase(alice)
 	n.wantRefused(registry.Gone, "", errorOf(n.xc.submitAllPages(ArrivalCommand, to.arrivalOf(alice, alice.id))))
 }
 
+// A history that is too large for one command arrives in pages. The passport has no home until the last page is applied.
 func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
@@ -393,7 +405,7 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 // provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
 func TestFourMovesOnSampledRoutes(t *testing.T) {
 	t.Parallel()
-	moveFourTimes(t, 5)
+	moveFourTimes(t, 5) // every fifth of the 16 routes
 }
 
 // moveFourTimes plays one route out of oneIn. Each bit of a route's number chooses one of the two other countries.
@@ -468,6 +480,8 @@ func moveFourTimes(t *testing.T, oneIn int) {
 	}
 }
 
+// A verifier checks each move in a history. Both passports have moved from xa to xb, and are now closed there for xc.
+// Entries 0 to 3 are the create, the transfer, the closing and the arrival.
 func TestVerifyRefusesForgedMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, bob := n.xa.createPassport(), n.xa.createPassport()

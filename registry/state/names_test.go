@@ -38,6 +38,8 @@ func (fx *fixture) searchByName(name string) []string {
 	return fx.search(OrganisationQuery{Name: name})
 }
 
+// From level (cluster version) 3 on, names with invisible or look-alike characters are refused. Existing ones stay
+// readable.
 func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
@@ -79,6 +81,7 @@ func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
 	_, err = fx.submitOp(fx.signOp(&old.person, registry.Update, firstKey, noUndo, old.orgRecord()))
 	fx.wantRefused(registry.Invalid, err)
 
+	// After a thief has renamed it, an ordinary update cannot bring the deceptive name back.
 	old.name = "Thief"
 	fx.mustUpdate(&old.person, secondKey, old.orgRecord())
 	old.name = deceptive
@@ -90,6 +93,7 @@ func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
 	fx.checkIntegrity()
 }
 
+// The reason in a status statement may not hide characters either. This one has a zero-width space.
 func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -129,10 +133,12 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 			fx.createOrganisation("Société")
 		}
 
+		// The old index ignores case, but not accents.
 		if got := fx.searchByName("SOCIÉTÉ G"); !slices.Equal(got, []string{"Société Générale"}) || fx.searchByName("lodz") != nil {
 			t.Errorf("at level 1: found %q, want only Société Générale, and no match without accents", got)
 		}
 
+		// Upgrade, and rename the bank during the migration. Each tick migrates some more rows.
 		before := fx.countRows(spaceIndex)
 		fx.raiseToMaxLevel()
 		bank.name = "Bank Łódzki" // perhaps before the sweep reaches its old name
@@ -142,6 +148,7 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 			fx.propose(TickProposal().Command())
 		}
 
+		// The new index ignores accents too.
 		want := []string{"Société", "Société", "Société", decomposed.name, "Société Générale"}
 		if got := fx.searchByName("societe"); !slices.Equal(got, want) {
 			t.Errorf("%d rows an entry: %q are found by their new form, want %q", sweeps, got, want)

@@ -39,7 +39,7 @@ func newNetwork(t *testing.T) *network {
 		p := registry.DefaultPolicy(country)
 		p.Accreditation = []jws.Multikey{fx.accreditationKey.Public().Multikey()}
 		p.Iat = start.Unix()
-		p.PerHour = 100
+		p.PerHour = 100 // quotas that the tests do not reach
 		p.PerDay = 100
 		fx.mustSucceed(fx.submitPolicy(p, fx.accreditationKey))
 		fx.raiseToMaxLevel()

@@ -8,12 +8,15 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// The node tells its operator to replace a damaged state. It must not say that of one that a newer release wrote.
+// Open reports a state that a newer release wrote as an UnknownVersionError. If it reported damage, the node would tell
+// its operator to replace a healthy state.
 func TestOpenReportsNewerStateAsUnknownVersion(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s, err := Open("state", Options{FS: fs})
 	must(t, err)
+
+	// The first byte of a row is the version of its format. movedVersion is the newest one that this release knows.
 	must(t, s.db.Set(keyCounters, []byte{movedVersion + 1, 0xff}, pebble.NoSync)) // a row of an unknown version
 	must(t, s.Close())
 

@@ -31,6 +31,9 @@ func (fx *fixture) search(q OrganisationQuery) (names []string) {
 	}
 }
 
+// A search matches names by prefix in any case, and domains exactly. It leaves out deactivated organisations unless
+// asked. All organisations of the fixture are providers with the domain vault.example and no LEI. createProvider also
+// accredits them.
 func TestOrganisationSearch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -83,6 +86,7 @@ func TestOrganisationSearch(t *testing.T) {
 		t.Errorf("search by the new name: got %q, want one", got)
 	}
 
+	// Now the five providers and the renamed organisation are active.
 	fx.mustSucceed(fx.submitStatus(pending.id, pending.head, registry.OrgActive, 1))
 	for status, want := range map[registry.OrgStatus]int{registry.OrgPending: 0, registry.OrgActive: 6} {
 		if got := fx.search(OrganisationQuery{Status: status}); len(got) != want {
@@ -137,7 +141,8 @@ func TestNewPolicyInvalidatesViews(t *testing.T) {
 	}
 }
 
-// A passport is cached even if its strands are at more providers than a stamp holds inline.
+// A view's stamp tracks the records that the view depends on. With 12 providers, more than a stamp holds inline, a change
+// of any one must still make the view out of date.
 func TestStampOfManyProviders(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -33,6 +33,7 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 		t.Errorf("second take = %v, want nil", got)
 	}
 
+	// Newer batches evict the second one, which must then be decoded from its bytes.
 	for range maxOwnBatches {
 		encode(3)
 	}
@@ -45,13 +46,15 @@ func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 	}
 }
 
-// TestBloomReaderAgreesWithGet reads rows that exist and rows that do not, in memory and in the files.
+// bloomReader must give the same answers as a plain read, for rows that exist and rows that do not.
 func TestBloomReaderAgreesWithGet(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	var ids []registry.ID
 	for i := range 60 {
 		ids = append(ids, fx.createPassport().id)
+
+		// Move the first half of the passports to table files. The rest stays in memory.
 		if i == 30 {
 			must(t, fx.store.Flush())
 			must(t, fx.store.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))

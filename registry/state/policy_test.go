@@ -11,6 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// Policies form a chain, in which each version is authorised by the one before. The fixture begins with version 1.
+// Version 2 names a new accreditation key, and allows one operation an hour.
 func TestPolicyChain(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -25,6 +27,7 @@ func TestPolicyChain(t *testing.T) {
 	msg, err := next.Sign(fx.accreditationKey)
 	must(t, err)
 
+	// The Seq of the result is the policy's version. Submitting the same text again changes nothing.
 	r := fx.mustSucceed(fx.submit(checkPolicy(fx.store, []byte(msg.Compact()))))
 	switch {
 	case r.Seq != 2:
@@ -44,7 +47,7 @@ func TestPolicyChain(t *testing.T) {
 	fork.PerHour = 5
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitPolicy(fork, fx.accreditationKey)))
 
-	p := fx.createPassport()
+	p := fx.createPassport() // uses up the quota
 	fx.wantRefused(registry.Quota, errorOf(fx.submitOp(fx.signOp(p, registry.Update, firstKey, noUndo, p.record()))))
 	other := next
 	other.Version, other.Country = 3, "qn"
@@ -52,7 +55,7 @@ func TestPolicyChain(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// TestKnownPolicy submits policies whose names are known. Only the policy in force counts as known, and only
+// TestKnownPolicy submits policies a second time. Only the policy in force counts as known (already applied), and only
 // with its right signature.
 func TestKnownPolicy(t *testing.T) {
 	t.Parallel()
@@ -93,6 +96,8 @@ func TestKnownPolicy(t *testing.T) {
 	}
 
 	check(registry.BadSignature, forged, "")
+
+	// Once version 3 is in force, version 2 is a conflict.
 	next, _ := signed(third)
 	fx.mustSucceed(fx.submit(checkPolicy(fx.store, next)))
 	check(registry.Conflict, text, "policy.version is 2: that version is outdated, and version 3 is now")

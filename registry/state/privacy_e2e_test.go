@@ -54,6 +54,7 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 		decoy = digests[1]
 	}
 
+	// Each case builds an acceptance with which an attacker probes a digest.
 	cases := map[string]func(registry.Digest) *registry.Acceptance{
 		"signed by another provider": func(d registry.Digest) *registry.Acceptance {
 			return fx.signAcceptance(stranger, p.id, d, true)
@@ -68,6 +69,7 @@ func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 	}
 
 	for what, acceptance := range cases {
+		// refusal signs in advance, and returns only the check that is to be timed.
 		refusal := func(d registry.Digest) func() {
 			a := acceptance(d)
 			return func() {

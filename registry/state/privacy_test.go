@@ -62,6 +62,8 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 		} {
 			before := fx.record(p.id)
 			event.do()
+
+			// A cached view must stay current if the strand is granted, and go out of date if it is public.
 			if current := fx.store.Current(before.Stamp); current == isPublic {
 				t.Errorf("%s strand: Current(earlier view) = %t after %s, want %t", visibility, current, event.name, !current)
 			}
@@ -70,6 +72,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 			}
 		}
 
+		// The same holds when the strand was removed, and its disclosure expires after the recovery window.
 		fx.mustUpdate(p, secondKey, p.record())
 		before := fx.record(p.id)
 		fx.now = before.Updated + window + 1
@@ -99,6 +102,8 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 		fx.record(p.id)
 		o.url = "https://moved.example/"
 		fx.mustUpdate(&o.person, firstKey, o.orgRecord())
+
+		// cached returns the slots of the organisation cache in which the provider can be.
 		ref, _ := refOf(o.id)
 		set := &fx.store.orgs[slotOf(ref)%organisationSets]
 
@@ -140,6 +145,7 @@ func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
 		t.Error("the provider's own acceptance is not known")
 	}
 
+	// A guess has the right content without a valid signature. It gets the same answer as a guess about a decoy.
 	_, err := fx.submit(fx.store.Check(withBadSignature(t, signed), fx.now))
 	fx.wantRefused(registry.NotFound, err)
 }
@@ -169,6 +175,7 @@ func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	without := newPerson(t)
 	fx.mustApply(without, fx.signOp(without, registry.Create, firstKey, noUndo, without.record(registry.PadStrands(nil)...)))
 
+	// Remove the granted strand from one passport, and the first decoy from the other.
 	for _, p := range []*person{with, without} {
 		digests := p.last.Record.Strands
 		taken := max(0, slices.Index(digests, granted.Digest))
@@ -217,6 +224,7 @@ func TestRegistryTimeAheadOfTheClock(t *testing.T) {
 	o := fx.createProvider("Vault")
 	right := fx.now
 
+	// One write is made with a clock that is an hour ahead. Then the clock is corrected.
 	fx.now += hourMillis
 	d := fx.newStrand("purchases", o.id)
 	fx.createPassport()

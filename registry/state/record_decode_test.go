@@ -63,6 +63,7 @@ func checkFastDecoder(t *testing.T, value []byte) bool {
 	return accepted
 }
 
+// The specialised decoder accepts every valid row, and declines one that is truncated or has a trailing byte.
 func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
@@ -72,6 +73,7 @@ func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 			t.Fatalf("readRecordRow declines the valid row %x: does record_decode.go know all fields?", value)
 		}
 
+		// With one byte changed, it may decline the row, but must not disagree with the library.
 		for range 20 {
 			damaged := bytes.Clone(value)
 			damaged[r.IntN(len(value))] = byte(r.Uint32())

@@ -12,6 +12,7 @@ import (
 
 // These tests cover commands and Raft entries that the store must not apply.
 
+// Each way in which an operation can be wrong has its own kind of error.
 func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -35,7 +36,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	stranger.seq = p.seq
 	fx.wantRefused(registry.Forbidden, errorOf(fx.submitOp(fx.signOp(stranger, registry.Update, firstKey, noUndo, stranger.record()))))
 
-	// An iat that is 11 minutes old.
+	// An operation that was signed 11 minutes ago. The limit is 10.
 	old := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.now += 11 * minuteMillis
 	fx.wantRefused(registry.Invalid, errorOf(fx.submitOp(old)))
@@ -58,7 +59,7 @@ func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	must(t, err)
 	fx.wantRefused(registry.Misdirected, errorOf(fx.submitOp(op)))
 
-	// The eleventh operation within an hour.
+	// The eleventh operation within an hour: the create, the update above and these 8 use up the quota of 10.
 	for range 8 {
 		fx.mustUpdate(p, firstKey, p.record())
 	}
@@ -79,6 +80,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
 
+	// a and b build on the same head, and both pass Check. When they are applied, a wins, b conflicts, and a again is
+	// known.
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
 		c, known, err := fx.store.Check(op, fx.now)
@@ -92,15 +95,15 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	got := fx.propose(commands...)
 	switch {
 	case got[0].Err != nil:
-		t.Errorf("results of a, b and a again: got[0].Err = %v, want nil", got[0].Err)
+		t.Errorf("operation a: Err = %v, want nil", got[0].Err)
 	case !errors.Is(got[1].Err, registry.Conflict):
-		t.Errorf("results of a, b and a again: got[1].Err = %v, want %v", got[1].Err, registry.Conflict)
+		t.Errorf("operation b: Err = %v, want %v", got[1].Err, registry.Conflict)
 	case got[2].Err != nil:
-		t.Errorf("results of a, b and a again: got[2].Err = %v, want nil", got[2].Err)
+		t.Errorf("operation a again: Err = %v, want nil", got[2].Err)
 	case !got[2].Known:
-		t.Error("results of a, b and a again: got[2].Known = false, want true")
+		t.Error("operation a again: Known = false, want true")
 	case got[2].Position != got[0].Position:
-		t.Errorf("results of a, b and a again: got[2].Position = %v, want %v", got[2].Position, got[0].Position)
+		t.Errorf("operation a again: Position = %v, want %v", got[2].Position, got[0].Position)
 	}
 
 	fx.checkIntegrity()
@@ -125,6 +128,7 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 		t.Error("the refused acceptance was stored")
 	}
 
+	// After a new check, the acceptance is applied, and is known from then on.
 	a := fx.signAcceptance(o, p.id, d.Digest, true)
 	first := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
 	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
@@ -138,6 +142,7 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	}
 }
 
+// If one entry cannot be read, ApplyBatch fails, and does not apply the good entry before it either.
 func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -171,6 +176,8 @@ func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	fx.propose(Command{Type: TickCommand}) // good entries can still be applied
 }
 
+// Entries whose index was applied before change nothing. Their commands get the result Unavailable, and a configuration
+// entry gets no result.
 func TestAlreadyAppliedEntriesAreSkipped(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

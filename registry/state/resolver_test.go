@@ -133,12 +133,14 @@ func (n *network) resolve(r *resolver.Resolver, p *person, want resolver.Kind) (
 	return found, e
 }
 
+// The passport is in xa and its provider in xb. A resolver shows the endpoint only if xb proves that the provider is in
+// good standing.
 func TestResolverProvesForeignProviders(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
-	warm := n.newResolver()
+	warm := n.newResolver() // keeps its cache throughout the test
 
 	// wantStrand expects the strand's endpoint, or the reason why it is withheld.
 	wantStrand := func(r *resolver.Resolver, want string, stale bool) {
@@ -206,6 +208,8 @@ func TestResolverFollowsMoves(t *testing.T) {
 
 		to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(alice, alice.id)))
 		from.mustSucceed(n.reportArrival(alice, from, to))
+
+		// Resolve both before and after the old country has purged its rows.
 		for _, later := range []time.Duration{time.Second, 2 * keptAfterArrival} {
 			n.advance(later)
 			for _, r := range []*resolver.Resolver{warm, n.newResolver()} {
@@ -229,6 +233,8 @@ func TestResolverFollowsMoves(t *testing.T) {
 	n.resolve(warm, alice, noError)
 	n.resolve(n.newResolver(), alice, resolver.Suspended)
 	clear(n.failing)
+
+	// Both resolvers see an erasure in the new home.
 	n.xb.mustDeactivate(alice)
 	n.advance(untilFinal)
 	n.xb.mustErase(alice)
@@ -237,6 +243,7 @@ func TestResolverFollowsMoves(t *testing.T) {
 }
 
 // The old country shows that the passport has moved, and then serves a fork of its log in which it has not.
+// The resolver must refuse the second answer, and return evidence that an auditor accepts.
 func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n := newNetwork(t)
 	alice := n.xa.createPassport()
@@ -246,6 +253,8 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n.transferAndClose(alice, n.xa, n.xb)
 	n.resolve(r, alice, resolver.Moved)
 	n.xb.mustSucceed(n.xb.submitAllPages(ArrivalCommand, n.xa.arrivalOf(alice, alice.id)))
+
+	// From here on, the fork answers for xa. It gets more entries, so that it does not merely look out of date.
 	branch.now, n.xa = n.xa.now, branch
 
 	for range 5 {
@@ -267,12 +276,14 @@ func TestResolverDetectsForkAboutMove(t *testing.T) {
 	}
 }
 
+// The passport has moved to xb. If xa names another destination without proof, the answer is unverifiable, and is not
+// remembered.
 func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n := newNetwork(t)
 	alice := n.xa.createPassport()
 	r := n.newResolver()
 	n.move(alice, n.xa, n.xb)
-	n.failing["xa"] = resolver.Moved
+	n.failing["xa"] = resolver.Moved // xa now claims that the passport went to xc
 	n.resolve(r, alice, resolver.Unverifiable)
 	n.failing["xc"] = resolver.Untrusted
 	n.resolve(r, alice, resolver.Unverifiable)
@@ -280,6 +291,8 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n.resolve(r, alice, noError)
 }
 
+// A passport moves from xc to xb, xc and xa, and then leaves for xb again. Until it arrives, xb still points to xc from
+// the first stay. The resolver must not follow that pointer, whether xb has kept or purged its rows.
 func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {
@@ -309,6 +322,8 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 	}
 }
 
+// When xa leaves the federation, a resolver searches the other countries for passports that were created in xa. It finds
+// those that have moved out, and reports the others as suspended.
 func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
 	movedOut := n.xa.createPassport()
@@ -356,15 +371,20 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 		}
 	}
 
+	// An unreachable country matters only if the passport is not found elsewhere.
 	n.failing["xb"] = resolver.Unreachable
 	n.resolve(n.newResolver(), movedOut, noError)
 	n.resolve(n.newResolver(), stayed, resolver.Unreachable) // it may be there
 	n.failing["xb"] = hasLeft
 	n.resolve(n.newResolver(), far, noError)
+
+	// There is no search if xa is merely suspended.
 	n.failing["xa"] = resolver.Suspended
 	n.resolve(n.newResolver(), movedOut, resolver.Suspended)
 }
 
+// The resolver last saw two passports in xb, which then leaves the federation. It still finds the one that has returned
+// to xa.
 func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
 	back := n.xa.createPassport()
