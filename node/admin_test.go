@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This release has no higher level to raise the state to. So the test sees from the refusals that a request
-// reaches the rules of the state.
+// POST /level raises the cluster version, or level. The test's node already has the highest one, so every request must be
+// refused with its reason, and must leave the level unchanged.
 func TestAdminLevel(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
@@ -76,6 +76,7 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 		{http.MethodPost, "/scrub"}, {http.MethodPost, "/cluster/transfer"}, {http.MethodPost, "/policy"},
 		{http.MethodGet, "/backup"}, {http.MethodGet, "/metrics"}, {http.MethodGet, "/debug/pprof/cmdline"},
 	} {
+		// Each row sets one header of an otherwise valid request. Origin and Sec-Fetch-Site give a browser away.
 		for _, tt := range []struct {
 			header, value string
 			refused       int // the status of the refusal; 0: the request is let through
@@ -141,6 +142,7 @@ func TestAdminSocketNeedsNoToken(t *testing.T) {
 	}
 }
 
+// Admin calls are logged with their outcome, but never with a token. An authorised read of the metrics is not logged.
 func TestAdminCallsAreLogged(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder
@@ -241,6 +243,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 
 		fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")
 
+		// A reader that pauses for just under the limit keeps the backup going.
 		for range 3 {
 			time.Sleep(backupStallLimit - time.Second)
 			if _, err := io.CopyN(io.Discard, conn, 8<<20); err != nil {
@@ -248,6 +251,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 			}
 		}
 
+		// Now the reader stops for good.
 		select {
 		case err := <-ended:
 			if !strings.Contains(err.Error(), "has read nothing") {

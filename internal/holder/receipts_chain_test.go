@@ -26,6 +26,9 @@ func TestReceiptGapIsFaultUnlessExplained(t *testing.T) {
 	read1 := receiptAfter(0, 1, grant.EventRead)
 	read2 := receiptAfter(1, 2, grant.EventRead)
 	revoked1 := receiptAfter(0, 1, grant.EventRevoked)
+
+	// The receipt of a restore names the last receipt in the backup. So a restore to 0 explains the loss of 1, but one to 2
+	// does not.
 	restoredTo0 := receiptAfter(0, 9, grant.EventRestored)
 	restoredTo2 := receiptAfter(2, 9, grant.EventRestored)
 

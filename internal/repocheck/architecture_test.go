@@ -51,7 +51,7 @@ func (rows packageRows) check(t *testing.T, packages importGraph) {
 	used := map[int]bool{}
 	for _, name := range slices.Sorted(maps.Keys(packages)) {
 		at := rows.find(name)
-		lowest := -1
+		lowest := -1 // the last row in the table that this package imports
 		used[at] = true
 		for _, imported := range packages[name].imports {
 			if packages[imported] != nil {

@@ -46,6 +46,7 @@ func TestChangelogListsEveryRelease(t *testing.T) {
 	}
 }
 
+// A release may leave sections out, but those that it has must be known ones, in the usual order.
 func TestChangelogSectionsAreInOrder(t *testing.T) {
 	t.Parallel()
 	order := []string{"Security", "Changed", "Added", "Fixed"}

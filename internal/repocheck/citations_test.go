@@ -40,6 +40,7 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 		}
 	}
 
+	// Check the citations in every Go file.
 	cited := 0
 	err = filepath.WalkDir(e2e.Root(), func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() && (entry.Name() == "node_modules" || entry.Name() == ".git") {
@@ -64,6 +65,8 @@ func TestCitedDesignSectionsExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// Guard against patterns that no longer match anything.
 	if len(heads) < 16 || cited < 100 {
 		t.Fatalf("found %d sections and %d citations, want 16 and hundreds", len(heads), cited)
 	}

@@ -11,6 +11,8 @@ import (
 // has.
 func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 	t.Parallel()
+
+	// The pattern matches a use of a Node.js global, or an import whose path is not relative.
 	nodeOnly := regexp.MustCompile(`\b(Buffer|process|require|global|setImmediate)\b[.([]|([^'"]from|import\()\s*['"][^.'"]`)
 	files, err := filepath.Glob("../../registry/client/js/*.js")
 	if err != nil || len(files) < 5 {

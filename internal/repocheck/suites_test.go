@@ -72,6 +72,8 @@ func TestEveryTestHasASuite(t *testing.T) {
 	}
 }
 
+// This tests the checker behind TestEveryTestHasASuite on a made-up tree. Its CI script runs only the end-to-end suite "old"
+// and the nested module "known".
 func TestUnrunTestsAreFound(t *testing.T) {
 	t.Parallel()
 	const suites = "whole_old() { suite old; }\ngo -C known test\n"
@@ -83,7 +85,7 @@ func TestUnrunTestsAreFound(t *testing.T) {
 		{"a/tagged_test.go", "//go:build e2e && linux\n", true},
 		{"a/untagged_test.go", "//go:build !e2e\n", true},
 		{"a/other_tag_test.go", "//go:build slow\n", false},
-		{"a/late_tag_test.go", "//go:build linux && e2e\n", false},
+		{"a/late_tag_test.go", "//go:build linux && e2e\n", false}, // e2e must be the first tag
 		{"a/mac_darwin_test.go", "", false},
 		{"internal/e2e/old/a_test.go", "//go:build e2e\n// named.mjs", true},
 		{"internal/e2e/new/a_test.go", "//go:build e2e\n", false},
@@ -92,11 +94,11 @@ func TestUnrunTestsAreFound(t *testing.T) {
 		{"known/tagged_test.go", "//go:build e2e\n", false},
 		{"unknown/go.mod", "", true},
 		{"unknown/sub/a_test.go", "", false},
-		{"js/test/named.mjs", "import './imported.js'", true},
+		{"js/test/named.mjs", "import './imported.js'", true}, // old/a_test.go names it
 		{"js/test/imported.js", "", true},
-		{"js/test/unnamed.mjs", "// unnamed.mjs", false},
+		{"js/test/unnamed.mjs", "// unnamed.mjs", false}, // no other file names it
 		{"js/stray.test.mjs", "", false},
-		{"internal/e2e/browser/test/new.test.mjs", "", true},
+		{"internal/e2e/browser/test/new.test.mjs", "", true}, // browser tests are found by their directory
 	}
 
 	tree := fstest.MapFS{}

@@ -22,6 +22,7 @@ func TestSeededKey(t *testing.T) {
 	}
 }
 
+// Polling ends soon after the condition holds. If it never holds, the time limit or the context ends it with the last error.
 func TestPoll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		due := time.Now().Add(time.Second)
@@ -48,6 +49,8 @@ func TestPoll(t *testing.T) {
 func TestReservedPortIsNotGivenAgain(t *testing.T) {
 	address := must(ReserveAddress("127.0.0.1"))
 	_, port, _ := net.SplitHostPort(address)
+
+	// The reservation must survive a garbage collection, and a server that listens on the port and then stops.
 	runtime.GC()
 	for range 2 {
 		if _, err := reserveAt("127.0.0.1", must(strconv.Atoi(port)), []int{0}); err == nil {
@@ -58,6 +61,7 @@ func TestReservedPortIsNotGivenAgain(t *testing.T) {
 }
 
 func TestBusyPortIsNotGiven(t *testing.T) {
+	// Find two free ports in a row (the offsets 0 and 1 from base), listen on the second, and give up the reservation.
 	base, held, err := reserve("127.0.0.1", 0, 1)
 	if err != nil {
 		t.Fatal(err)

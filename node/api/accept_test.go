@@ -9,6 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// negotiate picks the offered representation with the highest quality in an Accept header. The most specific matching range
+// gives a type its quality, and q=0 excludes it. If only a wildcard decides, the first offer wins.
 func TestNegotiate(t *testing.T) {
 	t.Parallel()
 	const notAcceptable = representation(255)
@@ -38,8 +40,9 @@ func TestNegotiate(t *testing.T) {
 		"*/*, application/did-resolution;q=0": asDID,
 		"*/*, application/did-resolution;q=0, application/did;q=0.2": asDIDJSON,
 		"*/*, application/did": asDID,
-		"*/*;q=0.5, application/*;q=0, application/did+json;q=0.1":               asDIDJSON,
-		"application/*;q=0.9, application/did-resolution;q=0.2":                  asDID,
+		"*/*;q=0.5, application/*;q=0, application/did+json;q=0.1": asDIDJSON,
+		"application/*;q=0.9, application/did-resolution;q=0.2":    asDID,
+		// Commas and semicolons inside quoted parameters separate nothing.
 		`text/x;a="application/did,b", application/did+json`:                     asDIDJSON,
 		`text/x;a="\", application/did;q=1, \"", application/did+ld+json;q=0.1`:  asDIDLD,
 		`application/did;profile="a;q=0", application/did+json;q=0.5`:            asDID,
@@ -50,6 +53,8 @@ func TestNegotiate(t *testing.T) {
 		if ok != (want != notAcceptable) || ok && got != want {
 			t.Errorf("Accept %q: got representation %d (ok %v), want %d", header, got, ok, want)
 		}
+
+		// The fast path may decline to decide, but must never disagree.
 		if quick, sure := quickAccept([]string{header}); sure && quick != got {
 			t.Errorf("Accept %q: quickAccept = %d, negotiate = %d, want the same", header, quick, got)
 		}
@@ -81,6 +86,7 @@ func TestNegotiateFragments(t *testing.T) {
 	})
 }
 
+// A client gets server-sent events only if its Accept header prefers them to NDJSON, which is the default.
 func TestAcceptsEvents(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]bool{
@@ -104,6 +110,7 @@ func TestAcceptsEvents(t *testing.T) {
 	}
 }
 
+// codingOf picks the compression for an Accept-Encoding header, or "" for none. A coding must be named, and zstd wins a tie.
 func TestCodingOf(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]string{

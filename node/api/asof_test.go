@@ -22,6 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// The header Dcann-Staleness gives the age of a node's state in whole seconds, rounded up.
 func TestStaleness(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -34,7 +35,7 @@ func TestStaleness(t *testing.T) {
 		{0, false, wire.StalenessUnknown}, {time.Second, false, wire.StalenessUnknown},
 	} {
 		if got := stalenessValue(c.age, c.known); len(got) != 1 || got[0] != c.want {
-			t.Errorf("%v, %v: got %q, want %s", c.age, c.known, got, c.want)
+			t.Errorf("age %v, known %v: got %q, want %s", c.age, c.known, got, c.want)
 		}
 	}
 }
@@ -80,19 +81,25 @@ func TestReadsReportStaleness(t *testing.T) {
 			expectStaleness(f.post(wire.PathResolve+query, wire.TypeJSON, fmt.Appendf(nil, "[%q]", did)), want)
 			expectStaleness(f.post(wire.PathIdentifiers+did+query, wire.TypeJSON, []byte("{}")), want)
 		}
+
+		// The cluster reports 3.5 s, which is rounded up. A linearizable read is never stale.
 		expectOnAllReads("", "4")
 		expectOnAllReads("?consistency=bounded", "4")
 		expectOnAllReads("?consistency=stale&min_index=1", "4")
 		expectOnAllReads("?consistency=linearizable", "0")
 
+		// A node that does not know its staleness says so, even in a 304.
 		cl.staleness = func() (time.Duration, bool) { return 0, false }
 		expectOnAllReads("?consistency=stale", wire.StalenessUnknown)
 		expectStaleness(f.get(wire.PathRegistry), wire.StalenessUnknown)
 		stale := wire.RecordPath(p.id) + "?consistency=stale"
 		etag := f.get(stale).Header.Get("Etag")
 		expectStaleness(f.get(stale, "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
+
+		// The answer to a write has no such header.
 		expectStaleness(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
 
+		// CORS lets browsers read the header, and every exposed header is documented.
 		exposed := f.get(wire.PathRegistry).Header.Get("Access-Control-Expose-Headers")
 		if !strings.Contains(exposed, "Dcann-Staleness") {
 			t.Errorf("exposed headers: got %s, want Dcann-Staleness among them", exposed)
@@ -147,6 +154,8 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 			f.get(path)
 			f.get(path) // puts the answer into the cache
 			op := p.sign(nil)
+
+			// The handler calls this hook to measure staleness, so the write lands exactly at that moment.
 			cl.staleness = func() (time.Duration, bool) {
 				cl.staleness = nil
 				if _, err := cl.Cluster.Submit(t.Context(), op); err != nil {
@@ -229,6 +238,8 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 			return c.Number()
 		}
 
+		// The stubbed cluster reports the index 1<<40, far ahead of this node. The batch's second line is invalid, so it
+		// gets no index. known says that the operation had been accepted before.
 		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
 		for _, known := range []bool{false, true} {
 			status := http.StatusCreated
@@ -258,6 +269,7 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 			}
 		}
 
+		// If the entry is older than the node's state, the header has the node's applied index.
 		cl.submit = func() (state.Result, error) { return state.Result{ID: op.ID, Op: op.Name, Index: 1, Known: true}, nil }
 		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 200)); n != f.cluster.AppliedIndex() {
 			t.Errorf("old entry: got index %d, want the applied index %d", n, f.cluster.AppliedIndex())
@@ -298,6 +310,8 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 
 		op := draft()
 		send := func() answer { return f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()) }
+
+		// While the node cannot get the newest state, it answers Unavailable instead of Quota.
 		cl.read = &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
 		if p := send().problem(t, registry.Unavailable); p.RetryAfter != 3 {
 			t.Errorf("without a leader: got %+v, want RetryAfter 3", p)
@@ -305,6 +319,8 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 
 		cl.read = context.DeadlineExceeded
 		send().problem(t, registry.Unavailable)
+
+		// With the newest state, the creation is over the limit, unless it turns out to be accepted already.
 		cl.read = nil
 		send().problem(t, registry.Quota)
 		cl.onReadIndex = func() { // meanwhile another node accepts the creation, and this node catches up
@@ -362,6 +378,7 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 			"a cancellation": context.Canceled,
 			"with a time":    &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 1500 * time.Millisecond},
 		} {
+			// Make every call to the cluster fail.
 			cl.bounded = registry.Errorf(registry.Unavailable, "not heard from a leader")
 			if own, ok := errors.AsType[*registry.Error](fault); ok {
 				cl.bounded = own
@@ -427,6 +444,7 @@ func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 			wire.PathIdentifiers + string(p.id),
 			wire.PathEvents + "?follow=false",
 		} {
+			// The node has never heard from a leader. It asks one, and refuses only if that fails.
 			asked, heard, cl.read = 0, false, nil
 			if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
 				t.Errorf("%s: staleness %q after %d ReadIndex calls, want 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)
@@ -437,6 +455,7 @@ func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 				t.Errorf("%s without a leader: got %s, want the error of the bounded read", path, a.body)
 			}
 
+			// The node last heard from a leader an hour ago.
 			asked, heard, cl.read = 0, true, nil
 			f.get(path).want(t, http.StatusServiceUnavailable)
 			if asked != 0 {

@@ -32,6 +32,7 @@ func ndjson[T any](t testing.TB, body []byte) []T {
 	return list
 }
 
+// A batch lookup answers with one line for each identifier, in order. A bad identifier fails only its own line.
 func TestResolveBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -44,8 +45,12 @@ func TestResolveBatch(t *testing.T) {
 
 		deactivated, _ := f.passport()
 		deactivated.deactivate()
+
+		// The prefix "did:dcann:", the country and a colon take 13 characters. The next 4 name the encoding and the hash.
 		foreign := "did:dcann:de:" + string(known[0][13:])
 		unknown := string(known[0][:17]) + strings.Repeat("a", 52)
+
+		// Mix malformed, foreign, unknown and deactivated identifiers among 1,000 good ones.
 		var ids []string
 		for i := range 1000 {
 			ids = append(ids, string(known[i%5]))
@@ -110,6 +115,7 @@ func TestResolveBatch(t *testing.T) {
 			t.Errorf("the first line is %s, want the record %s", first, single.body)
 		}
 
+		// An empty list is valid. A wrong body, media type, size or query parameter fails the whole request.
 		if a := f.post(wire.PathResolve, wire.TypeJSON, []byte(`[]`)).want(t, 200); len(a.body) != 0 {
 			t.Errorf("empty batch: got %q, want an empty body", a.body)
 		}
@@ -148,6 +154,7 @@ func TestOperationBatch(t *testing.T) {
 			want  []int
 		)
 
+		// add appends an operation of passport i to the batch, and notes the status that its line must get.
 		add := func(i int, status int, op *registry.Operation) {
 			line, err := json.Marshal(string(op.Bytes()))
 			if err != nil {
@@ -159,6 +166,7 @@ func TestOperationBatch(t *testing.T) {
 			want = append(want, status)
 		}
 
+		// next signs the next operation of passport i, without submitting it.
 		next := func(i int, change func(*registry.Content)) *registry.Operation {
 			p := parties[i]
 			op := p.sign(change)
@@ -222,6 +230,7 @@ func TestOperationBatchLimits(t *testing.T) {
 			t.Errorf("empty batch: got %q, want an empty body", a.body)
 		}
 
+		// An overlong line, or one line too many, fails the whole batch.
 		post([]byte(`"`+strings.Repeat("x", wire.MaxBatchLine)+`"`)).problem(t, registry.TooLarge)
 		post(bytes.Repeat([]byte("1\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
 		if got := ndjson[wire.BatchLine](t, post(bytes.Repeat([]byte("1\n"), wire.MaxBatch)).want(t, 200).body); len(got) != wire.MaxBatch ||
@@ -229,6 +238,7 @@ func TestOperationBatchLimits(t *testing.T) {
 			t.Errorf("largest batch: got %d results, want %d with status 400", len(got), wire.MaxBatch)
 		}
 
+		// An oversized operation that still fits into a line fails only that line.
 		line := `"` + strings.Repeat("x", wire.MaxOperation+1) + "\"\n"
 		if got := ndjson[wire.BatchLine](t, post([]byte(line)).want(t, 200).body); len(got) != 1 || got[0].Status != 413 {
 			t.Errorf("oversized operation: got %+v, want one line with status 413", got)
@@ -262,6 +272,8 @@ func (e *endlessBody) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+// The list of organisations can be filtered and paged. Of the seven providers here, 0, 2, 4 and 6 are active, and the rest
+// pending.
 func TestOrganisations(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -276,6 +288,7 @@ func TestOrganisations(t *testing.T) {
 			all = append(all, org.id)
 		}
 
+		// list follows all pages of a query, and returns the sorted identifiers.
 		list := func(q wire.OrganisationQuery) (ids []registry.ID) {
 			for {
 				var page wire.OrganisationPage
@@ -315,6 +328,7 @@ func TestOrganisations(t *testing.T) {
 			}
 		}
 
+		// Unknown, repeated and out-of-range parameters are refused.
 		for _, q := range []string{
 			"role=king", "status=good", "name=", "limit=0", "limit=1001", "limit=x",
 			"hello=1", "role=provider&role=provider", "%zz=1", "name=" + strings.Repeat("a", 201),
@@ -324,6 +338,8 @@ func TestOrganisations(t *testing.T) {
 	})
 }
 
+// Paging through a history yields every operation once, in order. A strand (an entry for a vault) with the visibility
+// Granted is disclosed neither there nor in the record.
 func TestHistoryPages(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -340,6 +356,7 @@ func TestHistoryPages(t *testing.T) {
 			holder.update(nil)
 		}
 
+		// Read the five operations, a creation and four updates, in pages of two.
 		var seqs []uint64
 		var after *uint64
 		for {
@@ -372,6 +389,7 @@ func TestHistoryPages(t *testing.T) {
 			t.Errorf("the record shows a granted strand: %s", a.body)
 		}
 
+		// Bad parameters are refused, and so are a malformed, a foreign and an unknown identifier.
 		f.get(wire.RecordPath(holder.id)+"/operations?after=x").problem(t, registry.Invalid)
 		f.get(wire.RecordPath(holder.id)+"/operations?limit=1001").problem(t, registry.Invalid)
 		f.get(wire.RecordPath("hello")+"/operations").problem(t, registry.Invalid)

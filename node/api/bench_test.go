@@ -69,7 +69,7 @@ func (c *wireClient) do(request []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		if len(line) == 2 {
+		if len(line) == 2 { // a bare CRLF ends the headers
 			break
 		}
 		if value, ok := bytes.CutPrefix(line, []byte("Content-Length: ")); ok {
@@ -314,6 +314,7 @@ func BenchmarkBatchResolve(b *testing.B) {
 			single := func(r *rand.Rand) []byte { return all[r.IntN(len(all))] }
 			var body bytes.Buffer
 			for i := range wire.MaxResolve {
+				// The prime stride scatters the identifiers over the batch.
 				fmt.Fprintf(&body, ",%q", ids[(i*7919)%len(ids)])
 			}
 

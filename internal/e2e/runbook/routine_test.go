@@ -14,6 +14,7 @@ import (
 
 // This file runs the runbook's procedures for planned work. Nodes are addressed by their ports in the runbook: 7401 is n1.
 
+// procedureFounding starts three new nodes. One alone is not ready, and together they elect a leader and have equal states.
 func procedureFounding(t *testing.T) {
 	d := newWorkspace(t)
 	g := d.section("Founding a registry")
@@ -49,6 +50,7 @@ func procedureFounding(t *testing.T) {
 	}
 }
 
+// procedureReplica adds the non-voting member r1, which must serve the passports that were written before it joined.
 func procedureReplica(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter("7401", "7402", "7403").end()
@@ -70,9 +72,12 @@ func procedureReplica(t *testing.T) {
 	}
 }
 
+// procedurePromotion gives the replica r1 a vote. That is refused until r1 has the settings to sign checkpoints.
 func procedurePromotion(t *testing.T) {
 	d := newGrownCluster(t)
 	join := d.section("Adding a read replica")
+
+	// Add r1 with the section's first four commands. The empty prefix matches any command.
 	for range 4 {
 		join.run("")
 	}
@@ -81,6 +86,8 @@ func procedurePromotion(t *testing.T) {
 	g := d.section("Making a read replica vote")
 	g.run("sed -i")
 	g.do("systemctl restart dcann # on r1")
+
+	// The section's last command, the join, is typed too early here.
 	d.expectRefusal(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
 	d.awaitStatus("n1", "r1 gets no vote")
 	g.runThrough("dcann cluster join")
@@ -114,6 +121,7 @@ func (d *workspace) awaitStatus(node, text string) {
 	})
 }
 
+// procedurePolicy replaces the accreditation key through a new policy, while clients write.
 func procedurePolicy(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("7401", "7402", "7403")
@@ -144,6 +152,7 @@ func procedurePolicy(t *testing.T) {
 	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
+// procedureCheckpointKey replaces the key that signs the log. Afterwards, proofs must verify under the new key.
 func procedureCheckpointKey(t *testing.T) {
 	d := newGrownCluster(t)
 	g := d.section("Changing the checkpoint key")
@@ -159,6 +168,7 @@ func procedureCheckpointKey(t *testing.T) {
 	d.expectProof("7402", "next.txt")
 }
 
+// procedureRollingRestart restarts the nodes in turn, while clients write. No acknowledged write may be lost.
 func procedureRollingRestart(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("7401", "7402", "7403")
@@ -173,6 +183,7 @@ func procedureRollingRestart(t *testing.T) {
 	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
+// procedureRollingUpgrade upgrades the nodes in turn to a build of the same code with another version number.
 func procedureRollingUpgrade(t *testing.T) {
 	const release = "v9.9.9"
 	d := newGrownCluster(t)
@@ -205,6 +216,7 @@ func procedureRollingUpgrade(t *testing.T) {
 	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
+// procedureMoving changes the address of n4, which only joined, and then that of n3, which all nodes' settings list.
 func procedureMoving(t *testing.T) {
 	d := newGrownCluster(t)
 	d.section("Listing the voters").all()

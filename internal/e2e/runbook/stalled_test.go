@@ -157,6 +157,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		}
 	}
 
+	// Freeze the leader's disk. The others must go on, and the leader must end its own process.
 	if err := stalled.FreezeDisk(); err != nil {
 		t.Fatal(err)
 	}
@@ -180,6 +181,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.Dying() || len(stalled.Exits()) > 0 })
 	createPassports(others...)
 
+	// Once the disk works again, the node restarts, and all nodes have every passport.
 	if err := stalled.ThawDisk(); err != nil {
 		t.Fatal(err)
 	}

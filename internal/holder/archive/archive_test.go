@@ -32,6 +32,7 @@ func packArchive(t *testing.T, files ...string) []byte {
 	return out.Bytes()
 }
 
+// Import unpacks a whole wallet export, or leaves nothing. The entry archiveMark identifies an export, and has its version.
 func TestImportIsAtomic(t *testing.T) {
 	t.Parallel()
 	const mark = `{"v":1}`
@@ -60,6 +61,7 @@ func TestImportIsAtomic(t *testing.T) {
 		}
 	}
 
+	// Export needs a wallet with files, and Import needs an empty one.
 	first, second := wallet.Dir(t.TempDir()), wallet.Dir(t.TempDir())
 	if _, _, err := Export(first); err == nil {
 		t.Error("an empty wallet was exported")

@@ -22,6 +22,8 @@ func TestLacksTrustsOnlyStoredTimeAndRevision(t *testing.T) {
 		return &Index{Strands: []*Strand{{Files: []File{f}}}}
 	}
 
+	// The older copy's file has the checksum "old", and the newer one's has "new". A revision with another checksum
+	// describes other content, so it proves nothing.
 	for name, c := range map[string]struct {
 		was, now File
 		succeeds bool

@@ -117,6 +117,8 @@ func read(t *testing.T, path string) (map[string]string, error) {
 	return got, nil
 }
 
+// A copy is a holder's export, as a ZIP file. It must still open after macOS or Windows has unpacked and repacked it, which
+// changes its names. An unsafe or damaged archive must be refused with the cause.
 func TestOpenAcceptsRepackedCopyAndRejectsUnsafeOne(t *testing.T) {
 	clean := unpack(writeCopy(t))
 
@@ -223,6 +225,8 @@ func TestOpenReadsLegacyArchiveWithoutIndex(t *testing.T) {
 	}
 }
 
+// Entry names must unpack on every system. Characters and names that Windows forbids are changed. Names collide if they
+// differ only in case or Unicode form, or if one is a file and the other a folder.
 func TestEntriesAreSafeToUnzip(t *testing.T) {
 	names := entryNames{}
 	// The order matters: a name that collides with an earlier one goes to another folder.

@@ -98,6 +98,7 @@ type facts struct {
 	Provider, Company *organisation
 }
 
+// Judge derives a grant's status from the facts about its vault, the passport, the provider and the company.
 func TestJudge(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {
@@ -126,6 +127,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+// Expiry computes when the successor of a grant expires, and reports whether that is possible.
 func TestExpiry(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Expiries {
@@ -135,6 +137,7 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
+// When a grant is being replaced, Next picks the next step from the receipt that ended it, if any, and from its successors.
 func TestSuccession(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Successions {

@@ -34,6 +34,8 @@ func TestMonitor(t *testing.T) {
 		return func(m Monitor) error { return m.Changed(Notice{about: ops}) }
 	}
 
+	// The steps build on each other. The outage of hour 7 is reported 6 hours later, and a reminder follows a notice by 24
+	// hours.
 	for _, step := range []struct {
 		name        string
 		hour        time.Duration

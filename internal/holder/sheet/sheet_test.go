@@ -53,6 +53,8 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 	t.Parallel()
 	text := exampleText(t)
 	id := string(example.Passport)
+
+	// People may copy the 24 words in two numbered columns, or write only their first four letters.
 	var columns, short string
 	for i := range 12 {
 		columns += fmt.Sprintf("%d. %s\t%d) %s\n", i+1, example.Words[i], i+13, example.Words[i+12])
@@ -84,6 +86,7 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 	}
 }
 
+// The error says which word is wrong, but reveals no correct word. The printed sheet numbers its words, as in " 3 thank".
 func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
 	t.Parallel()
 	text := exampleText(t)

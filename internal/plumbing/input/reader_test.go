@@ -15,6 +15,8 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
+// However a text was saved, it is read as UTF-8 with \n and without trailing spaces. Guessed returns the line at which the
+// reader had to guess the encoding, or 0.
 func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	t.Parallel()
 	want := strings.Repeat("name;price\n\nRené’s café;3 €\n", 300) // longer than the buffers
@@ -92,6 +94,7 @@ func TestEndlessTextIsRefused(t *testing.T) {
 	}
 }
 
+// After a CR, the reader must not block to see whether an LF follows.
 func TestReaderReturnsPipedLineWithoutWaiting(t *testing.T) {
 	t.Parallel()
 	r, w := io.Pipe()
@@ -110,6 +113,8 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		URLs     []string `json:"urls"`
 	}
 
+	// Pasted JSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
+	// makes a no-break space plain, whereas JSON changes nothing.
 	var e entry
 	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
 		t.Errorf("got %q, %v, want a plain space, and the mark", e.Operator, err)
@@ -118,6 +123,7 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		t.Errorf("got %q, %v, want the string as it is", signed, err)
 	}
 
+	// Each value is the start of the wanted error.
 	tests := map[string]string{
 		" ":                         "the input is empty",
 		"{\n“operator”: 1}":         "line 2: expected JSON: the typographic quote “ (U+201C)",

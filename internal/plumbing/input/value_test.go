@@ -33,6 +33,8 @@ func infallible(clean func(string) string) func(string) (string, error) {
 	return func(typed string) (string, error) { return clean(typed), nil }
 }
 
+// ID removes what mail and word processors add: spaces, quotes, capitals and line breaks. It refuses look-alike letters,
+// here a Cyrillic "с" and the Kelvin sign, and names them.
 func TestIDCleansPastedIdentifiers(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, ID, map[string]string{
@@ -49,6 +51,7 @@ func TestIDCleansPastedIdentifiers(t *testing.T) {
 	})
 }
 
+// Units may be spelled in many ways. Ambiguous input is refused: 1.500 could mean one and a half, or 1500.
 func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, Duration, map[string]string{
@@ -83,6 +86,7 @@ func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 		"9000000000TiB": "!expected",
 	})
 
+	// The next four functions only normalise. They return input that they do not understand unchanged.
 	expectParsed(t, infallible(Whole), map[string]string{
 		"030":       "30",
 		"0":         "0",
@@ -116,6 +120,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 		"xxx":     "!two",
 	})
 
+	// Doubt returns a warning for a code that no country has, unless ISO leaves it to users, like xz.
 	expectParsed(t, infallible(func(code string) string { return Doubt(registry.Country(code)) }), map[string]string{
 		"uk": "uk is not the code of a country in ISO 3166-1: did you mean gb?",
 		"el": "el is not the code of a country in ISO 3166-1: did you mean gr?",
@@ -123,6 +128,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 		"xz": "",
 	})
 
+	// Of all two-letter codes outside the users' ranges, only the real countries pass without a warning.
 	var assigned []registry.Country
 	for n := range 26 * 26 {
 		c := registry.Country([]rune{rune('a' + n/26), rune('a' + n%26)})
@@ -177,6 +183,7 @@ func TestNearestSuggestsSimilarNames(t *testing.T) {
 	})
 }
 
+// No parser may panic, and what a parser accepts must be a valid value.
 func FuzzValues(f *testing.F) {
 	for _, seed := range []string{"'" + alice + "'.", "1d 1.5h", "1.5 GB", "4/2w", "DEU", "\"", "pd:Age"} {
 		f.Add(seed)

@@ -103,6 +103,7 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 	mixed["x"] = public["x"] // a JWK with the halves of two different keys
 	p384 := must(x509.MarshalPKCS8PrivateKey(must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))))
 
+	// Each key is the content of a file, and each value is a part of the wanted error.
 	tests := map[string]string{
 		"":                              "empty",
 		"hello":                         "unknown key format: expected PEM",
@@ -136,6 +137,7 @@ func sealedTo(r age.Recipient, text string) (binary, armored string) {
 	return file.String(), ascii.String()
 }
 
+// A key that age or OpenSSH has encrypted opens only with its exact passphrase. The trailing space is part of it.
 func TestUnseal(t *testing.T) {
 	t.Parallel()
 	key := newKeys()[0]
@@ -157,6 +159,7 @@ func TestUnseal(t *testing.T) {
 		}
 	}
 
+	// These files do not open even with the right passphrase. Each value is a part of the wanted error.
 	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
 	tests := map[string]string{
 		binary[:len(binary)-1]:                   "damaged",

@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// X-Forwarded-For (header) counts only if the peer (remote) is a trusted proxy. The client is then its rightmost address
+// that is no trusted proxy. "invalid IP" is how the zero address prints.
 func TestClientAddress(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00::/8"), netip.MustParsePrefix("127.0.0.0/8")}
@@ -44,6 +46,7 @@ func TestClientAddress(t *testing.T) {
 		}
 	}
 
+	// For limits, an IPv6 client counts as its /64, and also towards its site, the /48. IPv4 has no site.
 	for addr, want := range map[string]struct{ address, site string }{
 		"192.0.2.1":       {"192.0.2.1/32", "invalid Prefix"},
 		"2001:db8:1:2::3": {"2001:db8:1:2::/64", "2001:db8:1::/48"},

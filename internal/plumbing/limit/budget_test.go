@@ -42,7 +42,8 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 		}
 	}
 
-	// One customer may have 65,536 networks of the size that counts as one address.
+	// One customer with a /48 has 65,536 networks that each count as an address. Together they get only wire.SiteShares
+	// shares.
 	b := &Budget{Total: total, Share: 10, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
 	for i := range 200 {
 		fill(b, SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// Each address has a token bucket. Take returns 0 if it took the tokens, and otherwise how long to wait for them.
 func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
@@ -35,6 +36,7 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 		t.Errorf("after a token was given back: got the wait %v, want 0", wait)
 	}
 
+	// A negative Give is a charge. The debt stops at 20 tokens, so the next take lacks 21, which need 2.1 s.
 	b.Give(a, -1000, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 2100*time.Millisecond {
 		t.Errorf("in debt: got the wait %v, want 2.1s, since debt is capped at one burst", wait)
@@ -48,7 +50,7 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
-	b := NewBuckets[int](3, 1)
+	b := NewBuckets[int](3, 1) // a token takes a third of a second, which is no whole number of nanoseconds
 	b.Take(0, 1, now)
 	now = now.Add(b.Take(0, 1, now))
 	if first, second := b.Take(0, 1, now), b.Take(0, 1, now); first == 0 && second == 0 {
@@ -90,7 +92,7 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 // /48 has 65,536 networks of the size that counts as one address.
 func TestRatesLimitWholeIPv6Site(t *testing.T) {
 	t.Parallel()
-	r := NewRates(1, 2)
+	r := NewRates(1, 2) // an address gets 1 token a second, and a burst of 2
 	now := time.Unix(1e9, 0)
 	from := func(site, network int) Source {
 		return SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:%x:%x::1", site, network)))

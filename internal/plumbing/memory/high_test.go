@@ -6,6 +6,7 @@ import (
 	"testing/fstest"
 )
 
+// The limit is the lowest memory.high of the process's cgroup (version 2) and its ancestors. 0 means that there is none.
 func TestThrottleLimitIsLowestMemoryHigh(t *testing.T) {
 	const unit = "/system.slice/dcann.service"
 	tests := []struct {

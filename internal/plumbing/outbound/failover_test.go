@@ -99,6 +99,7 @@ func expectStatuses(t *testing.T, c *http.Client, statuses ...int) {
 	}
 }
 
+// After a 503, the next request goes to the host's next address. A response that is under way is not cut off.
 func TestFailoverFindsTheReadyAddress(t *testing.T) {
 	for _, http2 := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -127,6 +128,7 @@ func TestFailoverFindsTheReadyAddress(t *testing.T) {
 				t.Errorf("after four more 503s: got %d connections, want still %d", got, before)
 			}
 
+			// After the pause, one more 503 makes the client move on, to the address that has recovered.
 			all[1].unready.Store(false)
 			time.Sleep(reconnectAfter)
 			expectStatuses(t, c, 503, 200)
@@ -157,6 +159,8 @@ func TestFailoverSkipsUnresponsiveAddresses(t *testing.T) {
 	})
 }
 
+// The first address takes 5 s to connect, and the others refuse. DialAny tries those meanwhile, IPv6 and IPv4 in turn,
+// without giving up the first.
 func TestDialAnyKeepsASlowAddressAndAlternatesFamilies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tried []string
@@ -178,6 +182,7 @@ func TestDialAnyKeepsASlowAddressAndAlternatesFamilies(t *testing.T) {
 	})
 }
 
+// The dialer allows only the first address. So the client must keep getting its 503, although the other two are ready.
 func TestFailoverKeepsTheDialersGuard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)
@@ -206,6 +211,7 @@ func TestReloadingUsesChangedRootCAs(t *testing.T) {
 		defer c.CloseIdleConnections()
 		expectStatuses(t, c, 200)
 
+		// With no trusted authority the request must fail, instead of reusing the open connection.
 		config = &tls.Config{RootCAs: x509.NewCertPool()}
 		expectStatuses(t, c, 0)
 

@@ -27,6 +27,7 @@ func (c blackholeConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
+// An HTTP/2 connection that silently loses its packets must be detected by a ping, and replaced.
 func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -40,6 +41,8 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 		var dropping atomic.Bool
 		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			c, err := memnet.Dial(ctx, network, address)
+
+			// A connection that is opened after the firewall lost its state works normally.
 			if err != nil || dropping.Load() {
 				return c, err
 			}
@@ -72,6 +75,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 	})
 }
 
+// Shown masks the user and password of one address, but leaves an @ in a path alone. Redact does so for the URLs in a text.
 func TestCredentialsAreNotShown(t *testing.T) {
 	t.Parallel()
 	tests := map[string]string{

@@ -10,6 +10,8 @@ import (
 	"time"
 )
 
+// Watch parses a file again when it changes. If that fails, it keeps the last value and warns. "secret" is both the file's
+// name and its bad content, because a warning must reveal neither.
 func TestWatchedKeepsTheLastGoodValue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "secret")

@@ -49,6 +49,8 @@ func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
 	return s, lines
 }
 
+// Each admin call gives one short log line, without its query, body or token. Reads of metrics and probes give none (want is
+// empty), unless the caller is a stranger, which means unauthenticated.
 func TestCallsAreLogged(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ method, target, level, want string }{
@@ -129,6 +131,8 @@ func TestCallLogNamesTheCaller(t *testing.T) {
 	}
 }
 
+// In each strangerPeriod, only strangerLines unauthenticated calls (401) are logged, plus one notice that the rest are not.
+// The operator's refused calls (404) are all logged.
 func TestUnauthenticatedCallsDoNotFloodTheLog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -96,6 +96,8 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	var l ReloadLog
 	gone := errors.New("no such file")
 	other := errors.New("permission denied")
+
+	// Three errors are news: the first gone, the first other, and the gone after the success.
 	for _, err := range []error{gone, gone, other, other, nil, gone} {
 		l.Add(log, "certificate", false, err)
 	}
@@ -106,6 +108,8 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	}
 }
 
+// A server warns of a certificate that expires soon, is not valid now, or does not match its key. left is the time until it
+// expires.
 func TestCertificateWarnings(t *testing.T) {
 	t.Parallel()
 	c, certFile, keyFile := selfSigned(t)

@@ -70,6 +70,8 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		connect(t, c, "127.0.0.4", "/")
 	}
 
+	// Open are 1 + 4 + 4 connections. The fifth of 127.0.0.3 was refused, since its four were busy. The last four of
+	// 127.0.0.4 evicted its own idle ones.
 	if open, evicted, refused := c.Counts(); open != 9 || evicted != 4 || refused != 1 {
 		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, evicted, refused)
 	}

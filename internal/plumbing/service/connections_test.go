@@ -22,7 +22,7 @@ import (
 const ioTimeout = time.Minute
 
 // startLimitedServer runs a server that accepts a limited number of connections (places). A request for /wait ends when
-// gate is closed.
+// gate is closed. exempt frees all clients from the limit per address.
 func startLimitedServer(t *testing.T, places int, exempt bool) (c *Connections, gate chan struct{}) {
 	t.Helper()
 	return startWrappedServer(t, places, exempt, func(l net.Listener) net.Listener { return l })
@@ -107,6 +107,7 @@ func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// Of 24 more clients, the first 6 find a free place. Each later one evicts an idle connection.
 	for i := range 3 * 8 {
 		if !connect(t, c, "127.0.0.1", "").isAnswered(t, "/") {
 			t.Fatalf("client %d is not answered", i)
@@ -217,6 +218,8 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	if err := conn.SetDeadline(time.Now().Add(ioTimeout)); err != nil {
 		t.Fatal(err)
 	}
+
+	// Send the client's preface, and read the server's SETTINGS frame: a header of 9 bytes, and 6 bytes for each setting.
 	const emptySettings = "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
 	if _, err := io.WriteString(conn, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"+emptySettings); err != nil {
 		t.Fatal(err)
@@ -242,7 +245,8 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	}
 }
 
-// When a node opens another state, it does not wait for clients that stand still.
+// Cut closes the connections with a running request. A node uses it so that stalled clients cannot delay a change of its
+// state.
 func TestCutClosesOnlyBusyConnections(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 100, true)
@@ -262,12 +266,15 @@ func TestCutClosesOnlyBusyConnections(t *testing.T) {
 // places.
 func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 	t.Parallel()
+
+	// A /48 gets the share of wire.SiteShares addresses, but at most half of all places.
 	for most, share := range map[int]int{8192: MaxConnectionsAddress * wire.SiteShares, 512: 256} {
 		c := limitConnections(nil, most, nil)
 		from := func(format string, i int) *connection {
 			return &connection{of: c, from: origins(netip.MustParseAddr(fmt.Sprintf(format, i)))}
 		}
 
+		// Add connections until one hits a limit. crowdFor returns nil while there is room.
 		places := 0
 		for ; c.crowdFor(from("2001:db8:1:%x::1", places)) == nil; places++ {
 			c.add(from("2001:db8:1:%x::1", places))

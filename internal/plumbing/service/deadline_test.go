@@ -73,6 +73,7 @@ func TestPastDeadlineAppliesAtOnce(t *testing.T) {
 	}}
 	defer d.stop()
 
+	// A deadline in the future stays in a timer. Only longAgo, and the zero time that clears it, reach the connection.
 	for _, at := range []time.Time{time.Now().Add(time.Hour), longAgo, {}, time.Now().Add(time.Hour), {}} {
 		if err := d.set(at); err != nil {
 			t.Fatal(err)

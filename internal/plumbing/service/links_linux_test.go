@@ -13,6 +13,7 @@ import (
 
 // The owner of a directory can put a link in the place of any file that root is about to write there.
 func TestWritesDoNotFollowSymlinks(t *testing.T) {
+	// Each key is the name of the file that its function writes. The test plants a link under that name.
 	tests := map[string]func(dir string) error{
 		"LOCK": func(dir string) error {
 			_, err := LockDir(dir, slog.New(slog.DiscardHandler))

@@ -11,6 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
+// Transport lets a call take any time while the server still answers its pings. Once the server freezes, the call fails
+// within the limit.
 func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 	t.Parallel()
 	const (
@@ -18,6 +20,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 		step  = 5 * time.Minute  // how long it works before each of the response's two bytes
 	)
 
+	// The server freezes at once, before the first byte, between the two bytes, or long after the response.
 	for _, freezeAfter := range []time.Duration{0, step / 2, 3 * step / 2, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -65,6 +68,8 @@ func TestHedgePropagatesPanicToCaller(t *testing.T) {
 				t.Errorf("recovered %v, want the second attempt's panic", p)
 			}
 		}()
+
+		// There are two nodes. The attempt at node 0 is slow, so Hedge also tries node 1, in another goroutine.
 		Hedge(t.Context(), 2, 0, func(ctx context.Context, node int, _ func()) bool {
 			if node == 1 {
 				panic("defect")

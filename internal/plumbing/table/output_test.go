@@ -29,7 +29,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// interrupted leaves the result of the row "a" at path, and a part of the next.
+// interrupted simulates a run over the rows "a" and "b" that stops halfway. The result "A" is saved and counted as failed,
+// and the next result is half written. It returns the path of the output.
 func interrupted(t *testing.T) (path string) {
 	path = filepath.Join(t.TempDir(), "out")
 	next := rowsOf("a", "b")
@@ -49,6 +50,7 @@ func interrupted(t *testing.T) (path string) {
 	return path
 }
 
+// A second run skips the saved row, keeps its counts, and discards the half-written result.
 func TestOutputResumesAfterInterruption(t *testing.T) {
 	path := interrupted(t)
 	next := rowsOf("a", "b")
@@ -69,6 +71,8 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 	}
 }
 
+// A run resumes only with the same task, the same rows and a readable progress file. Each case changes one of them: first is
+// the first row, and progress replaces the content of that file.
 func TestOutputRefusesToResumeDifferentRun(t *testing.T) {
 	tests := map[string]struct{ task, first, progress, want string }{
 		"another list":    {task: "task", first: "x", want: "another list"},

@@ -35,6 +35,8 @@ func readKeys(text, columnFlag string) (string, error) {
 	return strings.Join(all, " "), err
 }
 
+// Open detects the separator, skips titles and headers, and finds the column of identifiers. want lists line:key for each
+// row.
 func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 	tests := map[string]struct{ text, columnFlag, want string }{
 		"empty":                       {text: "", want: ""},
@@ -98,6 +100,7 @@ func TestBadTableErrorsNameTheCause(t *testing.T) {
 	}
 }
 
+// Open detects the layout from the first sampleBytes. This table is longer, and each row has 4,000 bytes on two lines.
 func TestRowsAfterSampleAreRead(t *testing.T) {
 	const rows = sampleBytes/4000 + 5
 	got, err := readKeys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
@@ -106,6 +109,8 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 	}
 }
 
+// The column of strands is the one that the flag names, or one with digests, or else one whose header says so. want counts
+// from 0, and -1 means that there is none.
 func TestFindLocatesStrandColumn(t *testing.T) {
 	tests := []struct {
 		text, columnFlag string
@@ -128,8 +133,11 @@ func TestFindLocatesStrandColumn(t *testing.T) {
 	}
 }
 
+// A cell that a spreadsheet would run as a formula gets an apostrophe. A plain number such as -1,5 does not.
 func TestWriterEscapesFormulas(t *testing.T) {
 	var out bytes.Buffer
+
+	// The added column "status" replaces the input's column of that name, and comes after the other named columns.
 	w := NewWriter(&out, ";", []string{"=a", "status", "b"}, []string{"status"})
 	_ = w.WriteHeader()
 	for _, cells := range [][]string{{"=1+1", "old", " @x"}, {"-1,5"}, {"+49 30", "", "-2+3", "a;b"}, {"\t=x", "", "＝1"}} {

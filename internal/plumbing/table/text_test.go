@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// AsText adds apostrophes so that a spreadsheet does not run a cell as a formula. Its second argument is the file's
+// separator.
 func TestAsTextVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/text.json")
 	if err != nil {
@@ -25,6 +27,8 @@ func TestAsTextVectors(t *testing.T) {
 	}
 }
 
+// A spreadsheet may split at commas even if the file uses semicolons, so a formula after a comma is escaped too. Amounts are
+// not.
 func TestAsTextBetweenSemicolons(t *testing.T) {
 	for cell, want := range map[string]string{"a,=1": "a,'=1", "a,-b": "a,'-b", "-1,5": "-1,5", "10,- €": "10,- €"} {
 		if got := AsText(cell, ';'); got != want {

@@ -11,6 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// Claims keeps the claims that belong to a kind of attestation, in a normal form. It reports an invalid claim as an error,
+// and still returns the valid ones.
 func TestClaimsAreNormalised(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	tests := []struct {
@@ -20,8 +22,10 @@ func TestClaimsAreNormalised(t *testing.T) {
 	}{
 		{kind: grant.LinkMobile, input: `{"phone_number":" +49 (0)171 123-45.67","name":"A"}`, want: "phone_number=+491711234567"},
 		{kind: grant.LinkMobile, input: `{"phone_number":"0033 6 12 34 56 78"}`, want: "phone_number=+33612345678"},
+		// The country code is missing.
 		{kind: grant.LinkMobile, input: `{"phone_number":"06 12 34 56 78"}`, want: "", wantErr: true},
 		{kind: grant.LinkMobile, input: `{"phone_number":null}`, want: ""},
+		// The 18th birthday is today in the first row, and tomorrow in the second.
 		{kind: grant.LinkPassport, input: `{"birthdate":"2008-03-01"}`, want: "birthdate=2008-03-01; age_over_18=yes"},
 		{kind: grant.LinkPassport, input: `{"birthdate":"2008-03-02"}`, want: "birthdate=2008-03-02; age_over_18=no"},
 		{kind: grant.LinkPassport, input: `{"birthdate":"0000-03-02","given_name":"A"}`, want: "given_name=A", wantErr: true},
@@ -37,6 +41,7 @@ func TestClaimsAreNormalised(t *testing.T) {
 			input: `{"address":{"street_address":"1 Rue\r\nA","locality":"Lyon","region":"","floor":2}}`,
 			want:  "address=1 Rue, A, Lyon",
 		},
+		// The name is a terminal escape sequence.
 		{kind: grant.LinkBroadband, input: `{"address":"Lyon","name":"\u001b[2J"}`, want: "address=Lyon", wantErr: true},
 	}
 

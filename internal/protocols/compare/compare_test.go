@@ -49,6 +49,8 @@ func loadVectors(t testing.TB) (v vectors, _ *Table) {
 	return v, table
 }
 
+// A table counts a coalition's members by their ranges of age, income and the compared value. The distribution and ranks of
+// each group must equal those in testdata/vectors.json.
 func TestVectors(t *testing.T) {
 	v, table := loadVectors(t)
 	for _, g := range v.Groups {
@@ -64,6 +66,7 @@ func TestVectors(t *testing.T) {
 		}
 	}
 
+	// Invalid questions and answers are refused. An edit is a pair of old and new text.
 	for _, edit := range v.BadEdits {
 		if _, err := ParseQuestions([]byte(strings.ReplaceAll(v.Questions, edit[0], edit[1]))); !errors.Is(err, registry.Invalid) {
 			t.Errorf("questions with %s: got %v, want Invalid", edit[1], err)
@@ -77,12 +80,14 @@ func TestVectors(t *testing.T) {
 		}
 	}
 
+	// An answer holds the index of a range for each question. It survives a round trip, and selects one cell of the table.
 	answer := Answer{"age": 2, "income": 1, Value: 4}
 	const wantCell = (2*3+1)*5 + 4 // of 3 ranges of income and 5 of the value
 	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != wantCell {
 		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.Cell(got), err, answer, wantCell)
 	}
 
+	// An answer is bound to its questions: moving one boundary of a range makes it invalid.
 	other := *table.Questions
 	other.Edges = append(Edges{other.Edges[0] - 1}, other.Edges[1:]...)
 	otherQuestions := rogue.Must(ParseQuestions(rogue.Must(other.Canonical())))
@@ -93,6 +98,8 @@ func TestVectors(t *testing.T) {
 
 func TestPeriodAtUsesUTC(t *testing.T) {
 	at := time.Date(2028, 1, 1, 0, 30, 0, 0, time.FixedZone("", 3600)) // still December in UTC
+
+	// Each value is the period's name and its first day. All three periods end at midnight UTC, 30 minutes later.
 	for every, want := range map[string]string{
 		"month":   "2027-12 12-01",
 		"quarter": "2027-Q4 10-01",
@@ -119,13 +126,13 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 	payload := string(rogue.Must(jws.Parse([]byte(text), MaxTable)).Payload())
 	for _, edit := range [][2]string{
 		{`"v":1`, `"v":2`},
-		{"ln2", "ln3"},
-		{"2027-Q1", "<b>"},
-		{"[18,", "[17,"},
-		{"[[[", "[[[0,"},
-		{"[[[", "[[[9999999999"},
-		{`"questions":"`, `"questions":"A`},
-		{"dcann:xz", "dcann:xy"},
+		{"ln2", "ln3"},                      // another noise parameter
+		{"2027-Q1", "<b>"},                  // not a period
+		{"[18,", "[17,"},                    // other ranges than the questions have
+		{"[[[", "[[[0,"},                    // one count too many
+		{"[[[", "[[[9999999999"},            // an absurd count
+		{`"questions":"`, `"questions":"A`}, // a wrong digest of the questions
+		{"dcann:xz", "dcann:xy"},            // another issuer
 	} {
 		m := rogue.Must(jws.Sign(key, string(id)+"#sign-1", TypTable, []byte(strings.Replace(payload, edit[0], edit[1], 1))))
 		if _, err := table.VerifyTable(m.Compact(), id, record); !errors.Is(err, registry.Invalid) {
@@ -174,6 +181,7 @@ func (b biased) ReadByte() (byte, error) {
 	return fair | one&two&three, nil
 }
 
+// The noise that hides single members must be k with the probability 2^-|k| / 3. A chi-square test checks that.
 func TestNoiseHasItsExactDistribution(t *testing.T) {
 	const limit = 51.2 // for 24 degrees of freedom, at a level of 0.001
 	draw := func(from io.ByteReader, change func(int64) int64) float64 {

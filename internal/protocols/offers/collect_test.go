@@ -170,6 +170,8 @@ func startCollector(t *testing.T, w *fakeCountry) (expect func(after time.Durati
 	}
 }
 
+// The collector fetches offers from each company's domain. Domains that hang, drip bytes or send rubbish must neither get
+// offers into the list nor delay the good ones.
 func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &fakeCountry{sites: map[string]site{}}
@@ -196,9 +198,15 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 
 		w.set("redirects.example", serving(302, offerLine("redirects.example", "redirected", time.Hour)))
 		w.set("html.example", serving(200, "<!doctype html>\n<script>alert(1)</script>"))
+
+		// This domain serves an offer of another company.
 		w.set("copies.example", serving(200, offerLine("good.example", "copied", time.Hour)))
+
+		// Only the first 20 lines of a file count.
 		w.set("many.example", serving(200, strings.Repeat("rubbish\n", 19)+offerLine("many.example", "the-20th", time.Hour)+
 			offerLine("many.example", "the-21st", time.Hour)))
+
+		// The forged offer carries the signature of another offer.
 		forged := offerLine("good.example", "forged", time.Hour)
 		forged = forged[:strings.LastIndex(forged, ".")+1] + strings.Split(offerLine("good.example", "other", time.Hour), ".")[2]
 		w.set("good.example", serving(200, forged+offerLine("good.example", "good", time.Hour)))
@@ -235,21 +243,25 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 		w.set("b.example", b)
 		expect(round, "a b")
 
+		// A suspended company loses its offers in the next round, even while its domain fails.
 		w.set("a.example", serving(503, ""))
 		w.locked(func() { w.suspended = "a.example" }) // although the country lists it
 		expect(round, "b")
 
+		// While the registry is down, offers stay until the collector's outage period is over.
 		w.locked(func() { w.down = true })
 		expect(round, "b")
 		expect(outage, "")
 		w.locked(func() { w.down = false })
 		expect(round, "b")
 
+		// A change of trust in the country applies without waiting for a round.
 		w.locked(func() { w.untrusted = true })
 		expect(2*time.Second, "")
 		w.locked(func() { w.untrusted = false })
 		expect(2*time.Second, "b")
 
+		// The country no longer lists b.example, and a.example is still suspended.
 		w.locked(func() { w.domains = w.domains[:1] })
 		expect(round, "")
 	})
@@ -261,6 +273,8 @@ func TestListLimitTrimsLargestCompanyFirst(t *testing.T) {
 		{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},
 		{ID: "one", Record: []byte("{}"), Offers: []string{offer}},
 	}
+
+	// Both limits, 3 offers and 4,000 bytes, leave room for 3 of the 21 offers. The small company must keep its only one.
 	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListed, 4000)} {
 		if size := len(must(json.Marshal(list))); len(list.Companies) != 2 || list.Omitted != 18 || size > 4000 {
 			t.Errorf("got %d companies in %d bytes with %d offers omitted, want 2 in at most 4000 with 18 omitted", len(list.Companies), size, list.Omitted)

@@ -13,7 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// internal/apps/webwallet/test/offers.mjs holds the JavaScript client to the same vectors. Their offers are in the right order.
+// Words splits a text into search words, and Rank orders offers by how well they match a holder's wishes and tags. The
+// vectors list the offers in the wanted order. internal/apps/webwallet/test/offers.mjs tests the JavaScript client with them
+// too.
 func TestMatchingVectors(t *testing.T) {
 	var vectors struct {
 		Words map[string][]string
@@ -23,7 +25,7 @@ func TestMatchingVectors(t *testing.T) {
 			Wishes []Wish
 			Offers []struct {
 				ID, Title          string
-				Tags, Wishes, Hers []string
+				Tags, Wishes, Hers []string // the offer's tags, and the holder's wishes and tags that it must match
 				Life               registry.Days
 				Gives              *grant.Consideration
 			}
@@ -40,6 +42,7 @@ func TestMatchingVectors(t *testing.T) {
 		}
 	}
 
+	// Rank gets the offers in reverse, so that it has to sort them.
 	var all []Listed
 	for _, v := range slices.Backward(vectors.Rank.Offers) {
 		o := &grant.Offer{Listing: grant.Listing{ID: v.ID, Title: v.Title, Tags: v.Tags}}
@@ -60,6 +63,8 @@ func TestMatchingVectors(t *testing.T) {
 	}
 }
 
+// A wish is what a holder looks for, with an optional last day. A month means its last day. Each value in the table is the
+// wanted day, or "refused".
 func TestNewWishParsesTextAndDate(t *testing.T) {
 	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
 	type input struct{ text, until string }
@@ -70,11 +75,11 @@ func TestNewWishParsesTextAndDate(t *testing.T) {
 		{"a bicycle", "2027-11-20"}:      "2027-11-20",
 		{"a bicycle", "May 2030"}:        "2030-05-31",
 		{"a bicycle", ""}:                "",
-		{"a bicycle", "2027-11-19"}:      "refused",
+		{"a bicycle", "2027-11-19"}:      "refused", // in the past
 		{"a bicycle", "soon"}:            "refused",
-		{"a new", ""}:                    "refused",
-		{"bicycle\x1b[2J", ""}:           "refused",
-		{strings.Repeat("x", 101), ""}:   "refused",
+		{"a new", ""}:                    "refused", // no word to search for
+		{"bicycle\x1b[2J", ""}:           "refused", // a control character
+		{strings.Repeat("x", 101), ""}:   "refused", // too long
 	}
 
 	for typed, want := range tests {

@@ -19,6 +19,7 @@ const hostileRecord = `{"id":"1","orderDate":"2026-03-14","seller":"=1+1","name"
 
 var hostileFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", Source: "amazon", Records: [][]byte{[]byte(hostileRecord)}}
 
+// The record goes under "record", so its own members "source" and "signer" cannot pass for the line's metadata.
 func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	var out strings.Builder
 	if err := NDJSON(&out)(hostileFile); err != nil {
@@ -36,6 +37,8 @@ func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	}
 }
 
+// The CSV has the columns of the record's shape (its schema), and then the metadata. A formula gets an apostrophe, but a
+// negative amount stays a number.
 func TestCSVEscapesFormulasButNotAmounts(t *testing.T) {
 	var out strings.Builder
 	purchase, _ := shape.Find("purchase")
@@ -52,6 +55,7 @@ func TestCSVEscapesFormulasButNotAmounts(t *testing.T) {
 		t.Errorf("got the rows %q, %v, want %q", rows, err, want)
 	}
 
+	// A nested member gets a column with a dotted name.
 	transaction, _ := shape.Find("transaction")
 	columns := columnsOf(transaction)
 	i := slices.Index(columns, "transactionAmount.amount")

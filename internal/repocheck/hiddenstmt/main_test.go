@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// The init statement of an if counts as hidden unless it declares a variable or assigns something that the condition reads.
+// The table has the number of hidden statements in each snippet.
 func TestHiddenStatements(t *testing.T) {
 	tests := map[string]int{
 		"if ok {}":                           0,

@@ -91,6 +91,7 @@ const (
 	stale   = wire.Stale
 )
 
+// Judge must find exactly the listed faults in the history of one passport, and Draw must be able to render that history.
 func TestJudgeClassifiesHistories(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -183,7 +184,7 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name string
-		last int
+		last int // the operation that the final reads show
 		want []Fault
 	}{
 		{"one of them took effect", 102, nil},
@@ -194,6 +195,8 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
+
+			// After operation 1, the rival operations 100 to 119 are each submitted three times, and never answered.
 			events := []Event{wrote(1, 0, 1, 1)}
 			for i := range 60 {
 				e := lost(1, 2+i, 100+i/3)
@@ -231,7 +234,7 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	tests := []struct {
 		name  string
 		other Event
-		want  int
+		want  int // the number of violations
 	}{
 		{"another operation elsewhere", wrote(1, 2, 3, 3), 0},
 		{"the same at the same place", wrote(2, 9, 10, 1), 0},
@@ -258,6 +261,8 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 func TestTimelyBoundsRegistryTime(t *testing.T) {
 	t.Parallel()
 	start := time.UnixMilli(1_800_000_000_000)
+
+	// Operation 1 is first submitted at 10 s and first acknowledged at 13 s, so its time must lie between 5 s and 18 s.
 	s := &Subject{
 		ID: "did:dcann:xa:b",
 		Events: []Event{

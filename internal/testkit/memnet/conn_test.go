@@ -9,6 +9,7 @@ import (
 	"time"
 )
 
+// As with TCP, a writer learns only after a delay that its peer has closed, and can still read what the peer had sent.
 func TestWriteToClosedPeerFailsAfterDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := Listen()

@@ -21,6 +21,7 @@ func shell(script string) *exec.Cmd { return exec.Command("/bin/sh", "-c", scrip
 // The test runs itself as a parent, whose child and grandchild inherit a pipe. The pipe ends only when all have ended.
 func TestDescendantsEndWithTheTest(t *testing.T) {
 	if how := os.Getenv("PROC_TEST_END"); how != "" {
+		// The shell survives a SIGTERM to its whole process group, and then starts the grandchild.
 		cmd := shell("trap '' TERM; kill 0; sleep 1000 & echo started; wait")
 		cmd.Stdout = os.NewFile(3, "pipe")
 		Start(t, cmd)
@@ -90,6 +91,7 @@ func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 }
 
 func TestRunKeepsStreamsAndExitCode(t *testing.T) {
+	// The background sleep inherits the output streams. Run must not wait for it.
 	r := Run(t, shell("sleep 1000 & echo out; echo err >&2; exit 3"))
 	if r.Stdout != "out\n" || r.Stderr != "err\n" || r.Code != 3 {
 		t.Fatalf("Run = %+v, want out, err and exit code 3", r)
