@@ -35,6 +35,7 @@ func TestBinding(t *testing.T) {
 			location     string
 			has, lacks   []string // in the answer's body
 		}{
+			// Bad requests get their error in the kind of result that they asked for. In a path, %23 is "#" and %3F is "?".
 			"dereferencing what is no DID URL": {path: "hello", accept: wire.TypeDereferenced,
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
 			"dereferencing a DID of no form": {path: "did:dcann:zz:b", accept: wire.TypeDereferenced,
@@ -71,6 +72,7 @@ func TestBinding(t *testing.T) {
 			"what is no DID, before a query that is none": {path: "hello?a=%zz",
 				status: 400, mediaType: wire.TypeResolution, code: wire.InvalidDID},
 
+			// Selecting a service redirects to its endpoint, with relativeRef appended.
 			"a service by its fragment":    {path: "DID?service=strand-1", status: 303, location: firstServiceURL},
 			"a service by a relative id":   {path: "DID?service=%23strand-1", status: 303, location: firstServiceURL},
 			"a service by its absolute id": {path: "DID?service=DID%23strand-1", status: 303, location: firstServiceURL},
@@ -87,6 +89,7 @@ func TestBinding(t *testing.T) {
 			"a service with a fragment": {path: "DID%3Fservice=strand-1%26relativeRef=b%23c", status: 303, location: firstServiceURL + "b#c"},
 			"a service with two fragments": {path: "DID%3Fservice=strand-1%26relativeRef=b%2523d%23c",
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			// A client that accepts a DID document gets one with only the selected service, and no redirect.
 			"the document with one service": {path: "DID?service=strand-2", accept: wire.TypeDID,
 				status: 200, mediaType: wire.TypeDID,
 				has: []string{`"id":"DID"`, `#strand-2","type":"DataVault"`, `#grant-1"`}, lacks: []string{"#strand-1"}},
@@ -99,6 +102,7 @@ func TestBinding(t *testing.T) {
 			"a document without such service": {path: "DID?service=nothing", accept: wire.TypeDID,
 				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
 
+			// A reference must stay within the service. That is checked before the DID is looked up.
 			"a document and a reference to another host": {path: "DID?service=strand-1&relativeRef=http://evil/", accept: wire.TypeDID,
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
 			"a document and a reference out of the service": {path: "DID?service=strand-1&relativeRef=../x", accept: wire.TypeDID,
@@ -106,6 +110,7 @@ func TestBinding(t *testing.T) {
 			"a bad reference before existence": {path: "NOBODY?service=strand-1&relativeRef=http://evil/",
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
 
+			// These cases concern time. A versionTime before the passport's creation finds nothing.
 			"a document that was never updated": {
 				path:      "DID",
 				status:    200,
@@ -132,6 +137,7 @@ func TestBinding(t *testing.T) {
 				code:      wire.DIDNotFound,
 			},
 
+			// A POST carries the options in its body.
 			"POST with options for resolving": {
 				path:      "DID",
 				postType:  wire.TypeResolution,

@@ -93,6 +93,7 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 				share: wire.MaxResolvesPerAddress,
 			},
 		} {
+			// Twenty addresses each start as many requests as they may, and send only a part of each body.
 			const addresses = 20
 			for i := range addresses {
 				for range c.share {
@@ -101,6 +102,8 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 				}
 			}
 			testkit.Eventually(t, "all unfinished requests are in flight", func() bool { return c.budget.Used() == int64(addresses*c.share) })
+
+			// A whole request from another address is still answered.
 			f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 		}
 	})

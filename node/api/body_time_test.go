@@ -22,6 +22,8 @@ import (
 // may even take longer than wire.BodyTimeout if the node is what is slow.
 func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 	t.Parallel()
+
+	// The pauses of each case add up to twice the timeout that it tests.
 	const piece, pieces = 16 << 10, 20
 	for _, c := range []struct {
 		what         string

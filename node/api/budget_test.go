@@ -37,6 +37,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			}
 		}
 
+		// First the limit on event streams.
 		var last *eventReader
 		for range wire.MaxStreamsPerAddress {
 			last = f.followEvents(wire.PathEvents, header, one)
@@ -51,6 +52,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 
 		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, one).want(t, http.StatusOK)
 
+		// Then the limits on batches of operations and of identifiers.
 		for _, c := range []struct {
 			path, contentType, body string
 			budget                  *limit.Budget
@@ -88,6 +90,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			post(one).want(t, http.StatusOK)
 		}
 
+		// Each limit has refused one request, and all streams but the cancelled one are still open.
 		metrics := string(f.get(wire.PathMetrics).body)
 		for _, name := range []string{"streams", "batches", "resolves"} {
 			if !strings.Contains(metrics, fmt.Sprintf("dcann_http_limited_total{limit=%q} 1\n", name)) {
@@ -144,6 +147,8 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 		p, _ := f.passport()
 		w, answered := f.startPost(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
 		testkit.Eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
+
+		// Block parsing, so that the request stays in flight with its full reservation once the body has come.
 		free := takeAllTokens(f.parseTokens)
 		_, _ = w.Write(p.sign(nil).Bytes())
 		w.Close()
@@ -203,6 +208,7 @@ func TestBudgetsTable(t *testing.T) {
 			}
 		}
 
+		// The table gives some limits in words, such as "half the processors". Check those on a real server.
 		f := newFixture(t, fixtureOptions{})
 		processors := usableProcessors()
 		for tokens, maximum := range map[chan struct{}]int{

@@ -24,6 +24,8 @@ func TestInterop(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	modules := installModules(t)
+
+	// tuf.mjs checks the root zone, and needs no node.
 	t.Log(e2e.Run(t, modules, nil, "node", "tuf.mjs", proc.Binary(t)))
 	url, data := e2e.StartNode(t)
 
@@ -65,6 +67,7 @@ func TestTessera(t *testing.T) {
 		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
 	}
 
+	// Tessera checks the log before and after 700 new passports. The second run also gets the first checkpoint.
 	key := strings.Fields(dcann("trust"))[1]
 	first := e2e.Run(t, "", nil, tessera, url, key)
 

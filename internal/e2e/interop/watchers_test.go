@@ -27,6 +27,8 @@ func checkWitnessCosignsTessera(t *testing.T, tessera string) {
 	}
 
 	e2e.Run(t, dir, nil, proc.Binary(t), "key", "new", "--out", "w.pem")
+
+	// Each round appends 300 entries to the same log.
 	for _, size := range []string{"300", "600"} {
 		t.Run(size, func(t *testing.T) {
 			witness := proc.Start(t, e2e.Command(dir, nil, proc.Binary(t), "witness", "--http", "127.0.0.1:0",

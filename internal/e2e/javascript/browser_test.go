@@ -31,6 +31,8 @@ func TestJavaScriptClientInABrowser(t *testing.T) {
 	}
 
 	outcomes := make(chan outcome, 1)
+
+	// Serve the client's files. The page fetches its settings from this server, and posts its outcome back.
 	pages := http.NewServeMux()
 	pages.Handle("GET /", http.FileServerFS(os.DirFS("registry/client/js")))
 	pages.HandleFunc("GET /test/setting.json", func(w http.ResponseWriter, _ *http.Request) {

@@ -23,6 +23,7 @@ func TestJavaScript(t *testing.T) {
 	testkit.Tool(t, "node")
 	const client, wallet = "registry/client/js/test/", "internal/apps/webwallet/test/"
 
+	// Each value has the script's arguments. Paths are relative to the script's directory.
 	tests := map[string][]string{
 		client + "batch.mjs":                 nil,
 		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
@@ -69,6 +70,7 @@ func TestJavaScriptClient(t *testing.T) {
 		t.Fatalf("story.mjs printed %q: %v", out, err)
 	}
 
+	// The Go program must accept the policy that JavaScript has signed.
 	file := filepath.Join(t.TempDir(), "policy.jwt")
 	if err := os.WriteFile(file, []byte(made.Policy.Text), 0o600); err != nil {
 		t.Fatal(err)

@@ -31,6 +31,8 @@ func TestJavaScriptClientAtAGate(t *testing.T) {
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
 	vault := w.Vault(nil)
+
+	// This server plays a bad gate: it never answers at /silent, and redirects all other requests.
 	faulty := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/silent") {
 			<-r.Context().Done()
@@ -48,7 +50,7 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	w := gatetest.New(t)
 	vault := w.Vault(func(c *gate.Config) {
 		c.Limits = gate.DefaultLimits()
-		c.Limits.RequestsPerSecond = -1
+		c.Limits.RequestsPerSecond = -1 // no limit
 	})
 	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateFixtureJSON(t, w, vault, ""), t.TempDir())
 }
@@ -61,7 +63,7 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 	w := gatetest.New(t)
 	vault := w.Vault(func(c *gate.Config) {
 		c.Limits = gate.DefaultLimits()
-		c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1
+		c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1 // no limits
 	})
 
 	var proxy faultproxy.Proxy
@@ -87,7 +89,8 @@ func TestJavaScriptClientBehindAProxy(t *testing.T) {
 	t.Log(e2e.Run(t, "registry/client/js/test", nil, "node", "proxy.mjs", gateFixtureJSON(t, w, vault, server.URL)))
 }
 
-// gateFixtureJSON makes a holder with a place at the vault, and a company's request. It describes them in JSON.
+// gateFixtureJSON makes a holder with a place at the vault, and a company's request. It describes them in JSON. faulty is
+// the URL of a misbehaving server, or "" if the script needs none.
 func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
 	shop := w.Company(nil)
 	alice := w.Passport()

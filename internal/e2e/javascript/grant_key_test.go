@@ -21,7 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TestGrantKeyIsDerivedAsInGo takes enough secrets that some of their numbers begin with a zero byte.
+// The browser wallet must derive the same grant key from a passkey's secret as deriveGrantKey does. The script gets 256
+// pairs of secret=key, enough that some of the derived numbers begin with a zero byte.
 func TestGrantKeyIsDerivedAsInGo(t *testing.T) {
 	t.Parallel()
 	documented := deriveGrantKey(bytes.Repeat([]byte{7}, 32))

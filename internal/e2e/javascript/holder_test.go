@@ -83,7 +83,8 @@ func qrCodes(t *testing.T) map[string][]string {
 func passkeyVector(t *testing.T) map[string]string {
 	hash := [32]byte(bytes.Repeat([]byte{0x11}, 32))
 	vector := map[string]string{
-		"id":     string(registry.NewID("xz", registry.OpIDOf(hash))),
+		"id": string(registry.NewID("xz", registry.OpIDOf(hash))),
+		// A passkey's user handle has a version byte, the country, the passport's hash, and 16 more bytes.
 		"handle": hex.EncodeToString(slices.Concat([]byte("\x01xz"), hash[:], bytes.Repeat([]byte{0xee}, 16))),
 	}
 

@@ -12,12 +12,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestWalletCustody checks the browser's copying of files, and reads the ZIP64 that it writes. The large file is sparse.
+// The script tests the browser wallet's copying of files, and leaves two archives in dir. Go's reader must open both.
 func TestWalletCustody(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	dir := t.TempDir()
 	e2e.Run(t, "internal/apps/webwallet/test", nil, "node", "custody.mjs", dir)
+
+	// Each archive exceeds a limit of plain ZIP, and so needs ZIP64: 4 GiB (with a sparse file), or 65,535 entries.
 	tests := map[string]struct{ entries, bytes uint64 }{
 		"large.zip": {3, 1<<32 + 13},
 		"many.zip":  {1 << 16, 4},

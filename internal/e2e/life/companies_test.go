@@ -118,6 +118,7 @@ func checkRecords(c *country, people *people) error {
 	return nil
 }
 
+// checkNodeRecords compares one node's record of each holder with what was acknowledged.
 func checkNodeRecords(c *country, n *fleet.Node, holders []*person) error {
 	node, err := c.client(n)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// cosigner is the witness or the auditor.
+// cosigner is the witness or the auditor: an independent server that checks the registry's log, and signs its checkpoints
+// too.
 type cosigner struct {
 	role    string // its command
 	address string
@@ -17,6 +18,7 @@ type cosigner struct {
 	process *proc.Process
 }
 
+// newCosigner makes the key and reserves the address of a cosigner. role is "witness" or "audit".
 func newCosigner(c *country, role string) *cosigner {
 	c.dcann("key", "new", "--out", role+".pem")
 	key := c.dcann("witness", "key", "--key", role+".pem", "--name", role+".example")

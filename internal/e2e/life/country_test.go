@@ -92,6 +92,7 @@ func (c *country) makeDir() {
 	})
 }
 
+// makeFleet configures the nodes, and puts the slow link in front of the replica. It starts none of them.
 func (c *country) makeFleet() {
 	witnesses := c.path("witnesses.txt")
 	c.must(os.WriteFile(witnesses, []byte(quorumOf(c.cosigners)), 0o600))

@@ -35,7 +35,8 @@ func clientEnv(c *country) []string {
 	return []string{"DCANN_REGISTRY=" + registryFlag(c.VoterNodes()), "DCANN_TRUST=" + c.trustFile(), "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
 }
 
-// run repeats a command until it succeeds, because a gate takes a moment to learn of a change.
+// run repeats a command until it succeeds, because a gate takes a moment to learn of a change. wallet names the directory
+// for its state: "wallet" for the customer's own, and "company" for that of a company.
 func (u *customer) run(wallet string, args ...string) (out string) {
 	c := u.country
 	env := append(clientEnv(c), "DCANN_WALLET="+c.path(u.name+"."+wallet))

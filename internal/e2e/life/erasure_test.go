@@ -46,6 +46,7 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 				continue
 			}
 
+			// A slow join may delay an erasure up to erase-within. Later erasures have the tighter limit.
 			limit := c.eraseWithin
 			if s.erased.After(joining) {
 				limit = usualPeriods * c.scrubEvery
@@ -58,6 +59,7 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 		}
 	}
 
+	// A search that never finds anything would prove nothing.
 	if !readsRaftLog {
 		return errors.New("no key or strand was ever found in a Raft log: the search lacks its encoding")
 	}

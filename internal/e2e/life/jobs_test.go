@@ -65,6 +65,8 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 	if err := n.Start(); err != nil {
 		return err
 	}
+
+	// The node is back once it serves metrics.
 	err := o.await(func() error {
 		_, err := o.metric(n, "dcann_raft_applied_index")
 		return err

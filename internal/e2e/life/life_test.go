@@ -45,6 +45,8 @@ var (
 	}
 )
 
+// TestLife checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever
+// the operator does meanwhile. With -short, it leaves out the disaster.
 func TestLife(t *testing.T) {
 	testkit.NeedRoot(t)
 	if testing.Short() {
@@ -82,7 +84,8 @@ func playRoutineAndDisaster(t *testing.T) {
 	archive.breakOneChain()
 	endTraffic()
 
-	// Their passports are in no full backup.
+	// Two customers sign up, with today's wallet and with the last release's. Their passports are in no full backup, so the
+	// restore needs the incremental ones.
 	customers := []*customer{
 		{country: c, name: "today", binary: c.binary},
 		{country: c, name: release.String(), binary: oldBinary},

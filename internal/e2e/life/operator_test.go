@@ -55,6 +55,7 @@ func (o *operator) work() {
 	lanes.Go(func() { o.lane(o.joined.Load, backups...) })
 	lanes.Wait()
 
+	// After the join, all kinds of jobs run.
 	over := func() bool { return time.Since(o.began) > o.duration }
 	outages := []job{
 		restartFollower,
@@ -145,6 +146,7 @@ func (o *operator) allowCopies(n *fleet.Node, copies int) {
 	o.allowedCopies[n] = copies
 }
 
+// allowedInAll returns the sum of the snapshots that all nodes may have received.
 func (o *operator) allowedInAll() (copies int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

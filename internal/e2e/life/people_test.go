@@ -102,6 +102,7 @@ func (p *people) countWrite(took time.Duration) {
 	p.slowest = max(p.slowest, took)
 }
 
+// all returns the holders whose stories are over.
 func (p *people) all() []*person {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -43,6 +43,7 @@ type secrets struct {
 
 func newSecrets() *secrets { return &secrets{patterns: map[pattern]secret{}} }
 
+// addKey looks for a key, as text and as raw bytes. erased is the time of its erasure, or zero if it must stay.
 func (s *secrets) addKey(id registry.ID, key jws.PublicKey, erased time.Time) {
 	found := secret{"the key " + key.String() + " of " + string(id), erased}
 	s.add(found, []byte(key.Multikey()))

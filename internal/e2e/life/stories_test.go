@@ -79,6 +79,7 @@ func (p *person) signUp() error {
 	return p.submit([]byte(statement.Compact()))
 }
 
+// addKey adds a grant key. The key and the strand must stay in the nodes' files, which the zero times below say.
 func (p *person) addKey() error {
 	key := testkit.Key().Public()
 	err := p.update(func(d *wallet.Draft) error { return wallet.AddKey(d.Record, registry.UseGrant, "", key.Multikey()) })
@@ -91,6 +92,7 @@ func (p *person) addKey() error {
 	return nil
 }
 
+// removeStrand removes the strand. It counts as erased once the recovery window is over, and the removal cannot be undone.
 func (p *person) removeStrand() error {
 	if err := p.update(func(d *wallet.Draft) error { return d.RemoveStrand(p.phoneKey, p.strand.Digest) }); err != nil {
 		return err
@@ -131,6 +133,8 @@ func (p *person) recoverFromTheft() error {
 	return err
 }
 
+// erase deactivates the passport, and erases it after the recovery window. Its keys and its strand must then leave all
+// files.
 func (p *person) erase() error {
 	if err := p.sendNext(wallet.Deactivate); err != nil {
 		return err
@@ -149,6 +153,7 @@ func (p *person) erase() error {
 	return nil
 }
 
+// update edits the current record, and submits the change under the everyday key.
 func (p *person) update(edit func(*wallet.Draft) error) error {
 	history, err := p.history()
 	if err != nil {
@@ -181,6 +186,7 @@ func (p *person) history() (*registry.Replay, error) {
 	return history, nil
 }
 
+// send signs and submits an operation, and notes it as the acknowledged head.
 func (p *person) send(draft *wallet.Draft, key jws.Signer) error {
 	op, err := draft.Sign(key, time.Now())
 	if err != nil {

@@ -68,6 +68,8 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	w.dcann(t, "vault", "add", "email", "--class", "EmailAddress", "--provider", w.vars["vault"])
 	rogue.Must(0, os.WriteFile(filepath.Join(w.dir, "record"), []byte(`{"id":"1","email":"ada@example.org"}`), 0o600))
 	w.dcann(t, "vault", "put", "email/email/current.ndjson", "record")
+
+	// Wait until the connector no longer warns that nobody can sign in.
 	testkit.Until(t, func() error {
 		answer, err := http.Get(issuer + "/readyz")
 		if err != nil {
@@ -83,6 +85,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	manual := read("../../../docs/connector.md")
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
+			// The shop's source must contain the setting that the manual gives for its library.
 			row := regexp.MustCompile(`(?m)^\| ` + c.name + " \\| (?:nothing|`(.*?)`)").FindStringSubmatch(manual)
 			if row == nil || !strings.Contains(read(c.source), row[1]) {
 				t.Fatalf("%s lacks the line of the manual's table: %q", c.source, row)

@@ -55,7 +55,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// TestTrialPage types the indented lines of dcann help trial.
+// TestTrialPage types the indented lines of dcann help trial. They must print the sample file {"shoes":38}.
 func TestTrialPage(t *testing.T) {
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
@@ -93,6 +93,8 @@ func typePage(t *testing.T, text string) {
 	// The reader saves a source file where the page shows it.
 	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
 	blocks := e2e.ShellBlock.FindAllStringSubmatch(text, -1)
+
+	// Join the blocks into one script, which prints a marker after each so that the output can be split again.
 	var commands strings.Builder
 	commands.WriteString("exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait || true' EXIT\n")
 	if strings.Contains(text, "run `npm install jose`") {

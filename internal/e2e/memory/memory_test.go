@@ -31,6 +31,7 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 
 const tooLittle = "too little memory"
 
+// A node whose state is larger than its memory limit must survive reads, writes and a backup at once, and lose no write.
 func TestNodeFitsItsLimit(t *testing.T) {
 	const (
 		limit   = 384 << 20
@@ -74,6 +75,7 @@ func TestNodeFitsItsLimit(t *testing.T) {
 	}
 }
 
+// With 160 MiB, a node warns that it needs over 300 MiB, but still works.
 func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 	node := serve(t, t.TempDir(), 160<<20, nil, "--limit-loopback")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*needs_memory\W+3\d\dMiB`)
@@ -92,6 +94,7 @@ func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 	}
 }
 
+// The cgroup's 1 GiB would be enough. So the warning shows that the node goes by GOMEMLIMIT.
 func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
 	node := serve(t, t.TempDir(), 1<<30, []string{"GOMEMLIMIT=100MiB"})
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
@@ -104,6 +107,7 @@ func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
 	}
 }
 
+// A resolver also derives the Go runtime's limit from its cgroup: 416 of 512 MiB, which leaves a reserve.
 func TestResolverReadsCgroupLimit(t *testing.T) {
 	dir := t.TempDir()
 	node := serve(t, dir, 1<<30, nil)

@@ -93,7 +93,7 @@ func TestBenchmarkTools(t *testing.T) {
 	checkReference(t, url, all[0], sample)
 }
 
-// checkReference starts the echo handler, and compares its answers with those of the node.
+// checkReference starts the benchmarks' baseline, a bare Echo server that replays a node's answers, and compares the two.
 func checkReference(t *testing.T, url, id, sample string) {
 	t.Helper()
 	echo := filepath.Join(t.TempDir(), "echo")

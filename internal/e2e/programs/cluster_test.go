@@ -54,6 +54,8 @@ func TestClusterScript(t *testing.T) {
 
 	dcann := filepath.Join(dir, "bin", "dcann")
 	e2e.Run(t, "", nil, "go", "build", "-o", dcann, "./cmd/dcann") // so the script's own build has nothing to do
+
+	// Reserve the two ports of each of the four nodes, as offsets from the base port.
 	port := testkit.BasePort(t, 1, 2, 3, 4, 101, 102, 103, 104)
 	r := runCluster(t, dir, port)
 	for name, url := range r.urls {
@@ -76,6 +78,8 @@ func TestClusterScript(t *testing.T) {
 	if !regexp.MustCompile(`(?m)^r1 .* replica `).MatchString(status) {
 		t.Errorf("no replica among the members:\n%s", status)
 	}
+
+	// Ctrl-C ends the script with 128 + SIGINT, and all nodes with it.
 	if code := r.Stop(os.Interrupt); code != 130 {
 		t.Errorf("exit code %d after Ctrl-C, want 130", code)
 	}

@@ -82,6 +82,7 @@ func (s *fixture) typeCommands(t *testing.T, page string) {
 	}
 	commands := strings.ReplaceAll(typed.String(), resolverAddress, testkit.Address(t))
 
+	// bash -a exports every variable. The shell saves them to a file, and then waits, which keeps its servers running.
 	saved := filepath.Join(s.dir, "variables.json")
 	const save = `node -p 'JSON.stringify(process.env)' > "$1"; wait`
 	shell := exec.Command("bash", "-aeuo", "pipefail", "-c", commands+save, "bash", saved)

@@ -36,6 +36,7 @@ type recipe struct {
 	command []string
 }
 
+// expectOutput requires the recipe to accept the grant text from this passport, and to print want. name labels a failure.
 func (r recipe) expectOutput(t *testing.T, name, text, passport, want string) {
 	t.Helper()
 	got := proc.Run(t, r.cmd(text, passport))
@@ -116,6 +117,8 @@ func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
 		check(t, err)
 		return g.Text()
 	}
+
+	// A recipe must tolerate small differences between the clocks.
 	r.expectOutput(t, "her clock is 60 s ahead", dated(60, 86400), passport, url)
 	r.expectOutput(t, "the grant has just ended by the company's clock", dated(-86400, -1), passport, url)
 

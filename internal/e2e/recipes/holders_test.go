@@ -31,7 +31,7 @@ func (s *fixture) newHolder(t *testing.T) *holder {
 	return h
 }
 
-// newBrowserHolder does the same in Chromium.
+// newBrowserHolder makes a passport and grants the shop's request with the browser wallet, in Chromium.
 func (s *fixture) newBrowserHolder(t *testing.T) *holder {
 	t.Helper()
 	dir := t.TempDir()
@@ -58,6 +58,7 @@ func (h *holder) loseDevice(t *testing.T) {
 	h.fixture.shell(t, `dcann --wallet "$1" wallet recover --undo none --yes "$2"`, h.wallet, h.sheet)
 }
 
+// fetchGrant does the shop's part: it gets the grant from the link of its request and the wallet's answer.
 func (s *fixture) fetchGrant(t *testing.T, link, answer string) *grant.Grant {
 	t.Helper()
 	g, err := grant.Parse(s.shell(t, `dcann fetch grant --key "$shop_key" "$1" "$2"`, link, answer))

@@ -16,6 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+// TestRecipes uses DCANN as a company's developer would, from a project outside the checkout. The subtests share the demo
+// and the resolver that docs/resolving.md starts.
 func TestRecipes(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)

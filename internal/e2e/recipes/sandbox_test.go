@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestKilledDemoLeavesNoUsableEnv has two rounds, since the next demo must take the directory over.
+// dcann demo writes its settings to the shell file env. After a kill, that file must be gone, and sourcing a copy of it must
+// fail. There are two rounds, since the next demo must take the directory over.
 func TestKilledDemoLeavesNoUsableEnv(t *testing.T) {
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "demo")

@@ -56,6 +56,8 @@ func TestStockLibraries(t *testing.T) {
 
 	all := func(library) bool { return true }
 	none := func(library) bool { return false }
+
+	// expect gives every library the grant text and the URL of the passport's keys. accepts says which must accept it.
 	expect := func(name string, passport registry.ID, text string, accepts func(library) bool) {
 		t.Helper()
 		keys := s.variables["RESOLVER"] + "/v1/records/" + string(passport) + "/jwks"

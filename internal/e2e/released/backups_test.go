@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// backupTarget is a server of startGate or storeConnector.
+// backupTarget is a server of startGate or storeConnector. command is the word before "backup" or "restore" on the command
+// line, and is empty for a node.
 type backupTarget struct{ name, command, settings, data string }
 
 var backupTargets = []backupTarget{
@@ -45,7 +46,8 @@ func (s *site) expectBackups(b backupTarget, when string, want ...string) {
 	}
 }
 
-// TestNightlyBackupsAcrossUpgradeAndRestore begins with the last release whose backups have no history in their names.
+// --keep 2 must go on expiring a server's backups after an upgrade, but must spare those from before a restore. The test
+// begins with the last release whose backups do not name the history of their store.
 func TestNightlyBackupsAcrossUpgradeAndRestore(t *testing.T) {
 	forReleases(t, func(_ *testing.T, s *site) {
 		s.startGate()
@@ -58,7 +60,8 @@ func TestNightlyBackupsAcrossUpgradeAndRestore(t *testing.T) {
 	}, released.All()[releaseIndex("a74ec59")])
 }
 
-// upgradeExpiresBackups returns the two backups that are left. A copy of the release's last one is in old.backup.
+// upgradeExpiresBackups makes two backups with the old release and three with today's. Only the newest two may stay, and it
+// returns them. A copy of the old release's last one is in old.backup.
 func (s *site) upgradeExpiresBackups(b backupTarget) []string {
 	s.dcann = s.old
 	s.nightlyBackup(b)
@@ -85,6 +88,7 @@ func (s *site) upgradeExpiresBackups(b backupTarget) []string {
 		previous = file
 	}
 
+	// The old release can still read today's backup.
 	s.dcann = s.old
 	s.expectOutput("verified", "backup show %s", previous)
 	s.dcann = s.current

@@ -58,6 +58,8 @@ func (s *site) getLink(account, flags string) error {
 
 var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
+// A link is an attested fact, here a phone number. After the upgrade the holder can still show it to a shop, and the
+// attestor still knows which passport the account belongs to.
 func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	forLastRelease(t, func(t *testing.T, s *site) {
 		g := s.startGate()
@@ -74,6 +76,8 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 
 		s.must(s.getLink("alice", attestor))
 		links := s.jsonValues(s.run("link list -o json"))
+
+		// Upgrade the gate and the attestor.
 		s.stopServer("gate", syscall.SIGKILL)
 		line := s.stopServer("attestor", syscall.SIGKILL)
 
@@ -98,6 +102,8 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	})
 }
 
+// A company's offer and the holder's wish survive the upgrade, and an offer that was accepted before it can be used after
+// it.
 func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	forLastRelease(t, func(t *testing.T, s *site) {
 		s.startGate()
@@ -124,6 +130,8 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 		s.start("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
 		s.awaitText("http://"+localhost(host)+"/v1/offers", company)
 		back := s.run("offer accept --yes bike@%s", localhost(address))
+
+		// Upgrade the wallet's host, which collects the offers.
 		line := s.stopServer("host", syscall.SIGKILL)
 
 		s.dcann = s.current
@@ -132,6 +140,8 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 		s.expectPreserved("wishes", wishes, s.jsonValues(s.run("wish list -o json")))
 		s.awaitText("http://"+localhost(host)+"/v1/offers", company)
 		s.expectOutput("bike@", "offer find")
+
+		// The company reads the file that startGate has stored. That one access costs 0.50 EUR.
 		s.save("offer.grant", s.run("offer take --key sign.pem %s", back))
 		s.expectOutput("the file kept", "fetch get --key sign.pem offer.grant kept")
 		s.expectOutput("0.50 EUR", "owed")
@@ -156,6 +166,8 @@ func (s *site) awaitMember() {
 	})
 }
 
+// A coalition publishes one table of its members' answers in each period. After the upgrade it serves the same table,
+// refuses a second one, and still counts an answer that was not published yet.
 func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
 	forLastRelease(t, func(t *testing.T, s *site) {
 		testkit.AvoidMonthEnd(5 * stepTimeout) // a new quarter would allow a second table

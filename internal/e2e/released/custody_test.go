@@ -31,6 +31,8 @@ func (s *site) secondVault() (id string) {
 	return id
 }
 
+// A strand (a holder's folder at a vault) moves from an old gate to today's, and back. Its files, the live second.grant and
+// the revocation of first.grant must follow. startGate supplies both grants and the file "kept".
 func TestMoveFromAndToAReleasedGate(t *testing.T) {
 	forReleases(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
@@ -60,6 +62,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 			s.run("vault put purchases %s", name)
 		}
 
+		// Copy the store, revoke first.grant and delete a file, and then put the copy back.
 		s.stopServer("gate", syscall.SIGTERM)
 		s.must(os.CopyFS(s.path("snapshot"), os.DirFS(s.path("gate"))))
 		s.start("gate", "%s", g.gate)
@@ -92,7 +95,8 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	})
 }
 
-// The release's move stops after the freeze, since its registry is down. Today's programs finish it on another device.
+// The old release's move stops after it has frozen the strand, since the registry takes no write. Today's programs finish
+// the move on another device.
 func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
 	forLastRelease(t, func(t *testing.T, s *site) {
 		g := s.startGate()

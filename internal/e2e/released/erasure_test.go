@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
+// Data that was erased before an upgrade, but is still in the nodes' files, must be scrubbed after it.
 func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 	t.Parallel()
 	s := siteOf(t, released.All()[releaseIndex("a74ec59")]) // the last with the hourly scrub
@@ -52,6 +53,7 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 		}
 	}
 
+	// Upgrade the nodes in turn, with frequent scrubs.
 	s.dcann = s.current
 	s.env = append(s.env, "DCANN_SCRUB_EVERY=5s")
 	for _, node := range nodes {
@@ -71,7 +73,7 @@ func TestRollingUpgradeFinishesWaitingErasures(t *testing.T) {
 	s.run("cluster check --full --admin unix:xa/n1/data/admin.sock")
 }
 
-// filesWith returns the files below dir that have the text, plain or in base64.
+// filesWith returns the files below dir that have a piece of the text: plain, or in any of its three alignments in base64.
 func (s *site) filesWith(dir, text string) (found []string) {
 	forms := []string{text[3:27]}
 	for shift := range 3 {

@@ -33,6 +33,7 @@ func (s *site) startNetwork() network {
 		lines[name] = fmt.Sprintf("%s --data %s-cosigner --http %s %s", command, name, address, identity)
 	}
 
+	// The board's two members sign and publish a root zone with both countries.
 	for _, c := range []string{"xa", "xb"} {
 		s.save(c+".json", s.run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s", c, entries[c]))
 	}
@@ -72,6 +73,8 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		vault := s.newVault()
 		shop := s.newShop()
 		s.newKeys("bob", "next")
+
+		// Bob's passport moves from xb to xa, and the resolver caches it.
 		bob := s.run("passport create --registry %s --rotation bob.pem", n.xb)
 		s.run("strand add --registry %s --key bob.pem --provider %s %s %s", n.xb, vault, publicStrand, bob)
 		s.run("strand accept --key vault-sign.pem --id purchases %s", bob)
@@ -86,6 +89,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		}
 		atHome := s.jsonValues(s.awaitText(n.xa+record, ""))
 
+		// Leave a proposal with one of its two signatures. It is completed after the upgrade.
 		s.run("zone propose --dir zone --status xb=leaving --reason drill --decision 2 --out second.json")
 		s.run("zone sign --dir zone --zone-root zone/1.root.json --key anna.pem second.json")
 
@@ -106,6 +110,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 		}
 		lines["resolver"] = s.stopServer("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
 
+		// Start today's resolver and cosigners, and compare their answers.
 		s.dcann = s.current
 		s.start("resolver", "%s", lines["resolver"])
 		for path, before := range resolved {

@@ -77,6 +77,7 @@ func (s *site) expectGateWorks() {
 	s.expectOutput("revoked", "receipts")
 }
 
+// Today's gate opens the data of a killed older one. Old and new clients see the same receipts, grants and files as before.
 func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	forLastRelease(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
@@ -100,6 +101,7 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	})
 }
 
+// Today's gate restores an older one's backup. A revocation that came after the backup is taken from the file "revocations".
 func TestReleasedGateBackupRestores(t *testing.T) {
 	forLastRelease(t, func(_ *testing.T, s *site) {
 		g := s.startGate()

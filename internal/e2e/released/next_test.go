@@ -21,8 +21,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// nextRelease builds a release that knows one more level and two new members of a record. Motto belongs to
-// that level. So should Forgotten, but the authors of the release forgot the line that says so.
+// nextRelease builds a made-up future release, with one more cluster version (level) and two new fields of a record. It
+// refuses
+// Motto until the cluster has that level. Forgotten lacks that guard, as if its authors had forgotten it.
 func nextRelease(t *testing.T) (program string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -116,6 +117,8 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	}
 
 	s.awaitHealthy(urls)
+
+	// Upgrade n1 and n2. n3 keeps today's release, so it is the old node here.
 	s.dcann = next
 	for _, node := range []string{"xa/n1", "xa/n2"} {
 		s.stopServer(node, syscall.SIGTERM)
@@ -129,8 +132,8 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	tests := []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at level %d and the feature needs level %d",
 			state.MaxLevel, state.MaxLevel+1),
-		"record.Motto", // n2 forwards it to n1
-		"unknown member",
+		"record.Motto",   // n2 forwards it to n1
+		"unknown member", // n3 cannot parse it
 	}
 
 	for i, want := range tests {

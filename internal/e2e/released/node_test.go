@@ -23,6 +23,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// The commands of an old release work against today's node. fill creates the records, among them Alice's passport, which was
+// recovered from a theft and has a vault whose endpoint has changed.
 func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 	forReleases(t, func(t *testing.T, s *site) {
 		s.dcann = s.current
@@ -42,6 +44,7 @@ func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 	}, first, last)
 }
 
+// A rolling upgrade from an old release loses no acknowledged write, and preserves the answers about existing records.
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	forReleases(t, func(t *testing.T, s *site) {
 		urls := s.initCluster("xa", 3)
@@ -79,6 +82,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 			w.awaitMoreWrites()
 		}
 
+		// Finish the upgrade by raising the cluster version.
 		s.raiseLevel()
 		w.awaitMoreWrites()
 		ids := w.stop()
@@ -96,6 +100,7 @@ func (s *site) overview() (o wire.Overview, err error) {
 	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))
 }
 
+// awaitHealthy waits until all nodes are ready, and n1 reports them as healthy voters.
 func (s *site) awaitHealthy(urls []string) {
 	s.t.Helper()
 	for _, url := range urls {
@@ -119,7 +124,7 @@ func (s *site) ensureLeader(name string) error {
 	return errors.Join(fmt.Errorf("%s does not lead", name), err)
 }
 
-// raiseLevel repeats the command until the leader has heard which level each member knows.
+// raiseLevel raises the cluster version to the newest. It repeats the command until the leader has heard from each member.
 func (s *site) raiseLevel() {
 	s.t.Helper()
 	s.await(func() error {

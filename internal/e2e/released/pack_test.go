@@ -74,7 +74,7 @@ func (s *site) unpack(file string) {
 	z, err := zstd.NewReader(bytes.NewReader(packed), zstd.WithDecoderConcurrency(1))
 	s.must(err)
 	defer z.Close()
-	var moved *strings.Replacer
+	var moved *strings.Replacer // set from notes.json, which is the first entry
 	for r := tar.NewReader(z); ; {
 		header, err := r.Next()
 		if err == io.EOF {

@@ -55,6 +55,7 @@ func (s *site) restart(url string, signal syscall.Signal) {
 	s.awaitText(url+"/readyz", "")
 }
 
+// newKeys makes the key file NAME.pem for each name.
 func (s *site) newKeys(names ...string) {
 	s.t.Helper()
 	for _, name := range names {
@@ -91,6 +92,8 @@ func (s *site) fill(halfway func()) (r records) {
 	s.t.Helper()
 	s.newKeys("safe", "grants", "thief", "bob", "carol")
 	s.run("key new --alg ES256 --out phone.pem")
+
+	// Erase a passport while the recovery window is still a second. Then lengthen the window, for the recovery below.
 	r.erased = s.run("passport create --rotation carol.pem")
 	s.run("passport deactivate --key carol.pem %s", r.erased)
 	r.vault = s.newVault()
@@ -102,6 +105,8 @@ func (s *site) fill(halfway func()) (r records) {
 
 	s.run("policy next --key xa/accreditation.pem --recovery-window 72h --out policy-2.jwt")
 	s.run("cluster policy --admin unix:xa/n1/data/admin.sock policy-2.jwt")
+
+	// Alice gets a public and a private strand, and undoes the theft of her phone's key.
 	r.alice = s.run("passport create --rotation safe.pem,phone.pem --key phone.pem --grant-key grants.pem")
 	s.run("strand add --key phone.pem --provider %s %s %s", r.vault, publicStrand, r.alice)
 	s.run("strand accept --key vault-sign.pem --id purchases %s", r.alice)

@@ -43,6 +43,8 @@ func startProduction(t *testing.T) *production {
 	p.run("gate upgrade --config gate.yaml") // a shared store needs it for the connector's grants
 
 	p.storeConnector()
+
+	// Move the connector from its file to PostgreSQL, by restoring its backup there.
 	line := p.stopServer("connector", syscall.SIGKILL)
 	p.must(os.Remove(p.path("connector/data/connector.db")))
 	p.save("connector/connector.yaml", p.read("connector/connector.yaml")+"\nstore: "+p.databases[1])
@@ -122,19 +124,26 @@ func (p *production) traced(format string, args ...any) (out string, calls []str
 	return out, regexp.MustCompile(`(connect|send\w*)\(.*`).FindAllString(string(text), -1)
 }
 
+// restore --rehearse tries a backup out with the production settings. It must change no file, database or bucket, and must
+// connect to nothing.
 func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 	p := startProduction(t)
+
+	// Back up each server. That needs connections, so it also shows that the tracing works.
 	for _, b := range backupTargets {
 		if _, calls := p.traced("%s backup --config %s --to last%s", b.command, b.settings, b.command); len(calls) == 0 {
 			t.Fatalf("strace sees no call in the backup of %s", b.name)
 		}
 	}
 
+	// Make changes that the backups lack.
 	p.save("later", "the file later")
 	p.run("vault put purchases later")
 	p.run("grant revoke %s", p.revocable)
 
 	before := p.pause()
+
+	// Each rehearsal reports what startProduction has made: two holders, the vault, the shop and the connector's company.
 	findings := map[string]string{
 		"connector": "customers: 1; permissions: 1",
 		"gate":      p.vault,
@@ -160,6 +169,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 		t.Errorf("the rehearsals have created %s", name)
 	}
 
+	// Production goes on with all its data.
 	p.signalAll(syscall.SIGCONT)
 	p.awaitText(p.readyz, "")
 	p.expectOutput("the file later", "vault get purchases/later")

@@ -106,6 +106,7 @@ func (s *site) storeConnector() {
 	s.start("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
 	s.awaitText(issuer+"/readyz", "")
 
+	// Sign in as a browser would: start the login, choose a wallet, and approve there.
 	jar, _ := cookiejar.New(nil)
 	page, _ := s.visit(jar, issuer+"/authorize?"+url.Values{
 		"client_id":             {"app"},
@@ -121,6 +122,7 @@ func (s *site) storeConnector() {
 		s.t.Fatalf("the login ends at %s, want a code", back)
 	}
 
+	// Note what openConnector needs and compares.
 	s.notes.Shown["webhook"] = webhook()
 	s.notes.Shown["customers"] = s.customers(api)
 	s.notes.Texts["connector"] = company
@@ -145,6 +147,7 @@ func (s *site) customers(api string) []any {
 
 // openConnector runs a connector on the stored rows, and another on the backup.
 func (s *site) openConnector() {
+	// The connector has another address in this run, so its domain is updated and accredited again.
 	s.run("org update --key connector/rotation.pem --domain %s %s", localhost(s.text("connector address")), s.text("connector"))
 	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", s.text("connector"))
 	s.run("connector restore --config connector/connector.yaml --data restored connector.backup")

@@ -12,6 +12,8 @@ import (
 	"filippo.io/age"
 )
 
+// Today's program must open the registry that each release since 2bd6f12 has stored in testdata. Releases are named by their
+// commits. storeRegistry wrote those samples, and runs only with the flag -store.
 func TestStoredRegistryOpens(t *testing.T) {
 	sample(t, "registry", "2bd6f12", storeRegistry, openRegistry)
 }
@@ -89,6 +91,7 @@ func openRegistry(s *site) {
 	s.expectRegistryWorks(r)
 	s.openWallets()
 
+	// Lose the node's data, and restore the release's backup.
 	s.stopServer("xa/n1", syscall.SIGKILL)
 	s.must(os.RemoveAll(s.path("xa/n1/data")))
 	backup := "xa.backup"

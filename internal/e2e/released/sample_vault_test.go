@@ -11,6 +11,8 @@ import (
 	"time"
 )
 
+// Today's program must open the vault that each release since ff90e8a has stored in testdata. Releases are named by their
+// commits. storeVault wrote those samples, and runs only with the flag -store.
 func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", "ff90e8a", storeVault, openVault) }
 
 // storeVault has a release write a gate's data, with each feature that the release has. It revokes a grant after the backup,
@@ -62,7 +64,7 @@ func openVault(s *site) {
 	}
 
 	s.expectRecordedOutput("receipts")
-	s.expectRecordedOutput("grant list --all", "status")
+	s.expectRecordedOutput("grant list --all", "status") // status is ignored, since grants expire
 	expectServing()
 	if s.releaseAtLeast("6aaaf98") {
 		s.openBenefits()
@@ -73,6 +75,7 @@ func openVault(s *site) {
 		s.openDesk()
 	}
 
+	// Lose the gate's data, and restore the release's backup.
 	s.stopServer("gate", syscall.SIGKILL)
 	s.must(os.RemoveAll(s.path("gate")))
 	s.run("gate restore --data gate --revocations revocations gate.backup")
@@ -123,6 +126,7 @@ func (s *site) storeBenefits() {
 	s.notes.Shown["table"] = s.awaitText("http://"+coalition+tablesPath, "")
 }
 
+// openBenefits compares what storeBenefits has recorded, except for the statuses, and starts its servers at new addresses.
 func (s *site) openBenefits() {
 	s.expectRecordedOutput("link list", "status")
 	s.expectRecordedOutput("offer list", "status")

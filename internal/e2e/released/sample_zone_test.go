@@ -7,8 +7,11 @@ import (
 	"testing"
 )
 
+// Today's program must open the federation that each release since 2f6334b has stored in testdata. storeZone wrote those
+// samples, and runs only with the flag -store. It leaves values in s.notes, which openZone reads.
 func TestStoredZoneOpens(t *testing.T) { sample(t, "zone", "2f6334b", storeZone, openZone) }
 
+// cosigners names the witnesses of the countries xa and xb, and the auditor.
 var cosigners = []string{"xa", "xb", "auditor"}
 
 // storeZone moves a passport between two countries, watched by their witnesses, an auditor and a resolver.
@@ -52,6 +55,7 @@ func openZone(s *site) {
 		s.expectSizesPreserved(name, s.text(name+" cosigned"), s.awaitText(s.text(name+" page"), "cosigned up to size"))
 	}
 
+	// With the registries running, the moved passport is as it was, and a new change to it can be proved.
 	s.resume("resolver")
 	s.resumeNode("xb")
 	bob := s.text("bob")

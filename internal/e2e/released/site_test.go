@@ -59,7 +59,7 @@ func forReleases(t *testing.T, test func(*testing.T, *site), releases ...release
 	}
 }
 
-// forLastRelease runs test at a site of the last release.
+// forLastRelease runs test at a site of the release in the variable last, whose program is in use at first.
 func forLastRelease(t *testing.T, test func(*testing.T, *site)) { forReleases(t, test, last) }
 
 // siteOf makes an empty site, at which the program of a release is in use.

@@ -24,6 +24,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 		s.save("trust.txt", s.run("trust"))
 		alice := s.run("passport create --rotation first.pem")
 
+		// Copy the node's data, and then let the wallet see a second operation proved.
 		s.stopServer("xa/n1", syscall.SIGTERM)
 		s.must(os.CopyFS(s.path("earlier"), os.DirFS(s.path("xa/n1/data"))))
 		s.serve("xa/n1")
@@ -31,6 +32,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 		s.run("resolve --trust trust.txt %s", alice)
 		s.stopServer("xa/n1", syscall.SIGTERM)
 
+		// Today's node starts on the copy, which has only the first operation.
 		s.dcann = s.current
 		s.start("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB --data earlier")
 		s.awaitText(node+"/readyz", "")
@@ -45,6 +47,8 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 	forLastRelease(t, func(t *testing.T, s *site) {
 		node, err := url.Parse(s.oneNode())
 		s.must(err)
+
+		// Until answering is set, the proxy forwards each write and then cuts the connection.
 		var answering atomic.Bool
 		forward := httputil.NewSingleHostReverseProxy(node)
 

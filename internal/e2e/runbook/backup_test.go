@@ -34,6 +34,7 @@ func procedureBackup(t *testing.T) {
 		d.stop("D/" + name + "/node.yaml")
 	}
 
+	// A single node is restored from the full backup, and must have the writes from before it.
 	g = d.section("Restoring to a single node")
 	g.run("printf")
 	d.expectDamagedBackupsRefused("single.yaml", "S/data")
@@ -41,6 +42,7 @@ func procedureBackup(t *testing.T) {
 	g.end()
 	d.expectRecords(before, "7408")
 
+	// A new cluster in the directory E also gets the incremental backup, so it must have all writes.
 	g = d.section("Restoring a registry").with(newestBackup, newest)
 	g.left = g.left[1:] // new machines have no old data; procedureClock restores in place
 	restore := g.next("dcann restore")
@@ -118,6 +120,7 @@ func procedureSurvivor(t *testing.T) {
 	d.awaitHealthy("D/n1", 3)
 	d.expectRecords(ids, "7401", "7402", "7403")
 
+	// The restored registry has a new log, whose key must be in the country's entry for the root zone.
 	d.section("The board's decision").all()
 	trust := d.mustRun("dcann trust --registry http://127.0.0.1:7401")
 	key := regexp.MustCompile(`registry\.example/xa/\d+\+\S+`).FindString(trust)

@@ -41,7 +41,8 @@ listen stats
   stats uri /
 `
 
-// TestRollingRestartBehindHAProxy restarts each node under lookups that neither the client nor HAProxy repeats.
+// TestRollingRestartBehindHAProxy restarts each node under lookups. None may fail, although neither client nor HAProxy
+// retries.
 func TestRollingRestartBehindHAProxy(t *testing.T) {
 	t.Parallel()
 	d := newWorkspace(t)
@@ -57,6 +58,7 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 
+	// Port 7400 is the manual's proxy, and 7410 is the TCP proxy of moreProxies.
 	for _, port := range []string{"7400", "7400", "7410", "7410", "7410"} {
 		address := d.withTestAddresses("127.0.0.1:" + port)
 		clients.Go(func() {
@@ -93,7 +95,7 @@ func TestDrainingLeaderHandsOver(t *testing.T) {
 		return ok && o.Leader != "" && o.Leader != leader
 	})
 
-	port := strings.Replace(leader, "n", "740", 1)
+	port := strings.Replace(leader, "n", "740", 1) // n2 has the port 7402
 	d.expectRecords(d.startWriter(port).end(), port)
 }
 

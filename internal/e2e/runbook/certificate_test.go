@@ -63,6 +63,8 @@ func procedureCertificate(t *testing.T) {
 
 	before := d.mustRun(`curl -sf http://127.0.0.1:7401/metrics | grep '^dcann_certificate_expiry'`)
 	g := d.section("Renewing a node's certificate")
+
+	// Type all commands but the last. That one shows the expiry, so it has to wait for the reload.
 	show := g.left[len(g.left)-1]
 	g.left = g.left[:len(g.left)-1]
 	for len(g.left) > 0 {
@@ -86,6 +88,8 @@ func procedureCertificate(t *testing.T) {
 	expectStolenKeyWorks()
 	g = d.section("A new authority")
 	all := []string{"n1", "n2", "n3"}
+
+	// Replace the authority in three steps: trust a new one too, issue certificates from it, and drop the old one.
 	g.runThrough("dcann cluster renew --dir D --add-authority")
 	awaitReload(all...)
 	d.awaitHealthy("D/n1", 3)

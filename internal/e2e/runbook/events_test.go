@@ -90,6 +90,9 @@ func (l *listener) all() map[uint64]wire.Event {
 func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	t.Parallel()
 	d := newGrownCluster(t)
+
+	// Add a replica with the section's first four commands. The voters n1 to n3 have the ports 7401 to 7403, and it has
+	// 7404.
 	replica := d.section("Adding a read replica")
 	for range 4 {
 		replica.run("")
@@ -116,6 +119,7 @@ func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	}
 	d.await("all events at the client that began at n2", func() bool { return failingOver.receivedAll(ids) })
 
+	// Every listener must have seen the same event at each position as that of n1.
 	want := listeners["7401"].all()
 	for a, l := range listeners {
 		for position, e := range l.all() {

@@ -80,7 +80,7 @@ func (g *guide) run(prefix string) string {
 	return g.do(g.next(prefix))
 }
 
-// do types one command of the guide.
+// do types one command of the guide. For systemctl and dcann serve, it stops and starts the node's process itself.
 func (g *guide) do(line string) string {
 	g.t.Helper()
 	command := line

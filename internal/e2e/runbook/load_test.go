@@ -40,7 +40,7 @@ type writer struct {
 	err error         // the first error that retries did not overcome
 }
 
-// startWriter begins to write at the given addresses of the guide, such as 7401.
+// startWriter begins to write at the given ports of the guide, such as 7401. It returns once three writes are acknowledged.
 func (d *workspace) startWriter(addresses ...string) *writer {
 	d.t.Helper()
 	var urls []string

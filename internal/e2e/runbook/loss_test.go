@@ -41,6 +41,8 @@ func (d *workspace) statusWithLeader(line string) (out string) {
 	return out
 }
 
+// procedureMinority kills the leader of three nodes. Writes go on, status and metrics report the loss, and the node comes
+// back.
 func procedureMinority(t *testing.T) {
 	d := newGrownCluster(t)
 	d.makeLeader("n3")
@@ -159,6 +161,7 @@ func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	d.expectRecords(ids, "7400")
 }
 
+// procedureNewName replaces the dead n3 with a new node n4 at port 7405, while clients write.
 func procedureNewName(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("7401", "7402", "7403")
@@ -184,6 +187,7 @@ func procedureNewName(t *testing.T) {
 	d.expectRecords(w.end(), "7401", "7405")
 }
 
+// procedureTakingOut removes n3. That is refused while n2 is down, and works otherwise, even if n3 leads.
 func procedureTakingOut(t *testing.T) {
 	d := newGrownCluster(t)
 	g := d.section("Taking a node out")
@@ -202,6 +206,7 @@ func procedureTakingOut(t *testing.T) {
 	g.end()
 	w.awaitMore(5)
 
+	// With an empty disk, the removed node can join again.
 	d.mustRun("rm -rf D/n3/data")
 	d.start("D/n3/node.yaml")
 	d.mustRun("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7503")
@@ -209,6 +214,7 @@ func procedureTakingOut(t *testing.T) {
 	d.expectRecords(w.end(), "7401", "7402", "7403")
 }
 
+// procedureMajority loses two of three voters. n3 is recovered as a cluster of one with all its data, and the others rejoin.
 func procedureMajority(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter("7401", "7402", "7403").end()

@@ -127,7 +127,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// Expiry computes when the successor of a grant expires, and reports whether that is possible.
+// A successor lasts Life seconds. With a Life of 0 it ends with the old grant, and OK is false if that has expired.
 func TestExpiry(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Expiries {
