@@ -12,11 +12,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
+// A node picks up a changed CA file for its outgoing connections, without a restart.
 func TestCAIsReloaded(t *testing.T) {
 	t.Parallel()
 	witness := httptest.NewTLSServer(http.NotFoundHandler())
 	defer witness.Close()
 
+	// At first, the file has an unrelated certificate. openSigners sets up n.transport.
 	file := filepath.Join(t.TempDir(), "ca.pem")
 	pemtest.WriteCertificate(t, file, file+".key", 1)
 	n := &Node{config: Config{CA: file}}
@@ -35,6 +37,7 @@ func TestCAIsReloaded(t *testing.T) {
 		t.Fatal("the request succeeded, although the CA file has another authority")
 	}
 
+	// Once the file has the server's certificate, requests must begin to succeed.
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: witness.Certificate().Raw})
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)

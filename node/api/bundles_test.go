@@ -24,6 +24,8 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
+
+		// The batch asks for records in many states, and for one of them twice.
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		moved, _, d := b.home.passportWithProvider("https://b.example/")
 		deactivated, _, _ := b.home.passportWithProvider("https://c.example/")
@@ -48,6 +50,8 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			t.Fatalf("got %d lines for %d identifiers, want one more than identifiers", len(lines), len(ids))
 		}
 
+		// Each line equals the bundle fetched alone. A history longer than pageStep and an identifier of another country
+		// get an error line instead.
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])
 			wantErr := id == longHistory.id || id == foreign
@@ -65,11 +69,14 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			}
 		}
 
+		// policy_from leaves out the policies that the client has already. This registry has only one.
 		a := postBatch("?policy_from=1", ids[:1]).want(t, http.StatusOK)
 		if bytes.Contains(a.body, []byte(`"entries"`)) {
 			t.Errorf("with policy_from=1: got %s, want no policy entries", a.body)
 		}
 		postBatch("?policy_from=2", ids).problem(t, registry.Conflict)
+
+		// Malformed and oversized batches are refused.
 		postBatch("", []string{"nonsense"}).problem(t, registry.Invalid)
 		postBatch("", slices.Repeat(ids[:1], wire.MaxBundles+1)).problem(t, registry.TooLarge)
 		postBatch("", strings.Repeat(" ", wire.MaxBundlesBytes)).problem(t, registry.TooLarge)

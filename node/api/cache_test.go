@@ -22,6 +22,8 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://v0.example/")
+
+		// Each form of the answer is a path and its request headers. The "?" only makes the key unique.
 		paths := map[string][]string{
 			wire.RecordPath(holder.id):                               nil,
 			wire.PathIdentifiers + string(holder.id):                 nil,
@@ -71,6 +73,7 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 	})
 }
 
+// A read with If-None-Match gets 304 while the answer is unchanged, and 200 with a new ETag once it has changed.
 func TestConditionalReads(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -93,6 +96,7 @@ func TestConditionalReads(t *testing.T) {
 			f.get(path, "If-None-Match", `"x"`).want(t, 200)
 		}
 
+		// Suspending the provider changes the passport's answer, which then withholds the endpoint.
 		tag := f.get(wire.RecordPath(holder.id)).Header.Get("Etag")
 		provider.accredit(registry.OrgSuspended)
 		if a := f.get(wire.RecordPath(holder.id), "If-None-Match", tag).want(t, 200); a.Header.Get("Etag") == tag {
@@ -108,6 +112,8 @@ func TestCachedFinalAtExpires(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
 		holder, _ := f.passport()
+
+		// An update by the weaker, second rotation key can be undone until finalAt, here for one second.
 		weak := *holder
 		weak.rotation = holder.rotation[1:]
 		done := weak.send(weak.sign(nil))
@@ -154,17 +160,20 @@ func TestCacheIsUsed(t *testing.T) {
 		f.get(path).want(t, 200)
 		expectCounts(2, 0) // from here on, the answer is in the cache
 
+		// noCache bypasses the cache, so it counts as neither a miss nor a hit.
 		f.get(path+"?noCache=true").want(t, 200)
 		expectCounts(2, 0)
 		f.get(path).want(t, 200)
 		expectCounts(2, 1)
 
+		// An update costs one miss. The new answer is then cached at once.
 		p.update(nil)
 		f.get(path).want(t, 200)
 		expectCounts(3, 1)
 		f.get(path).want(t, 200)
 		expectCounts(3, 2)
 
+		// A negative size turns the cache off. Reads still work.
 		uncached := newFixture(t, fixtureOptions{api: func(c *Config) { c.CacheBytes = -1 }})
 		q, _ := uncached.passport()
 		for range 2 {

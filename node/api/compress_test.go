@@ -54,6 +54,8 @@ func newCompressibleFixture(t testing.TB, with fixtureOptions) (*fixture, *party
 	return f, holder
 }
 
+// Long responses are compressed if the client accepts it, with zstd in preference to gzip. They must shrink by more than
+// a quarter, and decompress to the plain response.
 func TestLongAnswersAreCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -20,6 +20,7 @@ import (
 
 // restoredTwice is the history of a journal that was restored twice from the same backup. The backup has 3 entries,
 // up to Raft index 20.
+// Each row says at which journal position and Raft index an incarnation branched off.
 var restoredTwice = state.Incarnations{
 	{Number: 100, Position: 0, Index: 2, Began: 2},
 	{Number: 200, Position: 3, Index: 20, Began: 23},
@@ -27,6 +28,8 @@ var restoredTwice = state.Incarnations{
 }
 
 // A cursor has the form INCARNATION.POSITION. Each restore begins a new incarnation of the journal.
+// A cursor of an earlier incarnation stays valid only if its position is in the part that the restore kept. A refusal
+// suggests the last position that both histories share. Level 1 is the state format that has no incarnations yet.
 func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	founded := state.Incarnations{{Number: 500, Position: 0, Index: 2}, {Number: 600, Position: 0, Index: 2}}
@@ -79,7 +82,7 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			got, err := validateCursorIn(c.history, 7, after)
+			got, err := validateCursorIn(c.history, 7, after) // the journal has 7 entries
 			p := wire.ProblemOf(err)
 			switch {
 			case c.accepted != "" && (err != nil || got.String() != c.accepted):
@@ -91,6 +94,8 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	}
 }
 
+// A min_index has the form INCARNATION.INDEX. One of an earlier incarnation is refused if the restore lost that index,
+// which is every index after 20. The table gives the value that the refusal suggests, or "" if it is accepted.
 func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	for index, suggested := range map[string]string{
@@ -101,7 +106,7 @@ func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 		"100.1":  "",
 		"200.21": "300.20",
 		"100.21": "300.20",
-		"150.1":  "0",
+		"150.1":  "0", // an unknown incarnation
 	} {
 		c, err := wire.ParseCursor(index)
 		if err != nil {
@@ -180,6 +185,7 @@ func (d manualCluster) installPolicy(t *testing.T) {
 	d.apply(t, p)
 }
 
+// create adds a new passport to the journal.
 func (d manualCluster) create(t *testing.T) {
 	t.Helper()
 	k := testkit.Key()
@@ -248,11 +254,13 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		return e
 	}
 
+	// At level 1 of the state format there are no incarnations, and a cursor is only a position.
 	old := follow("0")
 	if e := event(old); e.Cursor != wire.CursorAt(0, 1) {
 		t.Errorf("at level 1 the cursor is %s, want a number alone", e.Cursor)
 	}
 
+	// Level 2 begins the first incarnation. The open stream continues in it.
 	d.apply(t, level)
 	d.create(t)
 	firstIncarnation := st.Incarnations().Present().Number
@@ -260,6 +268,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		t.Errorf("at level 2 the cursor is %s, want %d.2", e.Cursor, firstIncarnation)
 	}
 
+	// The stream "ahead" reads position 3. Then a new incarnation begins at that position.
 	ahead := follow("2")
 	d.create(t)
 	event(ahead) // position 3
@@ -279,6 +288,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		t.Errorf("an unaffected stream continues with %s, want position 5 of the current incarnation", e.Cursor)
 	}
 
+	// The stream "ahead" must have ended, and cannot be resumed with its last cursor.
 	for ahead.Scan() {
 		if len(ahead.Bytes()) > 0 {
 			t.Fatalf("a stream that sent the dropped position 3 continues with %s, want it to end", ahead.Bytes())

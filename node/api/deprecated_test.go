@@ -7,6 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// The deprecated MaxBatches still limits batches, ReadTimeout sets BodySilence, and MaxBatchTime sets BodyTimeout. If an
+// old and a new setting are both given, the new one wins.
 func TestDeprecatedSettingsStillApply(t *testing.T) {
 	t.Parallel()
 	c := Config{MaxBatches: 3, ReadTimeout: time.Second, MaxBatchTime: time.Minute}.withDefaults()

@@ -60,6 +60,8 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 			b.home.get(before)
 		}
 
+		// One update retires a key now, retires another as of a second ago, and removes the third. Keys[0] is sign-1,
+		// which the fixture gives to every provider.
 		now := time.Now()
 		retired, theft := now.Unix(), now.Unix()-1
 		vault.record.Keys[1].Retired = &retired
@@ -67,6 +69,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 		vault.record.Keys = vault.record.Keys[:3]
 		vault.send(vault.sign(func(c *registry.Content) { c.Iat = retired }))
 
+		// The stolen and the removed key vanish from the earlier version too.
 		const inUse = " authenticates asserts"
 		for server, get := range map[string]func(string) answer{
 			"node":     func(path string) answer { return b.home.get(path) },
@@ -90,6 +93,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 	})
 }
 
+// A key that was added by an update which was later undone does not appear even in the document of that version.
 func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -98,10 +102,12 @@ func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 		strong, weak := vault.rotation[0], testkit.Key()
 		vault.update(func(r *registry.Record) { r.Rotation = append(r.Rotation, weak.Public().Multikey()) })
 
+		// The thief signs with the weaker rotation key. A party always signs with rotation[0].
 		vault.rotation[0] = weak
 		vault.update(func(r *registry.Record) { r.Keys = append(r.Keys, newKey("thief", registry.UseSign)) })
 		theft := vault.head
 
+		// The owner undoes that update with the stronger key.
 		vault.rotation[0] = strong
 		vault.record.Keys = vault.record.Keys[:1]
 		vault.send(vault.sign(func(c *registry.Content) { c.Act, c.Undo = registry.Recover, theft }))
@@ -115,6 +121,8 @@ func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 	})
 }
 
+// Without the keyring (the nil argument), withoutStolen cannot tell retirement from theft. It then leaves out every
+// retired key, and all keys of an undone version.
 func TestRetiredKeysAreSuspectWithoutAKeyring(t *testing.T) {
 	t.Parallel()
 	keys := []registry.Key{newKey("old", registry.UseSign), newKey("new", registry.UseSign)}

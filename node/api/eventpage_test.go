@@ -13,6 +13,9 @@ func TestEventPageCache(t *testing.T) {
 	t.Parallel()
 	var pages eventPages
 	journal := journalState{erasure: 5, incarnation: 1}
+
+	// The journal has 10 entries; its length is the second argument of get. lastPage reaches its end, and fullPage stops
+	// before that because it is full.
 	lastQuery := eventQuery{after: wire.CursorAt(1, 7), limit: math.MaxInt}
 	fullQuery := eventQuery{after: wire.CursorAt(1, 3), limit: math.MaxInt}
 	lastPage := &eventPage{end: 10}
@@ -23,6 +26,7 @@ func TestEventPageCache(t *testing.T) {
 		t.Error("get does not return the pages that were just put")
 	}
 
+	// An eleventh entry outdates only the last page.
 	if pages.get(journal, 11, &lastQuery) != nil {
 		t.Error("the last page is served from the cache although the journal has grown")
 	}
@@ -51,6 +55,7 @@ func TestEventPageCache(t *testing.T) {
 		}
 	}
 
+	// A page rendered before an erasure must not replace one rendered after it.
 	erased := journalState{erasure: 6, incarnation: 1}
 	pages.put(erased, &fullQuery, lastPage)
 	pages.put(journal, &fullQuery, fullPage) // by a stream that was slow
@@ -58,6 +63,7 @@ func TestEventPageCache(t *testing.T) {
 		t.Error("a page from before an erasure replaces a newer one")
 	}
 
+	// The cache has a bounded size.
 	for i := range uint64(3 * maxEventPages) {
 		pages.put(erased, &eventQuery{after: wire.CursorAt(1, i), limit: math.MaxInt}, fullPage)
 	}

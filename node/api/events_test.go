@@ -111,18 +111,23 @@ func (w *eventReader) event() wire.Event {
 	return e
 }
 
+// The events list every change in order. Those of an organisation carry its identifier and the signed text, while those
+// of a passport reveal only a hashed subject.
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, d := f.passportWithProvider("https://v.example/")
 		holder.update(nil)
+
+		// EventsPath takes the cursor, a limit (0 for none), and whether to wait for new events.
 		all := ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, 200).body)
 		want := []struct {
 			kind    string
 			subject registry.SubjectKey
 			org     bool
 		}{
+			// passportWithProvider causes the first five events.
 			{registry.EntryCreate.String(), provider.id.Subject(), true},
 			{registry.EntryPending.String(), provider.id.Subject(), true},
 			{registry.EntryActive.String(), provider.id.Subject(), true},
@@ -174,6 +179,8 @@ func TestEvents(t *testing.T) {
 		if len(paged) < len(want) || paged[len(paged)-1].Cursor != all[len(all)-1].Cursor {
 			t.Errorf("read in pages: got %d events, want at least %d, up to the last one", len(paged), len(want))
 		}
+
+		// Malformed parameters are refused.
 		for _, q := range []string{"after=x", "after=-1", "limit=0", "follow=maybe", "follow=", "seals=", "seals=1", "hello=1"} {
 			f.get(wire.PathEvents+"?"+q).problem(t, registry.Invalid)
 		}
@@ -224,6 +231,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 	})
 }
 
+// A live stream sends heartbeats and new events, both as NDJSON (w) and as server-sent events (s).
 func TestEventsLive(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -265,6 +273,7 @@ func TestEventsLive(t *testing.T) {
 			t.Errorf("resumed at %s, want %d", id, third.Position)
 		}
 
+		// A live stream with a limit ends after that many events.
 		limited := f.followEvents(wire.EventsPath(start, 2, true))
 		for range 2 {
 			limited.event()
@@ -323,6 +332,8 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 		defer c.Close()
 
 		holder, _ := f.passport()
+
+		// Each time the stream ends, one update is written. It must arrive on the next stream.
 		const streamCount = 3
 		var ended int
 		var written []uint64
@@ -350,6 +361,7 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 	})
 }
 
+// A stream beyond MaxStreams is refused, until one of the open streams ends.
 func TestEventStreamsAreBounded(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -313,7 +313,7 @@ func (p *party) send(op *registry.Operation) wire.Submitted {
 	return done
 }
 
-// update changes the record, unless change is nil, and submits it.
+// update changes the record and submits it. If change is nil, it submits the same record as a new operation.
 func (p *party) update(change func(*registry.Record), disclosures ...registry.Disclosure) wire.Submitted {
 	p.f.Helper()
 	if change != nil {
@@ -330,6 +330,7 @@ func (p *party) deactivate() wire.Submitted {
 const dpvClass = "https://w3id.org/dpv/pd#Interest"
 
 // passport creates a passport with one strand at each of the providers: strand-1, strand-2, …
+// It has two rotation keys, the stronger one first, and the keys grant-1 and auth-1. The strands' paths are s/a, s/b, …
 func (f *fixture) passport(providers ...*party) (*party, []registry.Disclosure) {
 	f.Helper()
 	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key(), testkit.Key()}, signer: testkit.Key()}

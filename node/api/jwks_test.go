@@ -44,6 +44,8 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	}
 }
 
+// A record's JWK Set has the grant keys of a passport or the sign keys of an organisation, unless they are retired. That
+// of a deactivated record is empty. A node and a resolver must agree.
 func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -56,10 +58,12 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 			wantKeys(t, b.askResolver(t, jwksPath(p.id)+"?consistency=linearizable"), p.id, keys...)
 		}
 
+		// retire marks the key at index as retired since ago seconds.
 		retire := func(p *party, index int, ago int64) {
 			p.update(func(r *registry.Record) { r.Keys[index].Retired = new(time.Now().Unix() - ago) })
 		}
 
+		// A new passport has a grant key and an auth key, in this order.
 		alice, _ := b.home.passport()
 		first := alice.record.Keys[0]
 		p256 := newKey("both", registry.UseGrant, registry.UseAuth)
@@ -72,6 +76,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 		alice.update(func(r *registry.Record) { r.Keys = r.Keys[:2] })
 		expect(alice) // only a retired key and an auth key are left
 
+		// A new provider has the one key sign-1.
 		vault := b.home.provider("https://a.example/")
 		next := newKey("sign-2", registry.UseSign)
 		vault.update(func(r *registry.Record) { r.Keys = append(r.Keys, next) })
@@ -89,6 +94,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 	})
 }
 
+// A request for the JWK Set gets the same status, header names and caching as that for the record, also if it fails.
 func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

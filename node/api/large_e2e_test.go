@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This is TestRandomRequests with at least 4000 requests.
 func TestManyRandomRequests(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 4000) })
@@ -44,6 +45,7 @@ func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 			}
 		}
 
+		// All organisations are attestors, so none matches. There is one more of them than a page examines.
 		q := wire.OrganisationQuery{Role: registry.RoleRecipient}
 		for pages := 1; ; pages++ {
 			var page wire.OrganisationPage

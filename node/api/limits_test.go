@@ -54,6 +54,7 @@ func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	})
 }
 
+// Each client address has its own rate limit. The test acts as a trusted proxy, and names the client in X-Forwarded-For.
 func TestRequestLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -63,6 +64,8 @@ func TestRequestLimit(t *testing.T) {
 		}})
 
 		from := func(addr string) answer { return f.get(wire.PathRegistry, "X-Forwarded-For", addr) }
+
+		// One request a second allows a burst of two. The third is refused.
 		for range 2 {
 			from("192.0.2.1").want(t, 200)
 		}
@@ -72,6 +75,7 @@ func TestRequestLimit(t *testing.T) {
 			t.Errorf("over the limit: got %+v with %v, want Retry-After 1 in both", p, a.Header)
 		}
 
+		// Other addresses and the liveness probe are not affected.
 		from("192.0.2.2").want(t, 200)
 		for range 5 {
 			f.get(wire.PathLive, "X-Forwarded-For", "192.0.2.1").want(t, 200)
@@ -109,6 +113,8 @@ func TestCreationLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
+
+		// This is the first of the two creations that the limit allows.
 		first, _ := f.passport()
 		created := f.get(wire.HistoryPath(first.id, nil, 1)).want(t, 200)
 		var h wire.History
@@ -127,17 +133,21 @@ func TestCreationLimit(t *testing.T) {
 
 		backdate := func(c *registry.Content) { c.Iat -= 3600 }
 		send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
+
+		// Repeated and invalid creations do not use up the limit.
 		for range 3 {
 			send(knownCreate).want(t, 200)
 			send(draft(backdate)).problem(t, registry.Invalid)
 		}
 
+		// So a second creation succeeds, and only the third is refused.
 		send(draft(nil)).want(t, 201)
 		a := send(draft(nil))
 		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || !strings.Contains(p.Detail, "creationsPerHour") {
 			t.Errorf("over the limit: got %+v, want creationsPerHour named, and a RetryAfter of at least 60", p)
 		}
 
+		// Over the limit, all other requests get their usual answers.
 		send(knownCreate).want(t, 200)
 		send(draft(backdate)).problem(t, registry.Invalid)
 		first.update(nil) // only creations count
@@ -165,7 +175,9 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 			},
 		})
 
-		f.passport()
+		f.passport() // uses up the limit
+
+		// skew is how wrong the policy allows a date to be. maxClockSkew is the margin for the nodes' own clocks.
 		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
 		for _, tt := range []struct {
 			what   string

@@ -34,6 +34,8 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 
 	record := wire.RecordPath(registry.NewID(country, registry.OpIDOf([32]byte{1})))
 	unavailable := func(why string) error { return registry.Errorf(registry.Unavailable, "%s", why) }
+
+	// Each key is the cause that the response must name. Not being ready takes precedence over a full disk.
 	for want, cl := range map[string]foundingCluster{
 		"node n2 has not caught up":     {ready: unavailable("node n2 has not caught up"), space: unavailable("and the disk is full")},
 		"the disk is full":              {space: unavailable("the disk is full")},
@@ -84,6 +86,7 @@ func TestWrongCursorsAreNamed(t *testing.T) {
 
 // TestEventSourceGetsRetryInsteadOf503 checks that an EventSource gets a stream that ends at once instead of a temporary
 // refusal.
+// A browser does not reconnect after an error status, but does after a stream has ended.
 func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -104,6 +107,8 @@ func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 				t.Errorf("got %v %q, want an event stream with a retry field and the cause", a.Header, a.body)
 			}
 		}
+
+		// A permanent error is still reported with its status.
 		f.get(wire.PathEvents+"?after=x", "Accept", wire.TypeEventStream).problem(t, registry.Invalid)
 	})
 }

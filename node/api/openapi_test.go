@@ -108,6 +108,7 @@ func TestOpenAPILimits(t *testing.T) {
 		}
 	}
 
+	// The description of Problem must list each kind of problem with its HTTP status.
 	var kinds []string
 	for _, name := range schemas.at("Problem", "properties", "type", "enum").value.([]any) {
 		if kind, ours := strings.CutPrefix(name.(string), wire.ProblemBase); ours {

@@ -102,6 +102,7 @@ func TestOrganisationsInSteps(t *testing.T) {
 			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
 		}
 
+		// The table maps a page's limit to the number of pages that the n organisations fill.
 		for limit, pages := range map[int]int{wire.MaxPage: 1, pageStep + 2: 2, 5: 7} {
 			seen := map[registry.ID]bool{}
 			q := wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
@@ -121,6 +122,7 @@ func TestOrganisationsInSteps(t *testing.T) {
 			}
 		}
 
+		// A cancelled request stops after the first step.
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, throttle: &f.throttle}
@@ -163,6 +165,8 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 		id, _ := f.longHistory()
 		path := wire.HistoryPath(id, nil, wire.MaxPage)
 		b := f.limits.memory
+
+		// One address asks for eleven large pages, and reads none. It may hold a quarter of the budget.
 		first := f.requestWithoutReading(path, "192.0.2.1")
 		for range 10 {
 			synctest.Wait()
@@ -173,11 +177,13 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 			t.Errorf("one address holds %d bytes of %d, want some, and at most a quarter", held, memory)
 		}
 
+		// That address is now refused, while another one is served.
 		if p := f.get(path, "X-Forwarded-For", "192.0.2.1").problem(t, registry.Quota); p.RetryAfter != 2 {
 			t.Errorf("beyond the share: got %+v, want RetryAfter 2", p)
 		}
 		f.get(wire.HistoryPath(id, nil, 1), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 
+		// After WriteTimeout, the server frees the memory and closes the connections.
 		testkit.Eventually(t, "the answers to be given up", func() bool { return b.Used() == 0 })
 		_ = first.SetReadDeadline(time.Now().Add(patience))
 		if n, err := io.Copy(io.Discard, first); errors.Is(err, os.ErrDeadlineExceeded) || n >= wire.MaxPageBytes {
@@ -214,6 +220,7 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 		}}
 		t.Cleanup(client.CloseIdleConnections)
 
+		// No body is read, so the responses pile up until the address has used its quarter of the budget.
 		refused := 0
 		for range 10 {
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.HistoryPath(id, nil, wire.MaxPage), nil)

@@ -25,11 +25,14 @@ func linesOf(values ...jsontext.Value) []byte {
 	return lines
 }
 
+// The plain JSON route for a batch returns as an array what the NDJSON route returns as lines.
 func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
+
+		// These are a passport, a malformed identifier, an organisation and an unknown identifier.
 		some := []registry.ID{alice.id, "no\nbody", vault.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))}
 		for server, post := range map[string]func(string, []registry.ID) answer{
 			"node": func(path string, ids []registry.ID) answer {
@@ -55,6 +58,7 @@ func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 	})
 }
 
+// The plain JSON route for bundles returns the first NDJSON line as "policy", and the other lines as "parts".
 func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -78,6 +82,7 @@ func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 	})
 }
 
+// The JSON pages of events, joined, equal the NDJSON stream. The Accept header changes the format of neither request.
 func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -85,6 +90,7 @@ func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 		createPassports(f, 250) // more than eventBytes
 		stream := f.get(wire.PathEvents+"?follow=false", "Accept", wire.TypeJSON).want(t, http.StatusOK).body
 
+		// The events fill three pages at the default limit, and one at a limit of 1000.
 		for limit, wantPages := range map[string]int{"": 3, "&limit=1000": 1} {
 			var got []byte
 			pages := 0
@@ -109,7 +115,7 @@ func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 		if a := f.get(wire.PathEvents + wire.SuffixJSON + "?after=" + last); string(a.body) != `{"events":[]}` {
 			t.Errorf("after the last event: got %s, want an empty page", a.body)
 		}
-		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict)
+		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict) // the journal has no incarnation 7
 	})
 }
 

@@ -95,6 +95,7 @@ func TestConditionalRequests(t *testing.T) {
 				}
 			}
 
+			// The same request without conditions gives the ETag, and the headers to compare with.
 			unconditional := f.doUnchecked(c.method, c.path, body, header...)
 			tag := unconditional.Header.Get("Etag")
 			for condition := range strings.SplitSeq(c.header, "| ") {
@@ -161,6 +162,8 @@ func TestWriteWithIfMatchIsRefused(t *testing.T) {
 		if v, err := f.store.Record(holder.id); err != nil || v.Head != holder.head {
 			t.Errorf("the head is %v %v, want %s", v, err, holder.head)
 		}
+
+		// If-None-Match: * is met for the same reason.
 		f.doUnchecked("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-None-Match", "*").want(t, http.StatusCreated)
 	})
 }
@@ -185,10 +188,13 @@ func TestUnsupportedMediaTypeNamesSupportedOne(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
+
+		// A row has the request's type and coding, then the response header that must name the alternative, and its
+		// value.
 		for _, c := range []struct{ typ, coding, header, want string }{
 			{"text/plain", "", "Accept", wire.TypeJSON},
 			{wire.TypeJSON, "gzip", "Accept-Encoding", "identity"},
-			{wire.TypeJSON, "Identity", "", ""},
+			{wire.TypeJSON, "Identity", "", ""}, // accepted: codings are case-insensitive
 		} {
 			a := f.doUnchecked("POST", wire.PathResolve, []byte("[]"), "Content-Type", c.typ, "Content-Encoding", c.coding)
 			if refused := a.StatusCode == http.StatusUnsupportedMediaType; refused != (c.want != "") || a.Header.Get(c.header) != c.want {

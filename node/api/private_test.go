@@ -31,6 +31,8 @@ func (f *fixture) passportWithGrantedStrand() (*party, registry.Disclosure) {
 	return alice, hidden
 }
 
+// A private read also shows the strands that the public record hides. Its request must be recent, name this passport and
+// this country, and be signed with one of the passport's current rotation keys.
 func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -58,6 +60,7 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 			t.Errorf("public read: got %s, want no granted strand and no disclosure", public)
 		}
 
+		// Each of these requests breaks one of the conditions.
 		lastDot := func(text string) int { return strings.LastIndex(text, ".") }
 		for name, c := range map[string]struct {
 			text string
@@ -79,6 +82,7 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 	})
 }
 
+// A removed strand that a recovery could still bring back is shown only with ?earlier=true.
 func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -96,6 +100,8 @@ func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 	})
 }
 
+// Client.Private returns the public and the granted strand, even of a deactivated passport, and checks each against its
+// disclosure.
 func TestClientReadsGrantedStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -114,6 +120,7 @@ func TestClientReadsGrantedStrands(t *testing.T) {
 			t.Errorf("request for another country: got %v, want Misdirected", err)
 		}
 
+		// This server changes the granted strand's path, which the fixture set to s/hidden.
 		tamperingServer := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			honest := httptest.NewRecorder()
 			f.Handler().ServeHTTP(honest, r)

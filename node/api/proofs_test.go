@@ -34,6 +34,7 @@ func (f *fixture) trust() *proof.Trust {
 }
 
 // verifyBundle fetches the bundle at path, and verifies its proofs.
+// known supplies what earlier bundles have proved, and may be nil.
 func (f *fixture) verifyBundle(trust *proof.Trust, path string, known proof.Known) *proof.Answer {
 	f.Helper()
 	b, err := proof.ParseBundle(f.get(path).want(f, 200).body)
@@ -52,18 +53,23 @@ func newSigningFixture(t testing.TB) *fixture {
 	return newFixture(t, fixtureOptions{signer: testkit.Key(), api: func(c *Config) { c.SealWait = patience }})
 }
 
+// A bundle is a record with the proofs that it is in the registry's log. Each kind of bundle must verify against the
+// registry's checkpoint key.
 func TestBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		trust := f.trust()
 		holder, provider, strand := f.passportWithProvider("https://vault.example/")
+
+		// A passport's bundle, together with its provider's, proves the strand's endpoint.
 		vault := f.verifyBundle(trust, wire.BundlePath(provider.id, proof.Query{}, true), nil)
 		first := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{}, false), vault.Subject)
 		if len(first.Strands) != 1 || len(first.Strands[0].Endpoints) != 1 {
 			t.Fatalf("got %+v, want a strand with its endpoint", first.Strands)
 		}
 
+		// A write with sealed=true returns only when the sealed log includes it.
 		op := holder.sign(nil)
 		a := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).want(t, 201)
 		var result wire.Submitted
@@ -74,30 +80,35 @@ func TestBundles(t *testing.T) {
 			}
 		}
 
+		// A client that has the first entry asks only for the rest, and for the record's first version.
 		next := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
 		if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
 			t.Errorf("got the head %s and version %d, want %s and 0",
 				next.Record(holder.id).History().Lineage().Head, next.Version.Operation.Seq, op.Name)
 		}
 
+		// A strand has a bundle of its own, whose one entry is the provider's acceptance.
 		subject := strand.Subject(holder.id)
 		strandPath := wire.PathSubjects + hex.EncodeToString(subject[:]) + wire.SuffixBundle
 		if s := f.verifyBundle(trust, strandPath, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
 			t.Errorf("the strand's subject: got %+v, want one entry", s.Opening)
 		}
 
+		// The absence of a record is proved too.
 		unknown := registry.NewID(country, op.Name)
 		if s := f.verifyBundle(trust, wire.BundlePath(unknown, proof.Query{}, false), nil).Record(unknown); s.Status() != "" {
 			t.Errorf("unknown record: got status %q, want none", s.Status())
 		}
 
+		// These are refused: another country, a start beyond the record's two entries, and a malformed subject.
 		f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
 		f.get(wire.BundlePath(holder.id, proof.Query{From: 3}, false)).problem(t, registry.Conflict)
 		f.get(wire.PathSubjects+"abc"+wire.SuffixBundle).problem(t, registry.Invalid)
 	})
 }
 
-// Long pages cannot keep a short bundle waiting. A long bundle is a page itself.
+// A node renders only a few pages at a time, each with one of pageTokens. A bundle of more than pageStep entries needs
+// such a token. A short one is served even while all tokens are taken.
 func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -122,10 +133,14 @@ func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 	})
 }
 
+// The log is served as tiles, at tile/LEVEL/INDEX, with .p/WIDTH for a partial tile. A tile is immutable only if it is
+// full and its URL identifies the log, by the prefix /zz or by the epoch.
 func TestTiles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newSigningFixture(t)
+
+		// 32 × 8 passports fill one tile. With the policy and the seals, the log reaches into the second.
 		var all sync.WaitGroup
 		for range 32 {
 			all.Go(func() {
@@ -135,7 +150,7 @@ func TestTiles(t *testing.T) {
 			})
 		}
 		all.Wait()
-		f.trust()
+		f.trust() // waits until the log is published
 		epoch := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
 		const (
 			tileWidth  = 256
@@ -162,6 +177,7 @@ func TestTiles(t *testing.T) {
 			}
 		}
 
+		// Tiles beyond the log, malformed paths, and other epochs or countries are not found.
 		for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
 			f.get(wire.PathTiles+path).problem(t, registry.NotFound)
 		}
@@ -176,6 +192,7 @@ func TestTiles(t *testing.T) {
 	})
 }
 
+// A node without a checkpoint key (the fixture's default) accepts writes, but cannot prove them, and says so.
 func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -41,6 +41,8 @@ func (c noWaitCluster) WaitIndex(_ context.Context, index uint64) error {
 	return nil
 }
 
+// newGenerator starts a registry with active, deactivated and erased passports, and with providers that are active,
+// pending, suspended and deactivated.
 func newGenerator(t *testing.T, c *contract) *generator {
 	f := newFixture(t, fixtureOptions{
 		policy: func(p *registry.Policy) { p.RecoveryWindow = 1 },
@@ -77,7 +79,7 @@ func newGenerator(t *testing.T, c *contract) *generator {
 	}
 
 	g.parties = []*party{holder, provider, pending, suspended, withheld, deactivated, closed, erased}
-	f.trust()
+	f.trust() // waits until the log is published
 	g.collectKnownValues()
 	return g
 }
@@ -190,6 +192,7 @@ func (g *generator) validPayload(rng *rand.Rand, p *party, typ string, schema *j
 		return content, g.provider.signer, string(g.provider.id) + "#sign-1"
 	}
 
+	// An operation is an update on top of the current head, which earlier requests may have moved.
 	v, err := g.f.store.Record(p.id)
 	if err != nil {
 		g.f.Fatal(err)

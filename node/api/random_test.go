@@ -27,6 +27,8 @@ func TestRandomRequests(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 500) })
 }
 
+// requestAtRandom sends atLeast requests, and then more until each operation has succeeded once. It gives up after
+// 50,000 requests or five failures.
 func requestAtRandom(t *testing.T, atLeast uint64) {
 	c := mustLoadContract(t)
 	g := newGenerator(t, c)
@@ -86,6 +88,7 @@ type request struct {
 	body   []byte
 }
 
+// target returns the path and query of the request.
 func (r *request) target() string {
 	value := url.PathEscape(r.path)
 	path := strings.NewReplacer("{did}", value, "{subject}", value, "{tile}", value, "{file}", value,

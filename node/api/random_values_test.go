@@ -93,6 +93,7 @@ func (g *generator) mutate(rng *rand.Rand, v any) any {
 
 // value returns a random value that fits a schema. Usually the registry knows it.
 func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
+	// Follow the references, and prefer a known value for any schema name on the way.
 	for {
 		location := strings.TrimSuffix(s.Location, "/schema")
 		name := location[strings.LastIndexByte(location, '/')+1:]
@@ -160,6 +161,7 @@ func valueOr(n *int, other int) int {
 	return *n
 }
 
+// bound returns a schema's minimum or maximum n, or other if the schema has none.
 func bound(n *big.Rat, other int64) int64 {
 	if n == nil {
 		return other

@@ -238,6 +238,8 @@ func FuzzAppendString(f *testing.F) {
 		if !stdjson.Valid(got) {
 			t.Fatalf("%q is written as %s, want valid JSON", s, got)
 		}
+
+		// The text must survive a round trip, except that invalid UTF-8 becomes U+FFFD.
 		var back string
 		if err := stdjson.Unmarshal(got, &back); err != nil ||
 			back != strings.ToValidUTF8(s, "\ufffd") && back != s && !strings.Contains(back, "\ufffd") {
@@ -265,6 +267,7 @@ func TestSignedRecordStaysOnOneLine(t *testing.T) {
 	}
 }
 
+// parseIdentifiers accepts only a JSON array of at most wire.MaxResolve strings. The table joins them with spaces.
 func TestParseIdentifiers(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

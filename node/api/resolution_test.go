@@ -44,6 +44,8 @@ func expectResolutionError(t testing.TB, a answer, code wire.ResolutionCode) {
 	}
 }
 
+// A passport and a provider resolve to DID documents with their keys and services. The fixture gives the passport the
+// keys grant-1 and auth-1, and strand-1 at the path s/a. It gives the provider the key sign-1.
 func TestResolve(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -89,6 +91,7 @@ func TestResolve(t *testing.T) {
 	})
 }
 
+// The Accept header chooses the representation, and the parameter accept overrides it.
 func TestRepresentations(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -97,6 +100,7 @@ func TestRepresentations(t *testing.T) {
 		path := wire.PathIdentifiers + string(holder.id)
 		encoded := wire.PathIdentifiers + url.QueryEscape(string(holder.id))
 
+		// context is a text that the body must contain. If it is "", the body must have no @context.
 		for accept, want := range map[string]struct{ contentType, context string }{
 			"":                    {wire.TypeResolution, "did/v1.1"},
 			"*/*":                 {wire.TypeResolution, "did/v1.1"},
@@ -149,6 +153,9 @@ func TestResolutionErrors(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		id := string(holder.id)
+
+		// An identifier has 69 characters, of which the first 13 are "did:dcann:zz:". Replacing the last 52 gives one
+		// that is well-formed but unknown.
 		unknown := id[:len(id)-52] + strings.Repeat("a", 52)
 		if _, err := registry.ParseID(unknown); err != nil {
 			t.Fatal(err)
@@ -223,6 +230,7 @@ func TestResolutionErrors(t *testing.T) {
 	})
 }
 
+// A deactivated DID gets 410 in every form. Only its versions from before the deactivation still resolve.
 func TestDeactivatedIsGone(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -281,6 +289,7 @@ func TestErasedIsGone(t *testing.T) {
 	})
 }
 
+// versionId and versionTime select a version of the document, and its metadata links to the next one.
 func TestVersions(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -355,6 +364,7 @@ func TestServicesOfAnEarlierVersion(t *testing.T) {
 	})
 }
 
+// Resolution options are accepted in the query, in an encoded DID URL, and in the body of a POST.
 func TestOptions(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -372,6 +382,7 @@ func TestOptions(t *testing.T) {
 		f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId="+string(holder.head))).want(t, 200)
 		expectResolutionError(t, f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId=x")), wire.InvalidOptions)
 
+		// The table maps a body to its error code, or to "" if it is accepted.
 		for body, code := range map[string]wire.ResolutionCode{
 			`{}`:                             "",
 			`{"noCache":true}`:               "",
@@ -401,6 +412,8 @@ func TestOptions(t *testing.T) {
 			}
 			expectResolutionError(t, a, code)
 		}
+
+		// An option may not be in both query and body. An unsupported method is reported before an unknown option.
 		expectResolutionError(t, f.post(path+"?versionId="+string(holder.head), wire.TypeJSON, []byte(`{"versionId":"`+string(holder.head)+`"}`)), wire.InvalidOptions)
 		expectResolutionError(t, f.post(wire.PathIdentifiers+"did:web:x", wire.TypeJSON, []byte(`{"hello":1}`)), wire.MethodNotSupported)
 		f.post(path, "text/plain", []byte(`{}`)).want(t, http.StatusUnsupportedMediaType)
@@ -408,14 +421,16 @@ func TestOptions(t *testing.T) {
 	})
 }
 
+// A DID URL with ?service redirects to that service, and one with a fragment returns that part of the document.
 func TestDereference(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://vault.example/base/", "https://second.example/")
 		path := wire.PathIdentifiers + string(holder.id)
-		const base = "https://vault.example/base/s/a/"
+		const base = "https://vault.example/base/s/a/" // the provider's first endpoint, and the strand's path
 
+		// The table gives the redirect's target, or "" if the reference leaves base and must be refused.
 		for q, want := range map[string]string{
 			"?service=strand-1":                         base,
 			"?service=strand-1&relativeRef=":            base,
@@ -447,6 +462,7 @@ func TestDereference(t *testing.T) {
 			t.Errorf("the provider's second endpoint: got %v, want a redirect to second.example", a.Header)
 		}
 
+		// %23 is the "#" of a fragment. The fixture names the key grant-1 and the strand strand-1.
 		a := f.get(path+"%23grant-1").want(t, 200)
 		var d wire.Dereferencing
 		decode(t, a.body, &d)

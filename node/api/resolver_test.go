@@ -71,6 +71,7 @@ func (b *twoCountries) Remaining(registry.Country) []registry.Country {
 const noMissLimit = -1
 
 // newTwoCountries starts both registries and the resolver. misses is the resolver's MissesPerSecond.
+// The home country is zz, and the one abroad is xb.
 func newTwoCountries(t *testing.T, misses int) *twoCountries {
 	b, lines := new(twoCountries), "quorum none\n"
 	for code, slot := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
@@ -133,6 +134,8 @@ func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID
 // serverSpecificFields matches the members in which the responses of a node and a resolver may differ.
 var serverSpecificFields = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"position":\d+|,"(since|finalAt)":"[^"]*"`)
 
+// A resolver answers like a node for a passport, a provider, a deactivated record and an unknown one. Only
+// serverSpecificFields and the body of a 404 may differ.
 func TestResolverResponsesMatchNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -145,6 +148,8 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 
 		for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
 			paths := []string{wire.RecordPath(id)}
+
+			// The plain request is repeated so that the cache answers too.
 			for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()),
 				"?versionId=" + string(bob.head),
 				"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z",
@@ -165,12 +170,15 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 	})
 }
 
+// A cached response is not served once the resolver knows better.
 func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.RecordPath(alice.id)
+
+		// warm ends any injected failure, and asks until the passport's response is cached.
 		warm := func() {
 			b.failure.Store(resolver.Kind(""))
 			testkit.Eventually(t, "the rendered answer is kept", func() bool {
@@ -180,6 +188,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 			})
 		}
 
+		// The provider changes its endpoint.
 		warm()
 		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
 		b.askResolver(t, wire.RecordPath(vault.id))
@@ -187,6 +196,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 			t.Error("the resolver serves the old endpoint after it has seen the provider's new one")
 		}
 
+		// The lookup of the country fails as suspended or stale.
 		for kind, want := range map[resolver.Kind]registry.Kind{
 			resolver.Suspended: registry.Suspended,
 			resolver.Stale:     registry.Stale,
@@ -196,6 +206,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 			b.askResolver(t, path).problem(t, want)
 		}
 
+		// While the country is unreachable, the old answer is served and marked as stale. The fixture allows an hour.
 		warm()
 		b.failure.Store(resolver.Unreachable)
 		b.ahead.Store(int64(30 * time.Minute))
@@ -207,10 +218,14 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		}
 
 		b.askResolver(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
+
+		// After an answer that does not verify, the stale one is no longer served either.
 		b.failure.Store(resolver.Unverifiable)
 		b.askResolver(t, path).problem(t, registry.Unverifiable)
 		b.failure.Store(resolver.Unreachable)
 		b.askResolver(t, path).problem(t, registry.Unavailable)
+
+		// A resolver refuses min_index, unknown countries, and the routes of nodes.
 		b.askResolver(t, path+"?min_index=3").problem(t, registry.Invalid)
 		b.askResolver(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
 		a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil))
@@ -223,6 +238,8 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	})
 }
 
+// The passport moves abroad while its provider stays at home, and then the home country fails. A request for that
+// service must report the failure. The document still resolves, and is marked as incomplete.
 func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -250,6 +267,8 @@ func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 	})
 }
 
+// A resolver's ETag survives a newer proof of the same record. It changes if the answer becomes stale, or if the
+// provider's endpoint changes.
 func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -283,6 +302,8 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	})
 }
 
+// A passport has moved to xb, and its home country is suspended. The resolver finds it with ?hint=xb, and serves a
+// bundle that verifies. A hint must be a country code in lower case.
 func TestResolverServesBundleWithCountryHint(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -311,6 +332,7 @@ func TestResolverServesBundleWithCountryHint(t *testing.T) {
 	})
 }
 
+// If an identifier's home country is suspended, the resolver searches the others, beginning with the hinted one.
 func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -329,6 +351,7 @@ func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	})
 }
 
+// The create and proof.MaxEntries updates are one entry more than a page holds. The client joins the two pages.
 func TestResolverServesMultiPageBundle(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -372,12 +395,16 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 	b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
 }
 
+// In a batch, each identifier gets its own status, and the limit on cache misses refuses only the lookups beyond it.
 func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, 1)
+		b := newTwoCountries(t, 1) // one miss a second
 		alice, _, _ := b.home.passportWithProvider("https://a.example/")
 		b.askResolver(t, wire.RecordPath(alice.id))
+
+		// Each group has a cached passport (200), an unknown one (404), one of an unknown country (421) and a malformed
+		// one (400). There are twice as many unknown passports as the burst allows, so some get 429.
 		var ids []registry.ID
 		for i := range 2 * missBurstSeconds {
 			unknown := registry.OpIDOf([32]byte{1, byte(i)})
@@ -401,6 +428,7 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 	})
 }
 
+// A passport moves from the home country to xb, through the HTTP routes of both.
 func TestMoveOverHTTP(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -408,12 +436,15 @@ func TestMoveOverHTTP(t *testing.T) {
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		record := wire.RecordPath(alice.id)
 		fresh := "?consistency=linearizable"
+
+		// The holder signs the transfer, and waits until it is final.
 		alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 		s := b.home.store
 		for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
 			<-grown
 		}
 
+		// The passport is now in transit: it has left, but not arrived.
 		b.home.get(record).want(t, http.StatusOK)
 		b.askResolver(t, record).problem(t, registry.InTransit)
 		c := rogue.Must(client.New(b.home.url, client.Options{Transport: memnet.Transport(), Abroad: memnet.Transport()}))
@@ -422,6 +453,7 @@ func TestMoveOverHTTP(t *testing.T) {
 			t.Errorf("while the passport is in transit: got %v, want Misdirected", err)
 		}
 
+		// The holder takes the proof of the transfer abroad, and the proof of the arrival back home.
 		pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
 			http.StatusOK).body
 		arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country,
@@ -436,6 +468,7 @@ func TestMoveOverHTTP(t *testing.T) {
 			t.Errorf("after the move: got %s, want the strand's endpoint", a.body)
 		}
 
+		// A client of the home country follows the passport abroad, where its provider counts as foreign.
 		err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
 			if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id ||
 				l.Record.Strands[0].Withheld != registry.ProviderForeign {

@@ -56,6 +56,8 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
+
+		// The positions are: 0 policy, 1 create, 2 seal, 3 create, 4 seal.
 		d.create(t)
 		d.seal(t, 1)
 		d.create(t)
@@ -90,6 +92,7 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 			t.Fatalf("with seals: got %q, want a seal after each create", types)
 		}
 
+		// A seal's event carries the root and the time of its journal entry.
 		entries, err := f.store.Journal(0, len(events))
 		if err != nil {
 			t.Fatal(err)
@@ -125,10 +128,13 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 		last := wire.CursorAt(f.store.Incarnations().Present().Number, f.store.NextPosition()-1)
 		d.create(t)
 		w.event()
+
+		// The page cache shows from which cursor the stream went on.
 		if f.Server.events.cachedPage(&eventQuery{after: last, limit: math.MaxInt}) == nil {
 			t.Error("the stream has not asked for what comes after the last seal")
 		}
 
+		// A heartbeat is an empty line. Three must arrive while only seals are written.
 		beats := 0
 		testkit.Eventually(t, "heartbeats", func() bool {
 			d.seal(t, 1)
@@ -147,8 +153,8 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 	})
 }
 
-// TestSealsBeforeACompressedEvent checks that a page without any event does not send the headers. They say
-// whether the answer is compressed.
+// TestSealsBeforeACompressedEvent checks that a response is compressed even if it begins with pages of skipped seals.
+// Such empty pages must not send the headers, because it is not yet known whether the body is worth compressing.
 func TestSealsBeforeACompressedEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -37,6 +37,8 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
+
+		// Two passports, each with a granted strand, have begun their transfer to xb.
 		var holders [2]*party
 		for i := range holders {
 			holder, _ := b.home.passportWithGrantedStrand()

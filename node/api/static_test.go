@@ -34,6 +34,7 @@ func TestTerms(t *testing.T) {
 		}
 		decode(t, file.body, &served)
 
+		// The last item of a document's @context defines our own terms. The context file must have each of them.
 		for name, context := range map[string]string{"application/did": wire.ContextDID, "application/did+ld+json": wire.ContextLD} {
 			var items []any
 			if err := json.Unmarshal([]byte(context), &items); err != nil {
@@ -47,6 +48,7 @@ func TestTerms(t *testing.T) {
 			}
 		}
 
+		// The page has one heading for each term of the context file.
 		for term := range served.Context {
 			if !strings.Contains(string(page.body), `<h2 id="`+term+`">`) || !strings.Contains(string(page.body), wire.Namespace+term) {
 				t.Errorf("%s does not explain %s", wire.PathTerms, term)

@@ -68,6 +68,7 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 		nodePause time.Duration // of the node, after it compressed a piece; 0: the answer is not compressed
 		cut       bool
 	}{
+		// A piece has 64 KiB. 29 seconds is just within wire.WriteTimeout.
 		{name: "a line of 16 KiB a second", bytes: 1 << 20, readTime: 4 * time.Second, cut: false},
 		{name: "a short answer, slowly", bytes: 64 << 10, readTime: 29 * time.Second, cut: false},
 		{name: "a long answer, each piece just in time", bytes: 1 << 20, readTime: 29 * time.Second, cut: true},
@@ -111,6 +112,8 @@ func TestBatchReaderIsNotCutOffWhileNodeIsBusy(t *testing.T) {
 		s := newBusyServer(2 * wire.WriteTimeout)
 		reader := &slowReader{ResponseRecorder: httptest.NewRecorder()}
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, "/", nil), reader)
+
+		// The batch has two chunks. The second is ready only after ten times the write time-out.
 		order := make(chan *chunk, 2)
 		for i := range cap(order) {
 			text := []byte("the first line\n")

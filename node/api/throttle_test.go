@@ -14,6 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// After long work, a request pauses for: the work's duration × the number of other requests in flight (at most 20) × the
+// whole lagUnits of scheduler lag. The pause is at most maxPause.
 func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -21,12 +23,12 @@ func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 		lag, work, wantPause time.Duration
 	}{
 		{100, 0, time.Second, 0},
-		{100, lagUnit - 1, time.Second, 0},
+		{100, lagUnit - 1, time.Second, 0}, // too little lag to pause
 		{100, lagUnit, time.Millisecond, 20 * time.Millisecond},
 		{100, 3 * lagUnit, time.Millisecond, 60 * time.Millisecond},
 		{100, time.Minute, time.Millisecond, maxPause},
-		{3, lagUnit, time.Millisecond, 2 * time.Millisecond},
-		{1, time.Minute, time.Second, 0},
+		{3, lagUnit, time.Millisecond, 2 * time.Millisecond}, // only two other requests
+		{1, time.Minute, time.Second, 0},                     // no other request
 		{0, time.Minute, time.Second, 0},
 	} {
 		s := throttle{inFlight: func() int64 { return c.inFlight }}
@@ -60,6 +62,8 @@ func TestThrottledPageKeepsItsToken(t *testing.T) {
 			})
 		}
 		pages.Wait()
+
+		// The pages run one after the other. Each works once, and pauses once for each of the two other requests.
 		if took := time.Since(began); took != 2*3*work {
 			t.Errorf("two pages took %v, want each to work for %v and pause for twice as long", took, work)
 		}
@@ -71,6 +75,8 @@ func TestLongWorkIsThrottled(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
+
+		// The throttle calls inFlight whenever it is consulted, so the test counts these calls.
 		var throttleCalls atomic.Int64
 		f.throttle.inFlight = func() int64 {
 			throttleCalls.Add(1)

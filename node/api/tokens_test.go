@@ -46,6 +46,7 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 		forged := p.sign(nil).Bytes() // refused at once when it gets its turn
 		copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
 
+		// Each row is a semaphore, a request that needs one of its tokens, and the status once it gets one.
 		for _, c := range []struct {
 			tokens                    chan struct{}
 			method, path, contentType string
@@ -86,6 +87,8 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 				_, _ = io.Copy(io.Discard, res.Body)
 				answered <- res.StatusCode
 			}()
+
+			// A request holds memory as soon as the server has begun to handle it.
 			testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
 
 			for range 10 { // long enough to be answered if it did not wait
@@ -164,6 +167,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 			},
 		})
 
+		// Without a token for parsing, every line that has begun stays in flight.
 		free := takeAllTokens(s.parseTokens)
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
@@ -194,7 +198,7 @@ func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
 		takeAllTokens(f.Server.events.renderTokens)
 		w := f.followEvents(wire.PathEvents)
-		w.next(func(line string) bool { return line == "" })
+		w.next(func(line string) bool { return line == "" }) // a heartbeat
 		go f.Server.Close()
 		w.drain()
 	})

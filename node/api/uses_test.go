@@ -37,6 +37,7 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 			}
 		}
 
+		// A use counts only after the accreditation. expectUses without arguments expects none.
 		shop.update(func(r *registry.Record) {
 			r.Roles = append(r.Roles, registry.RoleRecipient)
 			r.Uses = []registry.Purpose{old}
@@ -45,11 +46,15 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 
 		shop.accredit(registry.OrgActive)
 		expectUses(old)
+
+		// A use that is added later needs another accreditation.
 		shop.update(func(r *registry.Record) { r.Uses = []registry.Purpose{added, old} })
 		expectUses(old)
 
 		shop.accredit(registry.OrgActive)
 		expectUses(added, old)
+
+		// Under another name no use counts, until the old name is back.
 		shop.update(func(r *registry.Record) { r.Name = "Bank" })
 		expectUses()
 
@@ -60,6 +65,7 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	})
 }
 
+// An endpoint on localhost may use plain HTTP. The fixture's strand is strand-1, at the path s/a.
 func TestLocalhostEndpointIsDereferenced(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

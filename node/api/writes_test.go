@@ -20,12 +20,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// A new operation gets 201. Sent again, it gets 200 with the same result, and is in the history only once.
 func TestSubmit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
-		op := p.sign(nil)
+		op := p.sign(nil) // an update that changes nothing
 		a := f.post(wire.PathOperations, wire.TypeOperation+"; charset=utf-8", op.Bytes()).want(t, http.StatusCreated)
 		var first, again wire.Submitted
 		decode(t, a.body, &first)
@@ -78,6 +79,7 @@ func TestWriteRefusals(t *testing.T) {
 		deactivated, _ := f.passport()
 		deactivated.deactivate()
 
+		// The request itself is too large or malformed.
 		send(make([]byte, wire.MaxOperation+1)).problem(t, registry.TooLarge)
 		send([]byte("hello")).problem(t, registry.Invalid)
 		send(nil).problem(t, registry.Invalid)
@@ -85,6 +87,8 @@ func TestWriteRefusals(t *testing.T) {
 		f.post(wire.PathOperations, "", p.sign(nil).Bytes()).want(t, http.StatusUnsupportedMediaType)
 		f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "Content-Encoding", "gzip").want(t, http.StatusUnsupportedMediaType)
 		f.post(wire.PathOperations+"?dry=1", wire.TypeOperation, p.sign(nil).Bytes()).problem(t, registry.Invalid)
+
+		// The record is of another country, unknown or deactivated, or its head is another one.
 		foreign := "did:dcann:de:" + string(p.id[13:])
 		if pr := send(p.sign(func(c *registry.Content) { c.ID = registry.ID(foreign) }).Bytes()).problem(t, registry.Misdirected); pr.Country != "de" {
 			t.Errorf("foreign identifier: got %+v, want the country de", pr)
@@ -96,12 +100,17 @@ func TestWriteRefusals(t *testing.T) {
 			t.Errorf("conflict: got %+v, want head %s", pr, p.head)
 		}
 
+		// A wrong head or sequence number is reported before a wrong key or signature.
 		send(signedBy(stranger, func(c *registry.Content) { c.Prev = deactivated.head })).problem(t, registry.Conflict)
 		send(withWrongSignature(p.sign(func(c *registry.Content) { c.Prev = deactivated.head }))).problem(t, registry.Conflict)
 		send(signedBy(stranger, func(c *registry.Content) { c.Seq = 7 })).problem(t, registry.Invalid)
+
+		// Only the key, the signature or the date is wrong.
 		send(signedBy(stranger, nil)).problem(t, registry.Forbidden)
 		send(withWrongSignature(p.sign(nil))).problem(t, registry.BadSignature)
 		send(p.sign(func(c *registry.Content) { c.Iat -= 3600 }).Bytes()).problem(t, registry.Invalid)
+
+		// The create and these two updates use up the quota of three.
 		p.update(nil)
 		p.update(nil)
 		a := send(p.sign(nil).Bytes())
@@ -115,6 +124,8 @@ func TestWriteRefusals(t *testing.T) {
 	})
 }
 
+// A status must be signed with the accreditation key and name the organisation's current head. An acceptance must be
+// signed by the provider.
 func TestStatements(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -144,6 +155,8 @@ func TestStatements(t *testing.T) {
 		post([]byte("x.y.z")).problem(t, registry.Invalid)
 		post(make([]byte, wire.MaxStatement+1)).problem(t, registry.TooLarge)
 		f.post(wire.PathStatuses, wire.TypeOperation, nil).want(t, http.StatusUnsupportedMediaType)
+
+		// A valid status takes effect, and may be sent twice.
 		good := sign(nil, f.accreditation)
 		var first, again wire.Submitted
 		decode(t, post(good).want(t, http.StatusCreated).body, &first)
@@ -158,12 +171,14 @@ func TestStatements(t *testing.T) {
 			t.Errorf("got the record %+v, want it active in epoch 1 at position %d", r, first.Position)
 		}
 
+		// The organisation, now accredited, accepts a strand.
 		holder, d := f.passport(org)
 		done := org.accept(holder, d[0], true)
 		if done.ID != holder.id {
 			t.Errorf("acceptance: got %+v, want the ID %s", done, holder.id)
 		}
 
+		// An acceptance is refused if a stranger signed it, if it is really a status, or if it is too large.
 		msg, err := registry.AcceptanceContent{
 			Iss:      org.id,
 			Sub:      holder.id,
@@ -272,6 +287,7 @@ func TestConsistencyLevels(t *testing.T) {
 		}
 
 		for _, path := range paths {
+			// Only Bounded succeeds, which is enough for the default level.
 			cl.bounded = nil
 			cl.read = noLeader
 			cl.wait = context.DeadlineExceeded
@@ -286,6 +302,8 @@ func TestConsistencyLevels(t *testing.T) {
 			}
 
 			f.get(withQuery(path, "min_index=1")).want(t, 200)
+
+			// Now only Bounded fails.
 			cl.bounded, cl.read, cl.wait = noLeader, nil, nil
 			f.get(path).problem(t, registry.Unavailable)
 			f.get(withQuery(path, "consistency=bounded")).problem(t, registry.Unavailable)
@@ -293,11 +311,13 @@ func TestConsistencyLevels(t *testing.T) {
 			f.get(withQuery(path, "consistency=stale&min_index=999999999")).want(t, 200)
 		}
 
+		// Malformed parameters are refused.
 		f.get(withQuery(paths[0], "consistency=soon")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "consistency=stale&consistency=stale")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "min_index=x")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "hello=1")).problem(t, registry.Invalid)
 
+		// The readiness probe passes the cluster's reason on. The liveness probe does not depend on it.
 		cl.ready = errors.New("catching up")
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); pr.Detail != "not ready: catching up" || pr.RetryAfter < 1 {
 			t.Errorf("readyz while catching up: got %+v, want that cause and a RetryAfter", pr)
@@ -338,6 +358,7 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 			}
 		}
 
+		// A time-out is not an internal error.
 		cl.submit = func() (state.Result, error) { return state.Result{}, context.DeadlineExceeded }
 		f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).problem(t, registry.Unavailable)
 		if a := f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "X-Request-Id", "a b"); a.Header.Get("X-Request-Id") == "a b" ||
@@ -369,6 +390,7 @@ func TestPanicInABatch(t *testing.T) {
 			}
 		}
 
+		// In each batch, the first line panics. The second, "hello", must still get its usual 400.
 		cl.submit = func() (state.Result, error) { panic("secret of raft") }
 		a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n%q\n", p.sign(nil).Bytes(), "hello"), "X-Request-Id", "writes").want(t, http.StatusOK)
 		lines := ndjson[wire.BatchLine](t, a.body)
@@ -435,6 +457,7 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 	})
 }
 
+// An unknown path gets 404, and a wrong method gets 405 with Allow, both as problem documents.
 func TestUnknownRoutes(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -466,6 +489,7 @@ func TestUnknownRoutes(t *testing.T) {
 			}
 		}
 
+		// A browser's CORS preflight is answered.
 		a := f.do("OPTIONS", wire.PathOperations, nil, "Origin", "https://wallet.example", "Access-Control-Request-Method", "POST").want(t, 204)
 		if a.Header.Get("Access-Control-Allow-Origin") != "*" || !strings.Contains(a.Header.Get("Access-Control-Allow-Methods"), "POST") {
 			t.Errorf("preflight: got %v, want POST allowed from any origin", a.Header)

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// A node serves the root zone's files, and nothing else from their directory.
 func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -25,12 +26,17 @@ func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 		if a := f.get(wire.PathZone+"1.root.json").want(t, http.StatusOK); !bytes.Equal(a.body, content) {
 			t.Errorf("got %d bytes, want the file's %d", len(a.body), len(content))
 		}
+
+		// These are a missing file, an existing file that is not part of the zone, and a path through the parent
+		// directory.
 		for _, name := range []string{"2.root.json", "key.pem", "..%2F" + filepath.Base(string(dir)) + "%2F1.root.json"} {
 			f.get(wire.PathZone+name).problem(t, registry.NotFound)
 		}
 	})
 }
 
+// When the registry records a version of the root zone, readers get an event of type zone. The fixture's journal begins
+// with its policy, so this is the second event.
 func TestRootZoneVersionAppearsInEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

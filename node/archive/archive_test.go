@@ -92,6 +92,8 @@ func archiveOf(t testing.TB, files map[string]string) []byte {
 	return b.Bytes()
 }
 
+// Receive restores the files and the header that were archived, however the stream is split into reads. archiveOf uses
+// testHeader, whose index is 7.
 func TestRoundTrip(t *testing.T) {
 	t.Parallel()
 	long := make([]byte, 3*chunk+17)
@@ -146,6 +148,8 @@ func TestReader(t *testing.T) {
 	must(t, err)
 
 	want := archiveOf(t, sampleFiles())
+
+	// One reader stops 50 bytes before the end, while a second one reads everything.
 	half := src.Reader()
 	_, err = io.CopyN(io.Discard, half, src.Size()-50)
 	must(t, err)
@@ -190,7 +194,7 @@ func (quietLogger) Infof(string, ...any)         {}
 func (quietLogger) Errorf(string, ...any)        {}
 func (quietLogger) Fatalf(f string, args ...any) { panic(fmt.Sprintf(f, args...)) }
 
-// The worked example of the package comment.
+// The example in doc.go must show exactly the bytes of a real archive.
 func TestPackageCommentExample(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -205,6 +209,7 @@ func TestPackageCommentExample(t *testing.T) {
 	doc, err := os.ReadFile("doc.go")
 	must(t, err)
 
+	// Each line of the example has an offset, and then either quoted text or bytes in hex.
 	var shown []byte
 	for line := range strings.Lines(string(doc)) {
 		if fields := strings.Split(strings.TrimSpace(line), "  "); strings.HasPrefix(line, "//\t0x") {
@@ -223,13 +228,14 @@ func TestPackageCommentExample(t *testing.T) {
 	}
 }
 
+// New refuses a directory or a header that the archive format cannot hold.
 func TestNewRefuses(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		files  map[string]string
-		sub    bool
-		header func(*Header)
-		want   string
+		sub    bool          // the directory has a subdirectory
+		header func(*Header) // changes the valid header
+		want   string        // a part of the error
 	}{
 		"subdirectory": {sub: true, want: "not a regular file"},
 		"odd name":     {files: map[string]string{"a b": ""}, want: "file name"},
@@ -263,6 +269,8 @@ func TestNewRefuses(t *testing.T) {
 // A file that changes while it is archived is found.
 func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 	t.Parallel()
+
+	// In sampleFiles, 000001.sst contains "one".
 	for name, text := range map[string]string{"shorter": "o", "longer": "one more"} {
 		fs := vfs.NewMem()
 		writeFiles(t, fs, "from", sampleFiles())
@@ -274,6 +282,7 @@ func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 		}
 	}
 
+	// A file that disappears is detected too.
 	names := slices.Sorted(maps.Keys(sampleFiles()))
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())

@@ -16,6 +16,7 @@ var (
 	sampleEntries = []state.Entry{{Index: 5, Term: 2, Data: []byte("batch")}, {Index: 7, Term: 3, Configuration: true, Data: []byte("c")}}
 )
 
+// encodeChanges returns a file with sampleHeader and these entries.
 func encodeChanges(t testing.TB, entries ...state.Entry) []byte {
 	var file bytes.Buffer
 	err := WriteChanges(&file, sampleHeader, func(yield func(state.Entry, error) bool) {
@@ -29,8 +30,12 @@ func encodeChanges(t testing.TB, entries ...state.Entry) []byte {
 	return file.Bytes()
 }
 
+// A file of changes holds Raft entries. Its byte layout is fixed, and it reads back unchanged.
 func TestChangesRoundTrip(t *testing.T) {
 	file := encodeChanges(t, sampleEntries...)
+
+	// The file begins with the format's name, the header's length and the header. The first entry follows: index 5, term
+	// 2, the configuration flag, the length 5, and the data.
 	const stored = "dcann changes 1\n\x00\x00\x00\x8b" + `{"country":"xa","node":"n1","version":"","incarnation":"0a",` +
 		`"after":4,"index":7,"term":3,"stateHash":"ff","created":"0001-01-01T00:00:00Z"}` +
 		"\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x05batch"
@@ -51,11 +56,12 @@ func TestChangesRoundTrip(t *testing.T) {
 func TestDamagedChangesAreRefused(t *testing.T) {
 	whole := encodeChanges(t, sampleEntries...)
 	bad := [][]byte{
-		append(slices.Clone(whole), 0),
-		encodeChanges(t, sampleEntries[0]),
-		encodeChanges(t, sampleEntries[0], sampleEntries[0], sampleEntries[1]),
+		append(slices.Clone(whole), 0),                                         // a trailing byte
+		encodeChanges(t, sampleEntries[0]),                                     // ends before the header's index
+		encodeChanges(t, sampleEntries[0], sampleEntries[0], sampleEntries[1]), // a repeated entry
 	}
 
+	// The file is also cut off, and altered, at every byte.
 	for i := range whole {
 		altered := slices.Clone(whole)
 		altered[i] ^= 1
@@ -70,6 +76,7 @@ func TestDamagedChangesAreRefused(t *testing.T) {
 	}
 }
 
+// The first line names the format's version. This release knows only version 1.
 func TestChangesOfANewerReleaseAreNotCalledDamaged(t *testing.T) {
 	_, err := ReadChanges(strings.NewReader("dcann changes 2\n"), nil)
 	if err == nil || !strings.Contains(err.Error(), "upgrade") || strings.HasPrefix(err.Error(), "damaged") {
@@ -77,6 +84,7 @@ func TestChangesOfANewerReleaseAreNotCalledDamaged(t *testing.T) {
 	}
 }
 
+// Any input is either read or refused with a DamagedError.
 func FuzzReadChanges(f *testing.F) {
 	f.Add(encodeChanges(f, sampleEntries...))
 	f.Fuzz(func(t *testing.T, file []byte) {

@@ -60,6 +60,9 @@ func TestReceiveRefusesTrailingBytes(t *testing.T) {
 func TestDamageIsNamed(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
+
+	// "second file" is the content of MANIFEST-000002 in sampleFiles, and has 11 bytes. A checksum of 32 bytes follows
+	// each file, and another ends the archive.
 	at := bytes.Index(b, []byte("second file"))
 	c := bytes.Clone(b)
 	c[at+3] ^= 1
@@ -85,11 +88,14 @@ func rawArchive(header string, files ...string) []byte {
 	return append(b, sum[:]...)
 }
 
+// headerJSON returns a valid header with these elements in its list of files.
 func headerJSON(files string) string {
 	return `{"kind":"k","country":"","node":"","version":"","level":0,"index":0,"term":0,"position":0,"stateHash":"",` +
 		`"configuration":"","configurationIndex":0,"created":"2026-01-01T00:00:00Z","files":[` + files + `]}`
 }
 
+// Even with correct checksums, a header is refused if it has an unsafe file name, an impossible size, or JSON in any
+// form other than the one that this package writes.
 func TestHostileHeaders(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -157,6 +163,7 @@ func TestReceiveDoesNotTrustDeclaredSizes(t *testing.T) {
 	}
 }
 
+// Receive needs free space for the files plus Limits.Reserve.
 func TestReceiveChecksFreeSpace(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles()) // 14 bytes of files
@@ -186,6 +193,7 @@ func TestReceiveChecksFreeSpace(t *testing.T) {
 	}
 }
 
+// The destination must not exist, and its parent must. What an earlier attempt left in DIR.partial is discarded.
 func TestDestination(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
@@ -209,10 +217,13 @@ func TestDestination(t *testing.T) {
 	}
 }
 
+// A Receiver that was aborted or has failed leaves no files, and refuses all further calls.
 func TestReceiver(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()
+
+	// Abort comes shortly before the end of the archive, and may be repeated.
 	r := NewReceiver(fs, "to", Limits{}, nil)
 	_, err := r.Write(b[:len(b)-40])
 	must(t, err)
@@ -227,6 +238,7 @@ func TestReceiver(t *testing.T) {
 		t.Error("Finish after Abort: got nil, want an error")
 	}
 
+	// After a wrong checksum, every call returns the first error.
 	r = NewReceiver(fs, "to", Limits{}, nil)
 	b[len(b)-1] ^= 1
 	_, first := r.Write(b)
@@ -259,6 +271,8 @@ func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 func TestDiskFails(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
+
+	// Each round lets the next disk write fail.
 	for fail := 0; ; fail++ {
 		n, mem := 0, vfs.NewMem()
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -302,6 +316,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 
 		rng := rand.New(rand.NewPCG(seed, 1))
 		checkCrashNow := func() {
+			// Depending on the seed, 0 to 100 percent of the unsynced data survive.
 			fs := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: int(seed) * 25, RNG: rng})
 			if _, err := fs.Stat("data/to"); err != nil {
 				absent++
@@ -316,6 +331,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			}
 		}
 
+		// Simulate a crash before every disk write.
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
 				checkCrashNow()

@@ -37,6 +37,8 @@ type fixture struct {
 	node *rogue.Node
 }
 
+// newFixture returns a registry with a policy, a provider, a passport and its strand: four subjects in six leaves. Its
+// Seal method adds a leaf, and returns a handler that serves the log as it is then.
 func newFixture(t testing.TB) *fixture {
 	f := &fixture{TB: t, Registry: rogue.New(), node: rogue.NewNode()}
 	f.Auditor = New(Config{
@@ -80,6 +82,7 @@ func (f *fixture) file(name string) string {
 	return rogue.Must(witness.MakeDir(f.config.Data, f.Origin)).File(name)
 }
 
+// An interrupted audit continues after the last complete batch, without fetching the earlier tiles again.
 func TestAuditResumesAfterRestart(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -95,10 +98,14 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 			}
 		}
 	}
+
+	// A batch is 256 tiles, so the audit fails in the second batch.
 	f.expectAudit(withoutTile("258"), registry.Unavailable, "does not serve")
 
 	f.restart()
 	mustSucceed(os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
+
+	// The tiles 000 to 099 are no longer needed. The subjects are the new passports and the fixture's four.
 	f.expectAudit(withoutTile("0"), nil, "")
 	if p := f.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != batchLeaves+1004 {
 		t.Errorf("got the progress %+v, want %d leaves audited and %d subjects", p, v.Size, batchLeaves+1004)
@@ -106,6 +113,7 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	f.expectAudit(early, nil, "") // a node that is behind
 }
 
+// A signed checkpoint that breaks the rules gives a final finding, with evidence that others can check.
 func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	t.Parallel()
 	// Each key is a part of the expected finding. earlier is the registry before it grew by 600 entries.
@@ -128,6 +136,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 			r.Epoch++
 			return r.Seal()
 		},
+		// These three are forks that are shorter than, as long as, and longer than the audited log of 607 leaves.
 		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.View { return earlier.Seal() },
 		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.View {
 			earlier.Grow(600)
@@ -151,6 +160,8 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 			if err != nil || proved.Detail != found.Detail || !found.Final {
 				t.Errorf("got the finding %+v, whose evidence proves %v, %v, want a final finding with the same detail", found, proved, err)
 			}
+
+			// Neither an honest log nor a restart clears the finding.
 			f.expectAudit(honest, registry.Unverifiable, want)
 			f.restart()
 			f.expectAudit(honest, registry.Unverifiable, "found to lie")
@@ -158,6 +169,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	}
 }
 
+// Damage that the log's key has not signed fails one audit, but does not stop later ones.
 func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -167,11 +179,14 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	v := f.Seal()
 	altered := v
 	altered.Leaves = forged.Seal().Leaves
+
+	// The node serves forged leaves, then a log with another key, then errors, and at last the honest log.
 	f.expectAudit(altered, registry.Unavailable, "do not fit")
 	f.expectAudit(rogue.New().Seal(), registry.Unverifiable, "trusted key")
 	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Invalid) }), registry.Unavailable, "")
 	f.expectAudit(v, nil, "")
 
+	// The auditor's own copy is damaged. Without its file of progress, it audits the log anew.
 	f.restart()
 	leaves := rogue.Must(os.ReadFile(f.file("leaves")))
 	leaves[merkle.LeafSize-1]++
@@ -181,11 +196,14 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	f.expectAudit(f.Seal(), nil, "")
 }
 
+// The audit reaches the end of the log even if the first of two nodes is of no use.
 func TestOneHonestNodeIsEnough(t *testing.T) {
 	t.Parallel()
 	f, bad := newFixture(t), rogue.NewNode()
 	defer bad.Close()
 	f.config.Nodes = []*client.Client{clientOf(bad), clientOf(f.node)}
+
+	// That node is behind, serves another registry, or answers 404.
 	for _, badHandler := range []http.Handler{f.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
 		bad.Show(badHandler)
 		f.restart()
@@ -197,6 +215,8 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 	}
 }
 
+// The registry erases a passport a minute after its deactivation, although its policy demands 72 hours. It then stops
+// serving the policy's bundle. The auditor still knows the policy from the audit before.
 func TestAuditorRemembersWithheldPolicy(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -212,6 +232,7 @@ func TestAuditorRemembersWithheldPolicy(t *testing.T) {
 	}), registry.Unverifiable, "final only after 72h")
 }
 
+// A seal that is ten minutes behind or ahead of the auditor's clock is refused. Skew shifts the registry's clock.
 func TestSealWithWrongTimeIsNotApproved(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -25,9 +25,13 @@ func (f *fixture) restore(backup *rogue.Registry) {
 	f.expectAudit(f.Seal(), nil, "")
 }
 
+// After a restore, Loss counts by type the entries that the former log had and the new one lacks. Seals do not count.
+// Fork copies the registry as it is, and so stands for a backup.
 func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
+
+	// expectLoss audits the current log, restores backup, and checks the loss.
 	expectLoss := func(name string, backup *rogue.Registry, want counts) {
 		t.Helper()
 		f.expectAudit(f.Seal(), nil, "")
@@ -53,6 +57,7 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 	longer.Grow(10)
 	expectLoss("a longer log, from the same backup", longer, counts{registry.EntryUpdate: 1})
 
+	// Everything is lost, including the fixture's passport and the ten from Grow.
 	f.restore(rogue.New())
 	got, err := f.Loss(t.Context(), f.Origin)
 	if err != nil || got.Entries[registry.EntryPolicy] != 1 || got.Entries[registry.EntryCreate] < 11 {
@@ -60,6 +65,8 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 	}
 }
 
+// Loss needs the auditor's own copy of the former log. It names no former log if it never audited one, and fails if its
+// copy is incomplete.
 func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -16,6 +16,8 @@ func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	var timer quietTimer
+
+	// observe returns for how long canBootstrap has been true without a break.
 	for i, tt := range []struct {
 		canBootstrap bool
 		wantSeconds  time.Duration // the steps are one second apart
@@ -47,6 +49,9 @@ func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 	} {
 		d := &Data{Log: openLog(t)}
 		starting := newStartup(t.Context(), Config{}, d, 0)
+
+		// The node is admitted twice, in the terms 5 and 6. The record with the higher term is the newer one; at equal
+		// terms, the one learned last wins.
 		for i, learned := range []*RecoveryRecord{tt.before, tt.learned} {
 			if err := starting.storeAdmission(AdmitReply{Term: uint64(i + 5), Recovered: learned}); err != nil {
 				t.Fatal(err)

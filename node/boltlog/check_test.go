@@ -47,6 +47,7 @@ func TestDamagedLog(t *testing.T) {
 		}
 	}
 
+	// The "first pages" are Bolt's two meta pages.
 	for _, tt := range []struct {
 		name   string
 		damage func([]byte) []byte
@@ -78,6 +79,7 @@ func TestDamagedLog(t *testing.T) {
 		})
 	}
 
+	// The original still opens, so the errors above are due to the damage.
 	db, err = Open(path, Options(1<<20))
 	if err != nil {
 		t.Fatalf("opening the undamaged log: %v", err)

@@ -59,6 +59,7 @@ func (h *logContents) read(path string) error {
 
 // sampleLog makes a log with entries of all sizes, a term and a vote. Its free pages hold what it held before:
 // fewer entries, entries that were overwritten, and earlier votes. restored is the size of one more value.
+// The log ends up with the entries 2 to 13, and a vote for n2 in term 4.
 func sampleLog(t *testing.T, restored int) (path string) {
 	t.Helper()
 	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
@@ -71,6 +72,7 @@ func sampleLog(t *testing.T, restored int) (path string) {
 		must(t, db.Set([]byte("LastVoteCand"), []byte(candidate)))
 	}
 
+	// store appends one entry of each size, beginning at index.
 	store := func(index, term uint64, sizes ...int) {
 		for i, size := range sizes {
 			data := bytes.Repeat([]byte("signed "), size/7+1)[:size]
@@ -228,6 +230,9 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 1500)) // so many values have a page of their own
 	head := c.head()
+
+	// follow walks Bolt's tree, and points each reference to every page in turn. A page header has the kind at byte 8
+	// and the element count at byte 10.
 	var follow func(number int)
 	follow = func(number int) {
 		page := number * c.page
@@ -257,6 +262,8 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 // The keys of a small log are in one page, so nothing limits the first and the last of them.
 func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 	t.Parallel()
+
+	// The log holds the entries first to last. One flipped bit changes the key "from" into "to".
 	for _, tt := range []struct{ first, last, from, to uint64 }{{1, 1, 1, 0}, {5, 6, 5, 4}, {5, 6, 6, 7}} {
 		db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
 		must(t, err)
@@ -291,7 +298,7 @@ func TestLogThatLostLastEntryRefusesWrites(t *testing.T) {
 	db, err := Open(sampleLog(t, 4), unsynced(0))
 	must(t, err)
 	defer db.Close()
-	must(t, db.store.DeleteRange(13, 13))
+	must(t, db.store.DeleteRange(13, 13)) // bypasses this package's bookkeeping; 13 is the last entry
 	if err := db.GetLog(13, new(raft.Log)); !IsDamage(err) {
 		t.Errorf("reading the last entry: got %v, want damage", err)
 	}

@@ -41,9 +41,12 @@ func withCurrentRelease(t *testing.T, path string, do func(*File) error) {
 	must(t, errors.Join(do(db), db.Close()))
 }
 
+// A log of release 2f6334b opens with all its contents, and its checksums still detect damage.
 func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
+
+	// The values are in hex: 6e32 is "n2".
 	want := []string{"CurrentTerm 0000000000000004 <nil>", "LastVoteTerm 0000000000000004 <nil>", "LastVoteCand 6e32 <nil>"}
 	for range 2 { // before and after it was migrated
 		var h logContents
@@ -53,6 +56,7 @@ func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 		}
 	}
 
+	// An entry's checksum is in its field Extensions, so misspelling that name removes it.
 	replaceIn(t, path, "Extensions", "Extensionr")
 	if err := new(logContents).read(path); !IsDamage(err) {
 		t.Errorf("entries that have lost their checksums: got %v, want damage", err)
@@ -109,6 +113,7 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 		}
 	}
 
+	// Only the entries that the current release appends have checksums.
 	appendAsOld(1, 4)
 	expectEntries(4, 0)
 	appendAsCurrent(5, 7)
@@ -134,6 +139,8 @@ func TestOpenRepairsLegacyCopyOfVote(t *testing.T) {
 	t.Parallel()
 	path := sampleLog(t, 4)
 	key := []byte("LastVoteCand")
+
+	// The record of sampleLog has a vote for n2. Change only the copy, and then open the file once more.
 	withCurrentRelease(t, path, func(db *File) error { return db.store.Set(key, []byte("n3")) })
 	withCurrentRelease(t, path, func(*File) error { return nil })
 	withOldRelease(t, path, func(db *raftboltdb.BoltStore) error {
@@ -145,10 +152,12 @@ func TestOpenRepairsLegacyCopyOfVote(t *testing.T) {
 	})
 }
 
+// A log in a newer format is refused as such, not as damaged, and is left unchanged.
 func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	t.Parallel()
 	path := sampleLog(t, 4)
 	withCurrentRelease(t, path, func(db *File) error {
+		// The record begins with its format version, and ends with a valid checksum.
 		b := append([]byte{version + 1}, "anything"...)
 		return db.store.Set([]byte(keyRecord), binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)))
 	})
@@ -163,7 +172,8 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	}
 }
 
-// Programs call DB, and pass no options or read-only ones.
+// Open accepts nil and read-only options, and DB returns the underlying Bolt database. The old log is opened read-only
+// both before and after a writable open has migrated it.
 func TestOpenWithNilOrReadOnlyOptions(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)

@@ -72,7 +72,7 @@ func contentOf(t *testing.T, path string) []byte {
 // randomTransaction returns the new values of first and next.
 func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, uint64, error) {
 	switch what := rng.IntN(10); {
-	case what < 6:
+	case what < 6: // append entries
 		var logs []*raft.Log
 		for range 1 + rng.IntN(20) {
 			size := rng.IntN(300)
@@ -83,10 +83,10 @@ func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, ui
 			next++
 		}
 		return first, next, db.StoreLogs(logs)
-	case what < 8 && next-first > 10:
+	case what < 8 && next-first > 10: // delete the oldest entries
 		upTo := first + uint64(rng.IntN(int(next-first-1)))
 		return upTo + 1, next, db.DeleteRange(first, upTo)
-	case what == 8 && next-first > 5:
+	case what == 8 && next-first > 5: // delete the newest entries
 		from := next - 1 - uint64(rng.IntN(4))
 		return first, from, db.DeleteRange(from, next-1)
 	}
@@ -110,6 +110,8 @@ func torn(rng *rand.Rand, before, after []byte) []byte {
 			copy(image[at:at+sectorSize], after[at:])
 		}
 	}
+
+	// The growth of the file may be lost too.
 	if len(after) > len(before) && rng.IntN(2) == 0 {
 		return image[:len(before)]
 	}

@@ -51,6 +51,7 @@ func submitLater(t *testing.T, n *node) {
 	t.Cleanup(func() { <-done })
 }
 
+// Alive does not answer while Raft hangs in a log write. pauseRaft causes that, and returns the function that ends it.
 func TestLivenessBlocksWhileLogIsStuck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -92,6 +93,7 @@ func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 		defer release()
 		defer cancel()
 
+		// The writers fill the small memtables, until Apply has to wait for a flush.
 		for range 8 {
 			writers.Go(func() {
 				for ctx.Err() == nil {
@@ -109,6 +111,8 @@ func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 			unchangedPolls++
 			return unchangedPolls > 50
 		})
+
+		// The disk stops hanging, and is full instead.
 		mustBlockLiveness(t, n, func() {
 			disk.full.Store(true)
 			release()
@@ -158,6 +162,7 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.Fault() != nil })
 		f.mustBeAlive()
 
+		// Now the wall clocks of all nodes jump by a day.
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
 		}

@@ -27,7 +27,7 @@ func TestJoinSucceedsWhileOneMemberIsUnreachable(t *testing.T) {
 		leader := f.makeLeader("n2")
 		f.net.isolate("n1")
 		f.net.cut("n1", "n4")
-		f.add("n4", false).start()
+		f.add("n4", false).start() // false: a voter, not a replica
 		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
 	})
 }
@@ -54,6 +54,8 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		all := f.createPassports("n1", 10)
 		data := f.backup()
+
+		// Restore all three nodes from one backup, and start them.
 		restoredFleet := newFleet(t, 3, newSlowTimeoutNet(), nil)
 		n3 := restoredFleet.server("n3")
 		for _, s := range restoredFleet.servers {
@@ -75,6 +77,7 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 			restoredFleet.mustHavePassports(s.name, all...)
 		}
 
+		// Put n3 back to its freshly restored data, and start it while n1 cannot be reached.
 		restoredFleet.makeLeader("n2")
 		n3.halt()
 		n3.mu.Lock()
@@ -96,6 +99,7 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 		f.add("n4", false).start()
 		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
 
+		// A node's settings name only the founders n1 to n3, so n5 does not know the leader n4.
 		leader = f.makeLeader("n4")
 		n5 := f.add("n5", false)
 		f.net.setAdmits(f.admits)

@@ -52,6 +52,8 @@ func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 			began := time.Now()
 			disconnect(f, n3)
 			f.createPassports("n1", 5)
+
+			// Backup's second argument allows a stale backup. Without it n3 must refuse; with it, AsOf marks the backup.
 			if b, err := n3.Backup(timeoutContext(t), false); err == nil {
 				_ = b.Close()
 				t.Fatalf("got a backup at index %d, want a refusal: the others have applied %d", b.Header().Index, f.leader("n3").AppliedIndex())
@@ -64,6 +66,7 @@ func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 				t.Errorf("a stale backup is as of %v, want about %v", h.AsOf, began)
 			}
 
+			// f.leader("n3") is the leader among the other nodes.
 			if h := f.backupHeader(f.leader("n3"), true); h.AsOf != nil {
 				t.Errorf("backup of the leader with stale allowed: AsOf = %v, want nil", h.AsOf)
 			}

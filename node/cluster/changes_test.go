@@ -58,6 +58,8 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 	return h
 }
 
+// A backup plus successive files of changes reproduces the registry's state, even if the files come from different
+// nodes, and the leader and the members change in between.
 func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -80,6 +82,7 @@ func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 			t.Error("the changes of a node that is cut off are not marked as stale")
 		}
 
+		// The other two elect a leader and remove n1. The next file comes from n3.
 		leader := f.leader("n1")
 		leader.mustRemove(t, "n1")
 		f.createPassports("n2", 3)
@@ -90,6 +93,7 @@ func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 	})
 }
 
+// WriteChanges writes nothing unless the Raft log continues from the given index and term. Term 0 means unknown.
 func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -117,6 +121,7 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 	})
 }
 
+// Writes and log truncation go on while the reader of WriteChanges has stopped after one byte.
 func TestStalledReaderOfChangesHoldsUpNoWrite(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)

@@ -104,6 +104,8 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 			leader := f.waitSettled()
 			asked := f.server(f.followers(leader)[0]).node()
 			testkit.Eventually(t, "leadership is handed over", func() bool { // an attempt may take too long
+
+				// The empty name lets the leader choose its successor.
 				return f.leader().TransferLeadership(timeoutContext(t), "") == nil
 			})
 			for _, n := range []*node{leader, asked} {
@@ -156,6 +158,7 @@ func (s *server) corruptRecord() {
 		s.f.t.Fatal(err)
 	}
 
+	// The keys of records begin with "r".
 	rows, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte("r"), UpperBound: []byte("s")})
 	if err != nil {
 		s.f.t.Fatal(err)

@@ -67,6 +67,8 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 	}
 }
 
+// If the wall clock is set by more than clock.MaxOffset (5 s), a single node refuses writes and warns once. It resumes
+// when the clock is right again. In a fakeClock, ahead moves only the wall clock, and asleep also the time since boot.
 func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 	t.Parallel()
 	for _, step := range []time.Duration{10 * year, day, 6 * time.Second, -6 * time.Second, -time.Hour} {
@@ -138,6 +140,8 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	})
 }
 
+// A starting node needs the operator's confirmation if its clock was set while it was stopped, or if after a reboot the
+// clock is behind the last entry or more than 30 days further on. A confirmation outlasts restarts.
 func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -161,6 +165,8 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 				t.Fatal(err)
 			}
 			*n = *fresh
+
+			// The only node is named "a".
 			testkit.Eventually(t, "the node leads", func() bool { return n.leader() == "a" })
 		}
 
@@ -256,6 +262,7 @@ func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 			})
 		}
 
+		// All clocks jump by a day. No node may write, although they agree with each other.
 		before := leader.st.LastTime()
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
@@ -279,6 +286,8 @@ func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 			time.Sleep(5 * leader.cfg.HeartbeatTimeout)
 			return leader.raft.CurrentTerm() <= term+1
 		})
+
+		// Confirming one clock is enough.
 		if _, err := f.server("n2").node().ConfirmClock(); err != nil {
 			t.Fatal(err)
 		}
@@ -343,6 +352,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 			}
 		}
 
+		// A write by a clock that is an hour ahead moves registry time ahead. Then the clock is set right.
 		machine.ahead.Store(int64(time.Hour))
 		confirm()
 		testkit.Eventually(t, "the node writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
@@ -360,6 +370,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 			return operator.count(" ahead of the clock") == 1
 		})
 
+		// An hour passes.
 		machine.asleep.Store(int64(time.Hour))
 		testkit.Eventually(t, "the node says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
 		if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
@@ -408,6 +419,8 @@ func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
 				return f.(quickFile).File, err
 			}
 		})
+
+		// These writes take no virtual time. If each added a millisecond, registry time would be 100 ms ahead.
 		for range 100 {
 			_, op := newPassport()
 			n.mustSubmit(t, op)

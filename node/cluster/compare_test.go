@@ -52,6 +52,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 			t.Errorf("known to differ: got %v, want %s", got, s.name)
 		}
 
+		// A marker file keeps the node from starting on the same data.
 		s.halt()
 		s.start()
 		testkit.Eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
@@ -59,6 +60,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 			t.Errorf("restart: got %q, want a refusal that names the marker file", err)
 		}
 
+		// With an empty disk, it joins again.
 		s.wipe()
 		s.start()
 		f.mustAgree()
@@ -103,7 +105,7 @@ func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 		f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		f.waitSettled()
-		f.server(third).halt()
+		f.server(third).halt()                                      // leaves one node with each state
 		testkit.Eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
 			f.leader().comparer.CompareOnce(t.Context())
 			return messages.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
@@ -324,7 +326,7 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 		}
 
 		wrong := slices.Clone(op.Bytes())
-		wrong[300] ^= 1
+		wrong[300] ^= 1                                  // any byte of the operation would do
 		text = bytes.ReplaceAll(text, op.Bytes(), wrong) // the file may still contain earlier pages
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)

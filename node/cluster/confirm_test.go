@@ -123,6 +123,8 @@ func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 // A slow voter has answered a question, but the answer is still on its way. Then another leader is elected,
 // and a client begins to read through the old one. The answer arrives during this read. It says nothing about
 // the time after the election, so it must not confirm the read.
+// startDeposedLeaderWith calls its second function just before the election. p is a passport whose latest update n1
+// lacks. With the guard off, the test expects the stale read.
 func TestReadIndexIgnoresReplyToEarlierConfirmCall(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		nets, change := watchNets("n3")

@@ -72,6 +72,7 @@ type witnessServer struct {
 	drops   []func() // each ends one request
 }
 
+// Show makes h answer all further requests.
 func (s *witnessServer) Show(h http.Handler) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -80,6 +81,7 @@ func (s *witnessServer) Show(h http.Handler) {
 
 func (s *witnessServer) Answer(f http.HandlerFunc) { s.Show(f) }
 
+// Fail makes the server refuse all further requests with an error of this kind.
 func (s *witnessServer) Fail(kind registry.Kind) {
 	s.Answer(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, kind) })
 }
@@ -125,6 +127,7 @@ func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 	return ws.trust.IsQuorum(notary.Cosigners(ws.trust, n.st.Log().Published().Checkpoint))
 }
 
+// Two of five witnesses must cosign, and only two work. That is enough, also after a change of leader.
 func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 5, 2)
@@ -134,6 +137,8 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		for range 2 {
 			f.createPassports(f.leader().cfg.Name, 3)
+
+			// Each signature line begins with a dash: one of the log, and two of the witnesses.
 			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(notary.Cosigners(ws.trust, p.Checkpoint)) {
 				t.Errorf("want a checkpoint with three signatures and a quorum, got:\n%s", p.Note)
 			}
@@ -142,6 +147,7 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 	})
 }
 
+// While the only witness is silent, writes are accepted and checkpoints are signed, but none is published.
 func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
@@ -172,6 +178,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	})
 }
 
+// After QuorumWait, a checkpoint is published without its cosignatures, and the operator is told.
 func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
@@ -188,6 +195,8 @@ func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 	})
 }
 
+// A new leader signs no checkpoint until the witnesses have said what they have seen. If they know a checkpoint that its
+// log lacks, it signs none at all, because that would fork the log.
 func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)

@@ -130,7 +130,7 @@ func (b *passportPool) pick(rng *rand.Rand) *subject {
 	return b.open[i]
 }
 
-// close returns all passports and empties the book. Clients then get new passports.
+// close returns all passports and empties the pool. Clients then get new passports.
 func (b *passportPool) close() []*subject {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -178,7 +178,7 @@ func (sim *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writ
 	})
 }
 
-// submit sends op through n, and records the outcome.
+// submit sends op through target, and records the outcome.
 func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op *registry.Operation, e history.Event) {
 	e.Action = history.Submit
 	e.Op = op.Name
@@ -188,6 +188,7 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 	e.Return = sim.now()
 	kind := registry.KindOf(err)
 	switch {
+	// After a power failure, or if the write may have reached a leader, the client cannot know the outcome.
 	case errors.Is(target.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
 		e.Outcome, e.Return = history.Unknown, history.Open
 		sim.counts.unknown.Add(1)
@@ -211,7 +212,7 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 	s.note(e)
 }
 
-// read does a linearizable or a bounded read on n, and records the outcome.
+// read does a linearizable or a bounded read on target, and records the outcome.
 func (sim *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.Event) {
 	s.mu.Lock()
 	id, indexes := s.trace.ID, s.indexes

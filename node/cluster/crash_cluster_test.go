@@ -83,7 +83,7 @@ func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []
 		network.latency = 300 * time.Microsecond
 		network.onRPC = sim.onRPC
 		sim.fleet = newFleet(t, 3, network, sim.configure)
-		sim.add("r1", true)
+		sim.add("r1", true) // the replica
 		sim.reopens = sim.onNodeExit
 		sim.run(4)
 		detected = sim.violations()
@@ -123,6 +123,7 @@ func (sim *simulation) onNodeExit(s *server, why error) bool {
 
 func (sim *simulation) now() time.Duration { return time.Since(sim.begun) }
 
+// violated records a violation.
 func (sim *simulation) violated(kind history.Fault, format string, args ...any) {
 	sim.mu.Lock()
 	defer sim.mu.Unlock()
@@ -135,7 +136,7 @@ func (sim *simulation) violations() []history.Violation {
 	return slices.Clone(sim.detected)
 }
 
-// run runs rounds of faults. After each round the faults stop, and the cluster must recover completely. live
+// run runs rounds of faults. After each round the faults stop, and the cluster must recover completely. run
 // ends with the first violation.
 func (sim *simulation) run(rounds int) {
 	sim.bootstrap()

@@ -28,6 +28,8 @@ func TestCrashClusterFindsSeededBugs(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			var total counts
+
+			// A bug shows only under certain faults, so try seeds until one finds it.
 			for seed := uint64(1); seed <= 500; seed++ {
 				if wrong, _ := runSimulation(t, seed, tt.bug, &total); len(wrong) > 0 {
 					first, _, _ := strings.Cut(wrong[0].Detail, "\n")

@@ -276,6 +276,7 @@ func (sim *simulation) raceOldAndNewLeader(old, next *server) {
 		rng := rand.New(rand.NewPCG(sim.rng.Uint64(), 0))
 		sim.background.Go(func() {
 			for began := time.Now(); time.Since(began) < 200*time.Millisecond && !s.full(); {
+				// The last argument is the percentage of writes: 0 through the old leader, 100 through the next.
 				sim.act(clientCount+1+id, rng, srv, s, 100*id)
 				time.Sleep(clientPause / 8)
 			}

@@ -46,6 +46,9 @@ func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
 func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var mu sync.Mutex
+
+		// The settings are built each time a node is opened. Installing a snapshot reopens the node, so this counts
+		// installs.
 		opened := map[string]int{}
 		f := startCluster(t, 3, func(name string, _ *Config) {
 			mu.Lock()
@@ -54,6 +57,7 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 		})
 
 		for range 3 {
+			// A follower misses entries that the others then delete from their logs, so it needs a snapshot.
 			leader := f.waitSettled()
 			behind := f.server(f.followers(leader)[0])
 			behind.halt()
@@ -71,7 +75,7 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 			f.mustHavePassports(behind.name, all...)
 
 			mu.Lock()
-			installed := opened[behind.name] - before - 1
+			installed := opened[behind.name] - before - 1 // the start itself opens it once
 			mu.Unlock()
 			if installed != 1 {
 				t.Errorf("the snapshot was installed %d times, want 1", installed)

@@ -21,6 +21,8 @@ func TestPowerFailureLosesNoAcknowledgedWrite(t *testing.T) {
 			for _, p := range all {
 				n.mustHavePassports(t, p)
 			}
+
+			// From round to round, 0, 33, 66 and 99 percent of the unsynced data survive.
 			unsynced := vfs.CrashCloneCfg{UnsyncedDataPercent: 33 * round, RNG: rand.New(rand.NewPCG(uint64(round), 1))}
 			acknowledged := n.writeUntilPowerFails(t, func() {
 				dir, disk = n.afterPowerFailure(t, disk, unsynced)
@@ -94,6 +96,8 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 				return
 			case <-time.After(2 * time.Millisecond):
 			}
+
+			// cutLog's argument is the number of entries to keep.
 			if err := n.cutLog(5); err != nil {
 				t.Errorf("truncate the log: %v", err)
 			}

@@ -151,6 +151,7 @@ func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 	}
 }
 
+// With 64 MiB free and a reserve of 128 MiB, a node refuses writes before the disk is really full, and stays ready.
 func TestWritesStopAtDiskReserve(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := smallDisk(t, "192m")
@@ -186,12 +187,14 @@ func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 		}
 		defer log.Close()
 
+		// The log's own Set fails on a full disk.
 		freeSpace := fillDisk(t, disk, 0)
 		large := make([]byte, 512<<10)
 		if err := log.Set([]byte("k"), large); err == nil || !log.Full() {
 			t.Fatalf("Set on a full disk: got %v, want an error and a log that reports Full", err)
 		}
 
+		// The store that Raft uses waits instead, and succeeds once there is space.
 		quit := make(chan struct{})
 		stable := log.Stable(quit)
 		saved := make(chan error, 1)
@@ -208,6 +211,7 @@ func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 			t.Error(err)
 		}
 
+		// At shutdown, a waiting Set must not return an error to Raft. It ends its goroutine instead.
 		fillDisk(t, disk, 0)
 		go func() {
 			defer close(ended)

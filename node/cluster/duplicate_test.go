@@ -18,6 +18,8 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 		f.createPassports("n1", 3)
 		leader := f.waitSettled()
 		name := f.followers(leader)[0]
+
+		// Admit is what the leader runs when a node without data asks to take part.
 		if _, err := leader.changer.Admit(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
 			t.Errorf("admitting a duplicate of %s: got %v, want Forbidden", name, err)
 		}

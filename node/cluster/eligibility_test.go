@@ -14,6 +14,7 @@ import (
 
 // Former bug: a replica got a vote without the checkpoint key, and nothing was proved once it led.
 func TestPromotionRequiresCheckpointKey(t *testing.T) {
+	// Each key is a part of the refusal for that wrong setting.
 	for wantError, misconfigure := range map[string]func(*Config){
 		"lacks the checkpoint-key": func(c *Config) { c.Notary = nil },
 		"would sign as":            func(c *Config) { c.Notary.Key = testkit.Key() },
@@ -29,12 +30,14 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 					}
 				})
 
+				// n4 joins as a replica (the argument true), for which it needs no key.
 				f.makeLeader("n1")
 				n4, peer, follower := f.add("n4", true), calls.Peer{Name: "n4", Address: addressOf("n4")}, f.server("n2").node()
 				n4.start()
 				follower.mustJoin(t, peer, true)
 				f.mustPublish()
 
+				// It restarts as a would-be voter, and is refused a vote.
 				time.Sleep(2 * membership.StabilizationTime)
 				n4.halt()
 				n4.replica = false
@@ -48,6 +51,7 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 					t.Fatal("n4 votes after the refusal")
 				}
 
+				// With the right key it gets the vote, and publishes checkpoints as the leader.
 				n4.halt()
 				fixed.Store(true)
 				n4.start()

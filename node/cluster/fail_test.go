@@ -17,6 +17,8 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		n.waitIdle(t)
 		index := n.AppliedIndex()
+
+		// These bytes are no batch that this release can decode.
 		if err := n.raft.Apply([]byte{0xff, 0xff}, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -49,6 +51,8 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 	})
 }
 
+// A node whose log hangs for longer than LogStall exits, so that another can lead. The only voter keeps running, and
+// only reports that it is not ready.
 func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, alone := range []bool{true, false} {

@@ -29,6 +29,7 @@ func (l *fleetLog) String() string {
 	return l.text.String()
 }
 
+// note adds a line about what the test does.
 func (l *fleetLog) note(format string, args ...any) { fmt.Fprintf(l, format+"\n", args...) }
 
 // of returns the logger of a node.

@@ -96,6 +96,7 @@ func (s *server) runOnce(ctx context.Context, dir string, fs vfs.FS) error {
 	return n.Err()
 }
 
+// set records the running node, or why none runs.
 func (s *server) set(n *node, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +117,7 @@ func (s *server) config(dir string) Config {
 	}
 
 	// Most tests begin with a new cluster. There is no existing member that could greet its founders.
-	cfg.FoundingWait = 1
+	cfg.FoundingWait = 1 // one nanosecond; 0 would mean the default
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
 	}
@@ -136,6 +137,7 @@ func (s *server) stateDir(dir string, fs vfs.FS) (*fsm.Dir, error) {
 	return fsm.OpenDir(fs, "data")
 }
 
+// open opens the state, and starts a node on it.
 func (s *server) open(ctx context.Context, dir string, fs vfs.FS) (*node, error) {
 	stateDir, err := s.stateDir(dir, fs)
 	if err != nil {

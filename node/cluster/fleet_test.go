@@ -337,6 +337,7 @@ func timeoutContext(t testing.TB) context.Context {
 	return ctx
 }
 
+// Writes through any node reach all three. After the leader crashes, the others go on, and it catches up later.
 func TestThreeNodesReplicateAndSurviveLeaderCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)

@@ -35,6 +35,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 			s.halt()
 		}
 
+		// Recover n1 alone, and join n2 to it with an empty disk.
 		n1 := f.server("n1")
 		n2 := f.server("n2")
 		n3 := f.server("n3")
@@ -46,13 +47,14 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		n1.node().mustJoin(t, calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		f.mustHavePassports("n2", p)
 
+		// The other three come back with their old data. They are a majority of the former five.
 		for _, name := range []string{"n3", "n4", "n5"} {
 			f.server(name).start()
 		}
 		testkit.Eventually(t, "n2 gets a message from a former member", func() bool { return refused.Load() || n2.err() != nil })
 
 		for range 3 { // several elections, each with messages to n2
-			old := f.leader("n1", "n2")
+			old := f.leader("n1", "n2") // the leader among the former members
 			_ = old.handover.TransferToBest(t.Context())
 			q, op := newPassport()
 			f.write("n1", op) // needs n2's help
@@ -107,6 +109,7 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 		notReached := &begin.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
 		reached := &begin.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 
+		// Term 5 is from before the recovery.
 		for _, tt := range []struct {
 			name     string
 			recovery *begin.RecoveryRecord

@@ -139,6 +139,8 @@ func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 
 // A leader of another history overrules entries that a node has applied. The state cannot take them back. So
 // the node stops, instead of going on with data that no other node has.
+// guardOff disables the check in the log, and expects n1 to go on with its own data. In both runs n1 accepts the former
+// members' messages, so that they reach its log.
 func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		disabledGuards := []func(*wiring){acceptFormerMembers}
@@ -196,6 +198,7 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 			t.Fatalf("n1 (exit error %v) does not lead, or lacks the write that it acknowledged", n1.err())
 		}
 
+		// With empty disks, the former members can be joined again.
 		for _, name := range []string{"n2", "n3"} {
 			s := f.server(name)
 			s.halt()
@@ -233,6 +236,10 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 
 		r := &begin.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
 		filter := n.newFormerMembers(r)
+
+		// A message is accepted if it proves that the sender's log has the recovery's entry ("the entry" below). prev
+		// and term name the entry that it follows. retryAt is an earlier index from which the sender could still prove
+		// that.
 		for _, tt := range []struct {
 			name        string
 			prev, term  uint64
@@ -267,6 +274,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			}
 		}
 
+		// All other requests of n2 are refused. n3 is no former member, so its requests pass.
 		for _, q := range []any{
 			&raft.RequestVoteRequest{},
 			&raft.RequestPreVoteRequest{},
@@ -296,6 +304,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 					continue
 				}
 
+				// A refusal repeats the sender's term, and reads a snapshot to its end.
 				switch a := (<-answer).Response.(type) {
 				case *raft.RequestVoteResponse:
 					if a.Granted || a.Term != 1<<40 {
@@ -330,6 +339,8 @@ func (p answersProbe) Probe(context.Context, string, string, string, []byte) ([]
 func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
+
+		// Begun says that the probed node has data. n2 is a former member, and n4 is not.
 		for _, begun := range []bool{true, false} {
 			m := *n.changer.Prober
 			m.Links = answersProbe{hello: begin.HelloReply{Begun: begun}}

@@ -17,6 +17,8 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
 		follower := f.server(f.followers(leader)[0]).node()
 
+		// Sign the writes: a provider, its accreditation, a passport with a strand there, and the acceptance of that
+		// strand.
 		signingKey := testkit.Key()
 		provider, org := newProvider(t, signingKey)
 		strand, err := registry.NewDisclosure(registry.Strand{ID: "flights", Provider: provider.id, Path: "s/flights", Visibility: registry.Public,
@@ -43,7 +45,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			{"a strand", state.OperationCommand, op},
 			{"its acceptance", state.AcceptanceCommand, acceptance},
 		} {
-			forwarded()
+			forwarded() // discards what was recorded so far
 			first, err := follower.Submit(timeoutContext(t), tt.object)
 			if err != nil || first.Known {
 				t.Fatalf("%s: got %+v, %v, want a new write", tt.what, first, err)
@@ -54,6 +56,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 				t.Errorf("%s: forwarded %+v, want exactly one request with %s", tt.what, got, tt.object.Bytes())
 			}
 
+			// The leader must know the write now, and give the same result.
 			again, err := leader.Submit(timeoutContext(t), tt.object)
 			indexOK := again.Index >= first.Index // a seal may have been applied since
 			first.Known, first.Index = true, again.Index

@@ -61,7 +61,7 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
 		defer cancel()
 
-		forwarded()
+		forwarded() // discards what was recorded so far
 		first, err := follower.Submit(ctx, op)
 		if err != nil || first.ID != p.id || first.Known {
 			t.Fatalf("first submit: got %+v, %v, want a new record %s", first, err, p.id)
@@ -72,6 +72,7 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 			t.Errorf("the same again: got %+v, %v, want the first result, %+v", again, err, first)
 		}
 
+		// Each of the two submissions was forwarded once.
 		got := forwarded()
 		if len(got) != 2 {
 			t.Fatalf("got %d forwarded requests, want 2", len(got))
@@ -80,6 +81,7 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 			t.Errorf("forwarded %+v, want the client's bytes and a deadline of at most 7s", r)
 		}
 
+		// This update follows an operation that was never submitted. The leader's refusal must reach the client intact.
 		stale := p.sign(registry.Content{Act: registry.Update, ID: p.id, Prev: p.next(registry.Update).Name, Seq: 1, Record: p.record("x")})
 		_, err = follower.Submit(ctx, stale)
 		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Conflict || e.Head != p.head {
@@ -101,7 +103,7 @@ func TestForgedCreateIsNotForwarded(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		forwarded()
+		forwarded() // discards what was recorded so far
 		for _, s := range f.servers {
 			if _, err := s.node().Submit(t.Context(), forged); registry.KindOf(err) != registry.BadSignature {
 				t.Errorf("%s: got %v, want a bad signature", s.name, err)
@@ -238,7 +240,7 @@ func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()
-		f.net.lose("*", "*", 0.02)
+		f.net.lose("*", "*", 0.02) // 2 percent of the messages on all links
 		var writers sync.WaitGroup
 		passports := make([]*passport, 3)
 		for i := range passports {

@@ -25,6 +25,7 @@ func waitsBeforeFounding(wait bool) func(string, *Config) {
 
 // n1 began a registry alone, and others joined. Then n1's disk is replaced, and its settings name no other
 // node. It must not found a second registry, in which it would answer, acknowledge and vote.
+// With guardOff, n1 does not wait for a greeting from existing members, and the test expects the second registry.
 func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 1, waitsBeforeFounding(!guardOff))
@@ -132,6 +133,8 @@ func (f *fleet) startsRaftSoon(name string) bool {
 	return false
 }
 
+// All three founders lose their disks, after the registry has moved on to n4 and n5. They must learn of it instead of
+// founding a new one: n1, still a member, catches up, and the removed n2 stays out.
 func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, passports, wipeFounders := replacedFounders(t, newNet(), waitsBeforeFounding(!guardOff))
@@ -225,6 +228,7 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 		f.createPassports("n1", 5)
 		f.mustHavePassports("r1")
 
+		// After the backup, the leader changes, and the replica receives ten more passports.
 		data := f.backup()
 		before := f.waitSettled()
 		testkit.Eventually(t, "another leads", func() bool {
@@ -238,6 +242,7 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 			s.halt()
 		}
 
+		// Only the three voters are restored. Their new history grows longer than the replica's.
 		for _, s := range f.servers[:3] {
 			s.onDisk()
 			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {

@@ -67,6 +67,8 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
 			disk := newSizedDisk(2 * DefaultMinFree)
+
+			// The fleet has the seed 1 and no witnesses.
 			f := startFaultyFleet(t, voters, 1, false, func(_ string, c *Config) { c.Disk = disk })
 			// setFree sets the free space to a percentage of the reserve.
 			setFree := func(percent uint64) {
@@ -89,11 +91,14 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			setFree(199)                // the next measurement is a second away
 			time.Sleep(time.Second / 2) // virtual time: the recovery window is a second too
 			holder, recovery := f.stolenPassport()
+
+			// Below the reserve, a create is refused, but a recovery and a status are still accepted.
 			setFree(60)
 			expect("a recovery", recovery, nil)
 			expect("a create", newcomer, registry.Unavailable)
 			expect("a status", activeStatus(t, company), nil)
 
+			// At 30 percent, statuses stop too. Seals go on, so records can still be proved.
 			setFree(30)
 			expect("a status", activeStatus(t, company), registry.Unavailable)
 			f.mustSeal()
@@ -105,6 +110,8 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			if err := leader.writes.CheckWritable(leader.leadership.Leading()); err == nil {
 				t.Error("seals continue below a quarter of the reserve")
 			}
+
+			// With space, the create succeeds.
 			setFree(200)
 			f.write("n1", newcomer)
 		})

@@ -45,6 +45,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	deposed := f.makeLeader("n1")
 	f.mustSeal() // a follower that is held while it writes a seal could not vote
 
+	// Cut n1 off, block the others' logs, and let n1 append entries that only it has.
 	f.waitSettled()
 	next := f.server("n2").node()
 	other := f.server("n3").node()
@@ -66,6 +67,8 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	if deposed.raft.LastIndex() < before+3 {
 		t.Fatalf("precondition not met: n1's log ends at %d, before at %d", deposed.raft.LastIndex(), before)
 	}
+
+	// Either of the others may win the election. From here on, next is the winner.
 	testkit.Eventually(t, "another leads", func() bool {
 		if other.raft.State() == raft.Leader {
 			next, other = other, next
@@ -82,6 +85,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	releaseNext()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
 
+	// Reconnect n1, so that the waiting message arrives.
 	network.setAdmits(nil)
 
 	p, op := newPassport()

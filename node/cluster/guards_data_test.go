@@ -42,6 +42,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 			return f.leader().data.IsNonvoter("n4")
 		})
 
+		// Writes go on. Once n4 runs and has caught up, it gets its vote.
 		f.write(name, op)
 		n4 := f.add("n4", false)
 		n4.start()
@@ -68,11 +69,14 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 
 		f.waitSettled()
 		f.makeLeader("n1")
+
+		// Only n1 and n2 have the write.
 		f.server("n3").halt()
 		p, op := newPassport()
 		f.write("n1", op)
 		f.mustHavePassports("n2", p)
 
+		// n2 loses its disk, and n1 goes down. Neither running node has the write now.
 		f.server("n2").halt()
 		f.server("n2").wipe()
 		f.server("n1").halt()
@@ -100,6 +104,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 			t.Error("a node without data runs Raft")
 		}
 
+		// When n1 is back, all get the write.
 		f.server("n1").start()
 		for _, name := range []string{"n1", "n2", "n3"} {
 			f.mustHavePassports(name, p)
@@ -120,8 +125,9 @@ func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 		name           string
 		disabledGuards []func(*wiring)
 		barriers       int
-		restarts       bool
+		restarts       bool // the node can start after the power failure
 	}{
+		// "Flushed": a snapshot flushes the state. "Clamped": the log refuses a cut past the durable state.
 		{name: "guarded", barriers: 5, restarts: true},
 		{name: "not flushed, but clamped", disabledGuards: []func(*wiring){withoutSnapshotFlush}, barriers: 5, restarts: true},
 		{name: "not clamped, with barriers", disabledGuards: []func(*wiring){withoutLogGuard}, barriers: 5},

@@ -28,6 +28,8 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 		n1, n2 := f.makeLeader("n1"), f.server("n2").node()
 		term := n1.raft.CurrentTerm()
 		last := n1.raft.LastIndex()
+
+		// Hold n1 in the middle of an append.
 		releaseAppend := n1.blockAppends(t)
 		_, op := newPassport()
 		go func() { _ = f.tryWrite("n1", op, time.Second) }()
@@ -36,6 +38,7 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 			return err == nil && index > last
 		})
 
+		// Send it a heartbeat of the next term, in the name of n2.
 		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("n2"), Addr: []byte(addressOf("n2"))}
 		answered := make(chan raft.AppendEntriesResponse, 1)
 		go func() {
@@ -56,6 +59,7 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 			return
 		}
 
+		// With the guard, n1 neither answers nor changes its term until the append has ended.
 		select {
 		case response := <-answered:
 			t.Errorf("n1 answered %+v during its append, want no answer yet", response)
@@ -70,6 +74,7 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 			t.Errorf("n1 answered %+v, want term %d", response, term+1)
 		}
 
+		// The cluster still works afterwards.
 		p, op := newPassport()
 		f.write("n1", op)
 		f.mustHavePassports("n1", p)

@@ -136,6 +136,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 		}
 
 		for range rounds {
+			// Let the follower reject entries, and hold its answers back until more messages are due.
 			network.holdRaft(follower.cfg.Name, name)
 			follower.disk.full.Store(true) // it rejects entries
 			for range 4 {                  // two messages, and more that are due
@@ -152,6 +153,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 			follower.disk.full.Store(false)
 			network.clearFaults()
 
+			// Without the guard, the test has succeeded as soon as replication is stuck.
 			last := leader.raft.LastIndex()
 			replicated := func() bool { return follower.raft.LastIndex() >= last || deposed() }
 			for began := time.Now(); guardOff && !replicated(); time.Sleep(time.Millisecond) {
@@ -194,6 +196,8 @@ func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 
 		leader := f.waitSettled()
 		release := answer.shut(t)
+
+		// The empty name lets the leader choose its successor.
 		if err := leader.TransferLeadership(timeoutContext(t), ""); registry.KindOf(err) != registry.Unavailable {
 			t.Fatalf("transfer without an answer: got %v, want Unavailable", err)
 		}
@@ -223,6 +227,8 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 				clockTrusted(c)
 			}
 		})
+
+		// Hand leadership to n1. With the guard, it passes it on because of its clock.
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
 				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // or n1 would refuse

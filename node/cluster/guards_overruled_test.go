@@ -14,6 +14,7 @@ import (
 
 // A deposed leader deletes its own entries, because the next leader has others in their place. At that moment
 // its disk is full: the deletion succeeds, and the write of the new entries fails.
+// The node must exit, and catch up after a restart.
 func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
@@ -27,6 +28,8 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 		f.waitAllUp()
 		f.createPassports("n1", 3)
 		n1 := f.makeLeader("n1")
+
+		// Cut off, n1 appends entries that are never committed.
 		network.isolate("n1")
 		before := n1.raft.LastIndex()
 		for range 3 {
@@ -37,7 +40,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 		if n1.raft.LastIndex() == before {
 			t.Fatal("precondition not met: n1 has nothing that could be overruled")
 		}
-		f.leader("n1")
+		f.leader("n1") // waits for a leader other than n1
 		var deleted atomic.Bool
 		fillDiskBriefly := func() {
 			if !deleted.Swap(true) {
@@ -46,7 +49,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 			}
 		}
 
-		n1.disk.deleted.Store(&fillDiskBriefly)
+		n1.disk.deleted.Store(&fillDiskBriefly) // is called when n1 deletes entries
 		network.reconnect("n1", "*")
 		p, op := newPassport()
 		f.write("n2", op)

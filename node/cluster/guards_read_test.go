@@ -33,7 +33,7 @@ func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(
 	}, beforeElection)
 }
 
-// startDeposedLeaderWith is like deposed, but change is called for every node.
+// startDeposedLeaderWith is like startDeposedLeader, but change is called for every node.
 func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeElection func(*fleet, *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
 	network := newNet()
@@ -102,6 +102,8 @@ func mustNotReadStale(t *testing.T, n1 *node, p *passport, guardOff bool, read f
 	}
 }
 
+// A leader must have a majority confirm its leadership before a linearizable read. Otherwise a deposed one would miss
+// the update of p.
 func TestDeposedLeaderServesNoLinearizableRead(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		_, n1, p := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
@@ -185,6 +187,7 @@ func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
 		resumeRest()
 		testkit.Eventually(t, "n1 continues", func() bool { return n1.follower.pauses.Load() > 0 })
 
+		// While n1 lacks the write, its staleness must be at least the time since that write was acknowledged.
 		understated := false
 		for range 40 {
 			began := time.Now()

@@ -16,6 +16,8 @@ func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var lost atomic.Bool
+
+		// TimeoutNow is Raft's message that tells the successor to take over.
 		network.onRPC = func(from, to, rpc string) error {
 			if rpc == "TimeoutNow" && from != to && lost.Load() {
 				return errors.New("connection refused")
@@ -53,7 +55,7 @@ func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
-		f.server("n3").node().disk.full.Store(true)
+		f.server("n3").node().disk.full.Store(true) // so n3 cannot store the next entry
 		f.createPassports("n1", 1)
 		time.Sleep(13 * time.Second) // virtual time, in which Raft's retry delay reaches its maximum
 		for range 3 {
@@ -88,13 +90,16 @@ func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n3 := f.makeLeader("n3")
 		f.net.isolate("n1")
+
+		// The empty name lets the leader choose its successor.
 		if err := n3.TransferLeadership(timeoutContext(t), ""); err != nil || f.leader().cfg.Name != "n2" {
 			t.Errorf("after the transfer %s leads (error %v), want n2", f.leader().cfg.Name, err)
 		}
 	})
 }
 
-// The transport waits for an answer for longer than a transfer may hang.
+// The successor never answers, and the transport's time-out is longer than a transfer may hang. The transfer must fail
+// early enough for the leader to keep running and accept writes.
 func TestTransferToSilentNodeDoesNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
+// Raft's messages reach slog with their attributes, one level lower: error as WARN, warn as INFO, and info as DEBUG.
 func TestRaftLogsGoToSlog(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer

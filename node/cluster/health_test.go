@@ -22,9 +22,10 @@ func (f *faultyFleet) injectFaultUntilDetected(name string, fault *lastingFault)
 	return n
 }
 
+// A follower with a nearly full disk stays ready, but gets leadership neither by a transfer nor by an election.
 func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startFaultyFleet(t, 3, 1, false, nil)
+		f := startFaultyFleet(t, 3, 1, false, nil) // three voters, seed 1, no witnesses
 		n1 := f.makeLeader("n1")
 		time.Sleep(n1.cfg.ReportWait) // n2 forgets that it was asked for its report
 		n2 := f.injectFaultUntilDetected("n2", diskLow)
@@ -38,6 +39,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 			t.Errorf("operator's transfer: got %v, want a refusal because n2 is less healthy", err)
 		}
 
+		// Crash the leader again and again, to force elections.
 		for range 6 {
 			f.restart(f.waitSettled().cfg.Name, true)
 			if f.leader() == n2 {
@@ -45,6 +47,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 			}
 		}
 
+		// After its fault has ended, a node counts as impaired for a while.
 		f.heal()
 		time.Sleep(2 * health.ProbeInterval)
 		if grade := n2.follower.ownReport().Grade; grade != wire.Impaired {
@@ -86,6 +89,8 @@ func (n withoutPings) Connect(address func(string) (string, bool), answer calls.
 	})
 }
 
+// n3 to n5 act like an older release, whose health is unknown. A leader with a fault prefers the healthy n2 to them, and
+// prefers them to a node with a fault.
 func TestOlderReleaseRanksBetweenHealthyAndImpaired(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 5, 1, false, func(name string, c *Config) {
@@ -99,7 +104,7 @@ func TestOlderReleaseRanksBetweenHealthyAndImpaired(t *testing.T) {
 			t.Fatalf("%s leads, want n2, the only node known to be healthy", next)
 		}
 		f.injectFault("n2", keyWrong)
-		f.leader("n1", "n2")
+		f.leader("n1", "n2") // waits until one of the older nodes leads
 	})
 }
 

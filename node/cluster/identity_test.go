@@ -62,16 +62,19 @@ func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 		n2.halt()
 		n3.halt()
 
+		// n3 gets a copy of n1's data.
 		own, copied := n3.dir, n1.copyDir()
 		n3.moveTo(copied)
 		n3.mustRefuseToStart("the data of node n1", "this node is n3")
 
+		// n1 and n2 get each other's data.
 		first, second := n1.dir, n2.dir
 		n1.moveTo(second)
 		n2.moveTo(first)
 		n1.mustRefuseToStart("the data of node n2", "this node is n1")
 		n2.mustRefuseToStart("the data of node n1", "this node is n2")
 
+		// With their own data, all three start.
 		n1.moveTo(first)
 		n2.moveTo(second)
 		n3.moveTo(own)
@@ -85,6 +88,7 @@ func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 
 // Former bug: a machine was rolled back to an older image. Its node voted as if it had never acknowledged
 // what came after.
+// The others remember how far it had come, so it must be admitted anew before it votes.
 func TestRolledBackNodeIsReadmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -98,7 +102,7 @@ func TestRolledBackNodeIsReadmitted(t *testing.T) {
 		f.mustHavePassports("n1", all...)
 		f.mustKnowProgressOf("n2", "n1")
 
-		since := n1.node().data.OwnReach().Since
+		since := n1.node().data.OwnReach().Since // the term in which n1 was admitted
 		n1.halt()
 
 		n1.moveTo(older)
@@ -138,6 +142,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 		f.mustKnowProgressOf("n3", "n1")
 		f.mustKnowProgressOf("n3", "n2")
 
+		// Roll n1 and n2 back to their copies from before these writes.
 		for _, s := range f.servers {
 			s.halt()
 		}
@@ -210,6 +215,7 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		// Write a log as an earlier release did, in term 5. "a" is the name that open gives to a node by default.
 		path := filepath.Join(dir, "raft", raftlog.FileName)
 		old, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
 		if err != nil {

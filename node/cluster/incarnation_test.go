@@ -26,6 +26,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 
 		f.createPassports("n1", 3)
 
+		// Restore the same backup twice.
 		seen := original
 		for range 2 {
 			restoredFleet := newFleet(t, 3, newNet(), nil)
@@ -50,6 +51,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 
 			seen = append(seen[:len(seen):len(seen)], last)
 
+			// Changes of leader and restarts add no incarnation.
 			name := restoredFleet.leader().cfg.Name
 			restoredFleet.server(name).halt()
 			restoredFleet.leader(name)
@@ -76,6 +78,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		deposed := f.makeLeader("n1")
 		f.mustSeal() // so that n1 adds no seal before it is alone
 
+		// Up to the position shared, all journals agree. Then n1 is cut off, and appends an entry of its own.
 		f.waitSettled()
 		shared := deposed.st.NextPosition()
 		before := deposed.st.Incarnations()
@@ -87,6 +90,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 			return deposed.raft.LastIndex() > end
 		})
 
+		// The majority writes another entry at that position.
 		network.refuse("n1") // so that no node waits for n1
 		f.leader("n1")
 		f.createPassports("n2", 3)
@@ -95,6 +99,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 			t.Fatalf("the majority's journal: got %+v, %v, want one entry", majorityEntries, err)
 		}
 
+		// The majority is lost. n1 is recovered alone and restarted, which must add exactly one incarnation.
 		for _, s := range f.servers {
 			s.halt()
 		}

@@ -127,6 +127,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			before := f.createPassports("n1", 5)
 			f.mustHavePassports("n3", before...)
 
+			// n3 misses 40 writes, which the others then delete from their logs.
 			f.server("n3").halt()
 			all := append(before, f.createPassports(f.leader("n3").cfg.Name, 40)...)
 			f.cutLogs()
@@ -207,12 +208,14 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		// Cut off, n1 appends up to 300 entries that are never committed.
 		committed := n1.raft.LastIndex()
 		for range 300 {
 			n1.raft.Apply(data, 0)
 		}
 		testkit.Eventually(t, "n1 is deposed", func() bool { return n1.leadership.Leading() == nil })
 
+		// The others write fewer entries and truncate their logs, so that n1 needs a snapshot.
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
 		f.net.refuse("n1") // or a message to n1 that waits could bring it all entries, and nothing would be installed
@@ -230,7 +233,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 			t.Fatalf("precondition not met: the cluster is at %d, the tail ends at %d", last, tail)
 		}
 
-		f.net.setAdmits(nil)
+		f.net.setAdmits(nil) // reconnects n1
 		if guardOff {
 			testkit.Eventually(t, "n1 does not start on what it was sent", func() bool {
 				err := f.server("n1").err()
@@ -280,6 +283,8 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 		for range 2 {
 			n1.raft.Apply(nil, 0)
 		}
+
+		// Either of the others may win the election. From here on, next is the winner.
 		testkit.Eventually(t, "another leads", func() bool {
 			if other.raft.State() == raft.Leader {
 				next, other = other, next
@@ -325,6 +330,8 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 
 // The first message of a new leader has no entries. It names the last entry of the leader's log, which may be
 // the last one of the receiver's state.
+// Raft cannot find that entry if the log was cut there. So the filter compares it with the state, and on a match sets
+// PrevLogEntry to 0, which turns Raft's own comparison off. It also lowers the commit index to that entry.
 func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
@@ -334,7 +341,7 @@ func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
 				index, term := n.data.State.Applied()
 				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + termOffset, LeaderCommitIndex: index + 5}
 				passes := filter.Accept(raft.RPC{Command: q})
-				want := index * termOffset
+				want := index * termOffset // 0 if the terms match, otherwise unchanged
 				now, _ := n.data.State.Applied()
 				again = now != index
 				if !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {

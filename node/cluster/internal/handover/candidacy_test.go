@@ -7,6 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// An unhealthy node waits before it stands for election, so that a healthy one wins: five election time-outs if it is
+// impaired, and eight if it is unable to lead. The time-out here is 2 s.
 func TestElectionDelay(t *testing.T) {
 	t.Parallel()
 	for grade, want := range map[wire.Fitness]time.Duration{

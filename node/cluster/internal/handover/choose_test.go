@@ -9,12 +9,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// A leader chooses the healthiest voter that has caught up and passes the filter, or says why there is none. The last
+// argument of healthierFilter and requestedFilter is the leader's own rank, where 0 is healthy.
 func TestChooseSuccessor(t *testing.T) {
 	t.Parallel()
 	slowDisk := health.Faults{health.NewFault(wire.AbilityStore, wire.Impaired, "slow")}
 	healthy := candidate{name: "healthy", caughtUp: true}
 	behind := candidate{name: "behind"}
-	older := candidate{name: "older", caughtUp: true, penalty: health.RankUnknown}
+	older := candidate{name: "older", caughtUp: true, penalty: health.RankUnknown} // an older release reports no health
 	slow := candidate{name: "slow", caughtUp: true, faults: slowDisk}
 	recovered := candidate{name: "recovered", caughtUp: true, faults: slowDisk, recovered: true}
 	fastClock := candidate{name: "fast", caughtUp: true, clockAhead: time.Minute}
@@ -78,6 +80,8 @@ func TestChooseSuccessor(t *testing.T) {
 	}
 }
 
+// A poll holds the answers of the other voters. majorityAnswered counts the leader too, but needs at least one answer.
+// healthyMajority needs a majority of healthy voters without the leader.
 func TestPollMajorities(t *testing.T) {
 	t.Parallel()
 	var healthy candidate

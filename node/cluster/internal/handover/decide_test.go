@@ -14,6 +14,7 @@ func faultOf(ability wire.Ability, grade wire.Fitness) health.Faults {
 
 // pollOf returns the poll of a cluster with this many voters. Each further argument is the faults of a voter that
 // answers.
+// nil stands for a healthy voter.
 func pollOf(voters int, answers ...health.Faults) pollResult {
 	poll := pollResult{voters: voters}
 	for _, faults := range answers {
@@ -22,6 +23,8 @@ func pollOf(voters int, answers ...health.Faults) pollResult {
 	return poll
 }
 
+// A leader with a fault transfers leadership if a healthier voter answers. Otherwise, if it is cut off from the
+// majority, it mutes itself once, to force an election. Both wait for stepDownDelay, unless its clock is wrong.
 func TestDecideStepDown(t *testing.T) {
 	t.Parallel()
 	slow := faultOf(wire.AbilityStore, wire.Impaired)
@@ -36,10 +39,10 @@ func TestDecideStepDown(t *testing.T) {
 
 	for _, tt := range []struct {
 		name      string
-		faults    health.Faults
+		faults    health.Faults // of the leader
 		poll      pollResult
 		hasMuted  bool
-		dueAt     time.Time
+		dueAt     time.Time // the end of the delay, from the previous decision
 		want      action
 		wantDueAt time.Time
 	}{
@@ -95,6 +98,8 @@ func TestDecideStepDown(t *testing.T) {
 	}
 }
 
+// Forcing an election helps only if the leader is unable to lead, the healthy others are a majority, and the commit
+// index has reached minCommit. The last condition prevents an endless series of elections.
 func TestElectionHelps(t *testing.T) {
 	t.Parallel()
 	const minCommit = 10

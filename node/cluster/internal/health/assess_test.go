@@ -9,13 +9,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// A node's grade is that of its worst fault, and each ability has at most one fault. A fault that has ended leaves the
+// node impaired for recoveryPeriod. Recovered means that only such past faults remain.
 func TestAssess(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	full := Result{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
 	slow := Result{Ability: wire.AbilityStore, grade: wire.Impaired, err: errors.New("slow")}
 	noKey := Result{Ability: wire.AbilitySign, grade: wire.Impaired, err: errors.New("no key")}
-	storeOK := Result{Ability: wire.AbilityStore, grade: wire.Unable}
+	storeOK := Result{Ability: wire.AbilityStore, grade: wire.Unable} // passed: the grade counts only with an error
 	wasFull := func(ago time.Duration) map[wire.Ability]pastFailure {
 		return map[wire.Ability]pastFailure{wire.AbilityStore: {err: full.err, at: now.Add(-ago)}}
 	}
@@ -58,6 +60,7 @@ func TestAssess(t *testing.T) {
 	}
 }
 
+// A lower rank is healthier. The worst fault counts most, and a further fault makes the rank worse.
 func TestRankOrdersByHarm(t *testing.T) {
 	t.Parallel()
 	slow := NewFault(wire.AbilityStore, wire.Impaired, "slow")
@@ -75,11 +78,15 @@ func TestRankOrdersByHarm(t *testing.T) {
 	}
 }
 
+// offsetFromMajority says how far n1's clock is ahead of the median of the voters' clocks, its own included. That is
+// known only if n1 and the voters with usable reports are a majority.
 func TestOffsetFromMajority(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	behind := report.Received{At: now, ClockAhead: -time.Minute}
 	old := report.Received{At: now.Add(-report.MaxAge - 1), ClockAhead: -time.Minute}
+
+	// This report's Skew differs from n1's present one (0), so n1's clock was set after it arrived.
 	beforeStep := report.Received{At: now, ClockAhead: -time.Minute, Skew: time.Minute}
 
 	for _, tt := range []struct {
@@ -91,6 +98,7 @@ func TestOffsetFromMajority(t *testing.T) {
 		{name: "no reports", known: false},
 		{name: "this clock is wrong", reports: map[string]report.Received{"n2": behind, "n3": behind}, ahead: time.Minute, known: true},
 		{name: "another clock is wrong", reports: map[string]report.Received{"n2": behind, "n3": {At: now}}, known: true},
+		// The median of two clocks lies halfway between them.
 		{name: "two clocks that differ", reports: map[string]report.Received{"n2": behind}, ahead: 30 * time.Second, known: true},
 		{name: "an old report", reports: map[string]report.Received{"n2": old}, known: false},
 		{name: "a report from before this clock was set", reports: map[string]report.Received{"n2": beforeStep}, known: false},

@@ -8,13 +8,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// States are compared with the hash that a majority of the voters has, or with the leader's if there is no majority.
 func TestReferenceHash(t *testing.T) {
 	t.Parallel()
 	members := []raft.Server{{ID: "n1"}, {ID: "leader"}, {ID: "n3"}, {ID: "replica", Suffrage: raft.Nonvoter}}
 
 	for _, tt := range []struct {
 		name       string
-		hashes     [4]string // "": no answer
+		hashes     [4]string // in the order of members; "": no answer
 		want       string
 		byMajority bool
 	}{

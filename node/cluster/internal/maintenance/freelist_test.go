@@ -10,14 +10,17 @@ func TestLogRewriteIsDueWhenFreelistWritesExceedLogSize(t *testing.T) {
 
 	for _, step := range []struct {
 		name    string
-		appends uint64
-		free    int64
+		appends uint64 // in total, since the beginning
+		free    int64  // bytes in free pages; the list takes 1/512 of that
 		want    bool
 	}{
+		// Up to 4 MiB of free pages count as harmless.
 		{name: "a short list, written very often", appends: 1_000_000, free: 1 << 20, want: false},
+		// A thousand lists of 64 KiB are 62.5 MiB. Twice that exceeds the log's 100 MiB, and the count starts again.
 		{name: "64 KiB, a thousand times", appends: 1_001_000, free: 32 << 20, want: false},
 		{name: "and a thousand times more", appends: 1_002_000, free: 32 << 20, want: true},
 		{name: "just after that", appends: 1_002_010, free: 32 << 20, want: false},
+		// More than 128 MiB of free pages make a rewrite due at once.
 		{name: "a very long list", appends: 1_002_010, free: 200 << 20, want: true},
 	} {
 		if got := cost.isRewriteDue(step.appends, step.free, logBytes); got != step.want {

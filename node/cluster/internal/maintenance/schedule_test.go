@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+// The time between scrub passes is one Period, plus one for each full 256 MiB of state, up to MaxPassPeriod. A pass is
+// spread over half of that time. Below 256 MiB, it runs without delays.
 func TestScrubPassPeriodGrowsWithStateSize(t *testing.T) {
 	byDefault := Schedule{Period: time.Hour, MaxPassPeriod: 56 * time.Hour}
 	hourly := Schedule{Period: time.Hour, MaxPassPeriod: time.Hour}
@@ -21,13 +23,15 @@ func TestScrubPassPeriodGrowsWithStateSize(t *testing.T) {
 		{name: "fifty million, hourly", schedule: hourly, bytes: 60 << 30, period: time.Hour, takes: 30 * time.Minute},
 	} {
 		period := tt.schedule.passPeriod(tt.bytes)
-		takes := tt.schedule.stepDelay(tt.bytes, 1)
+		takes := tt.schedule.stepDelay(tt.bytes, 1) // 1: the end of the pass
 		if period != tt.period || takes != tt.takes {
 			t.Errorf("%s: a pass of %v every %v, want %v every %v", tt.name, takes, period, tt.takes, tt.period)
 		}
 	}
 }
 
+// A stored time more than a minute in the future counts as very old, so that a wrong clock cannot postpone work. A time
+// only slightly in the future counts as now.
 func TestTimeInTheFutureIsDue(t *testing.T) {
 	now := time.Now()
 	if age := ageAt(now, now.Add(time.Hour)); age < 365*24*time.Hour {

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// A member can get a vote if it is no replica, has reported within MaxSilence, and has applied the Raft configuration.
 func TestIsPromotable(t *testing.T) {
 	t.Parallel()
 	const configIndex = 10
@@ -31,6 +32,7 @@ func TestIsPromotable(t *testing.T) {
 	}
 }
 
+// A member's promotion is blocked if it lacks a setting that the leader has, or has a fault that the leader does not.
 func TestFindBlocker(t *testing.T) {
 	t.Parallel()
 	var plain report.Report

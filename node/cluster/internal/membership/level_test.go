@@ -12,11 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// The level is the version of the state's format. It may be raised only if every member, even a nonvoter, has recently
+// reported that it supports the new one. For state.LogLevel, each node must also have nearly built its Merkle log: at
+// most maxUnlogged writes may be missing from it.
 func TestCheckLevel(t *testing.T) {
 	t.Parallel()
 	const level = state.LogLevel
 	now := time.Now()
 	members := raft.Configuration{Servers: []raft.Server{{ID: "leader"}, {ID: "other", Suffrage: raft.Nonvoter}}}
+
+	// reported returns the other member's report: its highest level, its missing writes, and the report's age.
 	reported := func(maxLevel uint32, unlogged uint64, age time.Duration) map[string]report.Received {
 		r := report.Report{MaxLevel: maxLevel, Unlogged: unlogged}
 		return map[string]report.Received{"other": {Report: r, At: now.Add(-age)}}

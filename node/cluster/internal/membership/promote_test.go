@@ -23,6 +23,7 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 		})
 		t.Cleanup(func() { hangs.Stop() })
 
+		// Start a real Raft in memory, with n1 as its only voter.
 		config := raft.DefaultConfig()
 		config.LocalID, config.LogOutput = "n1", io.Discard
 		config.HeartbeatTimeout = 50 * time.Millisecond
@@ -89,6 +90,7 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 
+		// A voter is not promoted again.
 		err = promoter.AddVoter("n3", "where n3 was before", 0, time.Minute).Error()
 		if err == nil || !strings.Contains(err.Error(), "already a voter") {
 			t.Errorf("second promotion of n3: got %v, want an error that it is already a voter", err)

@@ -19,12 +19,15 @@ func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 	}
 
 	check := StartupCheck{Settings: Settings{Name: "n1", OnChange: func(string) {}}}
-	left, err := check.dropForeign(replies, own, []string{"n1"})
+	left, err := check.dropForeign(replies, own, []string{"n1"}) // n1 is the only voter
 	if err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
 		t.Errorf("got %+v, %v, want r2 alone", left, err)
 	}
 }
 
+// A starting node needs answers from a majority of the voters, itself included. n1 knows of three voters, so one answer
+// is enough, if it comes from a voter with intact data. If that answer has a newer configuration (Changed is its index),
+// the voters of that one count instead.
 func TestMajorityAnswered(t *testing.T) {
 	t.Parallel()
 	const ownConfigIndex = 5
