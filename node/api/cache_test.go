@@ -84,13 +84,13 @@ func TestConditionalReads(t *testing.T) {
 			tag := first.Header.Get("Etag")
 			if tag == "" || !strings.Contains(first.Header.Get("Cache-Control"), "no-cache") ||
 				first.Header.Get("Dcann-Index") == "" || first.Header.Get("Access-Control-Allow-Origin") != "*" {
-				t.Errorf("got the headers %v, want ETag, no-cache, Dcann-Index and CORS for any origin", first.Header)
+				t.Errorf("%s: got the headers %v, want ETag, no-cache, Dcann-Index and CORS for any origin", path, first.Header)
 			}
 
 			for _, match := range []string{tag, "W/" + tag, `"x", ` + tag, "*"} {
 				a := f.get(path, "If-None-Match", match).want(t, http.StatusNotModified)
 				if len(a.body) != 0 || a.Header.Get("Etag") != tag || a.Header.Get("Dcann-Index") == "" {
-					t.Errorf("304 response: got %q with %v, want no body, the same ETag and Dcann-Index", a.body, a.Header)
+					t.Errorf("%s, If-None-Match %s, 304 response: got %q with %v, want no body, the same ETag and Dcann-Index", path, match, a.body, a.Header)
 				}
 			}
 			f.get(path, "If-None-Match", `"x"`).want(t, 200)

@@ -76,7 +76,7 @@ func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 			got := slices.Concat(linesOf(list.Policy), linesOf(list.Parts...))
 			want := f.post(wire.PathBundles, wire.TypeJSON, body).body
 			if !bytes.Equal(got, want) {
-				t.Errorf("got\n%s\nexpected\n%s", got, want)
+				t.Errorf("%d identifiers: got\n%s\nexpected\n%s", len(ids), got, want)
 			}
 		}
 	})

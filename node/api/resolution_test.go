@@ -453,7 +453,7 @@ func TestDereference(t *testing.T) {
 				}
 				a.want(t, http.StatusSeeOther)
 				if got := a.Header.Get("Location"); got != want || len(a.body) != 0 {
-					t.Errorf("%s: location %q body %q, want %q", q, got, a.body, want)
+					t.Errorf("Accept %q, %s: location %q body %q, want %q", accept, q, got, a.body, want)
 				}
 			}
 		}

@@ -288,7 +288,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 			}
 			a := conditionalGet(path+linearizable).want(t, http.StatusNotModified)
 			if a.Header.Get("Dcann-Staleness") == "" {
-				t.Errorf("got 304 with %v, want Dcann-Staleness", a.Header)
+				t.Errorf("%s: got 304 with %v, want Dcann-Staleness", path, a.Header)
 			}
 
 			b.failure.Store(resolver.Unreachable)

@@ -441,7 +441,7 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 			a := f.get(wire.PathIdentifiers+string(p.id)+q, "X-Request-Id", name)
 			expectResolutionError(t, a, wire.InternalError)
 			if strings.Contains(string(a.body), "secret") {
-				t.Errorf("the response reveals the cause: %s", a.body)
+				t.Errorf("%s request: the response reveals the cause: %s", name, a.body)
 			}
 			if log := f.log.String(); !strings.Contains(log, "secret of raft") || !strings.Contains(log, name) {
 				t.Errorf("got the log %q, want the cause and the request ID %s", log, name)

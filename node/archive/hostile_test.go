@@ -321,13 +321,13 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			if _, err := fs.Stat("data/to"); err != nil {
 				absent++
 			} else if got := readFiles(t, fs, "data/to"); fmt.Sprint(got) != fmt.Sprint(sampleFiles()) {
-				t.Errorf("a crash leaves %v, want all files or no directory", got)
+				t.Errorf("seed %d: a crash leaves %v, want all files or no directory", seed, got)
 			} else {
 				whole++
 			}
 			_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil) // again, after the crash
 			if err != nil && !errors.Is(err, os.ErrExist) {
-				t.Errorf("Receive after a crash: got %v, want nil or ErrExist", err)
+				t.Errorf("seed %d: Receive after a crash: got %v, want nil or ErrExist", seed, err)
 			}
 		}
 

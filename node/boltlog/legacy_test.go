@@ -181,10 +181,10 @@ func TestOpenWithNilOrReadOnlyOptions(t *testing.T) {
 		db, err := Open(path, o)
 		must(t, err)
 		if term, err := db.GetUint64([]byte("CurrentTerm")); term != 4 {
-			t.Errorf("the term is %d, %v, want 4", term, err)
+			t.Errorf("options %v: the term is %d, %v, want 4", o, term, err)
 		}
 		if got := db.DB().Path(); got != path {
-			t.Errorf("DB is of %s, want %s", got, path)
+			t.Errorf("options %v: DB is of %s, want %s", o, got, path)
 		}
 		must(t, db.Close())
 	}
