@@ -30,7 +30,8 @@ func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 	rogue.Must(0, s.Update(Answers, s.answerKey(id), func([]byte) []byte { return encoder.EncodeAll(text, raw[:at:at]) }))
 }
 
-// Release 2f6334b stored a company's uses, but not which of them are accredited.
+// Release 2f6334b cached a company's declared uses of data, but not which of them are accredited. Such an answer is
+// served only during an outage. Its uses count as accredited only if the record was never updated (seq 0).
 func TestLegacyCachedAnswerIsUsedOnlyDuringOutage(t *testing.T) {
 	t.Parallel()
 	const use = `"uses":[{"purpose":["https://w3id.org/dpv#Marketing"],"class":["https://w3id.org/dpv/pd#Age"]}],`
@@ -73,6 +74,7 @@ func TestLegacyCachedAnswerIsUsedOnlyDuringOutage(t *testing.T) {
 	}
 }
 
+// "v" is the format of a cached answer. One in an unknown format is not served, even during an outage.
 func TestCachedAnswerOfNewerFormatIsIgnored(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))

@@ -87,6 +87,7 @@ func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte)
 	}
 }
 
+// Whatever happens at the registry, lookups in a batch give the same results and errors as single lookups.
 func TestBatchMatchesSingleLookups(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -161,6 +162,8 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 	}
 }
 
+// A batch response has a header line and then one line for each identifier, so l[1] is Alice's. A line that is not for
+// the expected identifier is fetched again alone. A line with a false proof fails that lookup only.
 func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
@@ -190,6 +193,7 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 			alone:   2,
 			refused: false,
 		},
+		// A missing line shifts all four lines of the group, and a doubled line shifts the three after it.
 		"missing": {edit: func(l [][]byte) [][]byte { return slices.Delete(l, 1, 2) }, alone: 4, refused: false},
 		"doubled": {edit: func(l [][]byte) [][]byte { return slices.Insert(l, 1, l[1]) }, alone: 3, refused: false},
 		"altered": {
@@ -324,6 +328,8 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 	}
 }
 
+// The cached number of a record's log entries is what reveals a later rollback, so it must be stored before Find
+// returns.
 func TestBatchCachesEntryCountsBeforeAnswering(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
@@ -345,6 +351,8 @@ func TestBatchCachesEntryCountsBeforeAnswering(t *testing.T) {
 	}
 }
 
+// Query.Miss is the caller's rate limit on cache misses. Each miss that it allows pays for creditPerMiss prefetched
+// bundles.
 func TestBatchPrefetchIsLimitedByAllowedMisses(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// Concurrent updates of one cache key must not overwrite each other.
 func TestUpdatesAreAtomic(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		var work sync.WaitGroup
@@ -36,6 +37,7 @@ func TestCacheEvictsAnswersButNotCounts(t *testing.T) {
 	memory := NewMemory(1)
 	dir := Dir(t.TempDir())
 	for _, cache := range []Cache{memory, dir} {
+		// Each shelf (a section of the cache) gets two values. want is how many must remain.
 		for shelf, want := range map[Shelf]int{Answers: 1, Counts: 2} {
 			for i := range byte(2) {
 				// Make all files old enough for eviction, and then store a value of one byte.

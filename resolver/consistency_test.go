@@ -20,6 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// A checkpoint is the signed state of a registry's log. If one contradicts a checkpoint seen before, the resolver stores
+// both as evidence, and distrusts the log. Fork copies the registry, Grow adds log entries, and Seal signs a checkpoint.
 func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		grow  int         // entries on the forked branch; the honest one gets 300
@@ -62,6 +64,8 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	}
 }
 
+// Tiles are the unsigned hashes that connect two checkpoints. Wrong ones fail the lookup, but prove nothing against the
+// log.
 func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.mustResolve(f.Vault)
@@ -120,6 +124,7 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 	})
 }
 
+// A new signing key does not make the resolver forget the log's earlier checkpoints.
 func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		other := f.Fork()
@@ -135,6 +140,7 @@ func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 	})
 }
 
+// A node that serves an older state of the same history is only behind, and is not accused of cheating.
 func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		older := f.Seal()
@@ -158,6 +164,8 @@ func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
 	})
 }
 
+// A new resolver has no earlier checkpoint, so it compares its first one with those that independent witnesses have
+// seen.
 func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil) // no shared cache, so a restart forgets all checkpoints

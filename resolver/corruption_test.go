@@ -35,6 +35,7 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 			key:    keyOf(string(rogue.Country)),
 			damage: replace(`"origin":"`, `"origin":"x`),
 		},
+		// The next two files do not exist in a healthy cache, so cut creates them empty.
 		"empty removed keys": {shelf: Logs, key: keyOf(string(rogue.Country) + "\nremoved"), damage: cut},
 		"empty evidence":     {shelf: Evidence, key: EvidenceKey(origin, audit.Fork), damage: cut},
 		"half of the policy's count": {

@@ -19,6 +19,8 @@ func exampleRegistry() (trustFile []byte, registry *rogue.Registry, node *rogue.
 	return fmt.Appendf(nil, "log %s %s\nquorum none\n", registry.Key(), node.URL), registry, node
 }
 
+// Resolve a passport, and print where its data is and which keys it has. The example registry has the passport Alice,
+// with one strand (a pointer to data) and one key.
 func Example() {
 	trustFile, registry, node := exampleRegistry()
 	defer node.Close()
@@ -45,6 +47,7 @@ func Example() {
 	// grant-1 [grant]
 }
 
+// The kind of an error tells a proved fact from a temporary failure. Here Alice has deactivated her passport.
 func ExampleKind() {
 	trustFile, registry, node := exampleRegistry()
 	defer node.Close()
@@ -69,6 +72,8 @@ func ExampleDir() {
 	defer node.Close()
 	dir, _ := os.MkdirTemp("", "resolver")
 	defer os.RemoveAll(dir)
+
+	// Make two conflicting histories. The evidence of the fork is their two checkpoints.
 	fork := registry.Fork()
 	registry.Accept(false)
 	fork.Update()

@@ -19,6 +19,8 @@ func (f *fixture) forget(id registry.ID) {
 	}
 }
 
+// Forget drops a record's cached answer, but keeps what is needed to detect a rollback. f.Update changes Alice's record,
+// which raises its seq by one.
 func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		before := f.publish()
@@ -67,6 +69,7 @@ func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
 		}
 
 		// A cached failure outlasts the node's recovery, until Forget.
+		// The body {"v":1} is a response without any proof.
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
 		*node = f.Seal()

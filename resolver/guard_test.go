@@ -99,6 +99,7 @@ func TestCallersShareOneFetch(t *testing.T) {
 	})
 }
 
+// Each country has its own queue of fetches, so one that hangs cannot hold up lookups in another.
 func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		var all sync.WaitGroup
@@ -111,6 +112,8 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 		began := time.Now()
 		f.wantError(unknownID("xa", -1), Unreachable, "requests are waiting")
 		f.wantEndpoint(endpoint)
+
+		// The two additional requests are for Alice and her provider in xz.
 		if requests.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
 			f.Errorf("got %d requests in %s, want %d within a second", requests.Load(), time.Since(began), fetchesAtOnce+2)
 		}
@@ -121,6 +124,7 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 	})
 }
 
+// During an outage, a cached record is served as stale for a day. A cached absence is not.
 func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		f.wantEndpoint(endpoint)
@@ -134,6 +138,7 @@ func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 			f.wantError(unknownID("xz", i), Unreachable, "")
 		}
 
+		// A day has 1,440 minutes.
 		if n := requests.Load(); n > 1450 || n < 1400 {
 			f.Errorf("%d requests, want about one for the two lookups of each minute", n)
 		}
@@ -173,6 +178,7 @@ func TestBackoffIsCappedAt30Seconds(t *testing.T) {
 	})
 }
 
+// After a response without a proof, that record is not fetched again for shortestPause. Other records are unaffected.
 func TestWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
@@ -188,6 +194,7 @@ func TestWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
 	})
 }
 
+// Absences have a cache of their own, limited to 20 here, so that lookups of unknown identifiers evict no real record.
 func TestUnknownIdentifiersDoNotFillCache(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		f.resolver.store.absent.room = 20
@@ -230,6 +237,8 @@ func TestOlderPolicyAndForeignBundleAreRejected(t *testing.T) {
 	})
 }
 
+// The node keeps serving the proof from the start of the test. Refusing it as too old must leave the cached answer
+// usable.
 func TestOutdatedProofDoesNotEvictCachedAnswer(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		f.wantEndpoint(endpoint)
@@ -258,6 +267,7 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 	})
 }
 
+// To bound memory, only one of four concurrent fetches may continue past its second large page.
 func TestOnlyOneLargeHistoryIsFetchedAtATime(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		// The node serves large pages, each of which promises another.

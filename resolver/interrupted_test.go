@@ -35,6 +35,8 @@ func (j *recordingCache) after(writes int) Cache {
 	return c
 }
 
+// A lookup makes several writes to the cache. After a crash between any two, the cache still serves the old answer or
+// the new one, and never a mixture.
 func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	t.Parallel()
 	j := &recordingCache{Memory: NewMemory(100)}
@@ -85,6 +87,7 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	}
 }
 
+// Any lookup that proves a newer record also updates the cached answer. Each f.Update raises Alice's seq by one, from 0.
 func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
@@ -125,6 +128,7 @@ func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler)
 	return func() { <-came }, func() { close(released) }
 }
 
+// While one lookup is stuck halfway through a refresh, another whose requests fail still gets the cached answer.
 func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
@@ -141,6 +145,7 @@ func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 	f.wantEndpoint(endpoint)
 }
 
+// The node serves an older checkpoint, but not the tiles (hashes) needed to compare it. That counts as an outage.
 func TestLaggingNodeWithoutTilesYieldsStaleAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))

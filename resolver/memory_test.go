@@ -77,6 +77,7 @@ func BenchmarkMemory(b *testing.B) {
 		},
 	}
 
+	// Each passport takes one answer and two counts of log entries: one for its record, and one for its strand.
 	for range b.N { // each answer is compressed by itself, so equal ones take as much room as different ones
 		a.ID = registry.ID(rand.Text())
 		cache.putAnswer(a, signers)

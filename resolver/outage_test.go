@@ -168,12 +168,16 @@ func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	f.node.Show(cosigned())
 	f.mustResolve(f.Vault)
 	f.node.Fail(registry.Unavailable)
+
+	// The cached endpoint is known to be outdated, so the strand is withheld. The passport itself is still served.
 	f.wantEndpoint(string(registry.CountryUnreachable))
 	if !f.mustResolve(f.Alice).Proof.Stale {
 		t.Error("during the outage: got a fresh answer, want a stale one")
 	}
 }
 
+// The outage begins after Alice's update (seq 1) is fetched, and before her provider is. The update stays cached, and
+// her strand is withheld until the node is back.
 func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
@@ -199,7 +203,8 @@ func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 	f.wantEndpoint(endpoint)
 }
 
-// The provider comes under a later checkpoint. The passport's bundle is then compared with that, which takes tiles.
+// The provider's proof has a later checkpoint than the passport's. The node fails while the resolver fetches the hashes
+// that connect the two. Alice's update (seq 1) must stay cached all the same.
 func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)

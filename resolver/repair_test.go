@@ -321,6 +321,7 @@ func (d *repairFixture) dropMark() {
 	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))
 }
 
+// Even in a cache without marks, a company cannot end a lost suspension by itself. The operator must sign too.
 func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
@@ -338,6 +339,7 @@ func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
 	})
 }
 
+// A sale raises a company's epoch, here to 2. An accreditation with the old epoch does not repair its loss.
 func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
@@ -352,6 +354,7 @@ func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
 	})
 }
 
+// If a restore has lost nothing, no repair is needed, and even the weakest key's update is accepted.
 func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)

@@ -17,6 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// The fixture trusts only country xz, whose registry has the passport Alice and her provider Vault. rogue.New().Alice is
+// a passport that this registry does not have.
 func TestEachFailureHasItsErrorKind(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.wantError("did:web:example.org", Invalid, "did:dcann")
@@ -120,6 +122,7 @@ func TestCachedAnswerIsNotServedOnceInDoubt(t *testing.T) {
 	}
 }
 
+// After a provider has changed, the resolver asks once, and only for the entries that it lacks.
 func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.wantEndpoint(endpoint)
@@ -139,6 +142,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 			f.wantEndpoint("https://new.example/s/8f3c/")
 		}
 
+		// The first lookup has cached three entries of the provider, and one policy.
 		const want = "from=3&policy_from=1"
 		if got := <-queries; got != want || len(queries) > 0 {
 			f.Errorf("requests for the provider: got %q and %d more, want only %q", got, len(queries), want)
@@ -146,6 +150,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	})
 }
 
+// A node's bad response fails the lookup with the given kind and text. It never counts as evidence against the log.
 func TestHostileNodes(t *testing.T) {
 	t.Parallel()
 
@@ -248,6 +253,7 @@ func TestHostileNodes(t *testing.T) {
 	}
 }
 
+// The resolver tries the nodes in turn until one gives a valid proof, and remembers that node.
 func TestOneHonestNodeIsEnough(t *testing.T) {
 	withServerOptions(t, func(f *fixture, honest *http.Handler, _ *atomic.Int64) {
 		const liar = "http://liar"
@@ -273,6 +279,8 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 	})
 }
 
+// The trust file requires witnesses one and two, and the auditor. Each case is an invalid substitute for the cosignature
+// of witness two.
 func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
@@ -322,6 +330,7 @@ func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 	}
 }
 
+// A bundle is a record's proof for a third party, so it must include even the parts that this resolver has cached.
 func TestBundleIsVerifiableOnItsOwn(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)

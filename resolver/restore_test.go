@@ -23,6 +23,8 @@ func (f *fixture) restore(backup *rogue.Registry) {
 	f.restart()
 }
 
+// A restore loses a provider's change that the resolver has seen. The customer's strand is then withheld until that
+// change is made again. f.Accept(false) withdraws the provider's acceptance of Alice's strand.
 func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses
@@ -82,6 +84,7 @@ func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 	}
 }
 
+// Only the record whose proved update was lost is refused. Others still resolve.
 func TestRestoreRefusesTheRecordThatLostAChange(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()
@@ -94,6 +97,7 @@ func TestRestoreRefusesTheRecordThatLostAChange(t *testing.T) {
 	})
 }
 
+// A lost policy must not block the whole country. The resolver adopts the count of the new log, which is epoch 2.
 func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.mustResolve(f.Alice)
@@ -110,6 +114,8 @@ func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 	})
 }
 
+// A bundle (the raw proof) cannot withhold a strand, so it is refused while it shows an acceptance known to be
+// withdrawn.
 func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true
@@ -188,10 +194,13 @@ func TestRemovedKeysAreRefusedUntilPolicyCatchesUp(t *testing.T) {
 		policies []jws.Multikey // the keys of the policies in the node's response
 		refused  []jws.Multikey
 	}{
+		// The resolver sees two policies, and then the third.
 		{held: nil, policies: []jws.Multikey{first, stolen}, refused: nil},
 		{held: []jws.Multikey{first, stolen}, policies: []jws.Multikey{next}, refused: nil},
+		// After the restore, the registry has only two: first the old ones, and then with another second policy.
 		{held: nil, policies: []jws.Multikey{first, stolen}, refused: []jws.Multikey{first, stolen}},
 		{held: nil, policies: []jws.Multikey{first, successor}, refused: []jws.Multikey{first, stolen}},
+		// The registry has three policies again.
 		{held: []jws.Multikey{first, successor}, policies: []jws.Multikey{successor}, refused: nil},
 	} {
 		h := &proof.History{From: uint64(len(step.held))}

@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
+// If node a has not answered after two seconds, the resolver also asks node b, and takes the first answer. The next
+// lookup starts with the node that answered. The clock is virtual, so the durations are exact.
 func TestLookupSkipsSilentNodeButWaitsForSlowOne(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		for _, tt := range []struct {
@@ -54,6 +56,8 @@ func TestLookupSkipsSilentNodeButWaitsForSlowOne(t *testing.T) {
 	})
 }
 
+// A record may be created at any moment, so its absence is cached only briefly. A Stamp lets a caller ask whether a
+// result is still current.
 func TestCachedAbsenceExpiresQuickly(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		id := unknownID("xz", 0)

@@ -10,7 +10,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// These tests cover how long the store retains the disclosure of a strand that was removed from its record (DESIGN 5).
+// A strand points from a passport to data at a provider. The signed record lists only its digest; the text behind that
+// digest is the strand's disclosure. These tests cover how long the store retains the disclosure of a removed strand
+// (DESIGN 5). Keys are ranked, with firstKey the strongest, and window is the time in which a stronger key may undo an
+// operation. p.record lists exactly the digests that it is given, so p.record() removes all strands. Times are in
+// milliseconds.
 
 // countRows counts the rows whose keys begin with space.
 func (fx *fixture) countRows(space byte) (n int) {
@@ -68,6 +72,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 				t.Errorf("%d disclosures are kept, want %d", got, c.want)
 			}
 
+			// List the digest again without sending its disclosure. The strand returns only if that was retained.
 			fx.mustUpdate(p, firstKey, p.record(d.Digest))
 			if c.want == 1 {
 				fx.wantStrands(p, d)
@@ -139,6 +144,7 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 		p.keys = append(p.keys, testkit.Key())
 	}
 
+	// The record starts with strand a. The weakest key replaces it by b, and then by c.
 	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(a.Digest), a))
 	fx.now += 1000
 	first := fx.signOp(p, registry.Update, thirdKey, noUndo, p.record(b.Digest), b)
@@ -150,6 +156,7 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 		t.Fatalf("%d disclosures are kept, want a and b", n)
 	}
 
+	// The second key undoes both updates, and leaves the record without strands.
 	fx.now += window / 2
 	fx.mustRecover(p, secondKey, first.Name, p.record())
 	if n := fx.countRows(spaceDisclosure); n != 1 {
@@ -265,6 +272,7 @@ func TestSweepIsBounded(t *testing.T) {
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
 
+	// Six passports with 60 strands each give 360 disclosures: more than maxSweep, and fewer than twice that.
 	var people []*person
 	for range 6 {
 		var ds []registry.Disclosure

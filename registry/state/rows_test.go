@@ -59,6 +59,8 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 func TestRowsStoreEveryField(t *testing.T) {
 	t.Parallel()
 	n := 0
+
+	// The first three types are filled with distinct values, and must survive the round trip through their rows.
 	var l registry.Lineage
 	fill(t, reflect.ValueOf(&l).Elem(), &n)
 	value, err := encodeRow(&recordRow{Lineage: lineageToRow(l)})
@@ -86,6 +88,7 @@ func TestRowsStoreEveryField(t *testing.T) {
 		t.Errorf("accreditation %+v, want %+v", got, acc)
 	}
 
+	// For strands and keys, the row type must have a field of each name.
 	var s registry.Strand
 	for i := range reflect.TypeFor[registry.Strand]().NumField() {
 		name := reflect.TypeOf(s).Field(i).Name
@@ -101,6 +104,7 @@ func TestRowsStoreEveryField(t *testing.T) {
 	}
 }
 
+// A batch that decodes can be encoded again, and that encoding is stable.
 func FuzzDecodeBatch(f *testing.F) {
 	good, err := (&Batch{
 		Time: start,
@@ -115,6 +119,8 @@ func FuzzDecodeBatch(f *testing.F) {
 	}
 
 	f.Add(good)
+
+	// The remaining seeds are malformed.
 	f.Add([]byte{1, 0x83, 0x00, 0x9f, 0xff})
 	f.Add([]byte{2})
 	f.Add([]byte{1, 0x83, 0x1a, 0xff, 0xff, 0xff, 0xff, 0x9a, 0xff, 0xff, 0xff, 0xff})

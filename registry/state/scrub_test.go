@@ -117,6 +117,8 @@ func (s *scaledStore) filesHold(text string) bool {
 	return false
 }
 
+// The scrub removes erased values from all files and keeps the other rows, even across crashes. No compaction reads more
+// than a quarter of the store. In all it writes at most three times the store, and at most 1 MiB for each erasure.
 func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 	t.Parallel()
 	for _, erased := range []int{3, maxSelectiveRows + 100} {
@@ -179,6 +181,8 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 	}
 }
 
+// A pass covers only the erasures from before its start. Erasure 1 precedes the pass here, so only erasure 2 stays
+// queued.
 func TestErasureDuringPassStaysQueued(t *testing.T) {
 	t.Parallel()
 	s := newScaledStore(t, vfs.NewMem())
@@ -197,6 +201,7 @@ func TestErasureDuringPassStaysQueued(t *testing.T) {
 	}
 }
 
+// The scrub must not report success while a table file with the erased value cannot be deleted.
 func TestScrubFailsUntilOldTableIsDeleted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -225,6 +230,7 @@ func TestScrubFailsUntilOldTableIsDeleted(t *testing.T) {
 	})
 }
 
+// A snapshot from before an erasure can still read the value, so each attempt to scrub waits for it to close.
 func TestRepeatedScrubStillWaitsForOldReader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

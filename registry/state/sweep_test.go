@@ -126,6 +126,8 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 	}
 
 	b.now += 1000
+
+	// newBacklog has submitted three statements, numbered 0 to 2.
 	if r := b.accept(false); r.Seq != 3 {
 		t.Errorf("the fourth statement has seq %d in the journal, want 3", r.Seq)
 	}
@@ -178,6 +180,8 @@ func TestCountLostAtLevel1IsFoundAgain(t *testing.T) {
 
 	b.sweepAll()
 	b.raiseToMaxLevel()
+
+	// The three statements of newBacklog have the numbers 0 to 2, so the next ones must get 3 and 4.
 	for want := uint64(3); want < 5; want++ {
 		b.now += 1000
 		if r := b.accept(true); r.Seq != want {
@@ -251,6 +255,8 @@ func TestJournalEndIsChecked(t *testing.T) {
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
 	fx.createPassport()
+
+	// Add a journal entry behind the store's back.
 	must(t, fx.store.db.Set(journalKey(fx.store.NextPosition()), []byte{}, pebble.NoSync))
 	must(t, fx.store.Close())
 

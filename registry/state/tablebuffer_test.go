@@ -54,6 +54,7 @@ func TestBufferedTableIsWrittenOrFailsAtEachSync(t *testing.T) {
 	}
 }
 
+// Once the store has begun to close, writes to a table fail with errClosing.
 func TestClosingAbortsTableWrites(t *testing.T) {
 	t.Parallel()
 	closing := make(chan struct{})

@@ -21,6 +21,8 @@ func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 	}
 }
 
+// The root zone is the signed list of countries, with a version for each of its two parts, root and targets. The store
+// logs a zone only if it is newer than the last one. The cases run in order on one store.
 func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 	t.Parallel()
 	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
@@ -88,6 +90,7 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	alice := fx.createPassport(d)
 	fx.mustAccept(vault, alice.id, d.Digest)
 
+	// Treat the provider as foreign. Options.Foreign says that it is suspended, so the strand is withheld.
 	abroad = vault.id
 	v := fx.record(alice.id)
 	switch {
@@ -103,6 +106,7 @@ func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 		t.Error("the answer stays current when the provider changes")
 	}
 
+	// Treat the passport as foreign. An operation on it is refused with the name of its home country.
 	abroad = alice.id
 	_, err = fx.submitOp(fx.signOp(alice, registry.Deactivate, firstKey, noUndo, nil))
 	if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Misdirected || e.Country != "de" {

@@ -107,6 +107,8 @@ func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 			case strings.HasSuffix(r.URL.Path, c.route):
 				w.Header().Set("Location", "/other")
 				w.WriteHeader(c.status)
+
+				// ISSUER in a case's body is a placeholder for this server's URL.
 				fmt.Fprint(w, strings.ReplaceAll(c.body, "ISSUER", issuer))
 			default:
 				fmt.Fprint(w, `{"access_token":"a","expires_in":300}`)

@@ -41,6 +41,8 @@ func TestOnlyOwnKeyRecognisesDecoys(t *testing.T) {
 	}
 }
 
+// place puts a strand's digest where one of the key's own decoys was. A list starts with 8 digests, and doubles when it
+// has no such decoy left.
 func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
@@ -84,6 +86,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	}
 }
 
+// A list of the maximum length cannot grow, so place fails if none of the decoys is its own.
 func TestPlaceFailsInFullList(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)

@@ -15,6 +15,8 @@ import (
 
 const testID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da")
 
+// The wallet lies under XDG_DATA_HOME if that is an absolute path, and otherwise under HOME. The table maps the wanted
+// directory to the environment.
 func TestDefaultDir(t *testing.T) {
 	t.Parallel()
 	cases := map[Dir]map[string]string{
@@ -31,6 +33,7 @@ func TestDefaultDir(t *testing.T) {
 	}
 }
 
+// A wallet stores keys by name. It never overwrites a key, and refuses names that are not plain file names.
 func TestDirKeepsKeys(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "a", "wallet"))
@@ -107,6 +110,7 @@ func TestDirIsPrivate(t *testing.T) {
 	}
 }
 
+// A wallet keeps every distinct version of a strand once. Here health has two versions, and one is stored twice.
 func TestDirKeepsStrands(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())

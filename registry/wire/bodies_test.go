@@ -142,6 +142,8 @@ func TestFailedResolutionHasNullDocument(t *testing.T) {
 // TestTimes compares this package's formatting with the standard library's.
 func TestTimes(t *testing.T) {
 	t.Parallel()
+
+	// The values are Unix milliseconds. The two largest are the ends of the years 2099 and 9999.
 	for _, m := range []registry.Millis{0, 1, 999, 1000, 1795000000123, 4102444799999, 253402300799999, -1} {
 		if got, want := wire.Time(m).String(), m.Time().Format("2006-01-02T15:04:05.000Z"); got != want {
 			t.Errorf("%d is %s, want %s", m, got, want)
@@ -162,6 +164,8 @@ func TestTimes(t *testing.T) {
 	}
 }
 
+// The path builders leave out parameters that have their default value, and escape the others. Each key of the table is
+// a built path, and its value is the wanted one.
 func TestPaths(t *testing.T) {
 	t.Parallel()
 	after := uint64(0)

@@ -29,6 +29,7 @@ func TestCursor(t *testing.T) {
 		}
 	}
 
+	// Missing parts, other spellings of a number, an explicit incarnation 0, and numbers from 2^63 on are refused.
 	for _, text := range []string{"", ".", "1.", ".1", "0.1", "01", "1.01", "+1", "-1", "1.2.3", " 1", "1_0", "0x1", "Start",
 		"9223372036854775808", "18446744073709551616", strings.Repeat("9", 100)} {
 		if c, err := ParseCursor(text); err == nil {
@@ -37,6 +38,7 @@ func TestCursor(t *testing.T) {
 	}
 }
 
+// Cursors are ordered by incarnation and then by number, with "start" before all others.
 func TestCursorBefore(t *testing.T) {
 	t.Parallel()
 	order := []Cursor{{}, CursorAt(0, 0), CursorAt(0, 9), CursorAt(1, 0), CursorAt(1, 5), CursorAt(2, 3)}

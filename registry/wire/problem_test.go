@@ -35,6 +35,8 @@ func problemHeader() http.Header {
 	return http.Header{"Content-Type": {"application/problem+json; charset=utf-8"}}
 }
 
+// An error keeps its kind and details when it is sent as an HTTP problem and read back. RetryAfter is rounded up to
+// whole seconds, and an internal error reveals no details.
 func TestErrorSurvivesTheWire(t *testing.T) {
 	t.Parallel()
 	for kind, status := range statuses {
@@ -98,6 +100,8 @@ func TestProblemOfOtherErrors(t *testing.T) {
 	}
 }
 
+// Only a DCANN problem body counts as the registry's verdict. Any other response is Unavailable or Quota if its status
+// suggests a retry, and otherwise Unverifiable. Retry-After is capped at a day, and a date in it is relative to now.
 func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {
@@ -138,7 +142,8 @@ func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 			status: 503,
 			header: http.Header{"Retry-After": {"Sat, 21 Nov 2026 12:00:09 GMT"}},
 			kind:   registry.Unavailable,
-			retry:  10 * time.Second,
+			// The date is nine seconds ahead, and one is added to round up.
+			retry: 10 * time.Second,
 		},
 		"a date in the past": {
 			status: 503,

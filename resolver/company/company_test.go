@@ -23,6 +23,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// In the scene, a shop has asked Alice for her purchases. Her folder at the gate (the server in front of her data)
+// starts with the file a.txt, which read fetches.
 func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
@@ -81,6 +83,8 @@ func TestDownloadVerifiesDigest(t *testing.T) {
 	s.wantReason(vault.Damaged, errOf(get()))
 }
 
+// The shop is accredited for grants of at most 100 days, and its domain is shop.example. Request refuses a longer life,
+// a redirect to another domain, and a request without a class of data.
 func TestRequestIsValidatedBeforeSigning(t *testing.T) {
 	s := newScene(t)
 	for kind, edit := range map[error]func(*grant.Ask){
@@ -168,6 +172,7 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 	}
 }
 
+// A provider chooses its own URL, so the default transport refuses to connect to a loopback address.
 func TestGateOnLoopbackIsNotReachedByDefault(t *testing.T) {
 	s := newScene(t)
 	var reached atomic.Bool
@@ -214,9 +219,11 @@ func TestForgedTokenResponseIsRejected(t *testing.T) {
 	}
 }
 
+// The company checks a grant's validity itself, and does not rely on the gate to refuse it.
 func TestEndedGrantIsRejectedDespiteGateToken(t *testing.T) {
 	for reason, end := range map[grant.Reason]func(*scene){
-		grant.Expired:      func(s *scene) { s.Pass(400 * 24 * time.Hour) },
+		grant.Expired: func(s *scene) { s.Pass(400 * 24 * time.Hour) },
+		// A new epoch of accreditation (2 instead of 1) means that the shop has a new owner.
 		grant.EpochChanged: func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) },
 	} {
 		t.Run(string(reason), func(t *testing.T) {
@@ -239,6 +246,8 @@ func TestEndedGrantIsRejectedDespiteGateToken(t *testing.T) {
 	}
 }
 
+// If a grant's key is missing from the cached record, the company fetches the record again. newAccess panics on a
+// refusal.
 func TestNewGrantKeyIsAcceptedDespiteCachedRecord(t *testing.T) {
 	s := newScene(t)
 	r := resolver.New(s.Trust, resolver.Options{Refresh: time.Hour, Timeout: time.Minute})

@@ -17,6 +17,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// A shop asks Alice for her purchases, and reads a file once she has agreed. The environment supplies a registry and her
+// vault, in which a.txt contains "hello".
 func Example() {
 	ctx := context.Background()
 	env := newExampleEnv()
@@ -55,6 +57,7 @@ func Example() {
 	// Output: 200 OK hello
 }
 
+// A company stores a grant's text, and resumes its access later. Alice revokes the grant after the first round.
 func ExampleCompany_Resume() {
 	ctx := context.Background()
 	env := newExampleEnv()

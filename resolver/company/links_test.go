@@ -71,6 +71,8 @@ func TestLinks(t *testing.T) {
 	linkGrant := s.alice.Give(s.vault, alone)
 	s.noError(errOf(s.alice.At(s.vault).Deposit(t.Context(), linkGrant)))
 	access = rogue.Must(s.accept(linkGrant))
+
+	// The test attestor always attests this number.
 	if l := access.Link(grant.LinkMobile); l.Claims["phone_number"] != "+33612345678" || access.Locations() != nil {
 		t.Errorf("got the link %+v, locations %q; want the phone number, and no locations", l, access.Locations())
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// changes polls the gate's change feed from a cursor.
+// changes polls the gate's change feed from a cursor. The empty cursor is the start of the feed.
 func (s *scene) changes(after string) company.News {
 	return rogue.Must(s.company.Changes(s.Context(), s.vault.ID, after))
 }
@@ -82,8 +82,11 @@ func TestChangesFallsBackToReceiptsAtOlderGate(t *testing.T) {
 	}
 }
 
+// Changes reports a receipt that does not verify in Forged, and still returns the others.
 func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 	s := newScene(t)
+
+	// Giving a grant and revoking it leaves two receipts.
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), s.alice.Give(s.vault, s.approval()).Name))
 
 	// Corrupt the first of the two receipts.

@@ -68,6 +68,8 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	s.wantReason(company.WrongAnswer, errOf(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
 }
 
+// A link is a fact about the holder that an attestor has signed, here a mobile number. If an offer asks for one, the
+// grant must carry it.
 func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")
@@ -86,6 +88,7 @@ func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 		return access, err
 	}
 
+	// Try no link, a link signed by the shop (which is no attestor), and a valid link.
 	s.wantReason(company.WrongAnswer, errOf(accept()))
 	s.wantReason(grant.AttestorInactive, errOf(accept(s.shop.Attest(s.alice).Show())))
 	access, err := accept(telecom.Attest(s.alice).Show())
@@ -95,6 +98,7 @@ func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 	}
 }
 
+// Publish refuses duplicate IDs, and keeps signing its offers anew so that none is served close to its expiry.
 func TestPublishedOffersAreRenewed(t *testing.T) {
 	by := grant.Signer{
 		ID:    registry.NewID("xz", registry.OpID(jws.NameOf([]byte("shop")))),

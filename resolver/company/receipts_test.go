@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// A gate signs a receipt for each event of a grant, and chains it to the one before. The company checks both. Here the
+// grant is given, used for one read, and given up.
 func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
@@ -64,6 +66,7 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	}
 }
 
+// Receipts stay valid after the key that signed them is retired, unless the provider declares that key stolen.
 func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
@@ -91,6 +94,7 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 		return ids, nil
 	}
 
+	// The old key has signed "granted" and "read", and the new key "revoked".
 	wantSigners := " " + old.ID + " " + old.ID + " next"
 	if ids, err := signers(); err != nil || ids != wantSigners {
 		t.Fatalf("signing keys: got %q, %v; want %q", ids, err, wantSigners)

@@ -84,6 +84,8 @@ func (s *scene) wantRecords(a *company.Access, m company.Months, reason grant.Re
 
 var allMonths company.Months
 
+// Records that a company appends get the source "added" and its signature, while the holder's own files are unsigned.
+// The signature stays valid when the files move to another vault.
 func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	s := newScene(t)
 	shop := s.grantAccess(s.shop, nil)
@@ -215,6 +217,7 @@ func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
 	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "email", email.Example())))
 }
 
+// Altering a signed file voids its signature. In an exact copy, the records are skipped as repeated.
 func TestRecordsDetectsCopiedAndAlteredFiles(t *testing.T) {
 	s := newScene(t)
 	a := s.grantAccess(s.shop, nil)
@@ -231,6 +234,8 @@ func TestRecordsDetectsCopiedAndAlteredFiles(t *testing.T) {
 	s.wantRecords(s.grantAccess(s.shop, nil), allMonths, "", "2026-01 added [a] 0/0 void:false-signature")
 }
 
+// A signature is valid only while its signer is active, under the same owner and with the same key. If the signer's
+// record cannot be verified, the signature is unchecked.
 func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s := newScene(t)
 	s.noError(errOf(s.grantAccess(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
@@ -246,6 +251,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 		}
 	}
 
+	// The shop's registry is down, then lies, and then works again.
 	s.Fail(s.shop.ID, gatetest.Down)
 	wantSignature("unchecked:country-unreachable")
 	s.Fail(s.shop.ID, gatetest.Lying)
@@ -253,6 +259,8 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s.Fail(s.shop.ID, nil)
 
 	wantSignature("valid:shop")
+
+	// The shop is suspended, and then accredited under a new owner (epoch 2).
 	s.shop.Accredit(registry.OrgSuspended, 1)
 	wantSignature("void:signer-inactive")
 	s.shop.Accredit(registry.OrgActive, 2)

@@ -37,6 +37,8 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 				gatetest.Bubble(t, func(t *testing.T) {
 					s := cachingScene(t, memnet.Transport())
 					a := s.newAccess()
+
+					// The provider registers a new URL, and starts a second gate on the same stores to serve it.
 					s.vault.Endpoints[0].URL += "new/"
 					s.vault.Update()
 
@@ -54,6 +56,8 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 	}
 }
 
+// After a failed read, the company asks the registry whether the provider has moved. It does not ask again at each
+// failure.
 func TestVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())

@@ -27,6 +27,8 @@ func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error)
 	return s.company.SignIn(s.Context(), s.request, query(rogue.Must(s.request.SignedIn(by, g, time.Now()))))
 }
 
+// A sign-in proves control of a passport. It must be for this shop and request, be current, and be signed by an active
+// grant key. s.alice.Grant is that key, and the empty Ask requests no data.
 func TestSignInWithoutGrant(t *testing.T) {
 	s := newScene(t)
 	g := s.alice.Give(s.vault, s.approval())
@@ -72,7 +74,9 @@ func TestSignInWithoutGrant(t *testing.T) {
 	forged.Key = testkit.Key()
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(forged, nil)))
 
-	// No time passes from here on, so the resolver's cache would still allow each of these.
+	// A sign-in is checked against fresh records. No time passes from here on, so the cache would still allow each of
+	// these.
+	// Alice adds a second grant key, retires the first, and then removes it.
 	next := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys[0].Retired = new(time.Now().Unix())
 	s.alice.Update()
@@ -82,12 +86,16 @@ func TestSignInWithoutGrant(t *testing.T) {
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
 
 	s.noError(errOf(s.signIn(next, nil)))
+
+	// The shop is suspended, and then Alice's registry goes down.
 	s.shop.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.GranteeInactive, errOf(s.signIn(next, nil)))
 	s.Fail(s.alice.ID, gatetest.Down)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
 }
 
+// If the request also asks for data, the sign-in must name a live grant of the same passport that covers it. A grant
+// from an earlier request will do.
 func TestSignInWithGrant(t *testing.T) {
 	s := newScene(t)
 	earlier := s.alice.Give(s.vault, s.approval())

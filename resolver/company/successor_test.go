@@ -18,6 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
+// A successor is a grant that replaces another. An Access follows the chain of successors by itself, even to another
+// vault.
 func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
@@ -51,6 +53,8 @@ func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	s.noError(errOf(writer.Append(t.Context(), location, upload("socks"))))
 	answer := rogue.Must(poster.Client().Post(location, "text/plain", strings.NewReader("shoes")))
 	answer.Body.Close()
+
+	// The folder starts with a.txt ("hello"). With "socks" and "shoes", that makes three files of five bytes.
 	if files := rogue.Must(s.alice.At(other).Files(t.Context(), path)); len(files) != 3 ||
 		files[0].Size+files[1].Size+files[2].Size != 15 {
 		t.Errorf("new vault after POST (%s): got %+v, want 3 files of 15 bytes in all", answer.Status, files)
@@ -78,6 +82,8 @@ func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name g
 	})
 }
 
+// The company does not take a gate's word for a successor. It must be by the same holder, name the old grant, and keep
+// its nonce and price.
 func TestFalseSuccessorIsRefused(t *testing.T) {
 	s := newScene(t)
 	old := s.newAccess().Grant()
@@ -119,6 +125,7 @@ func TestFalseSuccessorIsRefused(t *testing.T) {
 	s.noError(errOf(s.company.Resume(t.Context(), old)))
 }
 
+// An inactive provider is not trusted with data, but may still tell the company where a grant has moved.
 func TestShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
 	for what, end := range map[string]func(*gatetest.Vault){
 		"suspended": func(v *gatetest.Vault) { v.Accredit(registry.OrgSuspended, 1) },

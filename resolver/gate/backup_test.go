@@ -74,6 +74,8 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 	return done, err
 }
 
+// A gate also writes each revocation to a journal outside its store. A restore replays that journal, so that grants
+// revoked after the backup stay revoked.
 func TestRestoreReplaysRevocations(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newBackupScene(t)
@@ -89,7 +91,7 @@ func TestRestoreReplaysRevocations(t *testing.T) {
 		s.equal("receipts", s.events(s.holder()), "granted granted restored revoked")
 		s.noError(s.read(s.shopSession(s.live)))
 
-		// The new receipts are consistent with those that the holder got before the restore.
+		// The new receipts, which follow the two from the backup, fit those that the holder got before the restore.
 		chains := grant.Chains{}
 		for _, r := range append(s.receipts, s.listReceipts()[2:]...) {
 			s.noError(chains.Add(r))
@@ -111,6 +113,7 @@ func TestRestoreReplaysRevocations(t *testing.T) {
 	})
 }
 
+// Without its own journal, a restored gate cannot know what was revoked, so it pauses both grants of the backup.
 func TestRestoreWithoutJournalPausesGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
@@ -130,12 +133,14 @@ func TestRestoreWithoutJournalPausesGrants(t *testing.T) {
 	})
 }
 
+// A bad backup or journal fails the restore, and the gate does not start until a restore has succeeded.
 func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newBackupScene(t)
 		flipped := bytes.Clone(s.backup)
 		flipped[len(flipped)/2] ^= 1
 		for _, c := range []struct{ backup, revocations, wantText string }{
+			// The backup has a flipped bit, is truncated, is a ZIP file, or has a newer format.
 			{backup: string(flipped), revocations: string(s.revocations), wantText: "damaged"},
 			{backup: string(s.backup[:len(s.backup)-40]), revocations: string(s.revocations), wantText: "cut off"},
 			{backup: "PK\x03\x04", revocations: string(s.revocations), wantText: "not the backup"},
@@ -144,12 +149,16 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 				revocations: string(s.revocations),
 				wantText:    "newer release",
 			},
+			// A grant's name in the journal is altered.
 			{
 				backup:      string(s.backup),
 				revocations: strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1),
 				wantText:    "line 3",
 			},
+			// The journal has the unknown format 2.
 			{backup: string(s.backup), revocations: "dcann-revocations 2 x\n", wantText: "newer release"},
+			// An entry of the unknown kind "later" is damage if its checksum is wrong, and from a newer release if it is
+			// right.
 			{
 				backup:      string(s.backup),
 				revocations: "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n",

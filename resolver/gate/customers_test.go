@@ -27,7 +27,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-// restart closes the gate, and starts another with changed settings.
+// restart closes the gate, starts another on the same stores with changed settings, and returns its customer API.
 func (s *scene) restart(change func(*gate.Config)) *gate.Customers {
 	s.noError(s.vault.Gate.Close())
 	change(&s.vault.Config)
@@ -122,6 +122,8 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 	})
 }
 
+// Overwritten versions stay in the trash for four days, and count towards twice the quota, here 70 bytes. Alice's a.txt
+// (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more.
 func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 })
@@ -196,6 +198,9 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 	s.send(shop, "HEAD", s.path+"/b", "")
 	s.send(shop, "GET", s.path+"/b", "", "Range", "bytes=0-9")
 	all := months()
+
+	// a.txt has 5 bytes. In the busy month, Received is 2*300,000 + 3, Peak is that plus 5, and Sent is 4*300,000 + 10 +
+	// 5.
 	s.equal("idle month", all[len(all)-2], gate.Usage{Month: idle, Peak: 5})
 	s.equal("busy month", all[len(all)-1], gate.Usage{Month: busy, Peak: 600_008, Sent: 1_200_015, Received: 600_003})
 }
@@ -223,6 +228,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 	})
 }
 
+// With KeepGrants set, a sweep removes a grant and its receipts that long after its expiry. The old grant lasts one day.
 func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -236,8 +242,8 @@ func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 		wantEvents := func(events string) {
 			s.Helper()
 			s.noError(s.vault.Gate.Sweep(ctx))
-			s.equal("receipts", s.events(s.holder()), events) // also checks the chains
-			s.equal("receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), events)
+			s.equal("holder's receipts", s.events(s.holder()), events) // also checks the chains
+			s.equal("shop's receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), events)
 		}
 
 		s.Pass(20 * day)
@@ -388,6 +394,7 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 			Class:      []string{gatetest.Purchases},
 		}))
 
+		// Add the strand to the passport. The empty digest means that it replaces none.
 		s.alice.Swap("", d.Digest)
 		s.noError(errOf(s.holder().Disclose(ctx, "mail", d.Text)))
 		s.path = p.Path

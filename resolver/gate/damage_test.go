@@ -70,6 +70,8 @@ func (s *scene) damagedFiles() string {
 	return strings.Join(all, " ")
 }
 
+// The gate stores and serves each file's SHA-256 and modification time. Alice's folder starts with a.txt, containing
+// "hello".
 func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -97,6 +99,8 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 
 		_, got := s.send(s.holder(), "GET", s.path+"/a.txt", "", "If-Modified-Since", s.Now().Add(-time.Hour).UTC().Format(http.TimeFormat))
 		s.equal("content", got, "other") // an old time hides no change from a cache
+		// A digest of the wrong length and a malformed or out-of-range time are refused. An unknown algorithm is
+		// ignored.
 		for _, c := range []struct {
 			header, value string
 			status        int
@@ -107,11 +111,12 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 			{header: "Dcann-Modified", value: "9999-12-31T23:59:59-05:00", status: 400},
 		} {
 			answer, _ := s.send(s.holder(), "PUT", s.path+"/b", "b", c.header, c.value)
-			s.equal("HTTP status", answer.StatusCode, c.status)
+			s.equal("status with "+c.header+": "+c.value, answer.StatusCode, c.status)
 		}
 	})
 }
 
+// Each case uploads the content was, and then replaces it by is behind the gate's back.
 func TestDamagedFileIsReportedByName(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -137,13 +142,13 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 			blobs[c.name] = s.blobOf(c.name)
 			s.setBlob(blobs[c.name], c.is)
 			answer, _ := s.send(shop, "GET", s.path+"/"+c.name, "")
-			s.equal("HTTP status", answer.StatusCode, c.status)
+			s.equal("status of "+c.name, answer.StatusCode, c.status)
 
 			for _, as := range []*vault.Session{s.holder(), shop} {
 				got, err := s.get(as, c.name)
 				s.wantReason(vault.Damaged, err)
 				s.contains(err.Error(), `"`+c.name+`"`)
-				s.equal("download is cut short", len(got) < len(c.was), true)
+				s.equal("download of "+c.name+" is cut short", len(got) < len(c.was), true)
 			}
 		}
 
@@ -158,8 +163,8 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.noError(s.vault.Gate.Scrub(ctx))
 		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
 		s.wantReason(vault.Damaged, errOf(s.holder().Get(ctx, s.path, "large-changed")))
-		s.equal("damaged", s.item("gone").Damaged, true)
-		s.equal("damaged", s.item("a.txt").Damaged, false)
+		s.equal("gone is marked as damaged", s.item("gone").Damaged, true)
+		s.equal("a.txt is marked as damaged", s.item("a.txt").Damaged, false)
 		s.contains(strings.Join(must(s.vault.Gate.Ready(ctx)), " "), "damaged files: 5")
 
 		// Repair one file, overwrite another, and remove a third.
@@ -186,6 +191,8 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 		s.noError(s.put("changed", "2"))
 		s.noError(s.put("row", "3"))
 		s.noError(s.put("z", "4"))
+
+		// Damage three of the files: delete a blob, alter another, and truncate a row. The file z stays intact.
 		s.setBlob(s.blobOf("gone"), "")
 		s.setBlob(s.blobOf("changed"), "7")
 		s.editRow("f/"+s.path+"/row", func(b []byte) []byte { return b[:9] })
@@ -208,6 +215,7 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 	})
 }
 
+// The backup is made while a blob is damaged. The blob is repaired afterwards, and a restore must leave it so.
 func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)

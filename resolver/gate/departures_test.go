@@ -10,7 +10,9 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Alice joins in January 2000, where synctest's clock starts, and acts in February. In April, the provider bills all four months.
+// A customer is billed as active up to the month in which the last place (folder) goes out of use, and as "left" after
+// it. Alice joins in January 2000, where synctest's clock starts, and acts in February. In April, the provider bills all
+// four months.
 func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 	t.Parallel()
 	const stays, leaves = "active active active active", "active active left left"
@@ -23,6 +25,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 	}{
 		"deletes her last place": {february: deletePlace, april: nil, bills: leaves},
 		"moves without telling the gate": {
+			// Swapping the strand for nothing removes it from the passport.
 			february: func(s *journalScene) { s.alice.Swap(s.strand.Digest, "") },
 			april:    nil,
 			bills:    leaves,
@@ -40,6 +43,8 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 		"brings her place back": {
 			february: func(s *journalScene) {
 				deletePlace(s)
+
+				// The empty name stands for the deleted place itself.
 				s.undelete("")
 			},
 			april: nil,
@@ -75,6 +80,8 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
+
+				// Day 40 is in February, and day 100 is in April.
 				s.Pass(40 * day)
 				c.february(s)
 				s.Pass(5 * day)

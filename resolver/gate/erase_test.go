@@ -66,6 +66,8 @@ func filesWith(root string, texts ...string) (found string) {
 	return must(found, err)
 }
 
+// After a customer is erased, no file of the gate contains that customer's identifier, label, file names or contents.
+// Other customers keep their data.
 func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		data := t.TempDir()
@@ -128,13 +130,14 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 			return must(s.vault.Config.Resolver.Cache.Get(resolver.Answers, key)) != nil
 		}
 
-		s.equal("record is cached", cached(), true)
+		s.equal("record is cached before Erase", cached(), true)
 		s.equal("Erase found the customer", must(customers.Erase(ctx, s.alice.ID)), true)
-		s.equal("record is cached", cached(), false)
-		s.equal("Erase found the customer", must(customers.Erase(ctx, s.alice.ID)), false)
+		s.equal("record is cached after Erase", cached(), false)
+		s.equal("a second Erase found the customer", must(customers.Erase(ctx, s.alice.ID)), false)
 		s.noError(g.Backup(ctx, &after, true))
 		s.noError(os.WriteFile(filepath.Join(data, "backup"), after.Bytes(), 0o600))
 
+		// isErased checks that Alice is gone. The one remaining blob is Bob's a.txt, of five bytes.
 		isErased := func(data string) {
 			s.Helper()
 			s.wantReason(grant.Revoked, s.read(s.shopSession(live)))
@@ -219,6 +222,8 @@ func TestPurgeSparesReassignedPath(t *testing.T) {
 		bob := s.Passport()
 		s.noError(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"))
 		s.noError(g.RemovePlace(ctx, "accounts/1"))
+
+		// Simulate the interruption by deleting only the two rows of the place.
 		s.noError(rows.Update(ctx, func(tx storage.Tx) error {
 			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 		}))

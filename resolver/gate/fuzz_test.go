@@ -16,6 +16,8 @@ import (
 // FuzzBearer checks that no Authorization header yields a token other than the one that the gate has issued.
 func FuzzBearer(f *testing.F) {
 	g := &Gate{secret: []byte("secret"), now: func() time.Time { return time.Unix(1, 0) }}
+
+	// The token expires at second 2, and the clock stands at second 1.
 	sealed := bearer{vault.ScopeHolder, "did", "key", 2}
 	f.Add("bearer  " + sealed.seal(g.secret))
 	f.Fuzz(func(t *testing.T, header string) {

@@ -23,6 +23,8 @@ import (
 
 const day = 24 * time.Hour
 
+// A grant lets a shop read Alice's folder until she revokes it, and both can list a receipt for each event. The scene's
+// folder starts with the file a.txt, which s.read fetches.
 func TestGrantReadRevoke(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -44,21 +46,22 @@ func TestGrantReadRevoke(t *testing.T) {
 		s.wantReason(grant.Revoked, s.read(shop)) // with the same token
 		s.wantReason(grant.Revoked, s.read(s.shopSession(g)))
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
-		s.equal("name", must(s.holder().Revoke(ctx, g.Name)).Name, first.Name)
+		s.equal("receipt of the repeated revocation", must(s.holder().Revoke(ctx, g.Name)).Name, first.Name)
 		s.equal("receipts", s.events(s.holder()), "granted read revoked")
-		s.equal("receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read revoked")
+		s.equal("shop's receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read revoked")
 		s.equal("status", must(s.holder().Holder(ctx)).Grants[0].Status, "revoked")
 	})
 }
 
+// Depositing a grant again returns the same receipt, with 200 instead of 201. A trailing line break is ignored.
 func TestDepositCanBeRepeated(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := must(s.draft().Sign(s.alice.Grant))
 		first, receipt := s.send(s.holder(), "POST", vault.PathGrants, g.Text()+"\r\n", "Content-Type", "application/jwt")
 		again, same := s.send(s.holder(), "POST", vault.PathGrants, g.Text(), "Content-Type", "application/jwt")
-		s.equal("HTTP status", first.StatusCode, 201)
-		s.equal("HTTP status", again.StatusCode, 200)
+		s.equal("status of the first deposit", first.StatusCode, 201)
+		s.equal("status of the second deposit", again.StatusCode, 200)
 		s.equal("repeated receipt", same, receipt)
 	})
 }
@@ -114,6 +117,7 @@ func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
 	})
 }
 
+// A grant to append lets a company add new files within a quota, and nothing else.
 func TestAppend(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {
@@ -132,7 +136,8 @@ func TestAppend(t *testing.T) {
 		s.wantReason(grant.OutsideGrant, shop.Put(ctx, s.path, "a.txt", textUpload("x")))
 		s.wantReason(grant.OutsideGrant, shop.Delete(ctx, s.path, "a.txt"))
 
-		// The quota is two files, and ten bytes in all.
+		// The quota is two files, and ten bytes in all. "bicycle" has used seven, so "bell" is too long, and "b" is a
+		// third file.
 		s.wantReason(vault.Quota, errOf(shop.Append(ctx, s.path, textUpload("bell"))))
 		s.wantReason(vault.Quota, errOf(shop.Append(ctx, s.path, vault.Upload{Body: io.MultiReader(strings.NewReader("bell")), Size: -1})))
 		s.noError(errOf(shop.Append(ctx, s.path, textUpload("a"))))
@@ -156,19 +161,20 @@ func TestOpenGrant(t *testing.T) {
 			return c
 		}
 
+		// The scene's own strand is not public, so it cannot have an open grant.
 		s.wantReason(grant.StrandGone, errOf(s.holder().Deposit(t.Context(), must(open(s.path).Sign(s.alice.Grant)))))
 		public := s.alice.AddStrand(s.vault, "public", registry.Public, gatetest.Purchases)
 		status := func(route string) int {
 			answer, _ := s.send(nil, "GET", route+"/a.txt", "")
 			return answer.StatusCode
 		}
-		s.equal("HTTP status", status(public.Strand.Path), 401) // without a grant, only the strand's address is public
+		s.equal("status before the grant", status(public.Strand.Path), 401) // without a grant, only the strand's address is public
 
 		g := s.alice.Give(s.vault, open(public.Strand.Path))
 		answer, body := s.send(nil, "GET", public.Strand.Path+"/a.txt", "")
 		s.equal("content", body, "hello")
 		s.equal("Link", answer.Header.Get("Link"), "<"+licence+`>; rel="license"`)
-		s.equal("HTTP status", status(s.path), 401)
+		s.equal("status of the private strand", status(s.path), 401)
 		s.equal("receipts", s.events(s.holder()), "granted")
 
 		// A strand can have eight open grants.
@@ -189,12 +195,13 @@ func TestOpenGrant(t *testing.T) {
 		must(s.holder().Disclose(t.Context(), "public", d.Text))
 		s.alice.Swap(public.Digest, d.Digest)
 		s.Refresh()
-		s.equal("HTTP status", status(public.Strand.Path), 403)
+		s.equal("status once the strand is private", status(public.Strand.Path), 403)
 		must(s.holder().Revoke(t.Context(), g.Name))
-		s.equal("HTTP status", status(public.Strand.Path), 401)
+		s.equal("status after the revocation", status(public.Strand.Path), 401)
 	})
 }
 
+// Only the holder can replace a grant, and only by a deposited grant that names it as its predecessor.
 func TestSuccessors(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 })
@@ -225,9 +232,13 @@ func TestOnlyHolderAndGranteeEndAGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
+
+		// Another holder and another company cannot revoke, and neither can the token for reading under the grant.
 		s.wantReason(vault.NotFound, errOf(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.WrongScope, errOf(s.shopSession(g).Revoke(t.Context(), g.Name)))
+
+		// The shop can, with its token as a grantee.
 		s.noError(errOf(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(grant.Revoked, s.read(s.shopSession(g)))
 	})

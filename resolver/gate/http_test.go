@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// Each refusal carries the header that HTTP or OAuth prescribes for it. A case without a session in "as" sends no token
+// of its own. Alice's a.txt has five bytes, and her quota is ten.
 func TestHeadersOfRefusals(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
@@ -35,6 +37,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 			status                          int
 			wantHeader, wantValue, wantText string
 		}{
+			// A token request without client authentication gets a Bearer challenge.
 			{
 				method:     "POST",
 				route:      vault.PathToken,
@@ -45,6 +48,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantValue:  bearer,
 				wantText:   "invalid_client",
 			},
+			// A client that tries Basic authentication is challenged in that scheme.
 			{
 				method:     "POST",
 				route:      vault.PathToken,
@@ -55,6 +59,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantValue:  `Basic realm="dcann"`,
 				wantText:   "invalid_client",
 			},
+			// A token request without grant_type is malformed, and gets no challenge.
 			{
 				method:     "POST",
 				route:      vault.PathToken,
@@ -65,6 +70,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantValue:  "",
 				wantText:   "invalid_request",
 			},
+			// A file request without a bearer token gets a challenge without an error code.
 			{
 				method:     "GET",
 				route:      file,
@@ -73,6 +79,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantHeader: challenge,
 				wantValue:  bearer,
 			},
+			// The token is invalid.
 			{
 				method:     "GET",
 				route:      file,
@@ -81,6 +88,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantHeader: challenge,
 				wantValue:  bearer + `, error="invalid_token"`,
 			},
+			// The token is valid, but the path is outside its grant.
 			{
 				as:         shop,
 				method:     "GET",
@@ -89,6 +97,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantHeader: challenge,
 				wantValue:  bearer + `, error="insufficient_scope"`,
 			},
+			// The upload exceeds the quota, which is not the token's fault.
 			{
 				as:         s.holder(),
 				method:     "PUT",
@@ -99,6 +108,7 @@ func TestHeadersOfRefusals(t *testing.T) {
 				wantValue:  bearer,
 				wantText:   "quota",
 			},
+			// A range beyond the end gets the file's size, for the holder and for the shop.
 			{
 				as:         s.holder(),
 				method:     "GET",
@@ -153,6 +163,7 @@ func (b *failingBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser
 	return b.Blobs.Open(ctx, name)
 }
 
+// While the file storage is down, the gate stays ready with a warning, and tells clients to retry.
 func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)

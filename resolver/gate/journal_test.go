@@ -273,6 +273,9 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		c.Rows, c.Blobs = nil, nil
 		s.Stores(c)
 		journal := must(os.ReadFile(c.Revocations))
+
+		// The journal is passed twice, and each entry must count once. act has ended two grants, and made eight other
+		// changes.
 		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewReader(journal), bytes.NewReader(journal)))
 		s.equal("revoked grants", done.Revoked, 2)
 		s.equal("replayed", done.Replayed, 8)
@@ -306,6 +309,8 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 	}
 }
 
+// Uploads are not in the journal, so a rollback loses them. The holder is told the period of the loss, whether the gate
+// was running or stopped.
 func TestLostFilesAreReported(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {
@@ -473,6 +478,7 @@ func TestRevocationHoldsInAFullStore(t *testing.T) {
 	})
 }
 
+// A damaged entry could have been any revocation, so grants stay paused. The intact entries after it still apply.
 func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
@@ -493,6 +499,7 @@ func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 	})
 }
 
+// Replaying the deletion of a place must spare files that were put on the upstream server since.
 func TestReplayDeletesNothingAtUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()

@@ -18,17 +18,21 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 		catchesUp bool
 		want      grant.Reason
 	}{
+		// The empty reason means that the read succeeds.
 		"the node catches up":   {catchesUp: true, want: ""},
 		"the node stays behind": {catchesUp: false, want: grant.CountryUnreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				w := gatetest.InBubble(t)
+
+				// The lagging node keeps the registry's present state, from before Alice and the shop are registered.
 				lagging := w.Lagging(c.catchesUp)
 				s := sceneIn(w, nil)
 				g := s.giveGrant(nil)
 
 				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
+					// Only this record is answered by the lagging node. The new gate starts with an empty cache.
 					w.Fail(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
 					sibling := s.vault.Sibling()
@@ -40,6 +44,7 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 						return nil
 					})
 
+					// With a current node again, the grant works.
 					w.Fail(id, nil)
 					s.noError(s.read(s.shopSession(g)))
 				}

@@ -159,7 +159,7 @@ func vaultWithFiles(b *testing.B, files int) *gate.Gate {
 	return s.vault.Gate
 }
 
-// BenchmarkOldGateErase makes the calls of dcann gate customer erase.
+// BenchmarkOldGateErase compares the calls of "dcann gate customer erase" at gates with 5,000 and 500,000 files.
 func BenchmarkOldGateErase(b *testing.B) {
 	gates := [2]*gate.Gate{vaultWithFiles(b, 5000), vaultWithFiles(b, 500_000)}
 	cases := [2]costs{{}, {}}

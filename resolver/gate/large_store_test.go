@@ -60,6 +60,8 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 	return counter.scans.Load()
 }
 
+// Replaying a deletion costs one scan of all accounts. The first start skips that if the restore has already replayed
+// the gate's whole journal. In every case, the deleted file stays deleted.
 func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -99,10 +101,12 @@ func TestStartAfterCrashScansNoAccounts(t *testing.T) {
 	})
 }
 
-// The journal exceeds both the replay's memory and its batch.
+// A restore scans the accounts only once, even if the journal is too long to be replayed in memory or in one batch.
 func TestLongJournalScansAccountsOnce(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
+
+		// Customers 0, 1 and 2 each get the files "0" and "1".
 		s.noError(s.vault.Gate.AddCustomers(t.Context(), 3, 2, func(string) {}))
 		backup := s.backup(false)
 		to := s.configWith(noRows)
@@ -130,6 +134,7 @@ func (c *listCounter) ListFrom(ctx context.Context, position string, fn func(nam
 	return c.Store.ListFrom(ctx, position, fn)
 }
 
+// Listing all blobs is expensive, so pending erasures share one listing in the background, even with two gates.
 func TestErasuresShareOneBlobListing(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
@@ -199,6 +204,7 @@ func (b slowBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser, er
 	return b.Blobs.Open(ctx, name)
 }
 
+// The vault has 122 files: a.txt, cut, and 120 more. At a second each, 64 workers need two seconds.
 func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)

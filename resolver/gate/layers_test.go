@@ -28,7 +28,8 @@ func layersInDoc(t *testing.T) map[string]int {
 	return layers
 }
 
-// TestCallsGoDownwards checks what doc.go says about the order of the files and about http.ResponseWriter.
+// doc.go lists the package's files in layers. A file may use names only from its own layer and those below it, and only
+// handlers and backends may use an http.ResponseWriter.
 func TestCallsGoDownwards(t *testing.T) {
 	layers := layersInDoc(t)
 	positions := token.NewFileSet()

@@ -29,6 +29,8 @@ func (f lastByte) Read(p []byte) (int, error) {
 	return copy(p, "!"), io.EOF
 }
 
+// A place is a holder's folder. While it is frozen for a move, reads work, but all writes fail, even uploads that have
+// already begun. Only the initial file a.txt remains.
 func TestFrozenPlaceTakesNoWrites(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		ctx := s.Context()
@@ -58,6 +60,8 @@ func TestFrozenPlaceTakesNoWrites(t *testing.T) {
 		s.freeze()
 		s.noError(errOf(s.holder().Disclose(ctx, "purchases", s.strand.Text)))
 		s.noError(s.holder().Delete(ctx, s.path, "b.txt"))
+
+		// Only a gate with its own files has a trash.
 		if deleted := must(s.holder().Deleted(ctx)); deleted != nil {
 			s.freeze()
 			s.wantReason(vault.Moving, s.holder().Undelete(ctx, deleted[0].ID))
@@ -72,6 +76,7 @@ func (zeroes) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// The gate that receives a move checks beforehand that the announced files fit the holder's quota.
 func TestMoveTargetChecksQuotaAndRequest(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {

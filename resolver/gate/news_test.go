@@ -69,6 +69,8 @@ func (s *scene) counts() func() string {
 	}
 }
 
+// The gate posts a notice to a company when the holder gives or revokes its grant, or changes a subscribed file. With
+// NoNotices set (off), it posts none.
 func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, off := range []bool{false, true} {
@@ -130,6 +132,8 @@ func TestSilentCompanyDelaysNoRevocation(t *testing.T) {
 	})
 }
 
+// The feed has a running total of changes for each subscribed grant. "[4]" is one grant with four changes so far, and
+// "[]" is a poll without news.
 func TestChangeFeedCountsOnlyGrantedFiles(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		g := s.giveGrant(subscribed)
@@ -144,7 +148,7 @@ func TestChangeFeedCountsOnlyGrantedFiles(t *testing.T) {
 		}
 		answer, _ := s.send(s.holder(), "PUT", s.path+"/address/current.ndjson", "{}", "If-Match", `"other"`)
 		s.equal("HTTP status", answer.StatusCode, http.StatusPreconditionFailed)
-		s.equal("change counts", counts(), "[]")
+		s.equal("counts after changes outside the grant", counts(), "[]")
 
 		// Counted: writes, deletions, the provider's removals and appends.
 		s.noError(s.put("address/current.ndjson", "{}"))
@@ -152,15 +156,15 @@ func TestChangeFeedCountsOnlyGrantedFiles(t *testing.T) {
 		s.noError(s.put("purchase/2026-01.a.ndjson", "{}"))
 		s.send(s.holder(), "DELETE", s.path+"/address/current.ndjson", "")
 		s.noError(s.vault.Gate.RemoveFile(s.Context(), s.path+"/purchase/2026-01.a.ndjson"))
-		s.equal("change counts", counts(), "[4]")
+		s.equal("counts after three more changes", counts(), "[4]")
 		s.equal("receipts", s.events(s.grantee()), "granted granted")
 		s.send(s.shopSession(g), "POST", s.path+"/?shape=purchase&month=2026-02", "{}")
-		s.equal("change counts", counts(), "[5]")
+		s.equal("counts after the append", counts(), "[5]")
 
 		// Nothing is counted after a revocation.
 		must(s.holder().Revoke(s.Context(), g.Name))
 		s.noError(s.put("address/current.ndjson", "{}"))
-		s.equal("change counts", counts(), "[]")
+		s.equal("counts after the revocation", counts(), "[]")
 	})
 }
 
@@ -177,17 +181,17 @@ func TestChangeFeedCountsOnlyWhileGrantIsValid(t *testing.T) {
 		s.noError(s.vault.Gate.CountChanges(t.Context()))
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.Refresh()
-		s.equal("change counts", counts(), "[]")
+		s.equal("counts after the suspension", counts(), "[]")
 
 		// A change while the company's registry is down is counted later.
 		s.World.Fail(s.shop.ID, gatetest.Down)
 		s.Pass(2 * time.Hour)
 		s.noError(s.put("address/current.ndjson", "waits"))
-		s.equal("change counts", counts(), "[]")
+		s.equal("counts during the outage", counts(), "[]")
 		s.World.Fail(s.shop.ID, nil)
 		s.Pass(time.Hour)
 		s.vault.Gate = s.vault.Sibling() // it has only the store
-		s.equal("change counts", counts(), "[1]")
+		s.equal("counts after the outage", counts(), "[1]")
 	})
 }
 
@@ -207,7 +211,7 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 			".ffffffffffffff.0":     true,
 		} {
 			news := must(s.grantee().News(t.Context(), after))
-			s.equal("reset", news.Reset, reset)
+			s.equal("reset for the cursor "+after, news.Reset, reset)
 			s.equal("receipt is listed again", len(news.Receipts) == 1, reset)
 		}
 
@@ -226,6 +230,7 @@ func TestChangeFeedReportsResetAfterRestore(t *testing.T) {
 	})
 }
 
+// Older gates do not know subscriptions, so a shared store accepts them only after the operator has run Upgrade.
 func TestSharedStoreNeedsAnUpgradeForSubscribe(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))

@@ -53,6 +53,7 @@ func (d *fakeDomain) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: d.status, Header: d.header, Body: http.NoBody}, nil
 }
 
+// Events that follow closely on a notice share the next one. A failed notice is retried with a growing pause, for a day.
 func TestNoticesAreBatchedAndRetried(t *testing.T) {
 	type step struct {
 		status int // the company's response from now on
@@ -75,13 +76,16 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 		},
 		"retries end after a day": {
 			steps: []step{
+				// The pause doubles from a second, so the attempts are at 0, 1, 3 and 7 seconds.
 				{status: 503, news: 1, wait: 8 * time.Second, posts: 4},
+				// Seven more follow until the pause reaches its limit of 15 minutes, and then 95 at that interval.
 				{status: 503, news: 0, wait: day + time.Hour, posts: 102},
 				{status: 503, news: 0, wait: day, posts: 0},
 			},
 		},
 		"a new event skips the backoff": {
 			steps: []step{
+				// Eleven attempts take 17 minutes, and two more follow at intervals of 15.
 				{status: 503, news: 1, wait: time.Hour, posts: 13},
 				{status: 202, news: 1, wait: instant, posts: 1},
 				{status: 202, news: 0, wait: day, posts: 0},
@@ -135,6 +139,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 	}
 }
 
+// A company chooses its own domain, so the gate posts no notice to a local address, or to a domain that is not proved.
 func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("got a notice, want none") }))

@@ -80,6 +80,8 @@ func checkPurgeSurvivesRestore(s storeScene) {
 
 	c := s.customer()
 	s.equal("places", c.Places, int64(1))
+
+	// The live bytes are those of a.txt ("hello"), and the deleted ones those of "unpurged".
 	s.equal("bytes", c.Bytes, int64(5))
 	s.equal("deleted bytes", c.DeletedBytes, int64(8))
 
@@ -124,8 +126,8 @@ func checkEraseRemovesOrphans(s storeScene) {
 	all := must(g.Orphans(ctx, ""))
 	s.equal("orphans of Bob", len(bobOrphans), 1)
 	s.equal("all orphans", len(all), 2)
-	s.equal("traceable", all[0].Traceable, false)
-	s.equal("traceable", all[1].Traceable, true)
+	s.equal("the unknown orphan is traceable", all[0].Traceable, false)
+	s.equal("Bob's orphan is traceable", all[1].Traceable, true)
 	s.equal("traceable orphan", all[1], bobOrphans[0])
 }
 
@@ -146,6 +148,7 @@ func checkReplayedEraseRemovesOrphans(s storeScene) {
 	s.equal("stored files", s.storedFiles(), "again")
 }
 
+// The upstream server forbids all but Alice's folder. Her erase still works, and only the search for orphans does not.
 func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()

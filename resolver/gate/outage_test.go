@@ -137,6 +137,7 @@ func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 	}
 }
 
+// A forged proof is not treated as an outage: reads stop at once instead of after an hour. The holder can still revoke.
 func TestForgedBundleStopsReadsDuringAuditorOutage(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, transport := auditedScene(t)

@@ -142,6 +142,7 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.equal("stored files", s.storedFiles(), "late") // no row refers to it, but it may be the holder's only copy
 }
 
+// A copy accepts an erase, but deletes the files only once it is promoted. It warns when the erase is overdue.
 func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
@@ -170,6 +171,7 @@ func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 	})
 }
 
+// The backup has an unfinished erase. The copy leaves the files at the upstream server until it is promoted.
 func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.InBubble(t)
@@ -194,6 +196,7 @@ func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
 	})
 }
 
+// If the original starts again after its copy was promoted, it deletes nothing, and both gates warn until one stops.
 func TestReturnedOriginalIsNoticed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
@@ -228,6 +231,7 @@ func TestMigrationNeedsNoPromotion(t *testing.T) {
 	})
 }
 
+// A restore skips the files that were erased, purged or removed since the backup, and those of an unfinished erase.
 func TestRestoreWritesNoErasedFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)

@@ -36,6 +36,8 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 	}
 }
 
+// A restore of the registry must not give a stolen key its access back. The gate distrusts the passport until the holder
+// signs it again.
 func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		live := s.giveGrant(nil)
@@ -72,6 +74,7 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 	})
 }
 
+// The gate trusts a record again once its holder has signed anew, even if its history is now shorter than before.
 func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)
@@ -91,6 +94,7 @@ func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
 	})
 }
 
+// If the registry loses a company's suspension, the gate refuses the company until it is accredited again.
 func TestSuspensionHoldsAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)

@@ -33,6 +33,7 @@ func countingPass(visits *int) pass {
 	return pass{name: "count", due: due, stages: func(string) []stage { return []stage{count} }}
 }
 
+// A pass saves its position, so that the same gate can resume it at once, and another gate once the lease has expired.
 func TestPassIsPacedAndResumes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -50,9 +51,11 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 			life        time.Duration // until the run is cancelled
 			least, most int           // wanted visits
 		}{
+			// 35 seconds at ten pages a second are 350 visits.
 			{name: "the first run", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
 			{name: "another gate during the lease", journal: "b", pause: 0, life: time.Hour, least: 0, most: 0},
 			{name: "a restart", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
+			// 300 of the 1,000 pages are left, plus those that were visited after a position was last saved.
 			{name: "another gate after the lease", journal: "b", pause: leaseLife, life: time.Hour, least: 300, most: 410},
 			{name: "after the end", journal: "a", pause: leaseLife, life: time.Hour, least: 0, most: 0},
 		} {
@@ -80,6 +83,8 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 func TestScrubPausesFitThePeriod(t *testing.T) {
 	for _, size := range []usage{{}, {Files: 1e6, Bytes: 1 << 40}, {Files: 1e8}, {Files: 1e9, Bytes: 1 << 50}} {
 		pace := paceFor(size, DefaultScrubEvery)
+
+		// slowest is the total of the pauses at the default pace, in seconds. paceFor scales them, and adds workers.
 		slowest := float64(size.Files)*scrubPause.Seconds() + float64(size.Bytes)/scrubRate
 		pauses := slowest * pace.pauses / float64(pace.workers)
 		if pace.pauses <= 0 || pauses > DefaultScrubEvery.Seconds()/4+1 {

@@ -30,7 +30,7 @@ func TestPlaceLifecycle(t *testing.T) {
 		ctx := t.Context()
 		holder := s.holder()
 		p := must(holder.Place(ctx, "new", ""))
-		s.equal("state", p.State, vault.Waiting)
+		s.equal("state of a new place", p.State, vault.Waiting)
 		s.equal("repeated Place", must(holder.Place(ctx, "new", "")), p)
 
 		d := must(registry.NewDisclosure(registry.Strand{
@@ -41,9 +41,11 @@ func TestPlaceLifecycle(t *testing.T) {
 			Class:      []string{gatetest.Purchases},
 		}))
 
-		s.equal("state", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Waiting)
+		s.equal("state with only the disclosure", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Waiting)
+
+		// Add the digest to the passport. The empty digest means that it replaces none.
 		s.alice.Swap("", d.Digest)
-		s.equal("state", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Ready)
+		s.equal("state once the passport lists it", must(holder.Disclose(ctx, "new", d.Text)).State, vault.Ready)
 		for _, listed := range must(holder.Holder(ctx)).Places {
 			s.equal("disclosure", listed.Disclosure, map[string]string{"new": d.Text, "purchases": s.strand.Text}[listed.ID])
 		}
@@ -70,6 +72,8 @@ func (s *scene) places(filter gate.PlaceFilter) (all []gate.PlaceInfo) {
 	return all
 }
 
+// Of four places, "purchases" (from the scene) and "quiet" are empty but in the passport, and "filled" has a file. Only
+// "unused" is both empty and not in the passport.
 func TestSweepRemovesOnlyUnusedEmptyPlaces(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -230,9 +234,9 @@ func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
 			return answer.StatusCode
 		}
 
-		s.equal("HTTP status", status("PUT", "If-Match", "*"), 412)
-		s.equal("HTTP status", status("PUT", "If-None-Match", "*"), 201)
-		s.equal("HTTP status", status("PUT", "If-None-Match", "*"), 412)
+		s.equal("PUT If-Match * of an absent file", status("PUT", "If-Match", "*"), 412)
+		s.equal("PUT If-None-Match * of an absent file", status("PUT", "If-None-Match", "*"), 201)
+		s.equal("PUT If-None-Match * of an existing file", status("PUT", "If-None-Match", "*"), 412)
 
 		// A browser must not run a stored page's scripts.
 		answer, _ := s.send(s.shopSession(s.giveGrant(nil)), "GET", route, "")
@@ -248,18 +252,20 @@ func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
 
 		// Conditions on the ETag and on the time.
 		etag := answer.Header.Get("ETag")
-		s.equal("HTTP status", status("GET", "If-None-Match", etag), 304)
-		s.equal("HTTP status", status("PUT", "If-Match", `"other", `+etag), 204)
-		s.equal("HTTP status", status("PUT", "If-Match", etag), 412)
-		s.equal("HTTP status", status("DELETE", "If-Match", etag), 412)
-		s.equal("HTTP status", status("PUT", "If-Unmodified-Since", "Fri, 01 Jan 1999 00:00:00 GMT"), 412)
-		s.equal("HTTP status", status("DELETE"), 204)
-		s.equal("HTTP status", status("DELETE"), 404)
+		s.equal("GET with the current ETag", status("GET", "If-None-Match", etag), 304)
+		s.equal("PUT with the current ETag in a list", status("PUT", "If-Match", `"other", `+etag), 204)
+		s.equal("PUT with an outdated ETag", status("PUT", "If-Match", etag), 412)
+		s.equal("DELETE with an outdated ETag", status("DELETE", "If-Match", etag), 412)
+		s.equal("PUT with an outdated time", status("PUT", "If-Unmodified-Since", "Fri, 01 Jan 1999 00:00:00 GMT"), 412)
+		s.equal("first DELETE", status("DELETE"), 204)
+		s.equal("second DELETE", status("DELETE"), 404)
 		preflight, _ := s.send(nil, "OPTIONS", route, "")
 		s.equal("Access-Control-Allow-Headers", preflight.Header.Get("Access-Control-Allow-Headers"), "Authorization, *")
 	})
 }
 
+// List shows one folder, and Files follows all folders and pages of 1,000. With the scene's a.txt, there are 1,013
+// files.
 func TestListingsHaveFoldersAndPages(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -313,7 +319,7 @@ func TestReadFailsIfReceiptCannotBeStored(t *testing.T) {
 			{"GET", "/a.txt", "Range", "bytes=9-"},
 		} {
 			answer, body := s.send(shop, r[0], s.path+r[1], "", r[2:]...)
-			s.equal("HTTP status", answer.StatusCode, http.StatusInsufficientStorage)
+			s.equal("status of "+strings.Join(r, " "), answer.StatusCode, http.StatusInsufficientStorage)
 			s.equal("ETag", answer.Header.Get("ETag"), "")
 			s.equal("Last-Modified", answer.Header.Get("Last-Modified"), "")
 			s.notContains(body, "hello")
@@ -338,6 +344,7 @@ func TestLowDiskRefusesUploadsButNotRevocations(t *testing.T) {
 	})
 }
 
+// With Invitations set, a new customer needs a code that is neither expired nor used.
 func TestInvitations(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -363,6 +370,7 @@ func TestInvitations(t *testing.T) {
 	})
 }
 
+// Both are optional. A price is "free" or an amount with currency and period, and the terms are a plain HTTPS URL.
 func TestCheckOfferValidatesPriceAndTerms(t *testing.T) {
 	for _, c := range []struct{ price, terms, fault string }{
 		{price: "", terms: "", fault: ""},

@@ -14,6 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// With the parameter "before", the gate lists receipts newest first, and an empty value starts at the newest. Any page
+// size must yield each receipt once. Every grant that Alice gives leaves one receipt.
 func TestReceiptsNewestFirst(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -58,17 +60,18 @@ func TestReceiptsNewestFirst(t *testing.T) {
 		// Invalid queries.
 		for _, query := range []string{"before=x", "before=-1", "before=&after=1", "limit=0", "limit=1001"} {
 			answer, _ := s.send(as, "GET", "dcann/receipts?"+query, "")
-			s.equal("HTTP status", answer.StatusCode, http.StatusBadRequest)
+			s.equal("status for "+query, answer.StatusCode, http.StatusBadRequest)
 		}
 	})
 }
 
+// In the holder's list, a live grant has no receipt, and a revoked one has the receipt of its revocation.
 func TestGrantListIncludesRevocationReceipt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		name := s.giveGrant(nil).Name
-		s.equal("receipt", must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")
+		s.equal("receipt of a live grant", must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")
 		ended := must(s.holder().Revoke(s.Context(), name))
-		s.equal("receipt", must(s.holder().Holder(s.Context())).Grants[0].Receipt, ended.Text())
+		s.equal("receipt of a revoked grant", must(s.holder().Holder(s.Context())).Grants[0].Receipt, ended.Text())
 	})
 }

@@ -18,6 +18,8 @@ import (
 // file, and "a:back2" undeletes version 2. A rollback loses the later steps, of which the journals replay all but the writes.
 func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
+		// Version 1 must be there at the end if it was current, or was only overwritten by a lost version that was
+		// current. If the holder deleted version 1 itself, or the last step was a deletion, the file must be absent.
 		cases := []struct {
 			kept string // the steps before the snapshot
 			lost string // the steps after it
@@ -163,8 +165,10 @@ func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 			steps string
 			want  grant.Reason // for a read under a grant that was never revoked
 		}{
+			// Gate a has seen b stop, and b wrote nothing after the snapshot, so the read succeeds.
 			{"stop look snapshot", ""},
 			{"snapshot stop look", ""},
+			// Gate b has revoked a grant after the snapshot, and gate a cannot know which.
 			{"snapshot revoke stop look", grant.Paused},
 			{"stop look snapshot start look revoke", grant.Paused},
 			{"stop look snapshot start revoke stop look", grant.Paused},

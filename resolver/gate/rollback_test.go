@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// Only the journal of the stopped gate b knows that a file was undeleted. Gate a must not purge that file for now.
+// Each gate keeps a journal outside the shared store, and replays it after a rollback. Here only the journal of the
+// stopped gate b knows that a file was undeleted, so gate a must not purge that file for now.
 func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
@@ -102,6 +103,7 @@ func (s *journalScene) loseAFile() {
 	s.checkForRollback()
 }
 
+// Gate b is stopped during the first rollback, and runs alone during the second. Each must be reported as a lost period.
 func TestGateThatMissedARollbackNoticesTheNext(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
@@ -137,14 +139,14 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 		s.loseAFile()
 
 		// Bob has no place, so the rollback may have lost it. Once he joins as a new customer, the loss does not concern him.
-		s.equal("lost spans", len(must(bob.At(s.vault).Holder(ctx)).Lost), 1)
+		s.equal("Bob's lost spans before he joins", len(must(bob.At(s.vault).Holder(ctx)).Lost), 1)
 		bob.AddStrand(s.vault, "his", registry.Granted)
-		s.equal("lost spans", len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
-		s.equal("lost spans", len(s.lostSpans()), 1)
+		s.equal("Bob's lost spans after he joins", len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
+		s.equal("Alice's lost spans", len(s.lostSpans()), 1)
 
 		// The report ends after 90 days.
 		s.Pass(91 * 24 * time.Hour)
 		s.checkForRollback()
-		s.equal("lost spans", len(s.lostSpans()), 0)
+		s.equal("Alice's lost spans after 91 days", len(s.lostSpans()), 0)
 	})
 }

@@ -62,6 +62,7 @@ func newRulesScene(t *testing.T) *rulesScene {
 		"p256-high": highS{s.shop.AddKey("p256", registry.UseSign, jws.ES256).Key},
 	}
 
+	// Key 2 is the key "old" that was added above.
 	s.alice.Keys[2].Retired = new(s.Now().Unix() - 1)
 	s.deposited = s.giveGrant(nil)
 	elsewhere := s.strand.Strand
@@ -145,6 +146,7 @@ func (s *rulesScene) deposit(r rule) (*http.Response, string) {
 		"nonce":   "n",
 		"jti":     jws.EncodeBase64([]byte(rand.Text()[:16])),
 		"iat":     "$NOW",
+		// The grant lasts 90 days.
 		"exp":     "$NOW+7776000",
 		"paths":   []string{"$PATH"},
 		"actions": []string{"read"},
@@ -203,6 +205,7 @@ func (s *rulesScene) request(r rule) (*http.Response, string) {
 	return answer, string(must(io.ReadAll(answer.Body)))
 }
 
+// TestRules sends each case of testdata/rules.json to one gate, and checks the status, the error code and the text.
 func TestRules(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var all struct{ Deposits, Tokens, Requests []rule }

@@ -49,6 +49,8 @@ func TestShapes(t *testing.T) { withEachStore(t, checkShapes) }
 func checkShapes(s *scene) {
 	s.noError(s.vault.Gate.Upgrade(s.Context()))
 	shown := []string{"name/current.ndjson", "purchase/2026-01.amazon.ndjson", "purchase/2026-03.bank-2.ndjson"}
+
+	// These files are too old, have a malformed name, or are outside the folders of the granted shapes.
 	hidden := []string{"purchase/2025-12.amazon.ndjson", "purchase/2026-13.amazon.ndjson", "purchase/2026-02.Amazon.ndjson",
 		"purchase/2026-02.ndjson", "purchase/2026-04.amazon.ndjson.bak", "purchase/2026-05.amazon.ndjson/secret", "purchase/notes.txt",
 		"purchase/2026-02.caf\u00e9.ndjson", "purchases/2026-01.amazon.ndjson", "viewing/2025-01.netflix.ndjson",
@@ -141,7 +143,7 @@ func checkRecordAppends(s *scene, shop *vault.Session) {
 
 	for _, method := range []string{"POST", "PUT"} {
 		answer, _ := s.send(shop, method, s.path+"/name/current.ndjson?shape=name&month=2026-07", "{}")
-		s.equal("HTTP status", answer.StatusCode, http.StatusForbidden)
+		s.equal("status of "+method+" to a chosen file name", answer.StatusCode, http.StatusForbidden)
 	}
 }
 
@@ -167,6 +169,7 @@ func (d caseInsensitiveDir) OpenFile(ctx context.Context, name string, flag int,
 	return d.Dir.OpenFile(ctx, d.find(name), flag, perm)
 }
 
+// A file whose stored name has capitals is outside the grant, even if the upstream server finds it in lower case.
 func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &webdav.Handler{FileSystem: caseInsensitiveDir{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
@@ -219,6 +222,7 @@ func TestListingsByPrefixAndInPages(t *testing.T) {
 	})
 }
 
+// A grant to anyone needs no token, but is still limited to its shapes and months.
 func TestOpenGrantWithShapes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -235,7 +239,7 @@ func TestOpenGrantWithShapes(t *testing.T) {
 		for name, status := range map[string]int{"purchase/2026-01.a.ndjson": 200, "purchase/2025-12.a.ndjson": 404, "a.txt": 404} {
 			s.noError(s.put(name, "x"))
 			answer, _ := s.send(nil, "GET", s.path+"/"+name, "")
-			s.equal("HTTP status", answer.StatusCode, status)
+			s.equal("status of "+name, answer.StatusCode, status)
 		}
 	})
 }
@@ -251,6 +255,7 @@ func TestSuccessorNeverWidensShapes(t *testing.T) {
 			return errOf(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
 		}
 
+		// Refused are: no limits at all, no first month, an earlier month, and a new shape. A later month is accepted.
 		s.wantReason(vault.Conflict, replace(""))
 		s.wantReason(vault.Conflict, replace("", "purchase"))
 		s.wantReason(vault.Conflict, replace("2025-12", "purchase"))
@@ -270,6 +275,7 @@ func formatOf(s *scene, rows storage.Rows) int {
 	return decodeAsLegacy[struct{ Format int }](s, rows, "!gate").Format
 }
 
+// The store stays at format 1, which earlier releases can open, until the first grant with shapes raises it to 2.
 func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)

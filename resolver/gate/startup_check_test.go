@@ -43,6 +43,8 @@ var storeRules = map[string]func(storeScene){
 	"replayed erase":  checkReplayedEraseRemovesOrphans,
 }
 
+// A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore brings back
+// nothing that was erased. Each rule runs with the files in a directory, and at an upstream WebDAV server.
 func TestStoreRules(t *testing.T) {
 	t.Parallel()
 	for name, rule := range storeRules {
@@ -62,6 +64,7 @@ func TestStoreRules(t *testing.T) {
 	}
 }
 
+// noRows, noFiles and noStores tell configWith which stores to replace by empty ones.
 func noRows(c *gate.Config)  { c.Rows = nil }
 func noFiles(c *gate.Config) { c.Blobs, c.Upstream = nil, nil }
 func noStores(c *gate.Config) {
@@ -216,6 +219,8 @@ func checkUpstreamDataLoss(s *scene) {
 func checkAcceptLoss(s storeScene) {
 	first := s.vault.Config
 	live := s.giveGrant(nil)
+
+	// Accept the loss of the files. The next start no longer needs the setting.
 	c := s.configWith(noFiles)
 	c.AcceptLoss = s.Now()
 	s.start(c)
@@ -224,12 +229,14 @@ func checkAcceptLoss(s storeScene) {
 	s.noError(s.put("b", "b"))
 	s.equal("content of b", must(s.get(s.holder(), "b")), "b")
 
+	// Accept the loss of both stores, and gain a new customer.
 	c = s.configWith(noStores)
 	c.AcceptLoss = s.Now()
 	s.start(c)
 	s.Passport().AddStrand(s.vault, "his", registry.Granted)
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
+	// Go back to the first stores. The time in between is reported as lost.
 	first.AcceptLoss = s.Now()
 	s.start(first)
 	s.noError(s.read(s.shopSession(live)))
@@ -255,6 +262,7 @@ func checkStaleMigrationRefused(s storeScene) {
 		backup := s.backup(false)
 		s.start(writable)
 		s.noError(s.read(s.holder())) // that is no write
+		// Before the write, a migration from the backup succeeds.
 		early := s.configWith(noRows)
 		s.noError(migrate(backup, early))
 		s.start(writable)
@@ -291,6 +299,7 @@ func checkEmptiedStoreRefused(s storeScene) {
 	}
 }
 
+// Without customers there is nothing to lose, so a start on new, empty stores succeeds.
 func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.InBubble(t)

@@ -119,6 +119,7 @@ var states = []struct {
 	{"grantee's key retired", func(s *scene) { s.retire(s.shop.Record, 0, 0) },
 		outcomes{token: unauthorised, read: grant.KeyGone, add: grant.KeyGone}},
 
+	// Swap replaces one strand of the passport by another, or by none if the second digest is empty.
 	{"strand removed", func(s *scene) { s.alice.Swap(s.strand.Digest, "") },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: grant.NotYours})},
 	{"strand with a new tag", func(s *scene) { s.editStrand(func(d *registry.Strand) { d.Tags = []string{"new"} }) }, outcomes{}},
@@ -145,6 +146,7 @@ var states = []struct {
 	{"grantee suspended", func(s *scene) { s.shop.Accredit(registry.OrgSuspended, 1) }, grantRefused(grant.GranteeInactive)},
 	{"grantee revoked", func(s *scene) { s.shop.Accredit(registry.OrgRevoked, 1) }, grantRefused(grant.GranteeInactive)},
 	{"grantee deactivated", func(s *scene) { s.shop.Deactivate() }, grantRefused(grant.GranteeInactive).and(outcomes{token: unauthorised})},
+	// A new epoch of accreditation (2 instead of 1) means that the company has a new owner.
 	{"grantee sold", func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) }, grantRefused(grant.EpochChanged)},
 	{"grantee has changed its use", func(s *scene) {
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, gatetest.Health)
@@ -155,6 +157,8 @@ var states = []struct {
 		s.shop.Update()
 	}, outcomes{}},
 
+	// Anything new needs a proof from the last 5 minutes, reading under a grant one from the last hour, and revoking one
+	// from the last day.
 	{"holder's country away for 2 minutes", down(alice, time.Minute), outcomes{}},
 	{"holder's country away for 10 minutes", down(alice, 10*time.Minute),
 		outcomes{add: unreachable, deposit: unreachable, place: unreachable, own: unreachable}},
@@ -176,6 +180,7 @@ var states = []struct {
 	}, allButRevoking(unreachable)},
 }
 
+// Alice has given a shop a grant to read and append. In each state, all eight actions must have the listed outcomes.
 func TestEveryStateAgainstEveryAction(t *testing.T) {
 	t.Parallel()
 	for _, state := range states {
@@ -270,6 +275,7 @@ func TestTheftAndRecovery(t *testing.T) {
 	})
 }
 
+// A signed assertion gets one token. It is refused afterwards, even by a second gate on the same store.
 func TestClientAssertionCannotBeReplayed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -279,14 +285,14 @@ func TestClientAssertionCannotBeReplayed(t *testing.T) {
 			return answer.StatusCode
 		}
 
-		s.equal("HTTP status", status(), http.StatusOK)
-		s.equal("HTTP status", status(), http.StatusUnauthorized)
+		s.equal("status of the first use", status(), http.StatusOK)
+		s.equal("status of the replay", status(), http.StatusUnauthorized)
 		sibling := s.vault.Sibling()
 		s.vault.Serve(sibling)
 
 		for range 4 { // until well after the assertion has expired
 			s.noError(sibling.Sweep(t.Context()))
-			s.equal("HTTP status", status(), http.StatusUnauthorized)
+			s.equal("status of a replay at the second gate", status(), http.StatusUnauthorized)
 			s.Pass(55 * time.Second)
 		}
 	})
@@ -359,6 +365,7 @@ func TestDiscoverRejectsGateOfAnotherProvider(t *testing.T) {
 	})
 }
 
+// When the provider registers a new URL, the running gate serves under it without a restart.
 func TestGateFollowsItsEndpoint(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)

@@ -195,5 +195,7 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 
 	s.wantReason(grant.Revoked, err)
 	s.Pass(3 * time.Second)
+
+	// The holder is told of one period in which writes may have been lost.
 	s.equal("lost spans", len(s.lostSpans()), 1)
 }

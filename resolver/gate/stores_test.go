@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
+// A gate can keep the files at an upstream server, here WebDAV. Files there that it cannot serve are counted as omitted.
 func TestGateInFrontOfWebDAVServer(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
@@ -56,9 +57,9 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	// Deleting a place removes its files from the server.
 	other := must(s.holder().Place(t.Context(), "other", ""))
 	s.noError(s.holder().Put(t.Context(), other.Path, "folder/b.txt", textUpload("b")))
-	s.equal("listed files", len(must(behind.List(t.Context(), other.Path))), 1)
+	s.equal("upstream items before the deletion", len(must(behind.List(t.Context(), other.Path))), 1)
 	s.noError(s.holder().DeletePlace(t.Context(), "other", other.Path))
-	s.equal("listed files", len(must(behind.List(t.Context(), other.Path))), 0)
+	s.equal("upstream items after the deletion", len(must(behind.List(t.Context(), other.Path))), 0)
 
 	for _, step := range []func(*scene){
 		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
@@ -80,7 +81,7 @@ func checkGrantLifecycle(s *scene) {
 	g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
 	shop := s.shopSession(g)
 
-	// The company reads.
+	// The company reads. The scene's folder starts with a.txt, which contains "hello".
 	s.wantReason(vault.NotFound, errOf(s.get(shop, "none.txt")))
 	s.equal("content is intact", must(s.get(shop, name)) == large, true)
 	answer, part := s.send(shop, "GET", s.path+"/a.txt", "", "Range", "bytes=1-3")

@@ -8,6 +8,7 @@ import (
 
 func TestFileNamesWithAccentsAndPercentSigns(t *testing.T) {
 	withEachStore(t, func(s *scene) {
+		// Remove the scene's initial file, so that the listings have only the names under test.
 		s.noError(s.holder().Delete(s.Context(), s.path, "a.txt"))
 		checkSpellings(s)
 		checkPercent(s)
@@ -23,26 +24,26 @@ func checkSpellings(s *scene) {
 
 	// A file and its folder keep the spelling under which they were first stored.
 	s.noError(s.put(mac+"/"+mac, "first"))
-	s.equal("content", must(s.get(shop, typed+"/"+typed)), "first")
+	s.equal("NFD file read by its NFC name", must(s.get(shop, typed+"/"+typed)), "first")
 	s.noError(s.put(typed+"/"+typed, "second"))
 	s.noError(s.put(typed+"/b", "b"))
 	s.equal("file names", s.fileNames(), mac+"/b "+mac+"/"+mac)
-	s.equal("content", must(s.get(shop, mac+"/"+mac)), "second")
+	s.equal("NFD file overwritten by its NFC name", must(s.get(shop, mac+"/"+mac)), "second")
 	s.equal("listed files", len(must(shop.List(ctx, s.path, typed))), 2)
 	s.noError(s.holder().Delete(ctx, s.path, typed+"/b"))
 	s.noError(s.holder().Delete(ctx, s.path, typed+"/"+typed))
 
 	// One name may mix the two.
 	s.noError(s.put(typed+mac, "mixed"))
-	s.equal("content", must(s.get(shop, mac+typed)), "mixed")
+	s.equal("file with a mixed name", must(s.get(shop, mac+typed)), "mixed")
 	s.noError(s.holder().Delete(ctx, s.path, mac+mac))
 
-	// An earlier wallet, or a move, stores both spellings.
+	// Raw requests, as from an earlier wallet or a move, store both spellings. Each name then finds its own file.
 	s.send(s.holder(), "PUT", s.path+"/"+mac+".txt", "mac")
 	s.send(s.holder(), "PUT", s.path+"/"+typed+".txt", "typed")
 	s.noError(s.put(typed+".txt", "typed again"))
-	s.equal("content", must(s.get(shop, mac+".txt")), "mac")
-	s.equal("content", must(s.get(shop, typed+".txt")), "typed again")
+	s.equal("NFD file of the pair", must(s.get(shop, mac+".txt")), "mac")
+	s.equal("NFC file of the pair", must(s.get(shop, typed+".txt")), "typed again")
 	s.noError(s.holder().Delete(ctx, s.path, typed+".txt"))
 
 	// An upload with Exact does not overwrite the other spelling.
@@ -63,10 +64,13 @@ func checkPercent(s *scene) {
 	_, got := s.send(s.holder(), "GET", s.path+"/Annual%2520Report.pdf", "")
 	s.equal("content", got, "encoded")
 
-	// Earlier clients refuse a listing with %20 in a name. They get a name under which they can read the file.
+	// Earlier clients refuse a listing with %20 in a name. So the raw listing has the look-alike U+2052 in place of the
+	// percent sign, and the file can be read under that name too.
 	_, listing := s.send(s.holder(), "GET", s.path+"/", "")
 	s.contains(listing, `"Annual⁒20Report.pdf"`)
 	s.notContains(listing, "%")
 	s.equal("content of Annual⁒20Report.pdf", must(s.get(s.holder(), "Annual⁒20Report.pdf")), "encoded")
+
+	// A name that would decode to "../x" is refused.
 	s.wantReason(vault.Invalid, s.put("%2e%2E/x", "x"))
 }

@@ -40,6 +40,8 @@ func TestUpstreamContract(t *testing.T) {
 			// The gate gets the folder vault/, so that the test can remove it later.
 			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
 			s := checkUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
+
+			// A Solid server gets a check of its Turtle listing instead of the checks of shapes (types of records).
 			if server.name != "Solid" { // shapes do not depend on the server, and Solid is too slow for so many requests
 				checkShapes(s)
 				s.Refresh()

@@ -27,7 +27,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// files returns the content of each file below a folder.
+// files returns the content of each of Alice's files below a folder.
 func (s *scene) files(folder string) map[string]string {
 	s.Helper()
 	holder := s.holder()
@@ -39,7 +39,7 @@ func (s *scene) files(folder string) map[string]string {
 	for _, item := range items {
 		if name, ok := strings.CutPrefix(item.Name, folder); ok {
 			all[name] = must(s.get(holder, item.Name))
-			s.equal("size", item.Size, int64(len(all[name])))
+			s.equal("size of "+item.Name, item.Size, int64(len(all[name])))
 		}
 	}
 	return all
@@ -63,6 +63,7 @@ func checkFileNames(s *scene) {
 		}
 	}
 
+	// A server that ignores case has refused notes.txt. Deleting that name must not remove Notes.txt.
 	if _, both := stored["notes.txt"]; !both {
 		if err := s.holder().Delete(s.Context(), s.path, "names/notes.txt"); err == nil {
 			s.Error("Delete of notes.txt succeeded, want an error: only Notes.txt exists")
@@ -121,13 +122,13 @@ func checkFailedUploadKeepsFile(s *scene) {
 			r.ContentLength = size
 			w := httptest.NewRecorder()
 			s.vault.Gate.ServeHTTP(w, r) // called directly, to wait for the gate's cleanup
-			s.equal("HTTP status", w.Code, http.StatusBadRequest)
+			s.equal("status of the broken upload of "+name, w.Code, http.StatusBadRequest)
 		}
 
 		for _, content := range []string{"", "changed"} {
 			answer, problem := s.send(holder, "PUT", s.path+"/"+name, content,
 				"Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(other[:])+":")
-			s.equal("status class", answer.StatusCode/100, 4)
+			s.equal("status class with a wrong digest for "+name, answer.StatusCode/100, 4)
 			s.contains(problem, "digest")
 		}
 	}
@@ -142,7 +143,7 @@ func checkPreconditions(s *scene) {
 	expect := func(status int, method, content string, header ...string) (etag string) {
 		s.Helper()
 		answer, _ := s.send(holder, method, s.path+"/guarded", content, header...)
-		s.equal("HTTP status", answer.StatusCode, status)
+		s.equal("status of "+method+" "+strings.Join(header, " "), answer.StatusCode, status)
 		return answer.Header.Get("Etag")
 	}
 	expect(412, "PUT", "0", "If-Match", "*")
@@ -164,10 +165,13 @@ func checkPreconditions(s *scene) {
 	wg.Wait()
 	s.equal("successful creates", winners.Load(), int32(1))
 
+	// A condition that does not hold changes nothing.
 	expect(412, "PUT", "22", "If-Match", `"another"`)
 	expect(412, "PUT", "22", "If-Unmodified-Since", time.Unix(1e9, 0).UTC().Format(http.TimeFormat))
 	expect(412, "DELETE", "", "If-Match", `"another"`)
 	s.equal("content of guarded", must(s.get(holder, "guarded")), "1")
+
+	// With the current ETag, writing and deleting succeed.
 	etag := expect(200, "HEAD", "")
 	expect(204, "PUT", "333", "If-Match", etag)
 	etag = expect(204, "PUT", "4444")
@@ -175,6 +179,7 @@ func checkPreconditions(s *scene) {
 	expect(404, "DELETE", "")
 }
 
+// checkFileFolderConflicts checks that a folder cannot be used as a file, nor a file as a folder.
 func checkFileFolderConflicts(s *scene) {
 	s.noError(s.put("folder/file", "kept"))
 	s.wantReason(vault.Conflict, s.holder().Delete(s.Context(), s.path, "folder"))
@@ -191,6 +196,8 @@ func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	return vault.RevisionIn(answer.Header)
 }
 
+// checkRevisions checks that an overwrite gets the next number in the same series, and that a deletion removes the
+// series.
 func checkRevisions(s *scene) {
 	s.noError(s.put("revised.txt", "first"))
 	first := s.revision(s.holder(), "revised.txt")
@@ -234,8 +241,8 @@ func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 
 		// The file is edited on the server during the first upload, so the numbers start over.
 		edits <- filepath.Join(root, s.path, "a.txt")
-		s.equal("revision number", overwrite(), int64(1))
-		s.equal("revision number", overwrite(), int64(2))
+		s.equal("first revision after the edit", overwrite(), int64(1))
+		s.equal("second revision after the edit", overwrite(), int64(2))
 
 		// They also start over after a restore.
 		var backup bytes.Buffer
@@ -247,8 +254,8 @@ func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 			must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs))
 		})
 
-		s.equal("revision number", overwrite(), int64(1))
-		s.equal("revision number", overwrite(), int64(2))
+		s.equal("first revision after the restore", overwrite(), int64(1))
+		s.equal("second revision after the restore", overwrite(), int64(2))
 	})
 }
 
@@ -283,12 +290,12 @@ func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
 			dav.ServeHTTP(w, r)
 		})
 
-		s.equal("warnings", len(must(s.vault.Gate.Ready(s.Context()))), 0)
+		s.equal("warnings before the outage", len(must(s.vault.Gate.Ready(s.Context()))), 0)
 		down.Store(true)
 		checkUpstreamOutage(s)
 		down.Store(false)
 		s.Pass(10 * time.Second)
-		s.equal("warnings", len(must(s.vault.Gate.Ready(s.Context()))), 0)
+		s.equal("warnings after the outage", len(must(s.vault.Gate.Ready(s.Context()))), 0)
 	})
 }
 

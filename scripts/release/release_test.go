@@ -14,9 +14,12 @@ import (
 	"testing/fstest"
 )
 
+// The version is the commit's highest semantic-version tag, or else a Go pseudo-version. The steps run in order in one
+// repository. COMMIT stands for the commit's short hash, and inPackage is the spelling for Linux packages.
 func TestVersionIsDerivedFromGitTags(t *testing.T) {
 	dir := t.TempDir()
 	steps := []struct{ git, want, inPackage string }{
+		// Without a commit there is no version, and identify must fail.
 		{"init", "", ""},
 		{"commit --allow-empty -m first", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},
 		{"tag nightly", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},
@@ -46,6 +49,7 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 		}
 	}
 
+	// An explicit version must be canonical: a "v", three numbers, and no build metadata or other text.
 	for _, version := range []string{"1.2.3", "v1.2", "v1.2.3+x", "v1.2.3 -X main.other=x"} {
 		if r := (release{version: version}); r.identify(dir) == nil {
 			t.Errorf("--version %q is accepted, want an error", version)
@@ -53,6 +57,7 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 	}
 }
 
+// The Windows archive has the program as dcann.exe and the documents, but no man pages.
 func TestZipHasProgramAndDocuments(t *testing.T) {
 	r := release{out: t.TempDir(), version: "v1.2.3"}
 	files := []file{text("bin/dcann", []byte("MZ")), text("share/man/man1/dcann.1.gz", nil), text(docDir+"docs/cli.md", nil)}
@@ -95,6 +100,8 @@ func TestTarballGetsFixedModesAndOrder(t *testing.T) {
 	}
 }
 
+// Links 4 and 5 lead to files that are not packaged, so they are rewritten to the repository. The others stay as they
+// are.
 func TestLinksOutsideManualPointToRepository(t *testing.T) {
 	r := release{work: t.TempDir(), commit: "abc"}
 	if err := os.CopyFS(r.source(), fstest.MapFS{
@@ -130,13 +137,16 @@ func TestModuleWithoutLicenceIsRefused(t *testing.T) {
 	}
 }
 
+// In a man page, a leading dot, apostrophes, hyphens, backslashes and non-ASCII characters need escapes.
 func TestRoffEscapesHelpText(t *testing.T) {
 	if got, want := roff(".so /etc/x\n'a' --b \\n…"), `\&.so /etc/x`+"\n"+`\(aqa\(aq \-\-b \en\[u2026]`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
-// The script runs with shell functions in place of the commands for users, and with its files in a temporary directory.
+// The install script creates the marker "shared-user" on an early installation, which has the user dcann but not
+// dcann-connector. The table maps the existing users to whether the marker is wanted. Shell functions stand in for the
+// commands that manage users.
 func TestUpgradeKeepsTheSharedUser(t *testing.T) {
 	for users, want := range map[string]bool{
 		"":                      false,

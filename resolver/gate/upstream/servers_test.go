@@ -65,6 +65,7 @@ func TestWebDAV(t *testing.T) {
 		dav.ServeHTTP(w, r)
 	})
 
+	// The credential has a byte order mark and a CRLF, as a Windows editor saves it. Both must be ignored.
 	checkAllOperations(t, newVault(t, base+"/my%20dav", Options{Authorization: "\ufeffBearer gate\r\n"}))
 	if _, err := newVault(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
 		t.Errorf("List without the credential: got %v, want an error about the credential", err)

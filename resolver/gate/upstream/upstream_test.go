@@ -62,6 +62,8 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 	}
 }
 
+// A path never reaches the server if it is malformed or too long, could leave its folder, or names a file that servers
+// interpret, such as .acl, .meta or .htaccess.
 func TestRefusedPaths(t *testing.T) {
 	v := newVault(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
 	for _, path := range []string{
@@ -87,6 +89,7 @@ func TestRefusedPaths(t *testing.T) {
 	}
 }
 
+// New refuses all but plain HTTP(S) URLs, and its errors do not repeat the secret, here "hunter2".
 func TestRefusedSettings(t *testing.T) {
 	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
@@ -99,6 +102,8 @@ func TestRefusedSettings(t *testing.T) {
 	}
 }
 
+// Statuses about the file itself are passed on, without the server's body or headers. Redirects and the server's own
+// failures become errors.
 func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 	var status atomic.Int64
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
@@ -135,6 +140,7 @@ func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 	}
 }
 
+// If the server breaks off, the client must see an error and not a shorter file.
 func TestForwardAbortsTruncatedResponse(t *testing.T) {
 	v := newVault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no length shows what is missing
@@ -269,6 +275,7 @@ func parseListing(text string) ([]Item, error) {
 	return usable(items), err
 }
 
+// Both formats yield the same items. The folder itself, deeper items, and .acl and .meta files are left out.
 func TestListings(t *testing.T) {
 	want := []Item{{"a b", 7, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, {Name: "sub/"}}
 	for name, text := range listings {
@@ -277,6 +284,7 @@ func TestListings(t *testing.T) {
 		}
 	}
 
+	// Each bad listing maps to a part of its error.
 	for text, want := range map[string]string{
 		`{"contains":"../other/a"}`:           "outside the requested folder",
 		`<html></html>`:                       "multistatus",
@@ -289,6 +297,7 @@ func TestListings(t *testing.T) {
 	}
 }
 
+// Whatever a server sends, the items are valid direct children of the folder, in ascending order.
 func FuzzListing(f *testing.F) {
 	for text := range maps.Values(listings) {
 		f.Add(text)

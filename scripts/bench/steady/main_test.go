@@ -7,8 +7,11 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
 )
 
+// untilSteady repeats a measurement until its cost stops rising noticeably, at most five times, and returns the last
+// one. Each row has the costs of successive runs, and ends where untilSteady must stop.
 func TestUntilSteadyRepeatsWhileProcessorTimeRises(t *testing.T) {
 	tests := [][]time.Duration{
+		// A rise of up to 10% counts as steady, and so does a fall.
 		{100, 105},
 		{100, 90},
 		{100, 150, 200, 210},
@@ -26,6 +29,7 @@ func TestUntilSteadyRepeatsWhileProcessorTimeRises(t *testing.T) {
 	}
 }
 
+// Written bytes may rise by up to 25%: 100 to 200 is still a rise, and 200 to 210 is steady.
 func TestUntilSteadyRepeatsWhileWrittenBytesRise(t *testing.T) {
 	written := []int64{100, 200, 210}
 	ran := 0

@@ -27,6 +27,7 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
+// TestContract runs the checks that every implementation of storage.Rows must pass.
 func TestContract(t *testing.T) {
 	storagetest.Rows(t, func(t *testing.T) (a, b storage.Rows) {
 		s := open(t, t.TempDir())
@@ -53,6 +54,7 @@ func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage
 	return errs
 }
 
+// Updates that queue up behind a running one are committed with it, but each succeeds or fails by itself.
 func TestUpdatesShareOneCommit(t *testing.T) {
 	s := open(t, t.TempDir())
 	refused := errors.New("refused")
@@ -85,11 +87,15 @@ func TestUpdatesShareOneCommit(t *testing.T) {
 	if failed != 10 {
 		t.Errorf("got %d failed Updates, want 10", failed)
 	}
+
+	// Each word is a key followed by its value. "kept" has the first Update's value, and only the even turns have left a
+	// row.
 	if want := "kept1 n10 n12 n14 n16 n18 n2 n20 n4 n6 n8 "; rows != want {
 		t.Errorf("rows: got %q, want %q", rows, want)
 	}
 }
 
+// A reader must not see a write that a power failure could still undo.
 func TestViewWaitsForTheLastSync(t *testing.T) {
 	s := open(t, t.TempDir())
 	must(t, storagetest.Put(t.Context(), s, "receipt", "1"))

@@ -17,6 +17,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// On a full disk, writes fail with ErrFull and leave nothing behind. The filler of 17 MiB is larger than the test's
+// disk.
 func TestFullDisk(t *testing.T) {
 	dir := storagetest.SmallDisk(t)
 	s := open(t, dir)

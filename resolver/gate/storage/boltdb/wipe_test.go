@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// bbolt leaves deleted rows in the free pages of its file. Wipe overwrites those, but first waits for readers that may
+// still use them.
 func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "rows")
 	ctx := t.Context()

@@ -70,10 +70,13 @@ func TestWithServer(t *testing.T) {
 			}
 		}
 
+		// The test server has no bucket named "other".
 		refused("s3://other", "create it first")
 		for _, location := range []string{"vault", "s3://", "s3://key:hunter2@vault", "s3://key:1/hunter2@vault", "s3://vault?x=1"} {
 			refused(location, "write the bucket as")
 		}
+
+		// The credentials are wrong, and then missing.
 		t.Setenv("AWS_SECRET_ACCESS_KEY", "hunter2")
 		refused("s3://vault", "open bucket vault at")
 		for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"} {

@@ -64,6 +64,7 @@ func acceptUploads(got *atomic.Int64) http.HandlerFunc {
 
 func random(size int64) io.Reader { return io.LimitReader(rand.NewChaCha8([32]byte{}), size) }
 
+// Uploads to Google's S3 API must have a length and no streaming signature. The largest size needs a multipart upload.
 func TestLargeFilesAtGoogle(t *testing.T) {
 	var got atomic.Int64
 	s := newFakeGoogleStore(t, acceptUploads(&got))
@@ -79,6 +80,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
+// Uploads share a fixed number of buffers, and the rest use temporary files. So many slow clients can neither exhaust
+// the memory nor block another upload.
 func TestUploadsShareTheirMemory(t *testing.T) {
 	const clients, size = 40, 1<<20 + 1
 	var got atomic.Int64
@@ -145,6 +148,7 @@ func TestCheck(t *testing.T) {
 		{name: "versions", versioning: versioned, lifecycle: "", warnings: 1},
 		{name: "suspended", versioning: suspended, lifecycle: "", warnings: 1},
 		{name: "suspended, and versions expire", versioning: suspended, lifecycle: rule(""), warnings: 0},
+		// The store's prefix is "files/", so only a rule that covers it prevents the warning.
 		{name: "versions that expire", versioning: versioned, lifecycle: rule("files/"), warnings: 0},
 		{name: "versions that expire elsewhere", versioning: versioned, lifecycle: rule("logs/"), warnings: 1},
 	} {
@@ -165,6 +169,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+// If the server fails or drops the connection, Check fails and Open returns ErrUnavailable.
 func TestOutage(t *testing.T) {
 	for name, h := range map[string]http.HandlerFunc{
 		"503":       func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
@@ -187,6 +192,8 @@ func TestOutage(t *testing.T) {
 	}
 }
 
+// The bucket is in eu-west-3, which the server reveals only in a redirect. Without a configured region, Open adopts that
+// one. With a wrong region, it fails and names the right one.
 func TestBucketInAnotherRegion(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")

@@ -20,6 +20,7 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
+// TestContract runs the checks that every implementation of storage.Blobs must pass.
 func TestContract(t *testing.T) { storagetest.Blobs(t, open(t, t.TempDir()), 256<<10) }
 
 func TestOpenGivesAFile(t *testing.T) {
@@ -34,6 +35,7 @@ func TestOpenGivesAFile(t *testing.T) {
 	}
 }
 
+// The store neither reads nor writes through a symbolic link, whether that points outside the store or to another blob.
 func TestLinksAreNotFollowed(t *testing.T) {
 	dir := t.TempDir()
 	outside := filepath.Join(t.TempDir(), "secret")
@@ -59,6 +61,7 @@ func TestLinksAreNotFollowed(t *testing.T) {
 		}
 	}
 
+	// A store in which a whole folder is a link does not open.
 	must(t, errors.Join(os.Remove(filepath.Join(dir, "b")), os.Symlink("a", filepath.Join(dir, "b"))))
 	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "not a link") {
 		t.Errorf("Open with a linked folder: got %v, want a refusal of the link", err)
@@ -87,6 +90,7 @@ func wantNoUploads(t *testing.T, dir string) {
 	}
 }
 
+// A new store records format 1, and a store with a higher format is refused.
 func TestNewerFormat(t *testing.T) {
 	dir := t.TempDir()
 	open(t, dir)

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// An upload that does not fit fails with ErrFull, and leaves no temporary file.
 func TestFullDisk(t *testing.T) {
 	dir := storagetest.SmallDisk(t) // less than 17 MiB
 	s := open(t, dir)

@@ -109,6 +109,8 @@ func checkSilentConnections(t *testing.T, url string) {
 	}
 }
 
+// When a standby replaces the primary, the store finds it and reports a new epoch, both directly and through PgBouncer.
+// While no writable server exists, it returns ErrUnavailable.
 func TestFailover(t *testing.T) {
 	pair := storagetest.PostgresPair(t)
 	address := newRelay(t, pair.Primary.URL())

@@ -73,6 +73,7 @@ func TestWithServer(t *testing.T) {
 		wg.Wait()
 	})
 
+	// A trigger raises PostgreSQL's error for a full disk.
 	t.Run("full disk", func(t *testing.T) {
 		s := open(t, url)
 		must(t, storagetest.SQL(t.Context(), url, `

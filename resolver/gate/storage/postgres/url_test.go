@@ -18,6 +18,8 @@ import (
 
 var must = storagetest.Must
 
+// Unescaped special characters can make a part of the password parse as the host or the database. That part, here
+// "hunter2", must not reach an error message.
 func TestUnescapedPasswordStaysSecret(t *testing.T) {
 	for _, password := range []string{"1/hunter2", "x/hunter2", "x@hunter2", "%zzhunter2", "x hunter2#", "1?hunter2"} {
 		config, err := parse("postgres://gate:" + password + "@127.0.0.1/gate")
@@ -33,6 +35,8 @@ func TestUnescapedPasswordStaysSecret(t *testing.T) {
 	}
 }
 
+// parse applies the connection parameters of libpq, PostgreSQL's C client, or refuses them by name. hostaddr needs one
+// address for each host.
 func TestParametersOfLibpq(t *testing.T) {
 	const url = "postgres://gate@a.example,b.example/gate?sslmode=require&"
 	config, err := parse(url + "hostaddr=127.0.0.1,127.0.0.2&ssl_min_protocol_version=TLSv1.3")
@@ -56,6 +60,7 @@ func TestParametersOfLibpq(t *testing.T) {
 	}
 }
 
+// Each new connection reads the certificate file again. If that fails, it uses the last good content.
 func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "root.crt")
 	c := &credentials{url: "host=db.example sslmode=verify-full sslrootcert=" + file, last: new(pgx.ConnConfig)}
