@@ -111,8 +111,8 @@ func (n *backedUpNode) forged(path string, content []byte) string {
 	return forged
 }
 
-// Three rounds of a full backup and a file of changes, with --keep 2. Both remaining backups must replay to the same
-// state.
+// Each kept backup, with the changes after it, must restore to the same state. The test makes three rounds of an encrypted
+// full backup and a file of changes, with --keep 2.
 func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -127,6 +127,7 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 			changeFiles = append(changeFiles, n.writeAndBackUpChanges().File)
 		}
 
+		// The first round is pruned. The other files are encrypted, and the node has recorded the time of the last.
 		want := slices.Concat(changeFiles[1:], fullBackups[1:])
 		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
 			t.Errorf("the directory has %q: expected %q", got, want)
@@ -138,6 +139,7 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
 		}
 
+		// Both remaining backups must reach the state hash of the last file of changes.
 		hash := n.stateHash("backup", "show", "--identity", n.writeFile("identity", identity.String()), changeFiles[2])
 		for _, fullBackup := range fullBackups[1:] {
 			var output strings.Builder
@@ -150,6 +152,7 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	})
 }
 
+// If the chain of changes is broken, restore must refuse it, and advise a time for --until that restores the good part.
 func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -167,6 +170,8 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 		sum := sha256.Sum256(body)
 
 		want := n.stateHash("backup", "show", first)
+
+		// Each expected error text maps to files of changes in which only the first is usable.
 		for cause, files := range map[string][]string{
 			"have a gap":               {first, third},
 			"damaged":                  {first, cut},
@@ -197,12 +202,15 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 	})
 }
 
+// restore --until may stop in the middle of a file of changes, and must give the state that the node had at that time.
 func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
 		n.mustRun("passport", "create", "--rotation", n.file("key"))
 		time.Sleep(5 * time.Second)
+
+		// Take a reference backup between two writes. n.flags[1] is the node's admin address.
 		n.mustRun("backup", "--admin", n.flags[1], "--to", n.file("then"))
 		then := time.Now().In(time.FixedZone("", 2*60*60))
 		file := n.writeAndBackUpChanges().File
@@ -218,6 +226,7 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			t.Errorf("a restore without --changes says %s: expected a warning of the later changes", output)
 		}
 
+		// Each expected error text maps to the wrong arguments that cause it.
 		for want, args := range map[string][]string{
 			"take an earlier backup":      {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
 			"a time and its zone":         {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
@@ -260,6 +269,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &output)
 		}
 
+		// The data directory, which is beside the file of --config, must hold no data.
 		config := args[2]
 		n.check(filepath.Walk(filepath.Join(filepath.Dir(config), "data"), func(path string, info os.FileInfo, err error) error {
 			if err == nil && !info.IsDir() && info.Name() != "LOCK" && info.Size() > 0 {
@@ -268,6 +278,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 			return err
 		}))
 
+		// With the real file in place of the pipe, the same command succeeds.
 		want := n.stateHash("backup", "show", second)
 		n.check(os.Rename(second, pipe))
 		if got := n.stateHash(args...); got != want {
@@ -298,7 +309,7 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 		fullBackup := n.backup()
 		last := n.writeAndBackUpChanges()
 
-		// The node cannot continue a file that ends in another term.
+		// breakChain appends a digit to the Raft term in the last file's name, so that the node cannot continue that file.
 		breakChain := func() {
 			n.check(os.Rename(last.File, strings.TrimSuffix(last.File, ".changes")+"9.changes"))
 		}
@@ -315,6 +326,7 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 			}
 		}
 
+		// The fourth gap gets no extra backup.
 		breakChain()
 		code, _, output := n.run(t.Context(), n.backupArgs("--changes")...)
 		for _, want := range []string{"no further one", "POST /scrub", "erase-within"} {
@@ -328,6 +340,7 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", output)
 		}
 
+		// The next regular backup prunes all earlier files.
 		n.mustRun("passport", "create", "--rotation", n.file("key"))
 		time.Sleep(5 * time.Second)
 		fullBackup = n.backup("--keep", "1")

@@ -25,6 +25,8 @@ import (
 func TestEncryptedBackupsOfEachServer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
+
+		// Commands can use each entry of f.vars as $NAME. $recipient ends up as the public key of $identity, the second key.
 		for _, name := range []string{"wrongIdentity", "identity"} {
 			identity, err := age.GenerateX25519Identity()
 			f.check(err)
@@ -50,12 +52,14 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			},
 			{name: "node", backup: "backup", restore: "restore --config $settings", file: `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
+			// The value of --min-free is appended below. No disk has 1000 TiB free, so the first backup fails.
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
 			f.expectExit(cli.ExitRefused, "is too full", backup+"1000TiB")
 			if last := f.lastBackup(server.name); last != 0 {
 				t.Errorf("after a failed backup, the %s reports a last backup at %d: expected 0", server.name, last)
 			}
 
+			// Of three successful backups, the last two must stay.
 			f.mustRun(backup + "0")
 			began := time.Now().Unix()
 			second := f.mustRun(backup + "0")
@@ -80,6 +84,8 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 		if files, _ := filepath.Glob(f.vars["dir"] + "/*"); !slices.Equal(files, kept) {
 			t.Errorf("the directory has %q: expected %q", files, kept)
 		}
+
+		// The time of the last backup is also on disk. "g" is the gate's data directory.
 		if stored := lastbackup.Open(f.alice.file("g")).Seconds(); int64(stored) != f.lastBackup("gate") {
 			t.Errorf("after a restart, the gate's last backup would be of %.0f: expected %d", stored, f.lastBackup("gate"))
 		}

@@ -62,6 +62,7 @@ func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 			t.Errorf("org update printed %s: expected %q", output, want)
 		}
 
+		// passport check saves the proof of each record in the wallet, and verify reads those files offline.
 		verify := []string{"verify"}
 		for _, record := range []registry.ID{registry.ID(vault), registry.ID(id)} {
 			p.mustRun("--retry", "2m", "passport", "check", string(record))

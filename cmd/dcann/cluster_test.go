@@ -33,7 +33,7 @@ func runAgainstAdmin(t *testing.T, handler http.Handler, args ...string) (code i
 	return code, out.String(), output.String()
 }
 
-// TestClusterUpgradeSendsHighestCommonVersion checks which level the command sends to the node.
+// The cluster is at version ("level") 1, and both nodes support 2, so cluster upgrade must ask for 2.
 func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
@@ -120,7 +120,7 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		sent, promised int
+		sent, promised int // the bytes in the body, and in Content-Length
 		code           int
 	}{
 		"connection breaks off": {100, 5000, cli.ExitUnavailable},
@@ -133,6 +133,8 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 				handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 					w.Header().Set("Content-Length", strconv.Itoa(test.promised))
 					text := bytes.Repeat([]byte("x"), test.sent)
+
+					// The body begins like an archive with a header of 4096 bytes.
 					copy(text, "dcann archive 1\n\x00\x00\x10\x00")
 					_, _ = w.Write(text)
 					if test.sent < test.promised {
@@ -212,6 +214,7 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		// Each number of bytes cut from the end maps to an exit code. Only the whole archive may leave a file.
 		for cut, want := range map[int]int{0: cli.ExitOK, 1: cli.ExitRefused, 2000: cli.ExitRefused} {
 			dir := t.TempDir()
 			text := whole.Bytes()[:whole.Len()-cut]

@@ -7,12 +7,16 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// A company appends and reads records of the shape (record format) "purchase", within the months that its grant covers.
+// fetchArgs builds the shop's command line for a subcommand of dcann fetch.
 func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		alice, _ := d.addHolder(d.addVault("First Vault"))
 		const tea = `{"id":"1","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
 			`"priceCurrency":"EUR"}`
+
+		// The vault starts with one record of February, and one line that is not a record.
 		alice.upload("purchases/purchase/2026-02.amazon.ndjson", strings.Replace(tea, "-03-", "-02-", 1)+"\nno record\n")
 
 		// The shop gets a grant to read and append purchases.
@@ -27,6 +31,8 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		writeText(t, orders, tea+"\n\n{}\n")
 		shop.expectExit(cli.ExitUsage, "line 3", d.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		writeText(t, orders, "\ufeff"+tea+"\r\n")
+
+		// Appending the record of March twice makes a duplicate.
 		for range 2 {
 			shop.expectStdoutMatches(`^purchase/2026-03\.added-`, d.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		}
@@ -41,6 +47,7 @@ func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 		shop.expectStdoutMatches("^\ufeffid,.*dcann_reason$",
 			d.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
 
+		// A mistyped shape, a malformed month and a shape outside the grant are refused.
 		shop.expectExit(cli.ExitUsage, "purchase", d.fetchArgs("records", file, "purchases")...)
 		shop.expectExit(cli.ExitUsage, "such as 2026-03", d.fetchArgs("records", "--from", "March", file, "purchase")...)
 		shop.expectExit(cli.ExitRefused, "outside-grant", d.fetchArgs("records", file, "viewing")...)

@@ -36,6 +36,8 @@ func (d *deployment) fetchArgs(what string, args ...string) []string {
 	return append([]string{"fetch", what}, d.shopArgs(args...)...)
 }
 
+// The test follows one grant from the company's side: request, read, append, follow a move, and give up. addHolder stores
+// "shoes" in 2026.json, and fetchArgs builds the shop's command line for a subcommand of dcann fetch.
 func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -66,6 +68,7 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		utf16 := "\xff\xfe" + strings.Join(strings.Split(text+"\r\n", ""), "\x00") + "\x00" // as PowerShell saves it
 		writeText(t, file, utf16)
 
+		// The shop can list the files, read them by name or URL, and append one.
 		urls := strings.Fields(shop.mustRun(d.fetchArgs("ls", file)...))
 		if len(urls) != 2 {
 			t.Fatalf("the files are %q: expected 2", urls)
@@ -113,8 +116,9 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 		})
 		// On a busy machine an earlier step may run out of time, with the same exit code.
 		shop.expectExit(cli.ExitUnavailable, "", d.fetchArgs("get", "--timeout", "1s", file, "2026.json")...)
-		second.intercept(nil)
+		second.intercept(nil) // back to normal service
 
+		// The shop gives the grant up, and can still fetch its receipts.
 		shop.mustRun(d.fetchArgs("give-up", file)...)
 		shop.expectExit(cli.ExitRefused, "revoked", d.fetchArgs("get", file, "2026.json")...)
 		var events []string
@@ -134,6 +138,8 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		shop := d.orgAdmin
+
+		// Each expected error text maps to the flags of dcann request that cause it.
 		for text, flags := range map[string][]string{
 			`--life "3M": expected`:              {"--life", "3M"},
 			"expected P1D to P397D":              {"--life", "P398D"},
@@ -148,10 +154,12 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 			shop.expectExit(cli.ExitUsage, text, d.requestArgs(flags...)...)
 		}
 
+		// The shop is accredited only for purchases and for shop.example. The file "Corner Shop" is its rotation key.
 		shop.expectExit(cli.ExitRefused, "use-not-accredited", d.requestArgs("--class", "Health")...)
 		shop.expectExit(cli.ExitRefused, "accredited domain", d.requestArgs("--redirect-uri", "https://other.example/")...)
 		shop.expectExit(cli.ExitRefused, "is not a current sign key", d.requestArgs("--key", shop.file("Corner Shop"))...)
 
+		// An answer without its query, an empty grant file and a request in place of a grant are refused.
 		link := shop.mustRun(d.requestArgs()...)
 		shop.expectExit(cli.ExitUsage, "expected the whole URL", d.fetchArgs("grant", link, "https://shop.example/back")...)
 		for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
@@ -161,6 +169,7 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 	})
 }
 
+// Each command must refuse a vault on loopback. The map says whether its error must suggest --allow-private.
 func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))

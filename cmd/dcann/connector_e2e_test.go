@@ -40,6 +40,7 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 		return string(body), stop
 	}
 
+	// The first connector, "own", uses its default local store.
 	keys, stop := start("own", "")
 	backup := func(name string) {
 		expectOutput(t, nil, "connector backup"+config+"--data "+f.file(name)+" --to "+f.file(name+".backup"), cli.ExitOK, "verified")
@@ -48,11 +49,13 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	backup("own")
 	stop()
 
+	// A restore needs a data directory without a local store, and an unused database.
 	restore := "connector restore" + config + f.file("own.backup") + " --store " + database + " --data "
 	expectOutput(t, nil, restore+f.file("own"), cli.ExitUsage, "connector.db exists")
 	expectOutput(t, nil, restore+f.file("a"), cli.ExitOK, "restored the backup")
 	expectOutput(t, nil, restore+f.file("a"), cli.ExitRefused, "this store has been used")
 
+	// Both connectors on the shared database must have the keys from the backup.
 	for _, name := range []string{"a", "b"} {
 		if got, _ := start(name, "--store "+database); got != keys {
 			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)

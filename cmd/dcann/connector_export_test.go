@@ -45,6 +45,8 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 	purchase, _ := shape.Find("purchase")
 	name := "purchase/" + rogue.Must(purchase.Month([]byte(record))) + ".own.ndjson"
+
+	// rogue.Must panics on an error. The 0 stands in for a result, since Put has none.
 	rogue.Must(0, alice.At(v).Put(ctx, path, name, vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}))
 
 	// Open the shop's connector.
@@ -75,15 +77,18 @@ func (f *exportFixture) expectExport(out string, code int, part string) {
 		"purchase", out).expect(code, part)
 }
 
+// An export that cannot reach a customer's vault names that customer. Repeating the command adds the missing records.
 func TestConnectorExportReportsUnreachableCustomerAndResumes(t *testing.T) {
 	t.Parallel()
 	purchase, _ := shape.Find("purchase")
 	f := newExportFixture(t, strings.Join(strings.Fields(string(purchase.Example())), " "))
 	out := filepath.Join(t.TempDir(), "all.CSV")
 
+	// The vault of the only customer is down.
 	f.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	f.expectExport(out, cli.ExitUnavailable, string(f.alice)+"  unreachable")
 
+	// With the vault back, the second run finishes the export. A third run must not overwrite it.
 	f.vault.Serve(f.vault.Gate)
 	f.expectExport(out, cli.ExitOK, "not read: 0; records added: 1")
 	f.expectExport(out, cli.ExitUsage, "exists")

@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// connector init registers a company and writes its settings, and can be repeated to update the registration. The last
+// arguments of expectOutput are patterns that the output must match.
 func TestConnectorInit(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newServerFixture(t)
@@ -51,7 +53,7 @@ func TestConnectorInit(t *testing.T) {
 		expectOutput(t, env, first, cli.ExitOK, "was not changed", id+" is active$", "has accredited")
 		expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
 
-		// A new scope needs a use, and that needs the rotation key.
+		// A new scope adds a data use to the company's record. That needs the rotation key, which is moved away here.
 		writeText(t, file, strings.Replace(good, "\nscopes:\n", "\nscopes:\n  phone: {link: 'mobile:phone_number'}\n", 1))
 		if err := os.Rename(f.file("c/rotation.pem"), f.file("safe.pem")); err != nil {
 			t.Fatal(err)
@@ -66,7 +68,7 @@ func TestConnectorInit(t *testing.T) {
 		expectOutput(t, env, other+f.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
 		expectOutput(t, env, other+f.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
 
-		// config check names each mistake in the generated file.
+		// Each row replaces a text in the generated file. config check must then print the complaint.
 		for _, c := range []struct{ old, new, complaint string }{
 			{"  profile: {}", "  profile: {monhts: 1}", `scopes: profile: there is no setting "monhts" \(line \d+\).*months`},
 			{"  profile: {}", "  profile: {}\n  profile: {}", "appears twice"},
@@ -87,6 +89,7 @@ func TestConnectorInit(t *testing.T) {
 			expectOutput(t, nil, "config check "+file, cli.ExitUsage, c.complaint)
 		}
 
+		// Only the owner may read the generated secrets.
 		secrets, _ := filepath.Glob(f.file("c/app.*"))
 		for _, secret := range append(secrets, f.file("c/sign.pem")) {
 			if info, err := os.Stat(secret); err != nil || info.Mode().Perm() != 0o600 {

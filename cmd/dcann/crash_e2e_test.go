@@ -32,6 +32,7 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 		for range writers {
 			work.Go(func() {
 				for {
+					// Each passport is created, and then changed three times.
 					err := writePassport(t.Context(), node.client, 3, func(a acknowledged) {
 						mu.Lock()
 						defer mu.Unlock()

@@ -24,7 +24,8 @@ const (
 		`"orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
 )
 
-// TestCSVOutputEscapesFormulas finds the commands and pages that write CSV, and splits what each writes as spreadsheets do.
+// No CSV output may have a cell that a spreadsheet would run as a formula. The test feeds formulas to each command and page
+// that writes CSV.
 func TestCSVOutputEscapesFormulas(t *testing.T) {
 	t.Parallel()
 	written := make(chan csvOutputs, 3)
@@ -43,6 +44,7 @@ func TestCSVOutputEscapesFormulas(t *testing.T) {
 		}
 	}
 
+	// Fail if the product has a writer of CSV that was not tried above.
 	for _, writer := range slices.Concat(csvCommands(), csvPages(t)) {
 		if !slices.Contains(tried, writer) {
 			t.Errorf("%s writes CSV: add its output to this test", writer)
@@ -149,7 +151,7 @@ func deploymentCSV(t *testing.T) csvOutputs {
 }
 
 func gateCSV(t *testing.T) csvOutputs {
-	f := newGateFixture(t, "")
+	f := newGateFixture(t, "") // with the default data directory
 	f.start("--invitations")
 	code, _, _ := strings.Cut(f.expectGate(cli.ExitOK, "", "invite", "--label", formulaName), "\n")
 	f.onboardAlice(code)

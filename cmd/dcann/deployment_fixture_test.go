@@ -146,6 +146,7 @@ func (d *deployment) newStores(v *testVault) {
 	v.config.Blobs = blobs
 }
 
+// start opens a gate with the vault's current settings, and sends all further requests to it.
 func (d *deployment) start(v *testVault) {
 	g, err := gate.New(d.t.Context(), v.config)
 	d.check(err)

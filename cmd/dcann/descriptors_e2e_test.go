@@ -31,6 +31,7 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	t.Parallel()
 	node := startNodeWith(t, []string{"sh", "-c", `ulimit -n 512 && exec dcann "$@"`, "sh"}, t.TempDir())
 
+	// Open more idle connections than the node has descriptors.
 	for i := range 700 {
 		client := http.Client{Transport: &http.Transport{}, Timeout: waitTimeout} // each keeps its connection
 		defer client.CloseIdleConnections()
@@ -42,6 +43,7 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 		res.Body.Close()
 	}
 
+	// The node must still take writes: 20 passports, with three changes each.
 	var acks []acknowledged
 	for range 20 {
 		err := writePassport(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) })

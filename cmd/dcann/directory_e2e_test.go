@@ -93,6 +93,8 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+
+			// Start on a healthy disk of 32 MiB, and let the program store something.
 			disk := smallDisk(t, 32)
 			program := f.program(t, c.command, filepath.Join(disk, "data"))
 			program.start().expect(`200 ok|exit 0`)
@@ -103,6 +105,7 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 				f.mustRun("passport", "rotate", "--key", f.file("vault.pem"), "--rotation", f.file("sign.pem"), f.alice)
 			}
 
+			// The disk fills up, to 0 free bytes, while the program runs.
 			filler := fillDisk(t, disk, 0)
 			if c.fills != "" {
 				program.expect(c.fills)
@@ -111,16 +114,19 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			}
 			program.stop()
 
+			// Start on a full disk.
 			fillDisk(t, disk, 0)
 			program.start().expect(c.startsFull).stop()
 			program.check(os.Remove(filler))
 
+			// Start on a read-only disk.
 			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
 			program.start().expect(c.readOnly).stop()
 
 			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
 			program.start().expect(`200 ok|exit 0`).stop() // the data is still intact
 
+			// Start with corrupt files.
 			program.check(overwriteAll(program.data))
 			program.start().expect(c.isDamaged).stop()
 		})

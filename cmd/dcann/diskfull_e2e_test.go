@@ -90,6 +90,7 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// With only half of --min-free left, writes are refused and reads still work.
 	filler := fillDisk(t, dir, minFree/2)
 	refusal := awaitRefusal(t, func() error { return writes(node, 1) })
 	if !errors.Is(refusal, registry.Unavailable) || !strings.Contains(refusal.Error(), "nearly full") {
@@ -121,6 +122,7 @@ func TestFullDisk(t *testing.T) {
 		t.Fatalf("got %v: expected unavailable", err)
 	}
 
+	// Once there is space, writes succeed without a restart, and survive a kill.
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}

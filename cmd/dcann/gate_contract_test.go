@@ -40,14 +40,14 @@ func gateTemplate(path string) string {
 	return "/{file}"
 }
 
-// TestGateContract provokes every successful response in the OpenAPI file from a real gate. gateFixture.RoundTrip
-// validates each response against that file.
+// TestGateContract provokes every successful response in the OpenAPI file from a real gate. The fixture f is also the HTTP
+// transport, and validates each response against that file.
 func TestGateContract(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		f := newGateFixture(t, "")
+		f := newGateFixture(t, "") // with the default data directory
 		f.start()
 		ctx := t.Context()
-		c := f.onboardAlice("")
+		c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 
 		// Routes that need no token.
 		text, err := os.ReadFile(gateOpenAPI)
@@ -63,7 +63,7 @@ func TestGateContract(t *testing.T) {
 
 		// Whole, partial and conditional reads.
 		name := c.mustDepositGrant()
-		c.expectShopRead(name, "")
+		c.expectShopRead(name, "") // no refusal: the read succeeds
 		token, err := c.Token(ctx)
 		f.check(err)
 		for header, value := range map[string]string{"Range": "bytes=1-2", "If-None-Match": "*"} {
@@ -124,6 +124,8 @@ func (c *gateClient) confirm(name grant.Name) error {
 // TestGateContractHasEveryReason compares the reasons in the OpenAPI file, and their statuses, with the code.
 func TestGateContractHasEveryReason(t *testing.T) {
 	t.Parallel()
+
+	// Both map a reason to its HTTP status: want from the constants in the source, and got from the OpenAPI file.
 	want := map[string]string{}
 	got := map[string]string{}
 	for _, file := range []string{"../../registry/grant/errors.go", "../../registry/vault/problem.go"} {

@@ -100,14 +100,16 @@ func (c *gateClient) verify(rounds []gateRound) {
 // a backup from before all that: the file of revocations must have every revocation, too.
 func TestGateSurvivesKills(t *testing.T) {
 	t.Parallel()
-	f := newGateFixture(t, "")
+	f := newGateFixture(t, "") // with the default data directory
 	f.start()
-	c := f.onboardAlice("")
+	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 	random := rand.New(rand.NewPCG(1, 2))
 	f.expectGate(cli.ExitOK, "verified", "backup", "--to", f.file("backup"))
 
 	var mu sync.Mutex
 	var rounds []gateRound
+
+	// Four clients write until the gate is killed, which happens within 100 ms after the first whole round.
 	for kill := range 8 {
 		var clients sync.WaitGroup
 		whole := make(chan struct{}, 1)
@@ -147,6 +149,7 @@ func TestGateSurvivesKills(t *testing.T) {
 	c.verify(rounds)
 	t.Logf("%d rounds", len(rounds))
 
+	// Lose the data directory, and restore the early backup.
 	f.stop(syscall.SIGKILL)
 	f.check(os.RemoveAll(f.file("data")))
 	f.expectGate(cli.ExitOK, "restored", "restore", f.file("backup"))
@@ -169,6 +172,8 @@ func TestGateOnAFullDisk(t *testing.T) {
 	c := f.onboardAlice("")
 
 	var rounds []gateRound
+
+	// round uploads, grants and reads. With an odd size, such as 1001, it also revokes the grant.
 	round := func(size int) error {
 		r, err := c.round(fmt.Sprint("file-", len(rounds)), size)
 		rounds = append(rounds, r)
@@ -179,6 +184,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 		f.check(round(1000)) // these grants stay live
 	}
 
+	// Prepare grants that were never used, so that a read on the full disk has to write a receipt.
 	unread := func() (r gateRound) {
 		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustDepositGrant(), granted: true}
 	}
@@ -203,7 +209,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 	})
 
 	name := c.mustDepositGrant()
-	c.expectShopRead(name, "")
+	c.expectShopRead(name, "") // no refusal: the read succeeds
 	_, err := c.Revoke(t.Context(), name)
 	f.check(err)
 
@@ -226,6 +232,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 		t.Error("a full disk refused nothing, so this test shows nothing")
 	}
 
+	// After a restart with free space, all that was acknowledged must be there.
 	f.stop(syscall.SIGKILL)
 	f.check(os.Remove(filler))
 	f.start(flags...)

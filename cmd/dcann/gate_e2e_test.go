@@ -32,9 +32,9 @@ import (
 func TestGateMigratesToPostgres(t *testing.T) {
 	t.Parallel()
 	store := storagetest.Postgres(t)(t)
-	f := newGateFixture(t, "")
+	f := newGateFixture(t, "") // with the default data directory
 	f.start()
-	c := f.onboardAlice("")
+	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 	backup := f.file("backup")
 	kept := c.mustDepositGrant()
 	revoked := c.mustDepositGrant()
@@ -51,6 +51,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	f.check(err)
 	f.stop(syscall.SIGTERM)
 
+	// The migration needs the real journal, from which it replays that revocation.
 	f.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store,
 		"--revocations", f.file("new"), backup)
 	f.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
@@ -58,7 +59,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	f.start("--store", store)
 	f.expectGate(cli.ExitOK, "newest format", "upgrade")
 	f.check(os.Remove(f.dataFile("gate.db")))
-	c.expectShopRead(kept, "")
+	c.expectShopRead(kept, "") // no refusal: the read succeeds
 	c.expectShopRead(revoked, grant.Revoked)
 }
 
@@ -85,6 +86,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 		}
 	}
 
+	// The gate reports that it is ready, feeds the watchdog, and survives SIGHUP.
 	f.env = []string{"NOTIFY_SOCKET=" + manager.LocalAddr().String(), "WATCHDOG_USEC=3000000"}
 	f.start()
 	awaitMessage("READY=1")
@@ -93,6 +95,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	gate.Signal(syscall.SIGHUP)
 	c := f.onboardAlice("")
 
+	// The monitoring address serves readiness and metrics. The one upload is that of onboardAlice.
 	monitor := f.ready.Load().Monitor
 	if status, text := f.get(&f.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
 		t.Errorf("readyz: %d %s: expected 200 ok", status, text)
@@ -104,6 +107,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 		t.Errorf("the metrics are\n%s\nexpected one counted upload, and no identifier", metrics)
 	}
 
+	// Each metric must be documented.
 	page, err := os.ReadFile("../../docs/gate.md")
 	f.check(err)
 	shared, err := os.ReadFile("../../docs/monitoring.md")
@@ -115,6 +119,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 		}
 	}
 
+	// The public address serves neither metrics nor backups.
 	for _, path := range []string{"/metrics", "/v/metrics", "/v/dcann/metrics", "/v1/backup"} {
 		if status, _ := f.get(&f.transport, f.ready.Load().HTTP+path); status < 400 {
 			t.Errorf("the public address answers %s with %d: expected an error", path, status)
@@ -177,6 +182,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 	f.expectGate(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
 	f.expectGate(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
+
+	// Each of these settings fails at the start, with the secret in a URL or in the environment.
 	user := "gate:" + secret + "@" + database.Addr().String()
 	for _, args := range [][]string{
 		{"--store", "postgres://" + user + "/gate"},
@@ -194,6 +201,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		}
 	}
 
+	// With the right credential the gate runs. The upstream echoes it when it refuses the file "refused".
 	f.check(os.WriteFile(f.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
 	f.expectGate(cli.ExitUsage, "no server to check", "check")
 	f.expectGate(cli.ExitRefused, "credential", "check", "--upstream", server.URL)

@@ -22,24 +22,27 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
 		"--bucket-endpoint", endpoint}
 
-	f := newGateFixture(t, "")
+	f := newGateFixture(t, "")                           // with the default data directory
 	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
 		f.expectGate(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
 
+	// Back up a gate on local stores, with one file and one grant.
 	f.start()
-	c := f.onboardAlice("")
+	c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 	name := c.mustDepositGrant()
 	f.expectGate(cli.ExitOK, "verified", "backup", "--to", f.file("backup"))
 	f.stop(syscall.SIGTERM)
 
+	// The shared stores are refused while the local database has data.
 	f.expectGate(cli.ExitUsage, "gate.db has some", shared...)
 	f.check(os.RemoveAll(f.file("data")))
 	f.expectGate(cli.ExitOK, "restored", append([]string{"restore", f.file("backup")}, shared...)...)
 
+	// Start the first of two gates, the "sibling". Clients talk to the gate whose addresses are in f.ready.
 	f.start(append(shared, "--data", f.file("sibling"), "--revocations", f.file("sibling.revocations"), "--admin", "off")...)
 	sibling := f.ready.Load()
-	c.expectShopRead(name, "")
+	c.expectShopRead(name, "") // no refusal: the read succeeds
 	shop := c.shopSession(name)
 	_, err := c.readFile(shop, "a.txt") // so the shop has a token from the sibling
 	f.check(err)

@@ -69,12 +69,16 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	f := newTwoCountries(t)
 	v := f.provider
 	zone := &cutOffZone{Follower: f.follower()}
+
+	// Restart the gate with a root zone in which xb can be cut off.
 	f.check(v.gate.Load().Close())
 	v.config.Trust = zone
 	f.start(v)
 
 	lookups := resolver.New(f.follower(), resolver.Options{Refresh: -1})
 	defer lookups.Close()
+
+	// A strand resolves to one endpoint while the provider's acceptance holds, and to none otherwise.
 	awaitEndpoints := func(id string, want int) {
 		t.Helper()
 		testkit.Until(t, func() error {
@@ -105,12 +109,14 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	f.check(v.gate.Load().Close())
 	v.config.Resolver.Now = nil
 
+	// The provider declares its key stolen, so both strands lose their endpoint.
 	next := f.orgAdmin.file("next")
 	f.orgAdmin.mustRun("key", "new", "--out", next)
 	f.orgAdmin.mustRun("org", "update", "--key", f.orgAdmin.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
 	awaitEndpoints(atHome, 0)
 	awaitEndpoints(abroad, 0)
 
+	// With the new key, and xb cut off, the gate can accept only the strand at home.
 	key, err := wallet.ReadKey(next)
 	f.check(err)
 	v.config.Key = key
@@ -125,6 +131,7 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 		return strings.Contains(warnings(), "could not be accepted")
 	})
 
+	// Once xb is reachable, the gate accepts the strand abroad too.
 	zone.down.Store(false)
 	testkit.Within(t, time.Minute+testkit.Patience, testkit.Condition("the gate stops warning", func() bool {
 		return warnings() == ""

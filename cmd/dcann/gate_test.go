@@ -16,9 +16,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// The test follows a customer through the provider's commands: invitation, quota, bill and erasure. expectGate runs a
+// subcommand of dcann gate, and expects an exit code and a text, which may be empty.
 func TestGateBillsAndErasesCustomer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		f := newGateFixture(t, "")
+		f := newGateFixture(t, "") // with the default data directory
 		alice := string(f.alice)
 		f.expectGate(cli.ExitUsage, "expected at least 24h", "--keep-grants", "1h")
 		f.start("--invitations")
@@ -32,7 +34,7 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		f.expectGate(cli.ExitOK, "by "+alice, "invitation", "list")
 		f.expectGate(cli.ExitOK, ",'=Anna Berg,'@plus,5,,redeemed,", "invitation", "list", "-o", "csv")
 		name := c.mustDepositGrant()
-		c.expectShopRead(name, "")
+		c.expectShopRead(name, "") // no refusal: the read succeeds
 
 		// Old versions count against the quota of 5 bytes, and appear on the bill.
 		f.check(c.put("a.txt", "again"))
@@ -41,18 +43,24 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		}
 
 		f.until(func() error { // a read is counted after its answer
+
+			// After the date come: a quota of 5 bytes, no quota of files, 1 place, 1 grant, 1 file, 5 bytes stored and 5
+			// deleted. After the month come its peak (10), and the bytes sent (5) and received (10).
 			row := regexp.MustCompile(alice + `,'=Anna Berg,'@plus,active,[-\d]+,5,,1,1,1,5,5,[-\d]+,10,5,10\n`)
 			if _, bill := f.runGate("customer", "list", "-o", "csv"); !row.MatchString(bill) {
 				return errors.New("the bill is\n" + bill)
 			}
 			return nil
 		})
+
+		// A later month has no usage, and an earlier one has no row.
 		f.expectGate(cli.ExitOK, ",2099-01,0,0,0\n", "customer", "list", "--month", "2099-01", "-o", "csv")
 		bill := f.expectGate(cli.ExitOK, "", "customer", "list", "--month", "2020-01", "-o", "csv")
 		if strings.Contains(bill, alice) {
 			t.Errorf("the bill of a month before Alice joined is\n%s\nexpected no row for her", bill)
 		}
 
+		// Purging the old versions makes room, and so does lifting the quota.
 		f.expectGate(cli.ExitUsage, "--yes", "customer", "purge", alice)
 		f.expectGate(cli.ExitOK, "deleted versions: 0 bytes", "customer", "purge", "--yes", alice)
 		f.check(c.put("a.txt", "third"))
@@ -84,11 +92,13 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 	})
 }
 
+// A restore must never bring a revoked grant back. The test backs up a gate with two grants, revokes one, and restores with
+// and without the journal of revocations.
 func TestGateBackupAndRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
-		c := f.onboardAlice("")
+		c := f.onboardAlice("") // without an invitation; stores "hello" in a.txt
 		backup := f.file("backup")
 		kept := c.mustDepositGrant()
 		revoked := c.mustDepositGrant()
@@ -162,6 +172,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 	})
 }
 
+// A gate whose database has vanished must not start empty, unless the provider confirms the loss with --accept-loss.
 func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -169,6 +180,7 @@ func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
 		f.start()
 		c := f.onboardAlice("")
 
+		// The only customer leaves, by deleting her place.
 		f.check(c.DeletePlace(t.Context(), "purchases", f.path))
 		f.expectGate(cli.ExitOK, "active until ", "customer", "list")
 		f.expectGate(cli.ExitOK, ",left,", "customer", "list", "--month", "2099-01", "-o", "csv")

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// dcann health succeeds only if the server answers that it is ready, and prints that answer.
 func TestHealth(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Int32
@@ -30,10 +31,13 @@ func TestHealth(t *testing.T) {
 			code     int
 			wantText string
 		}{
+			// A URL without a path means /readyz.
 			{server.URL, cli.ExitOK, "ok, but no witness"},
 			{server.URL + "/other", cli.ExitUnavailable, "no leader"},
+			// Status 200 is not enough: this is a login page.
 			{server.URL + "/page", cli.ExitUnavailable, "Please log in"},
 			{server.URL + "/late --retry 1m", cli.ExitOK, "ok"},
+			// An address without a scheme.
 			{strings.TrimPrefix(server.URL, "http://"), cli.ExitUsage, "expected the URL"},
 		} {
 			var out strings.Builder

@@ -20,6 +20,7 @@ func helpOf(t *testing.T, args ...string) string {
 	return stdout.String()
 }
 
+// The last group of the help takes the commands without an audience. Only the four general ones may be there.
 func TestEveryCommandHasAnAudience(t *testing.T) {
 	t.Parallel()
 	groups := help.Groups(documentedCommands()[0])
@@ -43,6 +44,7 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	_, groups, _ := strings.Cut(text, "\nCommands for ")
 	groups, _, _ = strings.Cut(groups, "\nFlags:")
 	for _, c := range documentedCommands()[0].Commands() {
+		// A command has either a line of its own, or a place in a comma-separated list.
 		listed := regexp.MustCompile(`(?m)^  ` + c.Name() + ` |^  (also: )?([a-z-]+, )*` + c.Name() + `(,|$)`)
 		if n := len(listed.FindAllString(groups, -1)); n != 1 && c.IsAvailableCommand() {
 			t.Errorf("dcann --help lists %s %d times: expected once", c.Name(), n)

@@ -10,9 +10,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// vault add may say that it is safe to type the command again only if a retry could help.
 func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
+
+		// Four broken vaults: one at a private address with an unknown certificate, one without TLS at an https address, one
+		// that is down, and one whose gate names another provider.
 		private := d.addVaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
 		noTLS := d.addVaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
 		away := d.addVault("Silent Vault")
@@ -26,7 +30,7 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 		p.mustRun("wallet", "init")
 
 		for _, c := range []struct {
-			flags    []string
+			flags    []string // the value of --provider, and further flags
 			wantText string
 			retry    bool
 		}{
@@ -40,12 +44,13 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 				append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
 			if code != cli.ExitUnavailable || !strings.Contains(stderr, c.wantText) ||
 				strings.Contains(stderr, "safe to type") != c.retry {
-				t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.wantText, c.retry)
+				t.Errorf("%q: exit code %d, %s: expected %q, and advice to retry: %v", c.flags, code, stderr, c.wantText, c.retry)
 			}
 		}
 	})
 }
 
+// If a provider answers with a web page, the error says that it may run no gate. Status 502 is only an outage.
 func TestVaultAddReportsMissingGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -72,10 +77,13 @@ func TestVaultAddReportsMissingGate(t *testing.T) {
 	})
 }
 
+// If wallet init fails after it has created the passport, it must say that the recovery sheet is still missing.
 func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
+
+		// This registry takes writes, but fails each read of a record.
 		noProofs := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "did:") {
 				w.WriteHeader(http.StatusServiceUnavailable)

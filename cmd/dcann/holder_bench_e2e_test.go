@@ -145,6 +145,7 @@ func BenchmarkGrantList(b *testing.B) {
 	by := h.signer(h.provider, "sign-1", "one-sign.pem")
 	_, _, reference := h.run("grant", "list")
 
+	// Write a chain of receipts straight into the wallet's file of the grant.
 	var receipts []string
 	content := grant.ReceiptContent{Grant: g.Name, Event: grant.EventGranted, Iat: g.Iat}
 	for range b.N {

@@ -35,7 +35,7 @@ func holderCommands() (names []string) {
 	return names
 }
 
-// actionsOf returns a command's actions, with their variants.
+// actionsOf returns a command's actions. An action's name is the command, or "command, variant".
 func actionsOf(command string) actionTable {
 	found := actionTable{}
 	for _, table := range []actionTable{holderActions, coalitionActions, clockActions} {
@@ -45,6 +45,8 @@ func actionsOf(command string) actionTable {
 	return found
 }
 
+// Each holder's command needs an action (a set-up, a command line and a check of its effect), so that
+// TestEveryHolderCommandWithAWrongClock can run it.
 func TestEveryHolderCommandHasWrongClockCase(t *testing.T) {
 	t.Parallel()
 	commands := holderCommands()

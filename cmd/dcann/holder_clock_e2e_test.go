@@ -18,6 +18,8 @@ import (
 // revokingCommands may go to a gate with a proof of any age.
 var revokingCommands = []string{"grant revoke", "grant deny", "strand remove", "compare withdraw"}
 
+// Each holder's command runs with each offset in wrongClocks. The tables of actions supply its set-up and the check of its
+// effect, and tryWithClock has the rules.
 func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 	for _, command := range holderCommands() {
 		t.Run(command, func(t *testing.T) {
@@ -47,6 +49,8 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 // command may fail with a message that contains words, but must still send its revocations.
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
+
+	// A command without a check of its effect is compared with its output under the right clock.
 	if a.tookEffect == nil {
 		trial.baseline.stdout = a.user.mustRun(a.args...)
 	}
@@ -59,6 +63,8 @@ func (f *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 		words = "this machine's clock says"
 	}
 	worked := got.code == cli.ExitOK && trial.done(got)
+
+	// Beyond this offset, a fresh proof seems too old or too new.
 	stale := offset.Abs() > proof.MaxAge
 	revoking := slices.Contains(revokingCommands, command)
 	isRevocation := func(request string) bool { return strings.HasPrefix(request, "DELETE /"+vault.PathGrants) }

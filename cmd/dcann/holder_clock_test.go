@@ -18,6 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal.
+
 // wrongClocks has offsets of a holder's clock, and the text that an error must have for each.
 var wrongClocks = []struct {
 	offset time.Duration
@@ -50,7 +53,8 @@ func (p *person) proofPath(id string) (path string) {
 	return path
 }
 
-// The e2e tests run every command with each clock.
+// A revocation must work however wrong the holder's clock is. A sign-in works if the clock is less than five minutes off, and
+// otherwise fails with an error that names the offset.
 func TestWrongClockSignInAndRevocation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -59,6 +63,8 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 		for _, clock := range wrongClocks {
 			p.clockOffset = 0
 			g := d.approve(p)
+
+			// Remove the cached proof of the vault. The wallet may save a new one only if its clock is nearly right.
 			d.check(os.Remove(p.proofPath(v.id)))
 
 			p.clockOffset = clock.offset
@@ -79,6 +85,7 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 	})
 }
 
+// A grant that only seems expired, because of a fast clock, counts as revoked only once the gate has confirmed that.
 func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -89,8 +96,9 @@ func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 
 		v.intercept(badGateway)
 		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
-		v.intercept(nil)
+		v.intercept(nil) // back to normal service
 
+		// The vault's proof is still verified: with another registry's trust file, nothing is revoked.
 		other, _ := devNode(t)
 		foreign := p.writeFile("foreign.txt", newPerson(t, other).mustRun("trust")+"\n")
 		p.expectExit(cli.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")
@@ -101,6 +109,7 @@ func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 	})
 }
 
+// An offline revocation must also queue a grant that seems expired by a fast clock.
 func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -122,11 +131,13 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 		time.Sleep(time.Minute)
 		p.mustRun("passport", "check") // keeps the proof that stands in for the registry
 
+		// By this clock, the one-day grant has expired. The registry and the vault are unreachable.
 		p.clockOffset = 3 * 24 * time.Hour
 		offline.Store(true)
 		v.intercept(badGateway)
 		p.expectExit(cli.ExitUnavailable, string(short.name)+" is NOT revoked", "grant", "revoke", "Corner Shop")
 
+		// Back online, the next command sends both revocations.
 		p.clockOffset = 0
 		offline.Store(false)
 		v.intercept(nil)
@@ -157,18 +168,21 @@ func (d *deployment) replayingRegistry(behind time.Duration) (address string) {
 	return server.URL
 }
 
+// A registry must not be able to pass off an old proof as fresh by sending an old Date header.
 func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		const age = 6 * time.Minute
+		const age = 6 * time.Minute // a proof is valid for five
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
 		g := d.approve(p)
 
+		// A wrong Date alone does no harm.
 		signIn := d.signInAction(p)
 		if !signIn.tookEffect(p.mustRun(append(signIn.args, "--registry", d.replayingRegistry(2*time.Hour))...), "") {
 			t.Error("a proxy's wrong Date has spoilt the sign-in")
 		}
 
+		// Both registries record a proof now, and replay it when it is too old.
 		lagging := d.replayingRegistry(0)
 		backdating := d.replayingRegistry(age)
 		for _, address := range []string{lagging, backdating} {
@@ -185,6 +199,7 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 			}
 		}
 
+		// A revocation is still sent, although the proof is stale.
 		p.expectExit(cli.ExitUnavailable, "may be missing", "grant", "revoke", "Corner Shop", "--registry", lagging)
 		d.expectShopReads(g, "revoked")
 	})

@@ -9,6 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
+
 // twoCountries is a federation of the registries xa and xb, with a deployment in xa. Their recovery window is one
 // second. It needs real time.
 type twoCountries struct {
@@ -76,6 +78,8 @@ var federatedActions = map[string]func(*twoCountries) action{
 		p, _ := f.addHolder(f.provider)
 		p.env = []string{"DCANN_ZONE=" + f.zone, "DCANN_ZONE_ROOT=" + f.zone + "/1.root.json"}
 		g := f.approve(p)
+
+		// Drop the cached root zone, so that the wallet must fetch it with the wrong clock. That is the harder case.
 		f.check(os.RemoveAll(p.file("wallet/zones"))) // a slow clock refuses a zone that it has to fetch
 		return p.action("grant", "revoke", "Corner Shop").thenPrints("Status: revoked", "grant", "show", string(g.name))
 	},

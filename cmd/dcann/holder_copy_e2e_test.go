@@ -16,6 +16,11 @@ import (
 
 // Tests of vault export, and of strand move --from-copy, which takes the files from an export when the old vault is down.
 // holder_copy_test.go has the cases that run without the tag e2e.
+//
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
 
 // The laptop transfers a grant from an export, unaware that the phone has revoked it. It must end the successor once the
 // old vault is reachable again.
@@ -32,18 +37,20 @@ func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 		successor := d.moveAndGetSuccessor(d.laptop, move...)
 		d.expectShopReads(successor, "shoes")
 
-		d.oldVault.intercept(nil)
+		d.oldVault.intercept(nil) // back to normal service
 		d.laptop.expectExit(cli.ExitOK, "so the grant that replaced it ends too", "grant", "list")
 		d.expectShopReads(successor, "revoked")
 	})
 }
 
+// A grant that was transferred from an export can be revoked while the old vault is down, and cannot be transferred again.
 func TestRevokeAfterMoveFromCopy(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
 		d.oldVault.intercept(badGateway)
 
+		// Only grants that --grant names are transferred.
 		d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveFromCopyArgs(path)...)
 		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(path, "--grant", "Corner Shop")...)
 
@@ -60,6 +67,8 @@ func TestRevokeAfterMoveFromCopy(t *testing.T) {
 func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
+
+		// The move will not name the first grant. It names the other two, one of which is revoked after the export.
 		unnamed := d.grant
 		kept := d.approve(d.laptop)
 		revoked := d.approve(d.laptop)
@@ -73,10 +82,13 @@ func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
 		d.laptop.mustRun("strand", "move", "purchases", "--to", d.oldVault.id, "--yes") // it knows nothing of the move from the copy
 		d.expectShopReads(unnamed, "revoked")
 		d.expectShopReads(kept, "shoes")
+
+		// The kept grant was replaced in both moves. The other two grants, and the revoked one's successor, have ended.
 		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
 	})
 }
 
+// The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse its successor.
 func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -93,6 +105,7 @@ func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 	})
 }
 
+// The holder removes a strand because its vault is down during a revocation. Restoring it brings back only the files.
 func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -120,6 +133,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		p.mustRun("vault", "add", "health", "--class", "Health", "--provider", second.id)
 		p.upload("health/pulse", "60")
 
+		// Make a complete export of three files: 2026.json, 1-large and pulse. The fourth entry of the ZIP file is its index.
 		folder := t.TempDir()
 		path := filepath.Join(folder, "copy.zip")
 		p.mustRun("vault", "export", path)
@@ -145,6 +159,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		p.expectExit(cli.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
 			incomplete[0])
 
+		// The good export also stays after the holder has removed what could not be read.
 		p.mustRun("vault", "rm", "purchases/1-large")
 		p.mustRun("strand", "remove", "--id", "health")
 		p.expectExit(cli.ExitRefused, "since it has strand health", "vault", "export", path)
@@ -155,6 +170,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 	})
 }
 
+// Even with --abandon, passport close must delete nothing while a reachable vault fails to list or send a file.
 func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -220,6 +236,7 @@ func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(cli.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
 
+		// Move from an export with one damaged file. A repeat names that file, and the command that the shop needs.
 		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
 		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(damaged, "--abandon", "--grant", string(stored.Name))...)
 		for _, says := range []string{"purchases lacks these files of the exported copy: other. ", "dcann vault put purchases/NAME",
@@ -266,6 +283,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		path := d.export()
 		d.oldVault.intercept(badGateway)
 
+		// Refused are another holder's export, a file that is no export, and an unknown company.
 		stranger := newPerson(t, d.address)
 		stranger.mustRun("wallet", "init")
 		stranger.expectExit(cli.ExitUsage, "a copy of another passport", d.moveFromCopyArgs(path)...)
@@ -273,6 +291,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		d.laptop.expectExit(cli.ExitUsage, "not a ZIP file", d.moveFromCopyArgs(d.laptop.file("sheet"))...)
 		d.laptop.expectExit(cli.ExitRefused, "you have no grant", d.moveFromCopyArgs(path, "--grant", "Other Shop")...)
 
+		// So is an export in which the grant's file has a wrong signature, or a stored file has changed.
 		d.laptop.expectExit(cli.ExitRefused, "of the copy is damaged", d.moveFromCopyArgs(d.rezip(path, func(entries map[string]string) {
 			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
 			signature := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(entries[name], 2)

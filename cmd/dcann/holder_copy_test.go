@@ -18,6 +18,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the
+// shop must get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
+
 // unzip returns the entries of a ZIP file.
 func (d *deployment) unzip(path string) map[string]string {
 	d.t.Helper()
@@ -74,6 +78,7 @@ func (d *twoDevices) moveAndGetSuccessor(p *person, args ...string) grantRef {
 	return grantRef{registry.ID(d.newVault.id), grant.Name(name[1])}
 }
 
+// strand move --from-copy takes the files from an export, and transfers only the grants that --grant names.
 func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -98,15 +103,18 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 		d.newVault.intercept(dropEachResponseOnce())
 		d.phone.interceptPosts(dropEachResponseOnce())
 		d.phone.retryUntilSuccess(5, move...)
-		d.newVault.intercept(nil)
+		d.newVault.intercept(nil) // back to normal service
 		d.phone.interceptPosts(nil)
 
+		// Repeating the move must not bring back a file that was deleted since.
 		d.phone.mustRun("vault", "rm", "purchases/a:b/CON")
 		successor := d.moveAndGetSuccessor(d.phone, move...)
 		d.expectShopReads(successor, "shoes")
 		d.phone.expectExit(cli.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON") // the repeat has stored nothing
 
 		d.phone.mustRun("vault", "undelete", "purchases/a:b/CON")
+
+		// The file's old date and the receipts have come along.
 		d.phone.expectStdoutContains("2001-09-09T01:46:40Z", "vault", "ls", "purchases/a:b")
 		d.phone.expectStdoutContains(" read ", "receipts")
 		for _, p := range []*person{d.phone, d.laptop} {
@@ -126,6 +134,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 	})
 }
 
+// passport close must save every file in an export before it deletes the holder's places (folders) at all vaults.
 func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -134,12 +143,14 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		path := d.phone.file("last.zip")
 		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
-		// Closing needs a confirmation, all vaults, and an export that is up to date.
+		// Closing needs --yes, which is cut off here, and an answer from every vault.
 		d.phone.expectExit(cli.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
 		d.phone.expectExit(cli.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
 		d.expectShopReads(d.grant, "shoes")
 		d.newVault.intercept(nil)
+
+		// A file that arrives during the export stops the closing.
 		d.oldVault.beforeRequest(http.MethodGet, "/z", func() {
 			d.laptop.mustRun("vault", "add", "purchases", "--class", purchases) // ends the freeze
 			d.laptop.upload("purchases/late", "late")
@@ -159,6 +170,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 			t.Errorf("the vaults have %d places: expected 0", left)
 		}
 
+		// The exports must have the files of both places, and three receipts: for the grant, the read and the revocation.
 		saved := map[string]string{}
 		copies, _ := filepath.Glob(d.phone.file("last*.zip"))
 		for _, path := range copies {

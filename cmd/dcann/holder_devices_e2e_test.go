@@ -19,6 +19,10 @@ import (
 
 // Tests of one passport that is used from two devices at once.
 // holder_devices_test.go has the cases that run without the tag e2e.
+//
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the
+// shop must get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
 
 // A move or renewal replaces a grant with a successor. A concurrent revocation of either must end both.
 func TestNoSuccessorOutlivesARevocation(t *testing.T) {
@@ -36,7 +40,7 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 			d.interruptAfterDeposit(d.moveArgs()...)
 			d.newVault.intercept(badGateway)
 			d.phone.mustRun("grant", "revoke", string(d.grant.name))
-			d.newVault.intercept(nil)
+			d.newVault.intercept(nil) // back to normal service
 			d.laptop.mustRun(d.moveArgs()...)
 		},
 		"phone revokes the successor while a move is interrupted": func(d *twoDevices) {
@@ -63,6 +67,7 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 	}
 }
 
+// Of two concurrent renewals, the first wins. The loser revokes its own new grant, so that only one is live.
 func TestTwoDevicesRenewAtOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -73,6 +78,7 @@ func TestTwoDevicesRenewAtOnce(t *testing.T) {
 	})
 }
 
+// If the phone cannot read the current strands, it must fail and say so, since the laptop may have moved them.
 func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -91,6 +97,7 @@ func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 	})
 }
 
+// If a vault has lost a revocation or a renewal, the wallet must end the old grant again.
 func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -129,6 +136,7 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 	})
 }
 
+// Each command must fetch the vault's list of grants once, and not once for each of the six grants.
 func TestRenewAndRevokeListVaultOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

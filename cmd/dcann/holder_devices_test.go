@@ -17,6 +17,7 @@ type twoDevices struct {
 	grant              grantRef
 }
 
+// newTwoDevices starts with "shoes" in purchases/2026.json at the old vault, and a grant for Corner Shop to read it.
 func newTwoDevices(t *testing.T) *twoDevices {
 	d := &twoDevices{deployment: newDeployment(t)}
 	d.oldVault = d.addVault("Old Vault")
@@ -44,7 +45,7 @@ func (d *twoDevices) interruptAfterDeposit(args ...string) {
 		backend.ServeHTTP(w, r)
 	})
 	d.laptop.expectExit(cli.ExitUnavailable, "To end both: dcann grant revoke "+string(d.grant.name), args...)
-	d.oldVault.intercept(nil)
+	d.oldVault.intercept(nil) // back to normal service
 }
 
 // afterStrandsAreRead runs a command on the phone after the laptop's next command has read the strands, and before it
@@ -74,6 +75,7 @@ func TestTwoDevicesChangeAStrandAtOnce(t *testing.T) {
 		d.laptop.expectExit(cli.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
 		d.laptop.expectStdoutMatches(`\ASTRAND.*\nnotes .*Health\npurchases .*\z`, "vault", "ls")
 
+		// The laptop must not remove a strand that the phone has just moved.
 		d.afterStrandsAreRead("strand", "move", "notes", "--to", d.newVault.id, "--yes")
 		d.laptop.expectExit(cli.ExitRefused, "", "vault", "rm", "notes", "--yes")
 		d.laptop.expectStdoutMatches(`notes +Next Vault`, "vault", "ls")

@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json.
+
+// A move must not start if the old vault cannot list all files, because it would leave those behind.
 func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -38,6 +41,7 @@ func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 	})
 }
 
+// A download, an upload and a move must each fail after --timeout without progress, even with --retry.
 func TestStalledTransferTimesOut(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -91,7 +95,7 @@ func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 		})
 		p.expectExit(cli.ExitUnavailable, "127.0.0.1", add...)
 
-		v.intercept(nil)
+		v.intercept(nil) // back to normal service
 		p.mustRun(append(add, "--allow-private")...)
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// vault put and vault get copy whole folders, skip unchanged files, and go on after a bad file.
 func TestFolderUploadAndDownload(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -23,10 +24,12 @@ func TestFolderUploadAndDownload(t *testing.T) {
 			p.writeFile("in/"+name, content)
 		}
 
+		// A second upload sends only the changed file.
 		p.expectExit(cli.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
 		p.writeFile("in/a.txt", "A")
 		p.expectExit(cli.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
 
+		// A second download writes only the file that differs locally.
 		get := []string{"vault", "get", "purchases/in/", "--out", p.file("out")}
 		p.expectExit(cli.ExitOK, "wrote 4 files; 0 unchanged", get...)
 		p.writeFile("out/deep/b.txt", "x")
@@ -41,7 +44,7 @@ func TestFolderUploadAndDownload(t *testing.T) {
 		p.expectExit(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
 		p.expectExit(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
 
-		// Bad files are reported, and do not stop the others.
+		// A name with a control character and a symlink loop are left out. The new file is still stored.
 		p.writeFile("in/Icon\r", "")
 		p.writeFile("in/new", "new")
 		d.check(os.Symlink(p.file("in"), p.file("in/circle")))
@@ -68,6 +71,8 @@ func TestFolderUploadAndDownload(t *testing.T) {
 func TestWalletImportRejectsHugeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
+
+		// Each beginning of a sparse 4 GiB file maps to its error. The second is the header of an encrypted export.
 		for start, want := range map[string]string{"a film": "is not a wallet export", "age-encryption.org/v1\n": "too large (4 GiB)"} {
 			if err := os.Truncate(p.writeFile("huge", start), 4<<30); err != nil {
 				t.Fatal(err)

@@ -9,6 +9,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json.
+
 func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -36,6 +38,7 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 	})
 }
 
+// A download must not write through a symlink, or a vault could overwrite files outside the output directory.
 func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -50,6 +53,7 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 			p.upload("purchases/"+name, "theirs")
 		}
 
+		// All three uploads lead through a symlink, so only 2026.json is written. An empty content means no file.
 		p.expectExit(cli.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
 		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
 			if got, _ := os.ReadFile(p.file(name)); string(got) != want {

@@ -21,6 +21,11 @@ import (
 // Tests of strand move and vault undelete. A move copies the files of a strand to a place (a folder) at the new vault,
 // swaps the vault in the passport, reissues the grants, and deletes the old place.
 // holder_move_test.go has the cases that run without the tag e2e.
+//
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
 
 // A current gate refuses the late upload, because the place is frozen. A legacy gate accepts it, so the move must copy
 // it.
@@ -44,9 +49,12 @@ func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 	})
 }
 
+// A move makes the old place read-only. Cancelling must make it writable again, even if the new vault stays down.
 func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
+
+		// Both vaults fail when the move shows the strand to the new one.
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if isDisclosure(r) {
 				d.newVault.intercept(badGateway)
@@ -58,7 +66,7 @@ func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 		})
 		d.laptop.expectExit(cli.ExitUnavailable, "is read-only until", d.moveArgs()...)
 
-		d.oldVault.intercept(nil)
+		d.oldVault.intercept(nil) // back to normal service
 		d.phone.expectExit(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
 		d.phone.expectExit(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
 		d.phone.upload("purchases/new", "new")
@@ -70,10 +78,13 @@ func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
+
+		// A quota of 4 bytes is too small for the 5 bytes of "shoes".
 		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 4 })
 		d.laptop.expectExit(cli.ExitRefused, "needs room for 1 files with 5 bytes", d.moveArgs()...)
 		d.laptop.expectStdout("", "strand", "move", "--list")
 
+		// With enough room the move succeeds. Unix time 1e9 is 2001-09-09T01:46:40Z.
 		d.restartEmpty(d.newVault, func(c *gate.Config) { c.Limits.Bytes = 100 })
 		session := d.laptop.session(d, d.oldVault)
 		places, err := session.Places(t.Context())
@@ -89,6 +100,8 @@ func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 func TestMoveVerifiesFilesBeforeSwapAndDeletion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
+
+		// The new vault corrupts what it stores, so the strand must stay at the old one, and stay writable.
 		root := d.useWebDAVUpstream(d.newVault)
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			d.tamperWithFiles(root, "shoes", "sh0es")
@@ -121,6 +134,8 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 		p.expectExit(cli.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
 		p.expectExit(cli.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
 		p.mustRun("strand", "move", "purchases", "--cancel", "--yes")
+
+		// The new vault's version of 2026.json is kept under a name with a part of its SHA-256 hash.
 		for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
@@ -156,6 +171,7 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	})
 }
 
+// The new vault has no versions from before the move, so undelete --at such a time takes each file's oldest version.
 func TestUndeleteToTimeBeforeMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -184,6 +200,7 @@ func TestUndeleteToTimeBeforeMove(t *testing.T) {
 			}
 		}
 
+		// A file that did not exist at the given time is not brought back.
 		p.upload("purchases/planted", "thief")
 		p.mustRun("vault", "rm", "purchases/planted")
 		p.expectExit(cli.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
@@ -222,6 +239,7 @@ func TestReceiptsSurviveRemovalOfLastStrand(t *testing.T) {
 		d.expectShopReads(d.grant, "shoes")
 		d.laptop.mustRun("vault", "rm", "purchases", "--yes")
 
+		// The receipts are for the grant, the read and the revocation. The shop pays 0.25 EUR for each access.
 		d.phone.expectExit(cli.ExitOK, "verified 3 receipts", "receipts")
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectStdoutContains("0.25 EUR", "receipts")
@@ -274,6 +292,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		p.upload("purchases/both", "laptop")
 		p.expectExit(cli.ExitOK, "purchases/both has changed at both vaults", move...)
 
+		// A change at one vault wins. For a change at both, the old vault's version is kept as a conflict file.
 		for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
 			"both.conflict-45569da5": "phone", "z": "first"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
@@ -292,11 +311,14 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		v := d.addVault("Vault")
 		other := d.addVault("Other Vault")
 		p, _ := d.addHolder(v)
+
+		// A strand cannot move while one of its grants also covers another strand.
 		p.mustRun("vault", "add", "returns", "--class", purchases)
 		both := d.approve(p)
 		p.expectExit(cli.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
 		p.mustRun("grant", "revoke", string(both.name[:holder.ShortName]))
 
+		// A grant survives an interrupted edit of its strand, and can be renewed.
 		g := d.approve(p, "--strand", "purchases")
 		p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
@@ -317,9 +339,12 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		p.mustRun("grant", "renew", "--yes", string(g.name))
 		d.expectShopReads(g, "shoes")
 
+		// An open grant, which is for anyone, needs a public strand.
 		p.expectExit(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
 		p.mustRun("strand", "edit", "returns", "--visibility", "public")
 		p.mustRun("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+
+		// Removing a strand revokes its grants, or warns if the vault is down.
 		p.mustRun("strand", "remove", "--id", "purchases")
 		p.expectGrants("live", "replaced", "revoked", "revoked")
 

@@ -17,6 +17,10 @@ import (
 
 // Tests of strand move when a vault loses or corrupts files. A move must never delete the last good copy of a file.
 // holder_move_loss_test.go has the cases that run without the tag e2e.
+//
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal.
 
 // reportDataLoss makes a gate report that it has lost writes, as after a restore.
 func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -30,6 +34,8 @@ func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler
 		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-06-11T00:00:00Z"}],"places":`), 1))
 }
 
+// If the old vault reports a loss of data, files that it lacks or has in another version must not be dropped, whether the
+// interrupted move is repeated or cancelled.
 func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	t.Parallel()
 	for name, flag := range map[string]string{"repeated": "--cancel=false", "cancelled": "--cancel"} {
@@ -47,6 +53,8 @@ func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 
 				d.laptop.mustRun(append(d.moveArgs(), flag)...)
 				d.phone.expectStdout("precious", "vault", "get", "purchases/lost")
+
+				// The suffix of a conflict file comes from the SHA-256 hash of its content.
 				d.phone.expectStdout("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
 			})
 		})
@@ -74,6 +82,7 @@ func TestUndeleteReturnsToOldVaultAfterNewVaultRollsBack(t *testing.T) {
 	})
 }
 
+// An interrupted move leaves the only copy of 2026.json at the new vault. A later move there must keep that file.
 func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -89,6 +98,7 @@ func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 	})
 }
 
+// A move to a third vault is refused while the first move is unfinished. --abandon allows it, and keeps the old place.
 func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -102,6 +112,7 @@ func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 	})
 }
 
+// Once the holder has abandoned the old place, neither a repeat of the move nor a later move may delete it.
 func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
 		d.interruptAfterDeposit(d.moveArgs()...)
@@ -114,13 +125,14 @@ func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
 
 		d.oldVault.intercept(badGateway)
 		d.laptop.expectExit(cli.ExitOK, "", d.moveArgs()...)
-		d.oldVault.intercept(nil)
+		d.oldVault.intercept(nil) // back to normal service
 		d.laptop.expectExit(cli.ExitOK, "--finish", d.moveArgs()...)
 		d.laptop.mustRun("strand", "move", "purchases", "--to", d.addVault("Third Vault").id, "--yes")
 		d.expectPlaces(d.oldVault, 1)
 	})
 }
 
+// With --finish, a file that is missing at the new vault is copied again, and the command says so.
 func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -133,6 +145,7 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 	})
 }
 
+// The move cannot tell whether a missing file was deleted or lost, so it stops until the holder decides.
 func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -151,6 +164,8 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	})
 }
 
+// A legacy gate answers 500 both for a damaged file and for an outage. If every read fails, the move assumes an outage. If
+// only one fails, it reports that file as damaged.
 func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -185,6 +200,7 @@ func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 	})
 }
 
+// Subtest n rolls the new vault back to just before the move's nth write. The loop ends after the last write.
 func TestUndeleteRepairsRollbackToAnyStepOfMove(t *testing.T) {
 	t.Parallel()
 	for n := int32(1); ; n++ {
@@ -198,6 +214,7 @@ func TestUndeleteRepairsRollbackToAnyStepOfMove(t *testing.T) {
 	}
 }
 
+// The new vault is rolled back to before it got the file z. Repeating the finished move must copy z again.
 func TestRepeatedMoveRestoresFilesThatNewVaultLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -223,6 +240,7 @@ func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 		p.upload("purchases/2026.json", "boots")
 		p.interruptMoveWhileCopying(second)
 
+		// The old vault's storage loses both files: an empty replacement deletes a file.
 		d.tamperWithFiles(root, "boots", "")
 		d.tamperWithFiles(root, "z", "")
 		p.expectExit(cli.ExitOK, "might be out of date", "strand", "move", "purchases", "--to", second.id, "--yes")
@@ -243,6 +261,7 @@ func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 		}
 		g := d.approve(p)
 
+		// Corrupt a small and a large file, and delete a third.
 		d.tamperWithFiles(root, "flipped", "flapped")
 		d.tamperWithFiles(root, large, "L"+large[1:])
 		d.tamperWithFiles(root, "missing", "")

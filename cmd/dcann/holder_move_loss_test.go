@@ -8,6 +8,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json.
+
 // interruptMoveWhileCopying adds a file named z, and starts a move that copies all other files and then fails on z.
 func (p *person) interruptMoveWhileCopying(to *testVault) {
 	p.upload("purchases/z", "z")
@@ -19,7 +21,7 @@ func (p *person) interruptMoveWhileCopying(to *testVault) {
 		backend.ServeHTTP(w, r)
 	})
 	p.expectExit(cli.ExitUnavailable, "add --cancel", "strand", "move", "purchases", "--to", to.id, "--yes")
-	to.intercept(nil)
+	to.intercept(nil) // back to normal service
 }
 
 // A file is corrupted at the old vault after a move has copied it. Cancelling the move must bring the good copy back.

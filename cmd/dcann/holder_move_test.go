@@ -25,6 +25,10 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal.
+
 var newerJSONMembers = regexp.MustCompile(`,"(dcann_features":\[[^]]*]|(sha256|stored)":"[^"]*"|used":true)`)
 
 // asLegacyGate makes a gate behave like one of an earlier release: it rejects the newer requests, and strips the newer
@@ -86,7 +90,7 @@ func (v *testVault) beforeRequest(method, segments string, do func()) {
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.Contains(r.URL.Path+"/", "/"+strings.Trim(segments, "/")+"/") {
 			once.Do(func() {
-				v.intercept(nil)
+				v.intercept(nil) // back to normal service
 				do()
 			})
 		}
@@ -145,6 +149,8 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 		d.laptop.upload("purchases/deleted", "old")
 		d.laptop.mustRun("vault", "rm", "purchases/deleted")
 		d.newVault.beforeRequest(http.MethodPut, "/2026.json", func() { d.phone.upload("purchases/during", "phone") })
+
+		// The laptop's move stops after the passport names the new vault. The phone can finish it, but not cancel it.
 		d.interruptAfterDeposit(d.moveArgs()...)
 
 		d.phone.expectStdoutContains("leaving", "strand", "move", "--list")
@@ -169,6 +175,7 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 	})
 }
 
+// A gate in front of a WebDAV server keeps no deleted files, so each command that deletes there must say so.
 func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -20,7 +20,8 @@ func peakMemory(pid int64) (kB int64) {
 	return kB
 }
 
-// The download of a 100 MB file breaks every 4 MB. Memory is sampled at each resumption.
+// The download of a 100 MB file breaks every 4 MB, so it takes at least 25 requests. The command's memory, sampled at each
+// resumption, must not grow with the file.
 func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 	t.Parallel()
 	d := newDeployment(t)

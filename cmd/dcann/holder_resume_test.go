@@ -81,6 +81,7 @@ func withWeakETag(h http.Header) {
 	h.Del("Content-Length")
 }
 
+// A download that breaks off must continue where it stopped, if the wallet can tell that the file is unchanged.
 func TestDownloadsResume(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -101,6 +102,7 @@ func TestDownloadsResume(t *testing.T) {
 			}
 		}
 
+		// Without a digest, a download resumes only if the file was not written just now.
 		upstream := &flakyDownload{cutAfter: 30_000, edit: withoutDigest}
 		v.intercept(upstream.serve)
 		p.expectExit(cli.ExitUnavailable, "cut off", get...) // its ETag may miss a second write in the same second
@@ -108,6 +110,7 @@ func TestDownloadsResume(t *testing.T) {
 		expectDownload(upstream.serve)
 		expectDownload((&flakyDownload{cutAfter: 30_000, edit: withWeakETag}).serve)
 
+		// 100,000 bytes in parts of 30,000 take four requests.
 		line := &flakyDownload{cutAfter: 30_000}
 		expectDownload(line.serve)
 		if n := line.requests.Load(); n != 4 {
@@ -146,10 +149,13 @@ func TestDownloadsResume(t *testing.T) {
 		}
 
 		p.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")
+
+		// The file now comes from the new vault, so the old one may be down.
 		expectDownload(badGateway)
 	})
 }
 
+// If a file changes between two parts of a download, the command must fail and leave the output file as it was.
 func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -174,15 +180,18 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 			code           int
 			message        string
 		}{
+			// The file is replaced: at a plain gate, behind a compressing proxy, and at a server that ignores If-Range.
 			{change: replace, ignoresIfRange: false, code: cli.ExitUnavailable, message: "during the download"},
 			{change: replace, edit: withWeakETag, ignoresIfRange: false, code: cli.ExitUnavailable, message: "during the download"},
 			{change: replace, edit: withoutDigest, ignoresIfRange: true, code: cli.ExitUnavailable, message: "during the download"},
+			// The file is deleted.
 			{
 				change:         []string{"vault", "rm", "purchases/scan"},
 				ignoresIfRange: false,
 				code:           cli.ExitUnavailable,
 				message:        "during the download",
 			},
+			// The server repeats the old digest, so only the final check can notice the change.
 			{change: replace, edit: hidesChange, ignoresIfRange: true, code: cli.ExitRefused, message: "does not match the digest"},
 		} {
 			p.upload("purchases/scan", first)
@@ -203,6 +212,7 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 	})
 }
 
+// A local file that changes during its upload must not replace the stored version. The folder's other files are stored.
 func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -242,6 +252,7 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 			p.expectStdout("earlier", "vault", "get", "purchases/docs/scan")
 		}
 
+		// The same holds if standard input fails midway.
 		var output strings.Builder
 		args := []string{"vault", "put", "purchases/docs/scan", "-", "--wallet", p.file("wallet")}
 		code := run(t.Context(), args, iotest.TimeoutReader(strings.NewReader("half")), &output, &output, nil)

@@ -19,7 +19,13 @@ import (
 
 // Tests of listing and revoking grants.
 // holder_revoke_test.go has the cases that run without the tag e2e.
+//
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must
+// get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
 
+// Looking up a company would tell the registry whom the holder deals with. So listing and renewing grants must not do that,
+// unless --check asks for it.
 func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -61,6 +67,7 @@ func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 	})
 }
 
+// After a vault is restored from a backup, no grant works until the holder confirms it, and revoked ones stay revoked.
 func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -83,6 +90,8 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.mustRun("grant", "revoke", string(revoked.name))
 
 		nextSecond := time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+
+		// Restore the backup into empty stores.
 		d.newStores(v)
 		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs)
 		d.check(err)
@@ -94,15 +103,18 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.expectExit(cli.ExitOK, "between numbers 0 and 2 are missing", "receipts")
 
 		d.expectShopReads(kept, "paused")
+
+		// Confirming revives a paused or missing grant, but not a revoked one.
 		p.expectExit(cli.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
 		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
 		d.expectShopReads(kept, "shoes")
 		d.expectShopReads(later, "shoes")
 		d.expectShopReads(revoked, "revoked") // the wallet has found it paused, and has repeated its ending
 
+		// Missing grants can be revoked too. The one whose strand the vault has lost is "dropped".
 		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))
 		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
-		v.intercept(nil)
+		v.intercept(nil) // back to normal service
 		p.mustRun("grant", "revoke", string(unwanted.name), string(placeless.name), string(revoked.name))
 		d.expectShopReads(unwanted, "revoked")
 		d.expectShopReads(revoked, "revoked")
@@ -111,6 +123,8 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 
 		// Both the holder and the shop see the restore in the receipts.
 		p.expectStdoutContains("restored from a backup", "receipts")
+
+		// The shop has read twice under this grant, at 0.25 EUR each.
 		p.expectStdoutContains("promised you 0.50 EUR", "receipts", string(kept.name))
 
 		_, text, _ := strings.Cut(p.mustRun("grant", "show", "-o", "json", string(kept.name)), `"grant":`)

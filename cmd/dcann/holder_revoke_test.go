@@ -9,6 +9,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
+
 // secondDevice returns another wallet for the same passport, set up from the recovery sheet.
 func (p *person) secondDevice(d *deployment) *person {
 	other := newPerson(p.t, d.address)
@@ -16,6 +20,7 @@ func (p *person) secondDevice(d *deployment) *person {
 	return other
 }
 
+// A renewal or a move replaces a grant with a successor. Revoking the old grant by its name must end the successor too.
 func TestRevokingEndsTheSuccessors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -35,8 +40,10 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
 		p.expectExit(cli.ExitUnavailable, "but the old grant may not have ended yet",
 			"strand", "move", "purchases", "--to", second.id, "--yes")
-		first.intercept(nil)
+		first.intercept(nil) // back to normal service
 		p.mustRun("grant", "revoke", string(halfMoved.name))
+
+		// The renewed grant is "replaced". Its successor, the half-moved grant and that one's successor are revoked.
 		p.expectGrants("replaced", "revoked", "revoked", "revoked")
 		p.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
 
@@ -70,6 +77,7 @@ func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 		p.mustRun("grant", "revoke", string(d.shop.ID))
 		d.expectShopReads(g, "revoked")
 
+		// The vault still lies. Removing the strand must revoke its grant all the same.
 		g = d.approve(p)
 		p.mustRun("strand", "remove", "--id", "purchases")
 		d.expectShopReads(g, "revoked")

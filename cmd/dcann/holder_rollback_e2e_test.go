@@ -41,7 +41,7 @@ func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 		d.newVault.intercept(badGateway)
 		d.laptop.mustRun("strand", "remove", "--id", "purchases")
 		d.laptop.mustRun("vault", "add", "purchases", "--class", purchases, "--provider", d.oldVault.id)
-		d.newVault.intercept(nil)
+		d.newVault.intercept(nil) // back to normal service
 		d.expectExport(cli.ExitRefused, "boots", "")
 		d.laptop.upload("purchases/2026.json", "anew")
 		d.expectExport(cli.ExitOK, "anew", "boots")
@@ -90,6 +90,7 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 	})
 }
 
+// If a file was edited behind the gate, the export saves only its old version in an extra archive.
 func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -108,10 +109,13 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 		if entries := d.unzip(kept[0]); entries["purchases/2026.json"] != "shoes" || entries["purchases/other"] != "" {
 			t.Errorf("the replaced files are %.40q: expected the old 2026.json, and not the unchanged file", entries)
 		}
+
+		// If the old export's version is damaged, the whole old export is kept.
 		d.laptop.expectExit(cli.ExitOK, "the older copy was kept as", "vault", "export", damaged)
 	})
 }
 
+// An upload during passport close must either be refused, or be in the final export.
 func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
 		closeArgs := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
@@ -121,9 +125,12 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 			d.oldVault.beforeRequest(http.MethodDelete, vault.PathPlaces, func() { d.phone.expectExit(cli.ExitOK, "", put...) })
 			d.laptop.expectExit(cli.ExitUnavailable, "has changed since the copy", closeArgs...)
 		} else {
+			// A close that fails while it exports leaves the strand writable.
 			d.oldVault.failRequests(http.MethodGet, "/2026.json")
 			d.laptop.expectExit(cli.ExitUnavailable, "nothing is deleted", closeArgs...)
 			d.phone.upload("purchases/between", "between")
+
+			// A close that fails while it deletes leaves the strand frozen, until the holder cancels it.
 			d.oldVault.failRequests(http.MethodDelete, vault.PathPlaces)
 			d.laptop.expectExit(cli.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
 			d.oldVault.intercept(nil)
@@ -140,6 +147,7 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 	})
 }
 
+// undelete swaps a file with its previous version. A retry after a lost response must not swap it back.
 func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	withCurrentAndLegacyGates(t, func(d *twoDevices) {
 		undelete := []string{"vault", "undelete", "purchases/2026.json"}
@@ -166,6 +174,7 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	})
 }
 
+// At a legacy gate that keeps no versions, undelete would destroy the current file. The holder must delete that first.
 func TestUndeleteOverwritesNoFileAtLegacyGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

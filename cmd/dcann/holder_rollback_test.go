@@ -15,6 +15,9 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault.
+
 // withSnapshots restarts a gate on an empty database. snapshot copies the database, and restore rolls the gate back to
 // that copy.
 func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
@@ -83,22 +86,28 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.phone.upload("purchases/2026.json", "boots")
 		d.backdate(root)
 		d.expectExport(cli.ExitOK, "boots")
+
+		// tamperWithFiles plays the restore. The export gets "shoes", and saves "boots" in an extra archive, only once.
 		d.tamperWithFiles(root, "boots", "shoes")
 		d.expectExport(cli.ExitOK, "shoes", "boots")
 		d.expectExport(cli.ExitOK, "shoes")
 
+		// The version from behind the gate is saved too when an upload replaces it.
 		d.phone.upload("purchases/2026.json", "clogs")
 		d.expectExport(cli.ExitOK, "clogs", "shoes")
 		d.phone.upload("purchases/2026.json", "socks")
 		d.laptop.upload("purchases/2026.json", "laces")
 		d.expectExport(cli.ExitOK, "laces") // changes through the gate leave nothing behind
 
+		// A restore also counts if it follows an upload that was never exported.
 		d.phone.upload("purchases/2026.json", "soles") // the restore undoes this write too
 		d.tamperWithFiles(root, "soles", "clogs")
 		d.expectExport(cli.ExitOK, "clogs", "laces")
 
 		d.phone.upload("purchases/2026.json", "heels")
 		d.expectExport(cli.ExitOK, "heels", "clogs")
+
+		// It also counts if an upload follows it before the next export.
 		d.tamperWithFiles(root, "heels", "old clogs")
 		d.phone.upload("purchases/2026.json", "old clogs, edited") // the holder has not noticed the restore
 		d.expectExport(cli.ExitOK, "old clogs, edited", "heels")
@@ -132,7 +141,7 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 	d.laptop.expectExit(cli.ExitUnavailable, "add --cancel", d.moveArgs()...)
 	d.laptop.upload("purchases/2026.json", "boots")
 	d.laptop.mustRun(d.moveArgs()...)
-	d.newVault.intercept(nil)
+	d.newVault.intercept(nil) // back to normal service
 	if changes.Load() < n {
 		return false
 	}

@@ -15,11 +15,14 @@ func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 		old := d.addVault("Old Vault")
 		next := d.addVault("Next Vault")
 		p, _ := d.addHolder(old)
+
+		// "later" stands for a shape of a future release.
 		link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 			a.Shapes = []string{"purchase", "later"}
 			a.Since = "2026-01"
 		})
 
+		// The approval fails at a legacy gate, which is one of an earlier release, and works at a current one.
 		old.legacy.Store(true)
 		p.expectExit(cli.ExitRefused, "Old Vault cannot limit a grant", "grant", "approve", "--yes", link)
 
@@ -27,6 +30,7 @@ func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 		p.upload("purchases/later/current.ndjson", "{}")
 		p.expectExit(cli.ExitOK, "1 file of later, a shape that this wallet does not know", "grant", "approve", "--yes", link)
 
+		// The same holds for a move.
 		move := []string{"strand", "move", "purchases", "--to", next.id, "--yes"}
 		next.legacy.Store(true)
 		p.expectExit(cli.ExitRefused, "Next Vault cannot limit a grant", move...)

@@ -17,7 +17,11 @@ import (
 
 // Tests of repeated requests and sign-ins from one company.
 // holder_signin_test.go has the cases that run without the tag e2e.
+//
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it. expectGrants
+// takes the statuses of all grants, in alphabetical order.
 
+// Approving or revoking one grant must remind the holder of the company's other grants.
 func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -26,6 +30,8 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 		second := d.approve(p)
 
 		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
+
+		// This approval makes a third grant, so two remain after the first is revoked.
 		p.expectExit(cli.ExitOK, brief, "grant", "approve", "--yes", d.requestLink())
 		p.expectExit(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
 
@@ -41,6 +47,7 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 	})
 }
 
+// A sign-in reuses the company's grant, unless it asks for records from an earlier month than before.
 func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -71,8 +78,12 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 		signIn("2026-02", "2026-01", false)
 		signIn("2025-01", "2025-01", true)
 		signIn("2025-01", "2025-01", false)
+
+		// The holder grants less than was asked for. The same request then reuses that grant.
 		signIn("2024-01", "2024-06", true, "--since", "2024-06")
 		signIn("2024-01", "2024-06", false)
+
+		// An empty month asks for all records.
 		signIn("", "2024-06", true) // the months that the holder has left out stay out
 		signIn("", "2024-06", false)
 	})
@@ -99,6 +110,7 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 			return text.Grant
 		}
 
+		// A sign-in that asks for no data makes no grant.
 		alone := d.requestLink(func(a *grant.Ask, _ *grant.Signer) {
 			a.SignIn = true
 			a.Permission = grant.Permission{}
@@ -108,6 +120,7 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 		p.expectExit(cli.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
 		p.expectGrants()
 
+		// The second sign-in reuses the first one's grant, and cannot narrow it.
 		first := signIn(since("2026-01"), "--since", "2026-06")
 		if again := signIn(since("2026-02")); first == "" || again != first {
 			t.Errorf("the sign-ins name %q and %q: expected the same grant", first, again)
@@ -116,6 +129,8 @@ func TestRepeatedSignInReusesGrant(t *testing.T) {
 		p.expectExit(cli.ExitRefused, "revoke grant "+string(first),
 			"grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
 		p.expectGrants("live")
+
+		// After a revocation, a sign-in makes a new grant.
 		p.mustRun("grant", "revoke", string(first))
 		signIn(since("2026-02"))
 		p.expectGrants("live", "revoked")

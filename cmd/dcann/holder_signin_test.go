@@ -12,6 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// A repeated sign-in reuses its grant until the holder adds a strand (a folder of data) of a class that the shop asks for. A
+// strand that the holder has once left out stays out.
 func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -47,15 +49,18 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 		}
 		p.mustRun("grant", "revoke", string(signIn("name"))) // no strand matches, so the wallet creates one
 
+		// A grant covers one vault, so "work" at the second vault is not included.
 		add("home", "PhysicalAddress", first)
 		add("work", "PhysicalAddress", second)
 		p.mustRun("grant", "revoke", string(signIn("home name")))
 
+		// The holder leaves "home" out, and the next sign-in remembers that.
 		old := signIn("name", "--strand", "name")
 		if again := signIn("name"); again != old {
 			t.Errorf("after leaving out a strand: got grant %s: expected %s to be reused", again, old)
 		}
 
+		// A new matching strand gives a wider grant.
 		add("email", "EmailAddress", first)
 		wider := signIn("email name")
 		if again := signIn("email name"); again != wider {
@@ -64,6 +69,8 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 
 		classes = append(classes, pd+"TelephoneNumber") // no grant covers this, and home stays out all the same
 		signIn("email name")
+
+		// A new matching strand at the second vault gets a grant of its own.
 		add("phone", "TelephoneNumber", second)
 		elsewhere := signIn("phone")
 		if again := signIn("phone"); again != elsewhere {

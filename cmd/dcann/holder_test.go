@@ -22,6 +22,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
+
 // retryUntilSuccess repeats a command while it exits as unavailable, and returns its output. It expects atLeast such
 // failures.
 func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
@@ -44,6 +48,7 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
 
+		// The first attempt creates the passport, but loses the registry's response.
 		p.interceptPosts(dropResponse)
 		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "init")
 		p.interceptPosts(nil)
@@ -56,6 +61,7 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 			t.Fatal("with unwritable stdout: exit code 0: expected a failure")
 		}
 
+		// The third attempt prints the sheet of that same passport, with its strongest key.
 		sheet, err := sheet.Parse([]byte(p.mustRun("wallet", "init")))
 		if err != nil || !strings.Contains(stderr.String(), string(sheet.Passport)) {
 			t.Fatalf("%v: the sheet is that of %s, and the first commands made: %s", err, sheet.Passport, &stderr)
@@ -66,11 +72,13 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 			t.Errorf("the sheet does not have the strongest key: %v", err)
 		}
 
+		// The wallet keeps two Ed25519 keys (z6Mk) and one P-256 key (zDn), but not the strongest key.
 		keys := p.mustRun("key", "list")
 		if strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
 		}
 
+		// A finished wallet, or one of a newer release, is never initialised again.
 		p.expectExit(cli.ExitUsage, "has a passport already", "wallet", "init")
 		if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
 			t.Fatal(err)
@@ -79,6 +87,8 @@ func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 	})
 }
 
+// Each write loses its first response. Repeating the command must finish the job, and do nothing twice. The number in
+// retryUntilSuccess is the least number of failures that the command must meet.
 func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -96,7 +106,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		p.retryUntilSuccess(3, "vault", "add", "purchases", "--class", purchases, "--provider", first.id)
 		p.retryUntilSuccess(1, "grant", "approve", "--yes", d.requestLink())
 		p.expectGrants("live")
-		first.intercept(nil)
+		first.intercept(nil) // back to normal service
 		p.upload("purchases/2026.json", "shoes")
 		p.upload("purchases/old/2025.json", "socks")
 
@@ -104,6 +114,7 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 		until := regexp.MustCompile(`That holds until .*`)
 		before := until.FindString(p.mustRun("grant", "show", string(g.name)))
 
+		// A move takes both files and both grants along, and keeps the grants' expiry.
 		dropResponses()
 		p.retryUntilSuccess(8, "strand", "move", "purchases", "--to", second.id, "--yes")
 		d.expectShopReads(g, "shoes")
@@ -123,10 +134,13 @@ func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 			t.Errorf("the receipts are\n%s\nexpected two replacements, and a payment of 0.25 EUR", receipts)
 		}
 
+		// Removing the strand revokes its grants.
 		dropResponses()
 		p.retryUntilSuccess(4, "vault", "rm", "purchases", "--yes")
 		d.expectShopReads(g, "revoked")
 		p.expectStdout("", "vault", "ls")
+
+		// Restoring it brings back the files, but not the grants.
 		dropResponses()
 		p.retryUntilSuccess(3, "vault", "undelete", "purchases")
 		p.expectStdoutContains("Second Vault", "vault", "ls")
@@ -141,6 +155,8 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 		p, _ := d.addHolder(d.addVault("Vault"))
 
 		stranger := testkit.Key()
+
+		// Each expected error text maps to a change that spoils the shop's request.
 		for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
 			"bad-signature":      func(_ *grant.Ask, signer *grant.Signer) { signer.Key = stranger },
 			"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },
@@ -150,6 +166,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 			p.expectExit(cli.ExitRefused, reason, "grant", "deny", d.requestLink(change))
 		}
 
+		// The holder's mistakes: half a link, no --yes, more than the 90 days asked for, and a strand of another class.
 		p.expectExit(cli.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
 		p.expectExit(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", d.requestLink())
 		p.expectExit(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", d.requestLink())
@@ -164,6 +181,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 		p.expectExit(cli.ExitOK, "no grant in force: --all", "grant", "list")
 		p.expectGrants()
 
+		// A suspended company gets no new grant, and --check marks its existing one.
 		d.approve(p)
 		d.setStatus(d.shop.ID, "suspended")
 		p.expectExit(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", d.requestLink())
@@ -182,11 +200,13 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 		d.expectShopReads(g, "shoes")
 		p.mustRun("grant", "revoke", string(d.shop.ID))
 
+		// The receipts are 0 (granted), 1 (read) and 2 (revoked). The vault leaves out the second.
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
 		}))
 		p.expectExit(cli.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
 
+		// The vault puts the signature of receipt 0 on receipt 1.
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			signatures := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(list, -1)
 			if len(signatures) < 2 {
@@ -196,6 +216,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 		}))
 		p.expectExit(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
 
+		// A malformed line must not hide the receipts after it.
 		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return strings.Replace(list, `"receipt":"`, `"receipt":"!`, 1)
 		}))
@@ -203,6 +224,7 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 			t.Errorf("a line that is no receipt has ended the list:\n%s", out)
 		}
 
+		// Once the wallet has verified the receipts, it notices if they vanish.
 		v.intercept(nil)
 		p.expectExit(cli.ExitOK, "verified 3 receipts", "receipts")
 		v.intercept(rewriteResponses(vault.PathReceipts, func(string) string { return "" }))
@@ -232,6 +254,8 @@ func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
 		g := d.approve(p)
+
+		// This caches the proof that the wallet uses once the registry is down.
 		p.mustRun("passport", "check")
 
 		p.registryProxy.Close()
@@ -248,6 +272,8 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		thief, id := d.addHolder(d.addVault("Vault")) // the thief has the holder's device
 		g := d.approve(thief)
 		thiefsGrant := d.approve(thief)
+
+		// The thief destroys a file, replaces the keys, and deactivates the passport.
 		thief.upload("purchases/2026.json", "junk")
 		thief.mustRun("vault", "rm", "purchases/2026.json")
 		thief.mustRun("key", "new", "--name", "his")
@@ -266,6 +292,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 			t.Errorf("recovered the passport %s: expected %s", got, id)
 		}
 
+		// All keys of the stolen device are gone, so the grants that they signed have stopped.
 		record := p.mustRun("passport", "show")
 		for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
 			key, err := wallet.Dir(thief.file("wallet")).Key(name)
@@ -277,15 +304,20 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 
 		p.expectGrants("key-gone", "key-gone")
 		d.expectShopReads(g, "key-gone")
+
+		// undelete first brings back the thief's version. --version selects the original, from the list's first row.
 		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
 		oldest := strings.Fields(versions[1])
 		p.mustRun("vault", "undelete", "purchases")
 		p.expectStdout("junk", "vault", "get", "purchases/2026.json")
 		p.mustRun("vault", "undelete", "purchases/2026.json", "--version", oldest[len(oldest)-2])
+
+		// The holder renews only her own grant.
 		p.mustRun("grant", "renew", "--yes", string(g.name))
 		d.expectShopReads(g, "shoes")
 		d.expectShopReads(thiefsGrant, "key-gone")
 
+		// The same sheet still sets up a further device.
 		laptop := newPerson(t, d.address)
 		laptop.mustRun("wallet", "recover", "--keep-keys", thief.file("sheet"))
 		laptop.mustRun("vault", "add", "health", "--class", "Health")
@@ -295,6 +327,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 	})
 }
 
+// Decoys are random digests that hide how many strands a passport has. If they fill it, new strands replace them.
 func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m := newDeployment(t)

@@ -17,6 +17,9 @@ import (
 
 // Tests of grants whose fate the wallet does not know, because a request was delayed or a vault was restored.
 // holder_unanswered_test.go has the cases that run without the tag e2e.
+//
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it. expectGrants
+// takes the statuses of all grants, in alphabetical order.
 
 // A renewal times out, and reaches the gate only after the holder's next command. That command must prevail.
 func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
@@ -27,8 +30,11 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 			then  []string // the next subcommand of dcann grant
 			wants []string // the statuses of all grants in the end
 		}{
+			// Revoking ends the grant and its delayed successor.
 			{[]string{"revoke"}, []string{"revoked", "revoked"}},
+			// The same renewal again makes no second successor.
 			{[]string{"renew", "--yes"}, []string{"live", "replaced"}},
+			// A different renewal revokes the delayed one.
 			{[]string{"renew", "--yes", "--days", "7"}, []string{"live", "replaced", "revoked"}},
 		} {
 			p, _ := d.addHolder(v)
@@ -37,7 +43,7 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 
 			arrive := v.delayDeposit(t)
 			p.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
-			v.intercept(nil)
+			v.intercept(nil) // back to normal service
 
 			time.Sleep(2 * time.Second) // a grant that is signed now has another name
 			p.mustRun(append(append([]string{"grant"}, c.then...), name)...)
@@ -66,6 +72,8 @@ func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 	})
 }
 
+// If a vault has lost a grant that has a successor elsewhere, confirming must not revive it, and revoking must end the
+// successor.
 func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -87,6 +95,7 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 			d.check(err)
 		})
 
+		// The two successors are live, and the two originals are missing.
 		laptop.expectGrants("live", "live", "missing", "missing")
 		laptop.expectExit(cli.ExitOK, "the grant was replaced", "grant", "confirm", "--yes", string(kept.name))
 		laptop.mustRun("grant", "revoke", string(ended.name))
@@ -104,7 +113,9 @@ func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 			wants []string // the statuses of all grants in the end
 		}{
 			{[]string{"deny"}, []string{"revoked"}},
+			// The same approval again makes no second grant.
 			{[]string{"approve", "--yes"}, []string{"live"}},
+			// A different approval revokes the delayed one.
 			{[]string{"approve", "--yes", "--days", "7"}, []string{"live", "revoked"}},
 		} {
 			p, _ := d.addHolder(v)

@@ -10,6 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// A twoDevices fixture is a holder with a laptop and a phone. She has "shoes" in purchases/2026.json at d.oldVault, and
+// d.grant lets Corner Shop read it. addHolder stores the same file. expectShopReads takes the content that the shop must
+// get, or the reason for its refusal. expectGrants takes the statuses of all grants, in alphabetical order.
+
 // injectFault applies a fault of package faultproxy to the first request that matches. A nil match means any request.
 func (v *testVault) injectFault(fault string, match func(*http.Request) bool) {
 	p := new(faultproxy.Proxy)
@@ -17,6 +21,7 @@ func (v *testVault) injectFault(fault string, match func(*http.Request) bool) {
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) { p.Handler(backend).ServeHTTP(w, r) })
 }
 
+// The wallet remembers a revocation that the gate has not confirmed, and the next command finishes it.
 func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -41,6 +46,8 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 		d.laptop.expectExit(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
 		d.oldVault.injectFault("page", func(r *http.Request) bool { return r.URL.Path == "/"+vault.PathHolder })
 		d.laptop.mustRun("grant", "revoke", renewed)
+
+		// These are the grants of the three cases, and the successor.
 		d.phone.expectGrants("revoked", "revoked", "revoked", "revoked")
 	})
 }
@@ -63,6 +70,8 @@ func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 	})
 }
 
+// A 404 from a provider means "no gate, so no grants" only if nothing shows that it has had a gate. Otherwise the list might
+// be incomplete, and the command must fail.
 func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -78,6 +87,7 @@ func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 		plain.injectFault("404", nil)
 		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")
 
+		// The holder's real vault is not skipped, even if the wallet has no note of its gate.
 		d.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
 		v.injectFault("404", nil)
 		p.expectExit(cli.ExitUnavailable, "404", "grant", "list")

@@ -15,6 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
+// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
+// expectShopReads takes the content that the shop must get, or the reason for its refusal. expectGrants takes the statuses
+// of all grants, in alphabetical order.
+
 // removeGrantFile removes a grant from the wallet, as if another device had signed it, and returns its text.
 func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
 	path := p.file("wallet/grants/" + string(name) + ".json")
@@ -63,6 +67,8 @@ func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
 	return name
 }
 
+// A grant from a newer release can be listed, exported and revoked, but not renewed or moved, since the wallet cannot tell
+// what it allows.
 func TestUnreadableGrantWithANewMember(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -89,6 +95,7 @@ func TestUnreadableGrantWithANewMember(t *testing.T) {
 	})
 }
 
+// A grant that the wallet cannot parse at all must still be listed, and can be revoked by its name.
 func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -109,6 +116,8 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		p.expectGrants("live", "unreadable")
 		p.mustRun("vault", "export", p.file("copy.zip"))
 		p.mustRun("receipts")
+
+		// Its company is unknown, so revoking by company ends only the other grant, and says so.
 		p.expectExit(cli.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
 		d.expectShopReads(other, "revoked")
 		d.expectShopReads(g, "shoes")
@@ -117,12 +126,14 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		d.expectShopReads(g, "revoked")
 		p.expectGrants("revoked", "revoked")
 
+		// An unreadable successor ends with the grant that it replaced.
 		renewed := d.approve(p)
 		output := p.mustRun("grant", "renew", "--yes", "-o", "json", string(renewed.name))
 		obscure(grant.Name(regexp.MustCompile(`"name": "(\w+)"`).FindStringSubmatch(output)[1]))
 		p.mustRun("grant", "revoke", string(renewed.name))
 		d.expectShopReads(renewed, "revoked")
 
+		// Removing the strand tells the holder how to revoke such a grant.
 		left := d.approve(p)
 		obscure(left.name)
 		p.expectExit(cli.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)

@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestIndexPageOfANode follows each link of GET / at a whole node, since package api alone has no explorer.
+// The page at GET / must have exactly three links, and each must work. This needs a whole node, since package api alone has no
+// explorer.
 func TestIndexPageOfANode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

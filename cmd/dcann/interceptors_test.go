@@ -49,6 +49,8 @@ func dropEachResponseOnce() interceptor {
 	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
 			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
+
+		// Two requests to the same path count as different steps if only one has a large body.
 		step := r.Method + r.URL.Path
 		if r.ContentLength > 100 {
 			step += " with a disclosure"

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// expectKey fails unless the record id lists a key whose line in dcann resolve begins with want.
+// expectKey fails unless dcann resolve shows the key want in the record id. after names the step, for the failure message.
 func expectKey(p *person, after, id, want string) {
 	p.t.Helper()
 	if out := p.mustRun("resolve", id); !strings.Contains(out, " "+want) {
@@ -13,6 +13,8 @@ func expectKey(p *person, after, id, want string) {
 	}
 }
 
+// Keys get numbered ids: grant-1, grant-2 and so on. A new key must not get the id of an earlier one, even if that was undone.
+// "zDn" begins a P-256 key, and "z6Mk" an Ed25519 key.
 func TestKeyIDIsNotReusedByWalletRecovery(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -20,6 +22,7 @@ func TestKeyIDIsNotReusedByWalletRecovery(t *testing.T) {
 		id := p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
 		expectKey(p, "wallet init", id, "grant-1 zDn")
 
+		// The thief's key takes grant-2, so the recovery makes grant-3, and auth-2.
 		p.mustRun("passport", "update", "--grant-key", p.file("thief.pem"), "--yes")
 		newPerson(t, address).mustRun("wallet", "recover", "--yes", p.file("sheet"))
 		expectKey(p, "the undoing of a theft", id, "grant-3 zDn")
@@ -30,6 +33,7 @@ func TestKeyIDIsNotReusedByWalletRecovery(t *testing.T) {
 	})
 }
 
+// Each command gives a new key the next number. The key files "1" to "5" are named in the order of their use.
 func TestKeyIDIsNotReusedByPassportCommands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -46,6 +50,7 @@ func TestKeyIDIsNotReusedByPassportCommands(t *testing.T) {
 		p.mustRun("passport", "update", "--key", safe, "--grant-key", p.file("3"), id)
 		expectKey(p, "listing a removed key again", id, "grant-3")
 
+		// The user may reuse an id by typing it, but gets a warning.
 		code, _, output := p.run(t.Context(), "passport", "update", "--key", safe, "--grant-key", "grant-2="+p.file("5"), id)
 		if code != 0 || !strings.Contains(output, "grant-2 has named another key") {
 			t.Errorf("a typed id of an undone key: want success with a warning, got exit code %d: %s", code, output)
@@ -61,6 +66,7 @@ func TestKeyIDIsNotReusedByOrganisation(t *testing.T) {
 		id := p.mustRun("org", "create", "--rotation", safe+","+p.file("daily"), "--sign-key", p.file("1"),
 			"--name", "Vault", "--role", "provider", "--endpoint", "https://vault.example/")
 
+		// The thief's key takes sign-2. After that is undone, the next key must be sign-3.
 		p.mustRun("org", "update", "--key", p.file("daily"), "--sign-key", p.file("thief"), id)
 		p.mustRun("passport", "recover", "--key", safe, id)
 		p.mustRun("org", "update", "--key", safe, "--replace", p.file("3"), id)

@@ -61,10 +61,13 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			return g.Shown()[0]
 		}
 
+		// The attestor refuses a malformed date, an unknown claim, a repeated claim, and a company as the subject.
 		d.orgAdmin.expectExit(cli.ExitUsage, "1990-12-31", attestArgs(id, "--claim", "birthdate=31.12.1990")...)
 		d.orgAdmin.expectExit(cli.ExitUsage, "has no claim", attestArgs(id, "--claim", "iban=x")...)
 		d.orgAdmin.expectExit(cli.ExitUsage, "once for each", attestArgs(id, "--claim", "given_name=Eve")...)
 		d.orgAdmin.expectExit(cli.ExitRefused, "identifier of a company", attestArgs(string(bar.ID))...)
+
+		// Alice cannot add Bob's link, and cannot approve the bar's request without a link.
 		alice.expectExit(cli.ExitRefused, "and not about "+id, "link", "add", saved(d.orgAdmin.mustRun(attestArgs(bobID)...)))
 		alice.expectExit(cli.ExitRefused, "none that matches", "grant", "approve", "--yes", request())
 
@@ -75,6 +78,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		alice.upload("identity-links/broken.sd-jwt", "no link")
 		alice.expectExit(cli.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
 
+		// A grant reveals the required claim, and an optional one only with --show.
 		alice.expectExit(cli.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
 		expectRevealed("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())
 		alice.mustRun("grant", "revoke", "Bar")
@@ -92,14 +96,18 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			alice.expectExit(cli.ExitRefused, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		}
 
+		// This link says that Alice is nine years old.
 		addLinkWithBirthdate(time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))
 		noSuccessor("says something else now")
 		alice.mustRun("link", "remove", "passport")
 		noSuccessor("is removed")
+
+		// With a matching link again, the grant moves with its strand.
 		addLinkWithBirthdate("1990-12-31")
 		alice.mustRun("strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		alice.expectGrants("live", "replaced", "replaced", "revoked")
 
+		// The links of a suspended attestor do not count.
 		d.setStatus(state.ID, "suspended")
 		alice.expectExit(cli.ExitRefused, "not an active, accredited attestor", "grant", "approve", "--yes", request())
 		alice.expectExit(cli.ExitRefused, "does not count now", "grant", "renew", "--yes", "Bar")

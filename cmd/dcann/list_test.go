@@ -51,6 +51,7 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 // TestInterruptedResolveListResumes checks that a second run asks only for the rest, and ends with the file of one whole run.
 func TestInterruptedResolveListResumes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
+		// The connection breaks in the second batch. The fake registry numbers all lookups, over both runs, with n.
 		const rows, brokenAt = lists.BatchItems + 200, lists.BatchItems + 50
 		var asked atomic.Int64
 		p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
@@ -61,6 +62,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 			return foundLine(n, id)
 		}))
 
+		// The first row has an invalid identifier, and all others have distinct valid ones.
 		list := "n,passport\n0,wrong\n"
 		for n := 1; n < rows; n++ {
 			list += fmt.Sprintf("%d,%s\n", n, registry.NewID("xz", registry.OpIDOf([32]byte{byte(n), byte(n >> 8)})))
@@ -72,11 +74,13 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 			t.Error("out.csv exists after an interrupted run: expected no file yet")
 		}
 
+		// The second run must not ask for the first batch again.
 		p.expectExit(cli.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
 		if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
 			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.BatchItems)
 		}
 
+		// The reference is an uninterrupted run without --out.
 		_, whole, _ := p.run(t.Context(), args[:4]...)
 		text, err := os.ReadFile(p.file("out.csv"))
 		if string(text) != whole+"\n" || strings.Count(whole, ",active,") != rows-1 {

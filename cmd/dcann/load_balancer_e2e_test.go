@@ -79,6 +79,8 @@ func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready ser
 	file := s.file("server.yaml")
 	writeText(t, file, strings.Replace(s.settings, "admin: off\n", "", 1)+"\ndata: "+data+
 		"\nhttp: 127.0.0.1:0\nready-file: ready.json\nshutdown-delay: 1h\nshutdown-grace: 10s\n")
+
+	// The unit allows for the delay (3600 s), the grace period (10 s), and a margin of 30 s.
 	expectOutput(t, nil, strings.TrimPrefix(s.command, "serve")+" systemd-unit --config "+file, cli.ExitOK, `^TimeoutStopSec=3640$`)
 
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--config", file)...)
@@ -165,6 +167,7 @@ func walkPaths(t *testing.T, address string, paths []string) {
 		header http.Header
 	}{
 		{method: "GET"}, {method: "HEAD"}, {method: "POST"}, {method: "PUT"}, {method: "DELETE"}, {method: "OPTIONS"},
+		// Ranges and conditions can provoke the statuses 416, 412 and 304.
 		{"GET", http.Header{"Range": {"bytes=99999999-"}}},
 		{"GET", http.Header{"If-Match": {`"other"`}}},
 		{"GET", http.Header{"If-None-Match": {"*"}}},

@@ -95,7 +95,7 @@ func (m *memoryNetwork) listen(c *net.ListenConfig, ctx context.Context, network
 	return l, nil
 }
 
-// skipDNSInVirtualTime leaves host names to memory.dial.
+// skipDNSInVirtualTime leaves host names to memoryNetwork.dial.
 func skipDNSInVirtualTime() {
 	lookup := outbound.Lookup
 	outbound.Lookup = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {

@@ -37,11 +37,13 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 			return errorOfParse(registry.ParseSignedPolicy([]byte(signed.Compact())))
 		},
 	} {
+		// Version 2 is newer, also after an unknown member. An unknown member in version 1, or a quoted version, is malformed.
 		for text, newer := range map[string]bool{`{"v":2}`: true, `{"more":[1],"v":2}`: true, `{"v":1,"more":1}`: false, `{"v":"2"}`: false} {
 			expectNewer(t, name+" "+text, read(text), newer)
 		}
 	}
 
+	// The first byte of a leaf of the Merkle log is its version.
 	for version, newer := range map[byte]bool{2: true, 0: false} {
 		expectNewer(t, "leaf", errorOfParse(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
 	}

@@ -41,6 +41,8 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 	node := proc.Start(t, cmd)
 
 	var output []string
+
+	// awaitMessage reads the node's messages until one has the line want.
 	awaitMessage := func(want string) {
 		t.Helper()
 		buf := make([]byte, 4096)

@@ -33,11 +33,14 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		// Without the token's file, the error names that file.
 		var out bytes.Buffer
 		code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil)
 		if code != cli.ExitUnavailable || !strings.Contains(out.String(), token) {
 			t.Errorf("without a token: exit code %d: %s: expected to be told which file is missing", code, &out)
 		}
+
+		// With it, the token is sent, whether the address comes from the settings or from --admin.
 		if err := os.WriteFile(token, []byte("secret\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -60,6 +63,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 		})
 		mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
 
+		// Each expected output maps to its subcommand of dcann cluster.
 		for want, args := range map[string][]string{
 			`{"before":1,"level":2,"limit":"all members know no higher one"}`: {"upgrade"},
 			`{"leader":"n1"}`:  {"transfer"},
@@ -75,6 +79,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 			}
 		}
 
+		// Notes on stderr are JSON too.
 		var output bytes.Buffer
 		(&cli.Session{Stderr: &output, Output: "json"}).Say("a %s", "note")
 		if !json.Valid(output.Bytes()) || !strings.Contains(output.String(), `"message": "a note"`) {
@@ -87,9 +92,13 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 // node to join it again.
 func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
+		// nodes is the result for n2, beside n1 with the hash "aa". prints is the end of stdout, and wantText a part of
+		// stderr.
 		for _, tt := range []struct{ nodes, prints, wantText string }{
+			// n2 has diverged.
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,
 				"n2           bb  differs from n1: do this\nNOT IN ORDER at index 7: n2\n", "found a problem on n2"},
+			// n2 is down.
 			{`{"name":"n2","problem":"it is down"}`,
 				"n2           no answer  it is down\nequal: hashes of 1 of 2 nodes at index 7; no answer from n2\n", "start it and check again"},
 		} {

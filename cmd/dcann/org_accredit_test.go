@@ -57,6 +57,7 @@ func TestAccredit(t *testing.T) {
 			}
 		}
 
+		// The applicant stays pending if its domain's file is missing, redirected, unavailable, empty or too long.
 		accredit(http.NotFound, "--yes", cli.ExitRefused, "pending", "status 404", "Nothing is signed")
 		accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
 		accredit(func(w http.ResponseWriter, _ *http.Request) {
@@ -64,6 +65,8 @@ func TestAccredit(t *testing.T) {
 		}, "--yes", cli.ExitUnavailable, "pending", "status 503")
 		accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
 		accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
+
+		// With a good file, the command still needs --yes.
 		accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)
 		accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
 
@@ -78,6 +81,8 @@ func TestAccredit(t *testing.T) {
 
 		accredit(meanwhile("--name", "Bank"), "--yes", cli.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
 			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")
+
+		// A use that is added meanwhile does not stop the command, but is not accredited.
 		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", cli.ExitOK, "Advertising:Interest (not accredited)",
 			`"Bank"  <- CHANGED, was "Shop"`, "the epoch rises to 2")
 	})

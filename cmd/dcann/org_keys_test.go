@@ -7,6 +7,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// A strand resolves to its URL only while the provider's acceptance holds. Replacing and then removing the key that signed it
+// (old.pem, with the id sign-1) keeps the acceptance. Declaring that key stolen voids it.
 func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -31,6 +33,7 @@ func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 	})
 }
 
+// The advice to accept strands again must also appear when the update is only prepared for offline signing.
 func TestUnsignedStolenKeyUpdateAdvisesAcceptingAgain(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
@@ -43,12 +46,16 @@ func TestUnsignedStolenKeyUpdateAdvisesAcceptingAgain(t *testing.T) {
 	})
 }
 
+// passport recover removes the keys that --remove names, and says which others stay. The first grant key and auth key have the
+// ids grant-1 and auth-1.
 func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe.pem", "phone.pem", "grant.pem", "auth.pem", "new.pem")
 		id := p.mustRun("passport", "create", "--rotation", p.file("safe.pem")+","+p.file("phone.pem"),
 			"--grant-key", p.file("grant.pem"), "--auth-key", p.file("auth.pem"))
+
+		// This is the operation that the recovery undoes: the phone's key drops the stronger one.
 		p.mustRun("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
 
 		recovery := []string{"passport", "recover", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}

@@ -37,6 +37,8 @@ func (p registeredProvider) runLine(line string) commandResult {
 	return commandResult{t: p.t, code: code, stdout: stdout, stderr: stderr}
 }
 
+// A destructive change must be spelled out in a direct update, in each step of offline signing, and in the history. The rows
+// build on each other. old.pem has the key id sign-1, and new.pem gets sign-2.
 func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
@@ -62,6 +64,8 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	})
 }
 
+// A key that is replaced offline must not be retired as of the time when the change was prepared, or what it has signed since
+// would be void.
 func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
@@ -74,6 +78,7 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 			"--id", "p", "--provider", p.id, "--path", "p", "--visibility", "public", "--class", "Interest")
 		p.runLine("strand accept --key ./old.pem --id p " + customer).expect(cli.ExitOK)
 
+		// --send-in dates the signature ahead. The registry refuses nine minutes, and accepts five.
 		p.runLine("sign --key ./owner.pem --send-in 9m --out ./later ./change").expect(cli.ExitOK)
 		p.runLine("submit ./later").expect(cli.ExitRefused, "too early")
 

@@ -73,6 +73,7 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 	}
 }
 
+// org queue lists what waits for accreditation: new companies, changed names and new uses, each with its warnings.
 func TestQueue(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -83,6 +84,7 @@ func TestQueue(t *testing.T) {
 		a.expect(cli.ExitOK, "nothing waits", "org", "queue")
 		a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
 
+		// Make one entry of each kind. "Firm l", with the letter l, looks like "Firm 1".
 		twin := a.apply("Firm l")
 		a.update(renamed, "--name", "=SUM(A1)")
 		a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
@@ -98,6 +100,7 @@ func TestQueue(t *testing.T) {
 			got = append(got, fmt.Sprintln(e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses))
 		}
 
+		// The columns are: what waits, name, domain check, contact, number of look-alikes, special data classes, and uses.
 		const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
 			"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
 			"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
@@ -125,11 +128,14 @@ func TestQueue(t *testing.T) {
 		a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
 		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit",
 			"--accreditation-key", a.key, "--yes", twin, used)
+
+		// A domain that does not answer in time is reported as unchecked.
 		a.update(twin, "--domain", localDomain(t, neverAnswers))
 		a.expect(cli.ExitOK, `(?s)1 of 1 organisations are still unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
 	})
 }
 
+// Approvals are prepared in a file, signed offline, and submitted. Each holds only if its applicant has not changed since.
 func TestDecisionsAreSignedOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -138,19 +144,24 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 		signed := a.file("signed.json")
 		a.mustRun(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
 
+		// Three of the four applicants change after the file is prepared.
 		a.update(ids[1], "--name", "Bank")
 		a.update(ids[2], "--use", "Marketing:Age", "--use", "Marketing:Health")
 		a.setStatus(ids[3], "suspended")
 
+		// An unsigned file, a wrong key and a truncated file are refused.
 		a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
 		a.expect(cli.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
 		text, _ := os.ReadFile(unsigned)
 		a.expect(cli.ExitUsage, "not a complete file", "sign", "--key", a.key, a.writeFile("cut.json", string(text[:len(text)/2])))
+
+		// A file with a BOM and CRLF can be signed. Dated two hours ahead, it cannot be submitted yet.
 		early := a.mustRun("sign", "--key", a.key, "--send-in", "2h",
 			a.writeFile("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
 		a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.writeFile("early.json", early))
 		a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
 
+		// The first submission loses its response. The repeat reports the outcome for each applicant.
 		a.interceptPosts(dropResponse)
 		a.expect(cli.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
 		a.interceptPosts(nil)
@@ -242,6 +253,8 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
 		link, _ := startDesk(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
 
+		// decide posts a verdict; an empty one withdraws the last. inFile says whether the desk must warn that a downloaded
+		// file still approves the applicant.
 		decide := func(id, verdict string, inFile bool) {
 			t.Helper()
 			page, form := fillIn(t, link, id, verdict, "fraud")
@@ -270,6 +283,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		decide(grows, "", true)
 		expectAlerts()
 
+		// The outdated file is signed and submitted all the same.
 		a.expect(cli.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"), older)
 		a.mustRun("submit", a.file("signed.json"))
@@ -277,6 +291,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		browse(t, link, nil, 200, "Declined (1)")
 		browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
 
+		// An alert ends when the clerk approves the company, or when it is suspended.
 		a.update(fraud, "--use", "Marketing:Age", "--use", "Marketing:Location") // a new application does not end the alert
 		decide(fraud, "approved", false)
 		decide(fraud, "declined", false)
@@ -287,6 +302,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	})
 }
 
+// The desk is the web page on which a clerk decides applications. The test goes from there to the signed decisions.
 func TestDesk(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
@@ -311,6 +327,7 @@ func TestDesk(t *testing.T) {
 		browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
 		browse(t, page, form, 403, "", "Origin", "https://other.example")
 
+		// A decision is refused if the application has changed, or has got a new warning, since the clerk opened it.
 		a.update(firm, "--use", "Marketing:Location")
 		browse(t, page, form, 409, "has changed since you opened it")
 		page, form = open(firm, "approved", "")
@@ -318,11 +335,13 @@ func TestDesk(t *testing.T) {
 		browse(t, link, nil, 200, "To decide (4)")
 		browse(t, page, form, 409, "Look into each warning")
 
+		// Declining needs a reason. This one must later be escaped in HTML and in CSV.
 		page, form = open(firm, "declined", "")
 		browse(t, page, form, 409, "Write the reason")
 		form.Set("note", "=1+1 <b>")
 		browse(t, page, form, 200, "Declined (1)")
 
+		// Approving a company as sold raises its epoch, the version of its legal identity.
 		page, form = open(sold, "approved", "")
 		form.Set("sold", "on")
 		browse(t, page, form, 200, "Approved (1)")
@@ -339,6 +358,7 @@ func TestDesk(t *testing.T) {
 		a.expect(cli.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
 			a.writeFile("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
 
+		// The signer sees the warnings that have come up since the decision.
 		a.apply("Buyer Ltd")
 		browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
 		a.expect(cli.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
@@ -348,6 +368,7 @@ func TestDesk(t *testing.T) {
 		a.mustRun("submit", a.file("signed.json"))
 		a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
 
+		// A declined company that changes its record comes back to the clerk.
 		a.update(firm, "--name", "Firm 2")
 		browse(t, link, nil, 200, "Changed since your decision")
 		browse(t, link+"application?id="+firm, nil, 200, "CHANGED, was &#34;Firm 1")

@@ -110,6 +110,8 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 
 		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
+
+		// A superseded status is signed again. The commands in between use another outbox, as on another machine.
 		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--outbox"}
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
 		suspend := lost(append(status, p.dir, "--status", "suspended")...)
@@ -120,6 +122,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 		}
 		p.mustRun(append(status, elsewhere, "--status", "active")...)
 
+		// So is a superseded withdrawal.
 		alice := p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
 		digest := p.mustRun("strand", "add", "--key", p.file("daily"), "--id", "health", "--provider", vault, "--path", "s/1", alice)
 		of := []string{"--key", p.file("sign"), "--provider", vault, "--strand=" + digest, alice}
@@ -130,6 +133,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 			t.Errorf("after dcann %v: %s: expected a withdrawal as the last event", withdraw, last)
 		}
 
+		// An operation that a recovery has undone is refused at the first retry, and done again only at the second.
 		end := lost("passport", "deactivate", "--key", p.file("daily"), alice)
 		undone, _ := p.readOutbox()
 		p.mustRun("passport", "recover", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
@@ -188,6 +192,7 @@ func TestOutboxRetention(t *testing.T) {
 	}
 }
 
+// The outbox must hold a write before it is sent, and the error in JSON must say how to retry.
 func testSavedBeforeSending(t *testing.T, p *person) {
 	var sent atomic.Int32
 	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -225,6 +230,7 @@ func testSavedBeforeSending(t *testing.T, p *person) {
 	}
 }
 
+// After an interrupt, the same command returns the same passport. Only a third run creates another.
 func testInterruptedWrite(t *testing.T, p *person) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -249,6 +255,7 @@ func testInterruptedWrite(t *testing.T, p *person) {
 	}
 }
 
+// An entry that is too old for the registry is replaced by a newly signed one.
 func testExpiredEntry(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	p.interceptPosts(dropRequest)
@@ -300,6 +307,7 @@ func testConcurrentCommands(t *testing.T, p *person) {
 	}
 }
 
+// While a key's outbox holds an unanswered write, other commands with that key are refused.
 func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a")+","+p.file("b"))
 	p.interceptPosts(dropResponse)
@@ -317,6 +325,7 @@ func testPendingEntryBlocksOthers(t *testing.T, p *person) {
 	p.mustRun("passport", "deactivate", "--key", p.file("a"), id)
 }
 
+// If a key file has changed, the same command line must not send the old entry.
 func testReplacedKeyFile(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--key", p.file("a"), "--rotation", p.file("a") + "," + p.file("b")}
 	p.interceptPosts(dropRequest)
@@ -337,6 +346,7 @@ type fullDiskWriter struct{}
 
 func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
 
+// If the result cannot be printed, the entry stays, so that a retry prints the same passport.
 func testUnwritableStdout(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	var stderr bytes.Buffer
@@ -371,6 +381,7 @@ func testLatin1KeyName(t *testing.T, p *person) {
 	}
 }
 
+// A write that the registry refuses, here for a wrong key, leaves the outbox.
 func testPermanentRefusal(t *testing.T, p *person) {
 	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
 	code, _, stderr := p.run(t.Context(), "passport", "update", "--key", p.file("b"), "--grant-key", p.file("c"), id)

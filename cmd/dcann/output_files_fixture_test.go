@@ -70,6 +70,8 @@ func newWriterFixture(t *testing.T, dir string) *writerFixture {
 	}
 	alice.env = []string{"DCANN_REGISTRY=http://" + f.proxy("registry", "tcp", strings.TrimPrefix(f.address, "http://"))}
 
+	// Create the records that the writers act on: a pending $applicant, $bob with a public strand, and the passport $gone,
+	// which the operation $ending has deactivated.
 	f.mustRun("key new --out $key; key new --out $otherKey")
 	f.vars["applicant"] = f.mustRun("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
 		"--endpoint https://applicant.example/")

@@ -156,6 +156,7 @@ func mayWrite(c *cobra.Command) (found bool) {
 	return found || withGrantFile || pathArgument.MatchString(flagInUse.ReplaceAllString(c.Use, ""))
 }
 
+// Each command that seems to write a file must be in writers or notWriters, so that a new one cannot escape the tests.
 func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
 	t.Parallel()
 	commands := documentedCommands()

@@ -32,6 +32,8 @@ func TestOutputFilesSurviveFailures(t *testing.T) {
 				continue
 			}
 			tr := f.newTrial(row)
+
+			// Each download is cut short once. One random request then meets the next fault of the list.
 			for i, request := range tr.requests {
 				if download.MatchString(request) {
 					tr.withFault(shortened, i)

@@ -85,8 +85,11 @@ func (h keyHolder) onNewDevice(args ...string) []string {
 	return append(args, "--wallet", h.t.TempDir())
 }
 
+// A private ("granted") strand is visible to the wallet that added it, and on a new device only with a rotation key.
 func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`\n`+h.id+` +active +20\S+ +- +purchases +http`, "passport", "list")
+
+	// The list must not show a password in a registry's URL.
 	h.mustRun("passport", "create", "--rotation", h.file("new"), "--wallet", h.file("other"),
 		"--registry", strings.Replace(h.registryProxy.URL, "//", "//user:secret@", 1))
 	for _, form := range []string{"text", "json"} {
@@ -99,6 +102,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 
 	h.expectStdoutMatches(`granted +1 strand .*\n +purchases +at Vault One`, "passport", "show", h.id)
 	h.expectStdoutMatches(`strand purchases added at Vault One \(granted\)`, "passport", "history", h.id)
+
+	// Without a key, or with only a grant key, the strand stays hidden.
 	public := h.mustRun("resolve", h.id) + h.mustRun(h.onNewDevice("passport", "show", h.id)...)
 	if strings.Contains(public, "purchases") {
 		t.Errorf("others see the strand:\n%s", public)
@@ -107,6 +112,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectExit(cli.ExitOK, "name a rotation key with --key", h.onNewDevice("strand", "list", h.id)...)
 	h.expectStdoutMatches(`granted strand added, changed or removed`, h.onNewDevice("passport", "history", h.id)...)
 	h.expectExit(cli.ExitRefused, "forbidden", h.onNewDevice("strand", "list", "--key", h.file("grant"), h.id)...)
+
+	// With a rotation key, a new device can list and remove it.
 	h.expectStdoutMatches(`\npurchases +Vault One +granted`, h.onNewDevice("strand", "list", "--key", h.file("safe"), h.id)...)
 
 	var shown struct {
@@ -128,6 +135,7 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(h.id+` +deactivated`, "passport", "list")
 }
 
+// A passport pads its strands with decoys to 8 digests. Four new keys, each adding a strand, must not make it grow.
 func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	for n := range 4 {
 		phone := fmt.Sprint("phone", n)
@@ -138,6 +146,7 @@ func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`has 8 digests.*\n +granted +5 strands`, h.onNewDevice("passport", "show", "--key", h.file("safe"), h.id)...)
 }
 
+// If the registry hides a strand from its holder, the wallet must not take its digest for a decoy and overwrite it.
 func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
 	for n := range 3 { // a device that does not know the strand takes padding first
 		h.interceptPosts(withoutStrand(t, "purchases"))
@@ -149,6 +158,7 @@ func testWithheldStrandSurvives(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(`has 16 digests.*\n +granted +5 strands`, "passport", "show", "--key", h.file("safe"), h.id)
 }
 
+// Each command that removes a strand or a key must say so before it signs.
 func testRemovalWarnings(_ *testing.T, h keyHolder) {
 	rotation := h.file("safe") + "," + h.file("new")
 	h.expectExit(cli.ExitOK, "WARNING: to be signed: strand purchases at Vault One removed",
@@ -162,6 +172,7 @@ func testRemovalWarnings(_ *testing.T, h keyHolder) {
 		h.onNewDevice("passport", "deactivate", "--key", h.file("safe"), h.id)...)
 }
 
+// A recovery is prepared online, signed without a network, and submitted.
 func testOfflineSigning(t *testing.T, h keyHolder) {
 	safe := h.mustRun("key", "show", h.file("safe"))
 	change := h.file("change.json")
@@ -185,10 +196,13 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 		return h.file("saved")
 	}
 
+	// sign refuses a file that is from a newer release, truncated or forged.
 	h.expectExit(cli.ExitRefused, "format version 2", sign("safe", save(strings.Replace(string(text), `"v": 1`, `"v": 2`, 1)))...)
 	h.expectExit(cli.ExitUsage, "not a prepared change, or is incomplete", sign("safe", save(string(text[:len(text)/2])))...)
 	forged := regexp.MustCompile(`("operation": "[^"]*\.)[\w-]{8}`).ReplaceAllString(string(text), "${1}AAAAAAAA")
 	h.expectExit(cli.ExitRefused, "unverifiable", sign("safe", save(forged))...)
+
+	// A signature that is dated an hour ahead cannot be submitted yet.
 	h.expectExit(cli.ExitRefused, "it is too early",
 		"submit", save(h.mustRun(sign("safe", change, "--send-in", time.Hour.String())...)))
 
@@ -196,6 +210,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	h.expectExit(cli.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`,
 		sign("safe", change, "--out", h.file("signed"))...)
 
+	// After a lost response, submit can be repeated, even with a file that an editor has wrapped.
 	h.interceptPosts(dropResponse)
 	h.expectExit(cli.ExitUnavailable, "type the same command again", "submit", h.file("signed"))
 	h.interceptPosts(nil)

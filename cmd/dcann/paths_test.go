@@ -16,7 +16,8 @@ import (
 	processflags "github.com/dcann/dcann/cmd/dcann/internal/process"
 )
 
-// Former bug: data: ~/registry made a directory named ~, and the node founded a second registry in it.
+// Every path setting of every server must refuse an unexpanded ~ or $. Former bug: "data: ~/registry" made a directory named
+// ~, and the node founded a second registry in it.
 func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "settings.yaml")
@@ -60,6 +61,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 			return
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
+			// A flag's annotation says that it holds a path. The path of a key or a socket follows a prefix.
 			for mark, prefix := range map[string]string{processflags.IsPath: "", processflags.IsKey: "sign-1=", processflags.IsSocket: "unix:"} {
 				if _, marked := f.Annotations[mark]; marked {
 					try(strings.Fields(c.CommandPath())[1:], f, prefix)

@@ -77,6 +77,8 @@ func zipHas(path string, texts ...string) bool {
 	return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(all.String(), text) })
 }
 
+// holderActions has the holder's commands. A key is a command, or "command, variant". Each customer starts with "shoes" in
+// purchases/2026.json at the vault f.first.
 var holderActions = actionTable{
 	"grant list": readGrantsAction("grant", "list"),
 	"grant show": readGrantsAction("grant", "show", "Corner Shop"),
@@ -94,6 +96,8 @@ var holderActions = actionTable{
 		c := f.anyCustomer()
 		link := f.requestLink()
 		before := c.liveGrants(f.first)
+
+		// An approval has taken effect, but its response was lost. deny must end that grant.
 		f.try(c.action("grant", "approve", "--yes", link), faultproxy.Rule{Fault: faultproxy.Named("lost"), Match: isDeposit})
 		return c.action("grant", "deny", link).verifiedBy(func() bool { return slices.Equal(c.liveGrants(f.first), before) })
 	},

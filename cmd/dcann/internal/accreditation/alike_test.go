@@ -8,25 +8,29 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// Names that a reader could confuse must match, in both directions. Each key of the table is two names with "|" between.
 func TestLookAlikes(t *testing.T) {
 	if len(foreignLetters) != len(latinLetters) {
 		t.Fatalf("%d foreign and %d Latin letters: expected as many of each", len(foreignLetters), len(latinLetters))
 	}
 
 	for pair, want := range map[string]bool{
-		"Firm 1|Firm 1":                true,
+		"Firm 1|Firm 1": true,
+		// Case, punctuation, legal forms, accents and letters of the same shape make no difference.
 		"Firm 1|FIRM-l":                true,
 		"Firm 1|Firrn I GmbH & Co. KG": true,
 		"Müller S.A.|Muller":           true,
 		"Coop|СООР":                    true, // Cyrillic
 		"HENA|ΗΕΝΑ":                    true, // Greek
 		"Shop|Ｓｈｏｐ":                    true,
-		"Sparkasse|Sparkase":           true,
-		"Sparkasse|Spakrasse":          true,
-		"Sparkasse|Sparcasse":          true,
-		"Google|G00gle":                true,
-		"Netto|Nettoo":                 true,
+		// One typo in a longer name still matches.
+		"Sparkasse|Sparkase":  true,
+		"Sparkasse|Spakrasse": true,
+		"Sparkasse|Sparcasse": true,
+		"Google|G00gle":       true,
+		"Netto|Nettoo":        true,
 
+		// Other numbers, other words and short names do not match.
 		"Firm 1|Firm 2":         false,
 		"Company 12|Company 13": false,
 		"Vault One|Vault Two":   false,
@@ -44,6 +48,7 @@ func TestLookAlikes(t *testing.T) {
 	}
 }
 
+// The list of look-alikes is capped, so a hundred imitators must not push the accredited original out of it.
 func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
 	var all []*Entry
 	for i := range 100 {
@@ -56,6 +61,8 @@ func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
 	if got := index.Alike(all[99]); len(got) != maxAlike || got[0].ID != bank.ID {
 		t.Errorf("the look-alikes are %v: expected %d, with the bank first", got, maxAlike)
 	}
+
+	// The same LEI (Legal Entity Identifier) matches whatever the name.
 	if got := index.Alike(&Entry{ID: "other", Name: "Other", LEI: "L"}); len(got) != 1 || got[0].By != "LEI" {
 		t.Errorf("with the bank's LEI: %v: expected one match by LEI", got)
 	}

@@ -34,20 +34,26 @@ func signingPrompt(t *testing.T, decisions ...Decision) string {
 	return outbound.Redact(strings.Join(f.Describe(), "\n"))
 }
 
+// The prompt of dcann sign must show the signer what each approval means. The epoch is the version of a company's legal
+// identity.
 func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
 	active := applicationOf(t, "Shop", 1)
 	active.Standing.Status = registry.OrgActive
-	active.unknown = io.EOF
+	active.unknown = io.EOF // any error: its last accreditation could not be fetched
 	reasoned := applicationOf(t, "Shop", 0).Decide(Approved, 0, nil)
 	reasoned.Reason = "see https://certified@state.example"
 
+	// Each text must be in the prompt for its decision. Decide takes a verdict, an epoch (0 keeps it) and warnings.
 	for want, d := range map[string]Decision{
-		"Sparkasse@":                  applicationOf(t, "Shop http://Sparkasse@", 0).Decide(Approved, 0, nil),
-		"certified@":                  reasoned,
-		"unless its epoch is 7":       applicationOf(t, "Shop", 7).Decide(Approved, 0, nil),
-		"unless its epoch is 8":       applicationOf(t, "Shop", 0).Decide(Approved, 8, nil),
+		// Text that looks like credentials in a URL must not be redacted.
+		"Sparkasse@": applicationOf(t, "Shop http://Sparkasse@", 0).Decide(Approved, 0, nil),
+		"certified@": reasoned,
+		// The epoch is shown, whether it is kept or set.
+		"unless its epoch is 7": applicationOf(t, "Shop", 7).Decide(Approved, 0, nil),
+		"unless its epoch is 8": applicationOf(t, "Shop", 0).Decide(Approved, 8, nil),
+		// A new name under the old epoch gets a warning.
 		"may be another legal entity": renamed.Decide(Approved, 0, nil),
 		`name CHANGED, was "Seller"`:  renamed.Decide(Approved, 0, nil),
 		"are not signed":              renamed.Decide(Approved, 0, nil),
@@ -63,6 +69,7 @@ func TestDescribeShowsWhatIsSigned(t *testing.T) {
 // Notes and warnings are not signed. However long or many they are, they must not push an approval off the signer's
 // screen.
 func TestPaddedNotesCannotHideApproval(t *testing.T) {
+	// Long texts are cut, runs of blanks are collapsed, and the declined application is printed before the approval.
 	for _, blank := range []string{" ", "\u00a0", "\u3000", "\u2800", "\u3164"} {
 		padded := strings.Repeat("x"+strings.Repeat(blank, 80)+"to be signed: another", 1000)
 		d := applicationOf(t, "Shop", 0).Decide(Approved, 0, []string{padded})
@@ -74,6 +81,7 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 		}
 	}
 
+	// A file with too many warnings or changes is refused.
 	flooded := applicationOf(t, "Shop", 0).Decide(Approved, 0, slices.Repeat([]string{"x"}, 1000))
 	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
 		t.Error("a file with 1000 warnings is accepted")
@@ -84,6 +92,7 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 		t.Error("a file with 1000 changes is accepted")
 	}
 
+	// A decision has room for 20 lines of changes: here 19 dropped uses, and one line for the other 11.
 	many := applicationOf(t, "Shop", 1)
 	many.accredited = applicationOf(t, "Shop", 1).Head.Record
 	many.accredited.Uses = make([]registry.Purpose, 30)

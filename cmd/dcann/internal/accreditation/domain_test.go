@@ -12,10 +12,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// A company proves its domain with a file that has its identifier on a line of its own, however an editor has saved it.
 func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 	const other = "did:dcann:xz:bciqhs6ysfyjd6fpuwjar7isdx2haihysed552silqwajyvowcbtm53a"
+
+	// wide is the file in UTF-16, with a byte order mark.
 	wide := []byte{0xff, 0xfe}
 	for _, unit := range utf16.Encode([]rune(id + "\r\n")) {
 		wide = append(wide, byte(unit), byte(unit>>8))
@@ -61,15 +64,18 @@ func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	}
 }
 
+// The contact is the first "contact:" line of a domain's file. Each file maps to its contact, and ID stands for the
+// applicant's identifier.
 func TestDomainFileContact(t *testing.T) {
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	for saved, want := range map[string]string{
 		"contact: a@b.example\nID":                     "a@b.example",
 		"ID\r\n Contact:mailto:a@b.example # Anna\r\n": "a@b.example",
 		"ID\ncontact: +33 1 23\ncontact: second":       "+33 1 23",
-		"ID\ncontact: a\x1b[2Jb":                       "",
-		"ID\ncontact: " + strings.Repeat("a", 300):     "",
-		"contact: owner@b.example":                     "", // not the applicant's
+		// A contact is dropped if it has a control character, is too long, or the file does not list the applicant.
+		"ID\ncontact: a\x1b[2Jb":                   "",
+		"ID\ncontact: " + strings.Repeat("a", 300): "",
+		"contact: owner@b.example":                 "", // not the applicant's
 	} {
 		file, err := parseDomainFile([]byte(strings.Replace(saved, "ID", string(id), 1)))
 		if got := file.check(id, "", err).Contact; got != want {

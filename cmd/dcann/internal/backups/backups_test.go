@@ -80,8 +80,8 @@ func readBack(t *testing.T, backup []byte, identityFile string) ([]byte, error) 
 	return io.ReadAll(r)
 }
 
-// Each case makes a backup on day 5. before and after list the days of the backups in the directory, each with its
-// condition unless that is good.
+// --keep N keeps the newest N good backups, and a bad backup never displaces a good one. Each case makes a backup on day 5.
+// before and after list the days of the backups in the directory, each with its condition unless that is good.
 func TestRetention(t *testing.T) {
 	// pathsOf turns days with their conditions into paths, and adds files that are not of the series.
 	pathsOf := func(dir, days string) (paths []string) {
@@ -162,6 +162,8 @@ func TestRetention(t *testing.T) {
 
 func TestInvalidFlagsFailBeforeContactingServer(t *testing.T) {
 	secret := newIdentity(t).String()
+
+	// Each expected error text maps to its flags. The Source is empty, so a command that used it would panic.
 	for text, flags := range map[string][]string{
 		"needs --to or --dir":     {},
 		"give one of them":        {"--to", "-", "--dir", t.TempDir()},
@@ -180,6 +182,7 @@ func TestInvalidFlagsFailBeforeContactingServer(t *testing.T) {
 	}
 }
 
+// A backup for two recipients opens with either key: here the binary form with the first, and the ASCII form with the second.
 func TestEachRecipientOpensTheBackup(t *testing.T) {
 	first := newIdentity(t)
 	second := newIdentity(t)
@@ -198,6 +201,7 @@ func TestEachRecipientOpensTheBackup(t *testing.T) {
 	}
 }
 
+// A backup that fails while it is piped cannot be deleted, so its encryption must stay unfinished for a reader to notice.
 func TestUnfinishedBackupDoesNotDecrypt(t *testing.T) {
 	identity := newIdentity(t)
 	identityFile := fileWith(t, identity.String())

@@ -38,12 +38,15 @@ func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
 		session := new(cli.Session)
 		session.Stderr = io.Discard
 		session.Now = time.Now
+
+		// No disk has this much room, so the backup must not begin.
 		output := Output{dir: t.TempDir(), minFree: math.MaxInt64}
 		_, err := output.SaveChanges(t.Context(), session, from)
 		if err == nil || !strings.Contains(err.Error(), "lacks the room") {
 			t.Fatalf("on a full disk: got %v: expected a refusal before the backup", err)
 		}
 
+		// The last file of changes has the entries after index 301, up to 331 (1 + 330 seconds), in term 0.
 		output.minFree = 0
 		saved, err := output.SaveChanges(t.Context(), session, from)
 		if err != nil || saved.Backup == "" || !strings.HasSuffix(saved.File, "-301-331-0.changes") {

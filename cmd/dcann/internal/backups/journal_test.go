@@ -10,7 +10,10 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// CopyJournal appends to its copy while the journal continues it. Otherwise it starts a new copy, and keeps the old ones. The
+// steps build on each other, and a journal's first line is its ID.
 func TestJournalCopyOnlyGrows(t *testing.T) {
+	// The entries are longer than the parts that CopyJournal compares at each end.
 	entries := strings.Repeat("entry\n", comparedBytes)
 	steps := []struct {
 		name       string

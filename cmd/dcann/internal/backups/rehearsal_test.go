@@ -34,12 +34,14 @@ func rehearse(t *testing.T, dir, data string, problem, failure error) error {
 		})
 }
 
+// A rehearsal (a trial restore) needs an empty directory outside the server's data, even by way of a symlink.
 func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 	data := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")
 	check(t, os.Symlink(data, link))
 	file := fileWith(t, "precious")
 
+	// Each value of --rehearse maps to a part of its error.
 	for dir, want := range map[string]string{"": "is empty", data: "overlaps", link + "/scratch": "overlaps",
 		filepath.Dir(file): "is not empty", file: "not a directory"} {
 		err := rehearse(t, dir, data, nil, io.ErrUnexpectedEOF)
@@ -49,6 +51,7 @@ func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 	}
 }
 
+// The free space falls below the minimum once the copy exists. The rehearsal must then stop, and remove the copy.
 func TestRehearsalStopsBeforeDiskIsFull(t *testing.T) {
 	r := Rehearsal{dir: t.TempDir()}
 	copied := filepath.Join(r.dir, "copy")

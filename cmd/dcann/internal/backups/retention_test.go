@@ -86,11 +86,11 @@ func (n *retentionSimulation) injectAccident(m, other *machine) {
 		n.newHistory(m)
 	case 2: // it moves to the other's database
 		m.history = other.history
-	case 3:
+	case 3: // its clock is off by days
 		m.offset = time.Duration(n.random.IntN(11)-5) * day
-	case 4:
+	case 4: // its clock is off by years
 		m.offset = time.Duration(n.random.IntN(8000)-4000) * day
-	case 5, 6, 7:
+	case 5, 6, 7: // its clock is corrected
 		m.offset = 0
 	}
 }
@@ -145,6 +145,7 @@ func simulateRetention(t *testing.T, seed int) {
 		n.newHistory(n.machines[i])
 	}
 
+	// Each night, the second machine's backup runs in the middle of the first one's.
 	for range 50 {
 		time.Sleep(day)
 		i := n.random.IntN(2)
@@ -175,9 +176,9 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 	// All numbers are days of January 1999. Each backup took an hour.
 	date := func(n int) time.Time { return time.Date(1999, 1, n, 0, 0, 0, 0, time.UTC) }
 	for name, test := range map[string]struct {
-		before, after   string
-		began, recorded int
-		restored        bool // after its first backup with a history
+		before, after   string // the legacy backups in the directory
+		began, recorded int    // when the history began, and the recorded last backup (0: none)
+		restored        bool   // after its first backup with a history
 	}{
 		"own":                       {before: "1.empty 2 3.damaged 4", recorded: 4},
 		"nothing recorded":          {before: "1 2", after: "1 2"},
@@ -222,6 +223,7 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 	}
 }
 
+// Backups of an earlier history normally get the advice to remove them. If the server is empty, they may be all that is left.
 func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: ownHistory}
 	m.mustBackUp(1)
@@ -238,6 +240,7 @@ func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	}
 }
 
+// This machine announces no history, so the command cannot tell which backups are its own.
 func TestBackupOfUnknownHistoryPrunesNothing(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)

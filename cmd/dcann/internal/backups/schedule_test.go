@@ -34,6 +34,7 @@ func TestScheduleContinuesAfterRestart(t *testing.T) {
 		dir := t.TempDir()
 		succeed := func(store func() error) error { return store() }
 
+		// The first run lasts 30 hours, so it stops six hours after its second backup. The next is due 18 hours later.
 		if got, want := runDaily(t, dir, 30*time.Hour, succeed), []time.Duration{0, day}; !slices.Equal(got, want) {
 			t.Errorf("in an empty directory, backups began after %v, want %v", got, want)
 		}
@@ -45,11 +46,13 @@ func TestScheduleContinuesAfterRestart(t *testing.T) {
 
 func TestScheduleRetriesOnlyIfNothingWasStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		// The pause between retries doubles: 5, 10 and 20 seconds.
 		got := runDaily(t, t.TempDir(), time.Minute, func(func() error) error { return errors.New("the server is down") })
 		if want := []time.Duration{0, 5 * time.Second, 15 * time.Second, 35 * time.Second}; !slices.Equal(got, want) {
 			t.Errorf("with a server that is down, backups began after %v, want %v", got, want)
 		}
 
+		// A backup that was stored despite an error is not repeated.
 		got = runDaily(t, t.TempDir(), time.Hour, func(store func() error) error {
 			return errors.Join(store(), errors.New("a file is damaged"))
 		})

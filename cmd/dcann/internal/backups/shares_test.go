@@ -28,10 +28,14 @@ func TestWritingDescriptorHasTheLock(t *testing.T) {
 	}
 }
 
+// A backup removes another backup's partial file only if that is unlocked, and its writer is dead on this host or has been
+// idle for long on another.
 func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	scope, err := lockScope(dir)
 	check(t, err)
+
+	// The end of a name with a process ID that does not exist. scope identifies this host, and 0123456789ab another.
 	const noProcess = "-999999999-1"
 
 	for name, test := range map[string]struct {
@@ -54,6 +58,7 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 			check(t, tryLock(file))
 		}
 
+		// A fast clock on this machine must not make the files seem idle.
 		clockAhead := &machine{t: t, data: t.TempDir(), dir: dir, history: ownHistory, offset: 400 * day}
 		clockAhead.mustBackUp(1)
 		if exists(file.Name()) != test.stays {
@@ -70,6 +75,7 @@ func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 	defer f.discard()
 	fmt.Fprint(f, "ours")
 
+	// The callback first proposes the name that is taken, and then a free one.
 	next := taken
 	check(t, f.commit(func() (string, error) {
 		path := next
@@ -83,6 +89,7 @@ func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 	}
 }
 
+// If nobody reads its output, a backup must end: after stallLimit, or cancelGrace after an earlier interrupt.
 func TestHungReaderEndsBackup(t *testing.T) {
 	for interruptAfter, want := range map[time.Duration]time.Duration{day: stallLimit, time.Minute: time.Minute + cancelGrace} {
 		testkit.Virtual(t, func(t *testing.T) {
@@ -106,6 +113,7 @@ func TestHungDirectoryEndsBackup(t *testing.T) {
 		j, err := output.newJob(new(cli.Session), sourceOf([]byte("rows"), Good, nil))
 		check(t, err)
 
+		// The callback that names the file hangs, as it would on a dead network share.
 		list := func(Result) (string, error) {
 			<-t.Context().Done()
 			return "", os.ErrDeadlineExceeded

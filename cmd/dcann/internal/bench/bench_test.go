@@ -41,6 +41,8 @@ func TestBenchPassportsAreAccepted(t *testing.T) {
 		}
 
 		seen[id] = true
+
+		// A nil Lineage is a record that does not exist yet.
 		if _, err := (*registry.Lineage)(nil).Check(op, registry.Env{Now: registry.MillisOf(now), Policy: &policy}); err != nil {
 			t.Errorf("passport %d: %v", n, err)
 		}
@@ -56,6 +58,7 @@ func TestBenchPassportsAreAccepted(t *testing.T) {
 	}
 }
 
+// A key depends only on the seed, its kind ('r' for rotation, 'g' for grant) and its number.
 func TestBenchKeysFollowFromTheSeed(t *testing.T) {
 	t.Parallel()
 	one := &population{seed: "1", country: "xz", provider: testProvider}
@@ -71,6 +74,8 @@ func TestBenchKeysFollowFromTheSeed(t *testing.T) {
 
 func TestLatencyQuantiles(t *testing.T) {
 	t.Parallel()
+
+	// Two workers record 1 to 1999 µs and one outlier, 2000 samples in all. The outlier is capped at an hour.
 	parts := []*result{newResult(), newResult()}
 	for i := 1; i < 2000; i++ {
 		parts[i%2].took(time.Duration(i) * time.Microsecond)
@@ -135,6 +140,7 @@ func (w *loadWorker) next() ([]byte, bool) {
 	return w.target.get(w.paths[n%int64(len(w.paths))]), true
 }
 
+// count reports one item for each byte of a successful answer, and one refused item.
 func (*loadWorker) count(body []byte) (int, int) { return len(body), 1 }
 
 func TestLoadCountsOnlySuccesses(t *testing.T) {
@@ -185,6 +191,8 @@ func TestLoadKeepsItsSchedule(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := loadRun{rate: 1000}
+
+		// At 1000 requests a second, request 10 is due after 10 ms, and request 20 after 20 ms.
 		start := time.Now().Add(-time.Second)
 		if got := l.waitTurn(t.Context(), time.Now(), start, 10); !got.Equal(start.Add(10 * time.Millisecond)) {
 			t.Errorf("a late request counts from %v after the start: expected from when it was due", got.Sub(start))
@@ -196,6 +204,7 @@ func TestLoadKeepsItsSchedule(t *testing.T) {
 	})
 }
 
+// In the file of identifiers, zero bytes mark a batch that never finished. bench fill must resume there.
 func TestFillResumesBeforeAGap(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "ids")

@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// longest finds the longest pause after an acknowledged write, in a run of 100 ms. Each row has the times of the
+// acknowledgements, and then the expected pause and its start.
 func TestLongestTimeWithoutAWrite(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond
@@ -97,6 +99,7 @@ func checkGapFailover(t *testing.T, duration time.Duration) bool {
 	return true
 }
 
+// Reports of parallel workers add their counts, and take the longest duration: 3 + 5 requests in 4 seconds.
 func TestReportsAddUp(t *testing.T) {
 	t.Parallel()
 	one := &result{Seconds: 2, Requests: 3, Items: 3, Errors: map[string]int{"429 quota": 1}, latency: newResult().latency}

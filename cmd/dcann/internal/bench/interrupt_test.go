@@ -19,6 +19,8 @@ import (
 // A signal ends the context of a command. Each of these would otherwise go on for an hour, or until its request times out.
 func TestCommandsEndWhenInterrupted(t *testing.T) {
 	t.Parallel()
+
+	// DID, URL and IDS are placeholders for a provider, the fake node and a file of identifiers.
 	const people = " --country xz --provider DID"
 
 	var cases sync.WaitGroup // they only wait, so all run at once

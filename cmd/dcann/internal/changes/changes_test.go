@@ -31,6 +31,8 @@ func withheld(why registry.Withheld) func(*wire.Record) {
 	}
 }
 
+// Compare reports what differs between successive answers about a passport. An unreachable provider is not a change, and a new
+// operation is reported only if it has changed nothing visible.
 func TestCompareReportsChanges(t *testing.T) {
 	refused := func(kind registry.Kind) Facts { return Refused(&registry.Error{Kind: kind, Country: "xb"}) }
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
@@ -118,6 +120,7 @@ func TestCompareReportsChanges(t *testing.T) {
 	}
 }
 
+// A failed or stale lookup says nothing about a passport, so dcann watch must not report it as a change.
 func TestOutageYieldsNoFacts(t *testing.T) {
 	for _, kind := range []registry.Kind{registry.Unavailable, registry.Stale, registry.Unverifiable, registry.Internal, registry.Quota} {
 		if facts := Refused(&registry.Error{Kind: kind}); facts != nil {

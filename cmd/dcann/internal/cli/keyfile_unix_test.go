@@ -7,6 +7,7 @@ import (
 	"testing"
 )
 
+// A user's own key file must be private. One that root provides, as Kubernetes does, may also be read by its group.
 func TestKeyFileMayBeGroupReadableOnlyIfRootOwnsIt(t *testing.T) {
 	for mode, want := range map[fs.FileMode]struct{ ownTooOpen, rootsTooOpen bool }{
 		0o600: {},

@@ -7,6 +7,7 @@ import (
 	"time"
 )
 
+// Visible escapes all that a terminal would act on: control characters, marks of text direction, and invalid UTF-8.
 func TestVisible(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{
@@ -27,6 +28,7 @@ func TestVisible(t *testing.T) {
 	}
 }
 
+// The column of names is at least as wide as asked, here 4, and grows for a longer name. A tab in a value is escaped.
 func TestPrintNamed(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {
@@ -53,6 +55,8 @@ func TestProgress(t *testing.T) {
 	var w bytes.Buffer
 	now := time.Unix(0, 0)
 	p := &Progress{w: &w, what: "backup", now: func() time.Time { return now }}
+
+	// Of 11 updates that are 100 ms apart, every second one is written, which makes 6.
 	for i := range 11 {
 		p.At(int64(i)<<20, 10<<20)
 		now = now.Add(100 * time.Millisecond)

@@ -23,6 +23,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
+// Once a webhook has failed for five minutes, the connector warns and sets a metric, but stays ready. Both clear when a retry
+// succeeds.
 func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.Public(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// fileClock is wrong by the number of seconds in a file, and follows changes of that file.
 func TestFileClockAppliesOffsetFromFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "clock")

@@ -58,6 +58,7 @@ func inspect(t *testing.T, visit func(file string, n ast.Node), dirs ...string) 
 
 var libraries = []string{"internal/holder", "registry/wallet", "registry/vault"}
 
+// The libraries also serve programs other than dcann, so advice about commands and flags belongs in this package.
 func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
 	command := regexp.MustCompile(`\bdcann [a-z]|--[a-z]`)
 	inspect(t, func(file string, n ast.Node) {
@@ -71,6 +72,8 @@ func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
 func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 	unused := map[string]bool{}
 	facts := map[string]fact.Fact{}
+
+	// Collect the constants of package fact.
 	inspect(t, func(_ string, n ast.Node) {
 		if spec, ok := n.(*ast.ValueSpec); ok {
 			value, _ := strconv.Unquote(spec.Values[0].(*ast.BasicLit).Value)
@@ -79,6 +82,7 @@ func TestEachFactHasAHintThatTakesItsSubjects(t *testing.T) {
 		}
 	}, "internal/plumbing/fact")
 
+	// Format each hint with as many arguments as its call passes.
 	inspect(t, func(file string, n ast.Node) {
 		name, subjects := parseFactCall(n)
 		if name == "" {
@@ -119,6 +123,8 @@ func parseFactCall(n ast.Node) (name string, subjects []any) {
 // A program of an earlier release may assert the type of a wallet's error.
 func TestWalletErrorKeepsItsType(t *testing.T) {
 	proved := wallet.Proved{Bundle: &proof.Bundle{Record: new(proof.History)}}
+
+	// News of an erasure makes KeepKnown return an error that is tagged with a fact.
 	proved.News.Erasure = true
 	err := (&wallet.Wallet{Say: t.Logf}).KeepKnown(proved)
 	if _, ok := err.(*registry.Error); !ok || !errors.Is(err, fact.ErasedElsewhere) || !errors.Is(err, registry.Gone) {

@@ -12,7 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// dcann compare answer takes a number in English or continental notation, or a range A..B.
 func TestCompareAnswerParsesTypedInput(t *testing.T) {
+	// Bucket 0 begins at -10, bucket 1 at 0, bucket 2 at 851, and bucket 3 at 2000.
 	q := &compare.Questions{Edges: compare.Edges{-10, 0, 851, 2000}}
 
 	// Each input maps to its first and last bucket between the edges, or to a part of its error.
@@ -39,6 +41,7 @@ func TestCompareAnswerParsesTypedInput(t *testing.T) {
 	}
 }
 
+// An offer is named ID@DOMAIN. A typo in either part gets a suggestion, but another word does not.
 func TestMistypedOfferNameGetsSuggestion(t *testing.T) {
 	o := offers.Listed{Offer: new(grant.Offer), Party: new(grant.Party)}
 	o.ID = "ebike"

@@ -8,6 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// Without a leader, n2 knows only its own state, so the other rows show "-". LAST is the term and index of its last entry.
 func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
@@ -50,6 +51,7 @@ n2    a:2      voter   -     -        -    none     -      -        no
 	}
 }
 
+// Only the leader signs checkpoints, so proofs stop only if the leader is the node that cannot sign: n1.
 func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
 	t.Parallel()
 	sick := map[string][]wire.Sickness{"n1": {{Ability: wire.AbilitySign}}, "n2": {{Ability: wire.AbilityStore}}}
@@ -57,11 +59,13 @@ func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
 		var out strings.Builder
 		writeOverview(&out, wire.Overview{Leader: leader, Sicknesses: sick})
 		if strings.Contains(out.String(), "proofs of new writes have stopped") != stopped {
-			t.Errorf("status is\n%s\nexpected that proofs have stopped: %v", &out, stopped)
+			t.Errorf("leader %s: status is\n%s\nexpected that proofs have stopped: %v", leader, &out, stopped)
 		}
 	}
 }
 
+// Each row changes a healthy cluster of two voters and a replica. It has the exit code of cluster status --check, and the
+// number of voters that votersOf returns, where 0 means an error because they are not certain.
 func TestStatusCheckAndVoters(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -11,6 +11,8 @@ import (
 // Former bug: settings after a line --- were ignored without a message.
 func TestSettingsAreOneDocument(t *testing.T) {
 	t.Parallel()
+
+	// Each file maps to a part of its error, or to "" if it is accepted.
 	for text, wantError := range map[string]string{
 		"name: n1\nhttp: :80\n":                  "",
 		"---\nname: n1\n":                        "",

@@ -62,6 +62,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 			t.Errorf("%d of %d lines of 1 KB are lost: expected those that do not fit into %d bytes", dropped, lines, maxQueuedLog)
 		}
 
+		// The reader resumes. It gets the first line, a note of the loss, and then the newest lines in order.
 		close(r.reads)
 		q.end(time.Hour)
 		text := strings.Split(strings.TrimSpace(r.text.String()), "\n")

@@ -61,6 +61,8 @@ func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 		go (&Notifier{conn: m}).Starting(t.Context())
 		time.Sleep(time.Hour)
 		synctest.Wait()
+
+		// 240 times an hour is twice in each 30 seconds.
 		if got := m.messages["EXTEND_TIMEOUT_USEC=30000000"]; got < 240 {
 			t.Errorf("it asked %d times for 30 s more within an hour: %v: expected at least 240 times", got, m.messages)
 		}

@@ -2,6 +2,7 @@ package process
 
 import "testing"
 
+// ReplaceSetting rewrites one setting of a YAML file, and keeps the other settings, the comments and the line ends.
 func TestReplaceSetting(t *testing.T) {
 	t.Parallel()
 
@@ -12,11 +13,13 @@ func TestReplaceSetting(t *testing.T) {
 		"name: n\nnode: x,y":                                       "name: n\nnode: new",
 		"\"node\": [\n  x,\n  y\n]\n":                              "node: new\n",
 		"---\n  node: x\n  name: n\n":                              "---\n  node: new\n  name: n\n",
-		"\ufeffnode: x\r\nname: n\r\n":                             "node: new\r\nname: n\r\n",
-		"node:\u00a0x\n":                                           "node: new\n",
-		"\xff\xfen\x00o\x00d\x00e\x00:\x00 \x00x\x00":              "node: new",
-		`{"node": "x", "name": "n"}`:                               "",
-		"name: n\n":                                                "",
+		// A BOM with CRLF, a no-break space, and UTF-16.
+		"\ufeffnode: x\r\nname: n\r\n":                "node: new\r\nname: n\r\n",
+		"node:\u00a0x\n":                              "node: new\n",
+		"\xff\xfen\x00o\x00d\x00e\x00:\x00 \x00x\x00": "node: new",
+		// A setting that shares its line with another, or is missing, cannot be replaced.
+		`{"node": "x", "name": "n"}`: "",
+		"name: n\n":                  "",
 	} {
 		got, err := ReplaceSetting([]byte(saved), "node.yaml", "node", []string{"node: new"})
 		if string(got) != want || (err != nil) != (want == "") {

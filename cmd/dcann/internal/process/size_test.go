@@ -5,6 +5,7 @@ import (
 	"testing"
 )
 
+// A size flag takes bytes or binary units, and prints its value in the largest unit that divides it.
 func TestSizes(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -25,6 +26,8 @@ func TestSizes(t *testing.T) {
 			t.Errorf("%q: %d, shown as %q, %v: expected %d, %q", tt.text, n, s, err, tt.want, tt.shown)
 		}
 	}
+
+	// Malformed, negative and overflowing sizes are refused, and leave the old value, 7.
 	for _, text := range []string{"", "-5", "1XB", "1,5GiB", "MiB", "9000000000TiB", "9223372036854775808"} {
 		n := int64(7)
 		if err := (Size[int64]{&n}).Set(text); err == nil || n != 7 || !strings.Contains(err.Error(), "such as 512MiB") {

@@ -9,9 +9,12 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Former bug: a passport was proved as of the time of its provider's proof, which was before the passport existed.
+// The proofs of a passport and of its provider abroad must each be printed with their own time. Former bug: the passport was
+// shown with the provider's time, which was before the passport existed.
 func TestEachProofHasItsOwnTime(t *testing.T) {
 	t.Parallel()
+
+	// AsOf is in Unix milliseconds. The combined proof has the older of the two times.
 	own := resolver.Proof{Origin: "a.example/xa", Size: 7, AsOf: 9000, Quorum: "none"}
 	abroad := resolver.Proof{Origin: "b.example/xb", Size: 3, AsOf: 2000, Quorum: "zone", Restarted: "old.example/xb"}
 	combined := own

@@ -6,6 +6,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// A server keeps only evidence of misbehaviour on disk. The other shelves (kinds of entries) stay in memory, because they
+// would list the passports that use the server.
 func TestCachePersistsOnlyEvidence(t *testing.T) {
 	disk := resolver.Dir(t.TempDir())
 	for _, shelf := range []resolver.Shelf{resolver.Answers, resolver.Counts, resolver.Homes, resolver.Evidence} {

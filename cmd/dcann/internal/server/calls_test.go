@@ -14,6 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
+// Each call to the operator's socket is logged with its outcome, but without its query, which may name a person.
 func TestOperatorsCallsAreLogged(t *testing.T) {
 	dir, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	if err != nil {

@@ -43,6 +43,7 @@ func expectStatus(url string, want int) error {
 	return nil
 }
 
+// While a server opens its data, it asks systemd for more time, and answers that it is alive but not ready.
 func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	t.Parallel()
 	check := func(err error) {
@@ -60,6 +61,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	defer manager.Close()
 	check(manager.SetDeadline(time.Now().Add(testkit.Patience)))
 
+	// frame is the runtime that the servers share. This one has a monitoring address, and the socket above as its systemd.
 	f := &frame{Env: &Env{Settings: &Settings{kind: Kind{Name: "gate", Organisation: "provider"}}, Log: slog.New(slog.DiscardHandler)}}
 	f.org.monitor = testkit.Address(t)
 	session := new(cli.Session)
@@ -68,6 +70,7 @@ func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	check(err)
 	defer f.manager.Close()
 
+	// These checks run in the middle of f.open.
 	f.Role = slowRole{meanwhile: func() {
 		message := make([]byte, 100)
 		n, _, err := manager.ReadFrom(message)

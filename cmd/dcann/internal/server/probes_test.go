@@ -6,6 +6,7 @@ import (
 	"testing"
 )
 
+// The probes must answer more than GET: HAProxy checks with OPTIONS by default.
 func TestProbesTakeAnyMethod(t *testing.T) {
 	p := probes{health: func() ([]string, error) { return nil, nil }, next: http.NotFoundHandler()}
 	for _, path := range []string{"/livez", "/readyz"} {

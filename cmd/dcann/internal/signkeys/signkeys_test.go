@@ -38,6 +38,7 @@ func (h *keyHistory) update(c Change) error {
 	return err
 }
 
+// A record lists only a few keys, but the keyring that is built from its history must know all: sign-1 to sign-101.
 func TestKeyringAfterHundredReplacements(t *testing.T) {
 	t.Parallel()
 	h := &keyHistory{t: t}
@@ -64,7 +65,7 @@ func TestKeyringAfterHundredReplacements(t *testing.T) {
 		"keys in use":        {Replace: []Key{{"sign-99", h.newKey()}}},
 		"nothing to replace": {Replace: []Key{{Key: ring[100].Key}}},
 		"first --remove":     {Stolen: []Theft{{ID: "sign-100"}}},
-		"time in the past":   {Stolen: []Theft{{"sign-101", 4102444800}}},
+		"time in the past":   {Stolen: []Theft{{"sign-101", 4102444800}}}, // in the year 2100
 		"already out of use": {Stolen: []Theft{{"sign-1", ring[50].From.Unix()}}},
 		`no key "sign-1000"`: {Stolen: []Theft{{ID: "sign-1000"}}},
 		"both name":          {Remove: []string{"sign-101"}, Retire: []string{"sign-101"}},

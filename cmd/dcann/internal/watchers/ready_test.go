@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/audit"
 )
 
+// An audit that fails because of the registry or its log is only a warning. Trouble with its own files makes an auditor
+// unready.
 func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	for _, c := range []struct {
 		failure  error
@@ -24,6 +26,7 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 		{audit.ErrUnknownType, true, "upgrade the auditor"},
 		{os.ErrPermission, false, "cannot use its files"},
 	} {
+		// cosigning is the auditor's server. Its last audit of the country xa has ended with this failure.
 		p := &cosigning{Env: &server.Env{Settings: &server.Settings{Service: service.Config{Data: t.TempDir()}}}}
 		p.readiness.setAudit("xa", lastAudit{cause: causeOf(fmt.Errorf("leaf 7: %w", c.failure))})
 		warnings, err := p.ready()

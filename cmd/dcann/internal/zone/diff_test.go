@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/federation/board"
 )
 
-// A member signs what the diff shows. The test finds the fields by reflection, so it also covers new ones.
+// A member of the zone's board signs what the diff of a proposal shows, so a change of any field must change the diff. The
+// test finds the fields by reflection, so it also covers new ones.
 func TestDiffShowsEveryField(t *testing.T) {
 	t.Parallel()
 	p := &board.Proposal{Board: &board.Board{}}

@@ -10,6 +10,7 @@ import (
 
 // The epoch is 0 until a registry is restored from a backup. Then it is the number of the new incarnation.
 func TestEpochOfARegistry(t *testing.T) {
+	// Only a restored incarnation begins at a position above 0. A published log has the epoch as the third part of its origin.
 	founded := &wire.Incarnation{Number: 5}
 	restored := &wire.Incarnation{Number: 7, Position: 3}
 	for name, c := range map[string]struct {
@@ -28,6 +29,7 @@ func TestEpochOfARegistry(t *testing.T) {
 	}
 }
 
+// isGuarded reports whether other countries would refuse to connect to an endpoint, as they do for a private address.
 func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	defer server.Close()
