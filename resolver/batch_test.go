@@ -224,8 +224,12 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 			}
 		}
 
-		if n := alone.Load() - 2; n != c.alone && !c.refused {
-			t.Errorf("%s: got %d requests for single bundles, want %d", name, n, c.alone)
+		wantAlone := c.alone + 1 // the first identifier
+		if !c.refused {
+			wantAlone++ // Alice's provider, which is fetched only after her proof is verified
+		}
+		if n := alone.Load(); n != wantAlone {
+			t.Errorf("%s: got %d requests for single bundles, want %d", name, n, wantAlone)
 		}
 	}
 

@@ -325,7 +325,6 @@ func TestVersions(t *testing.T) {
 		// An undone version can still be read by its name, and is marked as undone.
 		beforeWeak := holder.head
 		holder.rotation[0], holder.rotation[1] = holder.rotation[1], holder.rotation[0]
-		holder.record.Rotation = []registry.Record{holder.record}[0].Rotation
 		holder.update(nil) // signed by the weaker key
 		weak := holder.head
 		holder.rotation[0], holder.rotation[1] = holder.rotation[1], holder.rotation[0]

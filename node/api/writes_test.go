@@ -344,16 +344,19 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 
 		p, _ := f.passport()
 		for name, fail := range map[string]func() (state.Result, error){
-			"an error": func() (state.Result, error) { return state.Result{}, errors.New("secret of pebble") },
-			"a panic":  func() (state.Result, error) { panic("secret of raft") },
+			"an error": func() (state.Result, error) { return state.Result{}, errors.New("secret of an error") },
+			"a panic":  func() (state.Result, error) { panic("secret of a panic") },
 		} {
 			cl.submit = fail
+			logStart := len(f.log.String())
 			a := f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "X-Request-Id", "my-name.1")
 			pr := a.problem(t, registry.Internal)
 			if strings.Contains(string(a.body), "secret") || pr.Instance != "urn:request:my-name.1" || a.Header.Get("X-Request-Id") != "my-name.1" {
 				t.Errorf("%s: got %s with %v, want the request ID and not the cause", name, a.body, a.Header)
 			}
-			if log := f.log.String(); !strings.Contains(log, "secret") || !strings.Contains(log, "my-name.1") {
+
+			log := f.log.String()[logStart:]
+			if !strings.Contains(log, "secret of "+name) || !strings.Contains(log, "my-name.1") {
 				t.Errorf("%s: got the log %q, want the cause and the request ID", name, log)
 			}
 		}

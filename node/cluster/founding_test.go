@@ -225,8 +225,8 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 		r1 := f.add("r1", true)
 		r1.start()
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
-		f.createPassports("n1", 5)
-		f.mustHavePassports("r1")
+		backedUp := f.createPassports("n1", 5)
+		f.mustHavePassports("r1", backedUp...)
 
 		// After the backup, the leader changes, and the replica receives ten more passports.
 		data := f.backup()

@@ -171,7 +171,7 @@ func TestParseValidatesHeader(t *testing.T) {
 		"duplicate kid":       {`{"alg":"ES256","kid":"k","typ":"t","kid":"l"}`, "/kid: duplicate"},
 		"other case":          {`{"alg":"ES256","kid":"k","typ":"t","ALG":"none"}`, "/ALG: unknown"},
 		"other case alone":    {`{"Alg":"ES256","kid":"k","typ":"t"}`, "/Alg: unknown"},
-		"long s":              {`{"alg":"ES256","\u212aid":"k","typ":"t"}`, "unknown"}, // the Kelvin sign folds to k
+		"Kelvin sign":         {`{"alg":"ES256","\u212aid":"k","typ":"t"}`, "id: unknown"}, // U+212A folds to k
 		"alg a number":        {`{"alg":7,"kid":"k","typ":"t"}`, "/alg: a number, expected a string"},
 		"alg an array":        {`{"alg":["ES256"],"kid":"k","typ":"t"}`, "/alg: an array, expected a string"},
 		"kid an object":       {`{"alg":"ES256","kid":{},"typ":"t"}`, "/kid: an object, expected a string"},

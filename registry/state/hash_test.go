@@ -162,16 +162,23 @@ func TestResultIndex(t *testing.T) {
 	}
 
 	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
+	fx.now += 1000 // so that late is another operation on the same head
 	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.mustApply(p, update)
 
-	// Operations that are proposed a second time get the index of the new entry.
-	command := Command{Type: OperationCommand, Bytes: create.Bytes()}
-
-	for _, r := range fx.propose(command, Command{Type: OperationCommand, Bytes: late.Bytes()}) {
-		if r.Index != fx.index {
-			t.Errorf("repeated operation: got %+v, want index %d", r, fx.index)
+	// Repeated and rejected operations get the index of the new entry.
+	results := fx.propose(
+		Command{Type: OperationCommand, Bytes: create.Bytes()},
+		Command{Type: OperationCommand, Bytes: update.Bytes()},
+		Command{Type: OperationCommand, Bytes: late.Bytes()},
+	)
+	for _, r := range results[:2] {
+		if !r.Known || r.Index != fx.index {
+			t.Errorf("repeated operation: got %+v, want it known at index %d", r, fx.index)
 		}
+	}
+	if r := results[2]; r.Err == nil || r.Index != fx.index {
+		t.Errorf("operation on an outdated head: got %+v, want an error and index %d", r, fx.index)
 	}
 
 	o := fx.createProvider("Vault")

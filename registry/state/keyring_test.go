@@ -79,9 +79,10 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
 	cases := map[string]struct {
-		after  time.Duration // between the acceptance and the change
-		change func(*fixture, *org)
-		want   bool // the acceptance still counts
+		after        time.Duration // between the acceptance and the change
+		stolenBefore bool          // the key is first declared stolen as of a second before the acceptance
+		change       func(*fixture, *org)
+		want         bool // the acceptance still counts
 	}{
 		"retired in the same second": {after: 0, change: func(fx *fixture, o *org) { fx.retire(o, 0) }, want: true},
 		"retired and dropped": {
@@ -100,16 +101,9 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 			},
 			want: true,
 		},
-		"stolen before": {after: time.Minute, change: func(fx *fixture, o *org) { fx.retire(o, long) }, want: false},
-		"stolen before and dropped": {
-			after: time.Minute,
-			change: func(fx *fixture, o *org) {
-				fx.retire(o, long)
-				fx.replaceKey(o)
-			},
-			want: false,
-		},
-		"removed": {after: long, change: (*fixture).replaceKey, want: false},
+		"stolen before":             {after: time.Minute, stolenBefore: true, change: func(*fixture, *org) {}, want: false},
+		"stolen before and dropped": {after: time.Minute, stolenBefore: true, change: (*fixture).replaceKey, want: false},
+		"removed":                   {after: long, change: (*fixture).replaceKey, want: false},
 		"removed by a thief": {
 			after: 0,
 			change: func(fx *fixture, o *org) {
@@ -161,17 +155,16 @@ func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 					n.move(alice, n.xb, n.xa)
 				}
 
-				// The moves take days, so the "stolen before" cases must date the theft back further.
-				if movesFirst && !c.want && c.after == time.Minute {
+				if movesFirst {
 					moveAndReturn(true)
-					n.xa.retire(vault, time.Duration(n.xa.now-logged)*time.Millisecond+time.Second)
-				} else {
-					if movesFirst {
-						moveAndReturn(true)
-					}
-					n.advance(c.after)
-					c.change(n.xa, vault)
 				}
+
+				n.advance(c.after)
+				if c.stolenBefore {
+					sinceAcceptance := time.Duration(n.xa.now-logged) * time.Millisecond
+					n.xa.retire(vault, sinceAcceptance+time.Second)
+				}
+				c.change(n.xa, vault)
 
 				n.wantAccepted(c.want, n.xa, alice, n.xa, vault)
 				moveAndReturn(c.want)

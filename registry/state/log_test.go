@@ -3,6 +3,7 @@ package state
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -408,9 +409,9 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 
 	entries, err := s.Journal(0, 100)
 	must(t, err)
-	for _, e := range entries {
+	for i, e := range entries {
 		if e.Subject == p.id.Subject() || e.Subject == ds[0].Subject(p.id) || e.Subject == ds[1].Subject(p.id) {
-			secrets["salt of "+e.Type.String()] = e.Salt[:]
+			secrets[fmt.Sprintf("salt of entry %d (%s)", i, e.Type)] = e.Salt[:]
 		}
 	}
 

@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -136,14 +137,23 @@ func FuzzDecodeBatch(f *testing.F) {
 		}
 
 		c, err := DecodeBatch(again)
-		if err != nil || !reflect.DeepEqual(b, c) && len(b.Commands) != len(c.Commands) {
-			t.Fatalf("round trip: got %+v, %v, want %+v", c, err, b)
+		if err != nil {
+			t.Fatalf("what was encoded does not decode: %v", err)
 		}
+		if c.Time != b.Time || c.Seed != b.Seed || !slices.EqualFunc(c.Commands, b.Commands, equalCommands) {
+			t.Fatalf("round trip: got %+v, want %+v", c, b)
+		}
+
 		final, err := c.Encode()
 		if err != nil || !bytes.Equal(again, final) {
 			t.Fatalf("second encoding: got %x, %v, want %x", final, err, again)
 		}
 	})
+}
+
+// equalCommands compares the encoded fields of two commands. A nil slice equals an empty one.
+func equalCommands(a, b Command) bool {
+	return a.Type == b.Type && bytes.Equal(a.Bytes, b.Bytes) && slices.Equal(a.Pins, b.Pins)
 }
 
 // Damaged rows give errors, never panics.

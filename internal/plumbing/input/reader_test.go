@@ -57,25 +57,35 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	t.Parallel()
 
-	// Each value is the decoded text, or the start of the error.
-	tests := map[string]string{
+	// Each value is the decoded text.
+	texts := map[string]string{
 		"":                               "",
 		"a":                              "a",
 		"\xef\xbb\xbf":                   "",
 		"\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb",
 		"a\xe9":                          "aé",
-		"PK\x03\x04…":                    "f: it is a workbook",
-		"%PDF-1.7":                       "f: it is a PDF",
-		`{\rtf1`:                         "f: it is rich text",
+	}
+
+	for saved, want := range texts {
+		got, err := Text([]byte(saved), "f")
+		if err != nil || string(got) != want {
+			t.Errorf("%q: got %q, %v, want %q", saved, got, err, want)
+		}
+	}
+
+	// Each value is the start of the error.
+	binaries := map[string]string{
+		"PK\x03\x04…": "f: it is a workbook",
+		"%PDF-1.7":    "f: it is a PDF",
+		`{\rtf1`:      "f: it is rich text",
 		"a line of ordinary length\nb\x00\x00\x00\x00": "f: line 2 has a zero byte",
 	}
 
-	for saved, want := range tests {
+	for saved, want := range binaries {
 		got, err := Text([]byte(saved), "f")
 		_, isNotText := errors.AsType[NotText](err)
-		isWantedError := isNotText && strings.HasPrefix(err.Error(), want)
-		if string(got) != want && !isWantedError {
-			t.Errorf("%q: got %q, %v, want %q", saved, got, err, want)
+		if !isNotText || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%q: got %q, %v, want a NotText error that starts with %q", saved, got, err, want)
 		}
 	}
 }

@@ -18,14 +18,15 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 		name        string
 		other       string
 		wantOther   bool
-		wantMessage string // in the warning or the error
+		wantWarning string
+		wantError   string
 	}{
 		{name: "later, of another node", other: "registry-xa-n1-20260103T000000Z-aaaaaaaaaaaa-9.backup.age", wantOther: true},
 		{name: "extra", other: "registry-xa-n2-20260103T000000Z-aaaaaaaaaaaa-9.extra.backup", wantOther: true},
 		{name: "stale", other: "registry-xa-n2-20260103T000000Z-aaaaaaaaaaaa.stale.backup"},
 		{name: "in the future", other: "registry-xa-n2-20300101T000000Z-aaaaaaaaaaaa-9.backup"},
-		{name: "new history", other: "registry-xa-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantOther: true, wantMessage: base},
-		{name: "other country", other: "registry-xb-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantMessage: "backups of both"},
+		{name: "new history", other: "registry-xa-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantOther: true, wantWarning: base},
+		{name: "other country", other: "registry-xb-n2-20260103T000000Z-bbbbbbbbbbbb-3.backup", wantError: "backups of both"},
 	}
 
 	for _, test := range tests {
@@ -38,18 +39,23 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 				want = test.other
 			}
 
-			var messages strings.Builder
+			var warnings strings.Builder
 			now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-			got, err := Newest(&cli.Session{Stderr: &messages, Now: now}, dir)
+			got, err := Newest(&cli.Session{Stderr: &warnings, Now: now}, dir)
 
-			if err != nil {
-				messages.WriteString(err.Error())
-			} else if filepath.Base(got) != want {
-				t.Errorf("got %s, want %s", got, want)
+			unexpected := test.wantWarning == "" && warnings.Len() > 0
+			if unexpected || !strings.Contains(warnings.String(), test.wantWarning) {
+				t.Errorf("got the warning %q, want %q", &warnings, test.wantWarning)
 			}
-			unexpected := test.wantMessage == "" && messages.Len() > 0
-			if unexpected || !strings.Contains(messages.String(), test.wantMessage) {
-				t.Errorf("got the message %q, want %q", &messages, test.wantMessage)
+
+			if test.wantError != "" {
+				if err == nil || !strings.Contains(err.Error(), test.wantError) {
+					t.Errorf("got %q, %v, want an error with %q", got, err, test.wantError)
+				}
+				return
+			}
+			if err != nil || filepath.Base(got) != want {
+				t.Errorf("got %q, %v, want %s", got, err, want)
 			}
 		})
 	}

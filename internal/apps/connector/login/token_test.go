@@ -189,15 +189,21 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 		"token_endpoint_auth_methods_supported":["client_secret_basic","client_secret_post"]}`, "@", issuer))
 
 	const urn = "urn:ietf:params:oauth:grant-type:"
-	for _, kind := range []string{
-		"refresh_token",
-		"client_credentials",
-		"password",
-		urn + "device_code",
-		urn + "token-exchange",
-		urn + "jwt-bearer",
-	} {
-		s.expectResponse(s.redeem("x", "grant_type", kind, "assertion", "x"), 400, "error")
+	wantErrors := map[string]string{
+		"refresh_token":        "unauthorized_client",
+		"client_credentials":   "unauthorized_client",
+		"password":             "unsupported_grant_type",
+		urn + "device_code":    "unauthorized_client",
+		urn + "token-exchange": "unauthorized_client",
+		urn + "jwt-bearer":     "unsupported_grant_type",
+	}
+
+	for grantType, want := range wantErrors {
+		response := s.redeem("x", "grant_type", grantType, "assertion", "x")
+		s.expectResponse(response, 400, grantType)
+		if got := response.json()["error"]; got != want {
+			t.Errorf("%s: got the error %v, want %s", grantType, got, want)
+		}
 	}
 }
 
