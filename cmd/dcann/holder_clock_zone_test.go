@@ -9,8 +9,6 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json. approve gives Corner Shop a grant to read it.
-
 // twoCountries is a federation of the registries xa and xb, with a deployment in xa. Their recovery window is one
 // second. It needs real time.
 type twoCountries struct {
@@ -61,7 +59,9 @@ func newTwoCountries(t *testing.T) *twoCountries {
 	}
 }
 
-// federatedActions has the actions with a wrong clock that need a root zone, or a short recovery window.
+// federatedActions are commands that need a root zone or a short recovery window. The tests of clocks run each while the holder's
+// clock is wrong. thenPrints(text, command...) names the command whose output shows that the action took effect.
+// withKeyFiles creates a passport, one of whose rotation keys is in the file "safe".
 var federatedActions = map[string]func(*twoCountries) action{
 	"passport erase": func(f *twoCountries) action {
 		p, id := withKeyFiles(f.t, f.address)

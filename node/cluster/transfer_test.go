@@ -26,7 +26,7 @@ type pausedTransfer struct {
 // sent.
 func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTransfer {
 	p := new(pausedTransfer)
-	var line gate
+	var line gate // while it is shut, pass blocks
 
 	network := newNet()
 	network.timeout = calls.MaxSnapshotPause
@@ -63,16 +63,17 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 		f := startPausedTransfer(t, withScrubbing)
 		f.keepErasing(3 * scrubPeriod)
 
-		// The next leader starts, and scrubs before it hears of the transfer.
+		// The next leader restarts while the network refuses it, so it scrubs before it hears of the transfer.
 		f.server("n2").halt()
 		f.net.refuse("n2")
 		f.server("n2").start()
 		time.Sleep(scrubPeriod / 4) // virtual time
-		f.net.setAdmits(nil)
+		f.net.setAdmits(nil) // all nodes can connect again
 		testkit.Eventually(t, "n2 leads", func() bool { return f.leader().TransferLeadership(timeoutContext(t), "n2") == nil })
 
 		f.keepErasing(4 * scrubPeriod)
 
+		// The pause must not make a watchdog restart the receiver.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := f.server("r1").node().watchdog.Alive(ctx); err != nil {
@@ -85,6 +86,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 			t.Errorf("the join took %d copies, want 1", copies)
 		}
 
+		// The erasures that waited for the transfer finish after it.
 		time.Sleep(2 * scrubPeriod) // virtual time
 		for _, s := range f.servers {
 			if pending := s.node().Status().ErasurePending; pending != 0 {
@@ -155,11 +157,12 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 func TestOneMessageCarries64SplitBatches(t *testing.T) {
 	entriesPerBatch := len(splitBatch(make([]proposal, largeBatch)))
 	if got := raftConfig(Config{}, nil).MaxAppendEntries / entriesPerBatch; got < 64 {
-		t.Errorf("a follower gets %d batches in a round trip, want 64", got)
+		t.Errorf("a follower gets %d batches in a round trip, want at least 64", got)
 	}
 }
 
-// A leader repeats the first entries after a snapshot if it has missed the reply. Their predecessor is in no log.
+// A leader repeats the first entries after a snapshot if it has missed the reply. Their predecessor is in no log, so the
+// receiver must compare the first entry instead.
 func TestRepeatedAppendIsComparedByItsFirstEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
