@@ -68,7 +68,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 		f.net.refuse("n2")
 		f.server("n2").start()
 		time.Sleep(scrubPeriod / 4) // virtual time
-		f.net.setAdmits(nil) // all nodes can connect again
+		f.net.setAdmits(nil)        // all nodes can connect again
 		testkit.Eventually(t, "n2 leads", func() bool { return f.leader().TransferLeadership(timeoutContext(t), "n2") == nil })
 
 		f.keepErasing(4 * scrubPeriod)
