@@ -87,7 +87,8 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			// The shop's source must contain the setting that the manual gives for its library.
 			row := regexp.MustCompile(`(?m)^\| ` + c.name + " \\| (?:nothing|`(.*?)`)").FindStringSubmatch(manual)
-			if row == nil || !strings.Contains(read(c.source), row[1]) {
+			source := strings.Join(strings.Fields(read(c.source)), " ") // a setting may span lines
+			if row == nil || !strings.Contains(source, row[1]) {
 				t.Fatalf("%s lacks the line of the manual's table: %q", c.source, row)
 			}
 
