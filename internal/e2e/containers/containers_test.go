@@ -18,6 +18,7 @@ type engine struct {
 	killTwoNodes  string // loses the data of node-0 and node-1
 	deleteJournal string // loses a gate's journal
 	images        string // prints the images that the nodes run
+	startTime     string // prints when node-0 was last started
 	diagnose      string // describes the containers after a failure
 }
 
@@ -32,6 +33,7 @@ func TestCompose(t *testing.T) {
 		killTwoNodes:  "docker compose kill node-0 node-1; wipe node-0; wipe node-1",
 		deleteJournal: "rm /srv/revocations/revocations*",
 		images:        "docker ps --filter name=node- --format '{{.Image}}'",
+		startTime:     "docker inspect --format '{{.State.StartedAt}}' dcann-node-0-1",
 		diagnose:      "docker ps --all; docker compose --profile '*' logs --tail 12",
 	})
 }
@@ -48,6 +50,7 @@ func TestKubernetes(t *testing.T) {
 		killTwoNodes:  "k delete pvc data-node-{0,1} --wait=false; replace_pods node-{0,1} --grace-period 1",
 		deleteJournal: "rm /var/lib/volumes/*/revocations*",
 		images:        "k get pods -o jsonpath='{.items[*].spec.containers[*].image}'",
+		startTime:     "k get pod node-0 -o jsonpath='{..running.startedAt}'",
 		diagnose: "kubectl get pods,pvc -A; kubectl events -A | tail -n 20; tail -n 5 /var/log/*.log; " +
 			"tail -n 12 /var/log/containers/*.log",
 	})

@@ -14,6 +14,7 @@ import (
 
 func scale(o *operator) {
 	defer o.startTraffic()()
+	started := o.shell(o.engine.startTime)
 
 	o.follow("From three nodes to five")
 	o.wantMembers(5, 0)
@@ -23,6 +24,10 @@ func scale(o *operator) {
 
 	o.follow("Back to three")
 	o.wantMembers(3, 0)
+
+	if got := o.shell(o.engine.startTime); got == "" || got != started {
+		o.t.Errorf("after scaling, node-0 runs since %q, want no restart since %q", got, started)
+	}
 }
 
 func addReplica(o *operator) {
