@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,7 +52,16 @@ func (f *fleet) keepErasing(d time.Duration) {
 // an operation.
 func (s *server) filesWithKey(t *testing.T, p *passport) []string {
 	header, _, _ := strings.Cut(p.next(registry.Erase).Message().Compact(), ".")
-	return append(filesWith(t, s.dir, []byte(header)), filesWith(t, s.dir, []byte(p.key.Public().Multikey())[8:])...)
+	found := filesWith(t, s.dir, []byte(header))
+
+	// The state's tables are compressed, which by chance replaces a few letters of a key. So any quarter of it counts.
+	random := []byte(p.key.Public().Multikey())[8:]
+	for quarter := range slices.Chunk(random, len(random)/4) {
+		found = append(found, filesWith(t, s.dir, quarter)...)
+	}
+
+	slices.Sort(found)
+	return slices.Compact(found)
 }
 
 // mustBeClean requires that no file has the key of p, and that no erasure is pending.
