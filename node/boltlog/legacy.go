@@ -69,9 +69,9 @@ func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	return r, actual.expect(want)
 }
 
-// Release 2f6334b writes a summary of the file in each transaction. It holds, big-endian, the transaction ID, the first
+// Release 0.2.0 writes a summary of the file in each transaction. It holds, big-endian, the transaction ID, the first
 // and the last index, and record.ChecksumsFrom (8 bytes each), then a checksum of the other values (4 bytes). The
-// summary's own checksum follows. Release 2bd6f12 writes no checksums at all.
+// summary's own checksum follows. Release 0.1.0 writes no checksums at all.
 const (
 	keySummary  = "Account"
 	summarySize = 4*8 + 4

@@ -37,7 +37,7 @@ const (
 // pathPage has the manifest and the icons. A home screen keeps their addresses.
 const pathPage = "/page/"
 
-// reloader answers for each module of 895a4e1 and earlier, whose paths had no digest. A tab of such a release then
+// reloader answers for each module of 0.8.0 and earlier, whose paths had no digest. A tab of such a release then
 // reloads, and runs no module of this one.
 var reloader = newFile("", mediaTypes[".js"], []byte("location.reload()\nawait new Promise(() => {})\n"))
 

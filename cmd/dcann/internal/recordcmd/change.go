@@ -62,7 +62,7 @@ func completeChange(c *cobra.Command, args []string, change *signing.Change, for
 		return cli.Usagef("--unsigned: %w", err)
 	}
 
-	// Release 2f6334b had this form and never prompted. Its scripts must not hang when a terminal starts them.
+	// Release 0.2.0 had this form and never prompted. Its scripts must not hang when a terminal starts them.
 	change.Scripted = hasKey && len(args) > 0
 	change.Record, err = Record(s, args)
 	if err != nil || hasKey {
