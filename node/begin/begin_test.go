@@ -20,10 +20,10 @@ func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 	// observe returns for how long canBootstrap has been true without a break.
 	for i, tt := range []struct {
 		canBootstrap bool
-		wantSeconds  time.Duration // the steps are one second apart
+		wantSeconds  int // the steps are one second apart
 	}{{false, 0}, {true, 0}, {true, 1}, {true, 2}, {false, 0}, {false, 0}, {true, 0}, {true, 1}} {
 		got := timer.observe(tt.canBootstrap, began.Add(time.Duration(i)*time.Second))
-		if got != tt.wantSeconds*time.Second {
+		if got != time.Duration(tt.wantSeconds)*time.Second {
 			t.Errorf("after %d s: got %v, want %d s", i, got, tt.wantSeconds)
 		}
 	}
