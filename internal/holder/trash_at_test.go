@@ -1,0 +1,98 @@
+package holder
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+func hour(n int) time.Time { return time.Date(2026, 1, 1, n, 0, 0, 0, time.UTC) }
+
+// deletedVersion returns a version of the file "f" that the vault served between two times.
+func deletedVersion(id string, stored, deleted time.Time) Deleted {
+	return Deleted{Deleted: vault.Deleted{ID: id, Name: "f", Stored: stored, Deleted: deleted}}
+}
+
+// Each case takes a folder back to 12:00.
+func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
+	for _, tt := range []struct {
+		name        string
+		present     []vault.Item
+		deleted     []Deleted
+		wantIDs     []string
+		wantWarning string
+	}{
+		{
+			name:    "overwritten before and after",
+			present: []vault.Item{{Name: "f", Stored: hour(14)}},
+			deleted: []Deleted{
+				deletedVersion("first", hour(9), hour(11)),
+				deletedVersion("second", hour(11), hour(13)),
+				deletedVersion("third", hour(13), hour(14)),
+			},
+			wantIDs: []string{"second"},
+		},
+		{
+			name:    "overwritten by a backdated file",
+			present: []vault.Item{{Name: "f", Stored: hour(13), Modified: hour(10)}},
+			deleted: []Deleted{deletedVersion("first", hour(9), hour(13))},
+			wantIDs: []string{"first"},
+		},
+		{
+			name:    "an older copy was deleted afterwards",
+			present: []vault.Item{{Name: "f", Stored: hour(11)}},
+			deleted: []Deleted{deletedVersion("first", hour(9), hour(13))},
+		},
+		{
+			name:    "deleted before",
+			deleted: []Deleted{deletedVersion("first", hour(9), hour(11))},
+		},
+		{
+			name:        "created afterwards",
+			present:     []vault.Item{{Name: "f", Stored: hour(13)}},
+			wantWarning: "it was left unchanged",
+		},
+		{
+			name:        "created and deleted afterwards",
+			deleted:     []Deleted{deletedVersion("first", hour(13), hour(14))},
+			wantWarning: "it stays deleted",
+		},
+		{
+			name: "an older gate gives no time of storing",
+			deleted: []Deleted{
+				deletedVersion("first", time.Time{}, hour(13)),
+				deletedVersion("second", time.Time{}, hour(14)),
+			},
+			wantIDs: []string{"first"},
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var warning string
+			say := func(format string, args ...any) { warning += fmt.Sprintf(format, args...) }
+			trash := &Trash{device: &Device{Wallet: &wallet.Wallet{Say: say}}}
+
+			// An old file shows that the folder has not moved here since.
+			files := append(tt.present, vault.Item{Name: "old", Stored: hour(1)})
+			chosen := trash.chooseAt(t.Context(), registry.Strand{}, Selection{At: hour(12)}, tt.deleted, files)
+
+			var ids []string
+			for _, d := range chosen {
+				ids = append(ids, d.ID)
+			}
+			if !slices.Equal(ids, tt.wantIDs) {
+				t.Errorf("restores the versions %q, want %q", ids, tt.wantIDs)
+			}
+
+			unwanted := tt.wantWarning == "" && warning != ""
+			if unwanted || !strings.Contains(warning, tt.wantWarning) {
+				t.Errorf("warns %q, want %q", warning, tt.wantWarning)
+			}
+		})
+	}
+}
