@@ -480,6 +480,7 @@ func (c *Cluster) newRoutine() *maintenance.Routine {
 		Compactor:      c.compactor,
 		Quarantine:     c.quarantine,
 		DurableIndex:   c.data.State.DurableIndex,
+		ProbeDisk:      c.data.State.ProbeDisk,
 		ProposeDueTick: c.writes.proposeDueTick,
 	}
 }

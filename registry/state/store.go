@@ -255,6 +255,15 @@ func (s *Store) DiskError() error {
 	return err
 }
 
+// ProbeDisk writes and removes a small file in the store's directory. Between flushes the store may write nothing, and so
+// would not notice a disk that has failed. The result does not change DiskError.
+func (s *Store) ProbeDisk() error {
+	if err := s.DiskError(); err != nil || s.readOnly {
+		return err
+	}
+	return s.disk.probe()
+}
+
 // Damage returns an error that names the first file found damaged, or nil. Reads of the damaged data fail.
 // All other data can still be read.
 func (s *Store) Damage() error {

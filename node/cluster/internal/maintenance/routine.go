@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// probeInterval is how often the state's disk is probed while entries wait for a flush.
+const probeInterval = 10 * time.Second
+
 // Routine runs the maintenance tasks that are due once a second.
 type Routine struct {
 	Name          string        // of this node
@@ -27,6 +30,7 @@ type Routine struct {
 	Compactor      *Compactor
 	Quarantine     *Quarantine
 	DurableIndex   func() (uint64, error) // of the state
+	ProbeDisk      func() error           // of the state
 	ProposeDueTick func()                 // on the leader, appends an entry that only advances time, if the state has timed work that is due
 }
 
@@ -61,8 +65,9 @@ func (r *Routine) Run() {
 // flushMark describes the last flush of the state that the routine has seen.
 type flushMark struct {
 	at        time.Time
-	durable   uint64 // the state's durable index after it
-	unflushed int64  // Machine.Unflushed at that time; Pebble's own flushes do not reset that count
+	probed    time.Time // when the disk was last tried, by that flush or by a probe
+	durable   uint64    // the state's durable index after it
+	unflushed int64     // Machine.Unflushed at that time; Pebble's own flushes do not reset that count
 }
 
 // flushIfDue flushes the state if too much time has passed, or too much was applied, since the last flush.
@@ -81,9 +86,16 @@ func (r *Routine) flushIfDue(last flushMark) flushMark {
 	}
 
 	due := unflushed-last.unflushed >= r.FlushBytes || time.Since(last.at) >= r.FlushInterval
+	if !due && time.Since(last.probed) >= probeInterval {
+		// If the disk has failed, an early flush makes the node report that.
+		last.probed = time.Now()
+		err := r.ProbeDisk()
+		due = err != nil
+	}
 	if !due {
 		return last
 	}
+
 	if err := r.Machine.Flush(); err != nil {
 		return last
 	}
@@ -92,7 +104,8 @@ func (r *Routine) flushIfDue(last flushMark) flushMark {
 
 func (r *Routine) markFlush() flushMark {
 	durable, _ := r.DurableIndex() // 0 after an error, which delays no flush
-	return flushMark{at: time.Now(), durable: durable, unflushed: r.Machine.Unflushed()}
+	now := time.Now()
+	return flushMark{at: now, probed: now, durable: durable, unflushed: r.Machine.Unflushed()}
 }
 
 // checkFilesExist returns an error if the log file or the state directory is gone, for example because a disk was unmounted.
