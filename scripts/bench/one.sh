@@ -117,11 +117,19 @@ steady() {
   say "  5,000 reads a second: median $p50 µs, p99 $p99 µs"
 }
 
+# flush_state DATA: restarts the node, which puts all passports into tables. By itself it flushes only every few minutes
+flush_state() {
+  stop_node
+  start_node "$1"
+  await_node
+}
+
 # --- the run ---
 
 say "the small registry"
 rm -rf "$base"/small*
 fill "$base/small" "$base/small.ids" "$base/small.filled" "$small"
+flush_state "$base/small"
 settle "$node_pid"
 steady "$base/small.ids"
 small_p50=$p50 small_p99=$p99
@@ -135,6 +143,7 @@ rm -rf "$base"/small*
 say "the large registry"
 data=$base/large ids=$base/large.ids
 fill "$data" "$ids" "$base/filled" "$n"
+flush_state "$data"
 settle "$node_pid"
 bench write --provider "$provider" --country xz --presign 1 --sample "$base/created.http" 2>/dev/null
 start_echo "$ids" -created "$base/created.http"
