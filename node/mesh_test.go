@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/peer"
+	"github.com/dcann/dcann/registry"
 )
 
 // testAuthority issues certificates of one authority, into files of a directory.
@@ -184,5 +186,17 @@ func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	})
 	if _, err := trans.AppendEntriesPipeline("b", ""); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
 		t.Errorf("a pipeline to another node: got %v, want %v", err, raft.ErrPipelineReplicationNotSupported)
+	}
+}
+
+// systemd restarts a node that ends as unavailable, and never one whose configuration is invalid.
+func TestStartWithHalfRenewedCertificateIsUnavailable(t *testing.T) {
+	t.Parallel()
+	c := newcomerConfig(t)
+	_, c.NodeKey, _ = newTestAuthority(t).issue(c.Name)
+
+	_, err := openNode(t, c)
+	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), peer.ErrMismatch.Error()) {
+		t.Errorf("new key with the old certificate: got %v, want the kind %v and the text %q", err, registry.Unavailable, peer.ErrMismatch)
 	}
 }

@@ -101,7 +101,7 @@ func (o *operator) awaitTruncatedLogs() error {
 
 // join starts a node, and makes it a member.
 func (o *operator) join(n *fleet.Node) error {
-	if err := n.Start(); err != nil {
+	if err := o.start(n); err != nil {
 		return err
 	}
 
