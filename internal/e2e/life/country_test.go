@@ -48,6 +48,8 @@ type country struct {
 	joined    atomic.Bool // whether the replica has caught up
 	cosigners []*cosigner
 	transport *http.Transport
+
+	filledIndex uint64 // the Raft index that the first node had applied when the old passports were made
 }
 
 // newCountry starts the voters, the witness and the auditor. The replica joins later.
@@ -73,6 +75,10 @@ func newCountry(t *testing.T, periods schedule) *country {
 	}
 
 	c.dcann("bench", "fill", "--registry", c.Nodes()[0].URL(), "-n", strconv.Itoa(oldPassports), "--conns", "1", "--ids", "ids")
+	applied, err := c.metric(c.Nodes()[0], "dcann_raft_applied_index")
+	c.must(err)
+	c.filledIndex = uint64(applied)
+
 	c.logf("the country is founded, with the seed %d", *seed)
 	return c
 }

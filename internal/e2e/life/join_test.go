@@ -3,14 +3,17 @@
 package life
 
 import (
+	"encoding/binary"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// oldBytes is less than the old passports take, both in the state and in the Raft log.
+// oldBytes is less than the old passports take in the state.
 const oldBytes = oldPassports * 1000
 
 // joinSlowly joins the replica over a link so slow that the voters scrub while it copies their state.
@@ -86,9 +89,9 @@ func (o *operator) awaitCarried(bytes int64) error {
 func (o *operator) awaitTruncatedLogs() error {
 	for _, n := range o.VoterNodes() {
 		err := poll(o.ctx, o.eraseWithin, func() error {
-			size, err := o.metric(n, "dcann_raft_log_bytes")
-			if err == nil && size > oldBytes {
-				return fmt.Errorf("no scrub has cut the Raft log of %s, which has %.0f bytes", n.Name, size)
+			index, err := scrubbedIndex(n)
+			if err == nil && index < o.filledIndex {
+				return fmt.Errorf("%s has scrubbed its Raft log up to entry %d: expected at least %d", n.Name, index, o.filledIndex)
 			}
 			return err
 		})
@@ -97,6 +100,20 @@ func (o *operator) awaitTruncatedLogs() error {
 		}
 	}
 	return nil
+}
+
+// scrubbedIndex returns the index up to which a scrub has removed a node's Raft entries. The metric of the log's size does
+// not tell: after a restart, it is estimated from the size of the file.
+func scrubbedIndex(n *fleet.Node) (uint64, error) {
+	file, err := os.Open(filepath.Join(n.DataDir(), "raft", "scrubbed"))
+	if err != nil {
+		return 0, err
+	}
+	defer file.Close()
+
+	var index uint64
+	err = binary.Read(file, binary.BigEndian, &index)
+	return index, err
 }
 
 // join starts a node, and makes it a member.
