@@ -99,7 +99,10 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()
 		early := n.AppliedIndex()
-		f.createPassports("n1", 3)
+
+		// One write after the other: concurrent ones may share an entry, and a cut keeps the last entry.
+		f.createPassports("n1", 1)
+		f.createPassports("n1", 1)
 		f.cutLogs()
 		index, term := n.data.State.Applied()
 
