@@ -95,6 +95,10 @@ func (l *lookup) commit(a *answer, asked bool) error {
 	// answer is still cached, but as partial: it then serves only during an outage.
 	a.partial = a.partial || all != a.counts
 	if own == a.Own && !a.past {
+		// End the backoff first. A caller who finds this answer may ask again at once, as a gate does after a restore.
+		if !a.partial {
+			l.guardOf(l.country).recordResult(a.ID, l.signers, nil, l.options.Now())
+		}
 		l.keep(a, asked)
 	}
 	return l.writeCounts(subjects)

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"path"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -175,6 +176,47 @@ func TestBackoffIsCappedAt30Seconds(t *testing.T) {
 		*node = f.Seal()
 		time.Sleep(30 * time.Second)
 		f.wantEndpoint(endpoint)
+	})
+}
+
+// watchedCache calls onAnswer after each write of an answer.
+type watchedCache struct {
+	Cache
+	onAnswer func()
+}
+
+func (c watchedCache) Update(s Shelf, k Key, change func([]byte) []byte) error {
+	err := c.Cache.Update(s, k, change)
+	if s == Answers {
+		c.onAnswer()
+	}
+	return err
+}
+
+// A gate that finds an answer of a restored registry asks again at once, with Query.Since. The breaker must not refuse that.
+func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
+	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
+		isOpen := func() bool { return f.resolver.answers.fetcher.guardOf("xz").isOpen(time.Now()) }
+		var openAtWrites []bool
+		options := f.resolver.options
+		options.Cache = watchedCache{NewMemory(10), func() { openAtWrites = append(openAtWrites, isOpen()) }}
+		f.resolver = New(f.resolver.trust, options)
+		defer f.resolver.Close()
+
+		*node = nil
+		for i := range breakAfter {
+			f.wantError(unknownID("xz", i), Unreachable, "")
+		}
+		if !isOpen() {
+			f.Fatal("in the outage: got a closed breaker, want an open one")
+		}
+
+		*node = f.Seal()
+		time.Sleep(shortestPause)
+		f.mustResolve(f.Vault)
+		if want := []bool{false}; !slices.Equal(openAtWrites, want) {
+			f.Errorf("whether the breaker was open at each write of an answer: got %v, want %v", openAtWrites, want)
+		}
 	})
 }
 
