@@ -19,7 +19,8 @@ import (
 //
 // If the node cannot confirm that its state is complete, it refuses with an error of kind Unavailable: there is no leader, or
 // the node is cut off or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If stale is
-// true, Backup returns what the node has anyway, and the field AsOf of the archive's header says how old that is.
+// true, Backup returns what the node has anyway, and the field AsOf of the archive's header says how old that is. A node
+// that has no data yet always refuses.
 func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, error) {
 	if c.data.StateDir == nil {
 		return nil, fsm.ErrNoDir
@@ -38,7 +39,18 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 		header.AsOf = new(c.stateAsOf(time.Now()))
 	}
 
+	if err := c.checkHasData(); err != nil {
+		return nil, err
+	}
 	return fsm.OpenCheckpointContext(ctx, c.data.State, c.data.StateDir, header, c.verifyBackup)
+}
+
+// checkHasData refuses a state without its first policy, which names the country and comes before all records.
+func (c *Cluster) checkHasData() error {
+	if c.data.State.Policy() == nil {
+		return calls.Unavailable("this node has no data yet: wait until it is ready")
+	}
+	return nil
 }
 
 // confirmUpToDate returns nil once the state holds everything that was acknowledged before the call.

@@ -28,6 +28,25 @@ func TestCancelledBackupIsNotReportedAsDamage(t *testing.T) {
 	})
 }
 
+// A timer can ask between the first election and the first policy. That backup would have no country and no data.
+func TestBackupBeforeFirstPolicyIsRefused(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := newFleet(t, 1, newNet(), nil)
+		f.server("n1").start()
+		n1 := f.leader()
+
+		for _, stale := range []bool{false, true} {
+			backup, err := n1.Backup(timeoutContext(t), stale)
+			if err == nil {
+				_ = backup.Close()
+			}
+			if !errors.Is(err, registry.Unavailable) {
+				t.Errorf("stale %t: got %v, want the kind %v", stale, err, registry.Unavailable)
+			}
+		}
+	})
+}
+
 // Former bug: a node that was cut off or removed made backups without a warning. They lacked what the others
 // had acknowledged since.
 func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {

@@ -52,8 +52,8 @@ func (c *Cluster) WriteChanges(ctx context.Context, w io.Writer, after, term uin
 // changesHeader returns the header of a file without entries, at the applied index.
 func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 	st := c.data.State
-	if st.Policy() == nil {
-		return h, calls.Unavailable("this node has no data yet: wait until it is ready")
+	if err := c.checkHasData(); err != nil {
+		return h, err
 	}
 	if len(st.Incarnations()) == 0 {
 		return h, registry.Errorf(registry.Conflict, "the changes of a registry at cluster version 1 cannot be backed up: "+
