@@ -190,7 +190,7 @@ func TestRaftSendsOneMessageAtATime(t *testing.T) {
 }
 
 // systemd restarts a node that ends as unavailable, and never one whose configuration is invalid.
-func TestStartWithHalfRenewedCertificateIsUnavailable(t *testing.T) {
+func TestStartIsUnavailableIfRenewalStaysHalfDone(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)
 	_, c.NodeKey, _ = newTestAuthority(t).issue(c.Name)

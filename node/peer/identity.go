@@ -117,6 +117,16 @@ func (id *identity) tlsConfig() *tls.Config {
 	}
 }
 
+// loadFirstIdentity is Reload for a mesh that is not in use yet. It waits briefly for a renewal that is under way.
+func (m *Mesh) loadFirstIdentity() error {
+	load := func() error {
+		m.seen = Stamps{} // Reload returns no error for files that it has refused before
+		_, err := m.Reload()
+		return err
+	}
+	return pemfile.AwaitRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
+}
+
 // Reload reads the certificate, key and CA files. If one has changed, new connections use the new set, and changed is true.
 //
 // Reload refuses a set that Open would refuse, and keeps the old one. It returns that error once, and again only after

@@ -3,6 +3,7 @@ package peer
 import (
 	"bytes"
 	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -110,6 +111,54 @@ func TestOpenRefuses(t *testing.T) {
 				m.Close()
 			}
 			expectErrorWith(t, err, tt.want...)
+		})
+	}
+}
+
+func TestOpenWaitsForRenewalToEnd(t *testing.T) {
+	t.Parallel()
+	for name, begin := range map[string]func(t *testing.T, c Config, newKey []byte){
+		"new key, old certificate": func(t *testing.T, c Config, newKey []byte) { replaceFile(t, c.Key, newKey) },
+		"empty certificate":        func(t *testing.T, c Config, _ []byte) { replaceFile(t, c.Cert, nil) },
+		"empty key":                func(t *testing.T, c Config, _ []byte) { replaceFile(t, c.Key, nil) },
+		"empty CA":                 func(t *testing.T, c Config, _ []byte) { replaceFile(t, c.CA, nil) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				ca := newTestAuthority(t)
+				c := ca.issue(t, "n1")
+				trusted, _, err := ca.authority.PEM()
+				if err != nil {
+					t.Fatal(err)
+				}
+				newCert, newKey, err := ca.authority.Issue("n1", nil, time.Now(), time.Hour)
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				begin(t, c, newKey)
+				var renewal sync.WaitGroup
+				defer renewal.Wait()
+				renewal.Go(func() {
+					time.Sleep(time.Second)
+					replaceFile(t, c.Key, newKey)
+					replaceFile(t, c.Cert, newCert)
+					replaceFile(t, c.CA, trusted)
+				})
+
+				m := open(t, c)
+				renewal.Wait()
+
+				// Open may have read the old pair just before its replacement, which is valid too.
+				if _, err := m.Reload(); err != nil {
+					t.Fatal(err)
+				}
+				got := m.identity.Load().pair.Leaf
+				if !bytes.Equal(certToPEM(got), newCert) {
+					t.Errorf("got a certificate that expires at %s, want the new one", got.NotAfter)
+				}
+			})
 		})
 	}
 }

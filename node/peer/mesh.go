@@ -99,7 +99,7 @@ func (l *link) Close() error {
 }
 
 // Open loads and checks the node's certificate, key and CA files, binds the port, and accepts connections from then on. The
-// error says which setting or file is wrong, and what was expected.
+// error says which setting or file is wrong, and what was expected. If the files look half renewed, Open waits a few seconds.
 func Open(c Config) (*Mesh, error) {
 	listen := net.ListenConfig{KeepAliveConfig: keepAlive()}
 	dialer := net.Dialer{KeepAliveConfig: keepAlive()}
@@ -123,7 +123,7 @@ func openOn(n network, c Config) (*Mesh, error) {
 		links: map[*link]struct{}{}, count: map[kind]int{}, layers: map[kind]*layer{}, opened: make(chan struct{}),
 		pending: pendingConns{limit: c.MaxHandshakes, from: map[netip.Addr]*addrCounts{}, known: map[memberKey]netip.Addr{}},
 	}
-	if _, err := m.Reload(); err != nil {
+	if err := m.loadFirstIdentity(); err != nil {
 		return nil, err
 	}
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -63,7 +62,7 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 	}
 
 	pause(o.ctx, o.scrubEvery/5)
-	if err := o.start(n); err != nil {
+	if err := n.Start(); err != nil {
 		return err
 	}
 
@@ -83,18 +82,6 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 		defer func() { o.allowCopies(n, min(copiesOf(n), copies+1)) }()
 	}
 	return o.awaitMembers()
-}
-
-// start starts a node between two renewals. A node that starts with a new key and the old certificate exits, so that its
-// service manager tries again.
-func (o *operator) start(n *fleet.Node) error {
-	o.certificates.Lock()
-	defer o.certificates.Unlock()
-
-	if err := n.Start(); err != nil {
-		return err
-	}
-	return o.await(testkit.Condition(n.Name+" is live", func() bool { return n.Live(o.ctx) }))
 }
 
 func (o *operator) awaitMembers() error {
@@ -166,11 +153,7 @@ func (o *operator) transferLeadership(random *rand.Rand) error {
 func (o *operator) renewCertificates(random *rand.Rand) error {
 	days := 100 + random.IntN(1000)
 	want := time.Now().Add(time.Duration(days) * 24 * time.Hour)
-
-	o.certificates.Lock()
-	_, err := o.Command(o.ctx, "cluster", "renew", "--dir", o.InitDir(), "--days", fmt.Sprint(days))
-	o.certificates.Unlock()
-	if err != nil {
+	if _, err := o.Command(o.ctx, "cluster", "renew", "--dir", o.InitDir(), "--days", fmt.Sprint(days)); err != nil {
 		return err
 	}
 

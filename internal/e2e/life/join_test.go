@@ -118,7 +118,7 @@ func scrubbedIndex(n *fleet.Node) (uint64, error) {
 
 // join starts a node, and makes it a member.
 func (o *operator) join(n *fleet.Node) error {
-	if err := o.start(n); err != nil {
+	if err := n.Start(); err != nil {
 		return err
 	}
 

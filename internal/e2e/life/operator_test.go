@@ -21,8 +21,6 @@ type operator struct {
 
 	sender atomic.Pointer[fleet.Node] // of the replica's first copy, while that runs; it is not restarted
 
-	certificates sync.Mutex // held while a renewal writes the nodes' files, or a starting node reads its own
-
 	inOutage sync.Mutex
 	outages  atomic.Int64 // raised at the start and at the end of each outage, so it is odd during one
 

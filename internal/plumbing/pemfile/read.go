@@ -3,6 +3,7 @@ package pemfile
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -12,6 +13,8 @@ import (
 
 // MaxBytes is the size of the largest file that is read, in bytes.
 const MaxBytes = 1 << 20
+
+var errEmpty = errors.New("empty: expected a certificate or key in PEM")
 
 // Read reads a file of at most MaxBytes, however it was saved, and returns it as PEM.
 func Read(path string) ([]byte, error) {
@@ -28,6 +31,9 @@ func readCapped(f *os.File) ([]byte, error) {
 	n, err := io.Copy(&b, io.LimitReader(f, MaxBytes+1))
 	if err != nil {
 		return nil, err
+	}
+	if n == 0 {
+		return nil, fmt.Errorf("the file %s is %w", f.Name(), errEmpty)
 	}
 	if n > MaxBytes {
 		return nil, fmt.Errorf("the file %s is too large: expected at most %d bytes", f.Name(), MaxBytes)

@@ -23,11 +23,16 @@ type Certificate struct {
 	refused           atomic.Bool    // the last attempt has failed
 }
 
-// OpenCertificate loads the key pair for the first time. The error's kind is Invalid, or Unavailable if
-// certificate and key do not belong together.
+// OpenCertificate loads the key pair for the first time, and waits briefly for a renewal that is under way. The error's
+// kind is Invalid, or Unavailable if certificate and key still do not belong together.
 func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 	c := &Certificate{certFile: certFile, keyFile: keyFile}
-	if _, err := c.Reload(); err != nil {
+	load := func() error {
+		_, err := c.Reload()
+		return err
+	}
+
+	if err := pemfile.AwaitRenewal(load, certFile, keyFile); err != nil {
 		return nil, Unopened("tls-cert", err)
 	}
 	return c, nil

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/pemtest"
@@ -60,6 +61,33 @@ func TestCertificateReloadsChangedFiles(t *testing.T) {
 	if changed, err := c.Reload(); !changed || err != nil || serial() != 3 {
 		t.Errorf("once the key matches: Reload = %v, %v with serial %d, want true, nil and 3", changed, err, serial())
 	}
+}
+
+func TestOpenCertificateWaitsForRenewalToEnd(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		_, certFile, keyFile := selfSigned(t)
+		newCert := certFile + ".new"
+		pemtest.WriteCertificate(t, newCert, keyFile, 2)
+
+		renewal := time.AfterFunc(time.Second, func() {
+			if err := os.Rename(newCert, certFile); err != nil {
+				t.Error(err)
+			}
+		})
+		defer renewal.Stop()
+
+		c, err := OpenCertificate(certFile, keyFile)
+		if err != nil {
+			t.Fatalf("the certificate comes a second after its key: got %v, want no error", err)
+		}
+		if got := c.Leaf().SerialNumber.Int64(); got != 2 {
+			t.Errorf("serial number: got %d, want 2", got)
+		}
+		if got := strings.Join(c.Warnings(), "; "); strings.Contains(got, "cannot be loaded") {
+			t.Errorf("warnings: got %q, want none about loading", got)
+		}
+	})
 }
 
 func TestOpenCertificateFailsForMissingFiles(t *testing.T) {

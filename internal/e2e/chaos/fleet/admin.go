@@ -130,15 +130,10 @@ func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
 }
 
 // Ready reports whether the node says that it is ready.
-func (n *Node) Ready(ctx context.Context) bool { return n.passesProbe(ctx, wire.PathReady) }
-
-// Live reports whether the node has loaded its configuration and answers, even if it is no member yet.
-func (n *Node) Live(ctx context.Context) bool { return n.passesProbe(ctx, wire.PathLive) }
-
-func (n *Node) passesProbe(ctx context.Context, path string) bool {
+func (n *Node) Ready(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.URL()+path, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.URL()+wire.PathReady, nil)
 	if err != nil {
 		return false
 	}
