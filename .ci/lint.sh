@@ -12,6 +12,8 @@ short_lint() { whole_lint; }
 
 whole_lint() {
   local bad
+  local -x GOGC=400 GOMEMLIMIT=3GiB # staticcheck would spend a third of its time on collecting garbage
+
   bad=$(files '*.go' | xargs gofmt -l)
   [ -z "$bad" ] || fail 'run gofmt -w on:' "$bad"
   git cat-file -e "$before_linters" || fail 'the history is missing: run git fetch --unshallow'

@@ -58,13 +58,17 @@ race() {
   CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 in_memory go_test "${flags[@]}" "$@"
 }
 
+# These take half a minute or more each under the detector. The suite unit runs them for each change.
+slow_under_race='TestScrubTakesBoundedStepsAndResumesAfterCrashes|TestAcceptancesSurviveHundredKeyRotations|TestFollowLog'
+slow_under_race+='|TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange'
+
 # The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann,
 # whose tests run all commands.
 short_race() {
   local packages shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
   mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!internal/e2e' ':!internal/testkit' |
     xargs grep -lE "$shares" | xargs dirname | sort -u)
-  race "${packages[@]/#/./}"
+  race "${packages[@]/#/./}" -skip "^($slow_under_race)\$"
 }
 
 whole_race() {
