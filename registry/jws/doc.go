@@ -30,6 +30,6 @@
 // Read message.go first: other packages mostly call Parse, Verify and Name. key.go has public keys,
 // private.go has private keys, json.go the strict decoder, and name.go the names.
 //
-// Only [GenerateKey] and signing with P-256 read the system's random source; all other functions are pure.
-// All values are immutable and safe for concurrent use.
+// Only [GenerateKey] and signing with P-256 read the system's random source, and an [ExternalKey] calls its
+// signer. All other functions are pure. All values are immutable and safe for concurrent use.
 package jws

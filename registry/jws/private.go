@@ -27,14 +27,16 @@ const maxPEM = 4096
 
 const pemType = "PRIVATE KEY"
 
-// PrivateKey is a [Signer] that holds its secret in memory. Printing or logging it shows only its public
-// Multikey. The zero value is no key. It is safe for concurrent use.
+// PrivateKey is a [Signer] that holds its secret in memory, or an [ExternalKey]. Printing or logging it shows
+// only its public Multikey. The zero value is no key. It is safe for concurrent use.
 type PrivateKey struct {
 	public PublicKey
 	// secret is a function so that fmt cannot print the key. fmt does not call the methods of a value in an
 	// unexported field. It prints the field's content, and with a wrong verb (%s) even what a pointer points
 	// to. Of a function it prints only the address.
 	secret func() secret
+	// external signs in place of secret, if it is set.
+	external func(signingInput []byte) ([]byte, error)
 }
 
 type secret struct {
@@ -118,8 +120,12 @@ func newPrivateKey(key any) (PrivateKey, error) {
 
 // PEM returns the key in the form that [ParsePrivateKey] reads. Its bytes must never change for a given key:
 // wallets derive a secret from them, by which they tell decoys from strands (registry/wallet/decoys.go). The
-// error's kind is Invalid for the zero value.
+// error's kind is Invalid for the zero value and for an [ExternalKey].
 func (k PrivateKey) PEM() ([]byte, error) {
+	if k.IsExternal() {
+		return nil, invalid("the key %s is kept by an agent or a hardware module, but this use needs a key in a file", k.public)
+	}
+
 	var der []byte
 	var err error
 	switch k.public.alg {
@@ -143,6 +149,10 @@ func (k PrivateKey) Public() PublicKey { return k.public }
 // Sign implements [Signer]. Ed25519 signatures are deterministic, P-256 signatures are not. The error's kind
 // is Invalid for the zero value.
 func (k PrivateKey) Sign(signingInput []byte) ([]byte, error) {
+	if k.IsExternal() {
+		return k.signExternally(signingInput)
+	}
+
 	switch k.public.alg {
 	case Ed25519:
 		return ed25519.Sign(k.secret().ed, signingInput), nil

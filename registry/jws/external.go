@@ -1,0 +1,41 @@
+package jws
+
+import (
+	"errors"
+	"fmt"
+	"math/big"
+)
+
+// ErrExternalSigner is in the error of [PrivateKey.Sign] if the signer of an [ExternalKey] gave no valid
+// signature. The same call can succeed once that signer works again.
+var ErrExternalSigner = errors.New("the key's signer failed")
+
+// ExternalKey returns a key whose secret is outside this process, for example in a hardware module.
+//
+// sign gets the signing input, and returns 64 bytes. For P-256 they are r‖s, and s may be high. It must be safe
+// for concurrent use. To refuse an input for good, it returns an [*Error]. Each signature is verified before it
+// is used, so a faulty device cannot put a bad signature into a log.
+func ExternalKey(public PublicKey, sign func(signingInput []byte) ([]byte, error)) PrivateKey {
+	return PrivateKey{public: public, external: sign}
+}
+
+// IsExternal reports whether k is an [ExternalKey]. Such a key has no PEM, and its Sign can be slow or fail.
+func (k PrivateKey) IsExternal() bool { return k.external != nil }
+
+func (k PrivateKey) signExternally(signingInput []byte) ([]byte, error) {
+	sig, err := k.external(signingInput)
+	if _, refused := errors.AsType[*Error](err); refused {
+		return nil, err
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrExternalSigner, err)
+	}
+
+	if k.public.alg == ES256 && len(sig) == SignatureLen {
+		sig = lowS(new(big.Int).SetBytes(sig[:32]), new(big.Int).SetBytes(sig[32:]))
+	}
+	if k.public.Verify(signingInput, sig) != nil {
+		return nil, fmt.Errorf("%w: its signature does not match the key %s", ErrExternalSigner, k.public)
+	}
+	return sig, nil
+}
