@@ -50,7 +50,7 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 				s.expectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
 			}
 		}
-	}, digestless, last)
+	}, digestless, unmarked, last)
 }
 
 // The gate's store is rolled back, but the release's journal is not. The current gate must replay that journal.

@@ -91,7 +91,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 			s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
 		}
 		s.expectRegistryWorks(r)
-	}, first, last)
+	}, first, unmarked, last)
 }
 
 // overview returns the output of dcann cluster status at n1.

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -15,7 +14,7 @@ import (
 // This runs a test of cmd/dcann against the last such release.
 func TestClientDistinguishesReleasedGateFromNginx(t *testing.T) {
 	t.Parallel()
-	program, err := released.Release("895a4e1f1952f79a5cad9d76f064d2d49ef038ad").Binary(t.Context())
+	program, err := unmarked.Binary(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -70,6 +70,39 @@ func storeRegistry(s *site) {
 		s.must(err)
 		s.save("backup-key.txt", identity.String())
 		s.run("backup --admin unix:xa/n1/data/admin.sock --recipient %s --to xa.backup.age", identity.Recipient())
+		if s.releaseAtLeast("f70fe3c") {
+			s.storeChanges(identity.Recipient())
+		}
+	}
+}
+
+// changeFiles names the passports of storeChanges. Each is only in a change file of its own.
+var changeFiles = []string{"first-change", "second-change"}
+
+// storeChanges writes a directory with an encrypted backup and two change files.
+func (s *site) storeChanges(recipient *age.X25519Recipient) {
+	const backup = "backup --admin unix:xa/n1/data/admin.sock --dir backups --recipient %s"
+	s.must(os.Mkdir(s.path("backups"), 0o700))
+	s.run(backup, recipient)
+	s.notes.Texts["base backup"] = s.run("backup list --newest backups")
+
+	for _, name := range changeFiles {
+		s.newKeys(name)
+		s.notes.Texts[name] = s.run("passport create --wallet changes --rotation %s.pem", name)
+		s.expectOutput(".changes.age", backup+" --changes", recipient)
+	}
+	s.recordOutput("watch --until-now")
+}
+
+// openChanges loses the node's data, and restores the directory of storeChanges.
+func (s *site) openChanges() {
+	s.stopServer("xa/n1", syscall.SIGKILL)
+	s.must(os.RemoveAll(s.path("xa/n1/data")))
+	s.run("restore --config xa/n1/node.yaml --identity backup-key.txt --changes backups %s", s.text("base backup"))
+	s.resumeNode("xa")
+
+	for _, name := range changeFiles {
+		s.run("resolve %s", s.text(name))
 	}
 }
 
@@ -104,6 +137,11 @@ func openRegistry(s *site) {
 	s.expectPreserved("after the restore:", answers, s.answers(url, r))
 	s.env = append(s.env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen what the backup lacks
 	s.expectRegistryWorks(r)
+
+	if s.releaseAtLeast("f70fe3c") {
+		s.openChanges()
+		s.expectPreserved("after the replay of the changes:", answers, s.answers(url, r))
+	}
 }
 
 // openWallets uses each key, proof, export and recovery sheet that the release has stored.
