@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -130,4 +132,50 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	r := fx.newResolver(fx.follower)
 	defer r.Close()
 	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
+}
+
+func TestLookupWaitsForZoneThatRegistryHasLogged(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	resolve := fx.newResolveFunc(fx.follower)
+
+	fx.setStatus(federation.Leaving)
+	fx.registry.Follow(fx.published().Version)
+	r, err := resolve(0)
+	fx.wantAnswer(false, r, err)
+}
+
+// The only witness gets a new key. Under the resolver's zone, the registry's checkpoints then have no quorum.
+func TestLookupWaitsForZoneWithNewWitnessKey(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	page := rogue.NewNode()
+	defer page.Close()
+	page.Fail(registry.NotFound)
+
+	other := newCountry("xa")
+	replaceKey := func() {
+		cosigner := rogue.Must(witness.NewCosigner("xa.example/witness", testkit.Key()))
+		other.Cosigner = federation.Cosigner{Key: cosigner.Key(), URL: page.URL}
+		p := fx.propose()
+		p.SetCountry(other, fx.period(""))
+		p.Countries.Quorum.Witnesses = 1
+		fx.must(fx.publish(p, "anna", "ben"))
+
+		view := fx.registry.Seal()
+		view.Note += rogue.Must(cosigner.Cosign(view.Note, view.Time))
+		fx.node.Show(view)
+	}
+	replaceKey()
+	fx.must(fx.follower.Refresh(t.Context()))
+	r := fx.newResolver(fx.follower)
+	defer r.Close()
+	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Vault))))
+
+	replaceKey()
+	result, err := r.Resolve(t.Context(), string(fx.registry.Alice))
+	fx.wantAnswer(false, result, err)
+	if fx.follower.Zone().Version != fx.published().Version {
+		t.Error("the lookup has not refreshed the zone")
+	}
 }

@@ -3,6 +3,7 @@ package federation_test
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -55,15 +56,18 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.follower.Refresh(t.Context()))
 
-	// The registry follows a newer zone than the resolver: answers are first stale, then refused.
+	// The registry follows a newer zone than the resolver can fetch: answers are first stale, then refused.
 	fx.setStatus(federation.Active)
 	fx.registry.Follow(fx.published().Version)
+	away := string(fx.dir) + ".away"
+	fx.must(os.Rename(string(fx.dir), away))
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
 		t.Error("the registry follows a newer zone: Proof.Stale = false, want true")
 	}
 
 	fx.wantError(errorOf(resolve(proof.MaxAge)), resolver.Stale,
 		"targets version 4 of the root zone, and this resolver has only 1 and 3")
+	fx.must(os.Rename(away, string(fx.dir)))
 
 	// The zone's timestamp expires after a day, and its snapshot after a week.
 	fx.must(fx.follower.Refresh(t.Context()))

@@ -5,13 +5,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
 	"slices"
-	"strconv"
-	"sync"
 	"time"
-
-	"golang.org/x/sync/singleflight"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -31,30 +26,20 @@ import (
 // proves that the record does not exist.
 
 // answerCache is the middle layer. It returns one country's answer about one record, and calls the fetcher on a cache miss.
-// Only this file reads and writes the namespace Answers.
+// Only answerCache reads and writes the namespace Answers.
 type answerCache struct {
 	trust   Trust
 	options Options
 	store   *store
 	fetcher *fetcher
 
-	flights singleflight.Group
-	flying  sync.RWMutex    // each shared fetch holds a read lock, so that close can wait for them
-	life    context.Context // of the shared fetches; cancelled by close
-	end     context.CancelFunc
+	flights flights[*answer]
+	fresh   freshFlights
 }
 
 func newAnswerCache(trust Trust, f *fetcher) *answerCache {
-	c := &answerCache{trust: trust, options: f.options, store: f.store, fetcher: f}
-	c.life, c.end = context.WithCancel(context.Background())
-	return c
-}
-
-// close cancels all shared fetches, and waits for them.
-func (c *answerCache) close() {
-	c.end()
-	c.flying.Lock()
-	defer c.flying.Unlock()
+	return &answerCache{trust: trust, options: f.options, store: f.store, fetcher: f,
+		fresh: freshFlights{running: map[string]int{}, waiting: map[string]*flight[*answer]{}}}
 }
 
 // get returns one country's answer about a record. It uses the cached answer if that is younger than ttl. Otherwise it asks
@@ -74,20 +59,28 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		}
 	}
 
-	// A cache miss. Only cached results get a valid Stamp (a kind of ETag). The caller's hook Miss may veto the request; it
-	// is skipped while the circuit breaker is open, since no request is sent then.
+	// A cache miss. Only cached results get a valid Stamp (a kind of ETag).
 	q.Stamp.invalidate()
-	if q.Miss != nil && !c.fetcher.guardOf(country).isOpen(c.options.Now()) {
-		if err := q.Miss(country); err != nil {
-			return nil, err
-		}
+	var fallback *answer
+	if cacheable && c.fetcher.guardOf(country).isDown(home.Signers, c.options.Now()) {
+		fallback = c.staleFallback(c.store.forCountry(country, nil), id, home)
 	}
 
-	a, failure := c.fetchShared(ctx, country, id, home, q)
-	if failure == nil {
-		return a.withZoneStatus(home), nil
+	// While the country is down, the fetch is only a probe: its breaker lets one through after each pause.
+	fetch, err := c.startFetch(ctx, country, id, home, q)
+	if fallback != nil {
+		return fallback.withZoneStatus(home), nil
+	}
+	if err != nil {
+		return nil, err
 	}
 
+	a, err := fetch.wait(ctx)
+	if err == nil {
+		return a.clone().withZoneStatus(home), nil
+	}
+
+	failure := new(*classify(err))
 	if cacheable && failure.Kind.outage() {
 		home, _ = c.reloadTrust(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
 		if a := c.staleFallback(c.store.forCountry(country, nil), id, home); a != nil {
@@ -208,163 +201,10 @@ func (a *answer) stillTrusted(home Registry) bool {
 	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, withdrawn)
 }
 
-// fetchShared merges concurrent fetches of the same record into one. The fetch continues after its callers have given up,
-// so that the next caller finds the answer in the cache.
-func (c *answerCache) fetchShared(ctx context.Context, country registry.Country, id registry.ID, home Registry,
-	q Query) (*answer, *Error) {
-	bypassesCache := q.Fresh || q.past() || c.options.Refresh < 0
-	if bypassesCache || ctx.Err() != nil {
-		return c.fetch(ctx, country, id, home, q)
-	}
-
-	// Calls share a fetch only if they trust the same keys, and no Forget (which raises the generation) came between them.
-	sum := home.Signers.Sum()
-	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(c.store.generations.generation(id).number, 10)
-	flight := c.flights.DoChan(name, func() (_ any, err error) {
-		defer func() {
-			if p := recover(); p != nil { // singleflight would re-panic where no caller can recover, and crash the process
-				err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)
-			}
-		}()
-
-		growStack()
-		c.flying.RLock()
-		defer c.flying.RUnlock()
-
-		a, failure := c.fetch(c.life, country, id, home, Query{Batch: q.Batch, byHash: q.byHash})
-		if failure != nil {
-			return nil, failure
-		}
-		return a, nil
-	})
-
-	select {
-	case <-ctx.Done():
-		return nil, timeoutError(country)
-	case done := <-flight:
-		if done.Err != nil {
-			return nil, new(*classify(done.Err))
-		}
-		return done.Val.(*answer).clone(), nil
-	}
-}
-
-// growStack grows a new goroutine's stack to the size that a fetch needs, in one step. Growing it repeatedly, deep in the
-// call chain, costs 5 % of a fetch's time.
-//
-//go:noinline
-func growStack() {
-	var frame [24 << 10]byte
-	runtime.KeepAlive(&frame)
-}
-
-// fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
-func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
-	began := c.store.generations.generation(id)
-	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
-	if failure != nil && mayBeUnknownKey(failure) {
-		if reloaded, changed := c.reloadTrust(ctx, country, home); changed {
-			a, failure = c.fetcher.fetch(ctx, country, id, reloaded, q, c.answerSaver(id, reloaded, began))
-		}
-	}
-
-	if failure != nil && (failure.Kind == Unverifiable || failure.Kind == CacheFailed) {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
-	}
-	return a, failure
-}
-
-// mayBeUnknownKey reports whether a failure could come from a key that was added to the root zone during the fetch.
-func mayBeUnknownKey(failure *Error) bool {
-	return failure.Kind == Stale || failure.Kind == Unverifiable && failure.Lie == nil
-}
-
-// answerSaver returns the function that caches the answers of a fetch of id. It stores nothing if Forget was called after the
-// fetch began.
-//
-// A fetch can also prove records that nobody asked for, such as a provider's. Such an answer is stored only to replace a
-// cached one that it makes obsolete. A partial answer, which lacks the proof of a provider, never replaces a usable fallback.
-func (c *answerCache) answerSaver(id registry.ID, home Registry, began generation) answerSaver {
-	return func(a *answer, asked bool) {
-		replacesNothing := !asked && a.Due == nil // Due is set if the answer raises the counts of a known record
-		if c.options.Refresh <= 0 || replacesNothing {
-			return
-		}
-
-		s := c.store.forCountry(a.country, nil)
-		generation := began
-		if a.ID != id {
-			generation = c.store.generations.generation(a.ID)
-		}
-
-		generation.ifCurrent(func() {
-			if !asked || a.partial {
-				stored, log := s.answer(a.ID, home.Signers)
-				if !asked && stored == nil {
-					return
-				}
-				if c.usableAsFallback(stored, log, home) && stored.sameOwn(a) {
-					return
-				}
-			}
-
-			kept := *a
-			if a.partial { // a sum that never matches: the answer serves only as a fallback, with its strands withheld
-				kept.counts = 0
-			}
-			s.putAnswer(&kept, home.Signers)
-		})
-	}
-}
-
-// bundle fetches a record's history with its proofs, which is not cached. An invalid bundle evicts the cached answer.
-func (c *answerCache) bundle(ctx context.Context, country registry.Country, id registry.ID, version registry.OpID,
-	q Query) (pages []byte, err error) {
-	home, err := c.trust.Registry(ctx, country)
-	if err != nil {
-		return nil, classify(err)
-	}
-	if q.Miss != nil {
-		if err := q.Miss(country); err != nil {
-			return nil, err
-		}
-	}
-
-	keep := c.answerSaver(id, home, c.store.generations.generation(id))
-	found, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
-		l.keep = keep
-		l.found.pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
-		l.found.lost = len(l.lost) > 0
-		return err
-	})
-
-	if failure == nil && found.lost { // the record itself is valid, so its answer stays cached, with the strand withheld
-		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
-			"a change to a strand or its provider was lost when the registry was restored. "+
-			"Whoever made that change must sign it again", id)
-	}
-	if failure == nil {
-		return found.pages, nil
-	}
-	if failure.Kind == Unverifiable {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
-	}
-	return nil, failure
-}
-
-// reloadTrust asks the Trust for a country's registry again. It returns before if the signers have not changed.
-func (c *answerCache) reloadTrust(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
-	now, err := c.trust.Registry(ctx, country)
-	if err != nil || now.Signers.Sum() == before.Signers.Sum() {
-		return before, false
-	}
-	return now, true
-}
-
 // distrust evicts an answer that depends on an unproved claim of a node. The next fetch starts at another node.
 func (c *answerCache) distrust(country registry.Country, id registry.ID) {
 	_ = c.store.forCountry(country, nil).dropAnswer(id) // if this fails, the answer still expires
-	if home, err := c.trust.Registry(c.life, country); err == nil {
+	if home, err := c.trust.Registry(c.fetcher.background.life, country); err == nil {
 		c.fetcher.skipNode(country, home.Nodes, c.fetcher.firstOf(country, home.Nodes))
 	}
 }

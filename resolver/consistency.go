@@ -6,14 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/dcann/dcann/registry/audit"
-	"github.com/dcann/dcann/registry/client"
-	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -41,27 +36,56 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 			return "", err
 		}
 
-		next := largestCheckpoint{s, l.signers.Sum()}
-		behind, err := l.compare(ctx, known.Sealed, s, c)
-		if err == nil && known.Trust != next.Trust { // first contact with this log, or a new trust file
-			err = l.askWitnesses(ctx, c)
+		if known.Trust == l.signers.Sum() {
+			done, err = l.replaceCheckpoint(ctx, before, known, s, c)
+		} else {
+			// This is the first contact with the log, or the trust file is new. The witnesses are asked once for all lookups. The step
+			// may store another lookup's checkpoint, so the loop then compares with that.
+			_, err = l.share("first contact "+c.Origin, func(ctx context.Context, l *lookup) error {
+				_, err := l.replaceCheckpoint(ctx, before, known, s, c)
+				return err
+			}).wait(ctx)
 		}
 		if err != nil {
-			return "", err
-		}
-
-		if behind {
-			next.Sealed = known.Sealed
-		}
-		if next == known {
-			break
-		}
-		if done, err = l.cache.compareAndSwap(ctx, Logs, keyOf(c.Origin), before, next); err != nil {
 			return "", err
 		}
 	}
 
 	return l.cache.setCurrentLog(ctx, c, l.signers)
+}
+
+// replaceCheckpoint is one attempt of advance. before is the stored form of known. done is false if that has changed meanwhile. Two
+// extensions of one checkpoint can contradict each other, so the loser of that race must be compared with the winner.
+func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known largestCheckpoint, s proof.Sealed,
+	c proof.Checkpoint) (done bool, _ error) {
+	next := largestCheckpoint{s, l.signers.Sum()}
+	behind, err := l.compare(ctx, known.Sealed, s, c)
+	if err == nil && known.Trust != next.Trust {
+		err = l.askWitnesses(ctx, c)
+	}
+	if err != nil {
+		return false, err
+	}
+
+	if behind {
+		next.Sealed = known.Sealed
+	}
+	if next == known {
+		return true, nil
+	}
+	return l.cache.compareAndSwap(ctx, Logs, keyOf(c.Origin), before, next)
+}
+
+// knownSize returns the size of the stored checkpoint of the country's current log, or 0. It is only a hint for a node, so it
+// ignores errors: advance reports them.
+func (s countryStore) knownSize() int64 {
+	var log currentLog
+	var known largestCheckpoint
+	_, _ = s.read(Logs, keyOf(string(s.country)), &log)
+	_, _ = s.read(Logs, keyOf(log.Origin), &known)
+
+	c, _ := (&proof.Bundle{Log: known.Sealed.Log}).Checkpoint()
+	return c.Size
 }
 
 // compare checks that the seal s is consistent with the stored seal known. behind is true if the known log is larger.
@@ -86,10 +110,10 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	return k.Size > c.Size, l.checkConsistency(ctx, k, c, "this resolver")
 }
 
-// checkConsistency verifies with the node's tiles that two signed checkpoints belong to one log. source says who
+// checkConsistency verifies that two signed checkpoints belong to one log. source says who
 // holds other, for the error message.
 func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint, source string) error {
-	err := audit.Compare(other, c, func(larger proof.Checkpoint) merkle.Tiles { return l.node.Tiles(ctx, larger) })
+	err := l.compareCheckpoints(ctx, other, c)
 	if err == nil || isLie(err) {
 		return err
 	}
@@ -100,63 +124,6 @@ func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint
 	return errorf(classify(err).Kind, "%s has a checkpoint of the log %s at size %d, "+
 		"and the node does not prove that its own, at size %d, is of the same log: %v",
 		source, c.Origin, other.Size, c.Size, err)
-}
-
-// witnessGrace is how long to wait for the remaining witnesses after the first has returned a checkpoint.
-const witnessGrace = 2 * time.Second
-
-// askWitnesses compares c with the latest checkpoint of each witness. A witness is not trusted either: only a checkpoint
-// that the log has signed is used.
-func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
-	all := slices.DeleteFunc(l.signers.Witnesses(c.Origin), func(w proof.Witness) bool { return w.URL == "" })
-	seen := make([]proof.Checkpoint, len(all))
-	errs := make([]error, len(all))
-
-	asking, cancel := context.WithTimeout(ctx, l.options.Timeout/2)
-	defer cancel()
-	graceTimer := time.AfterFunc(l.options.Timeout, cancel) // has no effect until a witness's checkpoint shortens it
-	defer graceTimer.Stop()
-
-	var work sync.WaitGroup
-	for i, w := range all {
-		work.Go(func() {
-			seen[i], errs[i] = l.askWitness(asking, w, c.Origin)
-			if seen[i].Size > 0 {
-				graceTimer.Reset(witnessGrace)
-			}
-		})
-	}
-	work.Wait()
-
-	// Fail if a witness gave an error and none returned a checkpoint. There is one exception, because a witness need not
-	// publish checkpoints: some witness has answered without an error, and the trust file requires cosignatures, which then
-	// have to suffice.
-	needsCosignatures := !l.signers.IsQuorum(nil) // the empty set of witnesses is no quorum
-	cosignaturesSuffice := slices.Contains(errs, nil) && needsCosignatures
-	noCheckpoint := cmp.Or(seen...).Size == 0
-	if err := cmp.Or(errs...); err != nil && noCheckpoint && !cosignaturesSuffice {
-		return errorf(Unreachable, "cannot trust the log %s yet: its first checkpoint must be compared with that of a witness, "+
-			"and no witness has one: %v", c.Origin, err)
-	}
-
-	for i, w := range all {
-		if err := l.checkConsistency(ctx, seen[i], c, "witness "+w.Name); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// askWitness returns the zero Checkpoint if the witness has none.
-func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, err error) {
-	signed, err := client.Witness{URL: w.URL, Transport: l.transport}.Latest(ctx, origin)
-	if err != nil || signed == "" {
-		return c, err
-	}
-	if !strings.HasPrefix(signed, origin+"\n") {
-		return c, fmt.Errorf("the witness at %s answered with something other than a checkpoint of this log", w.URL)
-	}
-	return l.signers.Open(signed)
 }
 
 // diagnose returns a more precise error for a bundle that proof.Verify has refused. The first error can mislead: a forked
@@ -223,13 +190,6 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 }
 
 func isLie(err error) bool { return err != nil && classify(err).Lie != nil }
-
-// mayConsult reports whether a refused bundle may trigger requests to the country's witnesses. The limit is once a second.
-func (l *lookup) mayConsult() bool {
-	now := l.options.Now().Unix()
-	before, _ := l.consulted.Swap(l.country, now)
-	return before != now
-}
 
 // currentLog is the stored form of a country's newest log.
 type currentLog struct {

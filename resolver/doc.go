@@ -46,10 +46,11 @@
 //
 //   - find.go follows moves. search.go finds a passport whose country has left, and providers.go proves the
 //     providers of other countries.
-//   - answercache.go answers for one country from the cache. No other file reads or writes cached answers.
+//   - answercache.go answers for one country from the cache. No other layer reads or writes cached answers.
 //   - fetch.go asks the nodes of one country, within the limits of guard.go. lookup.go verifies one node's answer,
 //     consistency.go detects forks, and counts.go detects rollbacks. commit.go orders the writes to the cache.
 //     For a [Batch], prefetch.go fetches bundles in bulk, and sharedchecks.go verifies their seal and policy once.
 //
+// flights.go runs fetches, and the steps that they share, beyond their callers' deadlines. growth.go remembers consistency proofs.
 // corruption.go detects damaged values in the cache.
 package resolver

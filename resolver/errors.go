@@ -50,6 +50,8 @@ type Error struct {
 	// Lost is set for Unverifiable if the proof is good, but a restore of the registry has lost a change that was proved before.
 	// The record is refused until its owner, or for a status the registry's operator, has signed that change again.
 	Lost bool
+
+	partial bool // the country has proved the record, and only a provider's proof has failed
 }
 
 func (e *Error) Error() string { return e.Detail }

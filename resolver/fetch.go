@@ -13,9 +13,6 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
-	"github.com/dcann/dcann/registry/client"
-	"github.com/dcann/dcann/registry/merkle"
-	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -29,7 +26,10 @@ import (
 type fetcher struct {
 	options      Options
 	store        *store
+	background   *background
+	steps        flights[*lookup] // see lookup.share
 	historyCache historyCache
+	checked      sync.Map // country -> *checkedLog
 	first        sync.Map // country -> URL of the node to ask first
 	zones        sync.Map // country -> loggedZone, the version of the root zone that it follows
 	guards       sync.Map // country -> *guard
@@ -56,7 +56,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		}
 
 		a, err := l.resolve(ctx, id, q)
-		if err == nil && a.Status == "" && q.confirmsAbsence() && !l.caughtUp {
+		if err == nil && a.Status == "" && q.confirmsAbsence() && !l.caughtUp() {
 			return errBehind // askNode asks again
 		}
 
@@ -99,7 +99,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 
 	began := f.store.generations.generation(id)
 	found, failure := f.ask(ctx, country, home, q)
-	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // not the country's fault
+	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil { // not the country's fault
 		return nil, failure
 	}
 
@@ -147,16 +147,15 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 			f.first.Store(country, home.Nodes[i])
 		}
 
-		l := &lookup{fetcher: f, country: country, url: home.Nodes[i], cache: f.store.forCountry(country, nil), signers: home.Signers,
-			zone: home.Zone, transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{},
-			counts: map[merkle.Key]readCount{}, trustsFile: home.Zone == nil || home.demanded}
+		l := f.remote(country, home, home.Nodes[i]).newLookup()
 		err := l.askNode(try, q)
 		if err == nil {
 			found[i] = &l.found
 			return true
 		}
 
-		e := classify(err)
+		e := new(*classify(err)) // a copy, since other lookups may have the same error from a shared step
+		e.partial = l.found.answer != nil
 		if try.Err() == nil { // the node itself has failed, so later calls start at the next one
 			f.skipNode(country, home.Nodes, i)
 		} else if ctx.Err() == nil && e.Lie == nil { // cancelled because another node was faster: no failure
@@ -210,7 +209,7 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 		if e.Kind == Unverifiable {
 			refused = append(refused, e)
 		}
-		if worst != nil && worst.UnknownLog && e.Kind == Unreachable { // a node that is down must not hide that cause
+		if worst != nil && (worst.UnknownLog || worst.partial) && e.Kind == Unreachable { // a node that is down must not hide that cause
 			continue
 		}
 		if worst == nil || severity[e.Kind] >= severity[worst.Kind] {
@@ -238,17 +237,14 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 	defer cancel()
 
 	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
-		l.node, err = client.New(l.url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
-			Consistency: how, Long: l.guardOf(l.country).takeLong})
-		if err != nil {
-			return errorf(Invalid, "%v", err)
+		if err := l.reset(how); err != nil {
+			return err
 		}
-		l.caughtUp = how == wire.Linearizable
-		l.histories = map[merkle.Key]*proof.Subject{}
-		l.lost = map[merkle.Key]loss{}
 
 		for {
 			err = q(ctx, l)
+			zoneErr := l.awaitZoneCheck(ctx) // still open if q has failed before it had a bundle
+			err = cmp.Or(zoneErr, err)
 			err = l.flushCounts(err)
 			if !waitedForQuota(ctx, err) {
 				break
@@ -261,7 +257,7 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 
 	// The failure may be ours: our copy of the root zone, which lists each country's keys, may lack a new key.
 	if l.zone != nil && err != nil {
-		return l.diagnoseUnknownKey(ctx, l.url, err)
+		return l.diagnoseZone(ctx, err)
 	}
 	return err
 }

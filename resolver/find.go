@@ -27,6 +27,7 @@ type Query struct {
 	Time    registry.Millis
 
 	// Fresh forbids answers from the cache. During an outage the call fails, and the cached answer stays.
+	// Concurrent calls for one record share a fetch only if it starts after all of them. Only the first of them calls Miss.
 	// Outside a Batch, a node must also catch up with its cluster before its proof of an absence counts.
 	Fresh bool
 

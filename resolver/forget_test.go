@@ -41,6 +41,8 @@ func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
 		// A rollback of the registry is still detected.
 		f.forget(f.Alice)
 		f.node.Show(before)
+		f.wantError(f.Alice, Stale, "older than one that was proved")
+		f.restart() // it no longer knows that the old checkpoint is of the same log
 		f.wantError(f.Alice, Unverifiable, "this resolver has a checkpoint")
 		if err := f.resolver.Forget("alice"); !errors.Is(err, Invalid) {
 			f.Errorf("Forget of a malformed identifier: got %v, want %v", err, Invalid)

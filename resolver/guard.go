@@ -73,6 +73,13 @@ func (g *guard) isOpen(now time.Time) bool {
 	return g.country.pause.has(now)
 }
 
+// isDown reports whether the breaker is open or half open. An outage that nobody has confirmed for long does not count.
+func (g *guard) isDown(signers *proof.Trust, now time.Time) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.signers == signers && g.unreached >= breakAfter && now.Sub(g.country.pause.until) <= outageGap
+}
+
 // outage is a cached failure. During the pause, callers get the failure and no request is sent.
 type outage struct {
 	failure Error
@@ -126,7 +133,7 @@ func (g *guard) recordResult(id registry.ID, signers *proof.Trust, failure *Erro
 	}
 
 	// Update the country's breaker. Any answer closes it. Only a record's first failure counts towards opening it.
-	if failure == nil || failure.Kind != Unreachable {
+	if failure == nil || failure.Kind != Unreachable || failure.partial {
 		g.unreached = 0
 		g.country = outage{}
 	} else if _, again := g.records[id]; !again { // one record that always fails must not stop its country

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
-	"slices"
 	"time"
 
 	"github.com/dcann/dcann/internal/protocols/repair"
@@ -15,6 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // This file verifies what one node says about a record. Its terms:
@@ -27,17 +26,12 @@ import (
 // lookup is one attempt to resolve a record at one node. It fetches bundles (a record's history with its Merkle proofs),
 // and verifies them against the trust file and against everything that was proved before.
 type lookup struct {
-	*fetcher
-	country   registry.Country
-	cache     countryStore
-	zone      *Zone // the root zone, which lists each country's keys; may be nil
-	transport http.RoundTripper
-	signers   *proof.Trust
-	url       string // of the node
-	node      *client.Client
-	restarted string // name of the log that a restore has replaced, if any
-	caughtUp  bool   // the node is read with linearizable consistency
-	found     nodeResult
+	*remote
+	cache       countryStore
+	node        *client.Client
+	consistency wire.Consistency // of the reads at the node
+	restarted   string           // name of the log that a restore has replaced, if any
+	found       nodeResult
 
 	histories map[merkle.Key]*proof.Subject // the complete histories that this lookup uses, all from one log
 	epoch     uint64                        // restore epoch of that log
@@ -52,9 +46,21 @@ type lookup struct {
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
 	prefetchedGroup  *group        // the group of that bundle
 
-	trustsFile bool   // the signers are those of a trust file
-	unknownKey string // a key that signed part of a refused bundle, and is not in the root zone
+	zoneCheck *flight[*lookup] // runs beside the first request: see beginZoneCheck
+	refused   *proof.Bundle    // the last bundle that has failed verification
 }
+
+// reset prepares an attempt that reads the node with this consistency.
+func (l *lookup) reset(how wire.Consistency) (err error) {
+	l.consistency = how
+	l.histories = map[merkle.Key]*proof.Subject{}
+	l.lost = map[merkle.Key]loss{}
+	l.node, err = l.client(how)
+	return err
+}
+
+// caughtUp reports whether the node must catch up with its cluster before it answers.
+func (l *lookup) caughtUp() bool { return l.consistency == wire.Linearizable }
 
 // errBehind means that an answer is valid, but older than one that was proved before.
 var errBehind = fmt.Errorf("the registry's answer is older than one that was proved before: %w", proof.ErrStale)
@@ -74,9 +80,7 @@ func isOrganisation(record *proof.Subject) bool { return record.Standing() != ""
 // resolve proves a record and the providers of its strands. If only a provider fails, it returns a partial answer together
 // with the error.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
-	if err := l.checkZone(ctx); err != nil {
-		return nil, err
-	}
+	l.beginZoneCheck()
 	if q.byHash { // for privacy, ask by hash first, and send the identifier only if the country has the passport
 		if absent, err := l.proveAbsent(ctx, id); !errors.Is(err, errArrived) {
 			return absent, err
@@ -106,36 +110,6 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 
 	a, err = l.withProviders(ctx, b, a)
 	return l.answerOf(id, b, a, version), err
-}
-
-// withProviders proves the providers that a lacks, and verifies b again. If that fails, it returns a with the error.
-func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.Answer) (*proof.Answer, error) {
-	providers := l.unproved(a)
-	if len(providers) == 0 {
-		return a, nil
-	}
-
-	for _, provider := range providers {
-		delete(l.lost, a.Record(provider).Key) // its history decides
-		providerBundle, proved, err := l.prove(ctx, provider, "")
-		if err == nil {
-			err = l.commit(l.answerOf(provider, providerBundle, proved, ""), notAsked)
-		}
-		if errors.Is(err, errRemovedKey) { // accredited with a removed key: only this provider's strands are withheld
-			l.lost[a.Record(provider).Key] = loss{count: a.Record(provider).Opening.Count}
-		} else if err != nil && !isLost(err) {
-			return a, fmt.Errorf("cannot verify the record of the passport's vault provider %s: %w", provider, err)
-		}
-	}
-
-	whole, err := l.verify(ctx, b)
-	if err != nil { // this can need a request for tiles, if a provider came with a later checkpoint
-		return a, err
-	}
-	if len(l.unproved(whole)) > 0 { // a provider has changed in between
-		return whole, errBehind
-	}
-	return whole, nil
 }
 
 // proveAbsent has the node prove that a passport was never in its country. If it was, the error is errArrived.
@@ -199,23 +173,6 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 	return found
 }
 
-func (l *lookup) lostProvider(s proof.Strand) bool {
-	return l.lost[merkle.RecordKey(string(s.Strand.Provider))].count > 0
-}
-
-// unproved returns the providers whose histories must still be fetched to get the strands' endpoints, or to tell what
-// a restore has lost.
-func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
-	for _, s := range strandsOf(a) {
-		lost := l.lost[merkle.RecordKey(string(s.Strand.Provider))]
-		needed := lost.undecided || s.Withheld == proof.ProviderUnproved && lost.count == 0
-		if needed && !slices.Contains(providers, s.Strand.Provider) {
-			providers = append(providers, s.Strand.Provider)
-		}
-	}
-	return providers
-}
-
 // prove fetches and verifies the bundle of a record, in the given version or ("") the latest.
 // It requests only the entries that the historyCache lacks.
 func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
@@ -262,9 +219,7 @@ func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.An
 
 // wholeBundle fetches and verifies a self-contained bundle, and returns its pages.
 func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version registry.OpID, sealed bool) ([]byte, error) {
-	if err := l.checkZone(ctx); err != nil {
-		return nil, err
-	}
+	l.beginZoneCheck()
 	b, pages, err := l.node.Bundle(ctx, id, proof.Query{Version: version}, sealed)
 	if err != nil {
 		return nil, err
@@ -302,6 +257,10 @@ func (l *lookup) history(k merkle.Key) *proof.Subject {
 // verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new
 // counts in l.due. If a restore has lost a change of the record, it returns the answer together with the error.
 func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
+	if err := l.awaitZoneCheck(ctx); err != nil {
+		return nil, err
+	}
+
 	claimed, err := b.Checkpoint()
 	if err != nil {
 		return nil, err
@@ -343,7 +302,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	case cacheErr != nil:
 		return nil, cacheErr
 	case err != nil:
-		l.unknownKey = l.unknownKeyIn(b)
+		l.refused = b
 		cause := l.diagnose(ctx, b.Sealed(), err)
 		return nil, l.cache.saveEvidence(cause, l.signers)
 	}

@@ -212,7 +212,6 @@ func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 	v, later := cosigned(), cosigned()
 	f.restart()
 	var providerFetched atomic.Bool
-	var tiles atomic.Int64
 	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.Contains(r.URL.Path, string(f.Vault)):
@@ -220,8 +219,6 @@ func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 			later.ServeHTTP(out, r)
 		case !providerFetched.Load():
 			v.ServeHTTP(out, r)
-		case tiles.Add(1) == 1:
-			later.ServeHTTP(out, r)
 		default:
 			rogue.Refuse(out, registry.Unavailable)
 		}

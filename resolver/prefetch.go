@@ -1,7 +1,6 @@
 package resolver
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
@@ -122,6 +120,9 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-g.waiting.Done():
 	case <-ctx.Done():
 	}
+	if g.waiting.Err() == context.DeadlineExceeded && r.patience(home) >= silence.Patience {
+		r.skipNode(country, home.Nodes, slices.Index(home.Nodes, g.node)) // or the lookup would wait as long for it again
+	}
 	select {
 	case <-g.done:
 	default:
@@ -182,12 +183,8 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 
 	g := &group{from: next, to: next + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
 		fetched: now, done: make(chan struct{})}
-	wait := r.options.Timeout / 4 // leaves a caller the time for a second node
-	if len(home.Nodes) > 1 {
-		wait = min(wait, silence.Patience)
-	}
 	var stopWaiting func()
-	g.waiting, stopWaiting = context.WithTimeout(r.life, wait)
+	g.waiting, stopWaiting = context.WithTimeout(r.life, r.patience(home))
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true
@@ -198,6 +195,14 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering
 		r.fill(q, g, home, fresh)
 	})
 	return covering
+}
+
+// patience returns how long lookups wait for a group. It leaves their callers the time for a second node.
+func (r *prefetcher) patience(home Registry) time.Duration {
+	if len(home.Nodes) > 1 || r.options.Silence > 0 {
+		return min(r.options.Timeout/4, silence.Patience)
+	}
+	return r.options.Timeout / 4
 }
 
 // fill fetches the bundles of a group, except those that are cached. It refunds the credit for the skipped ones.
@@ -218,8 +223,8 @@ func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 
 // request sends the request for a group, within the country's concurrency limit, and stores the response in g.
 func (r *prefetcher) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
-	node, err := client.New(g.node,
-		client.Options{Transport: cmp.Or(home.Transport, r.options.Transport), Timeout: r.options.Timeout})
+	remote := r.remote(country, home, g.node)
+	node, err := remote.client("")
 	if err != nil {
 		return err
 	}
@@ -244,7 +249,7 @@ func (r *prefetcher) request(country registry.Country, g *group, home Registry, 
 		return err
 	}
 
-	g.shared = newSharedChecks(g.head, g.signers)
+	g.shared = remote.newSharedChecks(g.head)
 	g.parts = make(map[registry.ID]prefetched, len(texts))
 	for i, text := range texts {
 		g.parts[ids[i]] = prefetched{g, text, generations[i]}

@@ -34,6 +34,7 @@ type Options struct {
 
 	// Backoff enables a circuit breaker, for servers. A failure is then returned again without a request, for 1 s at first
 	// and up to 20 s as it lasts. After three unreachable records in a row, that applies to the whole country.
+	// Its cached answers are then returned at once, as stale, while a fetch in the background finds out whether it is back.
 	Backoff bool
 
 	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be
@@ -43,6 +44,11 @@ type Options struct {
 	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s. After 2 s the
 	// next node is asked too, and the first proved answer counts.
 	Timeout time.Duration
+
+	// Silence is how long a node may send nothing in a request. With it, Timeout can be generous: a node that is down fails
+	// early, and one that is only far away does not. A request that asks the node to wait gets 10 s more.
+	// Default: only Timeout applies.
+	Silence time.Duration
 
 	// Transport makes the requests to nodes and witnesses. Default: that of client.NewTransport.
 	Transport http.RoundTripper
@@ -57,6 +63,9 @@ const (
 	DefaultRefresh = time.Minute
 	DefaultTimeout = 10 * time.Second
 )
+
+// GenerousTimeout is the Options.Timeout of our servers, which also set Options.Silence.
+const GenerousTimeout = 30 * time.Second
 
 // LongestStale is the limit for Options.MaxStale.
 const LongestStale = 24 * time.Hour
@@ -89,19 +98,20 @@ func New(trust Trust, o Options) *Resolver {
 	o.MaxStale = min(max(o.MaxStale, o.MaxAge), LongestStale)
 
 	s := newStore(o.Cache)
-	f := &fetcher{options: o, store: s}
+	f := &fetcher{options: o, store: s, background: newBackground()}
 	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: newAnswerCache(trust, f)}
 }
 
 // Close cancels the fetches that continue in the background, and closes the idle connections.
 func (r *Resolver) Close() {
-	r.answers.close()
+	r.fetcher.background.close()
 	(&http.Client{Transport: r.options.Transport}).CloseIdleConnections()
 }
 
 // Resolve returns an active passport or organisation. It tries the nodes in turn, until an answer verifies or the log is
 // proved dishonest. The error is an *Error. If nodes fail in different ways, Unverifiable takes precedence over Stale, and
-// Stale over Unreachable. When ctx ends, the kind is Unreachable.
+// Stale over Unreachable. When ctx ends, the kind is Unreachable. The fetch then goes on within Options.Timeout, so that
+// a retry finds its work done.
 func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
 	return r.Find(ctx, did, Query{})
 }

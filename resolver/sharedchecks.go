@@ -16,8 +16,8 @@ type sharedChecks struct {
 	removed   memo[removedKeys] // yields the accreditation keys whose removal a restore has lost
 }
 
-func newSharedChecks(b *proof.Bundle, signers *proof.Trust) *sharedChecks {
-	return &sharedChecks{Verifier: proof.NewVerifier(b.Sealed(), signers)}
+func (r *remote) newSharedChecks(b *proof.Bundle) *sharedChecks {
+	return &sharedChecks{Verifier: r.checkedOf(r.country).verifierOf(b.Sealed(), r.signers)}
 }
 
 // sharedChecksOf returns the checks of b's prefetch group, or new ones if b was fetched alone.
@@ -25,7 +25,7 @@ func (l *lookup) sharedChecksOf(b *proof.Bundle) *sharedChecks {
 	if b == l.prefetchedBundle {
 		return l.prefetchedGroup.shared
 	}
-	return newSharedChecks(b, l.signers)
+	return l.newSharedChecks(b)
 }
 
 // memo caches the result of a successful check, until this process writes a value of the Cache that the check has read.

@@ -62,7 +62,7 @@ func (r *Resolver) Current(s *Stamp) bool {
 
 	now := r.options.Now()
 	for _, a := range s.countries {
-		home, err := r.trust.Registry(r.answers.life, a.country)
+		home, err := r.trust.Registry(r.fetcher.background.life, a.country)
 		if err != nil || !a.good.has(now) {
 			return false
 		}

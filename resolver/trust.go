@@ -33,6 +33,19 @@ type Registry struct {
 	demanded bool // Signers come from a trust file that overrides the root zone: see Demanding
 }
 
+// basis identifies all that a registry's answers are verified against.
+type basis struct {
+	signers proof.Bytes32
+	zone    registry.ZoneVersion // zero without a root zone
+}
+
+func (r Registry) basis() basis {
+	if r.Zone == nil {
+		return basis{signers: r.Signers.Sum()}
+	}
+	return basis{r.Signers.Sum(), r.Zone.Version}
+}
+
 // Federation is a Trust that knows which countries have left the federation. It lets a resolver find a passport that has
 // moved through such a country. A federation.Follower is one.
 type Federation interface {

@@ -3,13 +3,8 @@ package resolver
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
+	"sync"
 	"time"
-
-	"golang.org/x/mod/sumdb/note"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -26,7 +21,8 @@ type Zone struct {
 	Stale   bool   // its timestamp has expired
 	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
 
-	// IsNewest is called when a node has used a key that our zone lacks. The parameter have is our zone's version. IsNewest
+	// IsNewest is called when a node has used a key that our zone lacks, or has proved that it follows a newer zone; key then
+	// names that zone. The parameter have is our zone's version. IsNewest
 	// may refresh the zone. It returns true if it has done so since the key was first seen, and found no newer zone. Only then
 	// is the node's answer treated as Unverifiable. A nil IsNewest counts as true.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
@@ -46,7 +42,11 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 	if err != nil {
 		return nil, err
 	}
+	return l.verifySubject(ctx, k, b)
+}
 
+// verifySubject verifies the bundle that a node has sent for the subject k.
+func (l *lookup) verifySubject(ctx context.Context, k merkle.Key, b *proof.Bundle) (*proof.Answer, error) {
 	a, err := l.verify(ctx, b)
 	if err != nil {
 		return a, err
@@ -63,10 +63,21 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 
 // provePolicyAndZone verifies the registry's policy and its zone version. The version is zero if it follows no zone.
 func (l *lookup) provePolicyAndZone(ctx context.Context) (*proof.Answer, error) {
-	if _, err := l.proveSubject(ctx, merkle.PolicyKey(string(l.country))); err != nil {
+	var zone *proof.Bundle
+	var zoneErr error
+	var beside sync.WaitGroup
+	beside.Go(func() { zone, zoneErr = l.node.SubjectBundle(ctx, merkle.ZoneKey(), dontWait) })
+	_, err := l.proveSubject(ctx, merkle.PolicyKey(string(l.country)))
+	beside.Wait()
+
+	if err := cmp.Or(err, zoneErr); err != nil {
 		return nil, err
 	}
-	return l.proveZone(ctx)
+	a, err := l.verifySubject(ctx, merkle.ZoneKey(), zone)
+	if err != nil {
+		return nil, err
+	}
+	return a, l.recordZone(a.Zone)
 }
 
 // proveZone verifies and remembers the registry's zone version, and compares it with ours.
@@ -75,99 +86,41 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.zones.Store(l.country, loggedZone{a.Zone, l.options.Now()})
-	return a, l.compareZones(l.country, l.zone)
+	return a, l.recordZone(a.Zone)
 }
 
-// diagnoseUnknownKey decides whether a refusal may be due to an outdated root zone. The board admits a key before a registry
-// uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the board
-// has not admitted it. Any other error is returned unchanged.
-func (l *lookup) diagnoseUnknownKey(ctx context.Context, node string, refusal error) error {
-	// An unknown key shows up in one of two ways: it has signed a checkpoint, or the country's policy lists it.
-	key := l.unknownKey
-	inPolicy := errors.Is(refusal, proof.ErrNotAdmitted)
-	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil {
-		return refusal
-	}
-	if key == "" && !inPolicy {
-		return refusal
-	}
-
-	l.zone.Behind()
-	if cause, ok := errors.AsType[*registry.Error](refusal); ok && inPolicy {
-		key = cause.Detail // it names the key
-		// The registry may prove that it follows a newer zone. If the node does not answer, that is an outage.
-		a, err := l.proveZone(ctx)
-		err = l.flushCounts(err) // stores what was proved
-		zoneProved := a != nil   // err then usually says how the two zones differ
-		if err != nil && (zoneProved || classify(err).Kind.outage()) {
-			return err
-		}
-	}
-
-	if l.zone.IsNewest == nil || l.zone.IsNewest(ctx, node, key, l.zone.Version) {
-		return refusal
-	}
-	return errorf(Stale, "this resolver's root zone may be out of date: %v", refusal)
+// recordZone remembers the registry's proved zone version, and compares it with ours.
+func (l *lookup) recordZone(theirs registry.ZoneVersion) error {
+	l.zones.Store(l.country, loggedZone{theirs, l.options.Now()})
+	return l.compareZones(l.country, l.zone)
 }
 
-// unknownKeyIn returns the first unknown key that has signed a checkpoint in b, or "". It checks the bundle's own checkpoint,
-// and those from the countries that the passport has left.
-func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
-	key := unknownKey(b.Log, l.signers)
-	zone := l.signers.Zone()
-	if zone == nil || zone.Ever == nil || b.Record == nil {
-		return key
-	}
-
-	// A closing proves that the passport has left a country. Ever returns all keys that this country has ever had.
-	for _, c := range b.Record.Closings {
-		if ever := zone.Ever((&proof.Bundle{Log: c.Log}).Country()); key == "" {
-			key = unknownKey(c.Log, cmp.Or(ever, new(proof.Trust)))
-		}
-	}
-	return key
-}
-
-// unknownKey returns the name and hash of the key that has signed the checkpoint in a tlog-proof. It returns "" if any
-// signature names a known key, because a newer zone cannot change whether that signature is valid.
-func unknownKey(log string, known *proof.Trust) (key string) {
-	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // without one there are no signatures
-
-	// Opening the note without any keys fails, with an error that lists all its signatures.
-	_, err := note.Open([]byte(c.Note), note.VerifierList())
-	unverified, ok := errors.AsType[*note.UnverifiedNoteError](err)
-	if !ok {
-		return ""
-	}
-
-	for _, s := range unverified.Note.UnverifiedSigs {
-		name := fmt.Sprintf("%s+%08x+", s.Name, s.Hash)
-		for _, l := range known.Logs() {
-			if slices.ContainsFunc(l.Keys, func(k string) bool { return strings.HasPrefix(k, name) }) {
-				return ""
-			}
-		}
-		if s.Name == c.Origin {
-			key = cmp.Or(key, name)
-		}
-	}
-	return key
-}
-
-// checkZone calls provePolicyAndZone at most once in DefaultRefresh, or each time while the zone versions conflict.
-func (l *lookup) checkZone(ctx context.Context) error {
+// beginZoneCheck starts provePolicyAndZone at most once in DefaultRefresh, or each time while the zone versions conflict. The check
+// runs beside the lookup's own request, and verify waits for it.
+func (l *lookup) beginZoneCheck() {
 	if l.zone == nil {
-		return nil
+		return
 	}
 
 	known, ok := l.zones.Load(l.country)
 	checkedRecently := ok && l.options.Now().Sub(known.(loggedZone).at) < DefaultRefresh
 	if checkedRecently && l.compareZones(l.country, l.zone) == nil {
-		return nil
+		return
 	}
 
-	_, err := l.provePolicyAndZone(ctx)
+	l.zoneCheck = l.share("zone "+l.zone.Version.Text(), func(ctx context.Context, l *lookup) error {
+		_, err := l.provePolicyAndZone(ctx)
+		return err
+	})
+}
+
+// awaitZoneCheck returns the result of the check that beginZoneCheck has started, once.
+func (l *lookup) awaitZoneCheck(ctx context.Context) error {
+	if l.zoneCheck == nil {
+		return nil
+	}
+	_, err := l.await(ctx, l.zoneCheck)
+	l.zoneCheck = nil
 	return err
 }
 

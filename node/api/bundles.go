@@ -62,7 +62,7 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	at.sealed = s.sealedValue() // the header Dcann-Sealed: the size of the published log
 
 	return s.page(c, at, noEntryLimit, func(ctx context.Context, p *page) error {
-		if err := s.renderBundles(ctx, p, ids, policyFrom); err != nil {
+		if err := s.renderBundles(ctx, c, p, ids, policyFrom); err != nil {
 			return err
 		}
 		if as == asPlainJSON {
@@ -95,7 +95,7 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page. It skips the first
 // policyFrom entries of the policy's history, which the client has already.
-func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
+func (s proofHandlers) renderBundles(ctx context.Context, c echo.Context, p *page, ids []registry.ID, policyFrom uint64) error {
 	p.contentType = valueNDJSON
 	p.body = make([]byte, 0, len(ids)*typicalPartBytes)
 
@@ -112,6 +112,7 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 			line = []byte("{}")
 			read += pageStep
 		case b.Record == nil: // the policy
+			s.setGrowth(c, b)
 			line = b.JSON()
 			read += len(b.Policy.Entries)
 		default:

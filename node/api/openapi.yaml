@@ -367,6 +367,7 @@ paths:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
         - $ref: "#/components/parameters/hint"
+        - $ref: "#/components/parameters/knownSize"
       responses:
         "200": {$ref: "#/components/responses/Proved"}
         "304": {$ref: "#/components/responses/NoNews"}
@@ -402,6 +403,7 @@ paths:
         - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
         description: At most 256 KiB
@@ -445,6 +447,7 @@ paths:
           schema: {$ref: "#/components/schemas/Count"}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
         description: At most 16 KiB
@@ -456,6 +459,7 @@ paths:
           description: Lines of JSON; the schema is that of a line
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Growth: {$ref: "#/components/headers/Growth"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
             Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
@@ -491,6 +495,7 @@ paths:
           schema: {$ref: "#/components/schemas/Count"}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/knownSize"
       requestBody:
         required: true
         description: At most 16 KiB
@@ -502,6 +507,7 @@ paths:
           description: The bundle of the policy, and a part for each identifier that fits
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Growth: {$ref: "#/components/headers/Growth"}
             Dcann-Index: {$ref: "#/components/headers/Index"}
             Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
             Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
@@ -535,6 +541,7 @@ paths:
         - $ref: "#/components/parameters/sealed"
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/knownSize"
       responses:
         "200": {$ref: "#/components/responses/Proved"}
         "304": {$ref: "#/components/responses/NoNews"}
@@ -1354,6 +1361,11 @@ components:
         bounded: this node heard from the leader at most 5 s ago, else 503. linearizable: shows all that was
         acknowledged before the request. stale: whatever this node has.
       schema: {type: string, enum: [bounded, linearizable, stale], default: bounded}
+    knownSize:
+      name: Dcann-Known-Size
+      in: header
+      description: The size of the largest checkpoint that the asker has verified. A node then sends Dcann-Growth
+      schema: {type: integer, format: int64}
     minIndex:
       name: min_index
       in: query
@@ -1371,6 +1383,11 @@ components:
       description: "ETags of answers that the client has. If one of them is still true: 304, or 412 for POST"
       schema: {type: string}
   headers:
+    Growth:
+      description: |
+        The consistency proof (RFC 6962) from Dcann-Known-Size to the bundle's checkpoint, if that is larger. It has the old
+        size, the new size, the old root, the new root and the proof's hashes, with spaces between them. Hashes are in base64.
+      schema: {type: string}
     Sealed:
       description: The size of the published log. Entries at lower positions can be proved. Absent if there is none
       schema: {type: integer, minimum: 1}
@@ -1431,6 +1448,7 @@ components:
       description: A page of a bundle, at most 1 MiB
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
+        Dcann-Growth: {$ref: "#/components/headers/Growth"}
         Dcann-Index: {$ref: "#/components/headers/Index"}
         Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
         Dcann-Staleness: {$ref: "#/components/headers/Staleness"}

@@ -259,6 +259,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 	}
 
 	at.sealed = s.sealedValue()
+	prove = s.withGrowth(c, prove)
 	body, err := s.shortBundle(c.Request().Context(), prove)
 	if err == nil && len(body) <= requestBytes {
 		return (&page{body: body}).send(c, s.sharedState, at)

@@ -139,7 +139,7 @@ func (s *router) preflight(path string) echo.HandlerFunc {
 		h.Set("Access-Control-Allow-Origin", "*")
 		h.Set("Access-Control-Allow-Methods", strings.Join(methods, ", "))
 		h.Set("Access-Control-Allow-Headers",
-			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID)
+			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID+", "+wire.HeaderKnownSize)
 		h.Set("Access-Control-Max-Age", "86400")
 		h["Cache-Control"] = valueNoStore // browsers keep a preflight by the header above
 		return c.NoContent(http.StatusNoContent)
@@ -149,7 +149,7 @@ func (s *router) preflight(path string) echo.HandlerFunc {
 // Header values that all responses share. Nothing may modify them, or append to them.
 var (
 	valueAnyOrigin = []string{"*"}
-	valueExposed   = []string{"Date, Dcann-Index, Dcann-Sealed, Dcann-Staleness, Etag, Retry-After, X-Request-Id"}
+	valueExposed   = []string{"Date, Dcann-Growth, Dcann-Index, Dcann-Sealed, Dcann-Staleness, Etag, Retry-After, X-Request-Id"}
 	valueNoSniff   = []string{"nosniff"}
 	valueNoStore   = []string{"no-store"}
 	// Every record may change, and a revocation must be visible everywhere within a second. So caches must revalidate each

@@ -67,7 +67,8 @@ type Config struct {
 	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
 	MinFree uint64
 
-	// These are as in resolver.Options. NodeTimeout is its Timeout.
+	// These are as in resolver.Options. NodeTimeout is its Timeout. Without it, a node may be silent for DefaultNodeTimeout, and
+	// take resolver.GenerousTimeout in all.
 	Refresh, MaxStale, NodeTimeout time.Duration
 
 	HTTP            api.Config    // without Metrics
@@ -78,7 +79,7 @@ type Config struct {
 // DefaultMinFree leaves room for a flush and a compaction.
 const DefaultMinFree = 256 << 20
 
-// DefaultNodeTimeout leaves time for a second node within api.DefaultDeadline.
+// DefaultNodeTimeout is how long a node may be silent by default. It leaves time for a second node within api.DefaultDeadline.
 const DefaultNodeTimeout = 2 * time.Second
 
 // Server is a validating resolver. Call Open, then Run while it serves requests, then Close.
@@ -126,10 +127,15 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	}
 
 	s.transport = outbound.Reloading(c.Zone.CurrentTLS, outbound.NewFailover)
-	s.resolver = resolver.New(trust, resolver.Options{
-		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: cmp.Or(c.NodeTimeout, DefaultNodeTimeout),
+	options := resolver.Options{
+		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: c.NodeTimeout,
 		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: s.transport,
-	})
+	}
+	if c.NodeTimeout == 0 {
+		options.Silence = DefaultNodeTimeout
+		options.Timeout = resolver.GenerousTimeout
+	}
+	s.resolver = resolver.New(trust, options)
 
 	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},

@@ -257,8 +257,13 @@ func (l Log) Holds(size int64, root merkle.Hash) error {
 
 // Growth returns the consistency proof from the log at this size, which must be at least 1, to the checkpoint c.
 func (l Log) Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
-	p, err := c.Prefix(size, trees.Tiles{Reader: l.s.db})
+	p, err := l.Prefix(size, c)
 	return p.Growth, err
+}
+
+// Prefix is Growth together with the log's root at that size.
+func (l Log) Prefix(size int64, c proof.Checkpoint) (proof.Prefix, error) {
+	return c.Prefix(size, trees.Tiles{Reader: l.s.db})
 }
 
 // proveSeal returns the last leaf of the log at this size, and its inclusion proof. It fails unless the leaf is a seal

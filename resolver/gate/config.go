@@ -36,8 +36,8 @@ type Config struct {
 	KeyID string
 
 	// Trust and Resolver configure the resolver with which the gate gets proved records from the registries. The gate
-	// overwrites Resolver.MaxStale and Resolver.Backoff. Resolver.Now is the gate's clock, too. The default of
-	// Resolver.Timeout is 3 s.
+	// overwrites Resolver.MaxStale and Resolver.Backoff. Resolver.Now is the gate's clock, too. Without
+	// Resolver.Timeout, a node may be silent for 3 s, and take resolver.GenerousTimeout in all.
 	Trust    resolver.Trust
 	Resolver resolver.Options
 
@@ -198,7 +198,10 @@ func (c *Config) complete() error {
 	r := &c.Resolver
 	r.MaxStale = KeepKeys
 	r.Backoff = true
-	r.Timeout = cmp.Or(r.Timeout, 3*time.Second)
+	if r.Timeout == 0 {
+		r.Silence = cmp.Or(r.Silence, 3*time.Second)
+		r.Timeout = resolver.GenerousTimeout
+	}
 	if r.Transport == nil {
 		r.Transport = outbound.Failover(registryclient.NewTransport())
 	}

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -108,7 +109,7 @@ type partyResolver struct {
 	store     store
 	lookups   *limit.Rates  // per client address
 	rechecks  *limit.Rates  // of missing records, for all clients together
-	timeout   time.Duration // of the resolver
+	timeout   time.Duration // after which the resolver gives up a silent node
 	now       func() time.Time
 	log       *slog.Logger
 	warned    *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
@@ -138,7 +139,7 @@ func newParties(s store, c Config) *partyResolver {
 	ps := &partyResolver{store: s,
 		lookups:  rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
 		rechecks: rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
-		timeout:  c.Resolver.Timeout, now: c.Resolver.Now, log: c.Log,
+		timeout:  cmp.Or(c.Resolver.Silence, c.Resolver.Timeout), now: c.Resolver.Now, log: c.Log,
 		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
 			ExpiryCalculator: otter.ExpiryCreating[registry.Country, bool](time.Minute)})}

@@ -82,15 +82,16 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	answer, err := used.transport.RoundTrip(r.WithContext(ctx))
 	address := cmp.Or(connected.Load(), state.dialled.Load())
-	if address != nil && isServerFailure(answer, err) {
+	if address != nil && isServerFailure(ctx, answer, err) {
 		f.replace(r.URL.Host, used, *address)
 	}
 	return answer, err
 }
 
-func isServerFailure(answer *http.Response, err error) bool {
+func isServerFailure(ctx context.Context, answer *http.Response, err error) bool {
 	if err != nil {
-		return !errors.Is(err, context.Canceled)
+		timedOut := errors.Is(context.Cause(ctx), context.DeadlineExceeded) // HTTP/2 does not report a cancellation's cause
+		return timedOut || !errors.Is(err, context.Canceled)
 	}
 	return answer.StatusCode >= http.StatusBadGateway && answer.StatusCode <= http.StatusGatewayTimeout
 }

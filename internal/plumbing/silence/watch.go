@@ -75,9 +75,12 @@ func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) 
 }
 
 // Explain returns the error of the call, or an Error if the watch has ended it.
-func (w *Watcher) Explain(err error) error {
-	if err != nil && err != io.EOF && Is(w.cause()) {
-		return w.cause()
+func (w *Watcher) Explain(err error) error { return explain(err, w.cause()) }
+
+// explain returns err, or the cause with which a call's context has ended, if that is a silence.
+func explain(err, cause error) error {
+	if err != nil && err != io.EOF && Is(cause) {
+		return cause
 	}
 	return err
 }

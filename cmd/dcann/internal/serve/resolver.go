@@ -47,7 +47,8 @@ func (r *resolverRole) Add(s *server.Settings) {
 	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
 		"greatest age of an answer while its country is unreachable: 5m to 24h")
 	f.DurationVar(&c.Deadline, "deadline", api.DefaultDeadline, "how long a request waits for registries: 100ms to 20s")
-	f.DurationVar(&c.NodeTimeout, "node-timeout", resolving.DefaultNodeTimeout, "how long one node may take: 100ms to 1m")
+	f.DurationVar(&c.NodeTimeout, "node-timeout", 0,
+		"how long one node may take: 100ms to 1m (default: 2s of silence, or 30s in all)")
 	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
 		"for each address; negative: no limit")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
@@ -69,7 +70,7 @@ func (r *resolverRole) Check(s *server.Settings) error {
 		server.Between("refresh", c.Refresh, time.Second, proof.MaxAge),
 		server.Between("max-stale", c.MaxStale, proof.MaxAge, resolver.LongestStale),
 		server.Between("deadline", c.Deadline, 100*time.Millisecond, 20*time.Second),
-		server.Between("node-timeout", c.NodeTimeout, 100*time.Millisecond, time.Minute))
+		server.Between("node-timeout", cmp.Or(c.NodeTimeout, resolver.GenerousTimeout), 100*time.Millisecond, time.Minute))
 }
 
 // Load reads the root of the zone, the trust file, or both.

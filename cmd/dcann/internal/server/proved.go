@@ -61,6 +61,8 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 	options := env.Registries.Options
 	options.Cache = newCache(options.Cache)
 	options.Backoff = true
+	options.Silence = resolver.DefaultTimeout
+	options.Timeout = resolver.GenerousTimeout
 	env.Resolver = resolver.New(env.Registries.Trust, options)
 
 	p.waiting.Store(new(fmt.Errorf("the server %w", ErrStarting)))

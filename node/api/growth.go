@@ -1,0 +1,42 @@
+package api
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// setGrowth sets the header with the consistency proof from the size that the client knows to the checkpoint of b. The header
+// only saves a round trip, so it is left out if anything is wrong. The client then asks for tiles.
+func (s proofHandlers) setGrowth(c echo.Context, b *proof.Bundle) {
+	known, err := strconv.ParseInt(c.Request().Header.Get(wire.HeaderKnownSize), 10, 64)
+	if err != nil || known < 1 {
+		return
+	}
+	checkpoint, err := b.Checkpoint()
+	if err != nil || known >= checkpoint.Size {
+		return
+	}
+	prefix, err := s.state.Log().Prefix(known, checkpoint)
+	if err != nil {
+		return
+	}
+
+	growth := wire.Growth{Size: checkpoint.Size, Root: checkpoint.Root, From: prefix}
+	c.Response().Header().Set(wire.HeaderGrowth, growth.String())
+}
+
+// withGrowth returns a prover that also calls setGrowth.
+func (s proofHandlers) withGrowth(c echo.Context, prove prover) prover {
+	return func(ctx context.Context, step func() error) (*proof.Bundle, error) {
+		b, err := prove(ctx, step)
+		if err == nil {
+			s.setGrowth(c, b)
+		}
+		return b, err
+	}
+}

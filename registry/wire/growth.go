@@ -1,0 +1,68 @@
+package wire
+
+import (
+	"fmt"
+	"strings"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// A bundle can come with a consistency proof, which saves its reader the round trip for tiles. The two travel as headers, because
+// nodes of earlier releases refuse unknown parameters, and their readers refuse unknown members.
+const (
+	// HeaderKnownSize, in a request for bundles, is the size of the largest checkpoint that the client has verified.
+	HeaderKnownSize = "Dcann-Known-Size"
+
+	// HeaderGrowth, in the response, is the Growth from that size to the bundle's checkpoint, if that is larger.
+	HeaderGrowth = "Dcann-Growth"
+)
+
+// Growth proves that the log with this size and root begins with a smaller one (RFC 6962). It says nothing about who has
+// signed either of them.
+type Growth struct {
+	Size int64
+	Root merkle.Hash
+	From proof.Prefix
+}
+
+// String returns the value of HeaderGrowth: the old size, the new size, the old root, the new root and the hashes of the
+// proof, with spaces between them. Hashes are in base64.
+func (g Growth) String() string {
+	text := fmt.Appendf(nil, "%d %d %s %s", g.From.Size, g.Size, g.From.Root, g.Root)
+	for _, hash := range g.From.Growth {
+		text = fmt.Appendf(text, " %s", hash)
+	}
+	return string(text)
+}
+
+var errGrowth = registry.Errorf(registry.Unverifiable, "the header %s is not a valid consistency proof", HeaderGrowth)
+
+// ParseGrowth reads the value of HeaderGrowth, and verifies the proof. The error's kind is Unverifiable.
+func ParseGrowth(text string) (Growth, error) {
+	var g Growth
+	words := strings.Fields(text)
+	if _, err := fmt.Sscanf(text, "%d %d", &g.From.Size, &g.Size); err != nil || len(words) < 4 {
+		return Growth{}, errGrowth
+	}
+
+	var hashes []merkle.Hash
+	for _, word := range words[2:] {
+		hash, err := tlog.ParseHash(word)
+		if err != nil {
+			return Growth{}, errGrowth
+		}
+		hashes = append(hashes, hash)
+	}
+	g.From.Root = hashes[0]
+	g.Root = hashes[1]
+	g.From.Growth = hashes[2:]
+
+	if merkle.CheckGrowth(g.From.Growth, g.Size, g.Root, g.From.Size, g.From.Root) != nil {
+		return Growth{}, errGrowth
+	}
+	return g, nil
+}

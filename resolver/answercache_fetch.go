@@ -1,0 +1,156 @@
+package resolver
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// This file handles the misses of the answerCache: it decides which callers share a fetch, and stores what the fetch brings.
+
+// startFetch returns the fetch that answers a query, which may be that of another caller. The error is that of Query.Miss.
+func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+	q Query) (*flight[*answer], error) {
+	// A batch may have prefetched its bundle before another caller arrived, so its fresh lookups are not shared.
+	sharesFresh := q.Fresh && q.Batch == nil
+	if sharesFresh {
+		if next := c.fresh.next(c.fetchName(country, id, home, q)); next != nil {
+			return next, nil
+		}
+	}
+
+	// The caller may veto the request. While the circuit breaker is open, none is sent.
+	if q.Miss != nil && !c.fetcher.guardOf(country).isOpen(c.options.Now()) {
+		if err := q.Miss(country); err != nil {
+			return nil, err
+		}
+	}
+
+	q.Since = bytes.Clone(q.Since) // the fetch can outlive the call
+	fetch := newFlight(country, func(ctx context.Context) (*answer, error) { return c.fetch(ctx, country, id, home, q) })
+	switch {
+	case ctx.Err() != nil: // it is never started, so waiting for it times out at once
+		return fetch, nil
+	case sharesFresh:
+		return c.fresh.join(c.fetcher.background, c.fetchName(country, id, home, q), fetch), nil
+	case q.Fresh || q.past() || c.options.Refresh < 0:
+		return fetch.start(c.fetcher.background), nil
+	}
+	return c.flights.join(c.fetcher.background, c.fetchName(country, id, home, q), fetch), nil
+}
+
+// fetchName is equal for calls that may share a fetch. They must ask the same and trust the same keys, and no Forget (which raises
+// the generation) must have come between them.
+func (c *answerCache) fetchName(country registry.Country, id registry.ID, home Registry, q Query) string {
+	sum := home.Signers.Sum()
+	generation := c.store.generations.generation(id).number
+	return fmt.Sprintf("%s %s %x %d %q %d %t %x", country, id, sum[:], generation, q.Version, int64(q.Time), q.byHash, q.Since)
+}
+
+// fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
+func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, error) {
+	began := c.store.generations.generation(id)
+	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
+	if failure != nil && mayBeOldTrust(failure) {
+		if reloaded, changed := c.reloadTrust(ctx, country, home); changed {
+			a, failure = c.fetcher.fetch(ctx, country, id, reloaded, q, c.answerSaver(id, reloaded, began))
+		}
+	}
+
+	if failure == nil {
+		return a, nil
+	}
+	if failure.Kind == Unverifiable || failure.Kind == CacheFailed {
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
+	}
+	return nil, failure
+}
+
+// mayBeOldTrust reports whether a failure could come from a root zone or a trust file that was replaced during the fetch.
+func mayBeOldTrust(failure *Error) bool {
+	return failure.Kind.outage() || failure.Kind == Unverifiable && failure.Lie == nil
+}
+
+// answerSaver returns the function that caches the answers of a fetch of id. It stores nothing if Forget was called after the
+// fetch began.
+//
+// A fetch can also prove records that nobody asked for, such as a provider's. Such an answer is stored only to replace a
+// cached one that it makes obsolete. A partial answer, which lacks the proof of a provider, never replaces a usable fallback.
+func (c *answerCache) answerSaver(id registry.ID, home Registry, began generation) answerSaver {
+	return func(a *answer, asked bool) {
+		replacesNothing := !asked && a.Due == nil // Due is set if the answer raises the counts of a known record
+		if c.options.Refresh <= 0 || replacesNothing {
+			return
+		}
+
+		s := c.store.forCountry(a.country, nil)
+		generation := began
+		if a.ID != id {
+			generation = c.store.generations.generation(a.ID)
+		}
+
+		generation.ifCurrent(func() {
+			if !asked || a.partial {
+				stored, log := s.answer(a.ID, home.Signers)
+				if !asked && stored == nil {
+					return
+				}
+				if c.usableAsFallback(stored, log, home) && stored.sameOwn(a) {
+					return
+				}
+			}
+
+			kept := *a
+			if a.partial { // a sum that never matches: the answer serves only as a fallback, with its strands withheld
+				kept.counts = 0
+			}
+			s.putAnswer(&kept, home.Signers)
+		})
+	}
+}
+
+// bundle fetches a record's history with its proofs, which is not cached. An invalid bundle evicts the cached answer.
+func (c *answerCache) bundle(ctx context.Context, country registry.Country, id registry.ID, version registry.OpID,
+	q Query) (pages []byte, err error) {
+	home, err := c.trust.Registry(ctx, country)
+	if err != nil {
+		return nil, classify(err)
+	}
+	if q.Miss != nil {
+		if err := q.Miss(country); err != nil {
+			return nil, err
+		}
+	}
+
+	keep := c.answerSaver(id, home, c.store.generations.generation(id))
+	found, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
+		l.keep = keep
+		l.found.pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
+		l.found.lost = len(l.lost) > 0
+		return err
+	})
+
+	if failure == nil && found.lost { // the record itself is valid, so its answer stays cached, with the strand withheld
+		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
+			"a change to a strand or its provider was lost when the registry was restored. "+
+			"Whoever made that change must sign it again", id)
+	}
+	if failure == nil {
+		return found.pages, nil
+	}
+	if failure.Kind == Unverifiable {
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
+	}
+	return nil, failure
+}
+
+// reloadTrust asks the Trust for a country's registry again. It returns before if neither signers nor zone have changed.
+func (c *answerCache) reloadTrust(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
+	now, err := c.trust.Registry(ctx, country)
+	if err != nil || now.basis() == before.basis() {
+		return before, false
+	}
+	return now, true
+}

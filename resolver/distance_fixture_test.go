@@ -1,0 +1,209 @@
+package resolver
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const roundTrip = 300 * time.Millisecond
+
+// distant is a fixture on synctest's clock, whose servers are a roundTrip away. Its resolver has the options of a server.
+type distant struct {
+	*fixture
+	nodes []string
+	zone  *Zone // of the next resolver; may be nil
+
+	mu       sync.Mutex
+	hosts    map[string]http.Handler // a host without a handler is silent
+	requests []string                // their URLs
+}
+
+func atDistance(t *testing.T, test func(*distant)) {
+	t.Parallel()
+	encoder, _ := coders()
+	encoder.EncodeAll([]byte("its channels must not belong to one bubble"), nil)
+
+	synctest.Test(t, func(t *testing.T) {
+		d := &distant{fixture: &fixture{T: t, Registry: rogue.New()}, nodes: []string{"http://node"}, hosts: map[string]http.Handler{}}
+		d.trustFile = "log " + d.Key() + "\nquorum none\n"
+		d.options = Options{Cache: NewMemory(1000), Backoff: true, MaxStale: LongestStale,
+			Silence: 2 * time.Second, Timeout: GenerousTimeout, Transport: d}
+		d.publish()
+		d.restart()
+		test(d)
+	})
+}
+
+// inZone is a Trust with a root zone that never changes.
+type inZone struct {
+	Trust
+	zone *Zone
+}
+
+func (z inZone) Registry(ctx context.Context, country registry.Country) (Registry, error) {
+	home, err := z.Trust.Registry(ctx, country)
+	home.Zone = z.zone
+	return home, err
+}
+
+// newResolver returns another resolver, as a second process would have it.
+func (d *distant) newResolver(options Options) *Resolver {
+	r := New(inZone{rogue.Must(Pinned([]byte(d.trustFile), d.nodes...)), d.zone}, options)
+	d.Cleanup(r.Close)
+	return r
+}
+
+// restart replaces the resolver, and keeps its cache.
+func (d *distant) restart() {
+	if d.resolver != nil {
+		d.resolver.Close()
+	}
+	d.resolver = d.newResolver(d.options)
+}
+
+func (d *distant) serve(host string, h http.Handler) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.hosts[host] = h
+}
+
+// publish makes the node serve the registry's current state, and returns that view.
+func (d *distant) publish() rogue.View {
+	v := d.Seal()
+	d.serve("node", withGrowth(v))
+	return v
+}
+
+// withGrowth answers as a node of this release does. A plain View is like a node of an earlier one.
+func withGrowth(v rogue.View) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if known, _ := strconv.ParseInt(r.Header.Get(wire.HeaderKnownSize), 10, 64); known > 0 && known < v.Size {
+			growth := wire.Growth{Size: v.Size, Root: v.Root, From: rogue.Must(v.Prefix(known, v))}
+			w.Header().Set(wire.HeaderGrowth, growth.String())
+		}
+		v.ServeHTTP(w, r)
+	}
+}
+
+// headerPause, in a handler's response, is the pause before each 100 bytes of its body.
+const headerPause = "Test-Pause"
+
+// RoundTrip answers with the state that the host has when the request is sent.
+func (d *distant) RoundTrip(r *http.Request) (*http.Response, error) {
+	d.mu.Lock()
+	d.requests = append(d.requests, r.URL.String())
+	handler := d.hosts[r.URL.Host]
+	d.mu.Unlock()
+
+	if handler == nil {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	out := httptest.NewRecorder()
+	handler.ServeHTTP(out, r)
+	if err := pause(r.Context(), roundTrip); err != nil {
+		return nil, err
+	}
+
+	response := out.Result()
+	if each, err := time.ParseDuration(response.Header.Get(headerPause)); err == nil {
+		response.Body = trickle{response.Body, func() error { return pause(r.Context(), each) }}
+	}
+	return response, nil
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+type trickle struct {
+	io.ReadCloser
+	pause func() error
+}
+
+func (t trickle) Read(p []byte) (int, error) {
+	if err := t.pause(); err != nil {
+		return 0, err
+	}
+	return t.ReadCloser.Read(p[:min(len(p), 100)])
+}
+
+// slowly serves h with a pause before each 100 bytes.
+func slowly(each time.Duration, h http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(headerPause, each.String())
+		h.ServeHTTP(w, r)
+	}
+}
+
+func asksFor(id registry.ID) func(*http.Request) bool {
+	return func(r *http.Request) bool { return strings.Contains(r.URL.Path, string(id)) }
+}
+
+// cost is what a step has taken.
+type cost struct {
+	took     time.Duration
+	requests []string
+}
+
+// measure runs the steps at the same time.
+func (d *distant) measure(steps ...func()) cost {
+	d.mu.Lock()
+	d.requests = nil
+	d.mu.Unlock()
+
+	began := time.Now()
+	var all sync.WaitGroup
+	for _, step := range steps {
+		all.Go(step)
+	}
+	all.Wait()
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return cost{time.Since(began), d.requests}
+}
+
+// count returns how many of the requests have this text in their URL.
+func (c cost) count(text string) (n int) {
+	for _, url := range c.requests {
+		if strings.Contains(url, text) {
+			n++
+		}
+	}
+	return n
+}
+
+func (d *distant) wantCost(what string, got cost, roundTrips, requests int) {
+	d.Helper()
+	if got.took != time.Duration(roundTrips)*roundTrip || len(got.requests) != requests {
+		d.Errorf("%s: took %s and the requests %q, want %d round trips and %d requests", what, got.took, got.requests, roundTrips, requests)
+	}
+}
+
+// lookups returns n steps that each resolve a new passport. It does not publish them.
+func (d *distant) lookups(n int) (steps []func()) {
+	for range n {
+		key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}
+		id := d.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})
+		steps = append(steps, func() { d.mustResolve(id) })
+	}
+	return steps
+}

@@ -1,0 +1,334 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Between the rounds the log grows by more than a tile, so a proof from tiles needs three of them.
+func TestLookupsAtGrowingLogShareOneCheck(t *testing.T) {
+	for name, c := range map[string]struct {
+		node              func(rogue.View) http.Handler
+		roundTrips, tiles int
+	}{
+		"the proof comes with the bundle": {func(v rogue.View) http.Handler { return withGrowth(v) }, 1, 0},
+		"an earlier release":              {func(v rogue.View) http.Handler { return v }, 2, 3},
+		"an invalid proof": {func(v rogue.View) http.Handler {
+			return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				w.Header().Set(wire.HeaderGrowth, fmt.Sprintln(r.Header.Get(wire.HeaderKnownSize), v.Size, v.Root, v.Root, v.Root))
+				v.ServeHTTP(w, r)
+			})
+		}, 2, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atDistance(t, func(d *distant) {
+				d.mustResolve(d.Vault)
+				for round := range 3 {
+					if round == 2 {
+						d.restart() // a command knows only what is stored
+					}
+					lookups := d.lookups(10)
+					d.Grow(tileWidth)
+					d.serve("node", c.node(d.Seal()))
+					d.wantCost(fmt.Sprint("round ", round), d.measure(lookups...), c.roundTrips, len(lookups)+c.tiles)
+				}
+			})
+		})
+	}
+}
+
+func TestCheckpointOfLaggingNodeIsNotCheckedAgain(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		lookups := d.lookups(4)
+		oldest := d.publish()
+		for _, lookup := range lookups[:3] {
+			lookup()
+			d.publish()
+		}
+
+		d.serve("node", oldest)
+		d.wantCost("two checkpoints behind", d.measure(lookups[3]), 1, 1)
+	})
+}
+
+func TestZoneIsCheckedOnceAndBesideTheBundles(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.zone = &Zone{Behind: func() {}}
+		d.restart()
+		d.mustResolve(d.Vault)
+
+		time.Sleep(DefaultRefresh)
+		lookups := d.lookups(10)
+		d.publish()
+		const policyAndZone = 2
+		d.wantCost("after a quiet minute", d.measure(lookups...), 1, len(lookups)+policyAndZone)
+	})
+}
+
+// Six witnesses have three distinct checkpoints, and the log has one tile.
+func TestFirstContactAsksEachWitnessOnce(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		seen := []rogue.View{d.Seal(), d.Seal(), d.Seal()}
+		for i := range 6 {
+			name := fmt.Sprint("witness", i)
+			key := rogue.Must(witness.NewCosigner(name+".example", testkit.Key())).Key()
+			d.trustFile = fmt.Sprintf("witness %s %s http://%s\n%s", name, key, name, d.trustFile)
+			d.serve(name, respondWith(wire.TypeCheckpoint, seen[i%len(seen)].Note))
+		}
+		d.restart()
+
+		lookups := d.lookups(10)
+		d.publish()
+		d.wantCost("first contact", d.measure(lookups...), 3, len(lookups)+6+len(seen))
+	})
+}
+
+// slowCheckpoints is a Cache that takes a moment to store a checkpoint. So two lookups both read the old one before either writes.
+type slowCheckpoints struct{ Cache }
+
+func (c slowCheckpoints) Update(s Shelf, k Key, change func([]byte) []byte) error {
+	if s == Logs {
+		time.Sleep(time.Millisecond)
+	}
+	return c.Cache.Update(s, k, change)
+}
+
+// Each branch comes with a valid proof that it extends the stored checkpoint.
+func TestContradictoryExtensionsAreCaughtAtTheSameTime(t *testing.T) {
+	for _, processes := range []int{1, 2} {
+		for _, longer := range []int{0, 7} {
+			t.Run(fmt.Sprintf("%d processes, one branch %d longer", processes, longer), func(t *testing.T) {
+				atDistance(t, func(d *distant) {
+					d.options.Cache = slowCheckpoints{Dir(d.TempDir())}
+					d.restart()
+					d.wantEndpoint(endpoint)
+					resolvers := []*Resolver{d.resolver, d.resolver}
+					if processes == 2 {
+						resolvers[1] = d.newResolver(d.options)
+					}
+
+					other := d.Fork()
+					d.Grow(3)
+					other.Grow(3 + longer)
+					d.serve("node", routeIf(asksFor(d.Alice), withGrowth(d.Seal()), withGrowth(other.Seal())))
+
+					var errs [2]error
+					d.measure(
+						func() { _, errs[0] = resolvers[0].Find(d.Context(), string(d.Alice), Query{Fresh: true}) },
+						func() { _, errs[1] = resolvers[1].Find(d.Context(), string(d.Vault), Query{Fresh: true}) })
+
+					if !slices.Contains(errs[:], nil) || !slices.ContainsFunc(errs[:], isLie) {
+						d.Errorf("got %v, want one answer, and evidence against the other", errs)
+					}
+					if rogue.Must(d.options.Cache.Get(Evidence, EvidenceKey(d.Origin, audit.Fork))) == nil {
+						d.Error("no evidence is stored")
+					}
+					for _, d.resolver = range resolvers {
+						d.wantError(d.Alice, Unverifiable, "has forked")
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestProofWithBundleRevealsForkWithoutTiles(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		other := d.Fork()
+		d.Grow(3)
+		d.publish()
+		d.mustResolve(d.Vault)
+
+		other.Grow(9)
+		d.serve("node", withGrowth(other.Seal()))
+		d.wantCost("the fork", d.measure(func() { d.wantError(d.Alice, Unverifiable, "has forked") }), 1, 1)
+	})
+}
+
+func TestStalledCheckAtOneNodeDoesNotHoldUpAnother(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.nodes = append(d.nodes, "http://second")
+		d.restart()
+		d.mustResolve(d.Vault)
+
+		d.Grow(100)
+		v := d.Seal()
+		d.serve("node", routeIf(isTileRequest, slowly(time.Second, v), v))
+		d.serve("second", v)
+		if got, want := d.measure(func() { d.wantEndpoint(endpoint) }).took, 2*time.Second+2*roundTrip; got != want {
+			d.Errorf("the lookup took %s, want %s: the wait for the first node, a bundle and its tiles", got, want)
+		}
+	})
+}
+
+// A bundle has between 2,000 and 5,000 bytes.
+func TestNodeFailsOnSilenceOrAfterTotal(t *testing.T) {
+	for name, c := range map[string]struct {
+		pause time.Duration // before each 100 bytes
+		fails time.Duration // after how long; 0: it answers
+	}{
+		"slow":      {500 * time.Millisecond, 0},
+		"trickling": {1900 * time.Millisecond, GenerousTimeout},
+		"silent":    {time.Hour, roundTrip + 2*time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atDistance(t, func(d *distant) {
+				d.serve("node", slowly(c.pause, d.Seal()))
+				if c.fails == 0 {
+					d.mustResolve(d.Vault)
+				} else if got := d.measure(func() { d.wantError(d.Vault, Unreachable, "in time") }).took; got != c.fails {
+					d.Errorf("the lookup failed after %s, want %s", got, c.fails)
+				}
+			})
+		})
+	}
+}
+
+func TestNodeThatIsAskedToWaitMayBeSilent(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		v := d.Seal()
+		waiting := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			time.Sleep(wire.MaxWait)
+			v.ServeHTTP(w, r)
+		})
+		waits := func(r *http.Request) bool {
+			return r.FormValue(wire.ParamSealed) == "true" || r.FormValue(wire.ParamConsistency) != ""
+		}
+		d.serve("node", routeIf(waits, waiting, v))
+
+		d.wantFreshError(unknownID("xz", 0), Absent, "")
+		if _, err := d.resolver.Bundle(d.Context(), string(d.Vault), Query{Fresh: true}); err != nil {
+			d.Errorf("a sealed bundle: %v", err)
+		}
+	})
+}
+
+// The provider's history takes longer than any caller waits.
+func TestSlowProviderIsFetchedOnceAndBeyondDeadlines(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		v := d.Seal()
+		d.serve("node", routeIf(asksFor(d.Vault), slowly(300*time.Millisecond, v), v))
+		impatient := func(q Query) func() {
+			return func() {
+				ctx, cancel := context.WithTimeout(d.Context(), time.Second)
+				defer cancel()
+				if _, err := d.resolver.Find(ctx, string(d.Alice), q); !errors.Is(err, Unreachable) {
+					d.Errorf("with a deadline of 1s: got %v, want %v", err, Unreachable)
+				}
+			}
+		}
+
+		first := d.measure(impatient(Query{Fresh: true}), impatient(Query{Fresh: true}), func() { time.Sleep(GenerousTimeout) })
+		if n := first.count(string(d.Vault)); n != 1 {
+			d.Errorf("the provider was fetched %d times, want once", n)
+		}
+		d.wantCost("the retry", d.measure(func() { d.wantEndpoint(endpoint) }), 0, 0)
+	})
+}
+
+func TestNeitherDeadlinesNorFailingProvidersOpenBreaker(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		v := d.Seal()
+		d.serve("node", routeIf(asksFor(d.Vault), slowly(time.Hour, v), v))
+		for i := range breakAfter {
+			ctx, cancel := context.WithTimeout(d.Context(), time.Millisecond)
+			_, _ = d.resolver.Find(ctx, string(unknownID("xz", i)), Query{Fresh: true})
+			cancel()
+		}
+		d.wantError(unknownID("xz", -1), Absent, "")
+
+		for range breakAfter {
+			d.wantFreshError(d.Alice, Unreachable, "in time")
+			rogue.Must(0, d.resolver.Forget(d.Alice)) // so that she counts as another customer
+		}
+		d.wantError(unknownID("xz", -2), Absent, "")
+	})
+}
+
+func TestCachedAnswerDoesNotWaitForCountryThatIsDown(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.wantEndpoint(endpoint)
+		time.Sleep(DefaultRefresh)
+		d.serve("node", nil)
+		for i := range breakAfter {
+			d.wantError(unknownID("xz", i), Unreachable, "")
+		}
+
+		var stale bool
+		lookUp := func() { stale = d.mustResolve(d.Alice).Proof.Stale }
+		for second := range 30 {
+			if took := d.measure(lookUp).took; took > 0 || !stale {
+				d.Fatalf("second %d: took %s, stale: %t; want a stale answer at once", second, took, stale)
+			}
+			time.Sleep(time.Second)
+		}
+
+		// The probe of the next lookup finds that the country is back.
+		d.publish()
+		time.Sleep(longestPause)
+		lookUp()
+		time.Sleep(2 * roundTrip)
+		lookUp()
+		if stale {
+			d.Error("after the outage: got a stale answer")
+		}
+	})
+}
+
+// Alice changes her passport while the first fetches are under way.
+func TestFreshLookupsShareOnlyLaterFetches(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.wantEndpoint(endpoint)
+		var misses atomic.Int64
+		q := Query{Fresh: true, Miss: func(registry.Country) error {
+			misses.Add(1)
+			return nil
+		}}
+
+		const changesAfter = 50
+		steps := []func(){func() {
+			time.Sleep(changesAfter*time.Millisecond + time.Microsecond)
+			d.Update()
+			d.publish()
+		}}
+		for i := range 100 {
+			steps = append(steps, func() {
+				time.Sleep(time.Duration(i) * time.Millisecond)
+				if r, err := d.resolver.Find(d.Context(), string(d.Alice), q); err != nil || i > changesAfter && r.Seq != 1 {
+					d.Errorf("lookup %d: got %+v, %v; want the changed passport", i, r, err)
+				}
+			})
+		}
+
+		d.wantCost("100 fresh lookups", d.measure(steps...), 2, freshAtOnce+1)
+		if misses.Load() != freshAtOnce+1 {
+			d.Errorf("got %d misses, want one for each fetch", misses.Load())
+		}
+	})
+}
+
+func TestWaitingFreshLookupsKeepTheTimeout(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.options = Options{Timeout: time.Second, Transport: d}
+		d.restart()
+		d.serve("node", nil)
+
+		lookUp := func() { d.wantFreshError(d.Alice, Unreachable, "") }
+		if took := d.measure(slices.Repeat([]func(){lookUp}, 10)...).took; took != time.Second {
+			d.Errorf("the lookups took %s, want the timeout of 1s", took)
+		}
+	})
+}

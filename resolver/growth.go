@@ -1,0 +1,176 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file proves that one checkpoint extends another, once for all lookups. Usually the consistency proof has come with a bundle.
+// Otherwise it is computed from tiles, in one round trip: for a node of an earlier release, for a witness's checkpoint, or when the
+// stored checkpoint has moved on during the request.
+
+// growthsKept is about a minute of a busy log's checkpoints.
+const growthsKept = 64
+
+// checkedLog remembers the latest checks of a country's log.
+//
+// Its consistency proofs are facts about hashes, which hold whoever has sent them and whichever keys are trusted. So they are never
+// invalidated. They do not say which branch of a forked log counts: only the stored checkpoint does, and each fetch reads it.
+type checkedLog struct {
+	mu      sync.Mutex
+	growths []wire.Growth // oldest first
+
+	// The latest seal. Its verifier checks the signatures of the log and the witnesses only once.
+	sealed   proof.Sealed
+	signers  *proof.Trust
+	verifier *proof.Verifier
+}
+
+func (f *fetcher) checkedOf(country registry.Country) *checkedLog {
+	known, ok := f.checked.Load(country)
+	if !ok {
+		known, _ = f.checked.LoadOrStore(country, new(checkedLog))
+	}
+	return known.(*checkedLog)
+}
+
+func (c *checkedLog) verifierOf(s proof.Sealed, signers *proof.Trust) *proof.Verifier {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if c.sealed != s || c.signers != signers {
+		c.sealed = s
+		c.signers = signers
+		c.verifier = proof.NewVerifier(s, signers)
+	}
+	return c.verifier
+}
+
+// treeHead identifies a state of a log.
+type treeHead struct {
+	size int64
+	root merkle.Hash
+}
+
+func headOf(c proof.Checkpoint) treeHead { return treeHead{c.Size, c.Root} }
+func startOf(g wire.Growth) treeHead     { return treeHead{g.From.Size, g.From.Root} }
+func endOf(g wire.Growth) treeHead       { return treeHead{g.Size, g.Root} }
+
+// add remembers a proof that has been verified.
+func (c *checkedLog) add(g wire.Growth) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	same := func(known wire.Growth) bool { return startOf(known) == startOf(g) && endOf(known) == endOf(g) }
+	if slices.ContainsFunc(c.growths, same) {
+		return
+	}
+	if len(c.growths) == growthsKept {
+		c.growths = slices.Delete(c.growths, 0, 1)
+	}
+	c.growths = append(c.growths, g)
+}
+
+// prefix returns the remembered proof of how a log begins at a size.
+func (c *checkedLog) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for _, g := range c.growths {
+		if endOf(g) == of && g.From.Size == size {
+			return g.From, true
+		}
+	}
+	return proof.Prefix{}, false
+}
+
+// extends reports whether a chain of remembered proofs leads from small to large.
+func (c *checkedLog) extends(large, small treeHead) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	reached := []treeHead{small}
+	for i := 0; i < len(reached); i++ {
+		for _, g := range c.growths {
+			if startOf(g) == reached[i] && !slices.Contains(reached, endOf(g)) {
+				reached = append(reached, endOf(g))
+			}
+		}
+	}
+	return slices.Contains(reached, large)
+}
+
+// compareCheckpoints is audit.Compare with the remembered proofs, and else with the node's tiles. It changes nothing in l, so one
+// lookup may call it from several goroutines.
+func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Checkpoint) error {
+	if small.Size > large.Size {
+		small, large = large, small
+	}
+
+	checked := l.checkedOf(l.country)
+	if small.Size == 0 || checked.extends(headOf(large), headOf(small)) {
+		return nil
+	}
+	if p, ok := checked.prefix(headOf(large), small.Size); ok || small.Size == large.Size {
+		return audit.ComparePrefix(small, large, p)
+	}
+
+	step := fmt.Sprint("growth ", small.Size, small.Root, large.Size, large.Root)
+	_, err := l.share(step, func(ctx context.Context, l *lookup) error {
+		p, err := withTiles(ctx, l, large, func(tiles merkle.Tiles) (proof.Prefix, error) {
+			return large.Prefix(small.Size, tiles)
+		})
+		if err != nil {
+			return err
+		}
+		checked.add(wire.Growth{Size: large.Size, Root: large.Root, From: p})
+		return audit.ComparePrefix(small, large, p)
+	}).wait(ctx)
+	return err
+}
+
+// withTiles calls compute with the tiles of a checkpoint, and fetches all that it reads in one round trip. Which tiles a Merkle proof
+// reads depends only on sizes, so a dry run on blank tiles lists them.
+func withTiles[T any](ctx context.Context, l *lookup, of proof.Checkpoint, compute func(merkle.Tiles) (T, error)) (none T, _ error) {
+	var tiles tileSet
+	_, _ = compute(&tiles)
+
+	errs := make([]error, len(tiles.names))
+	var work sync.WaitGroup
+	for i, name := range tiles.names {
+		work.Go(func() { tiles.hashes[i], errs[i] = l.node.Tiles(ctx, of).Tile(name) })
+	}
+	work.Wait()
+
+	if err := cmp.Or(errs...); err != nil {
+		return none, err
+	}
+	return compute(&tiles)
+}
+
+// tileSet is a merkle.Tiles that adds a blank tile for each one that it lacks.
+type tileSet struct {
+	names  []merkle.Tile // without their widths
+	hashes [][]byte
+}
+
+// tileWidth is the number of hashes or leaves in a full tile.
+const tileWidth = 256
+
+func (s *tileSet) Tile(name merkle.Tile) ([]byte, error) {
+	name.Width = 0
+	if !slices.Contains(s.names, name) {
+		s.names = append(s.names, name)
+		s.hashes = append(s.hashes, make([]byte, tileWidth*len(merkle.Hash{})))
+	}
+	return s.hashes[slices.Index(s.names, name)], nil
+}

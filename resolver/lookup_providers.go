@@ -1,0 +1,93 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file proves the providers in a passport's own country. The passport's bundle shows only how many entries each has. Their
+// keys and endpoints are in their histories, which have bundles of their own.
+
+// providersAtOnce is how many histories one lookup fetches at a time. A passport can name 64 providers.
+const providersAtOnce = 4
+
+// withProviders proves the providers that a lacks, and verifies b again. If that fails, it returns a with the error.
+func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.Answer) (*proof.Answer, error) {
+	providers := l.unproved(a)
+	if len(providers) == 0 {
+		return a, nil
+	}
+
+	for some := range slices.Chunk(providers, providersAtOnce) {
+		if err := l.proveProviders(ctx, a, some); err != nil {
+			return a, err
+		}
+	}
+
+	whole, err := l.verify(ctx, b)
+	if err != nil {
+		return a, err
+	}
+	if len(l.unproved(whole)) > 0 { // a provider has changed in between
+		return whole, errBehind
+	}
+	return whole, nil
+}
+
+// proveProviders adds the histories of some of a's providers to the lookup.
+func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers []registry.ID) error {
+	var steps []*flight[*lookup]
+	for _, provider := range providers {
+		steps = append(steps, l.shareProvider(provider))
+	}
+
+	for i, provider := range providers {
+		key := a.Record(provider).Key
+		delete(l.lost, key) // its history decides
+		done, err := l.await(ctx, steps[i])
+		if done != nil && done.epoch == l.epoch {
+			l.histories[key] = done.histories[key]
+		}
+
+		if errors.Is(err, errRemovedKey) { // accredited with a removed key: only this provider's strands are withheld
+			l.lost[key] = loss{count: a.Record(provider).Opening.Count}
+		} else if err != nil && !isLost(err) {
+			return fmt.Errorf("cannot verify the record of the passport's vault provider %s: %w", provider, err)
+		}
+	}
+	return nil
+}
+
+// shareProvider proves a provider's history once for all its customers that are being looked up. That history can have megabytes.
+func (l *lookup) shareProvider(provider registry.ID) *flight[*lookup] {
+	return l.share("provider "+string(provider), func(ctx context.Context, l *lookup) error {
+		b, a, err := l.prove(ctx, provider, "")
+		if err != nil {
+			return err
+		}
+		return l.commit(l.answerOf(provider, b, a, ""), notAsked)
+	})
+}
+
+func (l *lookup) lostProvider(s proof.Strand) bool {
+	return l.lost[merkle.RecordKey(string(s.Strand.Provider))].count > 0
+}
+
+// unproved returns the providers whose histories must still be fetched to get the strands' endpoints, or to tell what
+// a restore has lost.
+func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
+	for _, s := range strandsOf(a) {
+		lost := l.lost[merkle.RecordKey(string(s.Strand.Provider))]
+		needed := lost.undecided || s.Withheld == proof.ProviderUnproved && lost.count == 0
+		if needed && !slices.Contains(providers, s.Strand.Provider) {
+			providers = append(providers, s.Strand.Provider)
+		}
+	}
+	return providers
+}

@@ -1,0 +1,104 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file compares a node's checkpoint with those that the log's witnesses have seen. That reveals a fork which is shown only
+// to a new resolver.
+
+// witnessGrace returns how long to wait for the remaining witnesses after the first has returned a checkpoint. With
+// Options.Silence it is shorter, so that one silent witness does not use up the deadline of a server's first request.
+func (f *fetcher) witnessGrace() time.Duration {
+	if f.options.Silence > 0 {
+		return min(silence.Patience, f.options.Silence/2)
+	}
+	return silence.Patience
+}
+
+// askWitnesses compares c with the latest checkpoint of each witness. A witness is not trusted either: only a checkpoint
+// that the log has signed is used.
+func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
+	all := slices.DeleteFunc(l.signers.Witnesses(c.Origin), func(w proof.Witness) bool { return w.URL == "" })
+	seen := make([]proof.Checkpoint, len(all))
+	errs := make([]error, len(all))
+
+	asking, cancel := context.WithTimeout(ctx, l.options.Timeout/2)
+	defer cancel()
+	graceTimer := time.AfterFunc(l.options.Timeout, cancel) // has no effect until a witness's checkpoint shortens it
+	defer graceTimer.Stop()
+	beginGrace := sync.OnceFunc(func() { graceTimer.Reset(l.witnessGrace()) })
+
+	var work sync.WaitGroup
+	for i, w := range all {
+		work.Go(func() {
+			seen[i], errs[i] = l.askWitness(asking, w, c.Origin)
+			if seen[i].Size > 0 {
+				beginGrace()
+			}
+		})
+	}
+	work.Wait()
+
+	// Fail if a witness gave an error and none returned a checkpoint. There is one exception, because a witness need not
+	// publish checkpoints: some witness has answered without an error, and the trust file requires cosignatures, which then
+	// have to suffice.
+	needsCosignatures := !l.signers.IsQuorum(nil) // the empty set of witnesses is no quorum
+	cosignaturesSuffice := slices.Contains(errs, nil) && needsCosignatures
+	noCheckpoint := cmp.Or(seen...).Size == 0
+	if err := cmp.Or(errs...); err != nil && noCheckpoint && !cosignaturesSuffice {
+		return errorf(Unreachable, "cannot trust the log %s yet: its first checkpoint must be compared with that of a witness, "+
+			"and no witness has one: %v", c.Origin, err)
+	}
+
+	return l.compareWithWitnesses(ctx, c, all, seen)
+}
+
+// compareWithWitnesses compares c with each distinct checkpoint in seen, all at the same time. seen[i] is that of all[i].
+func (l *lookup) compareWithWitnesses(ctx context.Context, c proof.Checkpoint, all []proof.Witness, seen []proof.Checkpoint) error {
+	errs := make([]error, len(all))
+	compared := map[treeHead]bool{}
+	var work sync.WaitGroup
+	for i, w := range all {
+		if !compared[headOf(seen[i])] {
+			compared[headOf(seen[i])] = true
+			work.Go(func() { errs[i] = l.checkConsistency(ctx, seen[i], c, "witness "+w.Name) })
+		}
+	}
+	work.Wait()
+
+	if i := slices.IndexFunc(errs, isLie); i >= 0 {
+		return errs[i]
+	}
+	return cmp.Or(errs...)
+}
+
+// askWitness returns the zero Checkpoint if the witness has none.
+func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, err error) {
+	transport := silence.Timeout{Next: l.transport, Limit: l.options.Silence}
+	signed, err := client.Witness{URL: w.URL, Transport: transport}.Latest(ctx, origin)
+	if err != nil || signed == "" {
+		return c, err
+	}
+	if !strings.HasPrefix(signed, origin+"\n") {
+		return c, fmt.Errorf("the witness at %s answered with something other than a checkpoint of this log", w.URL)
+	}
+	return l.signers.Open(signed)
+}
+
+// mayConsult reports whether a refused bundle may trigger requests to the country's witnesses. The limit is once a second.
+func (l *lookup) mayConsult() bool {
+	now := l.options.Now().Unix()
+	before, _ := l.consulted.Swap(l.country, now)
+	return before != now
+}

@@ -1,0 +1,150 @@
+package resolver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file handles a lookup that may have failed only because the resolver's root zone is out of date. The lookup waits for a
+// refresh. If that brings a newer zone, answerCache.fetch asks again.
+
+// diagnoseZone refreshes the root zone if a failure suggests that there is a newer one. It returns the error to report.
+func (l *lookup) diagnoseZone(ctx context.Context, failure error) error {
+	failure = l.diagnoseUnknownKey(ctx, failure)
+
+	sign := l.signOfNewerZone(failure)
+	if sign == "" {
+		return failure
+	}
+	l.zone.Behind()
+	if l.zone.IsNewest != nil {
+		l.zone.IsNewest(ctx, l.url, sign, l.zone.Version) // without a newer zone, the failure stays an outage
+	}
+	return failure
+}
+
+// signOfNewerZone returns what suggests that a newer zone would end an outage, or "". That is the version that the registry has
+// logged, or the unknown keys under a checkpoint that lacks its quorum: they may be those of new witnesses.
+func (l *lookup) signOfNewerZone(failure error) string {
+	if errors.Is(failure, Stale) && errors.Is(l.compareZones(l.country, l.zone), Stale) {
+		theirs, _ := l.zones.Load(l.country)
+		return theirs.(loggedZone).version.Text()
+	}
+	if !errors.Is(failure, proof.ErrNoQuorum) || l.refused == nil || l.trustsFile {
+		return ""
+	}
+
+	c, _ := l.refused.Checkpoint() // verify has parsed it
+	signatures := signaturesOf(c)
+	known := 1 // the log's own
+	for _, w := range l.signers.Witnesses(c.Origin) {
+		if _, _, ok := w.Cosignature(c.Note); ok {
+			known++
+		}
+	}
+	if len(signatures) <= known {
+		return ""
+	}
+
+	var names []string
+	for _, s := range signatures {
+		names = append(names, keyName(s))
+	}
+	slices.Sort(names)
+	return strings.Join(names, " ")
+}
+
+// diagnoseUnknownKey decides whether a refusal may be due to an outdated root zone. The board admits a key before a registry
+// uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the board
+// has not admitted it. Any other error is returned unchanged.
+func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
+	// An unknown key shows up in one of two ways: it has signed a checkpoint, or the country's policy lists it.
+	key := l.unknownKeyIn(l.refused)
+	inPolicy := errors.Is(refusal, proof.ErrNotAdmitted)
+	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil {
+		return refusal
+	}
+	if key == "" && !inPolicy {
+		return refusal
+	}
+
+	l.zone.Behind()
+	if cause, ok := errors.AsType[*registry.Error](refusal); ok && inPolicy {
+		key = cause.Detail // it names the key
+		// The registry may prove that it follows a newer zone. If the node does not answer, that is an outage.
+		a, err := l.proveZone(ctx)
+		err = l.flushCounts(err) // stores what was proved
+		zoneProved := a != nil   // err then usually says how the two zones differ
+		if err != nil && (zoneProved || classify(err).Kind.outage()) {
+			return err
+		}
+	}
+
+	if l.zone.IsNewest == nil || l.zone.IsNewest(ctx, l.url, key, l.zone.Version) {
+		return refusal
+	}
+	return errorf(Stale, "this resolver's root zone may be out of date: %v", refusal)
+}
+
+// unknownKeyIn returns the first unknown key that has signed a checkpoint in b, or "". It checks the bundle's own checkpoint,
+// and those from the countries that the passport has left. b may be nil.
+func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
+	if b == nil {
+		return ""
+	}
+
+	key := unknownKey(b.Log, l.signers)
+	zone := l.signers.Zone()
+	if zone == nil || zone.Ever == nil || b.Record == nil {
+		return key
+	}
+
+	// A closing proves that the passport has left a country. Ever returns all keys that this country has ever had.
+	for _, c := range b.Record.Closings {
+		if ever := zone.Ever((&proof.Bundle{Log: c.Log}).Country()); key == "" {
+			key = unknownKey(c.Log, cmp.Or(ever, new(proof.Trust)))
+		}
+	}
+	return key
+}
+
+// unknownKey returns the name and hash of the key that has signed the checkpoint in a tlog-proof. It returns "" if any
+// signature names a known key, because a newer zone cannot change whether that signature is valid.
+func unknownKey(log string, known *proof.Trust) (key string) {
+	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // without one there are no signatures
+
+	for _, s := range signaturesOf(c) {
+		name := keyName(s)
+		for _, l := range known.Logs() {
+			if slices.ContainsFunc(l.Keys, func(k string) bool { return strings.HasPrefix(k, name) }) {
+				return ""
+			}
+		}
+		if s.Name == c.Origin {
+			key = cmp.Or(key, name)
+		}
+	}
+	return key
+}
+
+// signaturesOf returns all signatures of a checkpoint, and verifies none.
+func signaturesOf(c proof.Checkpoint) []note.Signature {
+	// Opening the note without any keys fails, with an error that lists all its signatures.
+	_, err := note.Open([]byte(c.Note), note.VerifierList())
+	if unverified, ok := errors.AsType[*note.UnverifiedNoteError](err); ok {
+		return unverified.Note.UnverifiedSigs
+	}
+	return nil
+}
+
+// keyName returns the name and the hash with which the verifier key of a signature begins.
+func keyName(s note.Signature) string { return fmt.Sprintf("%s+%08x+", s.Name, s.Hash) }
