@@ -15,8 +15,9 @@
 //	audited      how many leaves were validated, their root, and the largest checkpoint seen
 //	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// At startup the auditor replays the stored leaves to rebuild its in-memory state, and fetches only the new ones. Start
-// reading at Auditor.Audit; replica.go handles the files.
+// At startup the auditor replays the stored leaves to rebuild its in-memory state, and fetches only the new ones. After
+// a restore, it copies the leaves that the new log shares with the former one. Start reading at Auditor.Audit; replica.go
+// handles the files, and download.go the requests.
 //
 // This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
 // ARCHITECTURE.md.
@@ -209,6 +210,7 @@ func (a *Auditor) replica(ctx context.Context, origin string) (*replica, error) 
 		if err := l.open(ctx, a.registry.Load().trust); err != nil {
 			return nil, err
 		}
+		l.former, _ = formerLog(a.config.Data, origin) // without it, all leaves are fetched; Loss reports the error
 		a.replicas[origin] = l
 	}
 	return l, l.checkEvidence()

@@ -15,6 +15,12 @@ type counts = map[registry.EntryType]int64
 // restore continues the registry from a backup under a new log origin, and audits the new log.
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Helper()
+	f.continueFrom(backup)
+	f.expectAudit(f.Seal(), nil, "")
+}
+
+// continueFrom is restore without the audit.
+func (f *fixture) continueFrom(backup *rogue.Registry) {
 	epoch := f.Epoch + 1
 	f.Registry = backup.Fork()
 	f.Epoch = epoch
@@ -22,7 +28,6 @@ func (f *fixture) restore(backup *rogue.Registry) {
 
 	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key())))
 	f.restart()
-	f.expectAudit(f.Seal(), nil, "")
 }
 
 // After a restore, Loss counts by type the entries that the former log had and the new one lacks. Seals do not count.

@@ -33,6 +33,7 @@ type replica struct {
 	upper    map[merkle.Tile][]byte    // the tiles above level 0, by level and index; level 0 is computed from file
 	replay   *audit.Replay             // checks each new leaf against the rules
 	target   proof.Checkpoint          // the largest checkpoint seen; log is a prefix of it
+	former   storedLog                 // the log before a restore, whose leaves save a download; zero if there is none
 	failed   error                     // once set, no more leaves are validated
 	progress *atomic.Pointer[Progress] // the Auditor's progress
 }

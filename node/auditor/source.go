@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
@@ -37,13 +38,6 @@ func (a *Auditor) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) (
 // source is the node that leaves are fetched from.
 type source struct{ node *client.Client }
 
-// batchLeaves is how many leaves are fetched, validated and stored at a time. fetchers is the number of parallel requests
-// for them.
-const (
-	batchLeaves = 1 << 16
-	fetchers    = 8
-)
-
 // catchUp checks that c is consistent with the largest checkpoint so far, and then fetches and validates all missing leaves.
 func (s source) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) error {
 	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
@@ -62,22 +56,35 @@ func (s source) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) err
 	}
 
 	l.publishProgress()
-	for l.log.Size() < l.target.Size {
-		size := min(l.log.Size()+batchLeaves, l.target.Size)
-		prefix, err := l.target.Prefix(size, s.node.Tiles(ctx, l.target)) // the proved root hash at the end of this batch
-		if err != nil {
-			return errNotServed(err)
-		}
-		leaves, err := s.fetch(ctx, l.target, l.log.Size(), prefix.Size)
-		if err != nil {
-			return errNotServed(err)
-		}
+	return s.extend(ctx, l)
+}
 
-		policies := s.policies(ctx, l, leaves)
-		if err := l.extend(leaves, prefix, policies); err != nil {
+// extend fetches and validates the leaves that l lacks of its target.
+func (s source) extend(ctx context.Context, l *replica) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	d := download{node: s.node, target: l.target, former: l.former}
+	from := l.log.Size()
+	batches := make(chan batch)
+	var downloading errgroup.Group
+	downloading.Go(func() error {
+		defer close(batches)
+		return d.run(ctx, from, batches)
+	})
+
+	for b := range batches {
+		policies := s.policies(ctx, l, b.leaves)
+		if err := l.extend(b.leaves, b.end, policies); err != nil {
+			cancel()
+			_ = downloading.Wait() // the next batch no longer matters
 			return err
 		}
 		l.publishProgress()
+	}
+
+	if err := downloading.Wait(); err != nil {
+		return errNotServed(err)
 	}
 	return nil
 }
@@ -91,30 +98,6 @@ func errNotServed(err error) error {
 	return registry.Errorf(registry.Unavailable, "the audited server does not serve the log correctly: its answer is missing, "+
 		"or does not match what the registry has signed: %v",
 		err)
-}
-
-// fetch returns the leaves of c with the indexes from..to-1. Nodes serve leaves in tiles of tileWidth. The goroutines take
-// turns: goroutine i fetches the tiles i, i+fetchers, and so on.
-func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) ([]merkle.Leaf, error) {
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-
-	start := from - from%tileWidth
-	leaves := make([]merkle.Leaf, to-start)
-	var work sync.WaitGroup
-	for i := range int64(fetchers) {
-		work.Go(func() {
-			for at := start + tileWidth*i; at < to && ctx.Err() == nil; at += tileWidth * fetchers {
-				tile, err := s.node.Leaves(ctx, c, at/tileWidth)
-				copy(leaves[at-start:], tile)
-				if err != nil {
-					fail(err)
-				}
-			}
-		})
-	}
-	work.Wait()
-	return leaves[from-start:], context.Cause(ctx)
 }
 
 // policies fetches all versions of the registry's policy, the settings on which some rules depend. A leaf holds only the
