@@ -14,6 +14,17 @@ const (
 	announcedBytes     = 8 << 10 // instead of requestBytes, until the request's body has arrived
 )
 
+// cost is what a request takes from its client's rate limit, and reserves in the memory budget.
+type cost struct {
+	requests float64
+	bytes    int64
+}
+
+var (
+	requestCost = cost{requests: 1, bytes: requestBytes}
+	fileCost    = cost{requests: 1.0 / 20, bytes: 16 << 10} // nothing is rendered: all requests share the file's bytes
+)
+
 // newBudget returns a limit on what the requests in flight may hold at a time, such as bytes or open streams. All clients
 // together may hold total, and one IP address at most share. name is the budget's label in the metrics. what names the limited
 // things in the error message, such as "streams of events".

@@ -16,7 +16,17 @@ import (
 // Handle adds a route for GET and HEAD, with the limits and metrics of all routes. A path that ends in * matches by prefix.
 // An error of handle is sent as a problem document. Call Handle before the first request.
 func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Request) error) {
-	s.route([]string{http.MethodGet, http.MethodHead}, path, func(c echo.Context) error {
+	s.customRoute(path, handle)
+}
+
+// HandleFiles is Handle for small files that are in memory anyway. A web page consists of many of them, so each counts
+// as a twentieth of a request.
+func (s *Server) HandleFiles(path string, handle func(http.ResponseWriter, *http.Request) error) {
+	s.customRoute(path, handle).cost = fileCost
+}
+
+func (s *Server) customRoute(path string, handle func(http.ResponseWriter, *http.Request) error) *route {
+	return s.route([]string{http.MethodGet, http.MethodHead}, path, func(c echo.Context) error {
 		c.Response().Header()["Cache-Control"] = valueNoStore // unless handle sets another
 		return handle(c.Response(), c.Request())
 	})

@@ -53,9 +53,9 @@ func newLimits(c Config, m *metrics) *limits {
 	return l
 }
 
-// request counts one request, or refuses it. The error's kind is Quota.
-func (l *limits) request(from limit.Source) error {
-	if wait := l.requests.Take(from, 1, time.Now()); wait > 0 {
+// request counts a request as n requests, or refuses it. The error's kind is Quota.
+func (l *limits) request(from limit.Source, n float64) error {
+	if wait := l.requests.Take(from, n, time.Now()); wait > 0 {
 		return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
 			Detail: "more requests from this address than the registry's limit: see requestsPerSecond at /.well-known/dcann-registry"}
 	}

@@ -18,6 +18,7 @@ type route struct {
 	name      string // the path's pattern, for metrics and log lines; it never holds an identifier
 	methods   []string
 	handle    echo.HandlerFunc
+	cost      cost
 	metrics   *routeMetrics
 	vary      []string // the header Vary for errors, which must equal that of successful responses; nil: none
 	unlimited bool     // for monitoring: does not count towards the limits on requests and memory
@@ -45,7 +46,7 @@ func newRouter(shared *sharedState, at func() asOf) *router {
 // route registers handle under path. It wraps the handler once, instead of using middleware, because echo rebuilds its
 // middleware chain for every request.
 func (s *router) route(methods []string, path string, handle echo.HandlerFunc) *route {
-	r := &route{name: path, methods: methods, handle: handle, metrics: s.metrics.route(path)}
+	r := &route{name: path, methods: methods, handle: handle, cost: requestCost, metrics: s.metrics.route(path)}
 	s.routes = append(s.routes, r)
 	wrapped := s.wrap(r)
 	for _, m := range methods {
@@ -90,7 +91,7 @@ func (s *router) runLimited(c echo.Context, rt *route) (err error) {
 	if !from.Exempt { // clients on this machine are usually exempt from the limits per address
 		s.limits.WarnOfProxy(c.Request(), s.log)
 	}
-	if err := s.limits.request(from); err != nil {
+	if err := s.limits.request(from, rt.cost.requests); err != nil {
 		s.metrics.limited.WithLabelValues("requests").Inc()
 		return err
 	}
@@ -99,10 +100,10 @@ func (s *router) runLimited(c echo.Context, rt *route) (err error) {
 	if c.Request().ContentLength != 0 {
 		return s.withBody(c, rt, from)
 	}
-	if err := s.limits.memory.Take(from, requestBytes); err != nil {
+	if err := s.limits.memory.Take(from, rt.cost.bytes); err != nil {
 		return err
 	}
-	defer s.limits.memory.Give(from, requestBytes)
+	defer s.limits.memory.Give(from, rt.cost.bytes)
 	return rt.handle(c)
 }
 

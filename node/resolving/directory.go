@@ -11,11 +11,10 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/apps/explorer"
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/protocols/directory"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -82,12 +81,15 @@ func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper
 }
 
 const (
-	maxProviders = 200 // of one country
+	maxProviders = 1000 // of one country
 	proofsAtOnce = 8
 )
 
-// Providers returns the first 200 active providers of a country. Each record is verified, but the list is not: a node can
-// omit a provider, though it cannot add one. If there is an error, the result still has the providers that were verified.
+// Providers returns the active providers of a country. Each record is verified, but the list is not: a node can omit a
+// provider, though it cannot add one. An error means that the list is incomplete, as it is beyond 1,000 providers. The result
+// then still has the providers that were verified.
+//
+// The registry examines all its organisations for this list, 10,000 a second at its default rate limit.
 func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, error) {
 	return s.active(ctx, c, registry.RoleProvider)
 }
@@ -98,30 +100,24 @@ func (s *Server) Attestors(ctx context.Context, c Country) ([]*resolver.Result, 
 }
 
 func (s *Server) active(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
-	listed, err := s.listActive(ctx, c, role)
-	if err != nil {
-		return nil, err
-	}
+	listed, listErr := s.listActive(ctx, c, role, maxProviders)
 
 	found := make([]*resolver.Result, len(listed))
 	var work errgroup.Group
 	work.SetLimit(proofsAtOnce)
 	for i, claimed := range listed {
-		if claimed.ID.Country() != c.Code {
-			continue
-		}
 		work.Go(func() (err error) {
 			found[i], err = s.verifyListed(ctx, claimed, role)
 			return err
 		})
 	}
-	err = work.Wait()
+	err := cmp.Or(work.Wait(), listErr)
 
 	return slices.DeleteFunc(found, func(r *resolver.Result) bool { return r == nil }), err
 }
 
 // verifyListed verifies an organisation that a node has listed. The result is nil if it is not active in this role.
-func (s *Server) verifyListed(ctx context.Context, claimed wire.Record, role registry.Role) (*resolver.Result, error) {
+func (s *Server) verifyListed(ctx context.Context, claimed directory.Entry, role registry.Role) (*resolver.Result, error) {
 	r, err := s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true})
 	party := resolver.Party(r, err)
 	if !isActive(party, role) || r.Head != claimed.Head { // the cache disagrees with the node's list, and may be out of date
@@ -145,28 +141,16 @@ func isActive(p grant.Party, role registry.Role) bool {
 	return false
 }
 
-// listActive returns the unverified list from the first node of the country that answers.
-func (s *Server) listActive(ctx context.Context, c Country, role registry.Role) (_ []wire.Record, err error) {
-	if c.transport == nil {
-		c.transport = s.transport
+// listActive returns the unverified list of a country's active organisations in one role: see directory.Registry.Active.
+func (s *Server) listActive(ctx context.Context, c Country, role registry.Role, limit int) ([]directory.Entry, error) {
+	r := directory.Registry{
+		Country:     c.Code,
+		Nodes:       c.Nodes,
+		Transport:   c.transport,
+		PageTimeout: 5 * cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout), // NodeTimeout is meant for a single record
 	}
-
-	for _, url := range c.Nodes {
-		var page wire.OrganisationPage
-		if page, err = s.listAt(ctx, url, c.transport, role); err == nil {
-			return page.Organisations[:min(len(page.Organisations), maxProviders)], nil
-		}
+	if r.Transport == nil { // only a country from the root zone comes with a transport
+		r.Transport = s.transport
 	}
-	return nil, err
-}
-
-func (s *Server) listAt(ctx context.Context, url string, transport http.RoundTripper, role registry.Role) (wire.OrganisationPage, error) {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout))
-	defer cancel()
-	node, err := client.New(url, client.Options{Transport: transport})
-	if err != nil {
-		return wire.OrganisationPage{}, err
-	}
-	query := wire.OrganisationQuery{Role: role, Status: registry.OrgActive, Limit: maxProviders}
-	return node.Organisations(ctx, query)
+	return r.Active(ctx, role, limit)
 }

@@ -72,13 +72,6 @@ func (c *Client) Operations(ctx context.Context, id registry.ID) iter.Seq2[wire.
 	}
 }
 
-// Organisations fetches one page of the organisations that q selects.
-func (c *Client) Organisations(ctx context.Context, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
-	var page wire.OrganisationPage
-	_, err := c.do(ctx, c.read(q.Path()).expecting(formOrganisations, maxPage), &page)
-	return page, err
-}
-
 // Registry fetches the registry's description of itself.
 func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
 	var r wire.Registry

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,6 +21,8 @@ const (
 	perPage      = 20
 	perCountry   = 6 // in a search of all countries
 	proofsAtOnce = 4
+
+	scanTime = 2 * time.Second // for a list at one node; the proofs need the rest of the deadline
 )
 
 var notAName = message(http.StatusBadRequest, "Not a name", "No organisation can have this name. Type how its name begins.")
@@ -31,6 +34,7 @@ type listing struct {
 	Name, Next string
 	Proved     []*resolver.Result
 	Unproved   int
+	Unfinished bool // the search has stopped before the page was full
 }
 
 // organisations shows the accredited organisations of one country.
@@ -98,14 +102,14 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 	q.Status = registry.OrgActive
 	var listed wire.OrganisationPage
 	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
-		listed, err = node.Organisations(ctx, q)
+		listed, err = e.scan(ctx, node, q)
 		return err
 	})
 	if err != nil {
 		return l, err
 	}
 
-	found := make([]*resolver.Result, min(len(listed.Organisations), q.Limit))
+	found := make([]*resolver.Result, len(listed.Organisations))
 	var work errgroup.Group
 	work.SetLimit(proofsAtOnce)
 	for i := range found {
@@ -126,7 +130,32 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 		}
 	}
 	l.Next = listed.Next
+	l.Unfinished = l.Next != "" && len(found) < q.Limit
 	return l, nil
+}
+
+// scan reads a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's budget.
+// If the budget or the time runs out, or a later page fails, scan returns what it has, and Next says where to continue.
+func (e visit) scan(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (found wire.OrganisationPage, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, scanTime)
+	defer cancel()
+
+	for page, err := range node.OrganisationPages(ctx, q) {
+		if err != nil && found.Next == "" {
+			return found, err
+		}
+		if err != nil {
+			break
+		}
+
+		found.Organisations = append(found.Organisations, page.Organisations...)
+		found.Next = page.Next
+		continues := page.Next != "" && len(found.Organisations) < q.Limit
+		if continues && e.ask("") != nil {
+			break
+		}
+	}
+	return found, nil
 }
 
 // prove asks the registry again if the resolver's cache differs from what a node has said.

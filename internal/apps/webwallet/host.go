@@ -45,8 +45,8 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 	}
 
 	h := &Host{name: name, resolver: resolver, files: map[string]*File{}, client: map[string]*File{}}
-	h.attestors.list = resolver.Attestors
-	h.providers.list = resolver.Providers
+	h.attestors.list = h.scanAttestors
+	h.providers.list = h.scanProviders
 	h.publishOffers(offers.List{V: 1})
 
 	for _, f := range files {
@@ -58,16 +58,22 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 		}
 	}
 
-	for path, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
-		"/": h.file, pathRelease + "*": h.file, pathPage + "*": h.file, dirClient + "*": h.file,
-		pathWords: h.file, pathVocabulary: h.file,
-		pathFacts: h.facts, pathProviders: h.listProviders, pathKeyrings + "*": h.keyring,
-		offers.Path: h.listOffers,
-	} {
-		resolver.API().Handle(path, handle)
+	routes := resolver.API()
+	for _, path := range []string{"/", pathRelease + "*", pathPage + "*", dirClient + "*", pathWords, pathVocabulary} {
+		routes.HandleFiles(path, h.file)
 	}
-	resolver.API().Handle(pathAttestors, h.listAttestors)
+	routes.Handle(pathFacts, h.facts)
+	routes.Handle(pathProviders, h.listProviders)
+	routes.Handle(pathAttestors, h.listAttestors)
+	routes.Handle(pathKeyrings+"*", h.keyring)
+	routes.Handle(offers.Path, h.listOffers)
 	return h, nil
+}
+
+// Close ends the work that requests have left in the background. Call it before closing the resolver.
+func (h *Host) Close() {
+	h.providers.close()
+	h.attestors.close()
 }
 
 // ServeHTTP passes on only what the page and monitors need. A script in any other page of this origin could use her keys.

@@ -125,6 +125,7 @@ func TestStaticFiles(t *testing.T) {
 	t.Run("have their types", func(t *testing.T) { checkContentTypes(t, h) })
 	t.Run("are cached only under a digest", func(t *testing.T) { checkCaching(t, h) })
 	t.Run("of the first load are preloaded and small", func(t *testing.T) { checkFirstLoad(t, h) })
+	t.Run("reach a crowd behind one address", func(t *testing.T) { checkCrowd(t, h) })
 }
 
 func checkDigestsAndCompression(t *testing.T, h *Host) {

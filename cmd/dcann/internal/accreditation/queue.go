@@ -97,8 +97,7 @@ func (e *Entry) Warnings() (all []string) {
 
 // List returns all organisations of a registry, in the order of Since. It checks nothing.
 func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
-	for q := (wire.OrganisationQuery{Limit: wire.MaxPage}); ; {
-		page, err := c.Organisations(ctx, q)
+	for page, err := range c.OrganisationPages(ctx, wire.OrganisationQuery{}) {
 		if err != nil {
 			return nil, err
 		}
@@ -118,11 +117,6 @@ func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
 			}
 			all = append(all, newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
 				Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}))
-		}
-
-		q.After = page.Next
-		if page.Next == "" {
-			break
 		}
 	}
 

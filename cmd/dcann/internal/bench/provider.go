@@ -72,11 +72,15 @@ func (f *peopleFlags) findProvider(ctx context.Context, a *cli.Session, c *clien
 		return "", err
 	}
 
-	page, err := c.Organisations(ctx, wire.OrganisationQuery{Name: providerName})
-	if err != nil {
-		return "", err
+	var named []wire.Record
+	for page, err := range c.OrganisationPages(ctx, wire.OrganisationQuery{Name: providerName}) {
+		if err != nil {
+			return "", err
+		}
+		named = append(named, page.Organisations...)
 	}
-	for _, o := range page.Organisations {
+
+	for _, o := range named {
 		op, err := c.History(ctx, o.ID, nil, 1)
 		if err != nil {
 			return "", err

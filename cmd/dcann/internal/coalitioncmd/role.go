@@ -21,13 +21,11 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/internal/plumbing/service"
-	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/internal/protocols/directory"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/company"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
@@ -37,9 +35,10 @@ var Kind = server.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.
 	New: func() server.Role { return server.Proved(new(role)) }}
 
 const (
-	rowsFile   = "coalition.db"
-	markerFile = "published"
-	listTakes  = 30 * time.Second // for the providers of one country, at one node
+	rowsFile     = "coalition.db"
+	markerFile   = "published"
+	listTakes    = 5 * time.Minute // for the providers of one country
+	maxProviders = 2000            // of one country
 )
 
 type role struct {
@@ -194,33 +193,23 @@ func health(s coalition.Status) (warnings []string, notReady error) {
 // providers lists the active providers of all countries. That is a node's word: each is proved before its gate is asked.
 func providers(ctx context.Context, r *server.Registries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
-		home, err := r.Trust.Registry(ctx, country)
-		some, unlisted := silence.First(ctx, home.Nodes, func(ctx context.Context, node string) ([]registry.ID, error) {
-			return providersAt(ctx, node, cmp.Or(home.Transport, r.Options.Transport))
-		})
-		all = append(all, some...)
-		failed = errors.Join(failed, err, unlisted)
+		listed, err := providersIn(ctx, r, country)
+		for _, entry := range listed {
+			all = append(all, entry.ID)
+		}
+		failed = errors.Join(failed, err)
 	}
 	return all, failed
 }
 
-func providersAt(ctx context.Context, node string, transport http.RoundTripper) (all []registry.ID, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, listTakes)
-	defer cancel()
-	c, err := client.New(node, client.Options{Transport: transport})
+func providersIn(ctx context.Context, r *server.Registries, country registry.Country) ([]directory.Entry, error) {
+	home, err := r.Trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err
 	}
 
-	const most = 2000 // a node can list without end
-	for query := (wire.OrganisationQuery{Role: registry.RoleProvider, Status: registry.OrgActive}); ; {
-		page, err := c.Organisations(ctx, query)
-		for _, o := range page.Organisations {
-			all = append(all, o.ID)
-		}
-		query.After = page.Next
-		if err != nil || page.Next == "" || len(all) >= most {
-			return all, err
-		}
-	}
+	ctx, cancel := context.WithTimeout(ctx, listTakes)
+	defer cancel()
+	nodes := directory.Registry{Country: country, Nodes: home.Nodes, Transport: cmp.Or(home.Transport, r.Options.Transport)}
+	return nodes.Active(ctx, registry.RoleProvider, maxProviders)
 }

@@ -93,18 +93,19 @@ func runList(ctx context.Context, opts *listOptions) error {
 	}
 	defer reg.Close()
 
+	if opts.all {
+		q.Limit = 0
+	} else if !opts.hasLimit {
+		q.Limit = wire.DefaultPage
+	}
+
 	found := wire.OrganisationPage{Organisations: []wire.Record{}}
-	for {
-		page, err := reg.Organisations(ctx, q)
+	for page, err := range reg.OrganisationPages(ctx, q) {
 		if err != nil {
 			return err
 		}
 		found.Organisations = append(found.Organisations, page.Organisations...)
 		found.Next = page.Next
-		if !opts.all || page.Next == "" {
-			break
-		}
-		q.After = page.Next
 	}
 
 	return s.Show(found, func(w io.Writer) {

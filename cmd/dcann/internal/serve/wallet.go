@@ -121,6 +121,10 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 		}
 		resolver.Run(ctx)
 	})
+	parts.Close = func() error {
+		host.Close()
+		return resolver.Close()
+	}
 	return parts, nil
 }
 

@@ -92,8 +92,16 @@ export class Host {
   file(name) {
     const file = this.#files.get(name) ?? fetchJSON(`${this.#origin}/${name}`)
     this.#files.set(name, file)
-    file.catch(() => this.#files.delete(name))
+    file.catch(() => this.forget(name))
     return file
+  }
+
+  /**
+   * Drops a file from the cache.
+   * @param {string} name
+   */
+  forget(name) {
+    this.#files.delete(name)
   }
 
   /**

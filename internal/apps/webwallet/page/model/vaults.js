@@ -21,6 +21,11 @@ import { revokeUnreadableOf } from './unreadable.js'
  * @property {string} [endpoint]
  * @property {boolean} [suggested]
  */
+/**
+ * @typedef {object} VaultListing
+ * @property {Vault[]} vaults
+ * @property {string[]} incomplete the countries of which vaults may be missing
+ */
 /** @typedef {Awaited<ReturnType<typeof readOffer>>} VaultOffer */
 
 const timeoutMs = 15_000
@@ -28,13 +33,14 @@ const firstPauseMs = 250
 const maxPauseMs = 16_000
 
 /**
- * The accredited vaults of all countries, by name.
+ * The accredited vaults of all countries, by name. An incomplete list is fetched again for the next screen.
  * @param {Pick<Session, 'host'>} session
- * @returns {Promise<Vault[]>}
+ * @returns {Promise<VaultListing>}
  */
 export async function activeVaults({ host }) {
-  const { providers } = await host.file('providers.json')
-  return providers ?? []
+  const { providers, unreachable } = await host.file('providers.json')
+  if (unreachable.length > 0) host.forget('providers.json')
+  return { vaults: providers, incomplete: unreachable }
 }
 
 /** @type {WeakMap<Vault, Promise<VaultOffer>>} */

@@ -9,13 +9,13 @@ import { main, show } from '../ui/router.js'
 import { countryName, locale, t } from '../ui/text.js'
 import { listOf, shapeName } from '../ui/words.js'
 import { monthChoice, sharedCountLine } from './record-choices.js'
-import { invitationField, priceOf, vaultList } from './vault-choice.js'
+import { incompleteNotice, invitationField, priceOf, vaultList } from './vault-choice.js'
 
 /** @import { Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Decision } from '../model/decision.js' */
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Vault, VaultOffer } from '../model/vaults.js' */
+/** @import { Vault, VaultListing, VaultOffer } from '../model/vaults.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
@@ -23,11 +23,11 @@ import { invitationField, priceOf, vaultList } from './vault-choice.js'
 /**
  * One line with country and vault, which opens to the choices. The form's fields are registry, vault and invitation.
  * @param {Host} host
- * @param {Vault[]} vaults none if the request needs none
+ * @param {VaultListing} listing empty if the request needs no vault
  * @param {Record<string, string>} draft the holder's earlier entries
  * @param {Child} footer goes below the choices
  */
-export function homeChoice(host, vaults, draft, footer) {
+export function homeChoice(host, { vaults, incomplete }, draft, footer) {
   const options = host.countries
     .map(({ code }) => ({ value: code, label: countryName(code) }))
     .sort((a, b) => a.label.localeCompare(b.label, locale()))
@@ -44,6 +44,7 @@ export function homeChoice(host, vaults, draft, footer) {
     stack(
       field({ label: t('first.countries') }, country),
       vaults.length > 0 && [
+        incompleteNotice(incomplete),
         vaultList(vaults, t('firstVault.legend'), [draft.vault]),
         note(t('firstVault.note')),
         invitationField(draft.invitation),

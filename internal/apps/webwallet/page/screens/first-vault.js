@@ -5,25 +5,25 @@ import { button, form } from '../ui/actions.js'
 import { note, notice, page } from '../ui/parts.js'
 import { proceed } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { vaultList } from './vault-choice.js'
+import { incompleteNotice, vaultList } from './vault-choice.js'
 
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
 export default async function firstVault({ session, host }) {
-  const providers = await activeVaults({ host }).catch(() => [])
+  const listing = await activeVaults({ host }).catch(() => ({ vaults: [], incomplete: [] }))
   /** @param {{ country: string }} vault */
   const inOwnCountry = (vault) => Number(vault.country === session.passport.country)
-  const vaults = providers.toSorted((a, b) => inOwnCountry(b) - inOwnCountry(a))
+  const vaults = listing.vaults.toSorted((a, b) => inOwnCountry(b) - inOwnCountry(a))
 
   const head = {
     title: t('firstVault.title'),
     lead: t('firstVault.lead'),
     step: /** @type {[number, number]} */ ([5, 5]),
   }
-  const ready = notice('good', t('firstVault.ready'))
+  const notices = [notice('good', t('firstVault.ready')), incompleteNotice(listing.incomplete)]
   if (vaults.length === 0) {
-    return page(head, ready, note(t('firstVault.none')), button(t('continue'), proceed, { kind: 'primary' }))
+    return page(head, notices, note(t('firstVault.none')), button(t('continue'), proceed, { kind: 'primary' }))
   }
 
   const choice = vaultList(vaults, t('firstVault.legend'), [])
@@ -48,7 +48,7 @@ export default async function firstVault({ session, host }) {
 
   return page(
     head,
-    ready,
+    notices,
     form({ text: t('firstVault.done'), beside: [laterButton] }, submit, choice, note(t('firstVault.note'))),
   )
 }

@@ -27,7 +27,7 @@ import { chosenHome, chosenVault, invitationIn } from './vault-choice.js'
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Vault } from '../model/vaults.js' */
+/** @import { Vault, VaultListing } from '../model/vaults.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
@@ -61,10 +61,10 @@ export async function firstYes(context, request, company, { unlock, otherWays })
   const decision = new Decision(request)
   const signUp = new SignUp(context, request, company, decision)
   const prompt = unlockPrompt(request, unlock)
-  const vaults = request.signInAlone ? [] : await activeVaults({ host })
+  const listing = request.signInAlone ? { vaults: [], incomplete: [] } : await activeVaults({ host })
 
   // Identity links cannot be had in one step: they need a passport first.
-  const error = signUpError(host, request, vaults)
+  const error = signUpError(host, request, listing.vaults)
   if (error || request.links.length > 0) {
     const reason = error ? notice('warning', error) : notice('info', t('first.links'))
     const buttons = actions(
@@ -80,7 +80,7 @@ export async function firstYes(context, request, company, { unlock, otherWays })
     ])
   }
 
-  const { form, inputs } = signUpForm(signUp, vaults, otherWays)
+  const { form, inputs } = signUpForm(signUp, listing, otherWays)
   const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localhostWarning(host)]
 
   return consentPage(host, request, company, decision, (furtherTerms) => {
@@ -119,10 +119,10 @@ function signUpError(host, request, vaults) {
 /**
  * Builds the form with Yes and No, and the inputs that the caller places in it.
  * @param {SignUp} signUp
- * @param {Vault[]} vaults
+ * @param {VaultListing} listing
  * @param {Child} otherWays
  */
-function signUpForm(signUp, vaults, otherWays) {
+function signUpForm(signUp, listing, otherWays) {
   const { context, request, company, decision } = signUp
   const { permission, signInAlone } = request
   const draft = tabDraft.get(company.id) ?? {}
@@ -134,7 +134,7 @@ function signUpForm(signUp, vaults, otherWays) {
   )
 
   const exportFile = exportChoice(context, decision, importableShapes, Boolean(draft.picked))
-  const home = homeChoice(context.host, vaults, draft, [!signInAlone && daysChoice(decision), otherWays])
+  const home = homeChoice(context.host, listing, draft, [!signInAlone && daysChoice(decision), otherWays])
   const asksForData = fieldNames.length > 0 || Boolean(exportFile.element)
   const detailFields = fieldNames.map((name) => detailField(name, draft[name]))
   const dataCard = card(detailFields, exportFile.element, !permission.shapes && note(t('first.whole')))

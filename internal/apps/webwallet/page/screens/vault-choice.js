@@ -4,7 +4,7 @@ import { activeVaults, offerOf } from '../model/vaults.js'
 import { h, replace } from '../ui/dom.js'
 import { choices, collapsible, field, notice } from '../ui/parts.js'
 import { countryName, locale, t } from '../ui/text.js'
-import { joinWithDots } from '../ui/words.js'
+import { joinWithDots, listOf } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
 /** @import { Vault, VaultOffer } from '../model/vaults.js' */
@@ -85,6 +85,15 @@ export function vaultList(vaults, legend, preferred) {
   return choices({ legend, name: 'vault' }, options)
 }
 
+/**
+ * Warns that vaults of these countries may be missing from the list.
+ * @param {string[]} countries
+ */
+export function incompleteNotice(countries) {
+  if (countries.length === 0) return undefined
+  return notice('warning', t('vaults.incomplete', { countries: listOf(countries.map(countryName)) }))
+}
+
 /** @param {string} [value] */
 export function invitationField(value) {
   return field(
@@ -101,11 +110,16 @@ export function invitationField(value) {
  * @param {string} [chosen] the id of a vault to put before the holder's own
  */
 export async function vaultChoice(session, legend, except, chosen) {
-  const vaults = (await activeVaults(session)).filter(({ id }) => id !== except)
+  const listing = await activeVaults(session)
+  const vaults = listing.vaults.filter(({ id }) => id !== except)
   if (vaults.length === 0) return notice('warning', t('error.form.noVault'))
 
   const preferredVaults = [chosen, session.store.get('vault'), ...session.strands.map(({ strand }) => strand.provider)]
-  return [vaultList(vaults, legend, preferredVaults), collapsible(t('form.invited'), invitationField())]
+  return [
+    incompleteNotice(listing.incomplete),
+    vaultList(vaults, legend, preferredVaults),
+    collapsible(t('form.invited'), invitationField()),
+  ]
 }
 
 /** @param {FormData} data of a form with vaultChoice */

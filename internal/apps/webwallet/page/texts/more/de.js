@@ -48,6 +48,8 @@ export default {
   'vaults.year': '{amount} im Jahr',
   'vaults.noPrice': 'Preis nicht angegeben',
   'vaults.invitation': 'Nur mit Einladung',
+  'vaults.incomplete':
+    'In der Liste fehlen vielleicht Tresore aus {countries}. Falls Ihrer fehlt, versuchen Sie es später noch einmal.',
   'vaults.silent': 'Antwortet gerade nicht',
 
   // Import

@@ -46,6 +46,7 @@ export default {
   'vaults.year': '{amount} a year',
   'vaults.noPrice': 'Price not stated',
   'vaults.invitation': 'Needs an invitation',
+  'vaults.incomplete': 'The list may lack vaults from {countries}. If yours is missing, try again later.',
   'vaults.silent': 'Does not answer right now',
 
   // Import

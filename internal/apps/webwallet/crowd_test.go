@@ -1,0 +1,57 @@
+package webwallet
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"sync"
+	"testing"
+)
+
+// slowBrowser reads nothing before resume is closed. As in net/http, only a write beyond the buffer of 4 KiB waits for that.
+type slowBrowser struct {
+	httptest.ResponseRecorder
+	settled func() // the answer is written, or waits
+	resume  <-chan struct{}
+}
+
+func (b *slowBrowser) Write(p []byte) (int, error) {
+	if len(p) > 4<<10 {
+		b.settled()
+		<-b.resume
+	}
+	return len(p), nil
+}
+
+// checkCrowd lets 200 browsers behind one address open a company's request together, on a slow line.
+func checkCrowd(t *testing.T, h *Host) {
+	paths := []string{"/", pathFacts, pathVocabulary}
+	for _, match := range regexp.MustCompile(`href="(/[^"]+)"`).FindAllSubmatch(h.files["/"].text, -1) {
+		paths = append(paths, string(match[1]))
+	}
+
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	resume := make(chan struct{})
+	defer close(resume)
+
+	for _, path := range paths {
+		request := httptest.NewRequest(http.MethodGet, "http://"+LocalName+path, nil)
+		request.RemoteAddr = "198.51.100.1:1234"
+		request.Header.Set("Accept-Encoding", "gzip")
+
+		for browser := range 200 {
+			settled := make(chan struct{})
+			answer := &slowBrowser{settled: sync.OnceFunc(func() { close(settled) }), resume: resume}
+			serving.Go(func() {
+				defer answer.settled()
+				h.ServeHTTP(answer, request)
+			})
+
+			<-settled
+			if answer.Code != http.StatusOK {
+				t.Fatalf("browser %d, %s: got %d, want 200", browser, path, answer.Code)
+			}
+		}
+	}
+}

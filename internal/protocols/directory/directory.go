@@ -1,0 +1,84 @@
+// Package directory lists the active organisations of a country, for servers that need all its providers, recipients or
+// attestors. A list is the word of one node, so the caller proves each record before it relies on it.
+package directory
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// ErrTooMany means that a list was cut off at the caller's limit.
+var ErrTooMany = errors.New("too many organisations to list")
+
+// Registry says how to reach the nodes of one country.
+type Registry struct {
+	Country     registry.Country
+	Nodes       []string // base URLs
+	Transport   http.RoundTripper
+	PageTimeout time.Duration // 0: client.DefaultTimeout
+}
+
+// Entry is an organisation, with its newest operation according to the node.
+type Entry struct {
+	ID   registry.ID
+	Head registry.OpID
+}
+
+// Active returns the active organisations that have a role. It asks another node if one fails, or is silent. An error means
+// that the list is incomplete: the result is then the longest part that a node has sent, with at most limit entries.
+func (r Registry) Active(ctx context.Context, role registry.Role, limit int) ([]Entry, error) {
+	if len(r.Nodes) == 0 {
+		return nil, registry.Errorf(registry.Unavailable, "no node of the country %s is known", r.Country)
+	}
+
+	lists := make([][]Entry, len(r.Nodes))
+	errs := make([]error, len(r.Nodes))
+	best := silence.Hedge(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, alive func()) bool {
+		lists[i], errs[i] = r.activeAt(ctx, r.Nodes[i], role, limit, alive)
+		return errs[i] == nil || errors.Is(errs[i], ErrTooMany)
+	})
+
+	if best < 0 {
+		best = 0
+		for i, list := range lists {
+			if len(list) > len(lists[best]) {
+				best = i
+			}
+		}
+	}
+	return lists[best], errs[best]
+}
+
+// activeAt reads the list from one node, and calls alive after each page.
+func (r Registry) activeAt(ctx context.Context, url string, role registry.Role, limit int, alive func()) (all []Entry, _ error) {
+	node, err := client.New(url, client.Options{Transport: r.Transport, Timeout: r.PageTimeout})
+	if err != nil {
+		return nil, err
+	}
+
+	for page, err := range node.OrganisationPages(ctx, wire.OrganisationQuery{Role: role, Status: registry.OrgActive}) {
+		if err != nil {
+			return all, err
+		}
+		alive()
+
+		for _, listed := range page.Organisations {
+			if listed.ID.Country() != r.Country {
+				continue
+			}
+			if len(all) == limit {
+				return all, fmt.Errorf("%w: %s has more than %d with the role %s", ErrTooMany, r.Country, limit, role)
+			}
+			all = append(all, Entry{listed.ID, listed.Head})
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,89 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	maxListPages = 10_000           // a node could send pages without end
+	maxQuotaWait = 15 * time.Second // for one page
+)
+
+// Organisations fetches one page of the organisations that q selects. A node examines only some thousands of organisations
+// for a page, so the page can be short or empty although more follow. OrganisationPages reads the whole list.
+func (c *Client) Organisations(ctx context.Context, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
+	var page wire.OrganisationPage
+	_, err := c.do(ctx, c.read(q.Path()).expecting(formOrganisations, maxPage), &page)
+	return page, err
+}
+
+// OrganisationPages yields the pages of the organisations that q selects, also the empty ones. q.Limit is the most
+// organisations of all pages together, and 0 means all. The list is complete if the last page has no Next. Otherwise Next
+// continues the list directly after that page.
+//
+// A long list exceeds a node's rate limit, so each page waits up to 15 s for that limit, even without Options.Retry.
+//
+// The iteration ends after the first error. Its kind is Unverifiable if the list has not ended after 10,000 pages, or
+// if the paging is inconsistent. Otherwise it is Invalid, or one that every read can have.
+func (c *Client) OrganisationPages(ctx context.Context, q wire.OrganisationQuery) iter.Seq2[wire.OrganisationPage, error] {
+	return func(yield func(wire.OrganisationPage, error) bool) {
+		next := q
+		next.Limit = wire.MaxPage
+		found := 0
+
+		for range maxListPages {
+			if q.Limit > 0 {
+				next.Limit = min(q.Limit-found, wire.MaxPage)
+			}
+			page, err := c.organisationsWithinQuota(ctx, next)
+			if err == nil {
+				err = checkPaging(next, page)
+			}
+			if err != nil {
+				yield(wire.OrganisationPage{}, err)
+				return
+			}
+
+			found += len(page.Organisations)
+			enough := q.Limit > 0 && found == q.Limit
+			if !yield(page, nil) || enough || page.Next == "" {
+				return
+			}
+			next.After = page.Next
+		}
+
+		yield(wire.OrganisationPage{}, registry.Errorf(registry.Unverifiable,
+			"the registry's list of organisations is incomplete: it has not ended after %d pages", maxListPages))
+	}
+}
+
+// organisationsWithinQuota fetches one page, and waits as Retry-After says while the node's rate limit refuses it.
+func (c *Client) organisationsWithinQuota(ctx context.Context, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
+	deadline := time.Now().Add(maxQuotaWait)
+	for {
+		page, err := c.Organisations(ctx, q)
+		wait := retryAfter(err)
+		if !errors.Is(err, registry.Quota) || wait <= 0 || wait > time.Until(deadline) {
+			return page, err
+		}
+		if sleep(ctx, wait) != nil {
+			return page, err
+		}
+	}
+}
+
+func checkPaging(q wire.OrganisationQuery, page wire.OrganisationPage) error {
+	if n := len(page.Organisations); n > q.Limit {
+		return registry.Errorf(registry.Unverifiable, "the registry sent a page of %d organisations: expected at most %d", n, q.Limit)
+	}
+	if page.Next != "" && page.Next == q.After {
+		return registry.Errorf(registry.Unverifiable, "the registry's paging is inconsistent: a page of organisations points to itself")
+	}
+	return nil
+}
