@@ -140,7 +140,7 @@ func TestGateContractHasEveryReason(t *testing.T) {
 		}
 	}
 
-	schema, _ := readGateContract(t).At("#/components/schemas/Reason")
+	schema, _ := readGateContract(t).At("#/components/schemas/Reason/then")
 	for _, group := range schema["oneOf"].([]any) {
 		for _, reason := range group.(map[string]any)["enum"].([]any) {
 			got[reason.(string)] = group.(map[string]any)["title"].(string)

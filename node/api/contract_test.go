@@ -13,6 +13,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
 
+	contractkit "github.com/dcann/dcann/internal/testkit/contract"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -123,6 +124,7 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 	if err := yaml.Unmarshal(openAPI, &file); err != nil {
 		return nil, err
 	}
+	contractkit.ForbidOtherMembers(file)
 
 	text, err := json.Marshal(file)
 	if err != nil {

@@ -6,7 +6,7 @@ info:
   description: |
     Bodies are camelCase; times are RFC 3339 in UTC with milliseconds; what is absent is left out, never
     null. DID Resolution (`/1.0/identifiers/`) follows the W3C's rules instead: absent objects are null and
-    times have no fractions.
+    times have no fractions. A later release may add members to an answer: ignore those that you do not know.
 
     A resolver (`dcann resolver`) answers the operations that are marked `x-dcann-resolver: also`, for all
     countries. What only a resolver sends is marked `x-dcann-resolver: only`. What is marked `x-dcann-node: always`
@@ -26,6 +26,8 @@ info:
     headers `Access-Control-Allow-Origin`, `Access-Control-Expose-Headers` and `X-Content-Type-Options`. A client may
     name its request in `X-Request-Id`, with 1 to 64 characters of `A-Za-z0-9._-`: the answer says it back, and the
     node's log has it beside a failure. A page may read `Date`, and so sign by the node's clock.
+
+    An ES256 signature may have either `s`. The registry stores and serves the form with the lower one.
 
     Two kinds of requests are refused before they reach an operation. The answer is then text or HTML, without
     `Cache-Control` and the headers for browsers:
@@ -631,7 +633,7 @@ paths:
               required: true
               schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
-            application/octet-stream: {schema: {type: string}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         "304": {$ref: "#/components/responses/NoNews"}
         "400": {$ref: "#/components/responses/Invalid"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -696,7 +698,7 @@ paths:
               required: true
               schema: {type: string, enum: ["public, max-age=31536000, immutable", "public, max-age=60", "no-store"]}
           content:
-            application/octet-stream: {schema: {type: string}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         "304": {$ref: "#/components/responses/NoNews"}
         "400": {$ref: "#/components/responses/Invalid"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -1213,7 +1215,6 @@ paths:
             application/ld+json:
               schema:
                 type: object
-                additionalProperties: false
                 required: ["@context"]
                 properties: {"@context": {type: object}}
         "304": {$ref: "#/components/responses/FileNotModified"}
@@ -1343,6 +1344,7 @@ components:
       schema: {type: boolean}
     service:
       name: service
+      x-go-name: ServiceID # a schema has the name Service
       in: query
       description: |
         The id of a service: absolute, or its fragment with or without #. The fragment is a strand's id, or endpoint.<n>
@@ -1462,11 +1464,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {enum: ["https://dcann.org/problems/conflict", "https://dcann.org/problems/moved"]}
-                  status: {const: 409}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {enum: ["https://dcann.org/problems/conflict", "https://dcann.org/problems/moved"]}
+              status: {const: 409}
     Resolved:
       description: The document, or what the DID URL names in it
       headers:
@@ -1565,11 +1566,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "about:blank"}
-                  status: {const: 412}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "about:blank"}
+              status: {const: 412}
     HeadersTooLarge:
       description: The headers have more than 16 KiB. HTTP/2 may close the connection instead
       content:
@@ -1610,11 +1610,10 @@ components:
         application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/invalid"}
-                  status: {const: 400}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/invalid"}
+              status: {const: 400}
     ResolutionFailed:
       description: INTERNAL_ERROR, a defect of ours
       headers:
@@ -1624,11 +1623,10 @@ components:
         application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/FailedDereferencing"}}
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/internal"}
-                  status: {const: 500}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/internal"}
+              status: {const: 500}
     Invalid:
       description: Not of the required form
       headers:
@@ -1636,11 +1634,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/invalid"}
-                  status: {const: 400}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/invalid"}
+              status: {const: 400}
     Forbidden:
       description: "forbidden: not entitled; bad-signature: the signature is invalid"
       headers:
@@ -1648,11 +1645,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {enum: ["https://dcann.org/problems/forbidden", "https://dcann.org/problems/bad-signature"]}
-                  status: {const: 403}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {enum: ["https://dcann.org/problems/forbidden", "https://dcann.org/problems/bad-signature"]}
+              status: {const: 403}
     NotFound:
       description: There is no such thing here
       headers:
@@ -1660,11 +1656,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/not-found"}
-                  status: {const: 404}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/not-found"}
+              status: {const: 404}
     NoRecord:
       description: There is no such record
       headers:
@@ -1675,11 +1670,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/not-found"}
-                  status: {const: 404}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/not-found"}
+              status: {const: 404}
     TooSlow:
       description: The body came too slowly; sending it again is safe
       headers:
@@ -1687,11 +1681,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "about:blank"}
-                  status: {const: 408}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "about:blank"}
+              status: {const: 408}
     Conflict:
       description: "`prev` is not the head, which `head` names; or the statement in force is newer, or final"
       headers:
@@ -1699,11 +1692,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/conflict"}
-                  status: {const: 409}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/conflict"}
+              status: {const: 409}
     IndexLost:
       description: |
         `min_index` is of a history that was ended by a restore or a recovery. The member minIndex is the
@@ -1713,13 +1705,12 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/conflict"}
-                  status: {const: 409}
-                  minIndex: true
-                required: [minIndex]
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/conflict"}
+              status: {const: 409}
+              minIndex: {}
+            required: [minIndex]
     LostOrMoved:
       description: |
         conflict: `min_index` is of a history that has ended; ask again with minIndex. moved: the passport has
@@ -1729,14 +1720,15 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - oneOf:
-                  - properties: {type: {const: "https://dcann.org/problems/conflict"}, minIndex: true}
-                    required: [minIndex]
-                  - properties: {type: {const: "https://dcann.org/problems/moved"}, country: true}
-                    required: [country]
-                    x-dcann-resolver: only
+            $ref: "#/components/schemas/Problem"
+            if: {}
+            then:
+              oneOf:
+                - properties: {type: {const: "https://dcann.org/problems/conflict"}, minIndex: {}}
+                  required: [minIndex]
+                - properties: {type: {const: "https://dcann.org/problems/moved"}, country: {}}
+                  required: [country]
+                  x-dcann-resolver: only
     Suspended:
       description: The root zone has suspended the country, or it has left
       x-dcann-resolver: only
@@ -1746,11 +1738,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/suspended"}
-                  status: {const: 403}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/suspended"}
+              status: {const: 403}
     Unverifiable:
       description: The country has answered, and its proof is wrong, or lacks a change that a restore has `lost`
       x-dcann-resolver: only
@@ -1760,11 +1751,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/unverifiable"}
-                  status: {const: 502}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/unverifiable"}
+              status: {const: 502}
     CursorLost:
       description: |
         `after` or `min_index` is of a history that was ended by a restore or a recovery. The member of that
@@ -1775,11 +1765,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/conflict"}
-                  status: {const: 409}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/conflict"}
+              status: {const: 409}
     Gone:
       description: Deactivated or erased
       headers:
@@ -1787,11 +1776,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/gone"}
-                  status: {const: 410}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/gone"}
+              status: {const: 410}
     TooLarge:
       description: Over a limit of this file
       headers:
@@ -1799,11 +1787,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/too-large"}
-                  status: {const: 413}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/too-large"}
+              status: {const: 413}
     UnsupportedMediaType:
       description: The body is of another media type, or encoded
       headers:
@@ -1813,11 +1800,10 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "about:blank"}
-                  status: {const: 415}
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "about:blank"}
+              status: {const: 415}
     Misdirected:
       description: Another country answers for this identifier
       headers:
@@ -1825,13 +1811,12 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/misdirected"}
-                  status: {const: 421}
-                  country: true
-                required: [country]
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/misdirected"}
+              status: {const: 421}
+              country: {}
+            required: [country]
     Quota:
       description: Too many requests, operations or creations
       headers:
@@ -1840,13 +1825,12 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/quota"}
-                  status: {const: 429}
-                  retryAfter: true
-                required: [retryAfter]
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/quota"}
+              status: {const: 429}
+              retryAfter: {}
+            required: [retryAfter]
     Internal:
       description: A defect of ours
       headers:
@@ -1854,13 +1838,12 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type: {const: "https://dcann.org/problems/internal"}
-                  status: {const: 500}
-                  instance: true
-                required: [instance]
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type: {const: "https://dcann.org/problems/internal"}
+              status: {const: 500}
+              instance: {}
+            required: [instance]
     Unavailable:
       description: Cannot be answered now; retrying is safe
       headers:
@@ -1869,16 +1852,18 @@ components:
       content:
         application/problem+json:
           schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties:
-                  type:
-                    oneOf:
-                      - const: "https://dcann.org/problems/unavailable"
-                      - {const: "https://dcann.org/problems/stale", x-dcann-resolver: only}
-                  status: {const: 503}
-                  retryAfter: true
-                required: [retryAfter]
+            $ref: "#/components/schemas/Problem"
+            properties:
+              type:
+                oneOf:
+                  - const: "https://dcann.org/problems/unavailable"
+                  - {const: "https://dcann.org/problems/stale", x-dcann-resolver: only}
+              status: {const: 503}
+              retryAfter: {}
+            required: [retryAfter]
+  # Generators make types from these schemas, so an answer is one plain object that lists all its members. Rules about
+  # which members go together stand under `if` and `then`, which validators apply and generators skip. `if: {}` always
+  # holds. Write `{}` and `{not: {}}` for the schemas `true` and `false`, which generators cannot read.
   schemas:
     Country:
       type: string
@@ -1949,7 +1934,6 @@ components:
         A problem document (RFC 9457). The statuses of the kinds are: invalid 400, unauthorised 401, forbidden 403,
         bad-signature 403, not-found 404, conflict 409, gone 410, too-large 413, misdirected 421, quota 429,
         internal 500, unverifiable 502, unavailable 503. Only at a resolver: suspended 403, moved 409, stale 503
-      additionalProperties: false
       required: [type, title, status]
       properties:
         type:
@@ -1985,7 +1969,6 @@ components:
         lost: {type: boolean, description: "With 502 from a resolver: the proof is good, but a restore has lost a change that was proved before"}
     Record:
       type: object
-      additionalProperties: false
       required: [id, kind, status]
       properties:
         id: {$ref: "#/components/schemas/DID"}
@@ -1998,7 +1981,7 @@ components:
         updated: {$ref: "#/components/schemas/Time"}
         finalAt: {$ref: "#/components/schemas/Time", description: Until then a stronger key can still undo}
         position: {$ref: "#/components/schemas/Count", description: "In the journal, of the record's last change"}
-        record: {$ref: "#/components/schemas/SignedRecord", description: As signed}
+        record: {$ref: "#/components/schemas/ShownRecord"}
         strands:
           type: array
           description: The public ones of a passport
@@ -2008,22 +1991,23 @@ components:
         organisation: {$ref: "#/components/schemas/Standing"}
         accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}
         proof: {$ref: "#/components/schemas/Proof"}
-      allOf:
-        - if: {required: [proof], properties: {proof: true}}
-          else: {required: [position], properties: {position: true}}
-        - if: {required: [proof], properties: {proof: true, status: {const: erased}}}
-          else: {required: [head, seq, created, updated], properties: {head: true, seq: true, created: true, updated: true}}
-        - if: {properties: {status: {const: active}}}
-          then: {required: [record], properties: {record: true}}
-          else: {properties: {record: false, strands: false}}
-        - if: {properties: {kind: {const: organisation}}}
-          then: {required: [organisation], properties: {organisation: true, strands: false}}
-          else: {properties: {organisation: false}}
+      if: {}
+      then:
+        allOf:
+          - if: {required: [proof], properties: {proof: {}}}
+            else: {required: [position], properties: {position: {}}}
+          - if: {required: [proof], properties: {proof: {}, status: {const: erased}}}
+            else: {required: [head, seq, created, updated], properties: {head: {}, seq: {}, created: {}, updated: {}}}
+          - if: {properties: {status: {const: active}}}
+            then: {required: [record], properties: {record: {}}}
+            else: {properties: {record: {not: {}}, strands: {not: {}}}}
+          - if: {properties: {kind: {const: organisation}}}
+            then: {required: [organisation], properties: {organisation: {}, strands: {not: {}}}}
+            else: {properties: {organisation: {not: {}}}}
     Proof:
       type: object
       description: What the answer rests on
       x-dcann-resolver: only
-      additionalProperties: false
       required: [origin, size, asOf, quorum]
       properties:
         origin: {type: string, description: Of the log}
@@ -2041,16 +2025,38 @@ components:
       properties:
         statement: {type: string, maxLength: 8192, description: A compact JWS}
         bundle: {type: array, description: Its pages, minItems: 1, items: {$ref: "#/components/schemas/Bundle"}}
+    ShownRecord:
+      type: object
+      description: What the newest operation says, whole and as signed. It is a PassportRecord or an OrganisationRecord
+      required: [kind, rotation, keys]
+      properties:
+        kind: {type: string, enum: [passport, organisation]}
+        rotation: {$ref: "#/components/schemas/Rotation"}
+        keys:
+          type: array
+          items:
+            type: object
+            required: [id, key, use]
+            properties:
+              id: {$ref: "#/components/schemas/Name"}
+              key: {$ref: "#/components/schemas/Multikey"}
+              use: {type: array, items: {type: string}}
+              retired: {$ref: "#/components/schemas/Retired"}
+        strands: {type: array, items: {$ref: "#/components/schemas/StrandDigest"}}
+        name: {type: string}
+        lei: {type: string}
+        jurisdiction: {$ref: "#/components/schemas/Country"}
+        roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
+        domain: {type: string}
+        endpoints: {type: array, items: {$ref: "#/components/schemas/ProviderEndpoint"}}
+        uses: {type: array, items: {$ref: "#/components/schemas/Use"}}
+      if: {}
+      then: {$ref: "#/components/schemas/SignedRecord"}
     SignedRecord:
-      description: What the newest operation says, whole
-      oneOf:
+      description: The record in an operation. A registry refuses an operation with a member that it does not know
+      anyOf:
         - $ref: "#/components/schemas/PassportRecord"
         - $ref: "#/components/schemas/OrganisationRecord"
-      discriminator:
-        propertyName: kind
-        mapping:
-          passport: "#/components/schemas/PassportRecord"
-          organisation: "#/components/schemas/OrganisationRecord"
     Rotation:
       type: array
       description: The keys that sign operations, strongest first. No key appears twice in a record
@@ -2060,7 +2066,6 @@ components:
       items: {$ref: "#/components/schemas/Multikey"}
     PassportRecord:
       type: object
-      additionalProperties: false
       required: [kind, rotation, keys, strands]
       properties:
         kind: {type: string, const: passport}
@@ -2070,7 +2075,6 @@ components:
           maxItems: 16
           items:
             type: object
-            additionalProperties: false
             required: [id, key, use]
             properties:
               id: {$ref: "#/components/schemas/Name"}
@@ -2082,12 +2086,12 @@ components:
           description: Digests of disclosures, and decoys, strictly ascending
           maxItems: 64
           uniqueItems: true
-          items:
-            type: object
-            additionalProperties: false
-            required: ["..."]
-            properties:
-              "...": {$ref: "#/components/schemas/Digest"}
+          items: {$ref: "#/components/schemas/StrandDigest"}
+    StrandDigest:
+      type: object
+      required: ["..."]
+      properties:
+        "...": {$ref: "#/components/schemas/Digest", x-go-name: Digest}
     Retired:
       type: integer
       format: int64
@@ -2095,7 +2099,6 @@ components:
       minimum: 0
     OrganisationRecord:
       type: object
-      additionalProperties: false
       required: [kind, rotation, keys, name, jurisdiction, roles]
       properties:
         kind: {type: string, const: organisation}
@@ -2105,7 +2108,6 @@ components:
           maxItems: 16
           items:
             type: object
-            additionalProperties: false
             required: [id, key, use]
             properties:
               id: {$ref: "#/components/schemas/Name"}
@@ -2130,25 +2132,24 @@ components:
           description: At least one of a provider, none of others
           maxItems: 8
           uniqueItems: true
-          items:
-            type: object
-            additionalProperties: false
-            required: [protocol, url]
-            properties:
-              protocol: {type: string, description: An absolute URI, pattern: "^[a-z][a-z0-9+.-]{0,63}:[!-~]{1,255}$"}
-              url:
-                type: string
-                description: "Without userinfo, query or fragment; http://localhost:PORT/ only in a test country"
-                maxLength: 512
-                pattern: "^(https://|http://localhost:)[^?#@]+/$"
+          items: {$ref: "#/components/schemas/ProviderEndpoint"}
         uses:
           type: array
           description: What a recipient says it wants data for
           maxItems: 32
           items: {$ref: "#/components/schemas/Use"}
+    ProviderEndpoint:
+      type: object
+      required: [protocol, url]
+      properties:
+        protocol: {type: string, description: An absolute URI, pattern: "^[a-z][a-z0-9+.-]{0,63}:[!-~]{1,255}$"}
+        url:
+          type: string
+          description: "Without userinfo, query or fragment; http://localhost:PORT/ only in a test country"
+          maxLength: 512
+          pattern: "^(https://|http://localhost:)[^?#@]+/$"
     Use:
       type: object
-      additionalProperties: false
       required: [purpose, class]
       properties:
         purpose:
@@ -2166,7 +2167,6 @@ components:
         max:
           type: object
           description: The most that a grant under this use may allow
-          additionalProperties: false
           minProperties: 1
           properties:
             life: {$ref: "#/components/schemas/Days"}
@@ -2175,6 +2175,7 @@ components:
     Days: {type: string, description: 1 to 36500 days, pattern: "^P[1-9][0-9]{0,4}D$"}
     SignedOperation:
       type: string
+      format: binary # or a generated client may send the text as JSON, in quotes
       description: |
         An SD-JWT, `<JWS>~<disclosure>~…~`. Decoded it is an array of the header, the payload and the disclosures.
         The payload has at most 8 KiB. `registry/FORMAT.md` of the source says how it is made, byte by byte
@@ -2298,6 +2299,7 @@ components:
       items: {type: string, pattern: "^[a-z0-9-]{1,32}$"}
     SignedStatus:
       type: string
+      format: binary
       description: A compact JWS. Decoded it is an array of the header and the payload
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
@@ -2349,6 +2351,7 @@ components:
         iat: {$ref: "#/components/schemas/UnixTime"}
     SignedAcceptance:
       type: string
+      format: binary
       description: A compact JWS. Decoded it is an array of the header and the payload
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
@@ -2381,7 +2384,6 @@ components:
     ShownStrand:
       type: object
       description: A public strand of a passport, with where its data is or why that is not told
-      additionalProperties: false
       required: [id, digest, provider, path, visibility, accepted]
       properties:
         id: {$ref: "#/components/schemas/Name"}
@@ -2392,11 +2394,13 @@ components:
         class: {$ref: "#/components/schemas/Classes"}
         tags: {$ref: "#/components/schemas/Tags"}
         accepted: {type: boolean}
-        endpoint: {$ref: "#/components/schemas/Endpoints"}
+        endpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
         withheld: {$ref: "#/components/schemas/Withheld"}
-      oneOf:
-        - {required: [endpoint], properties: {endpoint: true}}
-        - {required: [withheld], properties: {withheld: true}}
+      if: {}
+      then:
+        oneOf:
+          - {required: [endpoint], properties: {endpoint: {}}}
+          - {required: [withheld], properties: {withheld: {}}}
     Withheld:
       type: string
       enum:
@@ -2413,6 +2417,7 @@ components:
         - country-unverifiable
     SignedAsk:
       type: string
+      format: binary
       description: A compact JWS. Decoded it is an array of the header and the payload
       maxLength: 8192
       pattern: "^[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]+\\.[A-Za-z0-9_-]{86}$"
@@ -2440,7 +2445,6 @@ components:
     PrivateRecord:
       type: object
       description: As Record, but with granted strands and disclosures, also if it is not active
-      additionalProperties: false
       required: [id, kind, status, head, seq, created, updated, position, record]
       properties:
         id: {$ref: "#/components/schemas/DID"}
@@ -2453,14 +2457,13 @@ components:
         updated: {$ref: "#/components/schemas/Time"}
         finalAt: {$ref: "#/components/schemas/Time"}
         position: {$ref: "#/components/schemas/Count"}
-        record: {$ref: "#/components/schemas/SignedRecord"}
+        record: {$ref: "#/components/schemas/ShownRecord"}
         earlier: {type: array, maxItems: 512, items: {type: string}, description: Disclosures that a recovery could bring back}
         strands: {type: array, minItems: 1, maxItems: 64, items: {$ref: "#/components/schemas/PrivateStrand"}}
         organisation: {$ref: "#/components/schemas/Standing"}
         accreditedUses: {$ref: "#/components/schemas/AccreditedUses"}
     PrivateStrand:
       type: object
-      additionalProperties: false
       required: [id, digest, provider, path, visibility, accepted, disclosure]
       properties:
         id: {$ref: "#/components/schemas/Name"}
@@ -2471,7 +2474,7 @@ components:
         class: {$ref: "#/components/schemas/Classes"}
         tags: {$ref: "#/components/schemas/Tags"}
         accepted: {type: boolean}
-        endpoint: {$ref: "#/components/schemas/Endpoints"}
+        endpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
         withheld: {$ref: "#/components/schemas/Withheld"}
         disclosure: {type: string, description: As it was sent, pattern: "^[A-Za-z0-9_-]+$"}
     AccreditedUses:
@@ -2483,7 +2486,6 @@ components:
     Standing:
       type: object
       description: How the registry sees an organisation
-      additionalProperties: false
       required: [status, epoch]
       properties:
         status: {$ref: "#/components/schemas/OrganisationStatus"}
@@ -2492,7 +2494,6 @@ components:
         reason: {type: string}
     History:
       type: object
-      additionalProperties: false
       required: [operations]
       properties:
         operations:
@@ -2500,7 +2501,6 @@ components:
           maxItems: 1000
           items:
             type: object
-            additionalProperties: false
             required: [op, seq, position, time, undone, operation]
             properties:
               op: {$ref: "#/components/schemas/OpID"}
@@ -2511,11 +2511,10 @@ components:
               closed: {$ref: "#/components/schemas/Time", description: Of a transfer after which the passport has moved}
               arrived: {$ref: "#/components/schemas/Time"}
               arrival: {type: string, description: "The holder's statement, a compact JWS"}
-              operation: {$ref: "#/components/schemas/SignedOperation"}
+              operation: {type: string, if: {}, then: {$ref: "#/components/schemas/SignedOperation"}}
         next: {$ref: "#/components/schemas/Count"}
     OrganisationPage:
       type: object
-      additionalProperties: false
       required: [organisations]
       properties:
         organisations:
@@ -2526,55 +2525,44 @@ components:
     PageEnd: {type: string, description: Where a page of organisations ended, pattern: "^[A-Za-z0-9_-]+$"}
     Asked: {type: string, description: A DID. Any other text is answered with a problem in its line}
     ResolveLine:
-      oneOf:
-        - type: object
-          title: Found
-          additionalProperties: false
-          required: [id, status, record]
-          properties:
-            id: {$ref: "#/components/schemas/DID"}
-            status: {type: integer, const: 200}
-            record: {$ref: "#/components/schemas/Record"}
-        - type: object
-          title: Refused
-          additionalProperties: false
-          required: [id, status, problem]
-          properties:
-            id: {type: string, description: As asked; cut after 128 bytes where it is no identifier}
-            status: {type: integer, enum: [400, 403, 404, 409, 421, 429, 500, 502, 503]} # 403, 409, 429, 502: only at a resolver
-            problem: {$ref: "#/components/schemas/Problem"}
+      type: object
+      description: It has `record` with status 200, and otherwise `problem`
+      required: [id, status]
+      properties:
+        id: {type: string, description: As asked; cut after 128 bytes where it is no identifier}
+        status: {type: integer, enum: [200, 400, 403, 404, 409, 421, 429, 500, 502, 503]} # 403, 409, 429, 502: only at a resolver
+        record: {$ref: "#/components/schemas/Record"}
+        problem: {$ref: "#/components/schemas/Problem"}
+      if: {properties: {status: {const: 200}}}
+      then: {required: [record], properties: {id: {$ref: "#/components/schemas/DID"}, record: {}, problem: {not: {}}}}
+      else: {required: [problem], properties: {problem: {}, record: {not: {}}}}
     BundlePart:
       type: object
       description: What a record adds to the bundle of the policy. It is empty if the record must be asked for alone
-      additionalProperties: false
       properties:
         record: {$ref: "#/components/schemas/ProvedHistory"}
         providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
         strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
     BundleList:
       type: object
-      additionalProperties: false
       required: [policy, parts]
       properties:
         policy: {$ref: "#/components/schemas/Bundle"}
         parts: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/BundlePart"}}
     EventPage:
       type: object
-      additionalProperties: false
       required: [events]
       properties:
         events: {type: array, items: {$ref: "#/components/schemas/Event"}}
         next: {$ref: "#/components/schemas/Cursor", description: The value of `after` for the next page. Absent at the end of the journal}
     JWKSet:
       type: object
-      additionalProperties: false
       required: [keys]
       properties:
         keys: {type: array, items: {$ref: "#/components/schemas/JWK"}}
     JWK:
       type: object
       description: A public key
-      additionalProperties: false
       required: [kid, use, kty, crv, x]
       properties:
         kid: {$ref: "#/components/schemas/Fragment", description: As in the header of what the key signs}
@@ -2586,7 +2574,6 @@ components:
         "y": {type: string, pattern: "^[A-Za-z0-9_-]{43}$", description: Only for P-256}
     Submitted:
       type: object
-      additionalProperties: false
       required: [id, op, seq, position]
       properties:
         id: {$ref: "#/components/schemas/DID", description: The record that it is about}
@@ -2594,117 +2581,127 @@ components:
         seq: {$ref: "#/components/schemas/Count"}
         position: {$ref: "#/components/schemas/Count", description: In the journal}
     BatchLine:
-      oneOf:
-        - type: object
-          title: Accepted
-          additionalProperties: false
-          required: [status, id, op, seq, position, index]
-          properties:
-            status: {type: integer, enum: [200, 201]}
-            id: {$ref: "#/components/schemas/DID"}
-            op: {$ref: "#/components/schemas/OpID"}
-            seq: {$ref: "#/components/schemas/Count"}
-            position: {$ref: "#/components/schemas/Count"}
-            index:
-              type: integer
-              format: int64
-              minimum: 0
-              description: |
-                From this index on, in the incarnation that the answer's Dcann-Index names, every node shows what
-                the line did
-        - type: object
-          title: Refused
-          description: Without id and op where the line could not be read
-          additionalProperties: false
-          required: [status, problem]
-          properties:
-            status: {type: integer, enum: [400, 403, 404, 409, 410, 413, 421, 429, 500, 503]}
-            id: {$ref: "#/components/schemas/DID"}
-            op: {$ref: "#/components/schemas/OpID"}
-            problem: {$ref: "#/components/schemas/Problem"}
+      type: object
+      description: A refusal has `problem`, and has `id` and `op` only if the line could be read
+      required: [status]
+      properties:
+        status: {type: integer, enum: [200, 201, 400, 403, 404, 409, 410, 413, 421, 429, 500, 503]}
+        id: {$ref: "#/components/schemas/DID"}
+        op: {$ref: "#/components/schemas/OpID"}
+        seq: {$ref: "#/components/schemas/Count"}
+        position: {$ref: "#/components/schemas/Count"}
+        index:
+          type: integer
+          format: int64
+          minimum: 0
+          description: |
+            From this index on, in the incarnation that the answer's Dcann-Index names, every node shows what
+            the line did
+        problem: {$ref: "#/components/schemas/Problem"}
+      if: {properties: {status: {enum: [200, 201]}}}
+      then:
+        required: [id, op, seq, position, index]
+        properties: {id: {}, op: {}, seq: {}, position: {}, index: {}, problem: {not: {}}}
+      else:
+        required: [problem]
+        properties: {problem: {}, seq: {not: {}}, position: {not: {}}, index: {not: {}}}
     Event:
-      oneOf:
-        - type: object
-          title: Change
-          description: Only events of organisations have id, op, operation and statement
-          additionalProperties: false
-          required: [position, cursor, type, time, subject, seq]
-          properties:
-            position: {$ref: "#/components/schemas/Count"}
-            cursor: {$ref: "#/components/schemas/Cursor"}
-            type:
-              type: string
-              enum:
-                - create
-                - update
-                - recover
-                - deactivate
-                - erase
-                - transfer
-                - moved
-                - arrived
-                - active
-                - suspended
-                - revoked
-                - pending
-                - accepted
-                - withdrawn
-            time: {$ref: "#/components/schemas/Time"}
-            subject: {$ref: "#/components/schemas/Hash"}
-            seq: {$ref: "#/components/schemas/Count"}
-            id: {$ref: "#/components/schemas/DID"}
-            op: {$ref: "#/components/schemas/OpID"}
-            operation: {$ref: "#/components/schemas/SignedOperation"}
-            statement: {$ref: "#/components/schemas/SignedStatus"}
-        - type: object
-          title: Policy
-          description: A policy that came into force
-          additionalProperties: false
-          required: [position, cursor, type, time, subject, seq, op, statement]
-          properties:
-            position: {$ref: "#/components/schemas/Count"}
-            cursor: {$ref: "#/components/schemas/Cursor"}
-            type: {type: string, const: policy}
-            time: {$ref: "#/components/schemas/Time"}
-            subject: {$ref: "#/components/schemas/Hash"}
-            seq: {$ref: "#/components/schemas/Count"}
-            op: {$ref: "#/components/schemas/OpID", description: The name of the statement}
-            statement: {$ref: "#/components/schemas/SignedPolicy"}
-        - type: object
-          title: Zone
-          description: A version of the root zone that the registry follows from now on
-          additionalProperties: false
-          required: [position, cursor, type, time, subject, seq, zone]
-          properties:
-            position: {$ref: "#/components/schemas/Count"}
-            cursor: {$ref: "#/components/schemas/Cursor"}
-            type: {type: string, const: zone}
-            time: {$ref: "#/components/schemas/Time"}
-            subject: {$ref: "#/components/schemas/Hash"}
-            seq: {$ref: "#/components/schemas/Count"}
-            zone:
-              type: object
-              additionalProperties: false
-              required: [root, targets]
-              properties:
-                root: {$ref: "#/components/schemas/RoleVersion"}
-                targets: {$ref: "#/components/schemas/RoleVersion"}
-        - type: object
-          title: Seal
-          description: It commits to all entries of the journal before it. Only with `seals=true`
-          additionalProperties: false
-          required: [position, cursor, type, time, root, epoch]
-          properties:
-            position: {$ref: "#/components/schemas/Count"}
-            cursor: {$ref: "#/components/schemas/Cursor"}
-            type: {type: string, const: seal}
-            time: {$ref: "#/components/schemas/Time"}
-            root: {$ref: "#/components/schemas/Hash", description: Of the map of all subjects}
-            epoch: {$ref: "#/components/schemas/Count", description: "Of the log: the incarnation of the journal"}
+      type: object
+      description: A change of a record, a policy, a version of the root zone, or a seal. `type` says which
+      required: [position, cursor, type, time]
+      properties:
+        position: {$ref: "#/components/schemas/Count"}
+        cursor: {$ref: "#/components/schemas/Cursor"}
+        type: {type: string}
+        time: {$ref: "#/components/schemas/Time"}
+        subject: {$ref: "#/components/schemas/Hash"}
+        seq: {$ref: "#/components/schemas/Count"}
+        id: {$ref: "#/components/schemas/DID"}
+        op: {$ref: "#/components/schemas/OpID"}
+        operation: {type: string, description: A SignedOperation}
+        statement: {type: string, description: A SignedStatus or a SignedPolicy}
+        zone: {$ref: "#/components/schemas/ZoneVersion"}
+        root: {$ref: "#/components/schemas/Hash"}
+        epoch: {$ref: "#/components/schemas/Count"}
+      if: {}
+      then:
+        oneOf:
+          - type: object
+            title: Change
+            description: Only events of organisations have id, op, operation and statement
+            required: [position, cursor, type, time, subject, seq]
+            properties:
+              position: {$ref: "#/components/schemas/Count"}
+              cursor: {$ref: "#/components/schemas/Cursor"}
+              type:
+                type: string
+                enum:
+                  - create
+                  - update
+                  - recover
+                  - deactivate
+                  - erase
+                  - transfer
+                  - moved
+                  - arrived
+                  - active
+                  - suspended
+                  - revoked
+                  - pending
+                  - accepted
+                  - withdrawn
+              time: {$ref: "#/components/schemas/Time"}
+              subject: {$ref: "#/components/schemas/Hash"}
+              seq: {$ref: "#/components/schemas/Count"}
+              id: {$ref: "#/components/schemas/DID"}
+              op: {$ref: "#/components/schemas/OpID"}
+              operation: {$ref: "#/components/schemas/SignedOperation"}
+              statement: {$ref: "#/components/schemas/SignedStatus"}
+          - type: object
+            title: Policy
+            description: A policy that came into force
+            required: [position, cursor, type, time, subject, seq, op, statement]
+            properties:
+              position: {$ref: "#/components/schemas/Count"}
+              cursor: {$ref: "#/components/schemas/Cursor"}
+              type: {type: string, const: policy}
+              time: {$ref: "#/components/schemas/Time"}
+              subject: {$ref: "#/components/schemas/Hash"}
+              seq: {$ref: "#/components/schemas/Count"}
+              op: {$ref: "#/components/schemas/OpID", description: The name of the statement}
+              statement: {$ref: "#/components/schemas/SignedPolicy"}
+          - type: object
+            title: Zone
+            description: A version of the root zone that the registry follows from now on
+            required: [position, cursor, type, time, subject, seq, zone]
+            properties:
+              position: {$ref: "#/components/schemas/Count"}
+              cursor: {$ref: "#/components/schemas/Cursor"}
+              type: {type: string, const: zone}
+              time: {$ref: "#/components/schemas/Time"}
+              subject: {$ref: "#/components/schemas/Hash"}
+              seq: {$ref: "#/components/schemas/Count"}
+              zone: {$ref: "#/components/schemas/ZoneVersion"}
+          - type: object
+            title: Seal
+            description: It commits to all entries of the journal before it. Only with `seals=true`
+            required: [position, cursor, type, time, root, epoch]
+            properties:
+              position: {$ref: "#/components/schemas/Count"}
+              cursor: {$ref: "#/components/schemas/Cursor"}
+              type: {type: string, const: seal}
+              time: {$ref: "#/components/schemas/Time"}
+              root: {$ref: "#/components/schemas/Hash", description: Of the map of all subjects}
+              epoch: {$ref: "#/components/schemas/Count", description: "Of the log: the incarnation of the journal"}
+    ZoneVersion:
+      type: object
+      required: [root, targets]
+      properties:
+        root: {$ref: "#/components/schemas/RoleVersion"}
+        targets: {$ref: "#/components/schemas/RoleVersion"}
     Hash: {type: string, pattern: "^[0-9a-f]{64}$", description: SHA-256}
     RoleVersion:
       type: object
-      additionalProperties: false
       required: [version, sha256]
       properties:
         version: {$ref: "#/components/schemas/Count"}
@@ -2716,14 +2713,12 @@ components:
     Bundle:
       type: object
       description: registry/proof/doc.go specifies what each member proves, and how to check it. Times are ms since 1970
-      additionalProperties: false
       required: [v, log, seal]
       properties:
-        v: {const: 1}
+        v: {type: integer, const: 1}
         log: {type: string, description: "C2SP tlog-proof of the seal, with the checkpoint"}
         seal:
           type: object
-          additionalProperties: false
           required: [root, epoch, time]
           properties:
             root: {$ref: "#/components/schemas/Bytes32"}
@@ -2736,7 +2731,6 @@ components:
         strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
         subject:
           type: object
-          additionalProperties: false
           required: [key, map]
           properties:
             key: {$ref: "#/components/schemas/Bytes32"}
@@ -2745,7 +2739,6 @@ components:
             last: {$ref: "#/components/schemas/ProvedEntry", description: "Only of the root zone: its text is the member zone of an event"}
     ProvedStrand:
       type: object
-      additionalProperties: false
       required: [disclosure, map]
       properties:
         disclosure: {type: string}
@@ -2754,14 +2747,13 @@ components:
         last: {$ref: "#/components/schemas/ProvedEntry"}
     ProvedHistory:
       type: object
-      additionalProperties: false
       required: [map]
       properties:
         id: {$ref: "#/components/schemas/DID"}
         map: {$ref: "#/components/schemas/MapProof"}
         from: {$ref: "#/components/schemas/Count"}
         entries: {type: array, description: Of a record at most 256, items: {$ref: "#/components/schemas/ProvedEntry"}}
-        more: {const: true}
+        more: {type: boolean, const: true}
         to: {$ref: "#/components/schemas/Country", description: Where the passport has moved}
         closings:
           type: array
@@ -2769,7 +2761,6 @@ components:
           maxItems: 4
           items:
             type: object
-            additionalProperties: false
             required: [log, seal, policy, map]
             properties:
               log: {type: string}
@@ -2778,7 +2769,6 @@ components:
               map: {$ref: "#/components/schemas/MapProof"}
     ProvedEntry:
       type: object
-      additionalProperties: false
       required: [time, salt, jws]
       properties:
         time: {$ref: "#/components/schemas/Count"}
@@ -2787,7 +2777,6 @@ components:
         standing: {$ref: "#/components/schemas/Bytes32"}
     Registry:
       type: object
-      additionalProperties: false
       required: [country, version, accreditationKeys, serviceKeys, policy, limits]
       properties:
         country: {$ref: "#/components/schemas/Country"}
@@ -2806,7 +2795,6 @@ components:
           description: |
             The present incarnation of the journal: a restore, and a recovery that may have lost entries, begin another.
             Absent while the cluster version is 1
-          additionalProperties: false
           required: [number, name, position]
           properties:
             number: {type: integer, format: int64, description: Rises from one to the next; the first part of a cursor}
@@ -2819,7 +2807,6 @@ components:
         limits:
           type: object
           description: Sizes are in bytes
-          additionalProperties: false
           required:
             - operationBytes
             - statementBytes
@@ -2849,7 +2836,6 @@ components:
     Policy:
       type: object
       description: What all nodes of the registry agree on. An accreditation key has signed it
-      additionalProperties: false
       required:
         - v
         - version
@@ -2908,10 +2894,9 @@ components:
             - $ref: "#/components/schemas/Index"
             - {type: integer, format: int64, minimum: 0, maximum: 999999999999999999, deprecated: true}
       dependentRequired: {relativeRef: [service]}
-      not: {required: [versionId, versionTime], properties: {versionId: true, versionTime: true}}
+      not: {required: [versionId, versionTime], properties: {versionId: {}, versionTime: {}}}
     Resolution:
       type: object
-      additionalProperties: false
       required: [didDocument, didResolutionMetadata, didDocumentMetadata]
       properties:
         didDocument: {$ref: "#/components/schemas/Document"}
@@ -2919,7 +2904,6 @@ components:
         didDocumentMetadata: {$ref: "#/components/schemas/DocumentMetadata"}
     FailedResolution:
       type: object
-      additionalProperties: false
       required: [didDocument, didResolutionMetadata, didDocumentMetadata]
       properties:
         didDocument: {type: "null"}
@@ -2927,7 +2911,6 @@ components:
         didDocumentMetadata: {$ref: "#/components/schemas/NoMetadata"}
     DeactivatedResolution:
       type: object
-      additionalProperties: false
       required: [didDocument, didResolutionMetadata, didDocumentMetadata]
       properties:
         didDocument: {type: "null"}
@@ -2935,7 +2918,6 @@ components:
         didDocumentMetadata: {$ref: "#/components/schemas/DeactivatedMetadata"}
     Dereferencing:
       type: object
-      additionalProperties: false
       required: [dereferencingMetadata, contentStream, contentMetadata]
       properties:
         dereferencingMetadata: {$ref: "#/components/schemas/ContentMetadata"}
@@ -2943,7 +2925,6 @@ components:
         contentMetadata: {$ref: "#/components/schemas/DocumentMetadata"}
     FailedDereferencing:
       type: object
-      additionalProperties: false
       required: [dereferencingMetadata, contentStream, contentMetadata]
       properties:
         dereferencingMetadata: {$ref: "#/components/schemas/ErrorMetadata"}
@@ -2951,27 +2932,23 @@ components:
         contentMetadata: {$ref: "#/components/schemas/NoMetadata"}
     DeactivatedDereferencing:
       type: object
-      additionalProperties: false
       required: [dereferencingMetadata, contentStream, contentMetadata]
       properties:
         dereferencingMetadata: {$ref: "#/components/schemas/NoMetadata"}
         contentStream: {type: "null"}
         contentMetadata: {$ref: "#/components/schemas/DeactivatedMetadata"}
-    NoMetadata: {type: object, additionalProperties: false}
+    NoMetadata: {type: object, properties: {}}
     ContentMetadata:
       type: object
-      additionalProperties: false
       required: [contentType]
       properties:
         contentType: {type: string, description: Of the document or content}
     ErrorMetadata:
       type: object
-      additionalProperties: false
       required: [error]
       properties:
         error:
           type: object
-          additionalProperties: false
           required: [type, title]
           properties:
             type:
@@ -2990,9 +2967,8 @@ components:
             detail: {type: string, minLength: 1}
     DocumentMetadata:
       type: object
-      additionalProperties: false
-      if: {required: [proved, deactivated], properties: {proved: true, deactivated: true}}
-      else: {required: [created], properties: {created: true}}
+      if: {required: [proved, deactivated], properties: {proved: {}, deactivated: {}}}
+      else: {required: [created], properties: {created: {}}}
       properties:
         created: {$ref: "#/components/schemas/Second"}
         updated: {$ref: "#/components/schemas/Second", description: Absent before the first update}
@@ -3022,7 +2998,6 @@ components:
       description: |
         A DID document. `verificationMethod` has the record's keys, except those that an organisation has declared stolen.
         `authentication` names the `auth` and `sign` keys in use, and `assertionMethod` the `grant` and `sign` keys in use
-      additionalProperties: false
       required: [id]
       properties:
         "@context": {$ref: "#/components/schemas/Context"}
@@ -3036,14 +3011,13 @@ components:
       description: |
         For JSON-LD: the contexts of the W3C, and the meaning of the registry's own terms. `application/did+json` has none
       minItems: 2
-      items: {anyOf: [{type: string}, {type: object}]}
+      items: {description: A URL or an object, if: {type: string}, else: {type: object}}
     Fragment:
       type: string
       description: The absolute DID URL of a key or a service
       pattern: "^did:dcann:[a-z]{2}:bciq[a-p][a-z2-7]{50}[aiqy]#[a-z][a-z0-9.-]{0,31}$"
     VerificationMethod:
       type: object
-      additionalProperties: false
       required: [id, type, controller, publicKeyMultibase]
       properties:
         "@context": {$ref: "#/components/schemas/Context", description: If the key stands by itself}
@@ -3054,11 +3028,10 @@ components:
         revoked: {$ref: "#/components/schemas/Second", description: When the key was retired. It signs nothing from then on}
     Service:
       type: object
-      additionalProperties: false
       required: [id, type, serviceEndpoint]
       properties:
         "@context": {$ref: "#/components/schemas/Context", description: If the service stands by itself}
         id: {$ref: "#/components/schemas/Fragment"}
         type: {type: string, enum: [DataVault, VaultProvider]}
-        serviceEndpoint: {$ref: "#/components/schemas/Endpoints"}
+        serviceEndpoint: {description: "A URL, or an array of several", if: {}, then: {$ref: "#/components/schemas/Endpoints"}}
         protocol: {type: string, description: Of a VaultProvider}

@@ -65,6 +65,27 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 	})
 }
 
+// The published file allows new members, so that clients keep working. These tests must not.
+func TestOpenAPICheckFindsUndocumentedMember(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newFixture(t, fixtureOptions{})
+		alice, _, _ := f.passportWithProvider("https://vault.example/")
+		a := f.get(wire.RecordPath(alice.id)).want(t, http.StatusOK)
+
+		body := string(a.body)
+		for i, c := range body {
+			if c != '{' {
+				continue
+			}
+			a.body = []byte(body[:i+1] + `"new":1,` + body[i+1:])
+			if mustLoadContract(t).check(a) == nil {
+				t.Errorf("the check has accepted %s", a.body)
+			}
+		}
+	})
+}
+
 // TestOpenAPILimits checks that the numbers in the file equal the constants in the code.
 func TestOpenAPILimits(t *testing.T) {
 	t.Parallel()

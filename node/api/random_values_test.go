@@ -113,6 +113,8 @@ func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
 		return pick(rng, s.Enum.Values)
 	case len(s.OneOf) > 0:
 		return g.value(rng, pick(rng, s.OneOf))
+	case len(s.AnyOf) > 0:
+		return g.value(rng, pick(rng, s.AnyOf))
 	}
 
 	switch s.Types.ToStrings()[0] {

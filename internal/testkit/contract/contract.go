@@ -38,7 +38,7 @@ func Read(t testing.TB, path string, template func(path string) string) *File {
 	c := &File{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
 	text, err := os.ReadFile(path)
 	err = errors.Join(err, yaml.Unmarshal(text, &c.file))
-	forbidOtherMembers(c.file)
+	ForbidOtherMembers(c.file)
 	c.compiler.AssertFormat()
 	if err = errors.Join(err, c.compiler.AddResource("urn:openapi", c.file)); err != nil {
 		t.Fatal(err)
@@ -46,14 +46,20 @@ func Read(t testing.TB, path string, template func(path string) string) *File {
 	return c
 }
 
-// forbidOtherMembers makes a member that the file does not describe an error. Clients must ignore such members.
-func forbidOtherMembers(v any) {
-	if m, ok := v.(map[string]any); ok {
-		for _, below := range m {
-			forbidOtherMembers(below)
+// ForbidOtherMembers changes a decoded OpenAPI file, so that an object may have only the members that its schema lists.
+// The published files allow others, because clients must ignore what a later release adds.
+func ForbidOtherMembers(v any) {
+	switch v := v.(type) {
+	case []any:
+		for _, element := range v {
+			ForbidOtherMembers(element)
 		}
-		if m["type"] == "object" && m["additionalProperties"] != true {
-			m["additionalProperties"] = false
+	case map[string]any:
+		for _, member := range v {
+			ForbidOtherMembers(member)
+		}
+		if v["type"] == "object" && v["properties"] != nil && v["additionalProperties"] == nil {
+			v["additionalProperties"] = false
 		}
 	}
 }

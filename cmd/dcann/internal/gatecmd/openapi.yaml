@@ -46,10 +46,10 @@ paths:
               type: object
               required: [grant_type, scope, client_assertion_type, client_assertion]
               properties:
-                grant_type: {const: client_credentials}
+                grant_type: {type: string, const: client_credentials}
                 scope: {type: string, pattern: "^(holder|grantee|grant:b[a-z2-7]+)$"}
                 client_id: {$ref: "#/components/schemas/ID"}
-                client_assertion_type: {const: "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}
+                client_assertion_type: {type: string, const: "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}
                 client_assertion:
                   type: string
                   description: >-
@@ -88,7 +88,7 @@ paths:
                 room:
                   type: object
                   description: With `from`. The request is refused if the quota lacks this room.
-                  properties: {files: {type: integer}, bytes: {type: integer}, largest: {type: integer}}
+                  properties: {files: {type: integer}, bytes: {type: integer, format: int64}, largest: {type: integer, format: int64}}
                 path: {type: string, description: "The path of the place, with `to`, `cancel` and `arrived`"}
                 to: {$ref: "#/components/schemas/End"}
                 freeze: {type: boolean, description: With `to`. The place refuses writes with the reason `moving`.}
@@ -124,7 +124,8 @@ paths:
       security: [{token: [holder]}]
       requestBody:
         required: true
-        content: {application/jwt: {schema: {$ref: "#/components/schemas/JWS"}}}
+        description: A compact JWS. An ES256 signature may have either `s`, and the gate stores the form with the lower one.
+        content: {application/jwt: {schema: {type: string, format: binary}}}
       responses:
         "200": {$ref: "#/components/responses/Receipted"}
         "201": {$ref: "#/components/responses/Receipted"}
@@ -228,7 +229,7 @@ paths:
       - name: folder
         in: path
         required: true
-        description: The path of a place, and maybe a folder in it. Its slashes are not escaped.
+        description: The path of a place, and maybe a folder in it. Its slashes may be encoded or not.
         schema: {type: string}
     get:
       operationId: list
@@ -265,7 +266,7 @@ paths:
       - name: file
         in: path
         required: true
-        description: The path of a place, a slash, and the name of a file. Its slashes are not escaped.
+        description: The path of a place, a slash, and the name of a file. Its slashes may be encoded or not.
         schema: {type: string}
     get:
       operationId: read
@@ -321,14 +322,14 @@ components:
   requestBodies:
     File:
       required: true
-      content: {"*/*": {}}
+      content: {"*/*": {schema: {type: string, format: binary}}}
   responses:
     Text: {description: A line of text, content: {text/plain: {schema: {type: string}}}}
     File:
       description: The file, with the media type that it was stored with
       headers:
         Content-Security-Policy: {required: true, schema: {type: string, pattern: sandbox}}
-        X-Content-Type-Options: {required: true, schema: {const: nosniff}}
+        X-Content-Type-Options: {required: true, schema: {type: string, const: nosniff}}
         ETag: {schema: {type: string}}
         Repr-Digest:
           description: SHA-256 of the whole file (RFC 9530). Check it, since the gate does so only up to 256 KiB
@@ -373,7 +374,7 @@ components:
         authorization_details_types_supported: {$ref: "#/components/schemas/Texts"}
         dcann_provider: {$ref: "#/components/schemas/ID"}
         dcann_features: {$ref: "#/components/schemas/Texts"}
-        dcann_space: {type: integer, description: Bytes for a passport. Absent if the gate does not limit them}
+        dcann_space: {type: integer, format: int64, description: Bytes for a passport. Absent if the gate does not limit them}
         dcann_price: {type: string, description: 'free, or such as "2.50 EUR/month" or "20 EUR/year"'}
         op_tos_uri: {type: string, format: uri, description: The provider's terms for customers}
         dcann_invitations: {type: boolean, description: Whether a new customer needs an invitation}
@@ -382,7 +383,7 @@ components:
       required: [access_token, token_type, expires_in]
       properties:
         access_token: {type: string}
-        token_type: {const: Bearer}
+        token_type: {type: string, const: Bearer}
         expires_in: {type: integer, description: Seconds}
         grant: {$ref: "#/components/schemas/JWS"}
         authorization_details:
@@ -391,8 +392,8 @@ components:
             type: object
             required: [type, actions, locations]
             properties:
-              type: {const: "urn:dcann:strand"}
-              actions: {type: array, items: {enum: [read, append, subscribe]}}
+              type: {type: string, const: "urn:dcann:strand"}
+              actions: {type: array, items: {type: string, enum: [read, append, subscribe]}}
               locations: {type: array, items: {type: string, format: uri, pattern: /$}}
               dcann_classes:
                 description: Under a grant with `shapes` or several classes, the classes of the strand at each location
@@ -405,6 +406,7 @@ components:
         id: {type: string}
         path: {type: string}
         state:
+          type: string
           enum: [waiting, ready, unknown]
           description: A place is `ready` while the passport's proved record has one of its disclosures.
         disclosure: {type: string}
@@ -431,7 +433,7 @@ components:
             properties:
               name: {$ref: "#/components/schemas/Name"}
               grant: {$ref: "#/components/schemas/JWS"}
-              status: {enum: [live, revoked, replaced, expired, paused]}
+              status: {type: string, enum: [live, revoked, replaced, expired, paused]}
               provider: {$ref: "#/components/schemas/ID"}
               successor: {$ref: "#/components/schemas/Name"}
               receipt: {$ref: "#/components/schemas/JWS", description: "Of its end, if it was revoked or replaced"}
@@ -462,7 +464,7 @@ components:
             required: [grant, count]
             properties:
               grant: {$ref: "#/components/schemas/Name"}
-              count: {type: integer}
+              count: {type: integer, format: int64}
         origins:
           type: array
           description: For each grant that a receipt of the page revokes, the grant at another vault that it has replaced, if any.
@@ -473,7 +475,7 @@ components:
               grant: {$ref: "#/components/schemas/Name"}
               holder: {type: string}
               replaces: {$ref: "#/components/schemas/Name"}
-              iat: {type: integer}
+              iat: {type: integer, format: int64}
         next: {type: string, description: The value of `after` for what follows.}
         more: {type: boolean, description: The page is full.}
         reset: {type: boolean, description: "The gate has lost part of what came before, and the page starts from the beginning."}
@@ -488,7 +490,7 @@ components:
             required: [name, size]
             properties:
               name: {type: string, description: "That of a folder ends in a slash. U+2052 before two hexadecimal digits is a %"}
-              size: {type: integer}
+              size: {type: integer, format: int64}
               modified: {$ref: "#/components/schemas/Time"}
               sha256: {type: string, pattern: "^[0-9a-f]{64}$", description: Absent if the gate does not know it}
               damaged: {type: boolean, description: The gate has found the content missing or changed}
@@ -509,7 +511,7 @@ components:
               place: {type: string, description: The id of the place}
               path: {type: string, description: The path of the place}
               name: {type: string, description: Of a file; absent for a whole place}
-              size: {type: integer}
+              size: {type: integer, format: int64}
               sha256: {type: string, pattern: "^[0-9a-f]{64}$"}
               stored: {$ref: "#/components/schemas/Time"}
               deleted: {$ref: "#/components/schemas/Time"}
@@ -539,21 +541,24 @@ components:
         successor: {$ref: "#/components/schemas/Name"}
     Reason:
       description: Why a request was refused. Each reason has one status outside the token endpoint.
-      oneOf:
-        - {title: "400", enum: [invalid]}
-        - {title: "401", enum: [unauthorised]}
-        - title: "403"
-          enum: [revoked, replaced, expired, outside-grant, country-suspended, provider-inactive, grantee-inactive,
-            epoch-changed, use-not-accredited, passport-inactive, key-gone, strand-gone, class-changed, not-yours,
-            bad-signature, wrong-scope, invitation, blocked, quota]
-        - {title: "404", enum: [not-found]}
-        - {title: "405", enum: [method]}
-        - {title: "409", enum: [conflict, damaged, moving]}
-        - {title: "412", enum: [precondition]}
-        - {title: "413", enum: [too-large]}
-        - {title: "416", enum: [range]}
-        - {title: "429", enum: [rate, frequency]}
-        - {title: "500", enum: [internal]}
-        - {title: "502", enum: [upstream, unverifiable]}
-        - {title: "503", enum: [unavailable, country-unreachable, passport-moving, paused]}
-        - {title: "507", enum: [full]}
+      type: string
+      if: {} # always holds: validators apply the list, and generators make a plain string
+      then:
+        oneOf:
+          - {title: "400", enum: [invalid]}
+          - {title: "401", enum: [unauthorised]}
+          - title: "403"
+            enum: [revoked, replaced, expired, outside-grant, country-suspended, provider-inactive, grantee-inactive,
+              epoch-changed, use-not-accredited, passport-inactive, key-gone, strand-gone, class-changed, not-yours,
+              bad-signature, wrong-scope, invitation, blocked, quota]
+          - {title: "404", enum: [not-found]}
+          - {title: "405", enum: [method]}
+          - {title: "409", enum: [conflict, damaged, moving]}
+          - {title: "412", enum: [precondition]}
+          - {title: "413", enum: [too-large]}
+          - {title: "416", enum: [range]}
+          - {title: "429", enum: [rate, frequency]}
+          - {title: "500", enum: [internal]}
+          - {title: "502", enum: [upstream, unverifiable]}
+          - {title: "503", enum: [unavailable, country-unreachable, passport-moving, paused]}
+          - {title: "507", enum: [full]}

@@ -70,7 +70,7 @@ paths:
       parameters:
         - {name: from, in: query, description: The first month., schema: {$ref: "#/components/schemas/Month"}}
         - {name: to, in: query, description: The last month., schema: {$ref: "#/components/schemas/Month"}}
-        - {name: format, in: query, description: "The default is ndjson, or csv with Accept: text/csv.", schema: {enum: [ndjson, csv]}}
+        - {name: format, in: query, description: "The default is ndjson, or csv with Accept: text/csv.", schema: {type: string, enum: [ndjson, csv]}}
       responses:
         "200":
           description: |
@@ -136,7 +136,7 @@ paths:
         required: true
         description: Up to 16 MiB. The file keeps its Content-Type.
         content:
-          "*/*": {}
+          "*/*": {schema: {type: string, format: binary}}
       responses:
         "201": {$ref: "#/components/responses/Appended"}
         default: {$ref: "#/components/responses/Problem"}
@@ -210,6 +210,7 @@ components:
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
     permission:
       name: permission
+      x-go-name: PermissionID # a schema has the name Permission
       in: query
       description: Use only this permission. Otherwise the active come first, then those with more months, then the newer.
       schema: {type: string}
@@ -235,7 +236,7 @@ components:
     Appended:
       description: The vault has stored it.
       headers:
-        Idempotent-Replayed: {description: The answer is that to an earlier request., schema: {const: "true"}}
+        Idempotent-Replayed: {description: The answer is that to an earlier request., schema: {type: string, const: "true"}}
       content:
         application/json:
           schema:
@@ -250,7 +251,7 @@ components:
       headers:
         Content-Disposition: {required: true, schema: {type: string, pattern: ^attachment}}
         Content-Security-Policy: {required: true, schema: {type: string, pattern: ^sandbox}}
-        X-Content-Type-Options: {required: true, schema: {const: nosniff}}
+        X-Content-Type-Options: {required: true, schema: {type: string, const: nosniff}}
         Etag: {schema: {type: string}}
         Repr-Digest: {description: RFC 9530., schema: {type: string}}
       content:
@@ -273,13 +274,13 @@ components:
       required: [id, state, scopes, provider, purpose, actions, classes, shapes, links, granted, expires]
       properties:
         id: {type: string, description: It stays the same when she moves to another vault.}
-        state: {enum: [active, suspended, revoked, expired]}
+        state: {type: string, enum: [active, suspended, revoked, expired]}
         reason: {type: string, description: "Why it is suspended, or given-up."}
         scopes: {$ref: "#/components/schemas/Names"}
         offer: {type: string, description: The offer that she has accepted.}
         provider: {type: string, description: Of her vault.}
         purpose: {type: string}
-        actions: {type: array, items: {enum: [read, append, subscribe]}}
+        actions: {type: array, items: {type: string, enum: [read, append, subscribe]}}
         classes: {$ref: "#/components/schemas/Names"}
         shapes: {$ref: "#/components/schemas/Names"}
         since: {$ref: "#/components/schemas/Month"}
@@ -296,7 +297,7 @@ components:
         record: {$ref: "#/components/schemas/Record"}
         source: {type: string, description: "From the file's name, which she can choose."}
         file: {type: string}
-        signature: {enum: [valid, none, void, unchecked]}
+        signature: {type: string, enum: [valid, none, void, unchecked]}
         signer: {type: string, description: The company that vouches for the record.}
         reason: {type: string, description: Why the signature is void or unchecked.}
     File:
@@ -304,7 +305,7 @@ components:
       required: [name, size, strand, permission]
       properties:
         name: {type: string}
-        size: {type: integer}
+        size: {type: integer, format: int64}
         modified: {$ref: "#/components/schemas/Time"}
         sha256: {type: string, pattern: "^[0-9a-f]{64}$"}
         damaged: {type: boolean}
