@@ -91,7 +91,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 			return invalid("policy: %v", err)
 		}
 
-		p, err := registry.ParseSignedPolicy(raw)
+		p, err := registry.ParseSignedPolicy(jws.Normalize(raw))
 		if err != nil {
 			return err
 		}

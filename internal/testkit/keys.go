@@ -2,9 +2,12 @@ package testkit
 
 import (
 	"crypto/ed25519"
+	"crypto/elliptic"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/pem"
+	"math/big"
+	"slices"
 
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -25,4 +28,14 @@ func SeededKey(seed []byte) jws.PrivateKey {
 func Seed(name string) []byte {
 	seed := sha256.Sum256([]byte("dcann test key " + name))
 	return seed[:]
+}
+
+// HighS returns the text of an ES256 message with the high form of its signature, as most libraries give half of the time.
+func HighS(m jws.Message) string {
+	header, payload, low := m.Parts()
+	s := new(big.Int).SetBytes(low[32:])
+	s.Sub(elliptic.P256().Params().N, s)
+
+	high := slices.Concat(low[:32], s.FillBytes(make([]byte, 32)))
+	return jws.FromParts(header, payload, high).Compact()
 }

@@ -123,7 +123,7 @@ func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (s
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	s.parseTokens <- struct{}{}
 	defer func() { <-s.parseTokens }()
-	return state.Parse(command, raw)
+	return state.Parse(command, normalize(raw))
 }
 
 // submit submits an object to the cluster, and enforces the limit on creations per address (DESIGN 6, rule 7). A creation

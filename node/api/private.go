@@ -6,6 +6,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -73,5 +74,5 @@ func (s recordHandlers) readAsk(c echo.Context) (*registry.Ask, error) {
 	}
 	s.parseTokens <- struct{}{}
 	defer func() { <-s.parseTokens }()
-	return registry.ParseAsk(body)
+	return registry.ParseAsk(jws.Normalize(body))
 }

@@ -79,7 +79,7 @@ func Parse(text string) (*Grant, error) {
 	return g, nil
 }
 
-// Text returns the grant as it was signed.
+// Text returns the grant as it was signed. An ES256 signature is in its low form: see jws.Normalize.
 func (g *Grant) Text() string { return g.message.Compact() }
 
 // Verify checks the signature with the grant key that the passport's proved record lists under KeyID, and

@@ -1,9 +1,6 @@
 package grant
 
 import (
-	"crypto/elliptic"
-	"math/big"
-	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -56,7 +53,7 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 	if len(text) > MaxText {
 		return t, registry.Errorf(registry.TooLarge, "the JWT has %d bytes: expected at most %d", len(text), MaxText)
 	}
-	parts := strings.Split(text, ".")
+	parts := strings.Split(string(jws.Normalize([]byte(text))), ".")
 	if len(parts) != 3 {
 		return t, invalid("the JWT has %d parts: expected a JWS, header.payload.signature", len(parts))
 	}
@@ -145,19 +142,5 @@ func (t *jwt) verify(record *registry.Record, use registry.Use) (jws.Multikey, e
 			public.Algorithm())
 	}
 
-	signature := t.signature
-	if public.Algorithm() == jws.ES256 {
-		signature = lowS(signature)
-	}
-	return key.Key, public.Verify([]byte(t.text[:strings.LastIndexByte(t.text, '.')]), signature)
-}
-
-// lowS returns the one of the two equivalent ES256 signatures that package jws accepts.
-func lowS(signature []byte) []byte {
-	s := new(big.Int).SetBytes(signature[32:])
-	other := new(big.Int).Sub(elliptic.P256().Params().N, s)
-	if other.Sign() <= 0 || other.Cmp(s) > 0 {
-		return signature
-	}
-	return slices.Concat(signature[:32], other.FillBytes(make([]byte, 32)))
+	return key.Key, public.Verify([]byte(t.text[:strings.LastIndexByte(t.text, '.')]), t.signature)
 }

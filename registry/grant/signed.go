@@ -57,9 +57,10 @@ func (s Signer) sign(typ string, content any) (jws.Message, error) {
 	return jws.Sign(s.Key, string(s.ID)+"#"+s.KeyID, typ, payload)
 }
 
-// parseStrict reads a text of type typ by the rules of DESIGN 4, and decodes its payload into content.
+// parseStrict reads a text of type typ by the rules of DESIGN 4, and decodes its payload into content. No log commits
+// to these texts, so an ES256 signature may have either form. The message has the low one.
 func parseStrict(text, typ string, content any) (jws.Message, error) {
-	m, err := jws.Parse([]byte(text), MaxText)
+	m, err := jws.Parse(jws.Normalize([]byte(text)), MaxText)
 	if err != nil {
 		return m, err
 	}

@@ -17,7 +17,8 @@
 //     refused.
 //   - A signature has 64 bytes. Ed25519 signatures are checked as the standard library does: without cofactor
 //     and with a canonical S. The key must be the canonical encoding of a point of the prime-order subgroup.
-//     ES256 signatures are r‖s over SHA-256, with s in the lower half of the order.
+//     ES256 signatures are r‖s over SHA-256, with s in the lower half of the order. [Normalize] gives
+//     another library's signature that form.
 //   - The name of a message is "b" + base32(multihash(sha2-256(signing input))). It does not depend on the
 //     signature, so a second valid signature over the same content gives the same name.
 //

@@ -152,7 +152,7 @@ func jsonError(err error) *Error {
 		case errors.As(semantic.Err, &own):
 			return &Error{own.Kind, at + own.Msg}
 		case errors.Is(semantic.Err, json.ErrUnknownName):
-			return invalid("%sunknown member", at)
+			return unknownMember(semantic.JSONPointer)
 		case errors.Is(semantic.Err, strconv.ErrRange):
 			return invalid("%snumber out of range, expected %s", at, expected(semantic.GoType))
 		case semantic.JSONKind != 0 && semantic.GoType != nil && wrongKind:
@@ -179,6 +179,15 @@ func jsonError(err error) *Error {
 		return invalid("the JSON text is empty or ends too early")
 	}
 	return invalid("not JSON: %v", err)
+}
+
+// unknownMember has advice for the claims that some JWT libraries add without being asked.
+func unknownMember(p jsontext.Pointer) *Error {
+	if p == "/exp" || p == "/nbf" {
+		return invalid("%sunknown member: set your JWT library to add no %s (in .NET, SetDefaultTimesOnTokenCreation = false)",
+			place(p), p.LastToken())
+	}
+	return invalid("%sunknown member", place(p))
 }
 
 func found(k jsontext.Kind) string {

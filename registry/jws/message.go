@@ -98,6 +98,9 @@ func parseHeader(raw []byte) (Header, error) {
 		return Header{}, invalid("JWS header: %v", err)
 	}
 	switch {
+	case h.Alg == "EdDSA":
+		return Header{}, invalid(`JWS header: alg is "EdDSA", expected Ed25519 or ES256: set alg to Ed25519 (RFC 9864), ` +
+			"or sign with a P-256 key and ES256 if your JWT library lacks that name")
 	case h.Alg != Ed25519 && h.Alg != ES256:
 		return Header{}, invalid("JWS header: alg is %s, expected Ed25519 or ES256", quoted(string(h.Alg)))
 	case h.Kid == "":

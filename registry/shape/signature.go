@@ -96,7 +96,7 @@ func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ 
 
 func parseSignature(text []byte) (_ *Signature, err error) {
 	s := new(Signature)
-	if s.message, err = jws.Parse(text, grant.MaxText); err != nil {
+	if s.message, err = jws.Parse(jws.Normalize(text), grant.MaxText); err != nil {
 		return nil, err
 	}
 	if err := jws.DecodeJSON(s.message.Payload(), &s.Signed); err != nil {

@@ -3,7 +3,6 @@ package gate
 import (
 	"errors"
 	"net/http"
-	"strings"
 
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -25,11 +24,10 @@ type dataHandlers struct {
 }
 
 // serve chooses the handler by the request's token and method. route is the URL's path, relative to the gate's base URL.
+//
+// route is decoded once, so the %2F of a generated client is a slash in it. Never decode it again, or clean it: the access
+// check and the backend must see the same path.
 func (h *dataHandlers) serve(c *call, route string) error {
-	if raw := c.r.URL.RawPath; strings.Contains(raw, "%2f") || strings.Contains(raw, "%2F") {
-		return grant.Errorf(vault.Invalid, "the path has an encoded slash: a name cannot contain one")
-	}
-
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	b, err := h.tokens.open(c.caller().authorization)
 	name, isGrant := b.grant()

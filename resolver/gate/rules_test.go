@@ -106,7 +106,7 @@ func newRulesScene(t *testing.T) *rulesScene {
 	return s
 }
 
-// highS makes ES256 signatures with a high S. They are valid ECDSA, but DCANN's own formats forbid them.
+// highS makes ES256 signatures with a high S, as most libraries do half of the time.
 type highS struct{ jws.Signer }
 
 func (h highS) Sign(input []byte) ([]byte, error) {

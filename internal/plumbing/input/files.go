@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -18,7 +19,7 @@ func TrustFile(path string) ([]byte, error) {
 // Statement reads a file with one signed statement, which may have been broken into lines or put in quotes.
 func Statement(path string) ([]byte, error) {
 	text, err := ReadFile(path, 2*registry.MaxStatement)
-	text = []byte(Token(string(text)))
+	text = jws.Normalize([]byte(Token(string(text))))
 	if len(text) == 0 && err == nil {
 		err = fmt.Errorf("%s is empty: expected a signed statement", path)
 	}

@@ -93,7 +93,7 @@ var periodPattern = regexp.MustCompile(`^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$`)
 // VerifyTable returns the table in a text, if it is one for these questions, and the coalition has signed it with a
 // sign key of its proved record that was not retired then. The error's kind is TooLarge, Invalid or BadSignature.
 func (q *Questions) VerifyTable(text string, coalition registry.ID, record *registry.Record) (*Table, error) {
-	m, err := jws.Parse([]byte(strings.TrimSpace(text)), MaxTable)
+	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(text))), MaxTable)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
 // Validation that requests, grants and receipts share: the error type, checks of single values, and strict parsing of
 // a JWS (FORMAT.md, "Grants").
 import { fromBase64, nameOf, toBase64, utf8 } from './bytes.js'
-import { verify } from './keys.js'
+import { lowS, verify } from './keys.js'
 
 /**
  * @typedef {{id: string, keyId: string, key: import('./index.js').Key}} Signer A key, the record that lists it, and its
@@ -191,12 +191,14 @@ export async function readSigned(text, typ, maxBytes) {
   const { header, payload, signature, input } = split(text, maxBytes)
   checkHeader(header, typ)
 
+  // No log commits to these texts, so an ES256 signature may have either s.
+  const canonical = header.alg === 'ES256' && signature.length === 64 ? lowS(signature) : signature
   return {
     text,
     content: payload,
     keyId: keyIdIn(header.kid, payload.iss),
     name: await nameOf(input),
-    signedBy: (multikey) => verify(multikey, header.alg, signature, utf8(input)),
+    signedBy: (multikey) => verify(multikey, header.alg, canonical, utf8(input)),
   }
 }
 

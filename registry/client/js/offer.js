@@ -16,7 +16,6 @@ import {
   Refusal,
   split,
 } from './form.js'
-import { lowS } from './keys.js'
 import { webURL } from './permission.js'
 import { GrantRequest } from './request.js'
 
@@ -35,10 +34,7 @@ export class Offer extends GrantRequest {
     super(text, checkEnvelope)
     ensure(!this.signIn, 'an offer is for anybody, so it cannot ask for a sign-in')
 
-    const { header, payload, signature } = split(text)
-    if (header.alg === 'ES256') {
-      ensure(String(lowS(signature)) === String(signature), 'the ES256 signature needs a low s')
-    }
+    const { payload } = split(text)
 
     /** The company's name for it, which a renewal keeps. */
     this.id = /** @type {string} */ (payload.id)

@@ -124,6 +124,16 @@ function toHighS(signature) {
   return concat(r, toBytes(curveOrder - s, 32))
 }
 
+await test('a grant verifies with a high s', async () => {
+  const header = { ...JSON.parse(examples["grant's header"]), alg: 'ES256' }
+  const input = `${base64(JSON.stringify(header))}.${base64(examples["grant's payload"])}`
+  const signature = toHighS(await es256Key.sign(Buffer.from(input)))
+
+  const grant = await readGrant(`${input}.${base64(signature)}`)
+  const listed = { id: 'grant-1', key: es256Key.multikey, use: ['grant'] }
+  assert.equal(await verifyGrant(grant, [listed]), listed)
+})
+
 await test('requests are accepted as other libraries write them', async () => {
   const variants = [
     { header: { alg: 'EdDSA', typ: 'JWT', x5t: 'a' }, aud: [requestClaims.aud], exp: now + 0.5, other: 1 },

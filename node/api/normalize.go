@@ -1,0 +1,58 @@
+package api
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// normalize gives the signature in the body of a write its low form: see jws.Normalize. It changes the bytes, and not the
+// parsed object, because a follower forwards the bytes to a leader that may run an earlier release.
+//
+// The body is a signed text, or JSON with a statement and a proof bundle. The bundle stays as it is, since its hashes cover
+// the signatures in it. So does a malformed body, for which the parser has the better message.
+func normalize(body []byte) []byte {
+	if jsontext.Value(body).Kind() != '{' {
+		return jws.Normalize(body)
+	}
+
+	quoted, end := findMember(body, "statement")
+	statement, err := jsontext.AppendUnquote(nil, quoted)
+	if err != nil {
+		return body
+	}
+	low, err := jsontext.AppendQuote(nil, jws.Normalize(statement))
+	if err != nil || bytes.Equal(low, quoted) {
+		return body
+	}
+	return slices.Concat(body[:end-len(quoted)], low, body[end:])
+}
+
+// findMember returns the value of a JSON object's member, and the offset at which that value ends. The value is nil if the
+// object lacks the member, or is malformed before it.
+func findMember(object []byte, name string) (value jsontext.Value, end int) {
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true)) // copies nothing, keeps no names
+	if _, err := decoder.ReadToken(); err != nil {
+		return nil, 0
+	}
+
+	for decoder.PeekKind() == '"' {
+		token, err := decoder.ReadToken()
+		if err != nil {
+			break
+		}
+		found := token.String() == name
+
+		value, err := decoder.ReadValue()
+		if err != nil {
+			break
+		}
+		if found {
+			return value, int(decoder.InputOffset())
+		}
+	}
+	return nil, 0
+}

@@ -1,0 +1,52 @@
+package jws
+
+import (
+	"bytes"
+	"crypto/elliptic"
+	"math/big"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+)
+
+// Normalize returns a compact JWS with its ES256 signature in the low form, the only one that [Message.Verify] accepts.
+// Most JWT libraries give the high form for half of their signatures. Both forms prove the same, and the message's name
+// does not change. The disclosures of an SD-JWT may follow the JWS.
+//
+// Call it on a text that comes from its signer, and store the result. Do not call it on a text from a log or a proof,
+// whose hashes cover the signature.
+//
+// Any other text is returned as it is, also a malformed one. The input is never modified.
+func Normalize(text []byte) []byte {
+	compact, _, _ := bytes.Cut(text, []byte("~"))
+	start := bytes.LastIndexByte(compact, '.') + 1
+	if len(compact)-start != strictBase64.EncodedLen(SignatureLen) {
+		return text
+	}
+
+	sig, err := appendBase64(nil, compact[start:])
+	if err != nil || bytes.Compare(sig[32:], halfOrder) <= 0 || !namesES256(compact) {
+		return text
+	}
+
+	r := new(big.Int).SetBytes(sig[:32])
+	s := new(big.Int).SetBytes(sig[32:])
+	if s.Cmp(elliptic.P256().Params().N) >= 0 { // no signature in either form
+		return text
+	}
+	return slices.Concat(text[:start], []byte(EncodeBase64(lowS(r, s))), text[len(compact):])
+}
+
+// namesES256 reports whether the header of a compact JWS has the algorithm ES256. It ignores the other members.
+func namesES256(compact []byte) bool {
+	encoded, _, _ := bytes.Cut(compact, []byte("."))
+	raw, err := appendBase64(nil, encoded)
+	if err != nil {
+		return false
+	}
+
+	var header struct {
+		Alg Algorithm `json:"alg"`
+	}
+	return json.Unmarshal(raw, &header) == nil && header.Alg == ES256
+}
