@@ -30,16 +30,19 @@ import (
 type answer struct {
 	Result
 	Format   int                                 `json:"v,omitzero"`         // answerFormat; only for an organisation
-	Foreign  []foreign                           `json:"foreign,omitempty"`  // strands with a provider in another country
+	Foreign  []loggedAcceptance                  `json:"foreign,omitempty"`  // strands with a provider in another country
 	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // its final count and hash in each former country
 	Own      uint64                              `json:"own,omitzero"`       // sum of the counts of record and strands only
 	Keys     []uint32                            `json:"keys,omitempty"`     // hashes of the keys that were trusted at the fetch
 	Due      []dueCount                          `json:"due,omitempty"`      // counts to store after the answer; for crash recovery
 
+	Extensible *extensible `json:"follow,omitzero"` // nil if a followed log must not prolong its life
+
 	country     registry.Country // the country that gave the answer
 	fingerprint []byte           // set when read from the cache: see fingerprintOf
 	past        bool             // the answer is about an earlier version of the record
 	partial     bool             // a provider is not proved, or has changed since
+	rejoin      bool             // a provider of the same country has changed: see Resolver.rejoinLocalProviders
 	fetched     time.Time
 	strands     []merkle.Key
 	counts      uint64 // sum of the entry counts of record, strands and providers; counts only grow, so any change alters the sum
@@ -77,18 +80,30 @@ func (a *answer) sumCounts(countOf func(merkle.Key) (uint64, error)) (own, all u
 		err = cmp.Or(err, failed)
 	}
 
-	for _, k := range a.strands {
+	for _, k := range a.ownSubjects() {
 		add(k)
 	}
-	add(merkle.RecordKey(string(a.ID)))
 	own = all
 
-	for _, s := range a.Strands {
-		if s.Provider.Country() == a.country {
-			add(merkle.RecordKey(string(s.Provider)))
-		}
+	for _, k := range a.providerSubjects() {
+		add(k)
 	}
 	return own, all, err
+}
+
+// ownSubjects returns the subjects of the strands and of the record.
+func (a *answer) ownSubjects() []merkle.Key {
+	return append(slices.Clip(a.strands), merkle.RecordKey(string(a.ID)))
+}
+
+// providerSubjects returns the subject of each strand's provider, if that is in the same country.
+func (a *answer) providerSubjects() (subjects []merkle.Key) {
+	for _, s := range a.Strands {
+		if s.Provider.Country() == a.country {
+			subjects = append(subjects, merkle.RecordKey(string(s.Provider)))
+		}
+	}
+	return subjects
 }
 
 // sameOwn reports whether the stored answer a and the new answer next agree on the record and its strands.

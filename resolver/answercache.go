@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
 // This file caches verified answers, and decides when a cached answer may be used:
@@ -112,19 +113,48 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 	} else if a.Status == "" {
 		ttl = min(ttl, absenceLife)
 	}
+
+	// In a followed country, the log can end the answer early, or extend it.
+	news := c.fetcher.newsOf(a, s.stamp)
+	joinable := false
+	if news.state != nil && !news.state.doubt {
+		joinable = c.extend(a, news, home)
+	}
 	good := a.goodFor(ttl, c.options.MaxAge)
-	if _, all, err := a.sumCounts(s.entries); err != nil || all != a.counts || !good.has(c.options.Now()) {
+	if !good.has(c.options.Now()) {
 		return nil
 	}
+
+	recordChanged, providerChanged := s.changesOf(a, news)
+	if recordChanged || providerChanged && !joinable {
+		return nil
+	}
+	a.rejoin = providerChanged
 
 	s.stamp.addDependency(good, s.country, home)
 	return a
 }
 
-// hasRecent cheaply predicts whether recent would return an answer. It checks only the fetch time.
+// changesOf reports what is known to have changed since an answer, by the stored counts or by the followed log. record includes the
+// strands. A count that cannot be read is taken for a change of the record.
+func (s countryStore) changesOf(a *answer, n news) (record, provider bool) {
+	own, all, err := a.sumCounts(s.entries)
+	counted := all != a.counts
+	record = err != nil || counted && own != a.Own || n.own == follow.Changed
+	return record, counted || n.providers == follow.Changed
+}
+
+// hasRecent cheaply predicts whether recent would return an answer. It checks only the fetch time, unless the country
+// is followed.
 func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 	s := c.store.forCountry(country, nil)
 	ttl := c.options.Refresh
+	if c.fetcher.followers[country] != nil {
+		home, err := c.trust.Registry(c.fetcher.background.life, country)
+		const search = false
+		return err == nil && c.recent(s, id, home, ttl, search) != nil
+	}
+
 	key := s.answerKey(id)
 	raw, _ := s.Get(Answers, key)
 	if raw == nil {
@@ -143,24 +173,27 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registr
 	defer s.lock(id).Unlock()
 
 	a, log := s.answer(id, home.Signers)
+	if a == nil {
+		return nil
+	}
+	news := c.fetcher.newsOf(a, nil)
+	joinable := c.extend(a, news, home) // so that its age counts from the last poll
 	if !c.usableAsFallback(a, log, home) {
 		return nil
 	}
 
-	// own sums the counts of the record and its strands. all also includes the providers.
-	own, all, err := a.sumCounts(s.entries)
-	if all != a.counts && a.Due != nil { // a process may have crashed between writing the answer and its counts
+	recordChanged, providerChanged := s.changesOf(a, news)
+	if (recordChanged || providerChanged) && a.Due != nil { // a process may have crashed between writing the answer and its counts
 		s.completeCounts(a)
-		own, all, err = a.sumCounts(s.entries)
+		recordChanged, providerChanged = s.changesOf(a, news)
 	}
-	changed := all != a.counts
-	recordChanged := changed && own != a.Own
-	if err != nil || recordChanged {
+	if recordChanged {
 		return nil
 	}
 
+	a.rejoin = providerChanged && joinable
 	for i := range a.Strands {
-		if changed && a.Strands[i].Provider.Country() == s.country {
+		if providerChanged && a.Strands[i].Provider.Country() == s.country {
 			withhold(&a.Strands[i], registry.CountryUnreachable)
 		}
 	}
@@ -204,9 +237,7 @@ func (a *answer) stillTrusted(home Registry) bool {
 // distrust evicts an answer that depends on an unproved claim of a node. The next fetch starts at another node.
 func (c *answerCache) distrust(country registry.Country, id registry.ID) {
 	_ = c.store.forCountry(country, nil).dropAnswer(id) // if this fails, the answer still expires
-	if home, err := c.trust.Registry(c.fetcher.background.life, country); err == nil {
-		c.fetcher.skipNode(country, home.Nodes, c.fetcher.firstOf(country, home.Nodes))
-	}
+	c.fetcher.useNextNode(c.fetcher.background.life, c.trust, country)
 }
 
 // forget evicts the answers about a record, for the given countries and for all that this process has contacted.
@@ -269,8 +300,9 @@ func (s countryStore) putAnswer(a *answer, signers *proof.Trust) {
 }
 
 // dropAnswer evicts the cached answer, and invalidates the stamps that depend on it.
-func (s countryStore) dropAnswer(id registry.ID) (err error) {
-	key := s.answerKey(id)
+func (s countryStore) dropAnswer(id registry.ID) error { return s.dropAnswerAt(s.answerKey(id)) }
+
+func (s countryStore) dropAnswerAt(key Key) (err error) {
 	for _, cache := range []Cache{s, s.of.absent} {
 		if old, unread := cache.Get(Answers, key); old != nil || unread != nil {
 			failed := cache.Update(Answers, key, func([]byte) []byte { return nil })

@@ -105,6 +105,7 @@ func (c *answerCache) answerSaver(id registry.ID, home Registry, began generatio
 			kept := *a
 			if a.partial { // a sum that never matches: the answer serves only as a fallback, with its strands withheld
 				kept.counts = 0
+				kept.Extensible = nil
 			}
 			s.putAnswer(&kept, home.Signers)
 		})

@@ -34,6 +34,9 @@
 // too old or only lacks cosignatures, or an unknown key before the root zone has been refreshed. An invalid answer
 // evicts the cached one.
 //
+// For the countries in Options.Follow, the resolver reads the log itself. A change then ends a cached answer within seconds,
+// and an unchanged one lasts up to a day.
+//
 // # Several countries
 //
 // A passport that has moved is followed to its new country, also after the old one has left a [Federation].
@@ -52,5 +55,5 @@
 //     For a [Batch], prefetch.go fetches bundles in bulk, and sharedchecks.go verifies their seal and policy once.
 //
 // flights.go runs fetches, and the steps that they share, beyond their callers' deadlines. growth.go remembers consistency proofs.
-// corruption.go detects damaged values in the cache.
+// follower.go reads the log of a followed country. corruption.go detects damaged values in the cache.
 package resolver

@@ -13,7 +13,9 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
 // This file sends a request to the nodes of one country, and picks the outcome. No node is trusted, so a failure at one node
@@ -27,7 +29,8 @@ type fetcher struct {
 	options      Options
 	store        *store
 	background   *background
-	steps        flights[*lookup] // see lookup.share
+	steps        flights[*lookup]               // see lookup.share
+	followers    map[registry.Country]*follower // not changed after New
 	historyCache historyCache
 	checked      sync.Map // country -> *checkedLog
 	first        sync.Map // country -> URL of the node to ask first
@@ -56,7 +59,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		}
 
 		a, err := l.resolve(ctx, id, q)
-		if err == nil && a.Status == "" && q.confirmsAbsence() && !l.caughtUp() {
+		if err == nil && !l.caughtUp() && f.suggestsLag(a, q) {
 			return errBehind // askNode asks again
 		}
 
@@ -74,6 +77,11 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 
 	found.answer.Refused = found.refused
 	return found.answer, nil
+}
+
+// suggestsLag reports whether an answer is worth asking for again, once the node has caught up.
+func (f *fetcher) suggestsLag(a *answer, q Query) bool {
+	return a.Status == "" && q.confirmsAbsence() || f.newsOf(a, nil).changed()
 }
 
 // askGuarded calls ask within the country's concurrency limit and circuit breaker. id is the record that q is about.
@@ -127,6 +135,9 @@ type nodeResult struct {
 	lost   bool   // the pages lack a change that was lost when the registry was restored from a backup
 	proof  Proof
 	zone   registry.ZoneVersion
+
+	checkpoint proof.Checkpoint
+	leaves     follow.Range
 
 	refused []error // the wrong answers of other nodes
 }
@@ -228,6 +239,13 @@ func (f *fetcher) firstOf(country registry.Country, nodes []string) int {
 // skipNode makes later calls start at the node after nodes[i].
 func (f *fetcher) skipNode(country registry.Country, nodes []string, i int) {
 	f.first.Store(country, nodes[(i+1)%len(nodes)])
+}
+
+// useNextNode makes later calls start at another node than now.
+func (f *fetcher) useNextNode(ctx context.Context, trust Trust, country registry.Country) {
+	if home, err := trust.Registry(ctx, country); err == nil && len(home.Nodes) > 0 {
+		f.skipNode(country, home.Nodes, f.firstOf(country, home.Nodes))
+	}
 }
 
 // askNode runs q against one node. If the node lags (errBehind), askNode retries twice with linearizable reads,

@@ -81,6 +81,9 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 		return nil, m.error
 	}
 
+	if err == nil && a.rejoin {
+		err = r.rejoinLocalProviders(ctx, a, q)
+	}
 	if err == nil && !q.RecordOnly {
 		err = r.resolveForeignProviders(ctx, a, q)
 	}

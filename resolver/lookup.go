@@ -156,9 +156,10 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		case l.lost[key].count > 0 || l.lostProvider(s):
 			withhold(&found.Strands[i], registry.CountryUnverifiable)
 		case s.Withheld == registry.ProviderForeign:
-			found.Foreign = append(found.Foreign, foreign{i, string(s.Last.Bytes()), s.Logged, s.How.Carried})
+			found.Foreign = append(found.Foreign, acceptanceOf(i, s))
 		}
 	}
+	found.Extensible = l.extensibleOf(found, a)
 
 	// These sums must match the stored counts for the cached answer to be valid. A lost subject keeps its old stored count.
 	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {

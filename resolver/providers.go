@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -14,6 +15,8 @@ import (
 // A strand is a passport's pointer to a vault. It gets endpoints only if the vault's provider has signed a statement that
 // accepts it. The passport's country logs that statement, but the provider's keys and endpoints must be proved in the
 // provider's own country. If that fails, the strand is "withheld": it is returned with a reason instead of endpoints.
+//
+// In a followed country, a changed provider of the passport's own country is joined to a cached answer in the same way.
 
 // withheldFor maps a failed lookup of a foreign provider to the reason that is reported for the strand's missing endpoint.
 var withheldFor = map[Kind]registry.Withheld{
@@ -31,13 +34,7 @@ func withhold(s *wire.Strand, why registry.Withheld) {
 // resolveForeignProviders proves the providers in other countries, and fills in the endpoints of their strands. If a country
 // fails, only the strands with providers in that country are withheld.
 func (r *Resolver) resolveForeignProviders(ctx context.Context, a *answer, q Query) error {
-	// Always ask for a provider's current record. The batch lists only the caller's identifiers.
-	q.Version = ""
-	q.Time = 0
-	q.Batch = nil
-	q.Since = nil
-
-	byCountry := map[registry.Country][]foreign{}
+	byCountry := map[registry.Country][]loggedAcceptance{}
 	for _, acceptance := range a.Foreign {
 		country := a.Strands[acceptance.Strand].Provider.Country()
 		byCountry[country] = append(byCountry[country], acceptance)
@@ -58,52 +55,75 @@ func (r *Resolver) resolveForeignProviders(ctx context.Context, a *answer, q Que
 	return nil
 }
 
-// resolveProvidersIn does the work of resolveForeignProviders for the strands of one country.
-func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []foreign, q Query) error {
+// rejoinLocalProviders computes the strands with providers in the passport's country anew. So one change of a provider costs one fetch,
+// and not one for each of its customers.
+func (r *Resolver) rejoinLocalProviders(ctx context.Context, a *answer, q Query) error {
+	return r.resolveProvidersIn(ctx, a, a.Extensible.Local, q)
+}
+
+// resolveProvidersIn proves the providers of one country, and fills in their strands.
+func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []loggedAcceptance, q Query) error {
+	// Always ask for a provider's current record. The batch lists only the caller's identifiers.
+	q.Version = ""
+	q.Time = 0
+	q.Batch = nil
+	q.Since = nil
+
 	for _, acceptance := range all {
 		s := &a.Strands[acceptance.Strand]
 		provider, err := r.answers.get(ctx, s.Provider.Country(), s.Provider, q, r.options.Refresh)
 		if e, ok := errors.AsType[*Error](err); ok && withheldFor[e.Kind] != "" {
-			s.Withheld = withheldFor[e.Kind]
+			withhold(s, withheldFor[e.Kind])
 			continue
 		}
 		if err != nil {
 			return err
 		}
 
-		acceptance.apply(s, &provider.Result)
+		abroad := s.Provider.Country() != a.country
+		acceptance.apply(s, &provider.Result, abroad)
 
 		// The result now rests on several proofs, and is only as fresh as the oldest.
-		if a.Proofs == nil {
-			a.Proofs = map[registry.ID]Proof{a.ID: a.Proof}
+		if abroad {
+			if a.Proofs == nil {
+				a.Proofs = map[registry.ID]Proof{a.ID: a.Proof}
+			}
+			a.Proofs[s.Provider] = provider.Proof
 		}
-		a.Proofs[s.Provider] = provider.Proof
 		a.Proof.AsOf = min(a.Proof.AsOf, provider.Proof.AsOf)
 		a.Proof.Stale = a.Proof.Stale || provider.Proof.Stale
 	}
 	return nil
 }
 
-// foreign is a statement in which a provider in another country accepts a strand. It is proved to be in the log, but its
-// signature is not checked yet.
-type foreign struct {
+// loggedAcceptance is the last statement of a provider about a strand. It is proved to be in the log, but whether its signature counts
+// depends on the provider's keys. Statement is empty if there is none.
+type loggedAcceptance struct {
 	Strand    int             `json:"strand"` // index in Result.Strands
 	Statement string          `json:"statement"`
 	Logged    registry.Millis `json:"logged"`
 	Carried   bool            `json:"carried,omitzero"` // it came along when the passport moved here; Logged is then the arrival
 }
 
+func acceptanceOf(index int, s proof.Strand) loggedAcceptance {
+	if s.Last == nil {
+		return loggedAcceptance{Strand: index}
+	}
+	return loggedAcceptance{index, string(s.Last.Bytes()), s.Logged, s.How.Carried}
+}
+
 // apply checks the statement against the provider's proved record, and sets the strand's endpoints or why it has none.
-func (f foreign) apply(s *wire.Strand, provider *Result) {
+func (f loggedAcceptance) apply(s *wire.Strand, provider *Result, abroad bool) {
 	record := provider.content()
 	var accepted *registry.AcceptanceState
 	if statement, err := registry.ParseAcceptance([]byte(f.Statement)); err == nil {
-		logged := registry.Logged{Time: f.Logged, Abroad: true, Carried: f.Carried}
-		s.Accepted = provider.keyring().Counts(statement, logged) // signed by a key that was valid when it was logged
-		if s.Accepted {
-			accepted = &registry.AcceptanceState{Accepted: true}
+		logged := registry.Logged{Time: f.Logged, Abroad: abroad, Carried: f.Carried}
+		if provider.keyring().Counts(statement, logged) { // signed by a key that was valid when it was logged
+			accepted = &registry.AcceptanceState{Accepted: statement.Accepted}
 		}
 	}
+	s.Accepted = accepted != nil && accepted.Accepted
+	s.Endpoint = nil
 
 	view := registry.ProviderView{Reachable: true, Status: provider.Status, Endpoints: record.Endpoints}
 	if provider.Organisation != nil {

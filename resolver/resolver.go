@@ -27,6 +27,12 @@ type Options struct {
 	// answer is cached; checkpoints and counts still are. An absence is used for at most 2 s.
 	Refresh time.Duration
 
+	// Follow names countries whose logs the resolver reads every 2 s, until Close. A cached answer of such a country is dropped
+	// as soon as the log shows a change of anything that it depends on, and is otherwise used for up to a day. Its Proof is then that
+	// of the newest checkpoint up to which all leaves are verified. Whenever the log cannot tell, Refresh applies as usual.
+	// Each country takes up to 80 MB of memory. See Resolver.FollowLag.
+	Follow []registry.Country
+
 	// MaxStale is the greatest age of a result during an outage of its country: while asking it fails with
 	// Unreachable or Stale. Such a result has Proof.Stale set.
 	// Default and at least: MaxAge. At most: LongestStale.
@@ -38,7 +44,7 @@ type Options struct {
 	Backoff bool
 
 	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be
-	// nil, and must not block.
+	// nil, and must not block. Of the polls of a followed log, it gets only the failures and the first success after them.
 	OnFetch func(country registry.Country, failure *Error)
 
 	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s. After 2 s the
@@ -81,7 +87,7 @@ type Resolver struct {
 	searches budget // rate limit on asking all countries for a passport whose country has left the federation
 }
 
-// New returns a Resolver. It does no I/O.
+// New returns a Resolver. It does no I/O, except that Options.Follow starts to poll in the background.
 func New(trust Trust, o Options) *Resolver {
 	o.MaxAge = min(cmp.Or(o.MaxAge, proof.MaxAge), proof.MaxAge)
 	o.Refresh = cmp.Or(o.Refresh, DefaultRefresh)
@@ -99,7 +105,9 @@ func New(trust Trust, o Options) *Resolver {
 
 	s := newStore(o.Cache)
 	f := &fetcher{options: o, store: s, background: newBackground()}
-	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: newAnswerCache(trust, f)}
+	answers := newAnswerCache(trust, f)
+	answers.startFollowers()
+	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: answers}
 }
 
 // Close cancels the fetches that continue in the background, and closes the idle connections.

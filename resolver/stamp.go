@@ -83,11 +83,16 @@ const versionSlots = 1 << 18
 
 func slotOf(k Key) uint32 { return binary.BigEndian.Uint32(k[:]) % versionSlots }
 
+// noteRead records the current version of a slot in stamp, which may be nil. Call it before reading the value.
+func (s *store) noteRead(stamp *Stamp, slot uint32) {
+	if stamp != nil {
+		stamp.read = append(stamp.read, slotVersion{slot, s.versions[slot].Load()})
+	}
+}
+
 // Get calls Cache.Get, and records the read in the stamp.
 func (s countryStore) Get(shelf Shelf, k Key) ([]byte, error) {
-	if s.stamp != nil {
-		s.stamp.read = append(s.stamp.read, slotVersion{slotOf(k), s.of.versions[slotOf(k)].Load()})
-	}
+	s.of.noteRead(s.stamp, slotOf(k))
 	return s.of.cache.Get(shelf, k)
 }
 

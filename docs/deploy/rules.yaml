@@ -328,6 +328,13 @@ groups:
         annotations:
           summary: "Country {{ $labels.country }} gives {{ $labels.instance }} few proved answers."
           runbook: runbook.md#a-country-gives-no-proved-answers
+      - alert: DcannFollowingStopped
+        expr: dcann_resolver_follow_lag_seconds > 60
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} no longer follows the log of country {{ $labels.country }}."
+          runbook: runbook.md#following-has-stopped
       - alert: DcannCacheFails
         expr: rate(dcann_resolver_fetches_total{result="cache-failed"}[5m]) > 0
         for: 1m

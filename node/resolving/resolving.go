@@ -38,6 +38,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/followwatch"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/trustfile"
 	"github.com/dcann/dcann/internal/plumbing/zonewatch"
@@ -70,6 +71,7 @@ type Config struct {
 	// These are as in resolver.Options. NodeTimeout is its Timeout. Without it, a node may be silent for DefaultNodeTimeout, and
 	// take resolver.GenerousTimeout in all.
 	Refresh, MaxStale, NodeTimeout time.Duration
+	Follow                         []registry.Country
 
 	HTTP            api.Config    // without Metrics
 	Deadline        time.Duration // see api.ResolverConfig
@@ -126,9 +128,13 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		return nil, err
 	}
 
+	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
+		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
+		[]string{"country", "result"})
+
 	s.transport = outbound.Reloading(c.Zone.CurrentTLS, outbound.NewFailover)
 	options := resolver.Options{
-		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: c.NodeTimeout,
+		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: c.NodeTimeout, Follow: c.Follow,
 		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: s.transport,
 	}
 	if c.NodeTimeout == 0 {
@@ -137,10 +143,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	}
 	s.resolver = resolver.New(trust, options)
 
-	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
-		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
-		[]string{"country", "result"})
-	c.HTTP.Metrics.MustRegister(s.fetches, collectors.NewGoCollector(),
+	c.HTTP.Metrics.MustRegister(s.fetches, followwatch.Metrics(s.resolver.FollowLag), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
@@ -148,6 +151,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Ready: s.ready, Deadline: c.Deadline,
 		MissesPerSecond: c.MissesPerSecond}, log)
 	if err != nil {
+		s.resolver.Close()
 		return nil, errors.Join(err, s.store.db.Close())
 	}
 	s.serveExplorer(trust, s.transport)
@@ -196,7 +200,7 @@ func (s *Server) Run(ctx context.Context) {
 			err = s.store.sync()
 		case <-sweeps:
 			sweeps = time.After(time.Hour)
-			err = s.store.sweep(ctx, max(s.config.MaxStale, proof.MaxAge))
+			err = s.store.sweep(ctx, s.answerLife())
 		case <-ctx.Done():
 			return
 		}
@@ -204,6 +208,14 @@ func (s *Server) Run(ctx context.Context) {
 			s.log.Error("the resolver's cache has failed", "error", err)
 		}
 	}
+}
+
+// answerLife returns for how long after its fetch an answer can be of use.
+func (s *Server) answerLife() time.Duration {
+	if len(s.config.Follow) > 0 {
+		return resolver.LongestStale
+	}
+	return max(s.config.MaxStale, proof.MaxAge)
 }
 
 // Close closes the cache. Run and all requests must have ended.

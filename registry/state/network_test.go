@@ -33,6 +33,10 @@ type network struct {
 // newNetwork founds the three countries, and marks the test as parallel.
 func newNetwork(t *testing.T) *network {
 	t.Parallel()
+	return foundNetwork(t)
+}
+
+func foundNetwork(t *testing.T) *network {
 	n := &network{t: t, failing: map[registry.Country]resolver.Kind{}}
 	newCountry := func(country registry.Country) *fixture {
 		fx := &fixture{t: t, store: n.open(), now: start, accreditationKey: testkit.Key(), country: country}

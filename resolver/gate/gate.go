@@ -233,6 +233,9 @@ func (g *Gate) Issuer() string {
 	return ""
 }
 
+// FollowLag is resolver.Resolver.FollowLag, for the countries in Config.Resolver.Follow.
+func (g *Gate) FollowLag() map[registry.Country]time.Duration { return g.parties.resolver.FollowLag() }
+
 // Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
 // for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
 // The texts are for the operator: they can name internal addresses.

@@ -121,6 +121,9 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 			country, err := input.Country(typed)
 			return string(country), err
 		}
+	case "follow":
+		country, err := input.Country(typed)
+		return string(country), err
 	case "undo", "version":
 		if op, err := input.OpID(typed); err == nil {
 			return string(op), nil

@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/plumbing/followwatch"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver/gate"
 )
@@ -69,11 +70,14 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 			"so revocations can be lost if that disk fails or is restored from a snapshot: put --revocations on another disk")
 	}
 
+	resolving := env.Registries.Options
+	resolving.Follow = r.follow.Countries()
+
 	m := newMonitor(env)
 	g, err := gate.New(ctx, gate.Config{
 		Provider: env.Signer.ID, Key: env.Signer.Key, KeyID: env.Signer.KeyID,
 		Rows: stores.rows, Blobs: stores.blobs, Upstream: stores.upstream, Revocations: r.revocationsPath(env.Settings),
-		Trust: env.Registries.Trust, Resolver: env.Registries.Options, Outage: r.outage,
+		Trust: env.Registries.Trust, Resolver: resolving, Outage: r.outage,
 		Invitations: r.invitations, Price: r.price, Terms: r.terms,
 		Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
 		KeepGrants: r.keepGrants, ReadOnly: r.readOnly, AcceptLoss: r.acceptLoss.at, ScrubEvery: r.scrubEvery, TempDir: data,
@@ -88,7 +92,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return nil, errors.Join(err, stores.close())
 	}
 
-	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g})
+	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g}, followwatch.Metrics(g.FollowLag))
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g, env.OpenLastBackup()), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
 		OutlivesCache: true, // holders can still revoke

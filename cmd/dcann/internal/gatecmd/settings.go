@@ -33,12 +33,14 @@ type role struct {
 	minFree     uint64
 	acceptLoss  timeFlag
 	outage      time.Duration
+	follow      server.Follow
 }
 
 func (r *role) Add(s *server.Settings) {
 	f := s.Flags
 	r.stores.add(f)
 	r.addLimits(f)
+	r.follow.Add(f)
 	f.DurationVar(&r.outage, "outage", gate.DefaultOutage,
 		"how long reads under a grant go on while a country is unreachable: 5m to 12h")
 	f.StringVar(&r.revocations, "revocations", "",

@@ -31,6 +31,7 @@ type resolverRole struct {
 	zone   cli.ZoneFlags
 	trust  string
 	nodes  []string
+	follow server.Follow
 }
 
 func (r *resolverRole) Add(s *server.Settings) {
@@ -44,6 +45,7 @@ func (r *resolverRole) Add(s *server.Settings) {
 	f.StringSliceVar(&r.nodes, "registry", nil,
 		"with --trust alone: URLs of the nodes to ask (DCANN_REGISTRY; default: those in the trust file)")
 	f.DurationVar(&c.Refresh, "refresh", resolver.DefaultRefresh, "how long an answer is used without asking again: 1s to 5m")
+	r.follow.Add(f)
 	f.DurationVar(&c.MaxStale, "max-stale", resolver.LongestStale,
 		"greatest age of an answer while its country is unreachable: 5m to 24h")
 	f.DurationVar(&c.Deadline, "deadline", api.DefaultDeadline, "how long a request waits for registries: 100ms to 20s")
@@ -62,6 +64,7 @@ func (r *resolverRole) Add(s *server.Settings) {
 func (r *resolverRole) Check(s *server.Settings) error {
 	c := &r.config
 	c.Data = s.Service.Data
+	c.Follow = r.follow.Countries()
 	c.HTTP.TrustedProxies = s.Service.TrustedProxies
 	if r.trust == "" && s.Require("zone-root") != nil {
 		return cli.Usagef("the resolver needs --zone and --zone-root, or --trust: they say which registries the resolver trusts")

@@ -131,6 +131,10 @@ DcannCountryFails:
     - dcann_resolver_fetches_total{country="xa",result="unreachable"} 0+1x12 & dcann_resolver_fetches_total{country="xb",result="proved"} 0+9x12
   quiet:
     - dcann_resolver_fetches_total{country="xa",result="unreachable"} 0+1x12 & dcann_resolver_fetches_total{country="xa",result="proved"} 0+9x12
+DcannFollowingStopped:
+  at: 3
+  fires: ['dcann_resolver_follow_lag_seconds{country="xa"} 2+60x3']
+  quiet: ['dcann_resolver_follow_lag_seconds{country="xa"} 2 62 122 2']
 DcannCacheFails:
   at: 3
   fires: ['dcann_resolver_fetches_total{result="cache-failed"} 0+1x3']

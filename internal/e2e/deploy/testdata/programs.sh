@@ -36,7 +36,7 @@ cat >questions.json <<'END'
  "texts": {"en": {"title": "Ages", "age": "Age", "value": "Years at work"}}}
 END
 
-dcann resolver "${zone[@]}" --data resolver --listen "$h:7401" &
+dcann resolver "${zone[@]}" --data resolver --follow xa --listen "$h:7401" &
 dcann wallet serve "${zone[@]}" --data host --listen "$h:7402" &
 dcann gate "${zone[@]}" --provider "$vault" --sign-key vault-sign.pem --data gate --http "127.0.0.1:$gate_port" --monitor "$h:7403" &
 dcann attestor "${zone[@]}" --attestor "$attestor" --sign-key attestor-sign.pem --data attestor --http "127.0.0.1:$attestor_port" \

@@ -1,0 +1,26 @@
+package server
+
+import (
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// Follow is the setting follow of a resolver or a gate.
+type Follow struct{ codes []string }
+
+// Add defines the flag. cli.Set checks its values.
+func (s *Follow) Add(f *pflag.FlagSet) {
+	f.StringSliceVar(&s.codes, "follow", nil,
+		"`countries` whose logs to follow, such as de,fr: their changes count within seconds, and unchanged answers stay cached for a day")
+}
+
+// Countries returns the value of resolver.Options.Follow.
+func (s *Follow) Countries() (all []registry.Country) {
+	for _, code := range s.codes {
+		if code != "" { // after a trailing comma
+			all = append(all, registry.Country(code))
+		}
+	}
+	return all
+}

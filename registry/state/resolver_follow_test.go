@@ -1,0 +1,314 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// A resolver follows three countries through a random history. After each step, all its answers must equal those of a resolver that
+// fetches each time, with their proofs. SEED chooses the history.
+func TestFollowingResolverAnswersLikeFreshOne(t *testing.T) {
+	// The resolver's shared compressor makes channels on its first use, which must not belong to the bubble.
+	outside := newNetwork(t)
+	outside.resolve(outside.newResolver(), outside.xa.createPassport(), noError)
+
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newFollowedHistory(t)
+		defer h.turn.Unlock()
+
+		steps := slices.Repeat([]func(){h.updateAndRecover, h.acceptOrWithdraw, h.acceptOrWithdraw, h.changeProvider, h.restart}, 3)
+		steps = append(steps, h.suspend, h.rename, h.revoke, h.move, h.erase, h.changePolicy, h.logZone, h.changeTrust, h.restore)
+		h.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
+		for _, step := range steps {
+			step()
+			h.check()
+		}
+
+		const typesInUse = 17 // all but those of credentials, which are reserved
+		if types := h.leafTypes(); len(types) != typesInUse {
+			t.Errorf("the history has only these types of leaves: %v", types)
+		}
+		if h.extended < h.lookups/3 {
+			t.Errorf("only %d of %d answers needed no request", h.extended, h.lookups)
+		}
+	})
+}
+
+// followedHistory has passports of xa, each with a strand at a provider in xa and one at a provider in xb.
+type followedHistory struct {
+	*network
+	random     *rand.Rand
+	providers  []*org // of xa and of xb
+	holders    []followedHolder
+	ids        []registry.ID // all that are looked up
+	formerLogs string        // lines of the trust file
+
+	turn                 sync.Mutex // held by the test while it changes the network
+	cache                resolver.Cache
+	following, reference *resolver.Resolver
+	lookups, extended    int
+	allExpire            bool // the last step must end every extension in xa
+}
+
+type followedHolder struct {
+	*person
+	strands []registry.Disclosure
+}
+
+func (p followedHolder) current() *registry.Record {
+	return p.record(p.strands[0].Digest, p.strands[1].Digest)
+}
+
+func newFollowedHistory(t *testing.T) *followedHistory {
+	h := &followedHistory{network: foundNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)), cache: resolver.NewMemory(100)}
+	h.turn.Lock()
+	h.providers = []*org{h.xa.createProvider("Near"), h.xb.createProvider("Far")}
+	h.ids = []registry.ID{h.providers[0].id}
+	h.holders = []followedHolder{h.newHolder(h.providers...), h.newHolder(h.providers...)}
+
+	h.reference = resolver.New(h, resolver.Options{Refresh: -1, Now: h.clock})
+	t.Cleanup(h.reference.Close)
+	h.restart()
+	h.check()
+	return h
+}
+
+func (h *followedHistory) Registry(ctx context.Context, c registry.Country) (resolver.Registry, error) {
+	h.turn.Lock()
+	defer h.turn.Unlock()
+	return h.network.Registry(ctx, c)
+}
+
+func (h *followedHistory) clock() time.Time {
+	h.turn.Lock()
+	defer h.turn.Unlock()
+	return h.xa.now.Time()
+}
+
+func (h *followedHistory) newHolder(providers ...*org) followedHolder {
+	strands := []registry.Disclosure{h.xa.newStrand("near", providers[0].id), h.xa.newStrand("far", providers[1].id)}
+	p := followedHolder{h.xa.createPassport(strands...), strands}
+	for i, provider := range providers {
+		h.xa.mustSucceed(h.xa.acceptFrom(h.all()[i], provider, p.id, strands[i].Digest, true))
+	}
+	h.ids = append(h.ids, p.id)
+	return p
+}
+
+// check lets every answer expire that is not extended, lets the resolver poll, and compares all answers.
+func (h *followedHistory) check() {
+	h.advance(resolver.DefaultRefresh)
+	for _, fx := range h.all() {
+		fx.publish()
+	}
+
+	h.turn.Unlock()
+	defer h.turn.Lock()
+	time.Sleep(2 * time.Second)
+	synctest.Wait()
+
+	for _, i := range h.random.Perm(len(h.ids)) {
+		id := h.ids[i]
+		h.requests = nil
+		got := h.answer(h.following, id)
+		fetched := slices.ContainsFunc(h.requests, func(path string) bool { return strings.Contains(path, string(id)) })
+		h.lookups++
+		if !fetched {
+			h.extended++
+		}
+
+		if want := h.answer(h.reference, id); got != want {
+			h.t.Fatalf("the following resolver answers\n%s\nand a fresh lookup\n%s", got, want)
+		}
+		if h.allExpire && id == h.holders[0].id && !fetched {
+			h.t.Fatalf("an answer has outlived a change that may affect all: %s", got)
+		}
+	}
+	h.allExpire = false
+}
+
+func (h *followedHistory) answer(r *resolver.Resolver, id registry.ID) string {
+	found, err := r.Resolve(h.t.Context(), string(id))
+	kind := noError
+	if e, failed := errors.AsType[*resolver.Error](err); failed {
+		found = e.Result
+		kind = e.Kind
+	}
+	if found == nil {
+		return string(kind)
+	}
+
+	// No resolver fetches the keys of a provider in bad standing. It shows that provider's acceptance only if it has them anyway.
+	for i, s := range found.Strands {
+		if strings.HasPrefix(string(s.Withheld), "provider-") {
+			found.Strands[i].Accepted = false
+		}
+	}
+	text, err := wire.Encode(found)
+	must(h.t, err)
+	return fmt.Sprintf("%s %s", kind, text)
+}
+
+// awaitFinal passes a recovery window. The answers are young when it ends, so they are not fetched again for their age.
+func (h *followedHistory) awaitFinal() {
+	h.check()
+	h.advance(untilFinal - time.Hour)
+	h.check()
+	h.advance(time.Hour)
+	h.check()
+}
+
+func (h *followedHistory) leafTypes() map[merkle.Type]bool {
+	types := map[merkle.Type]bool{}
+	for _, fx := range h.all() {
+		leaves, err := readLeaves(fx.store.db, 0, fx.store.NextPosition())
+		must(h.t, err)
+		for _, leaf := range leaves {
+			types[leaf.Type()] = true
+		}
+	}
+	return types
+}
+
+// The steps of a history follow.
+
+func (h *followedHistory) restart() {
+	h.turn.Unlock()
+	defer h.turn.Lock()
+
+	if h.following != nil {
+		h.following.Close()
+	}
+	h.following = resolver.New(h, resolver.Options{Cache: h.cache, Now: h.clock, Follow: []registry.Country{"xa", "xb", "xc"}})
+	h.t.Cleanup(h.following.Close)
+	synctest.Wait()
+}
+
+func (h *followedHistory) updateAndRecover() {
+	p := h.holders[h.random.IntN(len(h.holders))]
+	p.grantKey = testkit.Key()
+	h.xa.mustUpdate(p.person, secondKey, p.current(), p.strands...)
+	h.check()
+	h.xa.mustRecover(p.person, firstKey, p.head, p.current(), p.strands...)
+}
+
+func (h *followedHistory) acceptOrWithdraw() {
+	p := h.holders[h.random.IntN(len(h.holders))]
+	i := h.random.IntN(len(h.providers))
+	h.xa.mustSucceed(h.xa.acceptFrom(h.all()[i], h.providers[i], p.id, p.strands[i].Digest, h.random.IntN(3) > 0))
+}
+
+// changeProvider moves both providers. A replaced key also voids all that it has accepted.
+func (h *followedHistory) changeProvider() {
+	for i, o := range h.providers {
+		o.url = fmt.Sprintf("https://vault.example/%d/", o.seq)
+		if h.random.IntN(4) == 0 {
+			o.signKey = testkit.Key()
+		}
+		h.all()[i].mustUpdate(&o.person, firstKey, o.orgRecord())
+	}
+}
+
+func (h *followedHistory) setStatus(status registry.OrgStatus) {
+	for i, o := range h.providers {
+		fx := h.all()[i]
+		fx.mustSucceed(fx.submitStatus(o.id, o.head, status, 1))
+	}
+}
+
+func (h *followedHistory) suspend() {
+	h.setStatus(registry.OrgSuspended)
+	h.check()
+	h.setStatus(registry.OrgActive)
+}
+
+func (h *followedHistory) rename() {
+	o := h.providers[0]
+	o.name += " Ltd"
+	h.xa.mustUpdate(&o.person, firstKey, o.orgRecord())
+	h.check()
+	h.setStatus(registry.OrgActive)
+}
+
+// revoke ends a provider that is never looked up itself, so that only its leaves tell of its changes.
+func (h *followedHistory) revoke() {
+	o := h.xa.createProvider("Doomed")
+	p := h.newHolder(o, h.providers[1])
+	h.check()
+	h.xa.mustWithdraw(o, p.id, p.strands[0].Digest)
+	h.check()
+	h.xa.mustSucceed(h.xa.submitStatus(o.id, o.head, registry.OrgRevoked, 1))
+}
+
+func (h *followedHistory) move() {
+	p := h.newHolder(h.providers...)
+	h.check()
+	h.xa.mustApply(p.person, h.xa.signTransfer(p.person, h.xb.country))
+	h.awaitFinal()
+	h.xb.mustSucceed(h.xb.submitAllPages(ArrivalCommand, h.xa.arrivalOf(p.person, p.id)))
+}
+
+// erase deactivates with the weaker key, so the answer has a finalAt, which ends without a leaf.
+func (h *followedHistory) erase() {
+	p := h.newHolder(h.providers...)
+	h.check()
+	h.xa.mustApply(p.person, h.xa.signOp(p.person, registry.Deactivate, secondKey, noUndo, nil))
+	h.awaitFinal()
+	h.xa.mustErase(p.person)
+}
+
+func (h *followedHistory) changePolicy() {
+	next := *h.xa.store.Policy()
+	next.Version++
+	next.Iat = h.xa.now.Unix()
+	h.xa.mustSucceed(h.xa.submitPolicy(next, h.xa.accreditationKey))
+	h.allExpire = true
+}
+
+func (h *followedHistory) logZone() {
+	first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}
+	proposal, err := h.xa.store.ZoneProposal(registry.ZoneVersion{Root: first, Targets: first})
+	h.xa.mustSucceed(h.xa.submit(proposal, nil, err))
+	h.allExpire = true
+}
+
+func (h *followedHistory) changeTrust() {
+	h.formerLogs += proof.SuccessorLine("registry.example/xc/2", testkit.Key().Public().Multikey())
+	h.setZone(h.formerLogs)
+	h.allExpire = true
+}
+
+// restore loses a withdrawal that both resolvers have proved.
+func (h *followedHistory) restore() {
+	p := h.newHolder(h.providers...)
+	h.check()
+	backup := h.fork(h.xa)
+	h.xa.mustWithdraw(h.providers[0], p.id, p.strands[0].Digest)
+	h.check()
+
+	h.formerLogs += "log " + h.xa.store.Log().Published().Key + "\n"
+	backup.now = h.xa.now
+	backup.mustSucceed(backup.submit(IncarnationProposal(backup.store.NextPosition(), backup.index), nil, nil))
+	backup.publish()
+	h.xa = backup
+	h.setZone(h.formerLogs)
+	h.allExpire = true
+	h.check()
+
+	h.changeProvider() // this must not bring the lost strand back
+}

@@ -1,0 +1,248 @@
+package resolver
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Package state has a test that compares a following resolver with a fresh one over random histories of real registries.
+
+// onePoll is enough for a poll to begin and to end.
+const onePoll = pollEvery + 4*roundTrip
+
+// whileFollowing runs a test with a following resolver, whose answer about Alice would have expired by now without that.
+func whileFollowing(t *testing.T, test func(*distant)) {
+	atDistance(t, func(d *distant) {
+		d.options.Follow = []registry.Country{rogue.Country}
+		d.options.Now = func() time.Time { return time.Now().Add(time.Duration(d.ahead.Load())) }
+		d.restart()
+		d.wantEndpoint(endpoint)
+		d.skip(10 * time.Minute)
+		test(d)
+	})
+}
+
+// skip moves the clocks forward without the polls in between. It then publishes, and waits for a poll.
+func (d *distant) skip(later time.Duration) rogue.View {
+	d.advance(later)
+	v := d.publish()
+	time.Sleep(onePoll)
+	return v
+}
+
+// fetchesAlice reports whether a lookup of Alice asks for her.
+func (d *distant) fetchesAlice() bool {
+	return d.measure(func() { d.mustResolve(d.Alice) }).count(string(d.Alice)) > 0
+}
+
+func (d *distant) wantProofOf(v rogue.View, stale bool) {
+	d.Helper()
+	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.Sealed().Seal.Time || p.Stale != stale {
+		d.Errorf("got the proof %+v, want that of size %d, stale: %t", p, v.Size, stale)
+	}
+}
+
+func TestFollowedAnswerLastsAtMostOneDay(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		d.Grow(2 * tileWidth)
+		v := d.skip(17 * time.Hour)
+		if d.fetchesAlice() {
+			d.Error("an unchanged answer was fetched again after 17 hours")
+		}
+		d.wantProofOf(v, false)
+
+		d.skip(7*time.Hour - 11*time.Minute)
+		if !d.fetchesAlice() {
+			d.Error("an answer was not fetched again within a day")
+		}
+	})
+}
+
+func TestLeafEndsAnswerStampAndFallback(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		stamp := new(Stamp)
+		rogue.Must(d.resolver.Find(d.Context(), string(d.Alice), Query{Stamp: stamp}))
+		if !d.resolver.Current(stamp) {
+			d.Error("the stamp of an extended answer is not current")
+		}
+
+		d.Accept(false)
+		d.skip(0)
+		if d.resolver.Current(stamp) {
+			d.Error("the stamp is current after a withdrawal")
+		}
+		d.serve("node", nil)
+		d.wantError(d.Alice, Unreachable, "")
+	})
+}
+
+func TestErasureDeletesFollowedAnswer(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		d.Deactivate()
+		d.Erase()
+		d.skip(0)
+		if d.resolver.store.forCountry(rogue.Country, nil).rawAnswer(d.Alice) != nil {
+			d.Error("the cache still has the erased passport")
+		}
+	})
+}
+
+func TestChangedProviderIsFetchedWithoutItsCustomers(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		d.MoveVault("https://new.example/")
+		last := d.skip(0)
+		got := d.measure(func() {
+			d.wantEndpoint("https://new.example/s/8f3c/")
+			d.wantEndpoint("https://new.example/s/8f3c/")
+		})
+		if got.count(string(d.Vault)) != 1 || got.count(string(d.Alice)) != 0 {
+			d.Errorf("got the requests %q, want one for the provider, and none for its customer", got.requests)
+		}
+
+		// In an outage, the answer is as old as the last poll, and not as its fetch.
+		d.serve("node", nil)
+		time.Sleep(2 * DefaultRefresh)
+		d.wantEndpoint("https://new.example/s/8f3c/")
+		d.wantProofOf(last, true)
+	})
+}
+
+func TestLaggingNodeMustCatchUpWithFollowedLog(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		before := d.skip(0)
+		d.Update()
+		after := d.skip(0)
+
+		lags := func(r *http.Request) bool { return asksFor(d.Alice)(r) && r.FormValue(wire.ParamConsistency) == "" }
+		d.serve("node", routeIf(lags, before, after))
+		if r := d.mustResolve(d.Alice); r.Seq != 1 {
+			d.Errorf("got seq %d, although the log has shown the update", r.Seq)
+		}
+	})
+}
+
+// The last two leaves are a withdrawal and the seal. The node does not answer for Alice, so her cached answer shows.
+func TestWithheldOrAlteredLeavesNeverAdvanceAsOf(t *testing.T) {
+	const entry = 2 + merkle.LeafSize
+	const atType, atSubject = 3, 4
+	alter := func(at int, mask byte) func([]byte) []byte {
+		return func(tile []byte) []byte {
+			tile[len(tile)-2*entry+at] ^= mask
+			return tile
+		}
+	}
+
+	for name, edit := range map[string]func([]byte) []byte{
+		"all withheld":    func([]byte) []byte { return nil },
+		"one left out":    func(tile []byte) []byte { return append(tile[:len(tile)-2*entry], tile[len(tile)-entry:]...) },
+		"another subject": alter(atSubject, 1),
+		"an unknown type": alter(atType, 0x80),
+	} {
+		t.Run(name, func(t *testing.T) {
+			whileFollowing(t, func(d *distant) {
+				verified := d.skip(0)
+				d.Accept(false)
+				v := d.Seal()
+				d.serve("node", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					switch honest := httptest.NewRecorder(); {
+					case asksFor(d.Alice)(r):
+						rogue.Refuse(w, registry.Unavailable)
+					case strings.Contains(r.URL.Path, "/entries/"):
+						v.ServeHTTP(honest, r)
+						respondWith(wire.TypeTile, string(edit(honest.Body.Bytes())))(w, r)
+					default:
+						v.ServeHTTP(w, r)
+					}
+				}))
+
+				time.Sleep(10 * time.Second)
+				d.wantProofOf(verified, true)
+				if lag := d.resolver.FollowLag()[rogue.Country]; lag < 10*time.Second {
+					d.Errorf("got a lag of %s, want at least 10s", lag)
+				}
+
+				d.skip(0)
+				d.wantEndpoint(string(registry.Withdrawn))
+				if lag := d.resolver.FollowLag()[rogue.Country]; lag > onePoll {
+					d.Errorf("after the fault: got a lag of %s", lag)
+				}
+			})
+		})
+	}
+}
+
+func TestCheckpointWithoutQuorumExtendsNothing(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		auditor := rogue.Must(witness.NewCosigner("auditor.example", testkit.Key()))
+		d.trustFile = "witness auditor " + auditor.Key() + "\nlog " + d.Key() + "\nquorum auditor\n"
+		cosigned := d.Seal()
+		cosigned.Note += rogue.Must(auditor.Cosign(cosigned.Note, cosigned.Time))
+		d.serve("node", cosigned)
+		d.restart()
+		d.wantEndpoint(endpoint)
+
+		time.Sleep(DefaultRefresh)
+		if d.fetchesAlice() {
+			d.Error("with the quorum, the answer was fetched again")
+		}
+		d.skip(0)
+		d.wantProofOf(cosigned, true)
+	})
+}
+
+func TestRestartRereadsTheLeavesThatAnswersNeed(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		others := d.lookups(2)
+		d.publish()
+		d.measure(others...)
+
+		d.resolver.Close()
+		d.Update()
+		d.Grow(3 * tileWidth)
+		d.skip(time.Hour)
+		d.restart()
+		time.Sleep(onePoll)
+
+		if d.measure(others[0]).took == 0 {
+			d.Error("an answer was extended over leaves that nobody has read")
+		}
+		time.Sleep(onePoll)
+		if took := d.measure(others[1]).took; took > 0 {
+			d.Errorf("after the older leaves were read, an unchanged answer took %s", took)
+		}
+		if d.mustResolve(d.Alice).Seq != 1 {
+			d.Error("a change during the stop was missed")
+		}
+	})
+}
+
+func TestFollowerCatchesUpInSteps(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		d.mustResolve(d.Vault)
+		d.Grow(leavesAtOnce)
+		d.Update()
+		d.advance(time.Hour)
+		v := d.publish()
+
+		for d.resolver.FollowLag()[rogue.Country] > onePoll {
+			if d.resolver.answers.hasRecent(rogue.Country, d.Vault) {
+				d.Fatal("an answer was extended before all leaves were read")
+			}
+			time.Sleep(roundTrip / 7)
+		}
+		if took := d.measure(func() { d.mustResolve(d.Vault) }).took; took > 0 || !d.fetchesAlice() {
+			d.Errorf("the unchanged provider took %s; want only Alice to be fetched", took)
+		}
+		d.wantProofOf(v, false)
+	})
+}

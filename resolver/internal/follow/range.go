@@ -1,0 +1,38 @@
+package follow
+
+import (
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// Range is a run of verified leaves. Only Verify makes one, so no unchecked leaf can enter a Table.
+type Range struct {
+	leaves []merkle.Leaf
+	end    merkle.Log
+}
+
+// Verify checks that leaves lead from the log start to the log with this size and root, which the caller has proved. start need
+// not be trusted. The error's kind is Unverifiable.
+func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (Range, error) {
+	end, _ := start.Append(leaves...)
+	if end.Size() != size || end.Root() != root {
+		return Range{}, registry.Errorf(registry.Unverifiable,
+			"the node's log entries from %d to %d do not fit the log's signed checkpoint", start.Size(), size)
+	}
+	return Range{leaves, end}, nil
+}
+
+// End returns the log after the last leaf.
+func (r Range) End() merkle.Log { return r.end }
+
+func (r Range) from() int64 { return r.end.Size() - int64(len(r.leaves)) }
+
+// Erased returns the records that the leaves erase.
+func (r Range) Erased() (subjects []merkle.Key) {
+	for _, leaf := range r.leaves {
+		if leaf.Type() == merkle.TypeErase {
+			subjects = append(subjects, leaf.Subject())
+		}
+	}
+	return subjects
+}
