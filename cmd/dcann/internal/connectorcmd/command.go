@@ -28,6 +28,6 @@ Begin with dcann connector init, which writes the settings. Browsers and vaults 
 on your accredited domain. Only your applications may reach --api.`,
 		Example: `  dcann connector --config connector/connector.yaml`,
 	})
-	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a))
+	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a), newRotateKeysCommand(a))
 	return c
 }

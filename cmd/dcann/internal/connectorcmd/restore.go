@@ -69,6 +69,7 @@ whom you have forgotten since is back too: forget her again.`,
 		}
 
 		a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
+		a.Say(`it also brought back the login keys of that time: if you have run "dcann connector rotate-keys" since, run it again`)
 		return a.Did(done, "restored the %s", describeBackup(done))
 	}
 	return c

@@ -67,6 +67,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config, lastBackup))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup))
+	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
 	return &server.Parts{Public: c.Public, Admin: admin, Ready: c.Ready,
 		Describe: func(ready *server.Readiness) {
 			ready.Issuer = config.URL

@@ -43,6 +43,7 @@ var openAPI []byte
 type api struct {
 	Config
 	applications map[[sha256.Size]byte]customers.Application // by the digest of the secret, so timing tells nothing of that
+	accessLog    *accessLog
 }
 
 // routes are all that need a secret.
@@ -65,7 +66,7 @@ func New(config Config) http.Handler {
 	config.Stall = cmp.Or(config.Stall, DefaultStall)
 	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
 
-	a := &api{config, map[[sha256.Size]byte]customers.Application{}}
+	a := &api{config, map[[sha256.Size]byte]customers.Application{}, newAccessLog(config.Log)}
 	for _, application := range config.Store.Applications() {
 		a.applications[sha256.Sum256([]byte(application.Secret))] = application
 		if application.SecondSecret != "" {
@@ -104,7 +105,9 @@ func (a *api) handler(handle func(*call) error) http.HandlerFunc {
 		}
 		if err != nil {
 			c.refuse(err)
+			return
 		}
+		a.accessLog.record(c, "")
 	}
 }
 

@@ -32,6 +32,7 @@ type call struct {
 	stalled *time.Timer // ends the context of r
 	renewed time.Time   // when progress last moved the deadlines
 	begun   bool        // the status is sent
+	status  int         // 0 unless writeHeader was called
 }
 
 func (c *call) ctx() context.Context { return c.r.Context() }
@@ -47,6 +48,11 @@ func (c *call) progress() {
 	connection := http.NewResponseController(c.w)
 	_ = connection.SetReadDeadline(now.Add(2 * c.Stall)) // later than the timer, so that a refusal can still be sent
 	_ = connection.SetWriteDeadline(now.Add(2 * c.Stall))
+}
+
+func (c *call) writeHeader(status int) {
+	c.status = status
+	c.w.WriteHeader(status)
 }
 
 // Write sends a part of the answer's body.
@@ -68,7 +74,7 @@ func (c *call) json(status int, v any) error {
 		return err
 	}
 	c.w.Header().Set("Content-Type", "application/json")
-	c.w.WriteHeader(status)
+	c.writeHeader(status)
 	_, err = c.Write(append(text, '\n'))
 	return err
 }

@@ -21,6 +21,7 @@ type Customers struct {
 // Customer is a customer as the API shows her.
 type Customer struct {
 	ID          registry.ID  `json:"id"`
+	LogID       string       `json:"logId"`
 	Created     time.Time    `json:"created"`
 	SignedIn    time.Time    `json:"signedIn,omitzero"`
 	Permissions []Permission `json:"permissions"` // oldest first
@@ -47,7 +48,7 @@ type Permission struct {
 }
 
 func (c *call) show(stored *customers.Customer) Customer {
-	shown := Customer{ID: stored.Passport, Created: stored.Created}
+	shown := Customer{ID: stored.Passport, LogID: logID(stored.Passport), Created: stored.Created}
 	if n := len(stored.SignIns); n > 0 {
 		shown.SignedIn = stored.SignIns[n-1].Time
 	}
@@ -135,7 +136,7 @@ func giveUp(c *call) error {
 
 func (c *call) done(err error) error {
 	if err == nil {
-		c.w.WriteHeader(http.StatusNoContent)
+		c.writeHeader(http.StatusNoContent)
 	}
 	return err
 }

@@ -190,7 +190,7 @@ func (c *call) pass(s strand, name string) error {
 	h.Set("Content-Type", "application/octet-stream")
 	copyHeaders(h, answer.Header, fromVault)
 	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
-	c.w.WriteHeader(answer.StatusCode)
+	c.writeHeader(answer.StatusCode)
 	c.begun = true
 
 	buffer := buffers.Get().(*[256 << 10]byte)

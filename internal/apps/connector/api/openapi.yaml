@@ -265,6 +265,7 @@ components:
       required: [id, created, permissions]
       properties:
         id: {type: string, description: Her passport.}
+        logId: {type: string, description: The hash that stands for her in the access log.}
         created: {$ref: "#/components/schemas/Time"}
         signedIn: {$ref: "#/components/schemas/Time", description: Her last login that still counts.}
         permissions: {type: array, description: Oldest first., items: {$ref: "#/components/schemas/Permission"}}

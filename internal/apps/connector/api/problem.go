@@ -91,17 +91,21 @@ func (p Problem) text() []byte {
 	return text
 }
 
-// refuse answers with an error. If the answer has begun, it breaks the connection, so that no client takes a part for the whole.
+// refuse answers with an error, and logs the call. If the answer has begun, it breaks the connection, so that no client takes
+// a part for the whole.
 func (c *call) refuse(err error) {
 	if c.begun {
+		c.accessLog.record(c, cmp.Or(grant.ReasonOf(err), interrupted))
 		_ = http.NewResponseController(c.w).Flush()
 		panic(http.ErrAbortHandler)
 	}
+
 	p := c.problem(err)
 	if p.RetryAfter > 0 {
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))
 	}
 	c.w.Header().Set("Content-Type", "application/problem+json")
-	c.w.WriteHeader(p.Status)
+	c.writeHeader(p.Status)
 	_, _ = c.w.Write(append(p.text(), '\n'))
+	c.accessLog.record(c, p.Reason)
 }

@@ -27,7 +27,7 @@ const (
 	// time, and a period after. Periods count from 1970, so connectors agree on the key without a leader.
 	keyPeriod = 30 * 24 * time.Hour
 
-	rereadKeys = time.Minute // the store may have been restored
+	rereadKeys = time.Second // another connector may have replaced them
 )
 
 type storedKey struct {
@@ -163,6 +163,32 @@ func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error)
 	}
 
 	return k.read(ctx, period)
+}
+
+// RotateKeys replaces all keys, including those of the last and the next period. When it returns, no connector on the store
+// publishes or accepts an earlier key, so earlier logins, codes and access tokens have ended.
+func (p *Provider) RotateKeys(ctx context.Context) error { return p.keys.rotate(ctx) }
+
+func (k *keyring) rotate(ctx context.Context) error {
+	err := k.rows.Update(ctx, func(tx storage.Tx) error {
+		if err := tx.Lock(rowKeys); err != nil {
+			return err
+		}
+		const afterAllPeriods = "~"
+		_, err := customers.DeleteBefore(tx, rowKeys, afterAllPeriods)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("cannot remove the old login keys: %w", err)
+	}
+	k.cached.Store(nil)
+
+	// Wait until the other connectors' caches have expired.
+	if !customers.Sleep(ctx, rereadKeys) {
+		return ctx.Err()
+	}
+	_, err = k.current(ctx)
+	return err
 }
 
 func random(n int) []byte {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 
+	"github.com/dcann/dcann/internal/apps/connector/login"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
@@ -249,4 +250,24 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 	if slices.Contains(published(), first[0]) || len(s.rows("login/key/")) != 3 {
 		t.Error("the oldest key is still there")
 	}
+}
+
+func TestRotateKeysEndsOldKeysAtAllConnectors(t *testing.T) {
+	s := newFixture(t)
+	other := rogue.Must(login.New(s.config))
+	oldKey := s.browser().send(issuer+"/keys", nil).json()["keys"].([]any)[0].(map[string]any)["kid"].(string)
+	oldTokens := s.redeem(s.signIn()).json()
+	oldCode := s.signIn()
+
+	if err := other.RotateKeys(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	s.advanceClock(time.Second) // as long as RotateKeys has waited
+
+	if published := s.browser().send(issuer+"/keys", nil).body; strings.Contains(published, oldKey) {
+		t.Errorf("the old key %s is still published: %s", oldKey, published)
+	}
+	s.expectResponse(s.userinfo(oldTokens["access_token"]), 401, "invalid_token")
+	s.expectResponse(s.redeem(oldCode), 400, "invalid_grant")
+	s.idToken(s.redeem(s.signIn()).json())
 }

@@ -1,0 +1,115 @@
+package api
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// The refusals of one kind that are logged: so many a second, and at once.
+const (
+	refusalRate  = 1
+	refusalBurst = 60
+)
+
+// interrupted is the logged reason of an answer that has broken off without a refusal, as when the application has gone.
+const interrupted grant.Reason = "interrupted"
+
+// logID returns the hash that stands for a customer in the log, which outlives a forgotten customer.
+func logID(passport registry.ID) string {
+	sum := sha256.Sum256([]byte("customer " + passport))
+	return hex.EncodeToString(sum[:16])
+}
+
+// refusalKind groups refusals for the rate limit, so that a flood of one kind hides no other.
+type refusalKind struct {
+	application string // empty without a valid secret
+	status      int
+}
+
+// accessLog writes one line for each call (docs/connector.md, "The access log"). Paths, queries, headers and the texts of
+// errors can hold secrets and the names of files, so a line has none of them.
+type accessLog struct {
+	log      *slog.Logger
+	refusals *limit.Buckets[refusalKind]
+
+	mu      sync.Mutex
+	skipped map[refusalKind]int // since the last line of that kind
+}
+
+func newAccessLog(log *slog.Logger) *accessLog {
+	return &accessLog{log: log, refusals: limit.NewBuckets[refusalKind](refusalRate, refusalBurst), skipped: map[refusalKind]int{}}
+}
+
+// record logs a call that has ended. reason is empty if it has succeeded.
+func (l *accessLog) record(c *call, reason grant.Reason) {
+	status := cmp.Or(c.status, http.StatusOK)
+	line := append(c.logged(), "status", status)
+
+	if reason == "" {
+		l.write(c, slog.LevelInfo, append(line, "outcome", "done"))
+		return
+	}
+
+	// A call that has failed may have sent or stored data, so its line is never skipped.
+	if c.begun || status >= http.StatusInternalServerError {
+		l.write(c, slog.LevelWarn, append(line, "outcome", "failed", "reason", string(reason)))
+		return
+	}
+
+	skipped, admitted := l.admit(refusalKind{c.application.ID, status})
+	if !admitted {
+		return
+	}
+	line = append(line, "outcome", "refused", "reason", string(reason))
+	if skipped > 0 {
+		line = append(line, "skipped", skipped)
+	}
+	l.write(c, slog.LevelWarn, line)
+}
+
+func (l *accessLog) write(c *call, level slog.Level, line []any) {
+	l.log.Log(c.ctx(), level, "API call", line...)
+}
+
+// admit reports whether a refusal gets a line, and how many before it got none.
+func (l *accessLog) admit(kind refusalKind) (skipped int, admitted bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if wait := l.refusals.Take(kind, 1, time.Now()); wait > 0 {
+		l.skipped[kind]++
+		return 0, false
+	}
+
+	skipped = l.skipped[kind]
+	delete(l.skipped, kind)
+	return skipped, true
+}
+
+// logged returns the keys and values that say who has asked for what.
+func (c *call) logged() []any {
+	line := []any{"from", c.r.RemoteAddr}
+	if c.application.ID != "" {
+		line = append(line, "application", c.application.ID)
+	}
+
+	route := c.r.Pattern
+	if route == "/" {
+		route = "unknown"
+	}
+	line = append(line, "route", route)
+
+	if customer, err := registry.ParseID(c.r.PathValue("did")); err == nil {
+		line = append(line, "customer", logID(customer))
+	}
+	return line
+}
