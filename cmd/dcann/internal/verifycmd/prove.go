@@ -24,7 +24,10 @@ func NewProveCommand(s *cli.Session) *cobra.Command {
 		Short: "fetch the proof of a record, for dcann verify",
 		Long: `Prints the bundle that proves what a record is, or that it does not exist. The bundle covers
 everything that the registry has acknowledged before the call. A long history has several
-pages, one a line. This command checks nothing: dcann verify does.`,
+pages, one a line. This command checks nothing: dcann verify does.
+
+To keep a proof, keep a copy of today's trust file beside it. With a root zone, dcann zone trust
+prints that file. A later one refuses the proof once a checkpoint key or a witness key is retired.`,
 		Example: `  dcann prove did:dcann:xz:b… > bundle.json
   dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
 		Args: cli.Exactly("DID"),
@@ -56,8 +59,13 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 	}
 	defer reg.Close()
 	_, pages, err := reg.Bundle(ctx, id, q, true)
-	if err == nil {
-		_, err = s.Stdout.Write(pages)
+	if err != nil {
+		return err
 	}
-	return err
+	if _, err := s.Stdout.Write(pages); err != nil {
+		return err
+	}
+
+	s.Say("if you save this proof, keep today's trust file beside it: a later one may lack the keys that signed it")
+	return nil
 }

@@ -36,12 +36,13 @@ wallet directory. BUNDLE - reads standard input.
 To prove where the strands of a passport lead, name the bundles of their providers first.
 
 A bundle that is older than 5 minutes is refused, because the record may have changed. With
---at seal, an old one proves what was true at its time.
+--at seal, an old one proves what was true at its time. If a key that signed it has been retired
+since, it needs the trust file of the day on which you saved it.
 
 The exit code is 0 if all bundles are good, and 1 if one is refused.`,
 		Example: `  dcann verify --trust trust.txt bundle.json
   dcann verify --trust trust.txt vault.json alice.json
-  dcann verify --trust trust.txt --at seal last-year.json`,
+  dcann verify --trust last-year.trust.txt --at seal last-year.json`,
 		Args: cobra.ArbitraryArgs,
 	}
 	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
@@ -107,6 +108,10 @@ func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (v
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
 	if err != nil {
+		if signer := unlistedSigner(b, trust.Trust, err); signer != "" {
+			return verified{}, fmt.Errorf("%w. The proof names %s, which %s does not list. If that key was retired after you "+
+				"saved the proof, give --trust the trust file of that day", err, signer, trust.From)
+		}
 		if now.Sub(sealed) > proof.MaxAge {
 			err = fmt.Errorf("%w (--at seal checks an old proof bundle as of the time when it was signed)", err)
 		}

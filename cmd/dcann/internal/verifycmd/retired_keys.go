@@ -1,0 +1,58 @@
+package verifycmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// unlistedSigner describes the key whose absence from the trust file has caused a refusal, or returns "" if the refusal has
+// another cause. It only explains. The bundle's date is no reason to trust that key, since a thief of the key chooses the date.
+func unlistedSigner(b *proof.Bundle, trust *proof.Trust, refusal error) string {
+	checkpoint, err := b.Checkpoint()
+	if err != nil {
+		return ""
+	}
+
+	var listed []string
+	for _, log := range trust.Logs() {
+		if log.Country == b.Country() {
+			listed = append(listed, log.Keys...)
+		}
+	}
+	if len(listed) == 0 { // the trust file is for another country
+		return ""
+	}
+	for _, witness := range trust.Witnesses(checkpoint.Origin) {
+		listed = append(listed, witness.Key)
+	}
+
+	for _, signature := range signaturesOf(checkpoint) {
+		id := fmt.Sprintf("%s+%08x", signature.Name, signature.Hash)
+		if slices.ContainsFunc(listed, func(key string) bool { return strings.HasPrefix(key, id+"+") }) {
+			continue
+		}
+
+		if signature.Name == checkpoint.Origin {
+			return fmt.Sprintf("the checkpoint key %.100q", id)
+		}
+		if errors.Is(refusal, proof.ErrNoQuorum) {
+			return fmt.Sprintf("the witness key %.100q", id)
+		}
+	}
+	return ""
+}
+
+// signaturesOf returns the signatures that a checkpoint claims to have. It verifies none.
+func signaturesOf(checkpoint proof.Checkpoint) []note.Signature {
+	_, err := note.Open([]byte(checkpoint.Note), note.VerifierList())
+	if unverified, ok := errors.AsType[*note.UnverifiedNoteError](err); ok {
+		return unverified.Note.UnverifiedSigs
+	}
+	return nil
+}
