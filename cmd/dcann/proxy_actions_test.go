@@ -367,6 +367,7 @@ var providerActions = actionTable{
 	"gate file damaged":    idempotentProviderAction("file", "damaged", "-o", "json"),
 	"gate file orphans":    idempotentProviderAction("file", "orphans", "-o", "json"),
 	"gate promote":         idempotentProviderAction("promote", "--yes"),
+	"gate rotate-secret":   idempotentProviderAction("rotate-secret"),
 	"gate upgrade":         idempotentProviderAction("upgrade"),
 	"gate customer show":   func(f *proxyFixture) action { return f.providerAction("customer", "show", f.anyCustomer().id) },
 	"gate customer set": func(f *proxyFixture) action {

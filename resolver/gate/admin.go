@@ -78,11 +78,16 @@ func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) er
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.remove(ctx, route) }
 
 // Upgrade raises the format version of the store. That enables grants that are limited to certain kinds of records (shapes),
-// and grants that report file changes (subscribe), at all gates that share the store.
+// and grants that report file changes (subscribe), at all gates that share the store. These gates also begin to renew the
+// secret of their tokens, and refuse the tokens that they have issued before.
 //
-// Call it once no gate of an earlier release runs, because such a gate no longer starts on the store. It is idempotent and
+// Call it once no gate of an earlier release runs, because such a gate no longer serves on the store. It is idempotent and
 // cannot be undone. A gate with a storage.Exclusive store needs no call.
-func (g *Gate) Upgrade(ctx context.Context) error { return g.format.raise(ctx) }
+func (g *Gate) Upgrade(ctx context.Context) error { return g.secrets.upgrade(ctx) }
+
+// RotateSecret replaces the secret of access tokens, as after a leak of the store. It takes a second. When it returns, all gates
+// on the store refuse earlier tokens, and clients must get new ones. A shared store needs Upgrade first.
+func (g *Gate) RotateSecret(ctx context.Context) error { return g.secrets.rotate(ctx) }
 
 // Promote says that this gate's store, which Restore has filled, replaces the original for good. Until then, the gate's jobs
 // delete nothing at an upstream or in a storage.Marker, such as a bucket, and Ready warns. One call serves all gates on the

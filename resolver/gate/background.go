@@ -29,6 +29,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
 			g.provider.watch(ctx)
+			_ = g.secrets.share(ctx) // Ready reports a store that fails
 			return nil
 		})
 	})

@@ -145,7 +145,7 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 			{backup: string(s.backup[:len(s.backup)-40]), revocations: string(s.revocations), wantText: "cut off"},
 			{backup: "PK\x03\x04", revocations: string(s.revocations), wantText: "not the backup"},
 			{
-				backup:      strings.Replace(string(s.backup), "Format\x01", "Format\x03", 1),
+				backup:      strings.Replace(string(s.backup), "Format\x01", "Format\x04", 1),
 				revocations: string(s.revocations),
 				wantText:    "newer release",
 			},

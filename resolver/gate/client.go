@@ -2,7 +2,6 @@ package gate
 
 import (
 	"context"
-	"crypto/hmac"
 	"crypto/sha256"
 	"slices"
 	"strconv"
@@ -45,30 +44,46 @@ const (
 	newProof                     // for storing a strand's description or a grant: ask the registry now, if the rate limit allows
 )
 
+var errUnknownToken = grant.Errorf(vault.Unauthorised,
+	"this vault did not issue the token, or has replaced its secret since: get a new one")
+
 // open verifies the token in an Authorization header. The error is errNoToken if the header has none.
-func (tk *tokens) open(authorization string) (bearer, error) {
+func (tk *tokens) open(ctx context.Context, authorization string) (bearer, error) {
 	scheme, token, _ := strings.Cut(authorization, " ")
 	if !strings.EqualFold(scheme, "Bearer") {
 		return bearer{}, errNoToken
 	}
 
 	raw, err := jws.DecodeBase64(strings.TrimSpace(token))
-	if err != nil || len(raw) < sha256.Size || !hmac.Equal(raw[:sha256.Size], mac(tk.secret, raw[sha256.Size:])) {
-		return bearer{}, grant.Errorf(vault.Unauthorised, "this vault did not issue the token: get a new one")
+	if err != nil || len(raw) < sha256.Size {
+		return bearer{}, errUnknownToken
+	}
+	sum := raw[:sha256.Size]
+	text := raw[sha256.Size:]
+	parts := strings.SplitN(string(text), " ", 4)
+	if len(parts) != 4 {
+		return bearer{}, errUnknownToken
 	}
 
-	parts := strings.Split(string(raw[sha256.Size:]), " ") // well formed, since the HMAC is valid
 	b := bearer{scope: vault.Scope(parts[0]), client: registry.ID(parts[1]), key: jws.Multikey(parts[2])}
 	b.expires, _ = strconv.ParseInt(parts[3], 10, 64)
 	if tk.now().Unix() >= b.expires {
 		return bearer{}, grant.Errorf(vault.Unauthorised, "the token has expired: get a new one")
+	}
+
+	valid, err := tk.secrets.verify(ctx, text, sum)
+	if err != nil {
+		return bearer{}, err
+	}
+	if !valid {
+		return bearer{}, errUnknownToken
 	}
 	return b, nil
 }
 
 // client authenticates a request whose token has one of the scopes.
 func (tk *tokens) client(ctx context.Context, c caller, need freshness, scopes ...vault.Scope) (*client, error) {
-	b, err := tk.open(c.authorization)
+	b, err := tk.open(ctx, c.authorization)
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,7 @@ type dataHandlers struct {
 // check and the backend must see the same path.
 func (h *dataHandlers) serve(c *call, route string) error {
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
-	b, err := h.tokens.open(c.caller().authorization)
+	b, err := h.tokens.open(c.r.Context(), c.caller().authorization)
 	name, isGrant := b.grant()
 	switch {
 	case reading && errors.Is(err, errNoToken):

@@ -52,6 +52,7 @@
 //	news.go                             newsFeed: counts file changes, and lists them with receipts
 //	notices.go                          notifier: posts notices to companies
 //	tokens.go client.go                 tokens: issues tokens, and authenticates clients
+//	token_secrets.go                    tokenSecrets: renews and ends the keys of tokens
 //	access.go                           accessChecker: gathers the facts for grant.Check
 //	bearer.go                           the token format
 //	receipts.go                         receiptLog: signs and lists receipts

@@ -17,9 +17,9 @@ import (
 
 // This file gives the tests in package gate_test access to the gate's internals.
 
-// bearer opens the token of a request. It needs only the gate's secret and clock.
+// bearer opens the token of a request.
 func (g *Gate) bearer(c *call) (bearer, error) {
-	return (&tokens{secret: g.secret, now: g.now}).open(c.caller().authorization)
+	return (&tokens{secrets: g.secrets, now: g.now}).open(c.r.Context(), c.caller().authorization)
 }
 
 // ResumeScrub does what the scrub in the background does each minute.
@@ -72,16 +72,27 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 		order[i] = i
 	}
 
+	// Tokens are opened and sealed with the help of the store, so that cannot happen within an update.
+	secret, err := g.secrets.signing(ctx)
+	if err != nil {
+		return nil, err
+	}
+	originals := map[string]bearer{}
+	for i := range n {
+		token := tokenOf(i)
+		originals[token], err = g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {"Bearer " + token}}}})
+		if err != nil {
+			return nil, err
+		}
+	}
+
 	// Insert in the order of the keys, which is much faster.
 	slices.SortFunc(order, func(a, b int) int { return slices.Compare([]byte(names[a]), []byte(names[b])) })
 	tokens = make([]string, sample)
 	for some := range slices.Chunk(order, 5000) {
 		err := g.store.update(ctx, "", func(t *txn) error {
 			for _, i := range some {
-				b, err := g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {"Bearer " + tokenOf(i)}}}})
-				if err != nil {
-					return err
-				}
+				b := originals[tokenOf(i)]
 
 				// Read the original's rows.
 				var row grantRow
@@ -102,7 +113,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				b.scope = vault.ScopeOf(grant.Name(names[i]))
 				b.expires = b.expires + 3600
 				if i < sample {
-					tokens[i] = b.seal(g.secret)
+					tokens[i] = b.seal(secret)
 				}
 			}
 			return nil

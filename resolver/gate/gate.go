@@ -25,13 +25,13 @@ type Gate struct {
 	config Config
 	now    func() time.Time
 	store  store
-	secret []byte // the HMAC key of tokens; the same at all gates of the provider
 
 	guard       *rollbackGuard
 	ownership   *ownership
 	format      *storeFormat
 	parties     *partyResolver
 	provider    *provider
+	secrets     *tokenSecrets
 	files       *fileSet
 	damages     *damageTracker
 	upstream    upstreamFolders
@@ -105,7 +105,6 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	}
 
 	// From here on, all use of the store goes through the guard, which writes the journal and detects lost commits.
-	g.secret = storeRow.Secret
 	g.store.Rows = g.guard
 	g.guard.replay = func(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (int, error) {
 		r := newReplay(s, g.now, c.TempDir)
@@ -137,8 +136,9 @@ func (g *Gate) assemble() {
 	access := &accessChecker{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
 		outage: c.Outage, readOnly: readOnly(c.ReadOnly)}
 	g.news = &newsFeed{store: s, guard: g.guard, access: access, now: now, log: c.Log}
-	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, guard: g.guard}
 	_, exclusive := c.Rows.(storage.Exclusive)
+	g.secrets = &tokenSecrets{store: s, guard: g.guard, provider: g.provider, now: now, exclusive: exclusive}
+	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secrets: g.secrets, guard: g.guard}
 	g.format = &storeFormat{store: s, exclusive: exclusive}
 	grants := &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
 		now: now, log: c.Log, limits: c.Limits}
@@ -259,6 +259,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings = append(warnings, g.damages.warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
 	warnings = append(warnings, g.ownership.warnings(ctx)...)
+	warnings = append(warnings, g.secrets.warnings(ctx)...)
 	warnings = append(warnings, g.reacceptor.warnings(ctx, p)...)
 	warnings = append(warnings, backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...)
 	if g.config.Upstream != nil {

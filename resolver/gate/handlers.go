@@ -71,7 +71,7 @@ func (h *handlers) place(c *call, id string) error {
 		return h.deletePlace(c, id)
 	}
 
-	if _, err := h.tokens.open(c.caller().authorization); err != nil { // reject a bad token before reading the body
+	if _, err := h.tokens.open(c.r.Context(), c.caller().authorization); err != nil { // reject a bad token before reading the body
 		return err
 	}
 	body, err := c.body(wire.TypeJSON, grant.MaxText)

@@ -482,6 +482,7 @@ func TestRevocationHoldsInAFullStore(t *testing.T) {
 func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
+		s.noError(s.vault.Gate.Upgrade(t.Context()))
 		first, last := s.giveGrant(nil), s.giveGrant(nil)
 		rollBack := s.snapshot()
 		path := filepath.Join(s.dir, "a")

@@ -26,6 +26,8 @@ type provider struct {
 	key   jws.Signer
 	keyID string // as configured; may be empty
 	self  atomic.Pointer[identity]
+
+	lastProved atomic.Pointer[party] // the provider's record, for callers that must not wait for a registry; nil at first
 }
 
 // identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
@@ -45,6 +47,9 @@ func (pv *provider) record(ctx context.Context) (*party, error) {
 	p := pv.parties.get(ctx, pv.id)
 	if p.Unproved != nil {
 		return p, p.Unproved
+	}
+	if pv.lastProved.Load() != p {
+		pv.lastProved.Store(p)
 	}
 
 	err := pv.updateIdentity(ctx, p)

@@ -199,7 +199,7 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := r.backup.Next(); err != nil || r.backup.Kind != frameHeader || cbor.Unmarshal(r.backup.Value, &h) != nil {
 		return frames.ErrDamaged
 	}
-	if err := checkFormat("the backup", h.Format, formatShapes); err != nil {
+	if err := checkFormat("the backup", h.Format, formatNewest); err != nil {
 		return err
 	}
 

@@ -212,6 +212,7 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
 			past.addLostSpan(from, storeRow.Restored+1)
+			storeRow.Tokens = nil // the lost writes may have ended these secrets
 			t.put(keyGate, storeRow)
 		}
 

@@ -32,6 +32,9 @@ const (
 	// The format of a new store, and of every journal.
 	formatFirst  = 1
 	formatShapes = 2 // adds grants for certain record types (shapes) or months, subscriptions, and prefixFolder
+
+	formatSecrets = 3 // all gates sign tokens with gateRow.Tokens
+	formatNewest  = formatSecrets
 )
 
 // The keys of all rows. A comment gives the rest of the key, and after the colon the value. Values are CBOR maps keyed by
@@ -101,15 +104,30 @@ type scrubRow struct {
 type gateRow struct {
 	Format    int
 	Provider  registry.ID
-	Secret    []byte // the HMAC key of tokens
+	Secret    []byte // random, from the first start. In a shared store below formatSecrets, it is the HMAC key of tokens
 	Restored  int64  // the time of the last restore or rollback
 	Restoring bool   // a restore has begun and not finished
 	Rehearsal bool   `cbor:",omitempty"` // that restore is a rehearsal, which never finishes
 	Migrated  int64  `cbor:",omitempty"` // if Migrate filled the store: the last write that it has, as in markerFile.lastWrite
+
+	ID     string         `cbor:",omitempty"` // the store's id, once an upgrade has changed Secret
+	Tokens []tokenSecret  `cbor:",omitempty"` // the newest, and the one before
+	Thefts []jws.Multikey `cbor:",omitempty"` // the provider's stolen sign keys, as known before Tokens were made
+}
+
+// tokenSecret is an HMAC key of access tokens.
+type tokenSecret struct {
+	Key  []byte
+	Made int64
 }
 
 // id identifies the store. A restore gives it a new one.
-func (r gateRow) id() string { return alias(string(r.Secret)) }
+func (r gateRow) id() string {
+	if r.ID != "" {
+		return r.ID
+	}
+	return alias(string(r.Secret))
+}
 
 // unused reports whether neither a gate nor a restore has written to the store.
 func (r gateRow) unused() bool { return r.Secret == nil && r.Restored == 0 }

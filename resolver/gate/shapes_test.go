@@ -325,7 +325,7 @@ func TestSharedStoreNeedsAnUpgradeForShapes(t *testing.T) {
 		s.noError(s.vault.Sibling().Upgrade(t.Context()))
 		s.equal("has FeatureShapes", s.vault.Client().Has(vault.FeatureShapes), true)
 		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
-		s.equal("store format", formatOf(s, rows), 2)
+		s.equal("store format", formatOf(s, rows), 3)
 	})
 }
 

@@ -2,7 +2,6 @@ package gate
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 
@@ -34,7 +33,7 @@ func claimStore(ctx context.Context, s store, c Config, journal string, marker m
 		}
 
 		if storeRow.Secret == nil {
-			storeRow.Secret = []byte(rand.Text() + rand.Text())
+			storeRow.Secret = newSecret()
 			t.put(keyGate, storeRow)
 		}
 		if c.AcceptLoss.Unix() > t.acceptedLoss() {
@@ -50,7 +49,7 @@ func claimStore(ctx context.Context, s store, c Config, journal string, marker m
 
 // checkStoreRow compares the store's gate row with the configuration, and with the marker file of the gate's last run.
 func checkStoreRow(storeRow gateRow, c Config, marker markerFile) error {
-	if err := checkFormat("the gate's store", storeRow.Format, formatShapes); err != nil {
+	if err := checkFormat("the gate's store", storeRow.Format, formatNewest); err != nil {
 		return err
 	}
 

@@ -24,7 +24,7 @@ type tokens struct {
 	parties *partyResolver
 	access  *accessChecker
 	now     func() time.Time
-	secret  []byte // the HMAC key of tokens
+	secrets *tokenSecrets
 	guard   *rollbackGuard
 }
 
@@ -55,7 +55,11 @@ func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Tok
 		return vault.Token{}, err
 	}
 
-	answer.AccessToken = b.seal(tk.secret) // encodes b, and adds an HMAC
+	secret, err := tk.secrets.signing(ctx)
+	if err != nil {
+		return vault.Token{}, err
+	}
+	answer.AccessToken = b.seal(secret) // encodes b, and adds an HMAC
 	return answer, nil
 }
 

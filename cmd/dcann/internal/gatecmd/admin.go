@@ -41,6 +41,7 @@ const (
 	pathOrphans     = "/v1/files/orphans"
 	pathPromote     = "/v1/promote"
 	pathUpgrade     = "/v1/upgrade"
+	pathRotate      = "/v1/rotate-secret"
 	pathBackup      = "/v1/backup"
 	pathBackupDone  = pathBackup + lastbackup.ReportPath
 )
@@ -116,6 +117,7 @@ func adminHandler(g *gate.Gate, lastBackup *lastbackup.Record) http.Handler {
 	change(pathRemoveFile, func(ctx context.Context, c call) error { return g.RemoveFile(ctx, c.Path) })
 	change(pathPromote, func(ctx context.Context, _ call) error { return g.Promote(ctx) })
 	change(pathUpgrade, func(ctx context.Context, _ call) error { return g.Upgrade(ctx) })
+	change(pathRotate, func(ctx context.Context, _ call) error { return g.RotateSecret(ctx) })
 
 	route(pathCustomers, func(ctx context.Context, c call, w io.Writer) error { return listCustomers(ctx, g.Customers(), c, w) })
 	route(pathPlaces, func(ctx context.Context, c call, w io.Writer) error {

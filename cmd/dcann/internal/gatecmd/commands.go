@@ -186,15 +186,33 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 func newUpgradeCommand(a *cli.Session) *cobra.Command {
 	return atGate(a, &cobra.Command{
 		Use:   "upgrade",
-		Short: "upgrade a shared store's format, to enable grants with shapes or subscribe",
-		Long: `Run this at one gate, after you have upgraded all gates that share --store. They then take grants
-that are limited to shapes and months, or have the action subscribe. A gate of an earlier release
-no longer starts on the store, and that cannot be undone. The command can be repeated.
+		Short: "upgrade a shared store's format, after all its gates are upgraded",
+		Long: `Run this at one gate, after you have upgraded all gates that share --store. They then renew the
+secret of their tokens each hour, so that earlier copies of the database open nothing. They also
+take grants that are limited to shapes and months, or have the action subscribe.
 
-A gate without --store needs no such command: it raises its store with the first such grant.`,
+A gate of an earlier release stops serving, and no longer starts on the store. That cannot be
+undone. The command can be repeated. A gate without --store does not need it.`,
 		Example: "  dcann gate upgrade --config gate.yaml",
 		Args:    cli.Exactly(),
 	}, func(ctx context.Context, o *operator, _ []string) error {
-		return o.change(ctx, pathUpgrade, call{}, "the store has the newest format: its gates take grants with shapes")
+		return o.change(ctx, pathUpgrade, call{}, "the store has the newest format: its gates renew their token secret, and take grants with shapes")
+	})
+}
+
+func newRotateSecretCommand(a *cli.Session) *cobra.Command {
+	return atGate(a, &cobra.Command{
+		Use:   "rotate-secret",
+		Short: "replace the secret of access tokens at once, after a leak",
+		Long: `A copy of the gate's database holds the secret of its access tokens, which opens every vault for up
+to 65 minutes. Run this at one gate if such a copy has leaked. When the command returns, all gates
+that share --store refuse the old secret.
+
+Grants stay valid, and wallets and companies get new tokens by themselves. An upload that begins
+with an old token may have to be repeated.`,
+		Example: "  dcann gate rotate-secret --config gate.yaml",
+		Args:    cli.Exactly(),
+	}, func(ctx context.Context, o *operator, _ []string) error {
+		return o.change(ctx, pathRotate, call{}, "replaced the token secret: all earlier tokens are refused")
 	})
 }

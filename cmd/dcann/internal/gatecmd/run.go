@@ -38,7 +38,7 @@ Its unit reads secrets such as PGPASSWORD from a file beside the configuration, 
   dcann gate --config /etc/dcann/gate.yaml`,
 	})
 	c.AddCommand(newInviteCommand(a), newInvitationCommand(a), newCustomerCommand(a), newPlaceCommand(a),
-		newBlockCommand(a, true), newBlockCommand(a, false),
+		newBlockCommand(a, true), newBlockCommand(a, false), newRotateSecretCommand(a),
 		newFileCommand(a), newCheckCommand(a), newBackupCommand(a), newRestoreCommand(a), newPromoteCommand(a), newUpgradeCommand(a))
 	return c
 }

@@ -1,0 +1,244 @@
+package gate
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+const (
+	// secretSigns is how long one secret signs new tokens.
+	secretSigns = time.Hour
+	// secretVerifies is how long a secret is accepted: until the last token that it has signed expires.
+	secretVerifies = secretSigns + TokenLife
+	// secretsCached is how long a gate accepts a secret without reading the store again.
+	secretsCached = time.Second
+)
+
+// tokenSecrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are in the gateRow, which all
+// gates of a store share, and which no release puts into a backup.
+//
+// A secret expires by its age, and the next request for a token makes a new one. To end a secret early, remove it from the row.
+type tokenSecrets struct {
+	store     store
+	guard     *rollbackGuard
+	provider  *provider
+	now       func() time.Time
+	exclusive bool // no gate of an earlier release can share the store
+
+	upgraded atomic.Bool // the gate has seen formatSecrets in the store. A rollback may have undone that there
+	cached   atomic.Pointer[cachedSecrets]
+}
+
+type cachedSecrets struct {
+	row   gateRow
+	read  time.Time     // when the read began
+	state *restoreState // the guard's at that time
+}
+
+var errPermanentSecret = grant.Errorf(vault.Invalid, "the gates of this database cannot replace their token secret yet, "+
+	`so any copy of the database opens all vaults: upgrade all gates, and then run "dcann gate upgrade"`)
+
+// permanent reports whether tokens still use gateRow.Secret, because gates of an earlier release may share the store.
+func (ts *tokenSecrets) permanent() bool { return !ts.exclusive && !ts.upgraded.Load() }
+
+// load reads the row from a store that is checked for a rollback, and caches it.
+func (ts *tokenSecrets) load(ctx context.Context) (gateRow, error) {
+	var fresh cachedSecrets
+	err := ts.guard.readVerified(ctx, func() error {
+		fresh = cachedSecrets{read: time.Now(), state: ts.guard.state.Load()}
+		_, err := ts.store.read(ctx, keyGate, &fresh.row)
+		return err
+	})
+	if err != nil {
+		return gateRow{}, err
+	}
+	if fresh.row.id() != ts.guard.stamps.storeID {
+		return gateRow{}, errStoreReplaced
+	}
+
+	if fresh.row.Format >= formatSecrets {
+		ts.upgraded.Store(true)
+	}
+	ts.cached.Store(&fresh)
+	return fresh.row, nil
+}
+
+// change edits the stored row. It first applies what this gate knows and the row lacks: thefts, and a lost upgrade.
+func (ts *tokenSecrets) change(ctx context.Context, edit func(*gateRow)) error {
+	return ts.store.update(ctx, keyGate, func(t *txn) error {
+		var row gateRow
+		if !t.get(keyGate, &row) || row.id() != ts.guard.stamps.storeID {
+			return errStoreReplaced
+		}
+
+		if thefts := ts.newThefts(row); len(thefts) > 0 {
+			row.Thefts = append(row.Thefts, thefts...)
+			row.Tokens = nil
+		}
+		if ts.upgraded.Load() {
+			row.upgrade()
+		}
+
+		edit(&row)
+		t.put(keyGate, row)
+		return nil
+	})
+}
+
+// newThefts returns the provider's sign keys that were reported as stolen after the row's secrets were made.
+func (ts *tokenSecrets) newThefts(row gateRow) (keys []jws.Multikey) {
+	own := ts.provider.lastProved.Load()
+	if own == nil {
+		return nil
+	}
+
+	for _, key := range own.keyring {
+		if key.Stolen && !slices.Contains(row.Thefts, key.Key) {
+			keys = append(keys, key.Key)
+		}
+	}
+	return keys
+}
+
+// usable returns the row's secrets that are younger than maxAge, newest first.
+func (ts *tokenSecrets) usable(row gateRow, maxAge time.Duration) (secrets []tokenSecret) {
+	if ts.permanent() {
+		return []tokenSecret{{Key: row.Secret}}
+	}
+	if len(ts.newThefts(row)) > 0 {
+		return nil
+	}
+
+	now := ts.now()
+	for _, secret := range row.Tokens {
+		age := now.Sub(time.Unix(secret.Made, 0))
+		if age.Abs() < maxAge { // a clock that was far ahead must not leave a secret that lasts for years
+			secrets = append(secrets, secret)
+		}
+	}
+	return secrets
+}
+
+// signing returns the key for a new token, and makes one if it is due.
+func (ts *tokenSecrets) signing(ctx context.Context) (key []byte, _ error) {
+	row, err := ts.load(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if current := ts.usable(row, secretSigns); len(current) > 0 {
+		return current[0].Key, nil
+	}
+
+	err = ts.change(ctx, func(row *gateRow) {
+		if current := ts.usable(*row, secretSigns); len(current) > 0 { // another request was quicker
+			key = current[0].Key
+			return
+		}
+
+		// The last secret stays even if it has expired here, because the clock of another gate may lag.
+		key = newSecret()
+		last := row.Tokens[:min(1, len(row.Tokens))]
+		row.Tokens = append([]tokenSecret{{Key: key, Made: ts.now().Unix()}}, last...)
+	})
+	return key, err
+}
+
+// verify reports whether sum is the HMAC of text under a secret that is still valid.
+func (ts *tokenSecrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
+	matches := func(row gateRow) bool {
+		return slices.ContainsFunc(ts.usable(row, secretVerifies), func(secret tokenSecret) bool {
+			return hmac.Equal(sum, mac(secret.Key, text))
+		})
+	}
+
+	cached := ts.cached.Load()
+	recent := cached != nil && time.Since(cached.read) < secretsCached && cached.state == ts.guard.state.Load()
+	if recent && matches(cached.row) {
+		return true, nil
+	}
+
+	// Another gate may just have made the secret, so only the store can refuse a token.
+	row, err := ts.load(ctx)
+	if err != nil {
+		return false, err
+	}
+	return matches(row), nil
+}
+
+// share stores a theft or a lost upgrade that this gate knows of, so that it holds at other gates and after a restart.
+func (ts *tokenSecrets) share(ctx context.Context) error {
+	row, err := ts.load(ctx)
+	if err != nil || ts.permanent() {
+		return err
+	}
+
+	upgradeLost := ts.upgraded.Load() && row.Format < formatSecrets
+	if !upgradeLost && len(ts.newThefts(row)) == 0 {
+		return nil
+	}
+	return ts.change(ctx, func(*gateRow) {})
+}
+
+// rotate ends all secrets. When it returns, no gate of the store accepts them.
+func (ts *tokenSecrets) rotate(ctx context.Context) error {
+	if _, err := ts.load(ctx); err != nil {
+		return err
+	}
+	if ts.permanent() {
+		return errPermanentSecret
+	}
+
+	if err := ts.change(ctx, func(row *gateRow) { row.Tokens = nil }); err != nil {
+		return err
+	}
+	return awaitSecretCaches(ctx)
+}
+
+// upgrade raises the store to formatSecrets. When it returns, no gate of this release accepts the permanent secret.
+func (ts *tokenSecrets) upgrade(ctx context.Context) error {
+	if err := ts.change(ctx, (*gateRow).upgrade); err != nil {
+		return err
+	}
+	ts.upgraded.Store(true)
+
+	if ts.exclusive {
+		return nil
+	}
+	return awaitSecretCaches(ctx)
+}
+
+// awaitSecretCaches waits until every gate's cached copy of the row has expired.
+func awaitSecretCaches(ctx context.Context) error {
+	sleep(ctx, secretsCached)
+	return ctx.Err()
+}
+
+// warnings returns the lines for Gate.Ready.
+func (ts *tokenSecrets) warnings(ctx context.Context) []string {
+	if _, err := ts.load(ctx); err == nil && ts.permanent() {
+		return []string{errPermanentSecret.Detail}
+	}
+	return nil
+}
+
+// upgrade raises the row to formatSecrets, on which no earlier release starts. A gate of such a release that still runs would
+// go on accepting Secret. So Secret changes: that gate takes the store for another one, and stops serving.
+func (r *gateRow) upgrade() {
+	if r.Format >= formatSecrets {
+		return
+	}
+
+	r.Format = formatSecrets
+	r.ID = r.id()
+	r.Secret = newSecret()
+}
+
+func newSecret() []byte { return []byte(rand.Text() + rand.Text()) }

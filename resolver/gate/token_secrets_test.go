@@ -1,0 +1,192 @@
+package gate_test
+
+import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+// storedSecrets is what a copy of the database gives away.
+type storedSecrets struct {
+	Secret []byte // with which earlier releases sign
+	Tokens []struct{ Key []byte }
+}
+
+func (s *scene) storedSecrets() storedSecrets {
+	return decodeAsLegacy[storedSecrets](s, s.vault.Config.Rows, "!gate")
+}
+
+// currentSecret signs Alice in, and returns the secret of her token.
+func (s *scene) currentSecret() []byte {
+	s.Helper()
+	s.noError(s.read(s.holder()))
+	secret := s.storedSecrets().Tokens[0].Key
+	s.wantSecret(secret, http.StatusOK)
+	return secret
+}
+
+// wantSecret asks for Alice's file with a token that is made from a secret, and expects a status.
+func (s *scene) wantSecret(secret []byte, status int) {
+	s.Helper()
+	text := fmt.Appendf(nil, "holder %s %s %d", s.alice.ID, s.alice.Auth.Key.Public().Multikey(), s.Now().Unix()+60)
+	mac := hmac.New(sha256.New, secret)
+	mac.Write(text)
+	s.wantToken(jws.EncodeBase64(append(mac.Sum(nil), text...)), status)
+}
+
+func (s *scene) wantToken(token string, status int) {
+	s.Helper()
+	answer, _ := s.send(nil, "GET", s.path+"/a.txt", "", "Authorization", "Bearer "+token)
+	s.equal("HTTP status", answer.StatusCode, status)
+}
+
+func TestSingleGateRefusesPermanentSecret(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
+		s.wantSecret(nil, http.StatusUnauthorized)
+	})
+}
+
+// Two gates issue tokens in turn, for over two hours. Each token must work at both gates, at once and four minutes later.
+func TestSecretIsRenewedWithoutFailedRequest(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		gates := []*gate.Gate{s.vault.Gate, s.vault.Sibling()}
+		first := s.currentSecret()
+		seen := map[string]bool{}
+
+		last := must(s.holder().Token(t.Context())).AccessToken
+		for i := range 32 {
+			s.Pass(4 * time.Minute)
+			s.vault.Serve(gates[i%2])
+			token := must(s.holder().Token(t.Context())).AccessToken
+			seen[string(s.storedSecrets().Tokens[0].Key)] = true
+
+			for _, g := range gates {
+				s.vault.Serve(g)
+				s.wantToken(last, http.StatusOK)
+				s.wantToken(token, http.StatusOK)
+			}
+			last = token
+		}
+
+		s.equal("secrets", len(seen), 3)
+		s.wantSecret(first, http.StatusUnauthorized)
+	})
+}
+
+func TestSecretEndsAtAllGates(t *testing.T) {
+	for name, prepare := range map[string]func(*journalScene) (end func()){
+		"65 minutes without a sign-in": func(s *journalScene) func() {
+			return func() { s.Pass(65 * time.Minute) }
+		},
+		"the provider's command": func(s *journalScene) func() {
+			return func() { s.noError(s.vault.Gate.RotateSecret(s.Context())) }
+		},
+		"a stolen sign key": func(s *journalScene) func() {
+			s.vault.AddKey("spare", registry.UseSign, jws.Ed25519)
+			return func() {
+				s.vault.Keys = s.vault.Keys[:1] // a key that is removed while in use counts as stolen
+				s.vault.Update()
+				s.Refresh()
+				time.Sleep(11 * time.Second) // a gate looks at its provider's record every 5 seconds
+			}
+		},
+		"a rollback to before the command": func(s *journalScene) func() {
+			rollBack := s.snapshot()
+			return func() {
+				s.noError(s.vault.Gate.RotateSecret(s.Context()))
+				rollBack(withReconnect)
+				s.checkForRollback()
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := newJournalScene(t, nil)
+				a := s.vault.Gate
+				s.noError(a.Upgrade(t.Context()))
+				leaked := s.currentSecret()
+				b := s.start("b")
+
+				end := prepare(s)
+				s.wantSecret(leaked, http.StatusOK)
+				end()
+
+				for _, g := range []*gate.Gate{a, b} {
+					s.routeTo(g)
+					s.wantSecret(leaked, http.StatusUnauthorized)
+				}
+
+				// One new secret serves both gates.
+				renewed := s.currentSecret()
+				s.routeTo(a)
+				s.equal("the gates share the secret", bytes.Equal(s.currentSecret(), renewed), true)
+				s.wantSecret(leaked, http.StatusUnauthorized)
+			})
+		})
+	}
+}
+
+func TestSharedStoreKeepsPermanentSecretUntilUpgrade(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newJournalScene(t, nil)
+		ctx := t.Context()
+		a := s.vault.Gate
+		b := s.start("b")
+		permanent := s.storedSecrets().Secret
+		historyBefore, _, err := b.History(ctx)
+		s.noError(err)
+
+		s.wantSecret(permanent, http.StatusOK)
+		s.contains(strings.Join(must(b.Ready(ctx)), "\n"), "dcann gate upgrade")
+		s.contains(fmt.Sprint(b.RotateSecret(ctx)), "dcann gate upgrade")
+
+		rollBack := s.snapshot()
+		s.noError(a.Upgrade(ctx))
+		s.wantSecret(permanent, http.StatusUnauthorized)
+		s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
+		s.equal("warnings", len(must(b.Ready(ctx))), 0)
+		history, _, err := b.History(ctx)
+		s.noError(err)
+		s.equal("the store's id", history, historyBefore)
+
+		// A failover loses the upgrade. The running gates repeat it.
+		rollBack(withReconnect)
+		s.wantSecret(permanent, http.StatusUnauthorized)
+		time.Sleep(6 * time.Second)
+		s.start("c")
+		s.wantSecret(permanent, http.StatusUnauthorized)
+	})
+}
+
+func TestBackupHasNoSecret(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		secret := s.currentSecret()
+		var backup bytes.Buffer
+		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
+		s.equal("the backup has the secret", bytes.Contains(backup.Bytes(), secret), false)
+
+		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		t.Cleanup(func() { rows.Close() })
+		s.noError(errOf(gate.Restore(t.Context(), &backup, rows, nil)))
+		s.vault.Config.Rows = rows
+		s.vault.Serve(s.vault.Sibling())
+		s.wantSecret(secret, http.StatusUnauthorized)
+		s.noError(s.read(s.holder()))
+	})
+}
