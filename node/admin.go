@@ -52,6 +52,7 @@ import (
 //	POST /backup/done       reports that a backup is verified and stored, for the metric of the last good one
 //	GET  /changes           a file of changes (node/archive): see Cluster.WriteChanges for after=INDEX and term=TERM
 //	POST /changes/done      like /backup/done, for the changes
+//	GET  /limits            wire.LimitReport: the addresses that are at a rate limit of this node
 //	GET  /metrics           the same as on the public listener
 //	GET  /debug/pprof/      profiles (net/http/pprof)
 func (n *Node) adminServer() *http.Server {
@@ -63,6 +64,9 @@ func (n *Node) adminServer() *http.Server {
 	mux.HandleFunc("POST "+wire.PathBackup+lastbackup.ReportPath, func(w http.ResponseWriter, r *http.Request) {
 		n.respond(w, r, nil, n.lastBackup.Set(time.Now()))
 	})
+	mux.Handle("GET "+wire.PathLimits, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
+		n.respond(w, r, s.api.Limited(), nil)
+	}))
 	mux.Handle("GET /metrics", n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	}))

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // Config has all settings of a node. A field with its zero value has its default, unless noted. These
@@ -169,6 +171,16 @@ type Config struct {
 	// Default 1000 and 100; 0 means the default, and a negative value means no limit.
 	RequestsPerSecond, CreationsPerHour int
 
+	// CreationsByNetwork raises or lowers the limit on new records for some networks, as a list of NETWORK=NUMBER.
+	// All addresses of a network share that number per hour, in place of CreationsPerHour. The longest matching prefix counts.
+	// A negative number means no limit, and 0 is refused. Default: none.
+	CreationsByNetwork []api.NetworkLimit
+
+	// Withhold takes organisations out of searches and the explorer, as a list of DID=REFERENCE. The reference names
+	// the court's order, and is published. An entry counts only while its organisation is suspended or revoked.
+	// Give all nodes the same list. Default: none.
+	Withhold []wire.Withholding
+
 	// LimitLoopback applies the rate limits also to programs on this machine, which are exempt by default.
 	// Requests from web pages or through a local proxy are always limited.
 	LimitLoopback bool
@@ -297,6 +309,12 @@ func (c Config) Validate() error {
 		}
 	}
 
+	if err := c.validateNetworkLimits(); err != nil {
+		return err
+	}
+	if err := c.validateWithhold(); err != nil {
+		return err
+	}
 	if err := c.validateScrub(); err != nil {
 		return err
 	}

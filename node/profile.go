@@ -39,6 +39,7 @@ func (n *Node) profile() calls.Profile {
 	}
 
 	n.withSession(func(s *session) {
+		p.Warnings = append(p.Warnings, n.withholdWarnings(s)...)
 		for _, name := range slices.Sorted(maps.Keys(n.cosigners(s.store.Log()))) {
 			if err := s.cluster.WitnessFailure(name); err != nil {
 				p.Notes = append(p.Notes, "witness "+name+" does not cosign: "+printable(err))
@@ -71,6 +72,8 @@ func (n *Node) sharedSettings() map[string]string {
 		"limit-loopback":      fmt.Sprint(c.LimitLoopback),
 		"trusted-proxies":     strings.Trim(fmt.Sprint(c.TrustedProxies), "[]"),
 	}
+	settings["creations-by-network"] = listSetting(c.CreationsByNetwork, api.NetworkLimit.String)
+	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
 		settings["erase-within"] += " (with scrub-every alone)" // which has the tables rewritten more often
@@ -114,6 +117,24 @@ func addProfiles(o *wire.Overview, profiles map[string]calls.Profile) {
 
 	addStaleLists(o, profiles)
 	addDifferences(o, profiles)
+	addUnevenWithholding(o, profiles)
+}
+
+// addUnevenWithholding warns unless all members withhold the same organisations. Replicas and older releases count too, since
+// each of them answers searches.
+func addUnevenWithholding(o *wire.Overview, profiles map[string]calls.Profile) {
+	var others []string
+	for _, member := range o.Nodes {
+		p, known := profiles[member.Name]
+		if known && p.Settings["withhold"] != profiles[o.Node].Settings["withhold"] {
+			others = append(others, member.Name)
+		}
+	}
+
+	if len(others) > 0 {
+		o.Warnings = append(o.Warnings, fmt.Sprintf("the setting withhold on %s differs from that on %s, "+
+			"so a withheld organisation may still be shown: give all nodes the same list", strings.Join(others, ", "), o.Node))
+	}
 }
 
 // addStaleLists warns of each member whose setting node does not list the voters. Members with the same mistakes share a warning.

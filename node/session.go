@@ -170,6 +170,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 		CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
+		CreationsByNetwork: n.config.CreationsByNetwork, Withhold: n.config.Withhold,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
 		LogWarning: func(state.Log) string { return strings.Join(n.publicWarnings(s), "; and ") },
 	}

@@ -63,7 +63,7 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 		defer server.Close()
 
 		for _, args := range [][]string{
-			{"passport", "show", id}, {"org", "list"}, {"resolve", id, id}, {"passport", "history", id},
+			{"passport", "show", id}, {"org", "list", "--limit", "1"}, {"resolve", id, id}, {"passport", "history", id},
 		} {
 			var out, errs bytes.Buffer
 			run(t.Context(), append(args, "--registry", server.URL), strings.NewReader(""), &out, &errs, nil)

@@ -192,6 +192,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes, because its disk is full."
           runbook: runbook.md#a-full-disk
+      # In one hour: over 10,000 entries and five times the hourly mean of the day before, or over 500 organisations.
+      - alert: DcannUnusualGrowth
+        expr: |
+          (
+            max by (job) (dcann_journal_entries) - max by (job) (dcann_journal_entries offset 1h) > 10000
+            unless
+            max by (job) (dcann_journal_entries) - max by (job) (dcann_journal_entries offset 1h)
+              <= 5 * (max by (job) (dcann_journal_entries offset 1h) - max by (job) (dcann_journal_entries offset 25h)) / 24
+          )
+          or
+          max by (job) (sum without (status) (dcann_organisations))
+            - max by (job) (sum without (status) (dcann_organisations offset 1h)) > 500
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The registry {{ $labels.job }} has grown unusually fast in the last hour."
+          runbook: runbook.md#the-registry-grows-unusually-fast
       - alert: DcannErasureLate
         expr: dcann_erasure_oldest_pending_seconds > 0.9 * dcann_erasure_deadline_seconds
         labels: {severity: page}

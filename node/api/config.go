@@ -51,6 +51,12 @@ type Config struct {
 	// never stores the counts (DESIGN 6, rule 7). Default 100; negative: no limit.
 	CreationsPerHour int
 
+	// CreationsByNetwork replaces CreationsPerHour for the addresses in these networks. The longest matching prefix counts.
+	CreationsByNetwork []NetworkLimit
+
+	// Withhold lists the organisations that searches omit while they are suspended or revoked.
+	Withhold []wire.Withholding
+
 	// CacheBytes limits the memory for rendered answers. Default 128 MiB; negative: no cache.
 	CacheBytes int64
 

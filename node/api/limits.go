@@ -14,8 +14,9 @@ import (
 type limits struct {
 	limit.Clients
 
-	requests, creations *limit.Rates // nil: no limit
-	scrapes             *limit.Rates // for /metrics, which is more expensive than other reads
+	requests, creations *limit.Rates   // nil: no limit
+	scrapes             *limit.Rates   // for /metrics, which is more expensive than other reads
+	networks            []networkQuota // replace creations for their addresses; the first match counts
 
 	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
 	// batches of identifiers, and expensive responses (pages).
@@ -45,11 +46,8 @@ func newLimits(c Config, m *metrics) *limits {
 		burst := float64(2 * n)
 		l.requests = limit.NewRates(perSecond, burst)
 	}
-	if n := c.CreationsPerHour; n > 0 {
-		perSecond := float64(n) / time.Hour.Seconds()
-		burst := float64(n)
-		l.creations = limit.NewRates(perSecond, burst)
-	}
+	l.creations = hourlyRates(c.CreationsPerHour)
+	l.networks = newNetworkQuotas(c.CreationsByNetwork)
 	return l
 }
 
@@ -70,6 +68,13 @@ func (l *limits) charge(from limit.Source, n int) { l.requests.Give(from, -float
 // The error's kind is Quota.
 func (l *limits) creation(r *http.Request) (refund func(), err error) {
 	from := l.Source(r)
+	addr, _ := l.Address(r)
+	for _, q := range l.networks {
+		if !from.Exempt && q.Network.Contains(addr) {
+			return q.creation()
+		}
+	}
+
 	if wait := l.creations.Take(from, 1, time.Now()); wait > 0 {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait,
 			Detail: "more records created from this address than the registry's limit: see creationsPerHour at /.well-known/dcann-registry"}

@@ -966,7 +966,9 @@ paths:
       tags: [reading]
       operationId: listOrganisations
       summary: Organisations by role, name, domain, LEI, status
-      description: All that is given must agree.
+      description: |
+        All that is given must agree. A page can be short or empty although more follow, so read on until there is no `next`.
+        The list omits the organisations under `withheld` at `/.well-known/dcann-registry`.
       parameters:
         - {name: role, in: query, schema: {$ref: "#/components/schemas/Role"}}
         - name: name
@@ -2804,6 +2806,15 @@ components:
               format: int64
               description: Entries before it are also those of the incarnation before
         policy: {$ref: "#/components/schemas/Policy"}
+        withheld:
+          type: array
+          description: Suspended or revoked organisations that searches omit, as on a court's order. Their records are still served
+          items:
+            type: object
+            required: [id, reference]
+            properties:
+              id: {type: string, description: The organisation's identifier}
+              reference: {type: string, description: The order's reference}
         limits:
           type: object
           description: Sizes are in bytes
@@ -2829,7 +2840,10 @@ components:
             batchBytes: {type: integer, const: 67108864}
             page: {type: integer, const: 1000}
             requestsPerSecond: {type: integer, minimum: 0, description: "Per address; 0: not limited"}
-            creationsPerHour: {type: integer, minimum: 0, description: "Per address; 0: not limited"}
+            creationsPerHour:
+              type: integer
+              minimum: 0
+              description: "Per address, unless the operator has set another limit for its network; 0: not limited"
             streamsAtATime: {type: integer, const: 32, description: "Streams of events, per address"}
             batchesAtATime: {type: integer, const: 2, description: "Batches of operations, per address"}
             resolvesAtATime: {type: integer, const: 8, description: "Batches of identifiers, per address"}

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/url"
+	"slices"
 
 	"github.com/labstack/echo/v4"
 
@@ -46,6 +47,13 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 		if err != nil {
 			return err
 		}
+		if len(views) < want.Limit {
+			examined += state.LookedAt // too few matched, so assume that the store has examined its maximum for one call
+		} else {
+			examined += len(views)
+		}
+
+		views = slices.DeleteFunc(views, s.withholds)
 		for _, v := range views {
 			if !first {
 				p.body = append(p.body, ',')
@@ -54,11 +62,6 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 			p.body = appendRecord(p.body, v, now)
 		}
 
-		if len(views) < want.Limit {
-			examined += state.LookedAt // too few matched, so assume that the store has examined its maximum for one call
-		} else {
-			examined += len(views)
-		}
 		if err := p.endStep(ctx, len(views)); err != nil {
 			return err
 		}

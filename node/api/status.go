@@ -38,6 +38,10 @@ func (s statusHandlers) registry(c echo.Context) error {
 	if p == nil {
 		return s.noPolicy()
 	}
+	withheld, err := s.withheld()
+	if err != nil {
+		return err
+	}
 
 	s.asOf().put(c.Response().Header())
 	var incarnation *wire.Incarnation // the restore epoch, which rises when the registry is restored from a backup
@@ -50,7 +54,7 @@ func (s statusHandlers) registry(c echo.Context) error {
 		Incarnation: incarnation, Federated: s.state.Federated(),
 		Country: p.Country, Version: s.config.Version,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
-		Policy: *p,
+		Policy: *p, Withheld: withheld,
 		Limits: wire.Limits{
 			OperationBytes: wire.MaxOperation, StatementBytes: wire.MaxStatement,
 			ResolveIDs: wire.MaxResolve, ResolveBytes: wire.MaxResolveBytes,

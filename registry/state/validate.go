@@ -63,15 +63,39 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 		err = storeErr
 	}
 
-	// The rules for names and transfers apply only on the leader.
+	// The rules for names, revoked organisations and transfers apply only on the leader.
 	valid := validatedOp{Verified: v, before: rec}
 	if err == nil && in.proposing {
 		err = checkName(in, in.counters.Level, valid)
+	}
+	if err == nil && in.proposing {
+		err = checkRevoked(in, valid, env.InForce)
 	}
 	if err == nil && in.proposing && op.Act == registry.Transfer {
 		err = checkTransfer(in, op, rec)
 	}
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyOperation(valid) }}, err
+}
+
+// checkRevoked rejects an operation that gives a revoked organisation a new identity. Nobody will check that identity, so it
+// could only mislead. A recovery may return to the identity from before the operations that it undoes.
+func checkRevoked(r reader, valid validatedOp, inForce *registry.Record) error {
+	org := valid.before
+	if org == nil || org.Standing == nil || org.Standing.Status != registry.OrgRevoked {
+		return nil
+	}
+	next := valid.Operation().Record
+	if next == nil || next.SameIdentity(inForce) {
+		return nil
+	}
+
+	stack := valid.Next().Stack
+	base, err := recordAt(r, org, stack[len(stack)-1].Base)
+	if err != nil || next.SameIdentity(base) {
+		return err
+	}
+	return registry.Errorf(registry.Forbidden, "the accreditation of %s is revoked, so its name, LEI, jurisdiction, roles and "+
+		"domain cannot change: create a new organisation to apply again", org.id)
 }
 
 // knownOperation detects a duplicate: it returns the original result if op was accepted before, and nil otherwise.

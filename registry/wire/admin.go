@@ -7,6 +7,7 @@ const (
 	PathPolicy   = "/policy"
 	PathLevel    = "/level"
 	PathScrub    = "/scrub"
+	PathLimits   = "/limits" // GET: LimitReport
 	PathBackup   = "/backup"
 	PathChanges  = "/changes" // GET: the applied Raft entries after an index
 	PathCluster  = "/cluster" // GET: all members, as the leader knows them
@@ -171,4 +172,12 @@ type NodeCertificate struct {
 	Expires     string   `json:"expires"` // RFC 3339; of the first certificate in its chain to expire
 	Authority   string   `json:"authority"`
 	Trusted     []string `json:"trusted"` // sorted
+}
+
+// LimitReport lists the clients that have less than a tenth of a rate limit left at one node. Each is a network in CIDR
+// notation, or "unknown" for the clients whose address cannot be read.
+type LimitReport struct {
+	Requests  []string `json:"requests"`  // of requests-per-second
+	Creations []string `json:"creations"` // of creations-per-hour
+	Networks  []string `json:"networks"`  // of creations-by-network
 }

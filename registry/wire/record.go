@@ -169,6 +169,7 @@ type Registry struct {
 	Federated         bool             `json:"federated,omitzero"`   // it takes passports and providers of other countries
 	Policy            registry.Policy  `json:"policy"`
 	Limits            Limits           `json:"limits"`
+	Withheld          []Withholding    `json:"withheld,omitempty"` // by the node that answers
 }
 
 // Incarnation is the present incarnation of a registry's journal (DESIGN 8). A new one begins with a restore,

@@ -57,13 +57,15 @@ type Explorer struct {
 	each, all *limit.Rates
 	health    recent[health]
 	growth    recent[*chart]
+	orders    recent[orders]
 }
 
 // New returns an Explorer. It asks nobody before a page is opened.
 func New(c Config) *Explorer {
 	return &Explorer{config: c, each: limit.NewRates(asksPerSecond, asksAtOnce),
 		all:    limit.NewRates(visitors*asksPerSecond, visitors*asksAtOnce),
-		health: recent[health]{life: 5 * time.Second}, growth: recent[*chart]{life: time.Minute}}
+		health: recent[health]{life: 5 * time.Second}, growth: recent[*chart]{life: time.Minute},
+		orders: recent[orders]{life: 5 * time.Second}}
 }
 
 //go:embed pages

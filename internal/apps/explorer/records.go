@@ -85,6 +85,10 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string) page {
 		return message(http.StatusServiceUnavailable, "No proof now", e.unproved(ctx, c))
 	}
 
+	if p, withheld := e.withheldPage(ctx, c, r); withheld {
+		return p
+	}
+
 	home, _ := proof.SplitOrigin(r.Proof.Origin)
 	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis()}
 	if r.Record != nil {

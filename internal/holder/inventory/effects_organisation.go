@@ -77,7 +77,8 @@ func (e *Effects) organisation(before, after *registry.Record) {
 	member("domain", func(r *registry.Record) string { return r.Domain })
 	member("LEI", func(r *registry.Record) string { return r.LEI })
 	if before.Kind != "" && !before.SameIdentity(after) {
-		e.add(true, "identity changed: the organisation is not active unless this identity is accredited")
+		e.add(true, "identity changed: the organisation is not active unless this identity is accredited; until then, "+
+			"grants to it pause, and the strands in its vault show no endpoints")
 	}
 
 	member("endpoints", func(r *registry.Record) string {

@@ -3,6 +3,7 @@ package limit
 import (
 	"hash/maphash"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -43,6 +44,21 @@ func (r *Rates) Give(from Source, n float64, now time.Time) {
 	if from.Site.IsValid() {
 		r.site.Give(from.Site.Addr(), n, now)
 	}
+}
+
+// Exhausted returns the addresses and IPv6 sites that are at their limit, sorted.
+func (r *Rates) Exhausted(now time.Time) (all []netip.Prefix) {
+	if r == nil {
+		return nil
+	}
+	for _, addr := range r.address.exhausted(now) {
+		all = append(all, SourceOf(addr).Address)
+	}
+	for _, addr := range r.site.exhausted(now) {
+		all = append(all, SourceOf(addr).Site)
+	}
+	slices.SortFunc(all, netip.Prefix.Compare)
+	return all
 }
 
 // Buckets are token buckets by key, such as an address or an identifier. Each gains rate tokens a second, up to burst. Unlike x/time/rate, the
@@ -100,6 +116,23 @@ func (b *Buckets[K]) Give(a K, n float64, now time.Time) {
 	e := b.fill(s, a, now)
 	e.tokens = max(min(e.tokens+n, b.burst), -b.burst)
 	s.entries[a] = e
+}
+
+// exhausted returns the keys that have less than a tenth of the burst, or no whole token. A bucket refills all the time, so
+// that of a client at its limit is seldom quite empty.
+func (b *Buckets[K]) exhausted(now time.Time) (keys []K) {
+	low := max(b.burst/10, 1)
+	for i := range b.shards {
+		s := &b.shards[i]
+		s.mu.Lock()
+		for key, e := range s.entries {
+			if b.refill(e, now).tokens < low {
+				keys = append(keys, key)
+			}
+		}
+		s.mu.Unlock()
+	}
+	return keys
 }
 
 func (b *Buckets[K]) shard(a K) *bucketShard[K] {

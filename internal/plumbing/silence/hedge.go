@@ -3,7 +3,6 @@
 package silence
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -29,20 +28,6 @@ func Hedge(ctx context.Context, n, first int, try Try) int {
 		order[i] = (first + i) % n
 	}
 	return try.inTurn(ctx, order, nil)
-}
-
-// First is Hedge for a question that any success settles. If all nodes fail, the error is that of the first.
-func First[T any](ctx context.Context, nodes []string, ask func(ctx context.Context, node string) (T, error)) (none T, _ error) {
-	answers := make([]T, len(nodes))
-	errs := make([]error, len(nodes))
-	winner := Hedge(ctx, len(nodes), 0, func(ctx context.Context, i int, _ func()) bool {
-		answers[i], errs[i] = ask(ctx, nodes[i])
-		return errs[i] == nil
-	})
-	if winner < 0 {
-		return none, cmp.Or(errs...)
-	}
-	return answers[winner], nil
 }
 
 // inTurn asks the nodes of order. failed has the nodes that were asked before.

@@ -28,17 +28,23 @@ func (s *Flags) Add(f *pflag.FlagSet) {
 func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
 	for _, text := range s.proxies {
 		text = strings.TrimSpace(text)
-		network, err := netip.ParsePrefix(text)
-		if address, notOne := netip.ParseAddr(text); notOne == nil {
-			address = address.Unmap()
-			network, err = address.Prefix(address.BitLen())
-		}
+		network, err := ParseNetwork(text)
 		if err != nil {
 			return nil, cli.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
 		}
 		networks = append(networks, network)
 	}
 	return networks, nil
+}
+
+// ParseNetwork reads a network in CIDR notation, or a single IP address.
+func ParseNetwork(text string) (netip.Prefix, error) {
+	text = strings.TrimSpace(text)
+	if address, err := netip.ParseAddr(text); err == nil {
+		address = address.Unmap()
+		return address.Prefix(address.BitLen())
+	}
+	return netip.ParsePrefix(text)
 }
 
 // AddPassphrase adds --passphrase-file as a setting of a server that has a key. It takes the place of the shared flag.

@@ -33,6 +33,8 @@ type serveFlags struct {
 	config    node.Config
 	country   string
 	nodes     []string
+	networks  []string
+	withhold  []string
 	readyFile string
 }
 
@@ -73,7 +75,9 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.Var(process.Size[int64]{Bytes: &c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB, or less under a memory limit)")
 	f.IntVar(&c.RequestsPerSecond, "requests-per-second", 0, "limit of one address (0 or not set: 1000, negative: none)")
 	f.IntVar(&c.CreationsPerHour, "creations-per-hour", 0, "limit of one address (0 or not set: 100, negative: none)")
+	f.StringArrayVar(&s.networks, "creations-by-network", nil, "`NET=N`: all addresses of a network together may create N records an hour; can be repeated")
 	f.BoolVar(&c.LimitLoopback, "limit-loopback", false, "apply these limits to this machine too")
+	f.StringArrayVar(&s.withhold, "withhold", nil, "`DID=REFERENCE`: take a suspended or revoked organisation out of searches, on this order; can be repeated")
 	s.addCluster(f)
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
 
@@ -164,6 +168,12 @@ func (s *serveFlags) nodeConfig() (node.Config, error) {
 		return node.Config{}, err
 	}
 	if s.config.Nodes, err = ParsePeers(s.nodes); err != nil {
+		return node.Config{}, err
+	}
+	if s.config.CreationsByNetwork, err = parseNetworkLimits(s.networks); err != nil {
+		return node.Config{}, err
+	}
+	if s.config.Withhold, err = parseWithhold(s.withhold); err != nil {
 		return node.Config{}, err
 	}
 

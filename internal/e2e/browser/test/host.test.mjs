@@ -1,6 +1,8 @@
 // Tests what the wallet's host serves to a real browser, and that the checks of all journeys can fail.
 import assert from 'node:assert/strict'
 import { checkScreen, newPhone, register, test, testbed, until } from '../lib/index.mjs'
+import { waitForText } from './steps-grants.mjs'
+import { createPassport, visit } from './steps-passport.mjs'
 
 const fetchInPage = (page, path) => page.evaluate(async (url) => (await fetch(url)).json(), path)
 
@@ -26,6 +28,11 @@ test('the host lists countries and accredited vaults, and says which country is 
     async () => (await fetchInPage(phone.page, '/providers.json')).unreachable.join() === 'xy',
   )
   assert.ok((await listVaults()).includes(`Vault One ${testbed.vault.url}/`))
+
+  const newcomer = await newPhone()
+  await createPassport(newcomer)
+  await visit(newcomer, '#/first-vault', 'Choose your vault')
+  await waitForText(newcomer, 'The list may lack vaults from')
 
   await testbed.xy.start()
   await until('xy to be back', async () => (await fetchInPage(phone.page, '/providers.json')).unreachable.length === 0)

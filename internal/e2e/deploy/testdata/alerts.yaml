@@ -82,6 +82,17 @@ DcannNodePortCrowded: {at: 12, fires: [dcann_node_strangers_closed_total 0+5x12]
 DcannLogLinesDropped: {at: 1, fires: [dcann_log_lines_dropped_total 0 1], quiet: [dcann_log_lines_dropped_total 7 7]}
 
 DcannDiskFull: {at: 1, fires: [dcann_disk_low 0 1], quiet: [dcann_disk_low 1 0]}
+DcannUnusualGrowth:
+  at: 1520
+  fires:
+    - dcann_journal_entries 0+200x1440 288000+2000x80
+    - dcann_journal_entries _x1440 0+200x80
+    - dcann_organisations{status="pending"} 5x1440 5+10x80
+  quiet:
+    - dcann_journal_entries 0+2000x1520
+    - dcann_journal_entries 0x1440 0+100x80
+    - dcann_journal_entries 900000x1520 & dcann_journal_entries{job="dcann",instance="b"} 0x1480 900000x40
+    - dcann_organisations{status="pending"} 900x1480 0x40 & dcann_organisations{status="active"} 0x1480 900x40
 DcannErasureLate:
   at: 1
   fires: [dcann_erasure_oldest_pending_seconds 550000x1 & dcann_erasure_deadline_seconds 604800x1]

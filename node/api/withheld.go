@@ -1,0 +1,44 @@
+package api
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// withholds reports whether searches omit a record. Lookups and bundles must still answer: a resolver would take their refusal
+// for an outage, and go on serving the record from before the suspension.
+func (s *localState) withholds(v *state.View) bool {
+	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.Standing) {
+		return false
+	}
+	return slices.ContainsFunc(s.config.Withhold, func(w wire.Withholding) bool { return w.ID == v.ID })
+}
+
+// withheld returns the entries of Config.Withhold that are in effect.
+func (s *localState) withheld() (all []wire.Withholding, _ error) {
+	for _, w := range s.config.Withhold {
+		v, err := s.state.Record(w.ID)
+		if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Misdirected) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if s.withholds(v) {
+			all = append(all, w)
+		}
+	}
+	return all, nil
+}
+
+// Withheld returns the entries of Config.Withhold that are in effect. A resolver has none.
+func (s *Server) Withheld() ([]wire.Withholding, error) {
+	if s.writes == nil {
+		return nil, nil
+	}
+	return s.writes.withheld()
+}
