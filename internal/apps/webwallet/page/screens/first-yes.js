@@ -154,7 +154,7 @@ function signUpForm(signUp, listing, otherWays) {
     }
 
     const parts = exportFile.parts()
-    await home.check(() => checkVault(request, vaults, data))
+    await home.check(() => checkVault(request, listing.vaults, data))
 
     const importedShapes = new Set(parts.map(({ shape }) => shape))
     const filled = [...typedShapes, ...importedShapes]
