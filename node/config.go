@@ -77,7 +77,8 @@ type Config struct {
 	Replica bool
 
 	// RemoveDeadAfter is how long a member may be silent before it is removed from the registry. It is
-	// removed only if at least three voters remain. Default 10 min, at least 30 s; negative: never.
+	// removed only if at least three voters remain. Default 10 min, at least 30 s.
+	// To keep silent members, write never, or a negative value. 0 means the default.
 	RemoveDeadAfter time.Duration
 
 	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are
@@ -168,7 +169,7 @@ type Config struct {
 
 	// RequestsPerSecond and CreationsPerHour limit the requests and the new records of one network address.
 	// Each node counts separately. An IPv6 /64 counts as one address, and a /48 gets 8 times the limit.
-	// Default 1000 and 100; 0 means the default, and a negative value means no limit.
+	// Default 1000 and 100; 0 means the default. For no limit, write never, or a negative value.
 	RequestsPerSecond, CreationsPerHour int
 
 	// CreationsByNetwork raises or lowers the limit on new records for some networks, as a list of NETWORK=NUMBER.
@@ -336,7 +337,7 @@ func (c Config) Validate() error {
 			"since reads with consistency=bounded must return data at most %v old: expected at most %v",
 			c.ElectionTimeout, cluster.MaxContactAge, maxElectionTimeout)
 	case c.RemoveDeadAfter >= 0 && c.RemoveDeadAfter < minRemoveDeadAfter:
-		return invalid("remove-dead-after is %v: expected at least %v, to allow for a restart, or a negative value for never",
+		return invalid("remove-dead-after is %v: expected at least %v, to allow for a restart, or never (a negative value)",
 			c.RemoveDeadAfter, minRemoveDeadAfter)
 	}
 

@@ -55,6 +55,7 @@ maps a person's passport to the endpoints of her vaults and to her public keys.`
 			return err
 		}
 		cli.CheckTyped(s, c, args)
+		s.WarnOfValues(c.Flags())
 		return nil
 	}
 

@@ -7,6 +7,10 @@ import (
 	"os"
 )
 
+// largeFile is the size in bytes above which a file's size on disk counts against a limit. A smaller file is read
+// first, because its text may be shorter in UTF-8.
+const largeFile = 16 << 20
+
 // ReadFile is ReadAll for a file. The error is fs.ErrNotExist if there is none.
 func ReadFile(path string, limit int) ([]byte, error) {
 	f, err := os.Open(path)
@@ -14,7 +18,15 @@ func ReadFile(path string, limit int) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
+
+	if info, err := f.Stat(); err == nil && info.Size() > int64(max(limit, largeFile)) {
+		return nil, tooLong(path, limit)
+	}
 	return NewReader(f).ReadAll(path, limit)
+}
+
+func tooLong(name string, limit int) error {
+	return fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
 }
 
 // Text is ReadAll for the bytes of a file.
@@ -30,7 +42,7 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	if len(text) > limit {
-		return nil, fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
+		return nil, tooLong(name, limit)
 	}
 
 	trimmed := text[:0]

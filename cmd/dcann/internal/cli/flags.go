@@ -62,11 +62,7 @@ const choicesAnnotation = "dcann_choices"
 
 // Choices names the values that a flag takes, for the shell completion and for Set.
 func Choices(c *cobra.Command, flag string, values ...string) {
-	f := c.Flag(flag)
-	if f.Annotations == nil {
-		f.Annotations = map[string][]string{}
-	}
-	f.Annotations[choicesAnnotation] = values
+	annotate(c.Flag(flag), choicesAnnotation, values...)
 }
 
 // CompleteChoices gives the shell completion the Choices of c and of the commands below it. Cobra then keeps the whole

@@ -56,6 +56,7 @@ func AddSharedFlags(s *Session, flags *pflag.FlagSet) {
 	flags.StringVar(&s.TrustFile, "trust", "", "`file` that says whose signatures a proof needs (DCANN_TRUST; default: trust.txt in your wallet directory)")
 	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", PassphraseUsage)
 	flags.DurationVar(&s.ProofWait, "proof-wait", defaultProofWait, "how long an operation waits for its proof; 0 keeps none (DCANN_PROOF_WAIT)")
+	AllowNever(flags, "0s", "retry", "proof-wait")
 }
 
 // Begin completes the shared flags from the environment, and checks them, before command c runs.

@@ -26,7 +26,22 @@ func Set(f *pflag.Flag, typed string) error {
 	return set(f, f.Value, typed)
 }
 
-func set(f *pflag.Flag, value pflag.Value, typed string) (err error) {
+func set(f *pflag.Flag, value pflag.Value, typed string) error {
+	delete(f.Annotations, warningAnnotation)
+	if off := f.Annotations[neverAnnotation]; off != nil && isNever(typed) {
+		return value.Set(off[0])
+	}
+
+	if err := setByType(f, value, typed); err != nil {
+		return err
+	}
+	if warning := valueWarning(f, typed); warning != "" {
+		annotate(f, warningAnnotation, warning)
+	}
+	return nil
+}
+
+func setByType(f *pflag.Flag, value pflag.Value, typed string) (err error) {
 	switch value.Type() {
 	case "duration":
 		d, err := input.Duration(typed)

@@ -51,7 +51,8 @@ func (r *role) Add(s *server.Settings) {
 	f.BoolVar(&r.noNotices, "no-notices", false, "never call companies: they learn of revocations and changes only when they ask")
 	f.BoolVar(&r.readOnly, "read-only", false, "take no writes, while you move to another store: holders can still read and revoke")
 	f.DurationVar(&r.keepGrants, "keep-grants", 0,
-		"remove a grant and its receipts this long after its expiry, such as 8760h for a year (default: keep them for good)")
+		"remove a grant and its receipts this long after its expiry, such as 8760h for a year (default never: keep them for good)")
+	cli.AllowNever(f, "0s", "keep-grants")
 	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often the gate reads and checks all files: at least 24h")
 	f.Var(&r.acceptLoss, "accept-loss",
 		"serve although the stores lack data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
@@ -90,10 +91,11 @@ func (r *role) addLimits(f *pflag.FlagSet) {
 	f.Int64Var(&l.Deposits, "max-deposits", l.Deposits, "new grants of a passport in a day")
 	f.Int64Var(&l.AppendFiles, "max-append-files", l.AppendFiles, "files that a company may add under one grant")
 	f.Var(process.Size[int64]{Bytes: &l.AppendBytes}, "max-append-bytes", "bytes that a company may add under one grant")
-	f.Float64Var(&l.RequestsPerSecond, "requests-per-second", l.RequestsPerSecond, "limit of one address; negative: none")
+	f.Float64Var(&l.RequestsPerSecond, "requests-per-second", l.RequestsPerSecond, "limit of one address, or never for no limit")
 	f.Float64Var(&l.LookupsPerSecond, "lookups-per-second", l.LookupsPerSecond,
-		"limit of one address for requests that make the gate ask a registry; negative: none")
+		"limit of one address for requests that make the gate ask a registry, or never for no limit")
 	f.Var(process.Size[uint64]{Bytes: &r.minFree}, "min-free", "free disk under --data below which uploads are refused")
+	cli.AllowNever(f, "-1", "requests-per-second", "lookups-per-second")
 }
 
 func (r *role) Check(s *server.Settings) error {
@@ -118,7 +120,7 @@ func checkLimits(flags *pflag.FlagSet) (err error) {
 		case strings.HasPrefix(f.Name, "max-") && (value == "0" || value[0] == '-'):
 			err = cli.Usagef("%s is %s: expected at least 1", f.Name, value)
 		case strings.HasSuffix(f.Name, "-per-second") && noRate:
-			err = cli.Usagef("%s is %s: expected a number above 0, or -1 for no limit", f.Name, value)
+			err = cli.Usagef("%s is %s: expected a number above 0, or never for no limit", f.Name, value)
 		}
 	})
 	return err

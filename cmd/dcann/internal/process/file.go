@@ -36,6 +36,8 @@ func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 	if path := flags.Lookup("config").Value.String(); path != "" {
 		err = SetFromFile(flags, path)
 	}
+	a.WarnOfValues(flags)
+
 	if f := flags.Lookup("passphrase-file"); f != nil && f.Value.String() != "" { // see AddPassphrase
 		a.PassphraseFile = f.Value.String()
 	}

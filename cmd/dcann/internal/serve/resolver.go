@@ -52,13 +52,15 @@ func (r *resolverRole) Add(s *server.Settings) {
 	f.DurationVar(&c.NodeTimeout, "node-timeout", 0,
 		"how long one node may take: 100ms to 1m (default: 2s of silence, or 30s in all)")
 	f.IntVar(&c.HTTP.RequestsPerSecond, "requests-per-second", api.DefaultRequestsPerSecond,
-		"for each address; negative: no limit")
+		"for each address, or never for no limit")
 	f.IntVar(&c.MissesPerSecond, "misses-per-second", api.DefaultMissesPerSecond,
-		"identifiers that are not cached, for each address; 120 times as many at once; negative: no limit")
+		"identifiers that are not cached, for each address; 120 times as many at once; or never for no limit")
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free",
 		"free disk space below which nothing new is proved, in bytes or as 256MiB (default 256MiB)")
 	f.BoolVar(&c.HTTP.LimitLoopback, "limit-loopback", false, "apply the limits to clients on this machine, too")
 	process.Mark(f, process.IsPath, "zone-root", "trust")
+	cli.AllowNever(f, "-1", "requests-per-second", "misses-per-second")
+	cli.ZeroMeansDefault(f, "requests-per-second", "misses-per-second", "min-free")
 }
 
 func (r *resolverRole) Check(s *server.Settings) error {

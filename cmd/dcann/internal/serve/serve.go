@@ -73,8 +73,8 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.DurationVar(&c.ShutdownDelay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
 	f.DurationVar(&c.ShutdownGrace, "shutdown-grace", node.DefaultShutdownGrace, "how long requests may take to end at a stop")
 	f.Var(process.Size[int64]{Bytes: &c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB, or less under a memory limit)")
-	f.IntVar(&c.RequestsPerSecond, "requests-per-second", 0, "limit of one address (0 or not set: 1000, negative: none)")
-	f.IntVar(&c.CreationsPerHour, "creations-per-hour", 0, "limit of one address (0 or not set: 100, negative: none)")
+	f.IntVar(&c.RequestsPerSecond, "requests-per-second", 0, "limit of one address, or never for no limit (default 1000)")
+	f.IntVar(&c.CreationsPerHour, "creations-per-hour", 0, "limit of one address, or never for no limit (default 100)")
 	f.StringArrayVar(&s.networks, "creations-by-network", nil, "`NET=N`: all addresses of a network together may create N records an hour; can be repeated")
 	f.BoolVar(&c.LimitLoopback, "limit-loopback", false, "apply these limits to this machine too")
 	f.StringArrayVar(&s.withhold, "withhold", nil, "`DID=REFERENCE`: take a suspended or revoked organisation out of searches, on this order; can be repeated")
@@ -85,6 +85,12 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 		"node-ca", "ca", "ready-file")
 	process.Mark(f, process.IsSocket, "admin")
 	process.Alias(f, "listen", "http")
+
+	cli.AllowNever(f, "-1s", "remove-dead-after")
+	cli.AllowNever(f, "-1", "requests-per-second", "creations-per-hour")
+	cli.AllowNever(f, "0s", "shutdown-delay")
+	cli.ZeroMeansDefault(f, "remove-dead-after", "election-timeout", "zone-refresh", "recovery-window", "min-free", "log-bytes",
+		"erase-within", "scrub-every", "shutdown-grace", "cache-bytes", "requests-per-second", "creations-per-hour")
 }
 
 func NewCommand(a *cli.Session) *cobra.Command {

@@ -44,7 +44,8 @@ func (r *walletRole) Add(s *server.Settings) {
 	s.Flags.StringVar(&r.suggestVault, "suggest-vault", "",
 		"identifier of the provider whose vault the page suggests to new holders; default: they choose from the list")
 	s.Flags.DurationVar(&r.offersRefresh, "offers-refresh", offers.DefaultRefresh,
-		"how often each company is asked for its offers: 1s to 24h; 0: never")
+		"how often each company is asked for its offers: 1s to 24h, or never")
+	cli.AllowNever(s.Flags, "0s", "offers-refresh")
 }
 
 // domainName matches the names that passkeys can belong to. An address is none.

@@ -36,13 +36,14 @@ type proved struct {
 }
 
 func (p *proved) Add(s *Settings) {
-	s.Flags.Float64Var(&p.rate, "requests-per-second", 20, "limit of one address; negative: none")
+	s.Flags.Float64Var(&p.rate, "requests-per-second", 20, "limit of one address, or never for no limit")
+	cli.AllowNever(s.Flags, "-1", "requests-per-second")
 	p.Role.Add(s)
 }
 
 func (p *proved) Check(s *Settings) error {
 	if p.rate == 0 || math.IsNaN(p.rate) || math.IsInf(p.rate, 1) {
-		return cli.Usagef("the setting 'requests-per-second' is %v: expected a number above 0, or -1 for no limit", p.rate)
+		return cli.Usagef("the setting 'requests-per-second' is %v: expected a number above 0, or never for no limit", p.rate)
 	}
 	return p.Role.Check(s)
 }

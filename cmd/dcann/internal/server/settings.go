@@ -42,6 +42,7 @@ func (k Kind) newSettings(a *cli.Session) *Settings {
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
 	f.DurationVar(&s.delay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
+	cli.AllowNever(f, "0s", "shutdown-delay")
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long requests may take to end at a stop")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that has the server's addresses as JSON, once it has started")
 	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
