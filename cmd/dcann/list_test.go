@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -85,6 +86,30 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 		text, err := os.ReadFile(p.file("out.csv"))
 		if string(text) != whole+"\n" || strings.Count(whole, ",active,") != rows-1 {
 			t.Errorf("the file has %d bytes, %v: expected the %d of one run", len(text), err, len(whole)+1)
+		}
+	})
+}
+
+// The second run has read rows of the new list before it sees the change. They must get their answers too.
+func TestInterruptedResolveListStartsAgainWithChangedList(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
+		withID := strings.NewReplacer("$A", string(registry.NewID("xz", registry.OpIDOf([32]byte{})))).Replace
+		args := []string{"resolve", p.file("list.csv"), "-o", "csv", "--out", p.file("out.csv")}
+
+		for _, changed := range []string{"Anna,$A\nBob,$A\nCy,$A\n", "Ann,$A\n"} {
+			p.writeFile("list.csv", withID("name,passport\nAnn,$A\nBob,$A\n\"Cy,$A\n"))
+			p.expectExit(cli.ExitRefused, "out.csv.partial", args...)
+			p.writeFile("list.csv", withID("name,passport\n"+changed))
+			p.expectExit(cli.ExitOK, "starting again from the first row", args...)
+
+			whole := p.mustRun(args[:4]...)
+			if text, err := os.ReadFile(p.file("out.csv")); string(text) != whole+"\n" {
+				t.Errorf("the file has %q, %v: expected %q", text, err, whole)
+			}
+			if left, _ := filepath.Glob(p.file("out.csv.*")); len(left) > 0 {
+				t.Errorf("the run has left %v", left)
+			}
 		}
 	})
 }

@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -24,6 +25,10 @@ import (
 // results are in PATH.partial, and PATH.resume says how far they go, so that a later run goes on from there.
 type Output struct {
 	Progress
+
+	// Discarded says why the results of an earlier run were thrown away. It is empty if none were.
+	Discarded string
+
 	path string
 	lock *flock.Flock
 	file *os.File
@@ -34,6 +39,7 @@ type Output struct {
 type Progress struct {
 	V      int            `json:"v"`
 	Began  time.Time      `json:"began"`
+	Saved  time.Time      `json:"saved"`  // when the last result was added; absent before 0.15.0
 	Rows   int            `json:"rows"`   // that have a result
 	Sum    []byte         `json:"sum"`    // of the task and these rows
 	Bytes  int64          `json:"bytes"`  // of their results
@@ -42,8 +48,13 @@ type Progress struct {
 
 const progressVersion = 1
 
+// maxPause is how long after its last result a run can be resumed. It is well below a day, so that a nightly job
+// does not deliver the answers of the night before.
+const maxPause = 6 * time.Hour
+
 // Create opens the output at path. task describes all that the results depend on, apart from the rows. If an earlier
-// run has results, Create takes their rows from next, and checks that task and rows are the same.
+// run has results, Create takes their rows from next, and checks that task and rows are the same. If they are not,
+// or the results are old, it sets Discarded, and the caller must begin again with the first row.
 func Create(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
@@ -59,8 +70,7 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 	if o.file, err = os.OpenFile(path+".partial", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return nil, errors.Join(err, o.unlock())
 	}
-	fmt.Fprintf(o.sum, "%q\n", task)
-	if err := o.resume(next); err != nil {
+	if err := o.resume(task, next); err != nil {
 		return nil, errors.Join(err, o.file.Close(), o.unlock())
 	}
 	return o, nil
@@ -82,22 +92,27 @@ func (o *Output) unlock() error {
 	return err
 }
 
-func (o *Output) resume(next func() (Row, error)) error {
+func (o *Output) resume(task string, next func() (Row, error)) error {
 	size, err := o.file.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
 
+	o.resetSum(task)
 	text, err := os.ReadFile(o.path + ".resume")
-	switch {
-	case size == 0 || errors.Is(err, fs.ErrNotExist):
-		if err := os.Remove(o.path + ".resume"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err == nil && size > 0 {
+		o.Discarded, err = o.skip(text, size, next)
+		if err != nil {
 			return err
 		}
-	case err != nil:
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
-	default:
-		if err := o.skip(text, size, next); err != nil {
+	}
+
+	if o.Rows == 0 {
+		o.resetSum(task)
+		if err := os.Remove(o.path + ".resume"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
@@ -108,31 +123,44 @@ func (o *Output) resume(next func() (Row, error)) error {
 	return o.file.Truncate(o.Bytes)
 }
 
-// skip reads the progress of an earlier run, and the rows that it has results for.
-func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
+// skip reads the progress of an earlier run, and the rows that it has results for. It takes that progress over, or
+// returns the reason not to.
+func (o *Output) skip(text []byte, size int64, next func() (Row, error)) (reason string, _ error) {
 	if err := newer.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
-		return err
+		return "", err
 	}
-	if json.Unmarshal(text, &o.Progress) != nil || o.Bytes > size {
-		return fmt.Errorf("the results in %[1]s.partial do not match %[1]s.resume: delete both to start again", o.path)
+	var earlier Progress
+	if json.Unmarshal(text, &earlier) != nil || earlier.Bytes > size {
+		return "the files of the interrupted run are damaged", nil
 	}
 
-	for range o.Rows {
+	stopped := cmp.Or(earlier.Saved, earlier.Began)
+	if o.Began.Sub(stopped).Abs() > maxPause {
+		return fmt.Sprintf("the interrupted run stopped at %s, which is not within the last %.0f hours",
+			stopped.UTC().Format(time.RFC3339), maxPause.Hours()), nil
+	}
+
+	for range earlier.Rows {
 		row, err := next()
 		if err == io.EOF {
 			break
 		}
 		if err != nil {
-			return err
+			return "", err
 		}
 		o.add(row)
 	}
-
-	if !bytes.Equal(o.sum.Sum(nil), o.Sum) {
-		return fmt.Errorf("%s.partial has the results of another list, or of a run with other flags: "+
-			"repeat the earlier command to finish that run, or delete the file to start again", o.path)
+	if !bytes.Equal(o.sum.Sum(nil), earlier.Sum) {
+		return "the interrupted run had another list, or other flags", nil
 	}
-	return nil
+
+	o.Progress = earlier
+	return "", nil
+}
+
+func (o *Output) resetSum(task string) {
+	o.sum.Reset()
+	fmt.Fprintf(o.sum, "%q\n", task)
 }
 
 func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cells) }
@@ -140,7 +168,10 @@ func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cell
 func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
 
 // Save notes on disk that all results of these further rows are written.
-func (o *Output) Save(rows []Row, counts map[string]int) (err error) {
+func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err error) {
+	if len(rows) > 0 { // runs that fail at once must not keep old results alive
+		o.Saved = now
+	}
 	for _, row := range rows {
 		o.add(row)
 	}

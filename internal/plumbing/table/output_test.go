@@ -40,7 +40,7 @@ func interrupted(t *testing.T) (path string) {
 	}
 
 	fmt.Fprint(o, "A\n")
-	if err := o.Save([]Row{must(next())}, map[string]int{"failed": 1}); err != nil {
+	if err := o.Save([]Row{must(next())}, map[string]int{"failed": 1}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	fmt.Fprint(o, "half of B")
@@ -71,30 +71,68 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 	}
 }
 
-// A run resumes only with the same task, the same rows and a readable progress file. Each case changes one of them: first is
-// the first row, and progress replaces the content of that file.
-func TestOutputRefusesToResumeDifferentRun(t *testing.T) {
-	tests := map[string]struct{ task, first, progress, want string }{
-		"another list":    {task: "task", first: "x", want: "another list"},
-		"other flags":     {task: "other", first: "a", want: "other flags"},
-		"damaged":         {task: "task", first: "a", progress: "{", want: "delete both"},
-		"a newer release": {task: "task", first: "a", progress: `{"v":2}`, want: "newer release"},
+// A run resumes only with the same task, the same rows, recent results and a readable progress file. Each case changes one of
+// them: first is the first row, and progress replaces the content of that file.
+func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
+	tests := map[string]struct {
+		task, first, progress, want string
+		later                       time.Duration
+	}{
+		"another list":     {task: "task", first: "x", want: "another list"},
+		"other flags":      {task: "other", first: "a", want: "other flags"},
+		"damaged":          {task: "task", first: "a", progress: "{", want: "damaged"},
+		"the next night":   {task: "task", first: "a", later: 23 * time.Hour, want: "last 6 hours"},
+		"a clock set back": {task: "task", first: "a", later: -23 * time.Hour, want: "last 6 hours"},
 	}
 	for name, tt := range tests {
 		path := interrupted(t)
 		if tt.progress != "" {
 			must(0, os.WriteFile(path+".resume", []byte(tt.progress), 0o600))
 		}
-		if _, err := Create(path, tt.task, time.Now(), rowsOf(tt.first)); err == nil || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: got %v, want %s", name, err, tt.want)
+		now := time.Now().Add(tt.later)
+		o := must(Create(path, tt.task, now, rowsOf(tt.first)))
+		if !strings.Contains(o.Discarded, tt.want) || o.Rows != 0 || len(o.Counts) != 0 {
+			t.Errorf("%s: got %q and %+v, want %q and no progress", name, o.Discarded, o.Progress, tt.want)
 		}
 
-		// Without the partial output, the run starts from the beginning.
-		if err := os.Remove(path + ".partial"); err != nil {
-			t.Fatal(err)
+		// The new run can be resumed in its turn.
+		fmt.Fprint(o, "new\n")
+		must(0, o.Save([]Row{{1, []string{tt.first}}}, nil, now))
+		must(0, o.Close(false))
+		o = must(Create(path, tt.task, now, rowsOf(tt.first)))
+		must(0, o.Close(true))
+		if got := string(must(os.ReadFile(path))); got != "new\n" {
+			t.Errorf("%s: got the output %q, want only the new result", name, got)
 		}
-		if o := must(Create(path, tt.task, time.Now(), rowsOf(tt.first))); o.Rows != 0 || o.Close(false) != nil {
-			t.Errorf("%s: got the progress %+v, want 0 rows and a clean Close", name, o.Progress)
+	}
+}
+
+// A long run can be resumed, but attempts that add no result do not extend the time for that.
+func TestOutputPauseCountsFromLastResult(t *testing.T) {
+	path := interrupted(t)
+	for _, run := range []struct {
+		after    time.Duration
+		wantRows int
+		adds     []Row
+	}{
+		{after: 5 * time.Hour, wantRows: 1, adds: []Row{{2, []string{"b"}}}},
+		{after: 10 * time.Hour, wantRows: 2},
+		{after: 12 * time.Hour, wantRows: 0},
+	} {
+		now := time.Now().Add(run.after)
+		o := must(Create(path, "task", now, rowsOf("a", "b")))
+		if o.Rows != run.wantRows {
+			t.Errorf("after %s: resumed after %d rows, want %d", run.after, o.Rows, run.wantRows)
 		}
+		must(0, o.Save(run.adds, nil, now))
+		must(0, o.Close(false))
+	}
+}
+
+func TestOutputRefusesProgressOfNewerRelease(t *testing.T) {
+	path := interrupted(t)
+	must(0, os.WriteFile(path+".resume", []byte(`{"v":2}`), 0o600))
+	if _, err := Create(path, "task", time.Now(), rowsOf("a")); err == nil || !strings.Contains(err.Error(), "newer release") {
+		t.Errorf("got %v, want an error about a newer release", err)
 	}
 }

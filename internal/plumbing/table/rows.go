@@ -42,6 +42,26 @@ func (r Row) extent() int {
 
 func (r Row) several() bool { return r.filled() > 1 }
 
+// unquoted returns the rows that r would be if its cells of several lines had no quotes.
+func (r Row) unquoted(separator string) (lines []Row) {
+	line := Row{Line: r.Line}
+	for _, cell := range r.Cells {
+		if !strings.Contains(cell, "\n") {
+			line.Cells = append(line.Cells, cell)
+			continue
+		}
+
+		for i, text := range strings.Split(cell, "\n") {
+			if i > 0 {
+				lines = append(lines, line)
+				line = Row{Line: line.Line + 1}
+			}
+			line.Cells = append(line.Cells, strings.Split(text, separator)...)
+		}
+	}
+	return append(lines, line)
+}
+
 const (
 	maxRow  = 1 << 20 // bytes of a row of a table
 	maxItem = 4 << 10 // bytes of a line of a list; the rest is dropped

@@ -3,6 +3,8 @@ package table
 import (
 	"bufio"
 	"bytes"
+	"cmp"
+	"fmt"
 	"io"
 	"regexp"
 	"slices"
@@ -53,6 +55,7 @@ type Table struct {
 	Header Row // without cells if there is none; the rows above it are a title, and are left out
 	Key    int // the column that Open has looked for, from 0
 
+	isKey  func(cell string) bool
 	text   *input.Reader
 	rows   rows
 	sample []Row // the rows at the beginning, below the header
@@ -69,7 +72,7 @@ var hint = regexp.MustCompile(`^"?sep=([^"\n])"?[,;\t ]*\n`)
 // Open reads the beginning of a saved file, and finds its separator, its header and the column key. If several
 // columns may be meant, the error says so.
 func Open(saved io.Reader, key Column) (*Table, error) {
-	t := &Table{text: input.NewReader(saved)}
+	t := &Table{isKey: key.Holds, text: input.NewReader(saved)}
 	start, err := io.ReadAll(io.LimitReader(t.text, sampleBytes))
 	if err != nil {
 		return nil, err
@@ -94,10 +97,7 @@ func Open(saved io.Reader, key Column) (*Table, error) {
 	t.sample, broken = s.rows(t.rows.separator)
 	t.whole = s.whole && broken == nil
 	if t.Key, t.Header, err = locate(t.sample, key, t.rows.separator == ""); err != nil {
-		if broken != nil {
-			return nil, broken
-		}
-		return nil, err
+		return nil, cmp.Or(broken, t.checkSampleQuotes(), err)
 	}
 	t.sample = slices.DeleteFunc(t.sample, func(r Row) bool { return r.Line <= t.Header.Line })
 	return t, nil
@@ -107,10 +107,50 @@ func Open(saved io.Reader, key Column) (*Table, error) {
 func (t *Table) Next() (Row, error) {
 	for {
 		row, err := t.rows.next()
-		if err != nil || row.Line > t.Header.Line {
+		if err != nil {
 			return row, err
 		}
+		if err := t.checkQuotes(row, t.Key); err != nil {
+			return Row{}, err
+		}
+		if row.Line > t.Header.Line {
+			return row, nil
+		}
 	}
+}
+
+// checkQuotes refuses a row of several lines that would have more keys in this column without its quotes. Two stray
+// quotes are valid CSV, so only the content tells them from an address or a note of several lines.
+func (t *Table) checkQuotes(row Row, column int) error {
+	if !slices.ContainsFunc(row.Cells, func(cell string) bool { return strings.Contains(cell, "\n") }) {
+		return nil
+	}
+
+	hidden := 0
+	lines := row.unquoted(t.rows.separator)
+	for _, line := range lines {
+		if len(line.Cells) > 1 && t.isKey(line.Cell(column)) {
+			hidden++
+		}
+	}
+	if t.isKey(row.Cell(column)) {
+		hidden--
+	}
+	if hidden <= 0 {
+		return nil
+	}
+	return fmt.Errorf(`lines %d to %d look like separate rows, but two quotes (") join them into one: `+
+		"take the quotes out, or close each on its own line", row.Line, lines[len(lines)-1].Line)
+}
+
+// checkSampleQuotes is checkQuotes for a table whose key column is unclear, as when the quotes have moved a key.
+func (t *Table) checkSampleQuotes() error {
+	for _, row := range t.sample {
+		if err := t.checkQuotes(row, slices.IndexFunc(row.Cells, t.isKey)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Find returns a further column: the one that is told, or else the one with such content, or else the one with the

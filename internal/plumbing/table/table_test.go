@@ -57,6 +57,7 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 		"all in quotes":               {text: `"a";"b"` + "\n" + `"x ""y"";z"; "$A" `, want: "2:$A"},
 		"quotes in a cell":            {text: "a,b\n\"Big\" Joe,$A\n5\" disk,$B\n", want: "2:$A 3:$B"},
 		"lines in a cell":             {text: "a,b\n\"x\n\ny\",$A\nz,$B\n", want: "2:$A 5:$B"},
+		"an identifier in a note":     {text: "a,b\n$A,\"was:\n$B\nsee, $B\"\n", want: "2:$A"},
 		"a title":                     {text: "Passport list;;\nmade;today;\n;;\nwho;name;city\n$A;x;y\n;;\n", want: "5:$A"},
 		"a title and no header":       {text: "Customers,\n1,$A\n", want: "2:$A"},
 		"an identifier in the title":  {text: "Vault,$B,\nn,name,passport\n1,x,$A\n", want: "3:$A"},
@@ -90,6 +91,10 @@ func TestBadTableErrorsNameTheCause(t *testing.T) {
 		"an open quote":    {text: "a,b\n1,$A\n\"x,$B\n3,$A\n", want: `line 3: a cell begins with a quote (") that is not closed`},
 		"in the first row": {text: "a,b\n\"x,$B\n3,$A\n", want: "line 2: a cell begins with a quote"},
 		"two stray quotes": {text: "a,b\n1,$A\n\"x,$B\n\"y,$A\n", want: "line 3: a cell begins with a quote"},
+		"joined rows":      {text: "a,b\n\"x,$A\ny,$B\nz\",$A\n", want: "lines 2 to 4 look like separate rows"},
+		"ditto marks":      {text: "a;b\n$A;x\n$A;\"\n$B;\"\n", want: "lines 3 to 4 look like"},
+		"joined keys":      {text: "a,b\n1,$A\n2,$A\n3,\"$A\n4,$B\"\n", want: "lines 4 to 5 look like"},
+		"a joined header":  {text: "did,\"name\n$A,x\"\n$B,y\n", want: "lines 1 to 2 look like"},
 		"an endless cell":  {text: "a,b\n1,$A\n\"" + strings.Repeat(strings.Repeat("x", 999)+"\n", 1100) + "\",$B\n", want: "line 3: a cell"},
 		"an endless line":  {text: "a,b\n1,$A\n" + strings.Repeat("x", maxRow+1), want: "line 3 is too long"},
 	}

@@ -35,7 +35,7 @@ func (l *Flags) AddColumn(f *pflag.FlagSet) {
 // Add adds --column and --out.
 func (l *Flags) Add(f *pflag.FlagSet) {
 	l.AddColumn(f)
-	f.StringVar(&l.Out, "out", "", "`file` for the answers to a list; after an interruption, the same command goes on where it ended")
+	f.StringVar(&l.Out, "out", "", "`file` for the answers to a list; the same command resumes an interrupted run within 6 hours")
 }
 
 // IsList reports whether an argument names a list, and not an identifier. A file that is not there counts if its
@@ -55,18 +55,20 @@ type Item struct {
 	Text string // the identifier; as it was written if it is none
 	ID   registry.ID
 	Err  error // why text is no identifier
+
+	column int // of the identifier
 }
 
 func newItem(row table.Row, column int) Item {
 	text := strings.ToValidUTF8(row.Cell(column), "\uFFFD") // answers quote the text, and JSON is UTF-8
 	if text == "" {
-		return Item{Row: row, Err: registry.Errorf(registry.Invalid, "there is no identifier: the cell is empty")}
+		return Item{Row: row, column: column, Err: registry.Errorf(registry.Invalid, "there is no identifier: the cell is empty")}
 	}
 	id, err := input.ID(text)
 	if err == nil {
 		text = string(id)
 	}
-	return Item{row, text, id, err}
+	return Item{row, text, id, err, column}
 }
 
 // Reader reads the items that the arguments of a command name, one after the other. An identifier among the arguments
@@ -202,9 +204,9 @@ const (
 )
 
 // batch returns the next items. They count also beside an error, which is io.EOF at the end.
-func (l *Reader) batch() (items []Item, err error) {
+func batch(next func() (Item, error)) (items []Item, err error) {
 	for size := 0; len(items) < BatchItems && size < batchBytes; {
-		it, err := l.Next()
+		it, err := next()
 		if err != nil {
 			return items, err
 		}

@@ -39,6 +39,7 @@ type listing struct {
 	session *cli.Session
 	Job
 	list     *Reader
+	skipped  spool // the items that were read to compare them with an earlier run, if they still need answers
 	out      *bufio.Writer
 	csv      *table.Writer // nil without -o csv
 	file     *table.Output // nil without --out
@@ -51,6 +52,7 @@ type listing struct {
 func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) error {
 	r := &listing{session: s, Job: job, list: l, out: bufio.NewWriter(s.Stdout), failed: map[string]int{},
 		progress: s.Progress("answered")}
+	defer r.skipped.close()
 	if err := r.begin(out); err != nil {
 		return cli.Usage(err)
 	}
@@ -88,7 +90,7 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 }
 
 // begin opens the output, and passes over the items that an earlier run has answered.
-func (r *listing) begin(out string) (err error) {
+func (r *listing) begin(out string) error {
 	t := r.list.Table
 	moreAfterTable := t != nil && len(r.list.Args) > 0
 	if r.session.Output == "csv" && (moreAfterTable || slices.ContainsFunc(r.list.Args, IsList)) {
@@ -104,19 +106,8 @@ func (r *listing) begin(out string) (err error) {
 
 	if out != "" {
 		task := fmt.Sprintf("%s %s %q %q %s", r.session.Command.CommandPath(), r.session.Output, header, r.list.column, r.Task)
-		r.file, err = table.Create(out, task, r.session.Now(), func() (table.Row, error) {
-			it, err := r.list.Next()
-			return it.Row, err
-		})
-		if err != nil {
+		if err := r.openFile(out, task); err != nil {
 			return fmt.Errorf("--out: %w", err)
-		}
-		r.out.Reset(r.file)
-		maps.Copy(r.failed, r.file.Counts)
-		r.answered = r.file.Rows
-		if r.answered > 0 {
-			r.session.Say("resuming after the %s saved by the run that began at %s", render.Counted(r.answered, "answer", "answers"),
-				wire.Time(registry.MillisOf(r.file.Began)))
 		}
 	}
 
@@ -135,11 +126,47 @@ func (r *listing) begin(out string) (err error) {
 	return r.csv.WriteHeader()
 }
 
+// openFile opens the file of --out. It resumes an interrupted run, or says why it does not.
+func (r *listing) openFile(out, task string) (err error) {
+	r.skipped.path = out + ".resume.rows"
+	r.file, err = table.Create(out, task, r.session.Now(), func() (table.Row, error) {
+		it, err := r.list.Next()
+		if err != nil {
+			return table.Row{}, err
+		}
+		return it.Row, r.skipped.add(it)
+	})
+	if err != nil {
+		return err
+	}
+
+	r.out.Reset(r.file)
+	maps.Copy(r.failed, r.file.Counts)
+	r.answered = r.file.Rows
+	switch {
+	case r.file.Discarded != "":
+		r.session.Say("starting again from the first row: %s", r.file.Discarded)
+	case r.answered > 0:
+		r.skipped.close()
+		r.session.Say("resuming after the %s saved by the run that began at %s", render.Counted(r.answered, "answer", "answers"),
+			wire.Time(registry.MillisOf(r.file.Began)))
+	}
+	return nil
+}
+
+// next returns the next item that needs an answer, or io.EOF.
+func (r *listing) next() (Item, error) {
+	if it, err := r.skipped.next(); err != io.EOF {
+		return it, err
+	}
+	return r.list.Next()
+}
+
 func (r *listing) onTerminal() bool { return r.file == nil && r.session.PrintsToTerminal() }
 
 func (r *listing) answerAll(ctx context.Context) error {
 	for {
-		items, unread := r.list.batch()
+		items, unread := batch(r.next)
 		var rows []table.Row
 		var unwritten error
 		err := r.Answer.All(ctx, items, func(it Item, found Answer) error {
@@ -153,7 +180,7 @@ func (r *listing) answerAll(ctx context.Context) error {
 		flushErr := r.flush() // also after an error, to keep the answers before it
 		unwritten = cmp.Or(unwritten, flushErr)
 		if unwritten == nil && r.file != nil {
-			unwritten = r.file.Save(rows, r.failed)
+			unwritten = r.file.Save(rows, r.failed, r.session.Now())
 		}
 		if unwritten != nil {
 			return cli.ConfigError(unwritten)

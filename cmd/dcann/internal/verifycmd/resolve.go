@@ -70,7 +70,8 @@ cannot be resolved gets a line with the reason, and the others go on.
 
 -o csv returns the rows with further columns for status, endpoints and grant keys. A cell that a
 spreadsheet would take for a formula gets a leading apostrophe. With --out, the same command
-resumes a run that was interrupted, or that met a registry that does not answer.
+resumes a run that was interrupted, or that met a registry that does not answer. It starts again
+if that run stopped more than 6 hours ago, or if the rows that it answered have changed.
 
 With a trust file (--trust, DCANN_TRUST, or trust.txt in your wallet directory), every answer is
 verified against the registry's log. The record and each provider in another country have their
