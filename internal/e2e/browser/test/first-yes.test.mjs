@@ -350,6 +350,11 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   )
   await waitForText(phone, 'data at Vault One (Free), which this wallet suggests')
 
+  const lastTerm = await phone.page.getByText('The company has signed this.').boundingBox()
+  const picker = await phone.page.getByLabel('an export').boundingBox()
+  assert.ok(lastTerm.y < picker.y, `the last term is at ${lastTerm.y}, below the file picker at ${picker.y}`)
+  await checkScreen(phone.page, 'first-terms')
+
   const pick = (name, text) =>
     phone.page.getByLabel('an export').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) })
   await pick('photo.csv', '\0\x01\x02')

@@ -262,11 +262,20 @@ test('she imports an export, sees her chart, and the shop gets the last year and
     ].join('\n')
   await readExport(phone, bankStatement(3))
   await waitForScreen(phone, 'Check how it is read')
+  const visibleFields = () =>
+    phone.page.locator('main :is(select, input):visible').evaluateAll((all) => all.map(({ id }) => id))
+  assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-currency'])
+
+  await checkScreen(phone.page, 'import-open-questions')
   await press(phone, 'Continue')
   await waitForError(phone, 'Answer the open questions first.')
-  await phone.page.getByLabel('Other party').selectOption('1')
   await phone.page.getByLabel('How are dates written?').selectOption('dmy')
   await phone.page.getByLabel('Which currency is it?').selectOption('EUR')
+  await waitForText(phone, '3 Apr 2025')
+  assert.deepEqual(await visibleFields(), ['import-0-dateOrder', 'import-0-currency'])
+
+  await phone.page.getByText('Change how it is read').click()
+  await phone.page.getByLabel('Other party').selectOption('1')
   await phone.page.getByLabel('What is an amount without a minus sign?').selectOption('received')
   await phone.page
     .locator('.row', { hasText: markup })
@@ -357,6 +366,7 @@ test('she imports a workbook with an unknown status and damaged letters', async 
     [day, '', 'Taxi', -18, 'Odottaa'],
   ]
   await readExport(phone, await xlsxFile({ rows }))
+  await phone.page.getByText('Change how it is read').click()
   await waitForText(phone, 'The wallet also uses “Memo” for this.')
   await phone.page.getByLabel('What does the status “Kirjattu” mean?').selectOption('booked')
   await phone.page.getByLabel('What does the status “Odottaa” mean?').selectOption('unbooked')
@@ -394,7 +404,7 @@ test('she corrects a currency, and keeps a payment that is called a balance', as
   // The same file with other answers replaces the first import.
   await press(phone, 'Other imports')
   await readExport(phone, file)
-  await press(phone, 'Choose which rows count')
+  await press(phone, 'Change what is assumed')
   await currency.selectOption('no')
   await phone.page.getByLabel('Is this row a payment or a balance?').selectOption('payment')
   await press(phone, 'Continue')
@@ -404,6 +414,17 @@ test('she corrects a currency, and keeps a payment that is called a balance', as
   await press(phone, /^Take back the import of/)
   await answerDialog(phone, 'Take back')
   await confirmImport(phone, 3)
+
+  // Another account's file is in cents, and has both amounts of a purchase abroad.
+  await press(phone, 'Other imports')
+  await readExport(
+    phone,
+    'Date,Text,Amount,Currency,Amount EUR\n2026-04-02,Bus,-250,EUR,-250\n2026-04-03,Cab,-2000,USD,-1800',
+  )
+  await phone.page.getByLabel('Are they cents?').selectOption('cents')
+  await press(phone, 'Continue')
+  await waitForText(phone, 'The one in EUR counts')
+  assert.equal(await readFact(phone, 'Money out'), '€20.50')
 })
 
 test('she imports from a request and comes back; a stop and a full vault lose nothing', async (t) => {

@@ -155,7 +155,7 @@ export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) 
     flow.preview = async (all) => {
       parts = all.parts.filter(({ shape }) => wantedShapes.includes(shape))
       answers = flow.answers
-      if (parts.length > 0) replace(preview, await exportSummary(parts, decision, host.now(), () => flow.ask(all)))
+      if (parts.length > 0) replace(preview, await exportSummary(parts, decision, host.now(), () => flow.change(all)))
       else replace(preview, notice('warning', t('first.export.none', { what })))
       if (!screen.isConnected) show(screen) // come back from the screen of questions
     }

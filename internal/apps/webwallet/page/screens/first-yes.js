@@ -80,12 +80,13 @@ export async function firstYes(context, request, company, { unlock, otherWays })
     ])
   }
 
-  const { form, inputs } = signUpForm(signUp, listing, otherWays)
+  const { form, inputs, filePicker } = signUpForm(signUp, listing, otherWays)
   const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localhostWarning(host)]
 
   return consentPage(host, request, company, decision, (furtherTerms) => {
-    // The inputs come first, so that they are in view together with Yes.
-    form.prepend(stack(inputs, furtherTerms, notes))
+    // The inputs come first, so that they are in view together with Yes. A file's summary is long, and would
+    // push the terms out of sight.
+    form.prepend(stack(inputs, furtherTerms, filePicker, notes))
     return [prompt, form]
   })
 }
@@ -135,9 +136,10 @@ function signUpForm(signUp, listing, otherWays) {
 
   const exportFile = exportChoice(context, decision, importableShapes, Boolean(draft.picked))
   const home = homeChoice(context.host, listing, draft, [!signInAlone && daysChoice(decision), otherWays])
-  const asksForData = fieldNames.length > 0 || Boolean(exportFile.element)
   const detailFields = fieldNames.map((name) => detailField(name, draft[name]))
-  const dataCard = card(detailFields, exportFile.element, !permission.shapes && note(t('first.whole')))
+  const wholeNote = !permission.shapes && note(t('first.whole'))
+  const dataCard = card(detailFields, !exportFile.element && wholeNote)
+  const filePicker = exportFile.element && card(exportFile.element, wholeNote)
 
   /**
    * @param {FormData} data
@@ -172,7 +174,7 @@ function signUpForm(signUp, listing, otherWays) {
     signUp.saveDraft(new FormData(form), files ? { picked: files.length > 0 } : {})
     if (name === 'vault') decision.change({ vault: value })
   })
-  return { form, inputs: [home.element, asksForData && dataCard] }
+  return { form, inputs: [home.element, fieldNames.length > 0 && dataCard], filePicker }
 }
 
 /**

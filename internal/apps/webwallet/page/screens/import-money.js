@@ -50,19 +50,23 @@ function importerNote({ kind, file, row, text = '' }) {
 export function doubtLocation({ kind, file, row, text, count = 1 }) {
   return joinWithDots(
     t('import.row', { at: row, file }),
-    ['row', 'balance', 'currency', 'undated'].includes(kind) && text,
+    ['row', 'balance', 'currency', 'undated', 'unit', 'conversion'].includes(kind) && text,
     count > 1 && t('import.row.alike', { count: count - 1 }),
   )
 }
 
 /**
- * A warning for each row that the importer has included or left out by a guess, which the holder has not confirmed.
+ * A warning for each guess of the importer about a row or an amount, which the holder has not confirmed.
  * @param {Part} part
  */
 export function assumptionWarnings({ questions }) {
   const unanswered = (questions?.doubts ?? []).filter(({ optional, answer }) => optional && !answer)
   return unanswered.map((doubt) =>
-    notice('warning', t(`import.assumed.${doubt.assumed}`), h('div', null, doubtLocation(doubt))),
+    notice(
+      'warning',
+      t(`import.assumed.${doubt.assumed}`, { currency: doubt.currency }),
+      h('div', null, doubtLocation(doubt)),
+    ),
   )
 }
 

@@ -44,7 +44,7 @@ export async function previewScreen(flow, found, plan) {
   const { session, next } = flow
   const { parts, ignored } = found
   const hasQuestions = parts.some((part) => part.questions)
-  const changeButton = hasQuestions ? actions(button(t('import.change'), () => flow.ask(found))) : undefined
+  const changeButton = hasQuestions ? actions(button(t('import.change'), () => flow.change(found))) : undefined
   const corrections = await Promise.all(parts.map((part) => correctionButtons(flow, found, part, plan)))
   const summaries = await Promise.all(parts.map((part, i) => partSummary(part, corrections[i], plan.counts.get(part))))
   const ignoredFiles = await ignoredFileList(ignored)
@@ -117,7 +117,7 @@ async function correctionButtons(flow, found, part, plan) {
 
   return {
     flipSign: sign === undefined ? undefined : actions(button(t('import.turn'), flipSign)),
-    review: hasAssumptions ? actions(button(t('import.assumed.change'), () => flow.ask(found))) : undefined,
+    review: hasAssumptions ? actions(button(t('import.assumed.change'), () => flow.change(found))) : undefined,
     undoEarlier: undoButtons.length > 0 ? actions(undoButtons) : undefined,
   }
 }

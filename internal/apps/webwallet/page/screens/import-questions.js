@@ -14,9 +14,11 @@ import { sampleRecords, startOverButton } from './import-preview.js'
 
 /** @import { Answers, Columns, Doubt, Part, Questions } from '../../../../../registry/client/js/import/index.js' */
 /** @import { ShowProgress } from '../ui/actions.js' */
+/** @import { Child } from '../ui/dom.js' */
 /** @import { Flow, Found } from './import.js' */
 
 /** @typedef {(changes: Answers) => void} OnChange */
+/** @typedef {Record<string, Child>} Fields by the name of their question, or the id of their doubt */
 
 /**
  * What a column of a bank's CSV file can hold.
@@ -58,10 +60,23 @@ export function needsAnswers(part) {
 }
 
 /**
+ * The names of the fields that wait for the holder's answer.
+ * @param {Part} part
+ */
+function openFields(part) {
+  const { doubts = [], unsure } = part.questions ?? {}
+  const unanswered = doubts.filter(({ answer }) => !answer).map(({ id }) => id)
+  return [...openQuestions(part), ...unanswered, ...(unsure ? ['columns'] : [])]
+}
+
+/**
+ * Shows the open questions and their effect. All that is settled is folded away, unless the holder has come to change it.
  * @param {Flow} flow
  * @param {Found} found
+ * @param {{ showAll?: boolean }} [options]
  */
-export function questionScreen(flow, found) {
+export function questionScreen(flow, found, { showAll = false } = {}) {
+  const asked = found.parts.map(() => new Set()) // an answered field stays where it is
   const body = stack()
   const failure = h('div', { role: 'alert', hidden: true })
   let reading = new AbortController()
@@ -108,17 +123,18 @@ export function questionScreen(flow, found) {
   /** Redraws the questions, and keeps the focus and what is expanded. */
   const draw = () => {
     const focusedId = document.activeElement?.id
-    const wasOpen = [...body.querySelectorAll('details')].map((details) => details.open)
+    const wasOpen = [...body.querySelectorAll('details[open]')].map(({ id }) => id)
 
     const sections = found.parts.map((part, i) => {
       const { questions } = part
       if (!questions) return undefined
       const fields = questionFields(part, questions, `import-${i}`, (changes) => onChange(questions.key, changes))
-      return section(listOf(part.files), fields, resultPreview(part, questions))
+      for (const name of showAll ? Object.keys(fields) : openFields(part)) asked[i].add(name)
+      return partSection(part, fields, asked[i], `import-${i}`)
     })
     replace(body, sections)
 
-    for (const [i, details] of body.querySelectorAll('details').entries()) details.open = wasOpen[i]
+    for (const details of body.querySelectorAll('details')) details.open = wasOpen.includes(details.id)
     if (focusedId) document.getElementById(focusedId)?.focus({ preventScroll: true })
   }
 
@@ -142,9 +158,40 @@ export function questionScreen(flow, found) {
 
 /**
  * @param {Part} part
+ * @param {Fields} fields
+ * @param {Set<string>} asked the fields that are not folded away
+ * @param {string} idPrefix
+ */
+function partSection(part, fields, asked, idPrefix) {
+  const names = Object.keys(fields).filter((name) => fields[name])
+  const visible = names.filter((name) => asked.has(name)).map((name) => fields[name])
+  const settled = names.filter((name) => !asked.has(name)).map((name) => fields[name])
+
+  return section(
+    listOf(part.files),
+    visible,
+    resultPreview(part),
+    settled.length > 0 && foldedFields(`${idPrefix}-settled`, t('import.change'), settled),
+  )
+}
+
+/**
+ * @param {string} id keeps it expanded when the screen is redrawn
+ * @param {string} title
+ * @param {Child} fields
+ */
+function foldedFields(id, title, fields) {
+  const details = collapsible(title, stack(fields))
+  details.id = id
+  return details
+}
+
+/**
+ * @param {Part} part
  * @param {Questions} questions
  * @param {string} idPrefix
  * @param {OnChange} onChange
+ * @returns {Fields}
  */
 function questionFields(part, questions, idPrefix, onChange) {
   const { answers, profiles = [], doubts = [], date, amount } = questions
@@ -184,15 +231,18 @@ function questionFields(part, questions, idPrefix, onChange) {
   // `date` and `amount` are examples from the file. Banks mark a negative amount with a dash or with parentheses.
   const isNegative = /[-−–(]/.test(amount ?? '')
 
-  return [
-    columnFields(questions, idPrefix, onChange),
-    question('profile', () => profiles.map((value) => ({ value, label: value }))),
-    question('dateOrder', () => translated('dateOrder', ['dmy', 'mdy', 'ymd']), date),
-    question('decimal', decimalOptions, amount),
-    question('sign', () => translated('sign', ['received', 'spent']), isNegative ? undefined : amount),
-    question('currency', () => currencyOptions(answers.currency)),
-    doubts.map((doubt, i) => doubtField(doubt, `${idPrefix}-doubt-${i}`, onChange)),
-    part.shape === 'transaction' &&
+  const doubtFields = doubts.map((doubt, i) => [doubt.id, doubtField(doubt, `${idPrefix}-doubt-${i}`, onChange)])
+
+  return {
+    columns: columnFields(questions, idPrefix, onChange),
+    profile: question('profile', () => profiles.map((value) => ({ value, label: value }))),
+    dateOrder: question('dateOrder', () => translated('dateOrder', ['dmy', 'mdy', 'ymd']), date),
+    decimal: question('decimal', decimalOptions, amount),
+    sign: question('sign', () => translated('sign', ['received', 'spent']), isNegative ? undefined : amount),
+    currency: question('currency', () => currencyOptions(answers.currency)),
+    ...Object.fromEntries(doubtFields),
+    account:
+      part.shape === 'transaction' &&
       field(
         { label: t('import.q.account'), hint: t('import.q.account.hint') },
         h('input', {
@@ -203,7 +253,7 @@ function questionFields(part, questions, idPrefix, onChange) {
           onchange: ({ target }) => onChange({ account: slugOf(target.value) || undefined }),
         }),
       ),
-  ]
+  }
 }
 
 /**
@@ -291,7 +341,11 @@ function columnFields(questions, idPrefix, onChange) {
   return [
     open.includes('columns') && notice('warning', t('import.column.missing')),
     visibleRoles.map(roleField),
-    collapsible(t('import.column.more'), stack(roles.filter((role) => !visibleRoles.includes(role)).map(roleField))),
+    foldedFields(
+      `${idPrefix}-more`,
+      t('import.column.more'),
+      roles.filter((role) => !visibleRoles.includes(role)).map(roleField),
+    ),
   ]
 }
 
@@ -317,9 +371,9 @@ function withColumn(chosen, role, value) {
 /**
  * The holder's first rows as the present answers read them.
  * @param {Part} part
- * @param {Questions} questions
  */
-function resultPreview(part, { open }) {
+function resultPreview(part) {
+  const open = part.questions?.open ?? []
   return [
     h('h3', null, t('import.result')),
     h(

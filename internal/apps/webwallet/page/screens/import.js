@@ -38,7 +38,8 @@ import { needsAnswers, questionScreen } from './import-questions.js'
  * @property {Record<string, Answers>} remembered from earlier imports
  * @property {(signal: AbortSignal, showProgress?: ShowProgress) => Promise<Found>} read reads the files with the
  *   present answers
- * @property {(found: Found) => void} ask shows the questions
+ * @property {(found: Found) => void} ask shows the open questions
+ * @property {(found: Found) => void} change shows all questions with their answers
  * @property {(found: Found, signal: AbortSignal, showProgress: ShowProgress) => Promise<void>} preview remembers the
  *   answers, and shows the preview
  */
@@ -149,6 +150,7 @@ export function createFlow(session, files, next, signal) {
       return readExport(files, { answers, remembered, signal: readSignal, onProgress }).catch(rethrowAsProblem)
     },
     ask: (found) => show(questionScreen(flow, found)),
+    change: (found) => show(questionScreen(flow, found, { showAll: true })),
     async preview(found, readSignal, showProgress) {
       for (const key in flow.answers) flow.remembered[key] = { ...flow.remembered[key], ...flow.answers[key] }
       session.store.set('import-answers', flow.remembered)

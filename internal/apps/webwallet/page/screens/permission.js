@@ -56,7 +56,7 @@ export default async function permissionScreen({ session, host, params: [name], 
     ),
     await identityLinkSections(session, grant),
     owedCard(session, chain, signal),
-    terms(content, { company, classes, howLong: t('grant.until', { date: date(content.exp * 1000) }) }),
+    terms(content, { company, classes, ended, howLong: expiryText(grant) }),
   )
 }
 

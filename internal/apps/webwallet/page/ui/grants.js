@@ -13,23 +13,25 @@ import { expiryText, joinWithDots, rewardText, sharedIn, statusBadge } from './w
 const maxLines = 6
 
 /**
- * What a grant allows, such as "Read and add to: Purchases".
+ * What a grant allows, such as "May read: Purchases". For one that has ended, it says what that allowed.
  * @param {Session} session
  * @param {VerifiedGrant} grant
  */
-export function scopeText(session, { content, shown: identityLinks }) {
+export function scopeText(session, { content, ended, shown: identityLinks }) {
+  const verb = ended ? 'could' : 'may'
+
   // The sorted actions form the key of a text, such as "may.append+read".
   const actions = content.actions
     .filter((action) => action !== 'subscribe')
     .toSorted()
     .join('+')
   const parts = []
-  if (actions) parts.push(t(`may.${actions}`, { what: sharedIn(session, { content }) }))
-  if (content.actions.includes('subscribe')) parts.push(t('may.subscribe'))
+  if (actions) parts.push(t(`${verb}.${actions}`, { what: sharedIn(session, { content }) }))
+  if (content.actions.includes('subscribe')) parts.push(t(`${verb}.subscribe`))
   if (identityLinks) {
     // Without record types (shapes) and folders (paths), sharedIn names only the identity links.
     const linksOnly = { content: { ...content, shapes: undefined, paths: [] }, shown: identityLinks }
-    parts.push(t('may.see', { what: sharedIn(session, linksOnly) }))
+    parts.push(t(`${verb}.see`, { what: sharedIn(session, linksOnly) }))
   }
 
   return joinWithDots(...parts)

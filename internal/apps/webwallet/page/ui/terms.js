@@ -16,6 +16,7 @@ import { days, kindName, purposeName, recordsIn, rewardText } from './words.js'
  * @property {string} company its name
  * @property {Child} howLong the duration, as it is displayed
  * @property {Record<string, { special?: boolean }>} classes the vocabulary's classes of data
+ * @property {boolean} [ended] the permission allows nothing any more
  */
 
 /**
@@ -50,10 +51,10 @@ function classNames(iris, classes) {
 /**
  * Which data a permission covers: whole classes of data, or only records of some shapes (types).
  * @param {Permission} permission
- * @param {Context['classes']} classes
+ * @param {Context} context
  */
-function dataOf(permission, classes) {
-  const canRead = permission.actions.includes('read')
+function dataOf(permission, { classes, ended }) {
+  const canRead = !ended && permission.actions.includes('read')
   if (!permission.shapes) return [classNames(permission.class, classes), canRead && note(t('terms.later'))]
 
   // With shapes, the classes say in which folders the records may lie. A shape's own class is not worth listing.
@@ -73,15 +74,18 @@ function dataOf(permission, classes) {
  * @param {Context} context
  * @returns {Term[]}
  */
-function enforcedTerms(permission, { howLong, classes }) {
+function enforcedTerms(permission, context) {
   /** @type {Term} */
-  const duration = { icon: 'clock', label: t('terms.long'), value: howLong, main: true }
+  const duration = { icon: 'clock', label: t('terms.long'), value: context.howLong, main: true }
   if (permission.actions.length === 0) return [duration]
 
   const actions = permission.actions
     .filter((action) => action !== 'subscribe')
     .toSorted()
     .join('+')
+  const data = dataOf(permission, context)
+  if (context.ended) return [{ icon: 'folder', label: t(`terms.ended.${actions}`), value: data }, duration]
+
   const limit = frequencyOf(permission.frequency)
   const frequency = [
     limit ? t('terms.often.limit', { count: limit.times, days: days(limit.days) }) : t('terms.often.any'),
@@ -89,7 +93,7 @@ function enforcedTerms(permission, { howLong, classes }) {
   ]
 
   return [
-    { icon: 'folder', label: t(`terms.${actions}`), value: dataOf(permission, classes), main: true },
+    { icon: 'folder', label: t(`terms.${actions}`), value: data, main: true },
     duration,
     { icon: 'eye', label: t('terms.often'), value: frequency },
   ]
@@ -147,7 +151,8 @@ const promisesCard = (permission, items) =>
  * @param {Context} context
  */
 export function terms(permission, context) {
-  const enforcedSection = section(t('terms.enforced'), card(withIcons(enforcedTerms(permission, context))))
+  const title = t(context.ended ? 'terms.ended' : 'terms.enforced')
+  const enforcedSection = section(title, card(withIcons(enforcedTerms(permission, context))))
   // A published folder has no purpose and no promises, only a licence.
   if (!permission.purpose) {
     return [
