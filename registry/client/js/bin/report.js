@@ -45,6 +45,9 @@ const doubtMessages = {
   currency: (text, { currency }) =>
     `Is ${currency} the currency of the amount in the row "${text}"? It may be only the shop's.`,
   undated: (text) => `The row "${text}" has no booking date. Is it booked?`,
+  unit: (text) => `No amount has decimals, as in "${text}". Are they whole amounts, or cents?`,
+  conversion: (text, { currency }) =>
+    `The row "${text}" also has its amount converted to ${currency}. Which is the amount in your account?`,
   table: () => 'Another table begins. Is an amount without a minus sign there money that you received or spent?',
   balance: () =>
     'The balance differs from the amounts, however they are read. Rows may be missing, or read wrongly. ' +

@@ -5,7 +5,10 @@
 // rows and questions of an import. A doubt is a question to the holder about what the file leaves open. A record's id
 // is a hash of its cells, so reading other cells would import stored records again.
 import { isNonZero, readCurrency, splitAmount } from './amounts.js'
+import { takePaymentsAbove } from './bank-above.js'
+import { markCents } from './bank-cents.js'
 import { guessColumns, hasRequiredColumns, isHeader, maxDirectionWords, sampleSize } from './bank-columns.js'
+import { convertEntry } from './bank-converted.js'
 import { findTableByHeader, findTableByValues } from './bank-header.js'
 import { chooseReading } from './bank-reading.js'
 import {
@@ -88,8 +91,6 @@ function reader(delimiter, { header, key, top, firstLine }) {
       const allRows = await readTable(texts, delimiter)
       const rows = allRows.filter(({ line }) => line >= firstLine)
       const titles = allRows.filter(({ line }) => line < top)
-      titles.forEach(() => tally.leaveOut('no_transaction'))
-
       await importTables({ header, key, titles, rows }, tally)
     },
   }
@@ -102,7 +103,10 @@ function reader(delimiter, { header, key, top, firstLine }) {
  */
 async function importTables(file, tally) {
   const { questions } = tally
-  const [first, ...furtherTables] = await tablesOf(file, tally)
+  const [first, ...tablesBelow] = await tablesOf(file, tally)
+  const tablesAbove = takePaymentsAbove(first, tally)
+  first.titles.forEach(() => tally.leaveOut('no_transaction'))
+
   const { columns, origin, usable } = chooseColumns(first, tally)
   questions.header ??= file.header.map((name) => oneLine(name))
   questions.rows ??= previewRows(first, columns, file.rows)
@@ -117,7 +121,9 @@ async function importTables(file, tally) {
   const { bank } = first
   const currency = headerCurrency(file.header, result.columns) ?? bank?.currency ?? result.homeCurrency
   let { entries } = result
-  for (const table of furtherTables) {
+  markCents(entries, first, { columns: result.columns, currency: currency ?? tally.allAnswers.currency }, tally)
+
+  for (const table of [...tablesBelow, ...tablesAbove]) {
     const furtherEntries = await laterEntries(table, first, columns, currency, tally)
     entries = entries.concat(furtherEntries)
   }
@@ -230,7 +236,8 @@ async function tablesOf({ header, key, titles, rows }, tally) {
 
 /**
  * A further table keeps the columns of the first, on which stored ids depend, unless its header has the date or the
- * amount elsewhere. Its own columns for the currency, the direction and the status always count.
+ * amount elsewhere. Its own columns for the currency, the direction and the status always count. A table above the
+ * first has only its own columns.
  * @param {Table} table
  * @param {Table} first
  * @param {Columns} columns
@@ -240,7 +247,7 @@ async function tablesOf({ header, key, titles, rows }, tally) {
 async function laterEntries(table, first, columns, currency, tally) {
   const hasSameHeader = String(table.header) === String(first.header)
   const guess = hasSameHeader ? columns : guessColumns(table).columns
-  const tableColumns = laterColumns(columns, guess)
+  const tableColumns = table.isAbove ? guess : laterColumns(columns, guess)
   if (first.words) table.words = hasSameHeader ? first.words : wordColumns(table, tableColumns, tally)
 
   const result = await entriesOf(table, tableColumns, 'guessed', tally)
@@ -251,6 +258,13 @@ async function laterEntries(table, first, columns, currency, tally) {
       entry.currency ||= entry.amount?.currency ?? tableCurrency
     }
   }
+
+  markCents(
+    entries,
+    table,
+    { columns: result.columns, currency: tableCurrency ?? currency ?? tally.allAnswers.currency },
+    tally,
+  )
 
   const isSameBank = table.bank !== undefined && table.bank.name === first.bank?.name
   if (!hasSameHeader && !isSameBank) askTableSign(table, entries, tally)
@@ -305,7 +319,12 @@ const hasMinus = ({ amount }) => amount?.sign === '-'
  */
 async function entriesOf(table, guess, origin, tally) {
   const { header, key = header, rows } = table
-  const { columns, leftOut, kept, confirms, unused, shopPairing } = await chooseReading(table, guess, origin, tally)
+  const { columns, leftOut, kept, confirms, unused, shopPairing, conversion } = await chooseReading(
+    table,
+    guess,
+    origin,
+    tally,
+  )
   const fallbackDateByRow = fallbackDates(rows, columns)
   /** @type {Entry[]} */
   const entries = []
@@ -368,9 +387,12 @@ async function entriesOf(table, guess, origin, tally) {
 
     // Stored ids have the currency as the guessed column writes it.
     if (shopCurrency && shopCurrency === shopPairing?.homeCurrency) entry.currency ||= cellOf(row, guess.currency)
-    entries.push(entry)
 
-    if (isNonZero(cell('fee'))) fees.push(feeOf(entry, cell('fee'), table, columns))
+    const booked = conversion ? convertEntry(entry, row, conversion) : entry
+    if (booked !== entry) omitted.push(entry)
+    entries.push(booked)
+
+    if (isNonZero(cell('fee'))) fees.push(feeOf(booked, cell('fee'), table, columns))
   })
 
   // Ask what each unknown debit/credit word means.

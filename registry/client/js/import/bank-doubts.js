@@ -25,6 +25,9 @@ export const takenColumns = (columns) => Object.values({ ...columns, text: undef
  * @param {Columns} columns
  */
 export function moneyColumns(header, rows, columns) {
+  const isInCents = (column = -1) => columnNames.cents.test(plainName(header[column] ?? ''))
+  const tableHasCents = isInCents(columns.amount ?? columns.debit ?? columns.credit)
+
   return [...header.keys()].filter((i) => {
     const name = plainName(header[i])
     if (takenColumns(columns).includes(i) || isRateHeading(name)) return false
@@ -32,7 +35,8 @@ export function moneyColumns(header, rows, columns) {
     const cells = filledCells(rows, i)
     if (!most(cells, isAmount)) return false
 
-    const hasMoneyHeading = columnNames.balance.test(name) || columnNames.fee.test(name)
+    const hasMoneyHeading =
+      columnNames.balance.test(name) || columnNames.fee.test(name) || (tableHasCents && isInCents(i))
     const looksLikeMoney = hasMoneyHeading || cells.some((cell) => /\d[.,]\d\d?(\D*)$/.test(cell))
     return looksLikeMoney && rows.some((row) => isNonZero(cellOf(row, i)))
   })

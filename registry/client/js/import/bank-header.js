@@ -44,7 +44,7 @@ const filledCount = ({ cells }) => cells.filter(Boolean).length
  * Whether a row could be headings: several cells, and no date or amount.
  * @param {Row} [row]
  */
-const hasHeadings = (row) =>
+export const hasHeadings = (row) =>
   row !== undefined && filledCount(row) > 1 && !row.cells.some((cell) => isDate(cell) || isAmount(cell))
 
 /**

@@ -6,12 +6,14 @@
 // balances that its payments do and do not explain. Its other members are described at Score in bank-scorer.js and
 // BalanceCheck in balance.js.
 import { filledCells } from './bank-columns.js'
+import { findConversion } from './bank-converted.js'
 import { rowDoubt } from './bank-doubts.js'
 import { cellOf, leftOutTest } from './bank-rows.js'
-import { TableScorer } from './bank-scorer.js'
+import { columnDoubtId, TableScorer } from './bank-scorer.js'
 import { askAboutTotals, balanceSuspects, classifyTotals } from './bank-totals.js'
 import { questionGroups } from './statement.js'
 
+/** @import { Conversion } from './bank-converted.js' */
 /** @import { Pairing } from './bank-currency.js' */
 /** @import { Table } from './bank-rows.js' */
 /** @import { Origin, Reading, Scenario } from './bank-scorer.js' */
@@ -34,6 +36,7 @@ const minWorkPerScenario = 2000
  * @property {number[]} unused the money columns that are not the amount
  * @property {(row: Row) => boolean} confirms whether a balance has confirmed a row
  * @property {Pairing} [shopPairing] set if a currency column is the shop's, and not that of the amount
+ * @property {Conversion} [conversion] set if foreign rows take their amount from another column
  */
 
 /**
@@ -60,8 +63,9 @@ export async function chooseReading(table, columns, origin, tally) {
   classifyTotals(table, columns, mark, leftOut)
 
   const scorer = new TableScorer(table, { columns, origin, mark }, leftOut, tally)
-  const best = await bestReading(scorer, tally)
+  const { best, conversion } = await bestReading(table, scorer, tally)
   askCurrency(best, tally)
+  const isConverted = conversion !== undefined && askConversion(conversion, tally)
 
   const kept = await applyReading(leftOut, table, scorer, best, tally)
   warnOfUncheckedRows(leftOut, scorer, best, tally)
@@ -83,7 +87,15 @@ export async function chooseReading(table, columns, origin, tally) {
   const confirms = (row) => isConfirmed(best) && !kept.has(row) && (best.matchesTotals || isFollowed(row))
   const unused = [columns.amount ?? -1, ...scorer.otherMoneyColumns].filter((i) => i >= 0 && i !== best.columns.amount)
   const shopPairing = best.pairing?.shop === best.columns.currency ? undefined : best.pairing
-  return { columns: best.columns, leftOut, kept, unused, confirms, shopPairing }
+  return {
+    columns: best.columns,
+    leftOut,
+    kept,
+    unused,
+    confirms,
+    shopPairing,
+    conversion: isConverted ? conversion : undefined,
+  }
 }
 
 /** @param {Reading} reading */
@@ -138,10 +150,11 @@ function isBetter(reading, other) {
 
 /**
  * Returns the best reading, and reports the doubts that the balances leave open.
+ * @param {Table} table
  * @param {TableScorer} scorer
  * @param {Tally} tally
  */
-async function bestReading(scorer, tally) {
+async function bestReading(table, scorer, tally) {
   const doubts = scorer.doubts()
   const settled = tally.allAnswers.settled ?? {}
   const { ways: scenarios, untried } = scenariosOf(doubts, settled, scorer.rows.length)
@@ -153,6 +166,10 @@ async function bestReading(scorer, tally) {
   }
 
   const best = readings.reduce((leader, reading) => (isBetter(reading, leader) ? reading : leader))
+
+  // The warning about a likely conversion replaces the question what its column is.
+  const conversion = findConversion(table, scorer, best)
+  if (conversion?.isLikely) scorer.silentDoubts.add(columnDoubtId(conversion.column))
 
   // A doubt stays open if an equally good reading chooses otherwise, and gives another result.
   const ties = readings.filter(
@@ -179,7 +196,20 @@ async function bestReading(scorer, tally) {
   }
 
   if (best.endRowsDoubt) tally.addDoubt(best.endRowsDoubt, settled[best.endRowsDoubt.id] ?? 'payment')
-  return best
+  return { best, conversion }
+}
+
+/**
+ * Warns of a conversion, and returns whether it applies. A question or an answer about its column takes precedence.
+ * @param {Conversion} conversion
+ * @param {Tally} tally
+ */
+function askConversion({ column, isLikely, doubt }, tally) {
+  if (tally.questions.doubts?.some(({ id }) => id === columnDoubtId(column))) return false
+
+  const assumed = isLikely ? 'converted' : 'original'
+  const answer = tally.addDoubt(doubt, assumed)
+  return (answer ?? assumed) === 'converted'
 }
 
 /**

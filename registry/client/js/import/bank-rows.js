@@ -25,6 +25,7 @@ import { isDate } from './dates.js'
  * @property {Bank} [bank]
  * @property {WordColumns} [words] unless the holder has chosen the columns of names and text
  * @property {boolean} [isPending] its title says so
+ * @property {boolean} [isAbove] it stands above the file's first recognised header
  */
 
 const totalLabel = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i

@@ -56,7 +56,7 @@ const maxOtherMoneyColumns = 8
 const maxBalanceColumns = 2
 
 /** @param {number} column */
-const columnDoubtId = (column) => `column:${column + 1}`
+export const columnDoubtId = (column) => `column:${column + 1}`
 
 /** @param {Payment} payment */
 const hasBalance = ({ balance }) => !Number.isNaN(balance)
@@ -122,8 +122,13 @@ export class TableScorer {
     const balanceColumns = money.filter((i) => columnNames.balance.test(plainName(header[i])))
     this.otherMoneyColumns = money.filter((i) => !balanceColumns.includes(i)).slice(0, maxOtherMoneyColumns)
 
-    const isGuess = origin === 'guessed' && !tally.currentAnswers.columns && columns.amount !== undefined
-    this.#billedColumn = isGuess ? this.#currencies.accountAmount(this.#pairing(columns)) : undefined
+    const isGuess = origin === 'guessed' && !tally.currentAnswers.columns
+    const accountAmount =
+      columns.amount === undefined ? undefined : this.#currencies.accountAmount(this.#pairing(columns))
+
+    /** If the amount stays in the shop's currency, the holder or the balances have decided so. */
+    this.isAmountDecided = origin !== 'guessed' || accountAmount !== undefined
+    this.#billedColumn = isGuess ? accountAmount : undefined
     if (this.#billedColumn !== undefined && !this.otherMoneyColumns.includes(this.#billedColumn)) {
       this.otherMoneyColumns.push(this.#billedColumn)
     }

@@ -8,6 +8,7 @@ import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
 import { columnNames, kindWord } from './bank-words.js'
 import { overflows, plainName } from './csv.js'
+import { most } from './lists.js'
 import { withoutNumbers } from './words.js'
 
 /** @import { Entry } from './bank.js' */
@@ -18,6 +19,12 @@ import { withoutNumbers } from './words.js'
 
 /** @param {string} name a heading, as plainName gives it */
 const isTextHeading = (name = '') => !isUnwanted(name) && (isHeadingOf('text', name) || columnNames.text.test(name))
+
+/**
+ * Whether a cell has only a long number, such as an IBAN. That tells the holder nothing about a payment.
+ * @param {string} cell
+ */
+const isAccountNumber = (cell) => /(\d\D*){5}/.test(cell.slice(0, 60)) && !/\p{L}/u.test(withoutNumbers(cell))
 
 /**
  * Returns the columns that give better names and texts than the guessed ones. A role that is absent keeps its guess.
@@ -41,7 +48,7 @@ export function wordColumns(table, columns, tally) {
 
   const rows = table.rows.filter((row) => /\d/.test(cellOf(row, columns.date)))
   const samples = names.map((_, i) => filledCells(rows, i))
-  const distinctCounts = samples.map((cells) => new Set(cells).size)
+  const distinctCounts = samples.map((cells) => (most(cells, isAccountNumber) ? 0 : new Set(cells).size))
   const unused = [...names.keys()].filter((i) => {
     const isUsed = Object.values(columns).includes(i)
     const isPrivate = isUnwanted(names[i]) || columnNames.holder.test(names[i]) || columnNames.contact.test(names[i])
@@ -61,7 +68,7 @@ export function wordColumns(table, columns, tally) {
  * @typedef {object} ColumnStats
  * @property {string[]} names the headings, as plainName gives them
  * @property {Row[]} rows
- * @property {number[]} distinctCounts the number of different texts in each column
+ * @property {number[]} distinctCounts the number of different texts in each column; 0 for account numbers
  * @property {number[]} unused the unused columns that may be copied
  */
 
@@ -189,7 +196,9 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
   const isMostlyFilled = filledCount * 2 > Math.min(rows.length, sampleSize)
   const isConstant = distinctCounts[text] === 1 && filledCount > 1 && isMostlyFilled
   const betterColumn =
-    isConstant || filledCount === 0 ? candidates.find((i) => distinctCounts[i] > distinctCounts[text]) : undefined
+    isConstant || distinctCounts[text] === 0
+      ? candidates.find((i) => distinctCounts[i] > distinctCounts[text])
+      : undefined
   if (betterColumn !== undefined) return [betterColumn, text]
 
   // Where rows run on beyond the header, wordReader joins the columns.
@@ -257,8 +266,18 @@ export function wordReader(table, columns) {
     return list.map((i) => cellOf(row, i)).find(Boolean) ?? ''
   }
 
+  /**
+   * @param {Row} row
+   * @param {number[] | undefined} list
+   * @param {number | undefined} guessedColumn
+   */
+  const partyOf = (row, list, guessedColumn) => {
+    const name = firstFilled(row, list)
+    return words && isAccountNumber(name ?? cellOf(row, guessedColumn)) ? '' : name
+  }
+
   return (row) => {
-    let payer = firstFilled(row, words?.payer)
+    let payer = partyOf(row, words?.payer, columns.payer ?? columns.name)
     const holder = holderOf(row)
     if (words && holder) {
       const payerName = payer ?? cellOf(row, columns.payer ?? columns.name)
@@ -271,6 +290,6 @@ export function wordReader(table, columns) {
       text = [...pieces].join(' ')
     }
 
-    return { payee: firstFilled(row, words?.name), payer, text }
+    return { payee: partyOf(row, words?.name, columns.name ?? columns.payer), payer, text }
   }
 }

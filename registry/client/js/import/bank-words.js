@@ -115,6 +115,9 @@ export const columnNames = {
   billed: /billed|billing|settle|(account|card|home) (currency|amount)|abrechnung|kontowahrung|rachunku|счета/,
   /** A part of the amount, in the same currency. */
   part: /\b(tax|vat|mwst|tip|net|netto|gross|brutto|fees?|cashback)\b/,
+  /** Money in the minor unit of its currency. */
+  cents:
+    /(\b|amount|betrag|euro)(in)?(cents?|centen|centimes|centesimi|centimos|centavos|pence|rappen|[oø]re|grosz\w*|minor(units?)?)\b|копе/,
   booking:
     /book(ing|ed)? ?date|post(ing|ed)? ?date|date posted|^buchung|boekdatum|bo[kg]f.r|comptab|contab|ksiegowania|zauct|обработки/,
   /** Numbers that are not meant to change the account. */

@@ -3,6 +3,7 @@
 // The tally collects the records, skipped rows and questions of an import. "Sign" is the answer to whether an amount
 // without a sign was 'received' or 'spent'.
 import { isNonZero, moneyText, readCurrency, valueOf } from './amounts.js'
+import { fromCents } from './bank-cents.js'
 import { inferDateOrder, isDate, readDate } from './dates.js'
 import { most } from './lists.js'
 import { digest } from './tally.js'
@@ -20,6 +21,7 @@ import { withoutNumbers } from './words.js'
  * @property {string} [valueDate]
  * @property {string} written the amount as the file writes it
  * @property {Amount} [amount] if it can be read
+ * @property {boolean} [inCents] the amount counts the currency's minor unit
  * @property {string} [currency]
  * @property {string} [shopCurrency] of a purchase whose amount is in the account's
  * @property {string} [payee] the other party, if money leaves
@@ -179,7 +181,7 @@ function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, sourc
   const bookingDate = readDate(entry.date, dateOrder)
   if (!bookingDate) return tally.addUnread(row, 'date', entry.date, written)
 
-  const value = amount ? valueOf(amount, decimal) : undefined
+  let value = amount ? valueOf(amount, decimal) : undefined
   if (!amount || !value) return tally.addUnread(row, 'amount', written)
 
   const out = entry.out ?? isOutgoing(amount)
@@ -187,6 +189,11 @@ function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, sourc
 
   const code = entry.currency ? readCurrency(entry.currency) : (amount.currency ?? currency)
   if (!code) return tally.addUnread(row, 'currency', entry.currency, written)
+
+  if (entry.inCents) {
+    tally.omitted.add(`${bookingDate} ${Number(value)}`) // an earlier import may have stored that
+    value = fromCents(value, code)
+  }
 
   if (amount.direction === 'credit' && amount.sign === '-' && !entry.confirmed) tally.addNote('minus', row)
   if (tally.currentAnswers.currency && tally.currentAnswers.currency !== code) tally.addNote('currency', row, code)

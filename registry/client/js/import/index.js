@@ -48,7 +48,8 @@ export { limits }
  *
  * @typedef {object} Doubt What a bank's file leaves open, and no balance decides. Ask the holder, or at least show it.
  * @property {string} id
- * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance' | 'currency' | 'undated'} kind
+ * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance' | 'currency' | 'undated' | 'unit'
+ *   | 'conversion'} kind
  *   - status, direction: an unknown word in that column
  *   - column: an unused column with money
  *   - row: a row that may be a balance
@@ -56,6 +57,8 @@ export { limits }
  *   - balance: balances that no reading agrees with
  *   - currency: whether a column of currencies is that of the amount
  *   - undated: rows without a booking date
+ *   - unit: amounts without decimals, which may be cents
+ *   - conversion: whether a second amount, in another currency, is the account's
  * @property {string} [file]
  * @property {number} row the first that it concerns
  * @property {string} text the word, the column's name, an amount, or what the row says
@@ -63,7 +66,7 @@ export { limits }
  * @property {boolean} [firm] nothing can be assumed, so settled is open until the holder answers
  * @property {boolean} [optional] show it, but the holder need not answer
  * @property {number} [count] of the rows that it concerns, for row and undated
- * @property {string} [currency] the one that the row's amount may be in
+ * @property {string} [currency] the one that the row's amount may be in; for conversion, that of the second amount
  * @property {string} [assumed] the choice that the records go by
  * @property {string} [answer] the holder's choice
  *

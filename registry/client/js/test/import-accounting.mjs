@@ -98,7 +98,10 @@ test('an ambiguous currency is asked about with an example, and gives no records
       file[0],
     )
     assert.equal((await readWithChoice(file, 'no')).amounts, '-5 -18', file[0])
-    assert.equal((await readWithChoice(file, 'yes')).amounts, '-5 -18USD', file[0])
+
+    // If the amount is the shop's, a second amount is the account's.
+    const wantAfterYes = file[0].endsWith('Other') ? '-5 -20' : '-5 -18USD'
+    assert.equal((await readWithChoice(file, 'yes')).amounts, wantAfterYes, file[0])
   }
 })
 

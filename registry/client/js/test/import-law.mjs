@@ -76,6 +76,14 @@ function sumsByDay(part) {
 
 const hasCorrectSums = (part, layout) => String(withoutZeros(sumsByDay(part))) === String(withoutZeros(layout.days))
 
+/** Whether the records name each shop, and none takes an account's number for its other party. */
+function hasCorrectWords(part, { shops = [] }) {
+  const records = recordsOf(part)
+  const text = JSON.stringify(records)
+  const parties = records.map(({ creditorName, debtorName }) => creditorName ?? debtorName)
+  return shops.every((shop) => text.includes(shop)) && !parties.includes('…')
+}
+
 /**
  * Says what has changed for a layout that the earlier release has imported correctly, with no question about columns or
  * rows.
@@ -124,6 +132,8 @@ async function importRandomFiles(draw, count) {
       wrong.push(
         `layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`,
       )
+    } else if (!hasCorrectWords(part, layout)) {
+      wrong.push(`layout ${i}\n${layout.text}its records lack the shops`)
     }
 
     if (asked.has('columns') || asked.has('doubt column')) askedForColumns++

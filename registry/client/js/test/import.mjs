@@ -417,7 +417,7 @@ test("a guessed sign gets a note, which says if the file looks like a card's", a
 })
 
 test('a second table has its own columns and its own sign', async () => {
-  const text = 'Date,Text,Amount EUR\n2026-03-02,Rent,-700\nVisa\nDate,Ref,Text,Amount CHF\n2026-03-03,7,Tea,4\n'
+  const text = 'Date,Text,Amount EUR\n2026-03-02,Rent,-700.00\nVisa\nDate,Ref,Text,Amount CHF\n2026-03-03,7,Tea,4\n'
   const [{ id, kind }] = (await read(text)).questions.doubts
   assert.deepEqual(
     [kind, ...(await read(text, { settled: { [id]: 'spent' } })).lines],

@@ -13,6 +13,7 @@ import { randomChoices } from './random.js'
  * @property {string} text
  * @property {Uint8Array} [file] the workbook, which is imported in place of the text
  * @property {Record<number, number>} days the correct sum of each day of March
+ * @property {string[]} [shops] words that the records must have
  * @property {object} truth the correct answers to the import's questions
  * @property {(doubt: object) => string} settle returns the correct choice for a doubt
  */
@@ -33,16 +34,20 @@ export async function drawLayout(below, asWorkbook = false) {
   const roles = drawColumnRoles(random, style)
   const writers = cellWriters(format)
 
-  const top = drawTitleAndHeader(random, format, ledger, roles)
+  const above = drawPaymentsAbove(random, format, roles)
+  const top = [...above.lines, ...drawTitleAndHeader(random, format, ledger, roles)]
   const body = rows.map((row) => roles.map((role) => writers[role](row)))
   const footer = random.oneIn(4) ? [['End of statement']] : []
   const lines = [...top, ...body, ...footer, ...drawSmallPrint(random)]
 
+  const rowAt = (line) => (line <= above.lines.length ? above.payments[0] : rows[line - top.length - 1])
+
   return {
     file: asWorkbook ? await drawWorkbook(random, lines) : undefined,
     text: csv(lines, random.pick(',', ';', '\t', '|')),
-    days: sumsByDay(ledger.booked),
-    settle: (doubt) => correctChoice(doubt, rows[doubt.row - top.length - 1], style, roles),
+    days: sumsByDay([...above.payments, ...ledger.booked]),
+    shops: style.has.accounts ? ledger.booked.map(({ text }) => text) : [],
+    settle: (doubt) => correctChoice(doubt, rowAt(doubt.row), style, roles),
     truth: correctAnswers(style, roles, rows),
   }
 }
@@ -68,15 +73,31 @@ function drawStyle({ pick, oneIn, nonsenseWord }) {
   if (has.foreign) {
     const variants = ['Original amount', 'Currency Amount', 'Local amount', nonsenseWord()].map((shop) => ({ shop }))
     if (!onlyAbroad && !isSplit) variants.unshift({ shop: headings.amount, amount: headings.billed })
+    if (!onlyAbroad && !isSplit) variants.push({ shop: headings.amount, amount: pick('Local amount', 'Amount in EUR') })
     Object.assign(headings, pick(...variants))
   }
   headings.rate = pick('Exchange rate', 'Kurs')
 
+  // The column that is called the payee may have only account numbers, beside shops under an unknown heading.
+  has.accounts = oneIn(8)
+  if (has.accounts)
+    Object.assign(headings, { account: pick('Payee', 'Empfänger', 'Counterparty'), text: nonsenseWord() })
+
   // The summary says where the opening and closing balances appear. A filtered export lacks one row.
   const summary = pick('', '', 'titles', 'rows', 'rows and turnovers', 'carried')
   const isFiltered = has.balance && !summary && oneIn(5)
+
+  // Without decimals, only a heading shows that a further column has money. So such a table has no unnamed ones.
+  const cents = !has.foreign && !summary && oneIn(4) ? pick('named', 'unnamed') : ''
+  if (cents === 'named') {
+    for (const role of ['amount', 'debit', 'credit', 'fee', 'balance']) headings[role] += ' (cents)'
+  } else if (cents) {
+    Object.assign(headings, { fee: 'Fee', balance: 'Balance' })
+  }
+
   return {
     ...language,
+    cents,
     headings,
     statuses,
     decimal,
@@ -168,6 +189,7 @@ function drawRows({ pick, oneIn, nonsenseWord }, { has, labels, summary, isFilte
 /** Returns the role of each column, in random order. Debit and credit stay together. */
 function drawColumnRoles({ below, oneIn }, { has, signs, isSplit }) {
   const roles = ['date', 'text', isSplit ? ['debit', 'credit'] : 'amount']
+  if (has.accounts) roles.push('account')
   if (has.foreign) roles.push('shop')
   if (has.foreign && oneIn(2)) roles.push('rate')
   if (signs === 'flag') roles.push('direction')
@@ -180,7 +202,8 @@ function drawColumnRoles({ below, oneIn }, { has, signs, isSplit }) {
   return ranked.sort((a, b) => a.rank - b.rank).flatMap(({ role }) => role)
 }
 
-function numberCell(cents, { decimal, groupsThousands, hasTypedCells }) {
+function numberCell(cents, { decimal, groupsThousands, hasTypedCells, cents: inCents }) {
+  if (inCents) return String(cents)
   if (hasTypedCells) return cents / 100
   const text = (cents / 100).toFixed(2).replace('.', decimal)
   const separator = decimal === '.' ? ',' : '.'
@@ -206,6 +229,7 @@ function cellWriters(format) {
   return {
     date: ({ day }) => dateCell(day, format),
     text: ({ text }) => text,
+    account: ({ day }) => (day % 2 ? `3300 11 223${day}` : `NL91ABNA04171643${10 + day}`),
     amount: ({ value }) => signed(value),
     debit: ({ value }) => (value < 0 ? number(debitFactor * value) : ''),
     credit: ({ value }) => (value >= 0 ? number(creditFactor * value) : ''),
@@ -217,6 +241,21 @@ function cellWriters(format) {
     rate: ({ foreign }) => (foreign ? number(117) : ''),
     status: ({ status }) => statuses[status] ?? '',
   }
+}
+
+/** Sometimes returns a repayment above the header: in a table of its own, or as a row of the main table. */
+function drawPaymentsAbove({ below, oneIn, nonsenseWord }, format, roles) {
+  if (format.cents || !oneIn(8)) return { payments: [], lines: [] }
+
+  const payment = { day: 1, text: 'Repayment', value: 100 + below(90_000), fee: 0, status: 'booked' }
+  const writers = cellWriters(format)
+  if (!format.has.balance && !format.summary && oneIn(2)) {
+    return { payments: [payment], lines: [roles.map((role) => writers[role](payment))] }
+  }
+
+  const header = oneIn(2) ? ['Description', 'Amount'] : [nonsenseWord(), nonsenseWord()]
+  const row = [writers.date(payment), payment.text, numberCell(payment.value, format)]
+  return { payments: [payment], lines: [[nonsenseWord(), ...header], row] }
 }
 
 /** Sentences that look like a header once they are split at their commas. */
@@ -276,7 +315,7 @@ function sumsByDay(payments) {
 function correctAnswers({ signs, has, dateOrder, decimal }, roles, rows) {
   const columns = {}
   for (const [i, role] of roles.entries()) {
-    if (!['balance', 'shop', 'rate'].includes(role)) columns[role] = i
+    if (!['balance', 'shop', 'rate', 'account'].includes(role)) columns[role] = i
   }
 
   if (has.foreign) delete columns.currency
@@ -285,7 +324,7 @@ function correctAnswers({ signs, has, dateOrder, decimal }, roles, rows) {
 }
 
 /** Answers a doubt of the import. `row` is the generated row that it points to, if any. */
-function correctChoice({ id, kind, text }, row, { headings, statuses, directions }, roles) {
+function correctChoice({ id, kind, text }, row, { headings, statuses, directions, cents }, roles) {
   switch (kind) {
     case 'status':
       return text === statuses.booked ? 'booked' : 'unbooked'
@@ -299,6 +338,12 @@ function correctChoice({ id, kind, text }, row, { headings, statuses, directions
       return id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no'
     case 'row':
       return row && (row.isSummary || row.status !== 'booked') ? 'balance' : 'payment'
+    case 'unit':
+      return cents ? 'cents' : 'whole'
+    case 'conversion':
+      return id === `conversion:${roles.indexOf('amount') + 1}` ? 'converted' : 'original'
+    case 'table':
+      return 'received'
     case 'balance':
       return 'ignore'
   }
