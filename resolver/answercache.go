@@ -117,8 +117,8 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl 
 	// In a followed country, the log can end the answer early, or extend it.
 	news := c.fetcher.newsOf(a, s.stamp)
 	joinable := false
-	if news.state != nil && !news.state.doubt {
-		joinable = c.extend(a, news, home)
+	if news.state != nil && !news.state.doubt && news.state.home.basis() == home.basis() {
+		joinable = c.extend(a, news)
 	}
 	good := a.goodFor(ttl, c.options.MaxAge)
 	if !good.has(c.options.Now()) {
@@ -177,7 +177,7 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registr
 		return nil
 	}
 	news := c.fetcher.newsOf(a, nil)
-	joinable := c.extend(a, news, home) // so that its age counts from the last poll
+	joinable := c.extend(a, news) // so that its age counts from the last poll
 	if !c.usableAsFallback(a, log, home) {
 		return nil
 	}

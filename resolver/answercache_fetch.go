@@ -28,8 +28,9 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 		}
 	}
 
+	began := c.store.generations.generation(id)
 	q.Since = bytes.Clone(q.Since) // the fetch can outlive the call
-	fetch := newFlight(country, func(ctx context.Context) (*answer, error) { return c.fetch(ctx, country, id, home, q) })
+	fetch := newFlight(country, func(ctx context.Context) (*answer, error) { return c.fetch(ctx, country, id, home, q, began) })
 	switch {
 	case ctx.Err() != nil: // it is never started, so waiting for it times out at once
 		return fetch, nil
@@ -50,8 +51,8 @@ func (c *answerCache) fetchName(country registry.Country, id registry.ID, home R
 }
 
 // fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
-func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, error) {
-	began := c.store.generations.generation(id)
+func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
+	began generation) (*answer, error) {
 	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
 	if failure != nil && mayBeOldTrust(failure) {
 		if reloaded, changed := c.reloadTrust(ctx, country, home); changed {

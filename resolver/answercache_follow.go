@@ -73,14 +73,15 @@ func (f *fetcher) newsOf(a *answer, stamp *Stamp) news {
 func (n news) changed() bool { return n.own == follow.Changed || n.providers == follow.Changed }
 
 // extend moves a cached answer forward to the follower's last poll, if the log allows that. It reports whether a changed provider
-// may be joined to the answer.
-func (c *answerCache) extend(a *answer, n news, home Registry) (joinable bool) {
+// may be joined to the answer. The caller checks whether the trust of that poll still holds.
+func (c *answerCache) extend(a *answer, n news) (joinable bool) {
 	if n.state == nil || a.Extensible == nil || n.state.polled.Sub(a.fetched) >= a.followedLife() {
 		return false
 	}
+	home := n.state.home
 	sameSigners := bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers))
 	sameZone := a.Extensible.Zone == home.basis().zone.Targets.Version
-	if !sameSigners || !sameZone || n.state.basis != home.basis() {
+	if !sameSigners || !sameZone {
 		return false
 	}
 

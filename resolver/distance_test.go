@@ -332,3 +332,50 @@ func TestWaitingFreshLookupsKeepTheTimeout(t *testing.T) {
 		}
 	})
 }
+
+func TestLookupLongAfterOutageWaitsForItsAnswer(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.wantEndpoint(endpoint)
+		d.serve("node", nil)
+		for i := range breakAfter {
+			d.wantError(unknownID("xz", i), Unreachable, "")
+		}
+
+		d.publish()
+		time.Sleep(DefaultRefresh)
+		if d.mustResolve(d.Alice).Proof.Stale {
+			d.Error("got a stale answer from a country that has been back for a minute")
+		}
+	})
+}
+
+func TestWaitingFreshLookupDoesNotUndoForget(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		lookUp := func() { rogue.Must(d.resolver.Find(d.Context(), string(d.Vault), Query{Fresh: true})) }
+		forget := func() {
+			time.Sleep(roundTrip / 2)
+			d.forget(d.Vault)
+		}
+
+		d.measure(append(slices.Repeat([]func(){lookUp}, freshAtOnce+1), forget)...)
+		if d.resolver.store.forCountry(rogue.Country, nil).rawAnswer(d.Vault) != nil {
+			d.Error("the forgotten record is cached again")
+		}
+	})
+}
+
+// Without a cache, lookups of one passport share no fetch. So they stand for many customers of her provider.
+func TestCustomersOfSlowProviderDoNotBlockTheirCountry(t *testing.T) {
+	atDistance(t, func(d *distant) {
+		d.options.Refresh = -1
+		d.restart()
+		v := d.Seal()
+		d.serve("node", routeIf(asksFor(d.Vault), slowly(300*time.Millisecond, v), v))
+
+		customers := slices.Repeat([]func(){func() { d.wantEndpoint(endpoint) }}, fetchesAtOnce)
+		d.measure(append(customers, func() {
+			time.Sleep(2 * roundTrip)
+			d.wantCost("another record", d.measure(func() { d.wantError(unknownID("xz", 0), Absent, "") }), 1, 1)
+		})...)
+	})
+}

@@ -92,21 +92,21 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	if g.queued.Add(1) > fetchesQueued {
 		return nil, errorf(Unreachable, "more than %d requests are waiting for country %s", fetchesQueued, country)
 	}
-	select {
-	case g.slots <- struct{}{}:
-		defer func() { <-g.slots }()
-	case <-ctx.Done():
-	}
-	if ctx.Err() != nil {
+	if !g.takeSlot(ctx, max(f.options.Timeout, GenerousTimeout)) {
 		return nil, timeoutError(country)
 	}
+	freeSlot := sync.OnceFunc(func() { <-g.slots })
+	defer freeSlot()
 
 	if failure := g.admit(id, home.Signers, f.options.Now()); failure != nil {
 		return nil, failure
 	}
 
 	began := f.store.generations.generation(id)
-	found, failure := f.ask(ctx, country, home, q)
+	found, failure := f.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
+		l.freeSlot = freeSlot
+		return q(ctx, l)
+	})
 	if failure != nil && failure.Kind == Unreachable && ctx.Err() != nil { // not the country's fault
 		return nil, failure
 	}

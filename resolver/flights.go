@@ -54,6 +54,7 @@ func (b *background) close() {
 type flight[T any] struct {
 	country registry.Country
 	work    func(context.Context) (T, error)
+	starter *lookup // of a shared step
 
 	done  chan struct{} // closed once the fields below are set
 	value T
@@ -66,14 +67,16 @@ func newFlight[T any](country registry.Country, work func(context.Context) (T, e
 
 // run does the work, and stores its result. The caller closes done.
 func (f *flight[T]) run(ctx context.Context) {
-	defer func() {
-		if p := recover(); p != nil { // no caller could recover on this goroutine, so the process would end
-			f.err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", f.country, p)
-		}
-	}()
-
+	defer recoverAs(&f.err, f.country)
 	growStack()
 	f.value, f.err = f.work(ctx)
+}
+
+// recoverAs turns a panic into an error. No caller could recover on the resolver's own goroutines, so the process would end.
+func recoverAs(err *error, country registry.Country) {
+	if p := recover(); p != nil {
+		*err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)
+	}
 }
 
 // growStack grows a new goroutine's stack to the size that a fetch needs, in one step. Growing it repeatedly, deep in the

@@ -19,6 +19,7 @@ const (
 	pollEvery      = 2 * time.Second
 	followedLeaves = 1 << 20        // the capacity of a country's table
 	leavesAtOnce   = 32 * tileWidth // read in one round trip
+	backfillTakes  = 2 * pollEvery  // at most, since the next poll waits for it
 	backfillPause  = time.Minute    // after a failure to read older leaves
 
 	// A node can hide a public strand, and no leaf reveals that. So the daily fetches of an answer should not all go to one node.
@@ -39,8 +40,8 @@ type follower struct {
 
 // followed is how far a follower has come. It is immutable, except that its table grows.
 type followed struct {
-	table *follow.Table // nil before the first poll
-	basis basis
+	table *follow.Table    // nil before the first poll
+	home  Registry         // the trust under which the table was read
 	head  proof.Checkpoint // the newest that was proved
 	end   merkle.Log       // the log as far as its leaves are read; behind head while the follower catches up
 
@@ -108,8 +109,9 @@ func (w *follower) poll(ctx context.Context) *Error {
 	began := w.options.Now()
 	last := w.state.Load()
 	var answered atomic.Bool
-	found, failure := w.ask(ctx, w.country, home, func(ctx context.Context, l *lookup) error {
-		err := l.readNewLeaves(ctx, last, home.basis())
+	found, failure := w.ask(ctx, w.country, home, func(ctx context.Context, l *lookup) (err error) {
+		defer recoverAs(&err, w.country)
+		err = l.readNewLeaves(ctx, last, home.basis())
 		if !errors.Is(err, registry.Unavailable) {
 			answered.Store(true)
 		}
@@ -124,8 +126,9 @@ func (w *follower) poll(ctx context.Context) *Error {
 		return failure
 	}
 
+	w.guardOf(w.country).recordResult("", home.Signers, nil, began) // the country is up, so its breaker closes
 	if !last.continuesAt(found.checkpoint, home.basis()) {
-		next = followed{table: follow.NewTable(followedLeaves), basis: home.basis(), polled: last.polled}
+		next = followed{table: follow.NewTable(followedLeaves), home: home, polled: last.polled}
 	}
 	w.add(next.table, found.leaves)
 	next.head = found.checkpoint
@@ -142,7 +145,7 @@ func (w *follower) poll(ctx context.Context) *Error {
 // continuesAt reports whether the table can go on to a checkpoint. It cannot after a restore, a change of trust, or a gap that it
 // could not hold.
 func (f *followed) continuesAt(c proof.Checkpoint, b basis) bool {
-	return f.basis == b && f.head.Origin == c.Origin && c.Size-f.end.Size() <= followedLeaves
+	return f.head.Origin == c.Origin && f.home.basis() == b && c.Size-f.end.Size() <= followedLeaves
 }
 
 func (w *follower) publish(state *followed) {
@@ -182,11 +185,10 @@ func (w *follower) backfill(ctx context.Context) error {
 		return nil
 	}
 
-	home, err := w.trust.Registry(ctx, w.country)
-	if err != nil {
-		return err
-	}
-	found, failure := w.ask(ctx, w.country, home, func(ctx context.Context, l *lookup) error {
+	ctx, cancel := context.WithTimeout(ctx, backfillTakes)
+	defer cancel()
+	found, failure := w.ask(ctx, w.country, state.home, func(ctx context.Context, l *lookup) (err error) {
+		defer recoverAs(&err, w.country)
 		return l.readLeavesAt(ctx, state.head, from, to)
 	})
 	if failure != nil {

@@ -1,9 +1,11 @@
 package resolver
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -244,5 +246,42 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 			d.Errorf("the unchanged provider took %s; want only Alice to be fetched", took)
 		}
 		d.wantProofOf(v, false)
+	})
+}
+
+func TestFrozenNodeDoesNotLookCurrent(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		frozen := d.skip(0)
+		d.serve("node", routeIf(asksFor(d.Vault), withGrowth(d.Seal()), frozen))
+		d.mustResolve(d.Vault)
+
+		time.Sleep(10 * time.Second)
+		if lag := d.resolver.FollowLag()[rogue.Country]; lag < 10*time.Second {
+			d.Errorf("got a lag of %s, although a later checkpoint has been known for 10s", lag)
+		}
+	})
+}
+
+// switchable is a Trust that a test replaces while a resolver runs.
+type switchable struct{ atomic.Pointer[inZone] }
+
+func (s *switchable) Registry(ctx context.Context, country registry.Country) (Registry, error) {
+	return s.Load().Registry(ctx, country)
+}
+
+func TestNewZoneEndsExtensionButKeepsFallback(t *testing.T) {
+	whileFollowing(t, func(d *distant) {
+		pinned := d.resolver.trust
+		trust := new(switchable)
+		trust.Store(&inZone{pinned, &Zone{}})
+		d.resolver.Close()
+		d.resolver = New(trust, d.options)
+		defer d.resolver.Close()
+		last := d.skip(time.Hour)
+
+		d.serve("node", nil)
+		next := registry.RoleVersion{Version: 1}
+		trust.Store(&inZone{pinned, &Zone{Version: registry.ZoneVersion{Root: next, Targets: next}}})
+		d.wantProofOf(last, true)
 	})
 }

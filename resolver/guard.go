@@ -55,6 +55,21 @@ func (f *fetcher) guardOf(country registry.Country) *guard {
 	return known.(*guard)
 }
 
+// takeSlot waits for a place among the running fetches. A fetch outlives its caller, so the wait needs a limit of its own.
+func (g *guard) takeSlot(ctx context.Context, limit time.Duration) bool {
+	if ctx.Err() != nil {
+		return false
+	}
+
+	select {
+	case g.slots <- struct{}{}:
+		return true
+	case <-time.After(limit):
+	case <-ctx.Done():
+	}
+	return false
+}
+
 // takeLong waits for the right to buffer a long history, which bounds memory. It implements client.Options.Long.
 func (g *guard) takeLong(ctx context.Context) (done func(), _ error) {
 	select {
@@ -73,11 +88,12 @@ func (g *guard) isOpen(now time.Time) bool {
 	return g.country.pause.has(now)
 }
 
-// isDown reports whether the breaker is open or half open. An outage that nobody has confirmed for long does not count.
+// isDown reports whether the breaker is open or half open. If no fetch has confirmed the outage lately, the country may
+// well be back, and a caller should wait for its answer.
 func (g *guard) isDown(signers *proof.Trust, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.signers == signers && g.unreached >= breakAfter && now.Sub(g.country.pause.until) <= outageGap
+	return g.signers == signers && g.unreached >= breakAfter && now.Sub(g.country.pause.until) <= longestPause
 }
 
 // outage is a cached failure. During the pause, callers get the failure and no request is sent.

@@ -46,6 +46,7 @@ type lookup struct {
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
 	prefetchedGroup  *group        // the group of that bundle
 
+	freeSlot  func()           // gives up its place among the country's running fetches; set by askGuarded
 	zoneCheck *flight[*lookup] // runs beside the first request: see beginZoneCheck
 	refused   *proof.Bundle    // the last bundle that has failed verification
 }

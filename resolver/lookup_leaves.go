@@ -15,6 +15,7 @@ import (
 
 // readNewLeaves proves the node's checkpoint, and reads the leaves after those of last, at most leavesAtOnce.
 func (l *lookup) readNewLeaves(ctx context.Context, last *followed, b basis) error {
+	known := l.cache.knownSize() // another node may have shown more than the last poll
 	l.beginZoneCheck()
 	a, err := l.proveSubject(ctx, merkle.ZoneKey()) // the smallest bundle
 	if err != nil {
@@ -27,7 +28,7 @@ func (l *lookup) readNewLeaves(ctx context.Context, last *followed, b basis) err
 	case !last.continuesAt(a.Checkpoint, b):
 		lastTile := (a.Size - 1) / tileWidth * tileWidth
 		return l.readLeavesAt(ctx, a.Checkpoint, lastTile, a.Size)
-	case a.Size < last.head.Size:
+	case a.Size < max(known, last.head.Size):
 		return errBehind
 	}
 	return l.readLeaves(ctx, a.Checkpoint, last.end, min(a.Size, last.end.Size()+leavesAtOnce))

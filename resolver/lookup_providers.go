@@ -47,6 +47,11 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 		steps = append(steps, l.shareProvider(provider))
 	}
 
+	// The customers of one slow provider must not take all of the country's slots, just to wait for the same download.
+	if !slices.ContainsFunc(steps, func(step *flight[*lookup]) bool { return step.starter == l }) {
+		l.freeSlot()
+	}
+
 	for i, provider := range providers {
 		key := a.Record(provider).Key
 		delete(l.lost, key) // its history decides

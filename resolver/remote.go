@@ -85,8 +85,7 @@ func (l *lookup) share(step string, work nodeRequest) *flight[*lookup] {
 	own := l.newLookup()
 	own.keep = l.keep
 
-	name := fmt.Sprintf("%s %s %p %s %s", l.country, l.url, l.signers, how, step)
-	return l.steps.join(l.background, name, newFlight(l.country, func(ctx context.Context) (*lookup, error) {
+	f := newFlight(l.country, func(ctx context.Context) (*lookup, error) {
 		ctx, cancel := context.WithTimeout(ctx, own.options.Timeout)
 		defer cancel()
 
@@ -96,7 +95,11 @@ func (l *lookup) share(step string, work nodeRequest) *flight[*lookup] {
 		err := work(ctx, own)
 		err = own.cache.saveEvidence(err, own.signers) // nobody may be waiting any more
 		return own, own.flushCounts(err)
-	}))
+	})
+	f.starter = l
+
+	name := fmt.Sprintf("%s %s %p %s %s", l.country, l.url, l.signers, how, step)
+	return l.steps.join(l.background, name, f)
 }
 
 // await waits for a shared step, and returns its lookup. That may be nil if there is an error.
