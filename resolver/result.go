@@ -45,6 +45,10 @@ type Result struct {
 	// LastEndpoints are those of a deactivated organisation. The customers of a provider need them to leave.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 
+	// FormerEndpoint is the previous first endpoint of an organisation, if its record has listed it ever since. Clients with a
+	// cached record still go there, so a gate serves it for a while.
+	FormerEndpoint FormerEndpoint `json:"formerEndpoint,omitzero"`
+
 	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as of
 	// that version.
 	Version *Version `json:"version,omitzero"`
@@ -138,6 +142,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
 		r.AccreditedUses = cloneUses(history.AccreditedUses())
 		r.Keyring = slices.Clone(history.Keyring())
+		r.FormerEndpoint = formerEndpoint(history.Operations())
 		for _, o := range history.Operations() { // the last record that was not undone wins
 			if r.Status == registry.Deactivated && !o.Undone && o.Operation.Record != nil {
 				r.LastEndpoints = slices.Clone(o.Operation.Record.Endpoints)

@@ -22,7 +22,7 @@ type call struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	from   limit.Source // the client's address, for rate limits
-	self   *identity    // the gate's own URL and key
+	issuer issuer       // the gate's URL that the request addresses
 	route  string       // the route's name in metrics
 	status int          // 0 until the response header is written
 

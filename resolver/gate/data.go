@@ -226,6 +226,6 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if err != nil {
 		return err
 	}
-	c.w.Header().Set("Location", c.self.Issuer+at.route())
+	c.w.Header().Set("Location", c.issuer.url+at.route())
 	return c.writeJSON(http.StatusCreated, vault.Receipted{Name: at.name, Receipt: receipt})
 }

@@ -57,6 +57,7 @@
 //	bearer.go                           the token format
 //	receipts.go                         receiptLog: signs and lists receipts
 //	provider.go                         provider: the provider's record and key
+//	issuers.go                          issuerSet: the gate's URL, and its former one after a move
 //	parties.go parties_failures.go parties_restore.go    partyResolver: proved records of holders and grantees
 //	guard.go rollback.go catch_up.go clean_stop.go    rollbackGuard: writes the journal, and detects and repairs a rollback
 //	grant_ending.go                     applies a revocation or replacement to the rows

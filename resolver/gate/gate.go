@@ -72,7 +72,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	g.assemble()
 	// With the identity from its last run, the gate can serve before the registry answers.
 	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
-		g.provider.self.Store(&lastIdentity)
+		g.provider.self.Store(newProvedIdentity(lastIdentity, time.Time{}))
 	}
 
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
@@ -176,9 +176,11 @@ func (g *Gate) assemble() {
 	g.customers.runJobs = g.maintenance.runJobs
 	g.reacceptor = &reacceptor{store: s, parties: g.parties, provider: g.provider, acceptor: acceptor, ownership: g.ownership}
 
+	issuers := newIssuerSet(g.provider)
 	g.router = &router{
 		provider: g.provider,
-		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
+		issuers:  issuers,
+		handlers: &handlers{provider: g.provider, issuers: issuers, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
 			news: g.news, places: g.places, now: now, features: g.features(), format: g.format, config: &g.config},
 		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, backend: backend, files: g.files, moves: moves},
 		meter:    g.meter,
@@ -221,7 +223,7 @@ func (g *Gate) Close() error {
 	return g.guard.close()
 }
 
-// ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with their paths unchanged. It
+// ServeHTTP implements http.Handler. Give it all requests to the issuer's host, with Host and path unchanged. It
 // renews the deadlines of the connection during a file transfer.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.router.serve(w, r) }
 

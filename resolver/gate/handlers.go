@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -24,6 +23,7 @@ import (
 // recentProof needs a recent one, and newProof asks the registry now.
 type handlers struct {
 	provider *provider
+	issuers  *issuerSet
 	tokens   *tokens
 	receipts *receiptLog
 	news     *newsFeed
@@ -38,10 +38,8 @@ type handlers struct {
 
 // metadata answers the well-known request for the vault's OAuth server metadata (RFC 8414).
 func (h *handlers) metadata(c *call) error {
-	_, _ = h.provider.record(c.r.Context()) // refreshes the issuer (the gate's URL); an inactive provider still gets metadata
-	self := h.provider.identity()
-	if strings.TrimSuffix(c.r.URL.Path, "/")+"/" != vault.WellKnown+self.Base {
-		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", self.Issuer)
+	if !c.issuer.covers(c.r.URL.Path) {
+		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", c.issuer.url)
 	}
 
 	features := h.features
@@ -54,7 +52,7 @@ func (h *handlers) metadata(c *call) error {
 	}
 
 	return c.writeJSON(http.StatusOK, vault.Metadata{
-		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
+		Issuer: c.issuer.url, TokenEndpoint: c.issuer.url + vault.PathToken, Provider: h.provider.id,
 		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
 		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
 		Scopes: []vault.Scope{vault.ScopeHolder, vault.ScopeGrantee}, Features: features,

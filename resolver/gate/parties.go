@@ -44,6 +44,8 @@ type party struct {
 	keyring registry.Keyring // of an organisation
 	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
 
+	former resolver.FormerEndpoint // of a provider that has moved to a new URL
+
 	log   string // the origin of the log that proved it
 	mark  []byte // the resolver's summary of the record
 	since []byte // the mark from an earlier log that the record was checked against
@@ -269,6 +271,7 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		p.asOf = r.Proof.AsOf.Millis().Time()
 		p.strands = r.Strands
 		p.keyring = r.Keyring
+		p.former = r.FormerEndpoint
 		p.home, _ = proof.SplitOrigin(r.Proof.Origin)
 		if failure := ps.lastFailure(p.home); failure != nil {
 			p.unknownLog = failure.UnknownLog

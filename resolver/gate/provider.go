@@ -3,7 +3,6 @@ package gate
 import (
 	"context"
 	"log/slog"
-	"net/url"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -25,13 +24,29 @@ type provider struct {
 	id    registry.ID
 	key   jws.Signer
 	keyID string // as configured; may be empty
-	self  atomic.Pointer[identity]
+	self  atomic.Pointer[provedIdentity]
 
 	lastProved atomic.Pointer[party] // the provider's record, for callers that must not wait for a registry; nil at first
 }
 
+// provedIdentity is an identity with its parsed URLs. It is immutable.
+type provedIdentity struct {
+	identity
+	issuers []issuer  // the present one, and then the former one if there is any
+	asOf    time.Time // of the proof that it comes from; zero if it comes from the store
+}
+
+func newProvedIdentity(stored identity, asOf time.Time) *provedIdentity {
+	self := &provedIdentity{identity: stored, issuers: []issuer{parseIssuer(stored.Issuer)}, asOf: asOf}
+	self.Base = self.issuers[0].base
+	if stored.Former != "" {
+		self.issuers = append(self.issuers, parseIssuer(stored.Former))
+	}
+	return self
+}
+
 // identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
-func (pv *provider) identity() *identity { return pv.self.Load() }
+func (pv *provider) identity() *provedIdentity { return pv.self.Load() }
 
 // requireIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
 func (pv *provider) requireIdentity(ctx context.Context) error {
@@ -97,22 +112,39 @@ func (pv *provider) updateIdentity(ctx context.Context, p *party) error {
 			p.id, key)
 	}
 
-	issuer := p.Record.Endpoints[0].URL
-	keyID := p.Record.Keys[keyIndex].ID
-	if old := pv.self.Load(); old != nil && old.Issuer == issuer && old.KeyID == keyID {
+	next := identity{Issuer: p.Record.Endpoints[0].URL, Key: key, KeyID: p.Record.Keys[keyIndex].ID}
+	if p.former.URL != "" {
+		next.Former = p.former.URL
+		next.FormerUntil = p.former.Replaced.Millis().Add(formerIssuerLife)
+	}
+	if !pv.replaceIdentity(next, p.asOf) {
 		return nil
 	}
 
-	u, err := url.Parse(issuer)
+	err := pv.store.update(ctx, keyGate, func(t *txn) error {
+		t.put(keyIdentity, &pv.identity().identity)
+		return nil
+	})
 	if err != nil {
-		return err
-	}
-	self := &identity{Issuer: issuer, Base: u.Path, Key: key, KeyID: keyID}
-	pv.self.Store(self)
-	if err := pv.store.update(ctx, keyGate, func(t *txn) error { t.put(keyIdentity, self); return nil }); err != nil {
 		pv.log.Error("the gate's own URL and identity could not be stored", "error", err)
 	}
 	return nil
+}
+
+// replaceIdentity reports whether it has changed the identity. It ignores an older proof, which a concurrent request may hold.
+func (pv *provider) replaceIdentity(next identity, asOf time.Time) bool {
+	for {
+		old := pv.self.Load()
+		if old != nil {
+			next.Base = old.Base // follows from the issuer, so it takes no part in the comparison
+			if old.identity == next || asOf.Before(old.asOf) {
+				return false
+			}
+		}
+		if pv.self.CompareAndSwap(old, newProvedIdentity(next, asOf)) {
+			return true
+		}
+	}
 }
 
 // signer returns the key that signs for the provider. Call it only once the identity is known.

@@ -18,6 +18,7 @@ import (
 // router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
 type router struct {
 	provider *provider
+	issuers  *issuerSet
 	handlers *handlers
 	data     *dataHandlers
 	meter    *meter
@@ -75,17 +76,15 @@ func (rt *router) route(c *call) error {
 	}
 
 	// The gate takes its own URL and key id from the provider's registry record. If it has none yet, fetch the record now.
-	c.self = rt.provider.identity()
-	if c.self == nil {
-		_, err := rt.provider.record(c.r.Context())
-		c.self = rt.provider.identity()
-		if c.self == nil {
+	if rt.provider.identity() == nil {
+		if err := rt.provider.requireIdentity(c.r.Context()); err != nil {
 			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
 				RetryAfter: 5 * time.Second}
 		}
 	}
+	c.issuer = rt.issuers.forRequest(c.r)
 
-	route, insideVault := strings.CutPrefix(c.r.URL.Path, c.self.Base)
+	route, insideVault := strings.CutPrefix(c.r.URL.Path, c.issuer.base)
 	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
 	if insideVault && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
 		return c.dispatch("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
@@ -104,7 +103,7 @@ func (rt *router) route(c *call) error {
 	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
 		return c.dispatch("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
 	case !insideVault:
-		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.self.Issuer)
+		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.issuer.url)
 	case !strings.HasPrefix(route, vault.PathReserved):
 		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
 			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)

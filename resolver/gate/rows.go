@@ -328,6 +328,9 @@ type identity struct {
 	Issuer, Base string // Base is the issuer's path
 	Key          jws.Multikey
 	KeyID        string
+
+	Former      string          // the issuer before a move to a new URL; may be empty
+	FormerUntil registry.Millis // until then, the gate serves Former too
 }
 
 // timeKey formats a time so that the strings sort in time order.

@@ -4,20 +4,21 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
+
+	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 // token answers POST dcann/token: the OAuth client credentials grant, with a signed client assertion (RFC 7523).
 func (h *handlers) token(c *call) error {
-	scope, assertion, err := parseTokenRequest(c, h.now())
+	req, err := h.parseTokenRequest(c)
 	if err != nil {
 		return err
 	}
 
-	req := tokenRequest{scope: scope, assertion: assertion, issuer: c.self.Issuer, from: c.from}
 	answer, err := h.tokens.issue(c.r.Context(), req)
 	if err != nil {
 		return err
@@ -27,19 +28,19 @@ func (h *handlers) token(c *call) error {
 	return c.writeJSON(http.StatusOK, answer)
 }
 
-// parseTokenRequest reads the form, and makes the checks that need no registry record.
-func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, error) {
+// parseTokenRequest reads the form, and makes the checks that do not need the client's record.
+func (h *handlers) parseTokenRequest(c *call) (tokenRequest, error) {
 	body, err := c.body("application/x-www-form-urlencoded", 2*grant.MaxText)
 	if err != nil {
-		return "", nil, err
+		return tokenRequest{}, err
 	}
 	form, err := url.ParseQuery(strings.TrimSpace(string(body)))
 	if err != nil {
-		return "", nil, grant.Errorf(vault.Invalid, "the request body is malformed: expected application/x-www-form-urlencoded")
+		return tokenRequest{}, grant.Errorf(vault.Invalid, "the request body is malformed: expected application/x-www-form-urlencoded")
 	}
 	for name, values := range form {
 		if len(values) > 1 {
-			return "", nil, grant.Errorf(vault.Invalid, "the parameter %.40q appears twice", name)
+			return tokenRequest{}, grant.Errorf(vault.Invalid, "the parameter %.40q appears twice", name)
 		}
 	}
 
@@ -47,24 +48,48 @@ func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, e
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
 	case form.Get("grant_type") == "":
-		return "", nil, grant.Errorf(vault.Invalid, "grant_type is missing: expected client_credentials")
+		return tokenRequest{}, grant.Errorf(vault.Invalid, "grant_type is missing: expected client_credentials")
 	case form.Get("grant_type") != "client_credentials":
-		return "", nil, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
+		return tokenRequest{}, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
 	case !isGrant && scope != vault.ScopeHolder && scope != vault.ScopeGrantee:
-		return "", nil, grant.Errorf(unknownScope, "the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'")
+		return tokenRequest{}, grant.Errorf(unknownScope, "the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'")
 	case form.Get("client_assertion_type") != vault.AssertionType:
-		return "", nil, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
+		return tokenRequest{}, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
 			"a gate accepts no secrets, only signed client assertions",
 			vault.AssertionType)
 	}
 
-	a, err := grant.ParseAssertion(form.Get("client_assertion"), c.self.Issuer, now)
+	text := form.Get("client_assertion")
+	audience := h.issuers.forAudience(c.r.Context(), claimedAudience(text))
+	a, err := grant.ParseAssertion(text, audience, h.now())
 	switch id := form.Get("client_id"); {
 	case err != nil:
-		return "", nil, grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
+		return tokenRequest{}, grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
 	case id != "" && id != string(a.Client):
-		return "", nil, grant.Errorf(vault.Unauthorised,
+		return tokenRequest{}, grant.Errorf(vault.Unauthorised,
 			"client_id: expected the same as the issuer (iss) of the client assertion")
 	}
-	return scope, a, nil
+	return tokenRequest{scope: scope, assertion: a, issuer: audience, from: c.from}, nil
+}
+
+// claimedAudience returns the only audience of a JWT, or "". It checks nothing: grant.ParseAssertion does.
+func claimedAudience(jwt string) string {
+	_, rest, _ := strings.Cut(jwt, ".")
+	encoded, _, _ := strings.Cut(rest, ".")
+	payload, err := jws.DecodeBase64(encoded)
+	if err != nil {
+		return ""
+	}
+
+	var claims struct {
+		Aud any `json:"aud"`
+	}
+	if err := json.Unmarshal(payload, &claims); err != nil {
+		return ""
+	}
+	if list, ok := claims.Aud.([]any); ok && len(list) == 1 {
+		claims.Aud = list[0]
+	}
+	audience, _ := claims.Aud.(string)
+	return audience
 }

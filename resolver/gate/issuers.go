@@ -1,0 +1,172 @@
+package gate
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file decides under which URL, or issuer, the gate answers a request. Clients take the first endpoint of the provider's
+// record, and their caches learn of a new one at different times. So the gate also serves the previous first endpoint, and
+// looks its record up when a client seems to know a newer one.
+//
+// No other listed endpoint is an issuer. It may be somebody else's server, which could replay the assertions that it receives.
+
+const (
+	formerIssuerLife     = 24 * time.Hour // as long as a resolver serves a cached record during an outage
+	issuerRecheckEvery   = time.Second
+	issuerRecheckTimeout = 5 * time.Second
+)
+
+// issuer is a URL below which the gate answers.
+type issuer struct {
+	url  string
+	host string // canonical
+	base string // the path, with a slash at its end
+}
+
+// parseIssuer splits an endpoint, whose form the registry has checked.
+func parseIssuer(endpoint string) issuer {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return issuer{url: endpoint, base: "/"}
+	}
+	return issuer{url: endpoint, host: canonicalHost(u.Host), base: u.Path}
+}
+
+func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ":443") }
+
+// covers reports whether a path is below the issuer, or is that of its metadata.
+func (i issuer) covers(path string) bool {
+	if rest, isMetadata := strings.CutPrefix(path, vault.WellKnown); isMetadata {
+		return strings.TrimSuffix(rest, "/")+"/" == i.base
+	}
+	return strings.HasPrefix(path, i.base)
+}
+
+// issuerSet chooses among the provider's issuers. Call its methods only once the identity is known.
+type issuerSet struct {
+	provider *provider
+
+	lock      chan struct{} // has a value while a request looks the record up for all
+	rechecked time.Time     // when the last lookup began
+	cause     string        // the unknown address that caused it
+}
+
+func newIssuerSet(pv *provider) *issuerSet {
+	return &issuerSet{provider: pv, lock: make(chan struct{}, 1)}
+}
+
+// served returns the issuers that are valid now, with the present one first.
+func (s *issuerSet) served() []issuer {
+	self := s.provider.identity()
+	if self.Former != "" && s.provider.now().Before(self.FormerUntil.Time()) {
+		return self.issuers
+	}
+	return self.issuers[:1]
+}
+
+// forRequest returns the issuer that a request addresses, or else the present one.
+func (s *issuerSet) forRequest(r *http.Request) issuer {
+	host := canonicalHost(r.Host)
+	path := r.URL.Path
+	isMetadata := strings.HasPrefix(path, vault.WellKnown)
+	if isMetadata {
+		_, _ = s.provider.record(r.Context()) // refreshes the issuers; an inactive provider still gets metadata
+	}
+
+	chosen := chooseIssuer(s.served(), host, path)
+	switch {
+	case !chosen.covers(path):
+		s.recheck(r.Context(), host+path)
+	case isMetadata && chosen.host != host: // other routes work at any host, and must not wait behind a proxy that rewrites it
+		s.recheck(r.Context(), host)
+	case !isMetadata && suggestsLongerBase(path[len(chosen.base):]):
+		s.recheck(r.Context(), host+chosen.base)
+	default:
+		return chosen
+	}
+	return chooseIssuer(s.served(), host, path)
+}
+
+// chooseIssuer prefers the issuer that covers the path, then the one at the host, then the longer base, and then the present one.
+func chooseIssuer(served []issuer, host, path string) issuer {
+	present := served[0]
+	if len(served) == 1 || !served[1].covers(path) {
+		return present
+	}
+
+	former := served[1]
+	switch {
+	case !present.covers(path):
+		return former
+	case present.host == host && former.host != host:
+		return present
+	case former.host == host && present.host != host:
+		return former
+	case len(former.base) > len(present.base):
+		return former
+	}
+	return present
+}
+
+// suggestsLongerBase reports whether a route has further segments before one of the gate's own, as in v2/dcann/token.
+func suggestsLongerBase(route string) bool {
+	const places = placePrefix + "/"
+	if strings.HasPrefix(route, vault.PathReserved) || strings.HasPrefix(route, places) {
+		return false
+	}
+	return strings.Contains(route, "/"+vault.PathReserved) || strings.Contains(route, "/"+places)
+}
+
+// forAudience returns the audience of an assertion if it is an issuer, and otherwise the present issuer.
+func (s *issuerSet) forAudience(ctx context.Context, audience string) string {
+	named := func(i issuer) bool { return i.url == audience }
+	if audience != "" && !slices.ContainsFunc(s.served(), named) {
+		s.recheck(ctx, audience)
+	}
+
+	served := s.served()
+	if slices.ContainsFunc(served, named) {
+		return audience
+	}
+	return served[0].url
+}
+
+// recheck looks the provider's record up, because a client has used the unknown address cause. Anybody can do that, so lookups
+// are a second apart, and waiting requests share one.
+func (s *issuerSet) recheck(ctx context.Context, cause string) {
+	pv := s.provider
+	if pv.parties.lastFailure(pv.id.Country()) != nil { // provider.watch notices when the registry is back
+		return
+	}
+
+	arrived := time.Now()
+	select {
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
+	case <-ctx.Done():
+		return
+	}
+
+	// An earlier lookup counts only if it had the same cause. Otherwise it may have come just before the move.
+	next := s.rechecked.Add(issuerRecheckEvery)
+	sameCause := cause == s.cause && arrived.Before(next)
+	if sameCause || s.rechecked.After(arrived) {
+		return
+	}
+	if !sleep(ctx, time.Until(next)) {
+		return
+	}
+
+	s.rechecked = time.Now()
+	s.cause = cause
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), issuerRecheckTimeout)
+	defer cancel()
+	_ = pv.updateIdentity(ctx, pv.parties.getFresh(ctx, pv.id)) // without a usable record, the issuers stay
+}
