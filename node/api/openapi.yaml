@@ -1040,7 +1040,10 @@ paths:
       parameters:
         - $ref: "#/components/parameters/sealed"
       summary: A provider's word on a strand placed with it
-      description: A provider of another country sends JSON, with the bundle of its own record.
+      description: |
+        After a 404, a provider of another country sends JSON, with the bundle of its own record. The registry then takes its
+        statements without a bundle for some minutes. A revoked provider can only withdraw (403). A 429 with `head` means
+        that this strand has had too many statements in 24 hours; other strands are not affected.
       requestBody:
         required: true
         description: A compact JWS of type dcann-acceptance+jwt by a sign key of the provider, at most 8 KiB

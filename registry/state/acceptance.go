@@ -13,35 +13,57 @@ import (
 // A strand is either public, or granted: visible only to the parties that the passport's holder has chosen. Nothing
 // here may reveal a granted strand to anyone else.
 
-// validateAcceptance validates the statement of a provider that is registered in this country.
-// AcceptanceState.Check lists the kinds of error.
+// acceptingProvider is what validation knows of the provider that a statement names. It is zero for an unknown provider.
+type acceptingProvider struct {
+	lineage *registry.Lineage
+	record  *registry.Record
+
+	// Only the leader uses these, in checkAcceptanceLimits.
+	revoked bool
+	keyring func() (registry.Keyring, error)
+}
+
+// validateAcceptance validates a statement that comes without a proof bundle. AcceptanceState.Check and
+// checkAcceptanceLimits list the kinds of error.
 func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
 	if in.issuer != nil {
-		provider, err := in.issuer.inForce()
+		record, err := in.issuer.inForce()
 		if err != nil {
 			return outcome{}, err
 		}
-		return validateAcceptanceBy(in, acc, in.issuer.lineage, provider)
+		standing := in.issuer.Standing
+		return validateAcceptanceBy(in, acc, acceptingProvider{
+			lineage: in.issuer.lineage,
+			record:  record,
+			revoked: standing != nil && standing.Standing == registry.OrgRevoked,
+			keyring: func() (registry.Keyring, error) { return in.keyring(acc.Iss) },
+		})
 	}
 
-	out, err := validateAcceptanceBy(in, acc, nil, nil)
-	if errors.Is(err, registry.NotFound) && in.home.Of(acc.Iss) != in.policy.Country {
+	foreign := in.home.Of(acc.Iss) != in.policy.Country
+	if foreign && in.proposing {
+		if provider := cachedSigner(in, acc); provider != nil {
+			return validateBareAcceptance(in, acc, provider)
+		}
+	}
+
+	out, err := validateAcceptanceBy(in, acc, acceptingProvider{})
+	if errors.Is(err, registry.NotFound) && foreign {
 		err = fmt.Errorf("%w; a provider of another country must attach its bundle (the proof of its record) to the statement",
 			err)
 	}
 	return out, err
 }
 
-// validateAcceptanceBy validates a statement against the given provider and its keys. Both are nil if the provider
-// is unknown.
-func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registry.Lineage, keys *registry.Record) (outcome, error) {
+// validateAcceptanceBy validates a statement against the given provider.
+func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptingProvider) (outcome, error) {
 	passport, err := in.loadResident(acc.Sub)
 	if err != nil {
 		return outcome{}, err
 	}
 
-	env := registry.AcceptanceEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, Provider: provider,
-		ProviderRecord: keys}
+	env := registry.AcceptanceEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, Provider: provider.lineage,
+		ProviderRecord: provider.record}
 	if in.proposing {
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
@@ -67,6 +89,10 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 	}
 
 	next, err := last.Check(acc, env)
+	if err == nil && in.proposing { // only the strand's provider gets here, so these refusals reveal no granted strand
+		err = checkAcceptanceLimits(in, acc, provider, passport, strand)
+	}
+
 	apply := func(a *applier) (Result, error) { return a.applyAcceptance(acc, passport, strand, next) }
 	return outcome{apply: apply}, err
 }

@@ -51,7 +51,7 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 //
 // The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher level, and
 // Internal if the store fails. Otherwise it is a kind that the rule for the object's type lists: Lineage.Check,
-// Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check.
+// Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. An acceptance can also get Quota.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
 	cur := s.visible.Load()
 	spec := specOf(CommandFor(o))
@@ -70,7 +70,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	}
 
 	in := inputs{home: s.home, checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
-		zone: s.rootZone, epoch: cur.incarnations.Present().Number}
+		zone: s.rootZone, epoch: cur.incarnations.Present().Number, keyring: s.Keyring, proved: &s.proved}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create {
 		// The record usually does not exist, and Bloom filters tell that without reading from the disk.
 		r := &bloomReader{db: s.db}

@@ -151,15 +151,65 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 	if err != nil {
 		return nil, nil, err
 	}
-	provider := s.History()
-	if provider == nil {
+	history := s.History()
+	if history == nil {
 		return nil, nil, registry.Errorf(registry.NotFound, "the attached proof bundle has no history of provider %s", acc.Iss)
 	}
 
-	out, err := validateAcceptanceBy(in, acc, provider.Lineage(), provider.InForce())
-	key, _ := provider.InForce().Key(acc.KeyID)
-	return &foreignAcceptance{Statement: acc.Bytes(), Head: provider.Lineage().Head, Key: key.Key,
-		Origin: o.answer.Origin, Size: o.answer.Size}, out.known, err
+	provider := in.proved.keepNewest(acc.Iss, in.clock, &provedProvider{
+		lineage:    history.Lineage(),
+		record:     history.InForce(),
+		ring:       history.Keyring(),
+		standing:   s.Standing(),
+		checkpoint: o.answer.Checkpoint,
+		trust:      o.trust,
+	})
+	return checkProvedAcceptance(in, acc, provider)
+}
+
+// cachedSigner returns the foreign provider of a statement, if a recent bundle has proved the key that signed it. Otherwise it
+// returns nil: the key may be newer than that bundle, and strangers must not learn which providers have sent one.
+func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
+	trust, err := in.zone(in.home.Of(acc.Iss))
+	if err != nil {
+		return nil
+	}
+	provider := in.proved.get(acc.Iss, trust, in.clock)
+	if provider == nil || provider.lineage.Status != registry.Active {
+		return nil
+	}
+
+	key, listed := provider.record.Key(acc.KeyID)
+	maySign := listed && key.Has(registry.UseSign) && key.Retired == nil
+	if !maySign || acc.Verify(provider.record) != nil {
+		return nil
+	}
+	return provider
+}
+
+// validateBareAcceptance turns a foreign statement without a bundle into the command that it would be with the provider's last one.
+func validateBareAcceptance(in inputs, acc *registry.Acceptance, provider *provedProvider) (outcome, error) {
+	content, known, err := checkProvedAcceptance(in, acc, provider)
+	if known != nil || err != nil {
+		return outcome{known: known}, err
+	}
+
+	raw, err := encodeRow(content)
+	return outcome{replacement: &Command{Type: ForeignAcceptanceCommand, Bytes: raw}}, err
+}
+
+// checkProvedAcceptance returns the content to propose, or the original result if the statement is a duplicate.
+func checkProvedAcceptance(in inputs, acc *registry.Acceptance, provider *provedProvider) (*foreignAcceptance, *Result, error) {
+	out, err := validateAcceptanceBy(in, acc, acceptingProvider{
+		lineage: provider.lineage,
+		record:  provider.record,
+		revoked: provider.standing == registry.OrgRevoked,
+		keyring: func() (registry.Keyring, error) { return provider.ring, nil },
+	})
+
+	key, _ := provider.record.Key(acc.KeyID)
+	return &foreignAcceptance{Statement: acc.Bytes(), Head: provider.lineage.Head, Key: key.Key,
+		Origin: provider.checkpoint.Origin, Size: provider.checkpoint.Size}, out.known, err
 }
 
 // applyForeignAcceptance validates and applies the statement. The provider's record is not stored here, so a minimal
@@ -172,7 +222,7 @@ func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 
 	provider := &registry.Lineage{ID: acc.Iss, Kind: registry.Organisation, Status: registry.Active, Head: c.Head}
 	keys := []registry.Key{{ID: acc.KeyID, Key: c.Key, Use: []registry.Use{registry.UseSign}}}
-	out, err := validateAcceptanceBy(a.inputs(), acc, provider, &registry.Record{Keys: keys})
+	out, err := validateAcceptanceBy(a.inputs(), acc, acceptingProvider{lineage: provider, record: &registry.Record{Keys: keys}})
 	return a.applyOutcome(out, err)
 }
 

@@ -92,26 +92,31 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 		return last.state(), nil
 	}
 
-	// The statement may have been signed with a key that was later disowned. Read it, and check it against the keyring.
-	var row statementRow
-	key := passport.ref.acceptance(strand.digest().Bytes(), last.Count-1)
-	found, err := r.view(key, func(v []byte) error { return decodeRow(v, &row) })
-	if err != nil {
+	// The statement may have been signed with a key that was later disowned.
+	counts, err := lastStatementCounts(r, s.Policy().Country, passport, strand, provider.keys.ring)
+	if !counts {
 		return nil, err
 	}
-	if !found {
-		return nil, nil // the passport was erased during the read
+	return last.state(), nil
+}
+
+// lastStatementCounts reads the last statement about a strand, which must have one, and checks it against its provider's keyring.
+func lastStatementCounts(r reader, here registry.Country, passport *record, strand *strandRow, ring registry.Keyring) (bool, error) {
+	last := strand.Accepted
+	if last.fromEarlierStay() {
+		return false, nil
+	}
+
+	row, found, err := acceptanceAt(r, passport, strand, last.Count-1)
+	if err != nil || !found { // the passport can be erased during the read
+		return false, err
 	}
 	a, err := registry.ParseAcceptance([]byte(row.Message.message().Compact()))
 	if err != nil {
 		// %v and not %w: the parser's error kind would blame the client.
-		return nil, fmt.Errorf("cannot read the provider's stored acceptance of %s: %v", passport.id, err)
+		return false, fmt.Errorf("cannot read the provider's stored acceptance of %s: %v", passport.id, err)
 	}
-
-	if !provider.keys.ring.Counts(a, passport.lineage.Logged(a, s.Policy().Country, last.Time)) {
-		return nil, nil
-	}
-	return last.state(), nil
+	return ring.Counts(a, passport.lineage.Logged(a, here, last.Time)), nil
 }
 
 // validAfterImport reports whether a passport that moves here may bring along the statement of a local provider.

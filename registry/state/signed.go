@@ -73,6 +73,10 @@ type inputs struct {
 	proposing bool
 	zone      Zone   // the keys of other countries' registries; set only when proposing
 	epoch     uint64 // changes with each restore from a backup (see Incarnation); set only when proposing
+
+	// The leader's caches of providers, local and foreign; set only when proposing.
+	keyring func(registry.ID) (registry.Keyring, error)
+	proved  *provedProviders
 }
 
 // inputs returns the inputs for validating the current command.

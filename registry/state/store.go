@@ -35,6 +35,7 @@ type Store struct {
 	readOnly bool
 	versions *versionTable // change counters of the records, for caches
 	orgs     *organisationCache
+	proved   provedProviders
 	snaps    snapshots
 	chunk    uint64 // journal entries that one Pebble batch adds to the log; logChunk except in tests
 

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/protocols/acceptance"
 	"github.com/dcann/dcann/registry"
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -27,6 +27,7 @@ type acceptor struct {
 	provider  *provider
 	trust     resolver.Trust
 	transport http.RoundTripper // shared with the gate's resolver
+	abroad    acceptance.Sender
 	now       func() time.Time
 	log       *slog.Logger
 }
@@ -81,18 +82,20 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 		return err
 	}
 
-	// A registry in another country also needs a proof of the provider's record.
-	providerRegistry, err := ar.registryOf(ctx, signer.ID.Country())
-	if err != nil {
-		return err
-	}
-	const awaitPublication = true // the node first waits until all that it shows is published
-	_, providerProof, err := providerRegistry.Bundle(ctx, signer.ID, proof.Query{}, awaitPublication)
-	if err != nil {
-		return err
-	}
-	_, err = holderRegistry.SubmitWith(ctx, wire.PathAcceptances, statement.Compact(), providerProof)
+	_, err = ar.abroad.Submit(ctx, holderRegistry, signer.ID, []byte(statement.Compact()), ar.fetchBundle)
 	return err
+}
+
+// fetchBundle returns the proof of the provider's record, which a registry in another country needs.
+func (ar *acceptor) fetchBundle(ctx context.Context) ([]byte, error) {
+	home, err := ar.registryOf(ctx, ar.provider.id.Country())
+	if err != nil {
+		return nil, err
+	}
+
+	const awaitPublication = true // the node first waits until all that it shows is published
+	_, pages, err := home.Bundle(ctx, ar.provider.id, proof.Query{}, awaitPublication)
+	return pages, err
 }
 
 // registryOf returns a client for a country's registry. It uses the same nodes and connections as the gate's resolver.

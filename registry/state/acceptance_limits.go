@@ -1,0 +1,64 @@
+package state
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// This file keeps a provider from filling the log with statements about one strand (DESIGN 6). Only the leader applies these
+// rules, before it proposes. So they need no cluster version, and statements that are under way at once can exceed the limit.
+
+// A strand takes at most strandStatements acceptances and withdrawals in any strandPeriod.
+const (
+	strandStatements = 30
+	strandPeriod     = 24 * time.Hour
+)
+
+// checkAcceptanceLimits checks a statement that is otherwise valid. The error's kind is Forbidden or Quota. A Quota error has the
+// passport's head, by which a client tells it from the limit on its address.
+func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider acceptingProvider, passport *record, strand *strandRow) error {
+	if provider.revoked && acc.Accepted {
+		return registry.Errorf(registry.Forbidden,
+			"the accreditation of provider %s is revoked: it can withdraw strands, but no longer accept any", acc.Iss)
+	}
+
+	last := strand.Accepted
+	if last == nil || last.Count < strandStatements {
+		return nil
+	}
+	if last.Accepted && !acc.Accepted { // a provider can always end an acceptance
+		return nil
+	}
+
+	oldest, found, err := acceptanceAt(in, passport, strand, last.Count-strandStatements)
+	if err != nil || !found {
+		return err
+	}
+	wait := oldest.Time.Add(strandPeriod).Time().Sub(in.now.Time())
+	if wait <= 0 {
+		return nil
+	}
+
+	// A thief who has used up the limit must not keep the provider from accepting the strand again.
+	ring, err := provider.keyring()
+	if err != nil {
+		return err
+	}
+	counts, err := lastStatementCounts(in, in.policy.Country, passport, strand, ring)
+	if err != nil || !counts {
+		return err
+	}
+
+	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Head: passport.lineage.Head,
+		Detail: fmt.Sprintf("strand %s has used up its %d acceptances and withdrawals a day: try again in %v",
+			acc.Strand, strandStatements, wait.Round(time.Second))}
+}
+
+// acceptanceAt reads the statement about a strand that has this number, counted from 0.
+func acceptanceAt(r reader, passport *record, strand *strandRow, number uint64) (row statementRow, found bool, err error) {
+	key := passport.ref.acceptance(strand.digest().Bytes(), number)
+	found, err = r.view(key, func(v []byte) error { return decodeRow(v, &row) })
+	return row, found, err
+}

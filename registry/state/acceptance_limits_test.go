@@ -1,0 +1,105 @@
+package state
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+)
+
+// placedStrand is a strand of a passport in xa, with a provider in home.
+type placedStrand struct {
+	*network
+	home   *fixture
+	vault  *org
+	alice  *person
+	digest registry.Digest
+}
+
+func placeStrand(n *network, home *fixture) *placedStrand {
+	vault := home.createProvider("Vault")
+	d := n.xa.newStrand("purchases", vault.id)
+	return &placedStrand{network: n, home: home, vault: vault, alice: n.xa.createPassport(d), digest: d.Digest}
+}
+
+// send sends a new statement, with the bundle of a foreign provider.
+func (s *placedStrand) send(accepted bool) (Result, error) {
+	s.advance(time.Second)
+	return s.xa.acceptFrom(s.home, s.vault, s.alice.id, s.digest, accepted)
+}
+
+// sendBare sends a new acceptance without a bundle.
+func (s *placedStrand) sendBare(by *org) (Result, error) {
+	s.advance(time.Second)
+	return s.xa.submitAcceptance(by, s.alice.id, s.digest, true)
+}
+
+func atHomeAndAbroad(t *testing.T, test func(*testing.T, *placedStrand)) {
+	t.Run("local provider", func(t *testing.T) {
+		n := newNetwork(t)
+		test(t, placeStrand(n, n.xa))
+	})
+	t.Run("foreign provider", func(t *testing.T) {
+		n := newNetwork(t)
+		test(t, placeStrand(n, n.xb))
+	})
+}
+
+func TestStatementsOfAStrandAreLimited(t *testing.T) {
+	atHomeAndAbroad(t, func(t *testing.T, s *placedStrand) {
+		for range strandStatements {
+			s.xa.mustSucceed(s.send(true))
+		}
+		s.wantRefused(registry.Quota, "30 acceptances and withdrawals a day", errorOf(s.sendBare(s.vault)))
+
+		stranger := *s.vault
+		stranger.signKey = testkit.Key()
+		if _, err := s.sendBare(&stranger); err == nil || errors.Is(err, registry.Quota) {
+			t.Errorf("a statement with a wrong key: got %v, want a refusal that does not reveal the limit", err)
+		}
+
+		// The acceptance can be withdrawn once, and a void statement can be replaced once.
+		s.xa.mustSucceed(s.send(false))
+		s.wantRefused(registry.Quota, "", errorOf(s.send(false)))
+		s.wantRefused(registry.Quota, "", errorOf(s.send(true)))
+		s.home.replaceKey(s.vault)
+		s.xa.mustSucceed(s.send(true))
+
+		refusal, _ := errors.AsType[*registry.Error](errorOf(s.send(true)))
+		if refusal == nil || refusal.Kind != registry.Quota || refusal.Head != s.alice.head {
+			t.Fatalf("got %#v, want a quota error with the passport's head", refusal)
+		}
+		s.advance(refusal.RetryAfter - time.Minute)
+		s.wantRefused(registry.Quota, "", errorOf(s.send(true)))
+		s.advance(time.Minute)
+		s.xa.mustSucceed(s.send(true))
+	})
+}
+
+func TestRevokedProviderCanOnlyWithdraw(t *testing.T) {
+	atHomeAndAbroad(t, func(_ *testing.T, s *placedStrand) {
+		s.home.mustSucceed(s.home.submitStatus(s.vault.id, s.vault.head, registry.OrgSuspended, 1))
+		s.xa.mustSucceed(s.send(true))
+
+		s.home.mustSucceed(s.home.submitStatus(s.vault.id, s.vault.head, registry.OrgRevoked, 1))
+		s.wantRefused(registry.Forbidden, "is revoked", errorOf(s.send(true)))
+		s.wantRefused(registry.Forbidden, "is revoked", errorOf(s.sendBare(s.vault)))
+		s.xa.mustSucceed(s.send(false))
+	})
+}
+
+// A leader of an earlier release proposes what this one refuses. All nodes must apply it alike.
+func TestCommittedAcceptancesIgnoreLimits(t *testing.T) {
+	n := newNetwork(t)
+	s := placeStrand(n, n.xa)
+	n.xa.mustSucceed(n.xa.submitStatus(s.vault.id, s.vault.head, registry.OrgRevoked, 1))
+
+	for range strandStatements + 1 {
+		n.advance(time.Second)
+		statement := n.xa.signAcceptance(s.vault, s.alice.id, s.digest, true)
+		pins := []Pin{{ID: s.vault.id, Head: s.vault.head}}
+		must(t, n.xa.propose(Command{Type: AcceptanceCommand, Bytes: statement.Bytes(), Pins: pins})[0].Err)
+	}
+}

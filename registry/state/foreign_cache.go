@@ -1,0 +1,84 @@
+package state
+
+import (
+	"sync"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// provedProvider is what a bundle has proved of a provider in another country. It is immutable.
+type provedProvider struct {
+	lineage    *registry.Lineage
+	record     *registry.Record
+	ring       registry.Keyring
+	standing   registry.OrgStatus
+	checkpoint proof.Checkpoint
+	trust      *proof.Trust // with which the bundle was verified
+}
+
+// valid reports whether the bundle would still pass. p may be nil.
+func (p *provedProvider) valid(trust *proof.Trust, now registry.Millis) bool {
+	return p != nil && p.trust == trust && now.Time().Sub(p.checkpoint.Time) <= proof.MaxAge
+}
+
+// bytes estimates the memory that p takes.
+func (p *provedProvider) bytes() int {
+	const perKey = 200
+	return 2*registry.MaxPayload + len(p.checkpoint.Note) + perKey*len(p.ring)
+}
+
+// provedProvidersBytes is room for about 500 providers.
+const provedProvidersBytes = 8 << 20
+
+// provedProviders caches the newest proved record of each foreign provider, so that not every statement needs a bundle. Only the
+// leader fills it, and it is not part of the state. The zero value is ready, and safe for concurrent use.
+type provedProviders struct {
+	mu    sync.Mutex
+	byID  map[registry.ID]*provedProvider
+	bytes int
+}
+
+// get returns a provider whose proof is still valid, or nil.
+func (c *provedProviders) get(id registry.ID, trust *proof.Trust, now registry.Millis) *provedProvider {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if p := c.byID[id]; p.valid(trust, now) {
+		return p
+	}
+	return nil
+}
+
+// keepNewest caches p and returns it, unless the cache has a later proof from the same log. Then it returns that one, so that an
+// older bundle cannot bring back a key or a standing.
+func (c *provedProviders) keepNewest(id registry.ID, now registry.Millis, p *provedProvider) *provedProvider {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	cached := c.byID[id]
+	if cached.valid(p.trust, now) && cached.checkpoint.Origin == p.checkpoint.Origin && cached.checkpoint.Size > p.checkpoint.Size {
+		return cached
+	}
+
+	// Make room at random. A provider that is evicted sends its bundle again.
+	c.remove(id)
+	for other := range c.byID {
+		if c.bytes+p.bytes() <= provedProvidersBytes {
+			break
+		}
+		c.remove(other)
+	}
+
+	if c.byID == nil {
+		c.byID = map[registry.ID]*provedProvider{}
+	}
+	c.byID[id] = p
+	c.bytes += p.bytes()
+	return p
+}
+
+func (c *provedProviders) remove(id registry.ID) {
+	if p := c.byID[id]; p != nil {
+		c.bytes -= p.bytes()
+		delete(c.byID, id)
+	}
+}
